@@ -58,7 +58,7 @@ std::optional<std::int64_t> find_topic_arrival(const detail::EngineState& engine
         return std::nullopt;
     }
     // The poll may have stopped inside the next packet.
-    const std::uint64_t end = std::min(manager.stream_read(publisher) + 1, mailbox->published());
+    const std::uint64_t end = std::min(manager.mailboxes().stream_read(publisher) + 1, mailbox->published());
     for (std::uint64_t at = mailbox->consumed(); at < end; ++at) {
         if (matches(mailbox->content(at))) {
             return arrival_of_packet(engine, mailbox->ring.slot(at).packet);
@@ -66,7 +66,7 @@ std::optional<std::int64_t> find_topic_arrival(const detail::EngineState& engine
     }
     if (shared.multicast_context != nullptr) {
         const dataplane::multicast::DeliveryQueue& queue = shared.multicast_context->peer_state(publisher)->queue;
-        for (std::uint64_t at = queue.released(); at < manager.multicast_read(publisher); ++at) {
+        for (std::uint64_t at = queue.released(); at < manager.mailboxes().multicast_read(publisher); ++at) {
             if (matches(queue.entry(at).content)) {
                 return queue.arrival_ns(at);
             }
@@ -92,7 +92,7 @@ std::int64_t arrival_of_run(const detail::EngineState& engine, const topics::Ite
     }
     const topics::TopicManager& manager = engine.topics.get()->manager();
     // The run of a replicated topic names this node, and its feed the replica.
-    const topics::Feed& feed = manager.subscribing().feeds()[run.label - 1];
+    const topics::Feed& feed = manager.subscribing().feeds.all()[run.label - 1];
     const auto contains_run = [&](std::span<const std::byte> frames) {
         return std::less_equal()(frames.data(), run.bytes) && std::less()(run.bytes, frames.data() + frames.size());
     };

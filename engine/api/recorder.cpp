@@ -84,7 +84,7 @@ Result<void> check_continues(journal::Recorder& recorder, const topics::Subscrib
             continue;
         }
         const topics::Interest& earliest =
-            subscribing.subscriptions().at(subscribing.earliest_for(end.name.topic)).first;
+            subscribing.subscriptions.all().at(subscribing.subscriptions.earliest_for(end.name.topic));
         const auto [logs, is_new] = given.try_emplace(&earliest);
         for (std::size_t index = 0; is_new && index != earliest.positions.size(); ++index) {
             logs->second.emplace(earliest.positions[index].publisher, earliest.positions[index].topic);
@@ -141,12 +141,12 @@ Result<void> JournalRecorder::attach(Subscription subscription) {
     return with_recorder(state_, [&]() -> Result<void> {
         BOWLINE_TRY(subscription.hold_until_stored());
         topics::TopicManager& manager = subscription.engine_->topics.get()->manager();
-        const auto found = manager.subscribing().subscriptions().find(subscription.id_);
-        if (found == manager.subscribing().subscriptions().end()) {
+        const auto found = manager.subscribing().subscriptions.all().find(subscription.id_);
+        if (found == manager.subscribing().subscriptions.all().end()) {
             return Error{Error::Kind::misuse, "the subscription has been cancelled: subscribe again"};
         }
-        BOWLINE_TRY(check_continues(state_->recorder, manager.subscribing(), found->second.first));
-        manager.ask_for_epochs();
+        BOWLINE_TRY(check_continues(state_->recorder, manager.subscribing(), found->second));
+        manager.subscribing().opener.ask_for_epochs();
         state_->subscriptions.push_back(subscription);
         return {};
     });
@@ -170,9 +170,10 @@ void JournalRecorder::on_event(const Event& event, std::uint64_t first_wanted) {
         if (!topic.empty() && event.kind == Event::Kind::topic_gap) {
             state_->recorder.on_gap({event.peer.name(), topic}, event.last + 1);
         } else if (!topic.empty() && event.kind == Event::Kind::topic_started) {
-            const auto& feeds = detail::Access::state(event.peer).engine->topics.get()->manager().subscribing().feeds();
+            const auto& feeds =
+                detail::Access::state(event.peer).engine->topics.get()->manager().subscribing().feeds.all();
             std::vector<journal::Epoch> epochs;
-            for (const auto& [epoch, first] : feeds[event.topic_id - 1].epochs) {
+            for (const auto& [epoch, first] : feeds[event.topic_id - 1].opening.epochs.list()) {
                 epochs.push_back({.id = epoch, .first = first});
             }
             state_->recorder.on_started({event.peer.name(), topic}, {.id = event.last, .first = event.first},

@@ -52,7 +52,7 @@ void Senders::close(PublisherState& topic) {
 void Senders::close_if_fed(PublisherState& topic) {
     if (std::ranges::none_of(senders_,
                              [&](const OpenSender& it) { return it.topic == &topic && !it.queue->empty(); })) {
-        topic.topics.manager().publishing().close(topic.shown);
+        topic.topics.manager().publishing().table.close(topic.shown);
     }
 }
 
@@ -100,7 +100,7 @@ void Senders::follow_topic(OpenSender& sender, bool is_final) {
         sender.queue->on_undelivered(first, sender.reported = sent, Certainty::uncertain);
     }
     sender.queue->on_progress(sent, is_final ? sent : safe, submitter != nullptr);
-    if (topic.refuses_owner || sender.topic->engine.stop.has_begun()) {
+    if (topic.gate.refuses_owner() || sender.topic->engine.stop.has_begun()) {
         sender.queue->set_status(SendStatus::closed);
     }
     sender.blocked = sender.blocked && sender.rooms == sender.topic->topics.rooms();
@@ -118,7 +118,7 @@ void Senders::follow_topic(OpenSender& sender, bool is_final) {
     bool any_fed = false;
     for (OpenSender& sender : senders_) {
         any_fed = (sender.peer != nullptr ? feed_peer(sender) : feed_topic(sender)) || any_fed;
-        if (sender.topic != nullptr && sender.topic->topic.refuses_owner) {
+        if (sender.topic != nullptr && sender.topic->topic.gate.refuses_owner()) {
             close_if_fed(*sender.topic);
         }
     }
@@ -203,7 +203,7 @@ Result<std::shared_ptr<detail::SenderQueue>> make_queue(detail::EngineState& eng
 Result<Sender> Publisher::open_sender(std::size_t queue_bytes) try {
     BOWLINE_TRY(detail::check_running_topic(state_));
     const topics::Topic& topic = state_->topic;
-    if (topic.refuses_owner) {
+    if (topic.gate.refuses_owner()) {
         return Error{Error::Kind::misuse,
                      "cannot open a sender for " + detail::in_quotes(topic.name) + ": it is closed"};
     }

@@ -51,7 +51,7 @@ std::string fault_of(const SubscribeOptions& options) {
 /// Empty if the node has room for these keys. `own`: the set to which they are added, if it exists.
 std::string fault_of_keys(const topics::Subscribing& subscribing, const dataplane::topics::KeySet* own,
                           std::span<const std::uint64_t> keys) {
-    const std::size_t room = protocol::topics::kKeysMax - subscribing.key_count();
+    const std::size_t room = protocol::topics::kKeysMax - subscribing.selections.key_count();
     if (keys.size() <= room) {
         return "";
     }
@@ -79,13 +79,13 @@ Result<const dataplane::topics::KeySet*> keys_to_change(detail::EngineState* eng
     if (manager.is_cancelled(id)) {
         return Error{Error::Kind::misuse, "cannot change the keys of a subscription that has been cancelled"};
     }
-    const topics::Selection* const selection = manager.subscribing().selection_of(id);
+    const topics::Selection* const selection = manager.subscribing().selections.find(id);
     if (selection == nullptr || !selection->keys) {
         return Error{
             Error::Kind::misuse,
             fmt::format("cannot change the keys of {}: the subscription gets all keys; give it a list of keys, "
                         "which may be empty, when you subscribe",
-                        in_quotes(manager.subscribing().subscriptions().at(id).first.pattern))};
+                        in_quotes(manager.subscribing().subscriptions.all().at(id).pattern))};
     }
     return &*selection->keys;
 }
@@ -110,7 +110,7 @@ Result<Subscription> Engine::subscribe(std::string_view pattern, const Subscribe
         return failure(topics.error().kind, topics.error().message);
     }
     topics::TopicManager& manager = (*topics)->manager();
-    if (manager.subscribing().subscriptions().size() == topics::Subscribing::kSubscriptionsMax) {
+    if (manager.subscribing().subscriptions.all().size() == topics::kSubscriptionsMax) {
         return failure(Error::Kind::misuse, "a node has at most 1024 subscriptions; cancel one, or use a wildcard");
     }
     if (const std::string fault = options.keys ? fault_of_keys(manager.subscribing(), nullptr, *options.keys) : "";
@@ -129,10 +129,11 @@ Result<Subscription> Engine::subscribe(std::string_view pattern, const Subscribe
                               .remembers_epochs = true};
     if (const std::string* const rival = manager.find_rival(interest)) {
         const auto takes_the_keys = [&](const auto& entry) {
-            const topics::Selection* const selection = manager.subscribing().selection_of(entry.first);
-            return &entry.second.first.pattern == rival && *rival == pattern && selection != nullptr && selection->keys;
+            const topics::Selection* const selection = manager.subscribing().selections.find(entry.first);
+            return &entry.second.pattern == rival && *rival == pattern && selection != nullptr && selection->keys;
         };
-        const bool can_add = options.keys && std::ranges::any_of(manager.subscribing().subscriptions(), takes_the_keys);
+        const bool can_add =
+            options.keys && std::ranges::any_of(manager.subscribing().subscriptions.all(), takes_the_keys);
         return failure(Error::Kind::misuse, "a topic could also match the subscription " + in_quotes(*rival) +
                                                 ", and one with keys or conflation cannot share a topic; " +
                                                 (can_add ? "add the keys to that subscription, or cancel it"
@@ -163,7 +164,7 @@ Result<void> Subscription::cancel() try {
 std::vector<TopicPosition> Subscription::positions() const try {
     std::vector<TopicPosition> all;
     if (engine_ != nullptr && engine_->owner.is_caller()) {
-        for (topics::Position& it : engine_->topics.get()->manager().subscribing().positions(id_)) {
+        for (topics::Position& it : engine_->topics.get()->manager().subscribing().progress.positions(id_)) {
             all.push_back({std::move(it.publisher), std::move(it.topic), it.epoch, it.next});
         }
     }
@@ -174,7 +175,7 @@ std::vector<TopicPosition> Subscription::positions() const try {
 
 Result<void> Subscription::hold_until_stored() try {
     BOWLINE_TRY(engine_ != nullptr ? engine_->check_running() : no_subscription_error());
-    engine_->topics.get()->manager().hold_until_stored(id_);
+    engine_->topics.get()->manager().subscribing().progress.hold_until_stored(id_);
     return {};
 } catch (const std::bad_alloc&) {
     return os::no_memory();
@@ -183,11 +184,11 @@ Result<void> Subscription::hold_until_stored() try {
 Result<void> Subscription::mark_stored(const std::vector<TopicPosition>& positions) try {
     BOWLINE_TRY(engine_ != nullptr ? detail::check_owned_handle(engine_) : no_subscription_error());
     topics::TopicManager& manager = engine_->topics.get()->manager();
-    const auto found = manager.subscribing().subscriptions().find(id_);
-    if (found == manager.subscribing().subscriptions().end() || engine_->stop.has_begun()) {
+    const auto found = manager.subscribing().subscriptions.all().find(id_);
+    if (found == manager.subscribing().subscriptions.all().end() || engine_->stop.has_begun()) {
         return {};
     }
-    if (const topics::Interest& interest = found->second.first; !interest.holds_until_stored) {
+    if (const topics::Interest& interest = found->second; !interest.holds_until_stored) {
         return Error{Error::Kind::misuse,
                      fmt::format("cannot mark positions of {} as stored: the subscription reports each message as soon "
                                  "as it is handled; use hold_until_stored when you subscribe",
@@ -195,7 +196,8 @@ Result<void> Subscription::mark_stored(const std::vector<TopicPosition>& positio
     }
     bool has_progress = false;
     for (const TopicPosition& it : positions) {
-        has_progress = manager.mark_stored(id_, {it.publisher, it.topic, it.epoch, it.next}) || has_progress;
+        has_progress = manager.subscribing().progress.mark_stored(id_, {it.publisher, it.topic, it.epoch, it.next}) ||
+                       has_progress;
     }
     if (has_progress) {
         wake_for_topics(*engine_);
@@ -212,7 +214,7 @@ Result<std::uint64_t> Subscription::add_keys(std::span<const std::uint64_t> keys
     if (const std::string fault = fault_of_keys(manager.subscribing(), *own, keys); !fault.empty()) {
         return Error{Error::Kind::misuse, fmt::format("cannot add {} keys: {}", keys.size(), fault)};
     }
-    const std::uint64_t version = manager.add_keys(id_, keys);
+    const std::uint64_t version = manager.subscribing().add_keys(id_, keys);
     wake_for_topics(*engine_);
     return version;
 } catch (const std::bad_alloc&) {
@@ -221,7 +223,7 @@ Result<std::uint64_t> Subscription::add_keys(std::span<const std::uint64_t> keys
 
 Result<void> Subscription::remove_keys(std::span<const std::uint64_t> keys) try {
     BOWLINE_TRY(keys_to_change(engine_, id_));
-    engine_->topics.get()->manager().remove_keys(id_, keys);
+    engine_->topics.get()->manager().subscribing().remove_keys(id_, keys);
     wake_for_topics(*engine_);
     return {};
 } catch (const std::bad_alloc&) {
@@ -231,15 +233,15 @@ Result<void> Subscription::remove_keys(std::span<const std::uint64_t> keys) try 
 Result<void> Subscription::report_initial_values() try {
     BOWLINE_TRY(engine_ != nullptr ? engine_->check_running() : no_subscription_error());
     topics::TopicManager& manager = engine_->topics.get()->manager();
-    if (const auto found = manager.subscribing().subscriptions().find(id_);
-        found != manager.subscribing().subscriptions().end() && !found->second.first.wants_latest &&
-        !found->second.first.wants_initial_values) {
+    if (const auto found = manager.subscribing().subscriptions.all().find(id_);
+        found != manager.subscribing().subscriptions.all().end() && !found->second.wants_latest &&
+        !found->second.wants_initial_values) {
         return Error{Error::Kind::misuse,
                      fmt::format("cannot report the initial values of {}: the subscription gets none; subscribe with "
                                  "initial_values, conflate_after or when_behind = latest",
-                                 in_quotes(found->second.first.pattern))};
+                                 in_quotes(found->second.pattern))};
     }
-    manager.report_values(id_);
+    manager.subscribing().subscriptions.report_values(id_);
     return {};
 } catch (const std::bad_alloc&) {
     return os::no_memory();
@@ -247,7 +249,7 @@ Result<void> Subscription::report_initial_values() try {
 
 SubscriptionStatus Subscription::status() const {
     const topics::Selection* const selection = engine_ != nullptr && engine_->owner.is_caller()
-                                                   ? engine_->topics.get()->manager().subscribing().selection_of(id_)
+                                                   ? engine_->topics.get()->manager().subscribing().selections.find(id_)
                                                    : nullptr;
     if (selection == nullptr) {
         return {};

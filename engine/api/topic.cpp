@@ -93,8 +93,9 @@ std::string fault_of(const PublishOptions& options) {
     if (state != nullptr && !state->engine.owner.is_caller()) [[unlikely]] {
         return detail::not_owner_status();
     }
-    return state == nullptr || state->engine.stop.has_begun() || state->topic.refuses_owner ? SendStatus::closed
-                                                                                            : SendStatus::accepted;
+    return state == nullptr || state->engine.stop.has_begun() || state->topic.gate.refuses_owner()
+               ? SendStatus::closed
+               : SendStatus::accepted;
 }
 
 [[gnu::always_inline]] inline SendStatus make_topic_room(PublisherState* state, std::size_t size,
@@ -102,7 +103,7 @@ std::string fault_of(const PublishOptions& options) {
     if (const SendStatus status = admission_to(state); status != SendStatus::accepted) [[unlikely]] {
         return status;
     }
-    const topics::Refusal refusal = state->topics.manager().publishing().make_room(state->topic, size, key);
+    const topics::Refusal refusal = state->topics.manager().publishing().writer.make_room(state->topic, size, key);
     return refusal == topics::Refusal::none ? SendStatus::accepted : status_of_refusal(*state, refusal);
 }
 
@@ -112,7 +113,7 @@ std::string fault_of(const PublishOptions& options) {
 
 [[gnu::always_inline]] inline SendResult commit_to(PublisherState& state, std::size_t size,
                                                    std::optional<std::uint64_t> key, std::int64_t stamp) {
-    const std::uint64_t number = state.topics.manager().publishing().commit(state.topic, size, key, stamp);
+    const std::uint64_t number = state.topics.manager().publishing().writer.commit(state.topic, size, key, stamp);
     state.topic.writer.prefetch_after(size);
     if (!state.topics.on_published()) [[unlikely]] {
         wake_for_topics(state.engine);
@@ -211,7 +212,8 @@ Result<engine::Topics*> detail::use_topics(EngineState& engine) {
 
 SendResult detail::publish_queued(PublisherState& state, std::span<const std::byte> bytes,
                                   std::optional<std::uint64_t> key, std::int64_t stamp) {
-    const topics::Refusal refusal = state.topics.manager().publishing().make_room(state.topic, bytes.size(), key);
+    const topics::Refusal refusal =
+        state.topics.manager().publishing().writer.make_room(state.topic, bytes.size(), key);
     if (refusal != topics::Refusal::none) {
         return {.status = status_of_refusal(state, refusal), .number = 0};
     }
@@ -240,7 +242,7 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
         return failure(topics.error().kind, topics.error().message);
     }
     const topics::Publishing& publishing = (*topics)->manager().publishing();
-    if (!(*topics)->manager().guard().rules().may_publish(state_->config.name, name)) {
+    if (!(*topics)->manager().context().guard.rules().may_publish(state_->config.name, name)) {
         return failure(Error::Kind::configuration,
                        "permission denied; add '" + state_->config.name +
                            "' to `publish` in the first [[permission]] that matches it, or add such a rule");
@@ -256,12 +258,12 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
     }
     const topics::replicas::Submitter* const submitter =
         replication != nullptr ? replication->submitter_of(name) : nullptr;
-    if (const topics::Topic* const same = submitter != nullptr ? &submitter->log() : publishing.find(name)) {
-        return failure(Error::Kind::misuse, same->front().refuses_owner
+    if (const topics::Topic* const same = submitter != nullptr ? &submitter->log() : publishing.table.find(name)) {
+        return failure(Error::Kind::misuse, same->front().gate.refuses_owner()
                                                 ? "it is still being closed; poll until its topic_closed event"
                                                 : "this node publishes it already; copy that Publisher");
     }
-    if (!publishing.next_id()) {
+    if (!publishing.table.next_id()) {
         return failure(Error::Kind::misuse,
                        "a node has at most 1024 topics; close one, or tell things apart by keys within one, to which "
                        "nodes can subscribe");
@@ -302,7 +304,7 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
     }
     topics::Topic& topic = state_->topic;
     const auto word = protocol::topics::RecordWord::of(size, false);
-    if (!topic.takes_plain_sends || !topic.writer.has_room(word) ||
+    if (!topic.gate.takes_plain_sends() || !topic.writer.has_room(word) ||
         !state_->topics.try_note_published(state_->engine.owner.waiter)) [[unlikely]] {
         return send_any_to(state_, bytes);
     }
@@ -360,8 +362,7 @@ void Publisher::transmit() {
 
 Result<void> Publisher::close() try {
     BOWLINE_TRY(detail::check_running_topic(state_));
-    if (!std::exchange(state_->topic.refuses_owner, true)) {
-        state_->topic.takes_plain_sends = false;
+    if (state_->topic.gate.refuse_owner()) {
         state_->engine.owner.senders.close(*state_);
         wake_for_topics(state_->engine);
     }
@@ -395,7 +396,7 @@ PublisherStatus Publisher::status() const {
         status.synced = journal->synced;
         status.written = journal->written;
     }
-    status.sent = is_freed ? state_->shown.last : state_->topic.writer.view().next_number() - 1;
+    status.sent = is_freed ? state_->shown.closing.last : state_->topic.writer.view().next_number() - 1;
     if (may_race) {
         --state_->readers;
     }

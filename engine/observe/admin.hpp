@@ -46,7 +46,7 @@ public:
     Result<std::vector<Counter>> counters(bool reset);
 
     /// Answered at once, on the caller's thread.
-    [[nodiscard]] TopicsReport topics() const { return report_topics(topics_, roster_, config_); }
+    [[nodiscard]] TopicsReport topics() const { return report_topics(topics_, config_); }
 
     /// Changes who leads or keeps a replicated topic, and waits for the outcome.
     Result<void> order(topics::replicas::Order::Kind kind, const std::string& topic, const std::string& old_name,

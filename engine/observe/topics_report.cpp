@@ -3,11 +3,9 @@
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
-#include <utility>
 
 #include "dataplane/multicast/counters.hpp"
 #include "engine/config/multicast.hpp"
-#include "engine/members/roster.hpp"
 #include "engine/topics/topics.hpp"
 #include "engine/topics/topics_slot.hpp"
 #include "topics/common/journal_link.hpp"
@@ -17,17 +15,7 @@ namespace bowline::engine {
 
 namespace {
 
-using ManagerFigures = topics::TopicManager::Figures;
-
-const char* feed_state(const ManagerFigures::Read& feed) {
-    using State = topics::Feed::State;
-    return feed.state == State::closed                ? "closed"
-           : feed.state == State::away || !feed.is_up ? "down"
-           : feed.state == State::open                ? "open"
-                                                      : "opening";
-}
-
-TopicsReport::Journal journal_report(const ManagerFigures::Published& topic) {
+TopicsReport::Journal journal_report(const TopicsReport::Published& topic) {
     using State = topics::JournalLink::State;
     const topics::JournalLink& link = *topic.journal;
     const State state = link.state;
@@ -76,57 +64,17 @@ TopicsReport::Multicast multicast_report(const Config& config, const dataplane::
 
 }  // namespace
 
-TopicsReport report_topics(const TopicsSlot& slot, const Roster& roster, const Config& config) {
-    const auto name_of = [&](dataplane::PeerIndex peer) {
-        return peer < roster.capacity() ? roster.name(peer) : config.name;
-    };
-    ManagerFigures figures = slot.get() != nullptr ? slot.get()->manager().figures() : ManagerFigures();
+TopicsReport report_topics(const TopicsSlot& slot, const Config& config) {
     TopicsReport report;
     report.node = config.name;
-    for (ManagerFigures::Published& topic : figures.published) {
-        std::vector<TopicsReport::Subscriber> subscribers;
-        for (const ManagerFigures::Subscriber& subscriber : topic.subscribers) {
-            subscribers.push_back({.peer = name_of(subscriber.peer),
-                                   .handled = subscriber.handled,
-                                   .lag = topic.sent - subscriber.handled,
-                                   .up = subscriber.is_up,
-                                   .holds = subscriber.holds,
-                                   .blocks = subscriber.blocks,
-                                   .shares_log = subscriber.shares_log,
-                                   .replays = subscriber.replays,
-                                   .way = dataplane::multicast::name_of(subscriber.way),
-                                   .repairs = subscriber.repairs});
-        }
+    if (slot.get() != nullptr) {
+        static_cast<topics::Figures&>(report) = topics::figures_of(slot.get()->manager());
+        report.replication = slot.get()->replication_figures();
+    }
+    for (const TopicsReport::Published& topic : report.published) {
         if (topic.journal != nullptr) {
             report.journals.push_back(journal_report(topic));
         }
-        report.published.push_back({.name = std::move(topic.name),
-                                    .epoch = topic.epoch,
-                                    .oldest = topic.oldest,
-                                    .sent = topic.sent,
-                                    .history_bytes = topic.history_bytes,
-                                    .keys = topic.keys,
-                                    .back_pressured = topic.back_pressured,
-                                    .subscribers = std::move(subscribers),
-                                    .group = std::move(topic.group)});
-    }
-    if (slot.get() != nullptr) {
-        report.replication = slot.get()->replication_figures();
-    }
-    report.patterns = std::move(figures.patterns);
-    for (const ManagerFigures::Read& feed : figures.read) {
-        report.feeds.push_back({.name = feed.name,
-                                .publisher = name_of(feed.publisher),
-                                .state = feed_state(feed),
-                                .epoch = feed.epoch,
-                                .handled = feed.handled,
-                                .missed = feed.missed,
-                                .shares_log = feed.shares_log,
-                                .way = dataplane::multicast::name_of(feed.way),
-                                .group = feed.group,
-                                .filtered = feed.filtered,
-                                .conflated = feed.conflated,
-                                .has_leader = feed.has_leader});
     }
     if (!config.multicast.empty()) {
         report.multicast = multicast_report(config, slot.counters().multicast);

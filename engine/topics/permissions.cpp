@@ -22,7 +22,7 @@ bool Topics::restrict_log(protocol::topics::TopicId id, const std::string& name)
     if (mesh_ == nullptr) {
         return true;
     }
-    protocol::topics::Permissions rules = manager_.guard().rules().for_topic(name);
+    protocol::topics::Permissions rules = manager_.context().guard.rules().for_topic(name);
     const bool is_published = rules.may_publish(name_of_(shared_state_.spread.peers()), name);
     return mesh_->restrict_log(
         id, [rules = std::move(rules), is_published, name, name_of = name_of_](std::uint32_t place) {
@@ -37,7 +37,7 @@ void Topics::follow_permissions(const topics::Topic& topic) {
     }
     Result<os::Descriptor> moved = move_log(topic.writer, mesh_->withdraw_log(topic.id));
     if (!moved) {
-        manager_.guard().hooks.log(
+        manager_.context().guard.hooks.log(
             control::LogLevel::error,
             fmt::format("a process that may no longer read '{}' still has it in shared memory ({}): restart this node",
                         topic.name, moved.error().message));

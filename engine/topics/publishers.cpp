@@ -32,7 +32,7 @@ Result<detail::PublisherState*> Topics::publish(detail::EngineState& engine, Wan
     if (!added) {
         unowned_.pop_back();
         if (mesh_ != nullptr) {
-            static_cast<void>(mesh_->withdraw_log(manager_.publishing().next_id().value_or(0)));
+            static_cast<void>(mesh_->withdraw_log(manager_.publishing().table.next_id().value_or(0)));
         }
         return added.error();
     }
@@ -51,7 +51,7 @@ detail::PublisherState* Topics::adopt(detail::EngineState& engine, topics::Topic
     if (context != nullptr && context->channel(topic.id) != nullptr) {
         between_turns_(0, [&] { schedulers_.front()->reuse_channel(topic.id, topic.name, topic.writer.view()); });
     } else if (prefaults_ && context != nullptr &&
-               manager_.publishing().may_multicast(manager_.guard().rules(), topic)) {
+               manager_.publishing().offers.may_multicast(manager_.context().guard.rules(), topic)) {
         context->open_channel(topic.id, topic.name, topic.writer.view());
     }
     publishers_.resize(topic.serial());
@@ -86,7 +86,7 @@ Result<topics::Topic*> Topics::add_topic(detail::EngineState& engine, Wanted wan
 }
 
 Result<OwnLogs::Memory> Topics::add_log(const std::string& name, const dataplane::topics::LogShape& shape) {
-    const protocol::topics::TopicId id = manager_.publishing().next_id().value_or(0);
+    const protocol::topics::TopicId id = manager_.publishing().table.next_id().value_or(0);
     restrict_log(id, name);
     return logs_->add(id, shape.bytes());
 }
@@ -101,7 +101,7 @@ Result<OwnLogs::Memory> Topics::private_log(const dataplane::topics::LogShape& s
 
 Result<topics::Topic*> Topics::publish_journaled(detail::EngineState& engine, Wanted wanted, Memories& memories) {
     JournalThreads& journal = *engine.journal;
-    BOWLINE_TRY(journal.start(shared_state_, manager_.publishing().journal_bells()));
+    BOWLINE_TRY(journal.start(shared_state_, manager_.context().agenda.journal_bells()));
     journal_ = &journal;
     const dataplane::topics::LogShape& shape = wanted.settings.shape;
     if (wanted.delivers_synced) {
@@ -138,7 +138,7 @@ Result<topics::Topic*> Topics::publish_journaled(detail::EngineState& engine, Wa
 }
 
 std::optional<topics::SharedLog> Topics::own_log(protocol::topics::TopicId id, std::uint64_t epoch) {
-    const topics::Topic* const own = manager_.publishing().at(id);
+    const topics::Topic* const own = manager_.publishing().table.at(id);
     if (own == nullptr || own->epoch != epoch) {
         return std::nullopt;
     }

@@ -41,7 +41,7 @@ replicas::Replication& Topics::use_replication(detail::EngineState& engine) {
              .ask_store = [this](replicas::StoreRequest request) { store_->ask(std::move(request)); },
              .entropy = [] { return os::entropy(); },
              .wall_ns = [] { return os::unix_time_ns(); },
-             .log = manager_.guard().hooks.log});
+             .log = manager_.context().guard.hooks.log});
     }
     return *manager_.replication();
 }
@@ -49,7 +49,7 @@ replicas::Replication& Topics::use_replication(detail::EngineState& engine) {
 Result<void> Topics::start_replicas(detail::EngineState& engine) {
     const Config& config = engine.config;
     replicas::Replication& replication = use_replication(engine);
-    BOWLINE_TRY(engine.journal->start(shared_state_, manager_.publishing().journal_bells()));
+    BOWLINE_TRY(engine.journal->start(shared_state_, manager_.context().agenda.journal_bells()));
     journal_ = engine.journal.get();
     store_ = std::make_shared<StoreThread>(
         config.views == Config::Views::etcd ? make_etcd_store(with_files_in(starting_directory(), config))
@@ -60,7 +60,7 @@ Result<void> Topics::start_replicas(detail::EngineState& engine) {
         },
         engine.cpus_at_start);
     for (ReplicaList& list : own_replica_lists(config)) {
-        if (!manager_.guard().rules().may_publish(config.name, list.topic)) {
+        if (!manager_.context().guard.rules().may_publish(config.name, list.topic)) {
             return Error{
                 Error::Kind::configuration,
                 fmt::format(
@@ -78,7 +78,7 @@ Result<void> Topics::start_replicas(detail::EngineState& engine) {
         if (!opened) {
             return error_of(opened.fault());
         }
-        const std::lock_guard lock(manager_.lock());
+        const std::lock_guard lock(manager_.context().lock);
         replication.add_replica(clock_.now(),
                                 {.topic = std::move(list.topic),
                                  .replicas = std::move(list.replicas),
@@ -98,14 +98,14 @@ Result<topics::Topic*> Topics::add_submissions(detail::EngineState& engine, Want
     replicas::Replication& replication = use_replication(engine);
     topics::Topic& log =
         manager_.publish(clock_.now(), std::move(wanted.name), std::move(wanted.settings), memories[0].bytes, 0);
-    const std::lock_guard lock(manager_.lock());
+    const std::lock_guard lock(manager_.context().lock);
     replication.add_submitter(log);
     return &log;
 }
 
 void Topics::give_up_submissions() {
     if (replicas::Replication* const replication = manager_.replication()) {
-        const std::lock_guard lock(manager_.lock());
+        const std::lock_guard lock(manager_.context().lock);
         replication->give_up();
     }
 }
@@ -118,7 +118,7 @@ void Topics::end_replicas() {
 }
 
 replicas::Figures Topics::replication_figures() const {
-    const std::lock_guard lock(manager_.lock());
+    const std::lock_guard lock(manager_.context().lock);
     return manager_.replication() != nullptr ? manager_.replication()->figures() : replicas::Figures();
 }
 

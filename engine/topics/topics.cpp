@@ -89,10 +89,10 @@ Topics::Topics(const Setup& setup, std::unique_ptr<OwnLogs> logs, os::Descriptor
       name_of_(setup.name_of),
       between_turns_(setup.between_turns) {
     manager_.set_clock(topics::ExactClock([this] { return clock_.now(); }));
-    manager_.publishing().hooks = {.wake_journal = [this] { journal_->on_published(); },
-                                   .release = [this](const topics::Topic& topic) { release(topic); }};
-    manager_.set_permission_hooks(
-        {.log = setup.log, .restrict_log = [this](const topics::Topic& topic) { follow_permissions(topic); }});
+    manager_.publishing().closer.set_hooks({.wake_journal = [this] { journal_->on_published(); },
+                                            .release = [this](const topics::Topic& topic) { release(topic); }});
+    manager_.context().guard.hooks = {
+        .log = setup.log, .restrict_log = [this](const topics::Topic& topic) { follow_permissions(topic); }};
     for (std::uint16_t worker = 0; worker < setup.spread.workers(); ++worker) {
         schedulers_.push_back(
             std::make_unique<dataplane::topics::TopicScheduler>(shared_state_, worker, setup.settings));
@@ -206,7 +206,7 @@ std::size_t Topics::take_back(detail::Batch& batch) {
 
 void Topics::end_poll(std::size_t had) {
     manager_.confirm(now_, had);
-    if (manager_.publishing().take_room()) [[unlikely]] {
+    if (manager_.publishing().subscribers.take_room()) [[unlikely]] {
         ++rooms_;
         alarm_.note_room();
         logs_->wake_readers();  // for what has left a stage
@@ -235,8 +235,8 @@ bool Topics::drain(bool is_unread) {
 }
 
 TopicCounters Topics::counters() const {
-    const topics::PermissionGuard& guard = manager_.guard();
-    TopicCounters sum{.malformed = manager_.malformed(),
+    const topics::PermissionGuard& guard = manager_.context().guard;
+    TopicCounters sum{.malformed = manager_.mailboxes().malformed(),
                       .subscriptions_denied = guard.denials(TopicItem::Kind::subscription_denied),
                       .publishers_denied = guard.denials(TopicItem::Kind::publisher_denied),
                       .subscribers_denied = guard.denials(TopicItem::Kind::subscriber_denied),

@@ -72,7 +72,7 @@ public:
         std::size_t packet_bytes_max;
         protocol::Settings settings;
         dataplane::host::Mesh* mesh;  ///< nullptr if no logs are shared; not used after the stop
-        topics::Publishing::NameOf name_of;
+        topics::NameOf name_of;
         std::span<detail::PeerState> peers;
         Poller& poller;  ///< not used after the stop
         Alarm& alarm;
@@ -237,7 +237,7 @@ private:
     std::vector<std::unique_ptr<dataplane::topics::TopicScheduler>> schedulers_;
     topics::TopicManager manager_;
     dataplane::host::Mesh* const mesh_;
-    const topics::Publishing::NameOf name_of_;
+    const topics::NameOf name_of_;
     const decltype(Setup::between_turns) between_turns_;
     std::shared_ptr<StoreThread> store_;  ///< on a replica
     /// A Message cannot grow, so the address of one of these, as its buffer, says which of the poll's runs it is in.

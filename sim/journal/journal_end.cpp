@@ -195,7 +195,7 @@ void JournalEnd::tend(Time local) {
 }
 
 void JournalEnd::replay(Time local) {
-    parts_.manager.publishing().journal_bells().is_awaited = false;
+    parts_.manager.context().agenda.journal_bells().is_awaited = false;
     const journaling::Replayer::Progress progress = journal_->replay(local, [this](dataplane::PeerIndex peer) {
         if (peer < parts_.shared_state.spread.peers()) {
             parts_.shared_state.ring_worker(peer);
@@ -236,7 +236,8 @@ Time JournalEnd::deadline(Time local) {
         }
         next = writer_ == Writer::idle ? earlier(next, appender.deadline()) : next;
     });
-    if (read_at_.is_never() && (parts_.manager.publishing().journal_bells().is_awaited || reader_wakes_at_ <= local)) {
+    if (read_at_.is_never() &&
+        (parts_.manager.context().agenda.journal_bells().is_awaited || reader_wakes_at_ <= local)) {
         read_at_ = local + parts_.machine.times().read;
     }
     return earlier(earlier(next, write_at_), read_at_.is_never() ? reader_wakes_at_ : read_at_);

@@ -53,11 +53,11 @@ void SimulatedRecorder::open(Time local) {
     for (const auto& [name, epoch, next] : recorder_->positions()) {
         interest_.positions.push_back({name.publisher, name.topic, epoch, next});
     }
-    parts_.manager.ask_for_epochs();
+    parts_.manager.subscribing().opener.ask_for_epochs();
     subscription_ = parts_.manager.subscribe(local, interest_);
-    parts_.manager.hold_until_stored(subscription_);
+    parts_.manager.subscribing().progress.hold_until_stored(subscription_);
     parts_.oracle.on_subscribe(parts_.node, subscription_,
-                               parts_.manager.subscribing().subscriptions().at(subscription_).first);
+                               parts_.manager.subscribing().subscriptions.all().at(subscription_));
 }
 
 void SimulatedRecorder::turn(Time local) {
@@ -88,7 +88,7 @@ void SimulatedRecorder::on_item(const std::string& publisher, const topics::Feed
         recorder_->on_gap(source, item.second + 1);
     } else if (item.kind == Kind::started) {
         std::vector<journal::Epoch> epochs;
-        for (const auto& [epoch, first] : feed.epochs) {
+        for (const auto& [epoch, first] : feed.opening.epochs.list()) {
             epochs.push_back({.id = epoch, .first = first});
         }
         parts_.machine.recording().on_started({std::string(feed.name), publisher}, item.number);
@@ -101,7 +101,7 @@ void SimulatedRecorder::mark_stored() {
         const topics::Position position{stored.name.publisher, stored.name.topic, stored.epoch, stored.next};
         parts_.machine.recording().on_stored(stored);
         parts_.oracle.on_stored(parts_.node, position);
-        parts_.manager.mark_stored(subscription_, position);
+        parts_.manager.subscribing().progress.mark_stored(subscription_, position);
     }
 }
 

@@ -54,7 +54,7 @@ std::string CopyOracle::check_permission(NodeId node, Copy& copy, bool leads) co
     const auto allows_it = [&](const auto& other) {
         const TopicEnd* const end = world_.ends[other.first];
         return (other.first == node) == leads &&
-               (end == nullptr || end->manager().guard().rules().may_publish(world_.names[node], topic_));
+               (end == nullptr || end->manager().context().guard.rules().may_publish(world_.names[node], topic_));
     };
     copy.ceiling =
         std::ranges::any_of(copies_, allows_it) ? std::nullopt : std::optional(copy.ceiling.value_or(highest_next_));

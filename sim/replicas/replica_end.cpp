@@ -174,7 +174,7 @@ void ReplicaEnd::check_replica(const std::string& topic, Watching& watching) {
             expect(topic, shown.writer.find_slot(key) ? "" : fmt::format("it has no initial value for key {}", key));
         }
     };
-    for (const topics::Topic* const shown : parts_.manager.publishing().topics()) {
+    for (const topics::Topic* const shown : parts_.manager.publishing().table.topics()) {
         if (shown->name != topic || shown->settings.role != topics::Role::replicated) {
             continue;
         }
@@ -183,7 +183,7 @@ void ReplicaEnd::check_replica(const std::string& topic, Watching& watching) {
             watching.reader.read(shown->writer.view(), {.first = shown->journal->first});
             watching.is_offered = false;
         }
-        if (!shown->is_withheld && !std::exchange(watching.is_offered, true) && !oracle.was_damaged &&
+        if (!shown->replica.is_withheld && !std::exchange(watching.is_offered, true) && !oracle.was_damaged &&
             !oracle.was_forced) {
             check_keys(*shown);
         }
@@ -208,7 +208,7 @@ bool ReplicaEnd::handle(const topics::Item& item) {
     }
     if (item.label < topics::kOwnLabel) {
         const bool is_replicated =
-            item.label != 0 && parts_.manager.subscribing().feeds()[item.label - 1].is_replicated;
+            item.label != 0 && parts_.manager.subscribing().feeds.all()[item.label - 1].is_replicated;
         if (is_replicated && reading_.contains(topic)) {
             on_feed_item(topic, item);
         }
@@ -221,7 +221,7 @@ bool ReplicaEnd::handle(const topics::Item& item) {
         world_.oracles[topic].on_reported(name(), {item.number, item.second});
         expect(topic, is_stopping_ || world_.oracles[topic].was_forced ? "" : "submissions are reported for no reason");
     }
-    return parts_.manager.publishing().labelled(item.label)->settings.role != topics::Role::plain;
+    return parts_.manager.publishing().table.labelled(item.label)->settings.role != topics::Role::plain;
 }
 
 void ReplicaEnd::on_feed_item(const std::string& topic, const topics::Item& item) {
@@ -275,7 +275,7 @@ void ReplicaEnd::submit(Time local, bool has_room) {
                  --deed.count, due = local + deed.every) {
                 const std::optional<std::uint64_t> key =
                     deed.keys != 0 ? std::optional(deed.count % deed.keys) : std::nullopt;
-                const topics::Refusal refusal = parts_.manager.publishing().make_room(*it.log, deed.size, key);
+                const topics::Refusal refusal = parts_.manager.publishing().writer.make_room(*it.log, deed.size, key);
                 if (refusal != topics::Refusal::none) {
                     it.is_held = refusal == topics::Refusal::held;
                     deed.count = it.is_held ? deed.count : 0;
@@ -284,7 +284,7 @@ void ReplicaEnd::submit(Time local, bool has_room) {
                 fill_content(oracle.on_accepted(name(), process_, it.log->writer.next_number(), deed.size),
                              {it.log->writer.message_of(protocol::topics::RecordWord::of(deed.size, key.has_value())),
                               deed.size});
-                parts_.manager.publishing().commit(*it.log, deed.size, key);
+                parts_.manager.publishing().writer.commit(*it.log, deed.size, key);
             }
         }
         std::erase_if(it.jobs, [this](const Job& job) { return job.deed.count == 0 || is_stopping_; });

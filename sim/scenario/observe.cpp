@@ -237,7 +237,7 @@ std::string ScenarioObserver::seen_in_topic(const Expectation& expectation, bool
     } else {
         const TopicEnd* const end = simulation_.node(expectation.node).topics();
         const topics::Topic* const topic =
-            end != nullptr ? end->manager().publishing().find(expectation.name) : nullptr;
+            end != nullptr ? end->manager().publishing().table.find(expectation.name) : nullptr;
         if (topic == nullptr) {
             good = false;
             return "no such topic";

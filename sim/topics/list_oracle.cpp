@@ -14,7 +14,7 @@ void ListOracle::on_request(const std::string& pattern) {
         if (world_.ends[publisher] == nullptr) {
             continue;
         }
-        for (const topics::Topic* const topic : world_.ends[publisher]->manager().publishing().topics()) {
+        for (const topics::Topic* const topic : world_.ends[publisher]->manager().publishing().table.topics()) {
             if (protocol::topics::matches(pattern, topic->name)) {
                 expected_.push_back({publisher, topic->id, topic->born, topic->front().writer.next_number() - 1});
             }
@@ -46,10 +46,11 @@ const char* ListOracle::owed(NodeId publisher) const {
     }
     const topics::Publishing& publishing = world_.ends[publisher]->manager().publishing();
     const auto is_missing = [&](const Expected& it) {
-        if (it.publisher != publisher || publishing.at(it.id) == nullptr || publishing.at(it.id)->born != it.born) {
+        if (it.publisher != publisher || publishing.table.at(it.id) == nullptr ||
+            publishing.table.at(it.id)->born != it.born) {
             return false;
         }
-        const topics::Topic& topic = *publishing.at(it.id);
+        const topics::Topic& topic = *publishing.table.at(it.id);
         if (permissions.was_ever_denied(publisher, node_, topic.name)) {
             return false;
         }

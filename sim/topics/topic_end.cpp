@@ -5,6 +5,7 @@
 #include <span>
 #include <stdexcept>
 
+#include "protocol/mutant.hpp"
 #include "protocol/topics/names.hpp"
 #include "sim/content.hpp"
 #include "sim/replicas/replica_end.hpp"
@@ -22,8 +23,8 @@ TopicEnd::TopicEnd(TopicWorld& world, Options options, const protocol::Settings&
                [this](dataplane::PeerIndex peer) { return std::string_view(world_.names[node_of(peer)]); }) {
     world_.ends[options_.node] = this;
     begin_with_permissions();
-    manager_.publishing().set_clock(topics::ExactClock([this] { return turn_at_; }));
-    manager_.publishing().hooks.release = [this](const topics::Topic& topic) { release(topic); };
+    manager_.publishing().table.set_clock(topics::ExactClock([this] { return turn_at_; }));
+    manager_.publishing().closer.set_hooks({.release = [this](const topics::Topic& topic) { release(topic); }});
     if (Machine* const machine = world_.machines[options_.node].get()) {
         journal_.emplace(JournalEnd::Parts{options_.node, world_.names[options_.node], world_.clock, *machine,
                                            world_.oracle, manager_, shared_state_, options_.log});
@@ -55,7 +56,7 @@ TopicEnd::Answer TopicEnd::share(dataplane::PeerIndex peer, protocol::topics::To
     const auto buffer = memory->logs.find(topic);
     const std::optional<dataplane::topics::LogView> log =
         buffer != memory->logs.end() ? dataplane::topics::LogView::of(buffer->second->bytes(), epoch) : std::nullopt;
-    const topics::Topic* const own = other == this ? manager_.publishing().at(topic) : nullptr;
+    const topics::Topic* const own = other == this ? manager_.publishing().table.at(topic) : nullptr;
     if (!log || (other == this && own == nullptr)) {
         return {};
     }
@@ -92,7 +93,7 @@ void TopicEnd::turn(Time local, bool polls) {
     if (polls && has_room_to_read() && handlers_end_ <= local) {
         poll(local);
     }
-    const bool has_room = manager_.publishing().take_room();
+    const bool has_room = manager_.publishing().subscribers.take_room();
     if (replicas_ != nullptr) {
         replicas_->submit(local, has_room);
     }
@@ -147,7 +148,7 @@ const TopicEnd::Own* TopicEnd::open(Time local, const TopicDeed& deed) {
     if (const auto found = topics_.find(deed.name); found != topics_.end()) {
         return found->second.topic->phase == topics::Topic::Phase::open ? &found->second : nullptr;
     }
-    if (!manager_.guard().rules().may_publish(world_.names[options_.node], deed.name)) {
+    if (!manager_.context().guard.rules().may_publish(world_.names[options_.node], deed.name)) {
         return nullptr;
     }
     topics::TopicSettings settings;
@@ -160,7 +161,7 @@ const TopicEnd::Own* TopicEnd::open(Time local, const TopicDeed& deed) {
     settings.subscribers_max = deed.subscribers_max;
     settings.has_timestamps = deed.has_timestamps;
     const auto buffer = std::make_shared<dataplane::LargeBuffer>(settings.shape.bytes());
-    if (buffer->bytes().empty() || !manager_.publishing().next_id()) {
+    if (buffer->bytes().empty() || !manager_.publishing().table.next_id()) {
         throw std::runtime_error("no room for the simulated topic " + deed.name);
     }
     topics::Topic* const topic = journal_ ? journal_->publish(local, deed, std::move(settings), buffer->bytes())
@@ -179,7 +180,8 @@ const TopicEnd::Own* TopicEnd::open(Time local, const TopicDeed& deed) {
 ReplicaEnd& TopicEnd::use_replicas() {
     if (replicas_ == nullptr) {
         const auto allocate = [this](std::size_t bytes) {
-            return (memory_->logs[*manager_.publishing().next_id()] = std::make_shared<dataplane::LargeBuffer>(bytes))
+            return (memory_->logs[*manager_.publishing().table.next_id()] =
+                        std::make_shared<dataplane::LargeBuffer>(bytes))
                 ->bytes();
         };
         const auto adopt = [this](const topics::Topic& topic) {
@@ -199,7 +201,7 @@ void TopicEnd::unpublish(const TopicDeed& deed) {
     if (const auto found = topics_.find(deed.name); found != topics_.end()) {
         std::erase_if(jobs_, [&](const Job& job) { return job.own.id == found->second.id; });
         world_.oracle.on_unpublish(found->second.id);
-        manager_.publishing().close(*found->second.topic);
+        manager_.publishing().table.close(*found->second.topic);
     }
 }
 
@@ -224,15 +226,15 @@ void TopicEnd::release(const topics::Topic& topic) {
 void TopicEnd::change_keys(const TopicDeed& deed) {
     const auto found = subscriptions_.find(deed.name);
     const topics::Selection* const selection =
-        found != subscriptions_.end() ? manager_.subscribing().selection_of(found->second) : nullptr;
+        found != subscriptions_.end() ? manager_.subscribing().selections.find(found->second) : nullptr;
     if (selection == nullptr || !selection->keys || !deed.key_set) {
         return;
     }
     if (deed.kind == TopicDeed::Kind::add_keys) {
         world_.oracle.on_keys_added(options_.node, found->second, *deed.key_set,
-                                    manager_.add_keys(found->second, *deed.key_set));
+                                    manager_.subscribing().add_keys(found->second, *deed.key_set));
     } else {
-        manager_.remove_keys(found->second, *deed.key_set);
+        manager_.subscribing().remove_keys(found->second, *deed.key_set);
         world_.oracle.on_keys_removed(options_.node, found->second, *deed.key_set);
     }
 }
@@ -266,7 +268,7 @@ void TopicEnd::subscribe(Time local, const TopicDeed& deed) {
         world_.oracle.on_replicated(deed.name, options_.node);
     }
     if (deed.wants_epochs) {
-        manager_.ask_for_epochs();
+        manager_.subscribing().opener.ask_for_epochs();
     }
     if (deed.resumes) {
         for (const auto& [log, position] : world_.positions[options_.node]) {
@@ -275,7 +277,7 @@ void TopicEnd::subscribe(Time local, const TopicDeed& deed) {
     }
     const std::uint64_t id = manager_.subscribe(local, interest);
     if (deed.stores_after) {
-        manager_.hold_until_stored(id);
+        manager_.subscribing().progress.hold_until_stored(id);
         store_delays_[id] = *deed.stores_after;
         interest.holds_until_stored = true;
     }
@@ -295,8 +297,8 @@ void TopicEnd::record(Time local, const TopicDeed& deed, const topics::Interest&
 }
 
 void TopicEnd::store_positions(std::uint64_t subscription) {
-    const std::string& pattern = manager_.subscribing().subscriptions().at(subscription).first.pattern;
-    const std::vector<topics::Position> positions = manager_.subscribing().positions(subscription);
+    const std::string& pattern = manager_.subscribing().subscriptions.all().at(subscription).pattern;
+    const std::vector<topics::Position> positions = manager_.subscribing().progress.positions(subscription);
     world_.oracle.on_positions(options_.node, pattern, positions);
     for (const topics::Position& position : positions) {
         if (!protocol::topics::matches(pattern, position.topic)) {
@@ -305,7 +307,7 @@ void TopicEnd::store_positions(std::uint64_t subscription) {
         world_.positions[options_.node][{position.publisher, position.topic}] = position;
         if (store_delays_.contains(subscription)) {
             world_.oracle.on_stored(options_.node, position);
-            manager_.mark_stored(subscription, position);
+            manager_.subscribing().progress.mark_stored(subscription, position);
         }
     }
 }
@@ -319,7 +321,7 @@ void TopicEnd::store_delayed_positions() {
 
 void TopicEnd::check_positions() {
     for (const auto& [pattern, id] : subscriptions_) {
-        world_.oracle.on_positions(options_.node, pattern, manager_.subscribing().positions(id));
+        world_.oracle.on_positions(options_.node, pattern, manager_.subscribing().progress.positions(id));
     }
 }
 
@@ -330,7 +332,7 @@ void TopicEnd::publish(Time local, Job& job) {
     while (job.done != deed.count && !job.is_held && job.due <= local) {
         const std::optional<std::uint64_t> key =
             deed.keys != 0 ? std::optional(job.done % deed.keys + 1) : std::nullopt;
-        const topics::Refusal refusal = manager_.publishing().make_room(topic, deed.size, key);
+        const topics::Refusal refusal = manager_.publishing().writer.make_room(topic, deed.size, key);
         if (refusal == topics::Refusal::journal_failed) {
             world_.oracle.on_final_refusal(job.own.id);
         }
@@ -343,8 +345,8 @@ void TopicEnd::publish(Time local, Job& job) {
             {.incarnation = job.own.id, .number = topic.writer.next_number()},
             {topic.writer.message_of(protocol::topics::RecordWord::of(deed.size, key.has_value())), deed.size});
         const auto stamp = static_cast<std::int64_t>(time_of_day(world_.clock.now()));
-        world_.oracle.on_publish(job.own.id, manager_.publishing().commit(topic, deed.size, key, stamp), deed.size,
-                                 key);
+        world_.oracle.on_publish(job.own.id, manager_.publishing().writer.commit(topic, deed.size, key, stamp),
+                                 deed.size, key);
         ++job.done;
         job.due = local + deed.every;
     }
@@ -365,7 +367,7 @@ void TopicEnd::wake_neighbours() const {
 void TopicEnd::poll(Time local) {
     std::size_t handled = 0;
     const bool may_pass = manager_.subscribing().needs_every_poll() && manager_.has_work();  // which moves positions
-    const bool may_release = manager_.publishing().has_journal_news();
+    const bool may_release = manager_.context().agenda.has_news();
     const std::span<const topics::Item> items = manager_.collect(local, options_.read_limit);
     for (const auto& [name, own] : topics_) {
         world_.oracle.on_shown(own.id);
@@ -379,8 +381,8 @@ void TopicEnd::poll(Time local) {
     }
     // As a handler sees them. To save time, only if a feed has begun a new epoch or has an event.
     const std::uint64_t serial_before = newest_serial_;
-    for (const topics::Feed& feed : manager_.subscribing().feeds()) {
-        newest_serial_ = std::max(newest_serial_, feed.serial);
+    for (const topics::Feed& feed : manager_.subscribing().feeds.all()) {
+        newest_serial_ = std::max(newest_serial_, feed.opening.serial);
     }
     if (newest_serial_ != serial_before || !std::ranges::all_of(items, &topics::Item::is_message)) {
         check_positions();
@@ -393,6 +395,9 @@ void TopicEnd::poll(Time local) {
         }
     }
     manager_.confirm(local, handled);
+    if (!protocol::any_mutant()) {  // otherwise the oracle has to notice the fault
+        manager_.check_invariants();
+    }
     handlers_end_ = local + handler_time_ * static_cast<std::int64_t>(handled);
     if (handled != 0 || manager_.subscribing().needs_every_poll()) {
         check_positions();
@@ -406,7 +411,7 @@ void TopicEnd::poll(Time local) {
 
 void TopicEnd::handle(const topics::Item& item) {
     const topics::Feed* const feed = item.label != 0 && item.label < topics::kOwnLabel
-                                         ? &manager_.subscribing().feeds().at(item.label - 1)
+                                         ? &manager_.subscribing().feeds.all().at(item.label - 1)
                                          : nullptr;
     if (feed != nullptr && feed->is_replicated && world_.oracle.wants(options_.node, feed->name)) {
         world_.oracle.on_replicated_item(options_.node, *feed, item);
@@ -416,10 +421,11 @@ void TopicEnd::handle(const topics::Item& item) {
                item.kind == topics::Item::Kind::publisher_denied) {
         world_.oracle.on_denied(options_.node, node_of(item.peer), std::string(manager_.name_of(item.label)), item);
     } else if (item.label < topics::kOwnLabel) {
-        world_.oracle.on_item(options_.node, node_of(item.peer), manager_.subscribing().feeds().at(item.label - 1),
+        world_.oracle.on_item(options_.node, node_of(item.peer), manager_.subscribing().feeds.all().at(item.label - 1),
                               item);
         if (recorder_) {
-            recorder_->on_item(world_.names[node_of(item.peer)], manager_.subscribing().feeds()[item.label - 1], item);
+            recorder_->on_item(world_.names[node_of(item.peer)], manager_.subscribing().feeds.all()[item.label - 1],
+                               item);
         }
     } else if (item.kind >= topics::Item::Kind::journal_full && item.kind <= topics::Item::Kind::journal_failed) {
         world_.oracle.on_journal_event(logs_.at(item.label), item);

@@ -14,8 +14,8 @@
 namespace bowline::sim {
 
 void TopicEnd::begin_with_permissions() {
-    manager_.set_permission_hooks(
-        {.log = options_.log, .restrict_log = [this](const topics::Topic& topic) { restrict_log(topic); }});
+    manager_.context().guard.hooks = {.log = options_.log,
+                                      .restrict_log = [this](const topics::Topic& topic) { restrict_log(topic); }};
     if (const PermissionOracle::Rules& rules = world_.oracle.permissions().rules(options_.node); !rules.empty()) {
         manager_.set_permissions(protocol::topics::Permissions(rules));
         manager_.apply_permissions({});
@@ -31,9 +31,9 @@ void TopicEnd::permit(Time local, const TopicDeed& deed) {
 }
 
 TopicEnd::Answer TopicEnd::lend(NodeId reader, protocol::topics::TopicId topic, std::uint64_t epoch) {
-    const topics::Topic* const own = manager_.publishing().at(topic);
+    const topics::Topic* const own = manager_.publishing().table.at(topic);
     const auto peer = static_cast<dataplane::PeerIndex>(reader < options_.node ? reader : reader - 1);
-    if (own == nullptr || own->epoch != epoch || !manager_.may_subscribe(peer, own->name)) {
+    if (own == nullptr || own->epoch != epoch || !manager_.publishing().offers.may_subscribe(peer, own->name)) {
         return {};
     }
     LentLog& lent = lent_.try_emplace(topic, own->writer.view()).first->second;
@@ -46,8 +46,8 @@ TopicEnd::Answer TopicEnd::lend(NodeId reader, protocol::topics::TopicId topic, 
 
 void TopicEnd::restrict_log(const topics::Topic& topic) {
     const auto may_read = [&](NodeId reader) {
-        return manager_.may_subscribe(static_cast<dataplane::PeerIndex>(reader < options_.node ? reader : reader - 1),
-                                      topic.name);
+        return manager_.publishing().offers.may_subscribe(
+            static_cast<dataplane::PeerIndex>(reader < options_.node ? reader : reader - 1), topic.name);
     };
     if (const auto lent = lent_.find(topic.id);
         lent != lent_.end() && !std::ranges::all_of(lent->second.borrowers, may_read)) {
@@ -61,7 +61,7 @@ void TopicEnd::show_what_is_exposed() {
         return;
     }
     for (auto& [id, lent] : lent_) {
-        const topics::Topic* const topic = manager_.publishing().at(id);
+        const topics::Topic* const topic = manager_.publishing().table.at(id);
         if (topic != nullptr && topic->settings.role != topics::Role::plain) {
             lent.update(topic->writer.view());
         }

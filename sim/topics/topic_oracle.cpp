@@ -265,10 +265,10 @@ void TopicOracle::on_replicated_item(NodeId node, const topics::Feed& feed, cons
         protocol::topics::stamp_of(item.bytes - protocol::topics::RecordWord::of(0, is_keyed).message_offset())
             .value_or(0);
     if (read.messages.empty() && sent_ns < subscription.interest.since.value_or(0) &&
-        feed.from == protocol::topics::kFromTime) {
+        feed.opening.from == protocol::topics::kFromTime) {
         fail(node, fmt::format("in {}, it starts at {}, which is older than it asks", feed.name, item.number));
     }
-    if (read.messages.empty() && feed.is_from_now && !feed.wants_latest &&
+    if (read.messages.empty() && feed.opening.is_from_now && !feed.opening.wants_latest &&
         std::cmp_less(sent_ns, time_of_day(read.earliest))) {
         fail(node, fmt::format("in {}, it starts at {}, which is older than its subscription", feed.name, item.number));
     }
@@ -311,7 +311,8 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
                 ? "it starts again"
             : item.second != feed.epoch ? "it starts with another epoch"
                                         : check_start(node, log, reading, item);
-        if (wrong.empty() && !feed.epochs.empty() && !is_epoch_list_of(log, feed.epochs)) {
+        if (wrong.empty() && !feed.opening.epochs.list().empty() &&
+            !is_epoch_list_of(log, feed.opening.epochs.list())) {
             wrong = "it is told other epochs than the journal has";
         }
         reading.rewound.clear();
@@ -327,10 +328,10 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
         reading.version_owed = 0;
         reading.newest.clear();
         std::ranges::for_each(reading.added_at, [](auto& added) { added.second = 0; });
-        reading.wants_latest = feed.wants_latest;
-        reading.has_snapshot = feed.snapshot_end != 0;
-        reading.remembers_epochs = feed.remembers_epochs;
-        reading.wants_replay = feed.wants_replay && log.journal;
+        reading.wants_latest = feed.opening.wants_latest;
+        reading.has_snapshot = feed.values.snapshot_end != 0;
+        reading.remembers_epochs = feed.opening.epochs.is_remembered();
+        reading.wants_replay = feed.opening.wants_replay && log.journal;
     } else if (!reading.is_open || reading.epoch != feed.epoch) {
         wrong = fmt::format("number {} comes before a start", item.number);
     } else if (item.kind >= Item::Kind::ended) {

@@ -98,10 +98,10 @@ public:
         manager_.subscribe(pair_.tick(), {.pattern = pattern, .from_first = true, .positions = {}});
     }
     void send(topics::Topic& topic, std::span<const std::byte> bytes) {
-        if (manager_.publishing().make_room(topic, bytes.size(), std::nullopt) == topics::Refusal::none) {
+        if (manager_.publishing().writer.make_room(topic, bytes.size(), std::nullopt) == topics::Refusal::none) {
             std::memcpy(topic.writer.message_of(protocol::topics::RecordWord::of(bytes.size(), false)), bytes.data(),
                         bytes.size());
-            manager_.publishing().commit(topic, bytes.size(), std::nullopt);
+            manager_.publishing().writer.commit(topic, bytes.size(), std::nullopt);
         }
     }
 

@@ -69,7 +69,7 @@ dataplane::multicast::Setup two_lines() {
 class TopicScript {
 public:
     explicit TopicScript(std::optional<dataplane::multicast::Setup> groups = std::nullopt) : node_(std::move(groups)) {
-        node_.manager.ask_for_epochs();
+        node_.manager.subscribing().opener.ask_for_epochs();
         node_.poll();
     }
 
@@ -84,9 +84,9 @@ public:
         listen();
         node_.now = node_.now + protocol::Duration::ms(30);
         poll();
-        const topics::TopicManager::Figures figures = node_.manager.figures();
-        BOWLINE_CHECK(figures.read.at(0).way == dataplane::multicast::Way::multicast);
-        BOWLINE_CHECK(figures.published.at(0).subscribers.at(0).way == dataplane::multicast::Way::multicast);
+        const topics::Figures figures = topics::figures_of(node_.manager);
+        BOWLINE_CHECK(figures.feeds.at(0).way == "multicast");
+        BOWLINE_CHECK(figures.published.at(0).subscribers.at(0).way == "multicast");
     }
 
     void cast_step(Input& input) {
@@ -251,8 +251,8 @@ private:
     void join(std::uint8_t first) {
         node_.receive({.kind = FrameKind::offer, .a = 7, .bytes = std::as_bytes(std::span(std::string_view("md")))});
         poll();
-        if (const auto& feeds = node_.manager.subscribing().feeds(); !feeds.empty()) {
-            node_.receive({.kind = FrameKind::start, .a = feeds.front().serial, .b = first});
+        if (const auto& feeds = node_.manager.subscribing().feeds.all(); !feeds.empty()) {
+            node_.receive({.kind = FrameKind::start, .a = feeds.front().opening.serial, .b = first});
         }
     }
 
@@ -284,8 +284,9 @@ private:
         const std::size_t size = input.u8() * 4U;
         const std::optional<std::uint64_t> key = size % 8 != 0 ? std::optional(input.u8()) : std::nullopt;
         for (unsigned count = input.u8();
-             count > 0 && node_.manager.publishing().make_room(own_, size, key) == topics::Refusal::none; --count) {
-            node_.manager.publishing().commit(own_, size, key);
+             count > 0 && node_.manager.publishing().writer.make_room(own_, size, key) == topics::Refusal::none;
+             --count) {
+            node_.manager.publishing().writer.commit(own_, size, key);
         }
     }
 

@@ -91,6 +91,7 @@ public:
             const std::span<const Item> items = manager.collect(now, SIZE_MAX);
             all.insert(all.end(), items.begin(), items.end());
             manager.confirm(now, items.size());
+            manager.check_invariants();
             send();
         }
         return all;

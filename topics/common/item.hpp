@@ -73,7 +73,7 @@ struct Item {
     Label label = 0;
     PeerIndex peer = 0;
     Kind kind = Kind::message;
-    bool is_selected = false;  ///< see Subscribing::select_items()
+    bool is_selected = false;  ///< see Selector::select_items()
     std::uint32_t count = 1;
 };
 

@@ -66,7 +66,7 @@ journal::Outcome<std::unique_ptr<Journal::Opened>> Journal::open(topics::TopicMa
         epochs.push_back({epoch.id, epoch.first});
     }
     log->link =
-        std::make_unique<topics::JournalLink>(manager.publishing().journal_bells(), std::move(epochs),
+        std::make_unique<topics::JournalLink>(manager.context().agenda.journal_bells(), std::move(epochs),
                                               log->writer->end(), settings_.skips_when_full && !delivers_synced);
     return log;
 }

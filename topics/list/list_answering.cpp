@@ -25,7 +25,7 @@ protocol::wire::JournalState listed_state_of(JournalLink::State state) {
 
 bool ListAnswering::is_shown(PeerIndex peer, const Answer& answer, const Topic& topic) const {
     return protocol::topics::matches(answer.pattern, topic.name) &&
-           (publishing_.may_subscribe(peer, topic.name) || protocol::mutated(protocol::Mutant::r29_names_listed));
+           (offers_.may_subscribe(peer, topic.name) || protocol::mutated(protocol::Mutant::r29_names_listed));
 }
 
 bool ListAnswering::on_request(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame) {
@@ -33,13 +33,13 @@ bool ListAnswering::on_request(protocol::Time now, PeerIndex peer, const protoco
     if (pattern && !is_stopping_) {
         drop(peer);
         answers_.emplace(peer, Answer{.serial = frame.a,
-                                      .pattern = std::pmr::string(*pattern, memory_),
+                                      .pattern = std::pmr::string(*pattern, node_.memory),
                                       .topic = 0,
                                       .label = 0,
                                       .next_subscriber = std::nullopt,
                                       .moved_at = now,
                                       .place = queue_.emplace(now, peer)});
-        publishing_.advance_deadline(now);
+        node_.agenda.advance(Task::lists, now);
     }
     return pattern.has_value();
 }
@@ -62,20 +62,20 @@ void ListAnswering::serve(protocol::Time now) {
         continue_answer(now, queue_.begin()->second);
     }
     if (!queue_.empty()) {
-        publishing_.advance_deadline(queue_.begin()->first);
+        node_.agenda.advance(Task::lists, queue_.begin()->first);
     }
 }
 
 void ListAnswering::continue_answer(protocol::Time now, PeerIndex peer) {
     Answer& answer = answers_.at(peer);
     protocol::Time due = now;
-    if (outbox_.backlog(peer) != 0) {
+    if (node_.outbox.backlog(peer) != 0) {
         due = now + std::clamp(now - answer.moved_at, kListPauseMin, kListPauseMax);
     } else {
         answer.moved_at = now;
         for (std::size_t steps = 0; steps < kStepsPerPoll; ++steps) {
-            if (answer.topic == publishing_.ids_used()) {
-                outbox_.send(peer, {.kind = protocol::topics::FrameKind::list_end, .a = answer.serial});
+            if (answer.topic == table_.ids_used()) {
+                node_.outbox.send(peer, {.kind = protocol::topics::FrameKind::list_end, .a = answer.serial});
                 return drop(peer);
             }
             step(now, peer, answer);
@@ -88,7 +88,7 @@ void ListAnswering::continue_answer(protocol::Time now, PeerIndex peer) {
 
 /// Subscribers may come and go between two steps.
 void ListAnswering::step(protocol::Time now, PeerIndex peer, Answer& answer) {
-    const Topic* const found = publishing_.at(answer.topic);
+    const Topic* const found = table_.at(answer.topic);
     if (found == nullptr || (answer.next_subscriber && found->label != answer.label)) {  // it has been closed
         answer.next_subscriber.reset();
         ++answer.topic;
@@ -120,19 +120,19 @@ void ListAnswering::send_topic(protocol::Time now, PeerIndex peer, const Answer&
         .age_ns = static_cast<std::uint64_t>(std::max<std::int64_t>((now - topic.born).ns(), 0)),
         .oldest = topic.writer.view().oldest_number(),
         .is_replicated = topic.settings.role == Role::replicated,
-        .leads = topic.leader_epoch != 0};
+        .leads = topic.replica.leader_epoch != 0};
     if (const JournalLink* const journal = topic.journal) {
         figures.oldest = std::min(figures.oldest, journal->oldest.load());
         figures.synced = std::min(figures.sent, journal->synced.load());
         figures.journal_bytes = journal->file_bytes;
         figures.journal = listed_state_of(journal->state);
     }
-    outbox_.send(
+    node_.outbox.send(
         peer,
         {.kind = protocol::topics::FrameKind::list_topic, .topic = topic.id, .a = answer.serial, .b = topic.epoch},
         topic.name);
     const protocol::wire::ListFrame frame = protocol::wire::encode_topic_figures(answer.serial, topic.id, figures);
-    outbox_.send(peer, frame.header, frame.bytes());
+    node_.outbox.send(peer, frame.header, frame.bytes());
 }
 
 void ListAnswering::send_subscriber(PeerIndex peer, const Answer& answer, const Topic& topic, PeerIndex reader) {
@@ -144,14 +144,14 @@ void ListAnswering::send_subscriber(PeerIndex peer, const Answer& answer, const 
     const std::uint64_t handled = subscriber.handled;
     const protocol::wire::ListFrame frame = protocol::wire::encode_subscriber_figures(
         answer.serial, topic.id,
-        {.name = std::pmr::string(name_of_(reader), memory_),
+        {.name = std::pmr::string(node_.name_of(reader), node_.memory),
          .handled = handled,
          .lag = sent - std::min(sent, handled),
          .is_up = subscriber.is_up,
          .holds = subscriber.holds,
          .blocks = subscriber.blocks,
          .replays = topic.journal != nullptr && topic.journal->is_replaying(reader)});
-    outbox_.send(peer, frame.header, frame.bytes());
+    node_.outbox.send(peer, frame.header, frame.bytes());
 }
 
 }  // namespace bowline::topics

@@ -10,31 +10,28 @@
 
 #include "protocol/time.hpp"
 #include "protocol/topics/frames.hpp"
-#include "topics/common/outbox.hpp"
-#include "topics/publish/publishing.hpp"
+#include "topics/publish/offers.hpp"
 
 namespace bowline::topics {
 
 /// Answers the peers that ask for a list of this node's topics (PROTOCOL.md §12.8).
 ///
 /// An answer is a position in the list of topics, and each poll moves one answer on by a few steps. A peer has at most
-/// one answer in progress, which pauses while the peer takes no frames. The work is timed by Publishing's deadline, so
+/// one answer in progress, which pauses while the peer takes no frames. It runs as Task::lists, so
 /// a poll does nothing for it unless somebody has asked. Thread: the application's. Pure.
 class ListAnswering {
 public:
     /// A step looks at one topic or one subscriber, and sends at most two frames.
     static constexpr std::size_t kStepsPerPoll = 16;
 
-    /// Whatever a peer makes it keep is allocated from `memory`.
-    ListAnswering(Outbox& outbox, Publishing& publishing, Publishing::NameOf name_of, std::pmr::memory_resource* memory)
-        : outbox_(outbox), publishing_(publishing), name_of_(std::move(name_of)), memory_(memory) {}
+    ListAnswering(TopicContext& node, const TopicTable& table, const Offers& offers)
+        : node_(node), table_(table), offers_(offers) {}
 
     /// Takes a `list` frame, which replaces the peer's earlier request. False if it is malformed.
     bool on_request(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);
     void on_new_stream(PeerIndex peer) { drop(peer); }
     /// Answers nobody any more, so that no peer can delay the stop by asking.
     void begin_stop();
-    /// Call after each Publishing::on_deadline().
     void serve(protocol::Time now);
 
 private:
@@ -57,12 +54,11 @@ private:
     void send_topic(protocol::Time now, PeerIndex peer, const Answer& answer, const Topic& topic);
     void send_subscriber(PeerIndex peer, const Answer& answer, const Topic& topic, PeerIndex reader);
 
-    Outbox& outbox_;
-    Publishing& publishing_;
-    Publishing::NameOf name_of_;
-    std::pmr::memory_resource* memory_;
-    std::pmr::map<PeerIndex, Answer> answers_{memory_};
-    Queue queue_{memory_};  ///< when each of them is due
+    TopicContext& node_;
+    const TopicTable& table_;
+    const Offers& offers_;
+    std::pmr::map<PeerIndex, Answer> answers_{node_.memory};
+    Queue queue_{node_.memory};  ///< when each of them is due
     bool is_stopping_ = false;
 };
 

@@ -21,6 +21,7 @@
 #include "topics/common/item.hpp"
 #include "topics/common/journal_link.hpp"
 #include "topics/publish/early_times.hpp"
+#include "topics/publish/send_gate.hpp"
 
 namespace bowline::topics {
 
@@ -91,6 +92,28 @@ struct Topic {
         closed,    ///< its log must not be used
     };
 
+    /// The peers that it remembers besides its subscribers.
+    struct Peers {
+        explicit Peers(std::pmr::memory_resource* memory)
+            : refused(memory), denied(memory), declined(memory), unaware(memory) {}
+
+        std::pmr::set<PeerIndex> refused;             ///< they are offered the topic again when there is room
+        std::pmr::map<PeerIndex, DeniedPeer> denied;  ///< by this node's rules
+        std::pmr::set<PeerIndex> declined;  ///< their own rules keep them from reading, and that has been reported
+        std::pmr::set<PeerIndex> unaware;   ///< they have not acknowledged its end, or that its replica stops
+    };
+    struct Closing {
+        protocol::Time gone_at;  ///< at the latest, once it is ending
+        std::uint64_t last = 0;  ///< its last number, once it is not open
+    };
+    /// Only replicas and submitters change these.
+    struct OfReplica {
+        bool is_withheld = false;        ///< a replicated topic is not offered yet, or submissions are not accepted yet
+        bool has_heir = false;           ///< this node is stopping, and another replica goes on serving the subscribers
+        bool has_slotless_keys = false;  ///< it has had a message with a key for which there was no room
+        std::uint64_t leader_epoch = 0;  ///< in which this node leads it; 0: it does not
+    };
+
     Topic(protocol::topics::TopicId number, Label own_label, std::string called, TopicSettings wanted,
           std::span<std::byte> memory, std::uint64_t log_epoch, protocol::Time now, JournalLink* link = nullptr,
           std::pmr::memory_resource* records = std::pmr::new_delete_resource())
@@ -100,8 +123,8 @@ struct Topic {
               wanted.shape.message_max() - (wanted.has_timestamps ? protocol::topics::RecordWord::kStampBytes : 0))),
           keyed_message_max(wanted.shape.keyed_message_max -
                             (wanted.has_timestamps ? protocol::topics::RecordWord::kStampBytes : 0)),
-          unstamped_below(wanted.has_timestamps ? 0 : message_max + 1),
           is_stamped(wanted.has_timestamps),
+          gate(is_stamped ? 0 : message_max + 1),
           id(number),
           label(own_label),
           name(std::move(called)),
@@ -109,11 +132,8 @@ struct Topic {
           epoch(log_epoch),
           born(now),
           subscribers(records),
-          refused(records),
+          peers(records),
           journal(link),
-          denied(records),
-          declined(records),
-          unaware(records),
           early_times(records) {}
 
     /// The topic to which the application sends: this one, or its stage.
@@ -127,42 +147,14 @@ struct Topic {
     [[nodiscard]] bool is_private() const { return settings.role >= Role::replica_log; }
     /// Whether a key that has no slot may have had a message all the same.
     [[nodiscard]] bool may_lack_values() const {
-        return has_slotless_keys || (journal != nullptr && journal->first > 1 && !journal->has_restored_values);
+        return replica.has_slotless_keys || (journal != nullptr && journal->first > 1 && !journal->has_restored_values);
     }
-    void set_active(bool active) {
-        is_active = skips_activation = active;
-        takes_plain_sends = active && unstamped_below != 0 && !refuses_owner;
-    }
-    /// Makes the next send take the slow path, which sets `timed_number` and `timed_at`. So other sends pay nothing.
-    /// Only for a topic without timestamps.
-    void time_next_send() {
-        timed_number = 0;
-        unstamped_below = 0;
-        takes_plain_sends = false;
-    }
-    [[nodiscard]] bool times_next_send() const { return unstamped_below == 0 && !is_stamped; }
-    void begin_timing(protocol::Time now) {
-        timed_number = writer.next_number();
-        timed_at = now;
-        unstamped_below = message_max + 1;
-        set_active(is_active);
-    }
-    /// The next message goes through Publishing::activate(), which marks its time.
-    void mark_next_send() { skips_activation = takes_plain_sends = false; }
 
     dataplane::topics::TopicWriter writer;
     const std::size_t message_max;
     const std::size_t keyed_message_max;
-    std::size_t unstamped_below;     ///< a shorter message is allowed, and needs neither a timestamp nor timing
-    bool is_active = false;          ///< see dataplane::topics::ActivityRing
-    bool skips_activation = false;   ///< it is active, and its next message needs no mark
-    bool takes_plain_sends = false;  ///< a send has nothing to do but copy and commit
     const bool is_stamped;
-    bool refuses_owner = false;      ///< the application has closed it, but Senders may still have messages queued
-    bool is_sealed = false;          ///< it takes no message from anybody
-    bool is_withheld = false;        ///< a replicated topic is not offered yet, or submissions are not accepted yet
-    bool has_heir = false;           ///< this node is stopping, and another replica goes on serving the subscribers
-    bool has_slotless_keys = false;  ///< it has had a message with a key for which there was no room
+    SendGate gate;
     Phase phase = Phase::open;
     const protocol::topics::TopicId id;
     const Label label;
@@ -170,21 +162,13 @@ struct Topic {
     const TopicSettings settings;
     const std::uint64_t epoch;
     const protocol::Time born;
-    std::uint64_t next_at_last_look = 0;
-    std::atomic<std::uint64_t> back_pressured{0};  ///< refused sends
     std::pmr::map<PeerIndex, Subscriber> subscribers;
-    std::pmr::set<PeerIndex> refused;  ///< they are offered the topic again when there is room
+    Peers peers;
     JournalLink* const journal;
     const std::atomic<std::uint64_t>* taken = nullptr;  ///< no later message may be dropped; nullptr: any may
     std::unique_ptr<Stage> stage;
-    std::pmr::map<PeerIndex, DeniedPeer> denied;  ///< by this node's rules
-    std::pmr::set<PeerIndex> declined;  ///< their own rules keep them from reading, and that has been reported
-    std::pmr::set<PeerIndex> unaware;   ///< they have not acknowledged its end, or that its replica stops
-    protocol::Time gone_at;             ///< at the latest, once it is ending
-    std::uint64_t last = 0;             ///< its last number, once it is not open
-    std::uint64_t leader_epoch = 0;     ///< in which this node leads it; 0: it does not
-    std::uint64_t timed_number = 0;     ///< the message that was sent at `timed_at`; 0: none
-    protocol::Time timed_at;
+    Closing closing;
+    OfReplica replica;
     EarlyTimes early_times;  ///< only of Role::plain
 };
 
@@ -195,7 +179,7 @@ struct Stage {
         : topic(shown.id, shown.label, shown.name, shown.settings, memory, shown.epoch, shown.born, shown.journal),
           cursor(topic.writer.view()),
           released(cursor.number() - 1) {
-        topic.set_active(true);  // nobody is to be told of it
+        topic.gate.set_active(true);  // nobody is to be told of it
         topic.taken = &released;
     }
 

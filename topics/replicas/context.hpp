@@ -37,7 +37,7 @@ struct ReplicaSettings {
 
 /// What replication needs from outside.
 struct Host {
-    /// Zeros for the node's next topic; empty if there is no memory. They last until Publishing::Hooks::release.
+    /// Zeros for the node's next topic; empty if there is no memory. They last until Closer::Hooks::release.
     std::function<std::span<std::byte>(const std::string& name, const topics::TopicSettings& settings)> allocate;
     /// That topic has been made.
     std::function<void(topics::Topic&)> adopt;
@@ -76,7 +76,7 @@ struct Context {
         }
     }
     /// Has the next poll, or the rest of this one, call Replication::serve().
-    void serve_by(Time time) const { publishing.advance_deadline(time); }
+    void serve_by(Time time) const { agenda.advance(Task::replication, time); }
     void tell(topics::Item::Kind kind, topics::Label label, std::uint64_t first, std::uint64_t second) const {
         items.push_back({.number = first, .second = second, .label = label, .peer = self(), .kind = kind});
     }
@@ -92,8 +92,9 @@ struct Context {
     topics::Publishing& publishing;
     topics::PermissionGuard& guard;
     std::vector<topics::Item>& items;
-    const topics::Publishing::NameOf& name_of;
+    const topics::NameOf& name_of;
     const topics::ExactClock& clock;
+    topics::Agenda& agenda;
     std::vector<bool> is_up;  ///< by peer
 };
 

@@ -53,14 +53,14 @@ void Replication::answer(StoreAnswer answer) {
     const std::lock_guard lock(mail_mutex_);
     answers_.push_back(std::move(answer));
     has_mail_ = true;
-    node_.publishing.journal_bells().has_news = true;
+    node_.agenda.journal_bells().has_news = true;
 }
 
 void Replication::order(std::shared_ptr<Order> order) {
     const std::lock_guard lock(mail_mutex_);
     orders_.push_back(std::move(order));
     has_mail_ = true;
-    node_.publishing.journal_bells().has_news = true;
+    node_.agenda.journal_bells().has_news = true;
 }
 
 void Replication::take_mail(Time now) {

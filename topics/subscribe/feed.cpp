@@ -1,66 +1,12 @@
 #include "topics/subscribe/feed.hpp"
 
-#include <algorithm>
-
+#include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
-#include "protocol/topics/records.hpp"
-#include "topics/publish/values_doubt.hpp"
 
 namespace bowline::topics {
 
 using protocol::topics::measure_run;
 using protocol::topics::RunSize;
-
-[[gnu::noinline]] void Feed::skip_to(std::uint64_t number, std::vector<Item>& items) {
-    if (number > next) {
-        if (!protocol::mutated(protocol::Mutant::r15_gap_untold)) {
-            items.push_back(
-                {.number = next, .second = number - 1, .label = label, .peer = publisher, .kind = Item::Kind::gap});
-        }
-        doubt_values(*this);
-        missed.store(missed + (number - next), std::memory_order_relaxed);
-        next = number;
-        if (!protocol::mutated(protocol::Mutant::r15_part_survives_gap)) {
-            parts = {};
-        }
-    }
-}
-
-std::uint64_t Feed::leave_epoch_for(std::uint64_t next_epoch) {
-    constexpr std::size_t kEpochsMax = 256;
-    if (subscription == 0) {
-        left_at.clear();  // a new subscription chooses its own start
-    }
-    if (known_next != 0) {
-        left_at.emplace(left_at.begin(), known_epoch, known_next);
-        left_at.resize(std::min(left_at.size(), kEpochsMax));
-    }
-    const auto left = std::ranges::find_if(left_at, [&](const auto& place) { return place.first == next_epoch; });
-    return left != left_at.end() ? left->second : 0;
-}
-
-bool Feed::find_fork() {
-    if (fork || has_started() || !is_journaled || known_next <= 1 || epochs.empty() || epochs.back().epoch != epoch ||
-        lineage.empty() || lineage.back().epoch != known_epoch) {
-        return false;
-    }
-    std::uint64_t end = known_next;
-    for (auto own = lineage.rbegin(); own != lineage.rend(); end = std::min(end, own->first), ++own) {
-        if (std::ranges::find(epochs, own->epoch, &JournalLink::Epoch::epoch) != epochs.end()) {
-            fork = own != lineage.rbegin() ? std::optional(JournalLink::Epoch{own->epoch, end}) : std::nullopt;
-            break;
-        }
-    }
-    return fork.has_value();
-}
-
-void Feed::remember_epochs() {
-    constexpr std::size_t kLineageMax = 256;
-    if (remembers_epochs && !epochs.empty() && epochs.back().epoch == epoch) {
-        const auto newest = std::span(epochs).last(std::min(epochs.size(), kLineageMax));
-        lineage.assign(newest.begin(), newest.end());
-    }
-}
 
 bool Feed::take_records(std::uint64_t number, std::span<const std::byte> records, std::vector<Item>& items) {
     if (number >= protocol::topics::kNumberLimit) [[unlikely]] {
@@ -78,8 +24,7 @@ bool Feed::take_records(std::uint64_t number, std::span<const std::byte> records
     return run.bytes == records.size();
 }
 
-[[gnu::noinline]] bool Feed::take_part(protocol::topics::Frame frame, std::vector<Item>& items,
-                                       std::pmr::vector<Bytes>& assembled) {
+[[gnu::noinline]] bool Feed::take_part(Frame frame, std::vector<Item>& items, std::pmr::vector<Bytes>& assembled) {
     const std::size_t size = frame.b >> 32U;
     const std::size_t offset = frame.b & UINT32_MAX;
     if (size > protocol::topics::kRecordBytesMax || offset + frame.bytes.size() > size ||
@@ -89,34 +34,77 @@ bool Feed::take_records(std::uint64_t number, std::span<const std::byte> records
     skip_to(frame.a, items);
     const bool takes_any = protocol::mutated(protocol::Mutant::r15_part_survives_gap);
     if (offset == 0 && !takes_any) {
-        parts.clear();
-        parts_of = frame.a;
+        parts.bytes.clear();
+        parts.number = frame.a;
     }
-    if ((frame.a != next || parts_of != next || offset != parts.size()) && !takes_any) {
+    if ((frame.a != next || parts.number != next || offset != parts.bytes.size()) && !takes_any) {
         return true;  // of a cursor from before the latest opening
     }
-    parts.insert(parts.end(), frame.bytes.begin(), frame.bytes.end());
-    return parts.size() != size || take_records(frame.a, assembled.emplace_back(std::exchange(parts, {})), items);
+    parts.bytes.insert(parts.bytes.end(), frame.bytes.begin(), frame.bytes.end());
+    return parts.bytes.size() != size ||
+           take_records(frame.a, assembled.emplace_back(std::exchange(parts.bytes, {})), items);
 }
 
-bool Feed::take_epochs(const protocol::topics::Frame& frame) {
-    using protocol::topics::kEpochEntryBytes;
-    if (frame.b == 0) {
-        epochs.clear();
-    }
-    if (frame.b != epochs.size() || frame.bytes.size() % kEpochEntryBytes != 0) {
-        return false;
-    }
-    for (std::size_t at = 0; at < frame.bytes.size(); at += kEpochEntryBytes) {
-        const JournalLink::Epoch entry{protocol::wire::load_le64(&frame.bytes[at]),
-                                       protocol::wire::load_le64(&frame.bytes[at + 8])};
-        if (entry.first == 0 || entry.first >= protocol::topics::kNumberLimit ||
-            epochs.size() == protocol::topics::kEpochListMax) {
-            return false;
+[[gnu::noinline]] void Feed::skip_to(std::uint64_t number, std::vector<Item>& items) {
+    if (number > next) {
+        if (!protocol::mutated(protocol::Mutant::r15_gap_untold)) {
+            items.push_back(event(Item::Kind::gap, next, number - 1));
         }
-        epochs.push_back(entry);
+        doubt_values();
+        counts.missed.store(counts.missed + (number - next), std::memory_order_relaxed);
+        next = number;
+        if (!protocol::mutated(protocol::Mutant::r15_part_survives_gap)) {
+            parts.bytes.clear();
+        }
     }
-    return true;
+}
+
+/// Behind the first snapshot, an initial value that is still due may be among them, and its successor may come much
+/// later (R30).
+void Feed::doubt_values() {
+    if (!opening.wants_latest || next < values.snapshot_end) {
+        return;
+    }
+    for (ValuesDue& due : values.due) {
+        due.is_uncertain = due.is_uncertain || next < due.end;
+    }
+    if (std::exchange(values.token, 0) != 0 && std::exchange(values.lacks_end, false)) {
+        values.due.push_back({.is_uncertain = true});
+    }
+    if (selection != nullptr) {
+        for (FeedSelection::ValueJob& job : selection->jobs) {
+            job.due.is_uncertain = true;
+        }
+    }
+}
+
+std::uint64_t Feed::leave_epoch_for(std::uint64_t next_epoch) {
+    if (subscription == 0) {
+        opening.epochs.forget_places();  // a new subscription chooses its own start
+    }
+    return opening.epochs.leave({progress.known_epoch, progress.known_next}, next_epoch);
+}
+
+bool Feed::find_fork() {
+    return !has_started() && offer.is_journaled &&
+           opening.epochs.find_fork({progress.known_epoch, progress.known_next}, epoch);
+}
+
+/// An application that stores its positions will resume from them, whether an exception or an operator has stopped it.
+/// So unless it has cancelled, its publisher must treat the stop like a crash (R17).
+bool Feed::keeps_hold_at_stop() const {
+    return subscription != 0 && progress.is_prompt && progress.reports_stored &&
+           !protocol::mutated(protocol::Mutant::r17_stop_unholds);
+}
+
+void Feed::check_invariants() const {
+    BOWLINE_CHECK(state == State::closed || subscription != 0);
+    BOWLINE_CHECK(state != State::open || has_started());
+    BOWLINE_CHECK(!log.cursor || (log.shared && has_started()));
+    BOWLINE_CHECK(!log.is_replaying || (log.shared && !log.cursor));
+    BOWLINE_CHECK(!channel.has_joined() || state == State::open);
+    BOWLINE_CHECK(selection == nullptr || selection->shared.id == subscription);
+    BOWLINE_CHECK(is_replicated || peer == publisher);
 }
 
 }  // namespace bowline::topics

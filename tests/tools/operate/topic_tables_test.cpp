@@ -1,6 +1,7 @@
 #include "tools/operate/topic_tables.hpp"
 
 #include <string>
+#include <utility>
 
 #include <gtest/gtest.h>
 
@@ -14,19 +15,20 @@ namespace {
 using Json = nlohmann::ordered_json;
 
 engine::TopicsReport busy_topics() {
-    return {.node = "a",
-            .published = {{.name = R"(md.{"\})",
-                           .epoch = 0xFEDC'BA98'7654'3210,
-                           .oldest = 11,
-                           .sent = 900,
-                           .history_bytes = 65'536,
-                           .keys = 3,
-                           .back_pressured = 7,
-                           .subscribers = {{.peer = "b", .handled = 900, .up = true, .shares_log = true},
-                                           {.peer = "c", .handled = 12, .lag = 888, .holds = true, .blocks = true}}}},
-            .patterns = {"fx.*", "news.>"},
-            .feeds = {{.name = "fx.eur", .publisher = "b", .state = "open", .epoch = 0xB, .handled = 50, .missed = 4},
-                      {.name = "fx.eur", .publisher = "c", .state = "opening", .epoch = 0xB}}};
+    topics::Figures figures{
+        .published = {{.name = R"(md.{"\})",
+                       .epoch = 0xFEDC'BA98'7654'3210,
+                       .oldest = 11,
+                       .sent = 900,
+                       .history_bytes = 65'536,
+                       .keys = 3,
+                       .back_pressured = 7,
+                       .subscribers = {{.peer = "b", .handled = 900, .up = true, .shares_log = true},
+                                       {.peer = "c", .handled = 12, .lag = 888, .holds = true, .blocks = true}}}},
+        .patterns = {"fx.*", "news.>"},
+        .feeds = {{.name = "fx.eur", .publisher = "b", .state = "open", .epoch = 0xB, .handled = 50, .missed = 4},
+                  {.name = "fx.eur", .publisher = "c", .state = "opening", .epoch = 0xB}}};
+    return {std::move(figures), "a"};
 }
 
 TEST(TopicTables, ShowBothSides) {

@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "../lone_manager.hpp"
+#include "topics/poll/figures.hpp"
 
 namespace bowline::topics {
 namespace {
@@ -53,10 +54,10 @@ TEST(WorkBudget, SpreadsTheFramesOfOnePacketOverSeveralPolls) {
     for (const std::size_t feeds : {3U, 6U, 8U}) {
         EXPECT_TRUE(node.manager.has_work());
         node.manager.confirm(node.now, node.manager.collect(node.now, SIZE_MAX).size());
-        EXPECT_EQ(node.manager.subscribing().feeds().size(), feeds);
+        EXPECT_EQ(node.manager.subscribing().feeds.all().size(), feeds);
     }
-    EXPECT_EQ(node.manager.subscribing().feeds().back().name, "t107");
-    EXPECT_EQ(node.manager.malformed(), 0U);
+    EXPECT_EQ(node.manager.subscribing().feeds.all().back().name, "t107");
+    EXPECT_EQ(node.manager.mailboxes().malformed(), 0U);
 }
 
 TEST(FiguresLock, NoFrameIsLostWhileAnotherThreadCopiesTheFigures) {
@@ -66,7 +67,7 @@ TEST(FiguresLock, NoFrameIsLostWhileAnotherThreadCopiesTheFigures) {
     node.receive(offers(30));
     std::atomic<bool> has_seen_all = false;
     const std::jthread observer([&] {
-        while (node.manager.figures().read.size() != 30) {
+        while (figures_of(node.manager).feeds.size() != 30) {
             std::this_thread::yield();
         }
         has_seen_all = true;
@@ -74,7 +75,7 @@ TEST(FiguresLock, NoFrameIsLostWhileAnotherThreadCopiesTheFigures) {
     for (; !has_seen_all; std::this_thread::yield()) {
         node.poll();
     }
-    EXPECT_EQ(node.manager.subscribing().feeds().back().name, "t129");
+    EXPECT_EQ(node.manager.subscribing().feeds.all().back().name, "t129");
 }
 
 }  // namespace

@@ -14,6 +14,7 @@
 #include "protocol/wire/topic_list.hpp"
 #include "topics/list/list_answering.hpp"
 #include "topics/list/list_asking.hpp"
+#include "topics/poll/figures.hpp"
 
 namespace bowline::topics {
 namespace {
@@ -108,7 +109,7 @@ TEST_F(TopicList, APollAnswersForAFewTopicsAndThenNothingIsDue) {
     EXPECT_EQ(sent.back().header.kind, Kind::list_end);
     EXPECT_EQ(sent.back().header.a, 3U);
     EXPECT_TRUE(node.manager.deadline().is_never());
-    EXPECT_TRUE(node.manager.figures().published.at(0).subscribers.empty());
+    EXPECT_TRUE(figures_of(node.manager).published.at(0).subscribers.empty());
 }
 
 TEST_F(TopicList, TopicsThatDoNotMatchCountAsWorkAndAreNotSent) {
@@ -160,7 +161,7 @@ TEST_F(TopicList, AnAnswerEndsWithItsStreamAndWithTheStop) {
 TEST_F(TopicList, ARequestWithABadPatternIsCountedAndNotAnswered) {
     receive({.kind = Kind::list, .a = 1}, "a..b");
     turns(2);
-    EXPECT_EQ(node.manager.malformed(), 1U);
+    EXPECT_EQ(node.manager.mailboxes().malformed(), 1U);
     EXPECT_TRUE(sent.empty());
 }
 
@@ -201,7 +202,7 @@ TEST_F(TopicList, APeerIsAskedAgainOnlyWhenItsAnswerHasEnded) {
     EXPECT_TRUE(list.topics_of(0).empty());
     ASSERT_EQ(sent.size(), 2U);
     EXPECT_EQ(sent[1].header.a, 50U);
-    EXPECT_EQ(node.manager.malformed(), 0U);
+    EXPECT_EQ(node.manager.mailboxes().malformed(), 0U);
 }
 
 TEST_F(TopicList, ANewStreamDiscardsHalfAnAnswer) {
@@ -255,14 +256,14 @@ TEST_F(TopicList, AMalformedAnswerIsDiscardedAndTheNextRequestWorks) {
         receive({.kind = Kind::list_end, .a = serial});
         EXPECT_EQ(list.state_of(0), State::invalid) << serial;
         EXPECT_TRUE(list.topics_of(0).empty()) << serial;
-        EXPECT_EQ(node.manager.malformed(), serial);
+        EXPECT_EQ(node.manager.mailboxes().malformed(), serial);
     }
 }
 
 TEST_F(TopicList, AnAnswerThatNobodyAskedForIsCountedAndNotKept) {
     greet();
     receive_topic(0, 0, "md");
-    EXPECT_EQ(node.manager.malformed(), 2U);
+    EXPECT_EQ(node.manager.mailboxes().malformed(), 2U);
     EXPECT_TRUE(list.topics_of(0).empty());
 }
 

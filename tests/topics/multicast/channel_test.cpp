@@ -11,6 +11,7 @@
 #include "dataplane/multicast/peer.hpp"
 #include "lan.hpp"
 #include "protocol/random.hpp"
+#include "topics/poll/figures.hpp"
 
 namespace bowline::topics::test {
 namespace {
@@ -89,7 +90,7 @@ TEST(Multicast, WhoHearsNothingGetsUnicastAndComesBack) {
             lan.run(Lan::Duration::ms(200));
             EXPECT_EQ(lan.way_to(0), Way::multicast);
             EXPECT_EQ(lan.way_to(1), is_blocked ? Way::unheard : Way::multicast);
-            EXPECT_EQ(lan.subscriber(1).manager.figures().read[0].way, lan.way_to(1));
+            EXPECT_EQ(figures_of(lan.subscriber(1).manager).feeds[0].way, name_of(lan.way_to(1)));
         }
         lan.finish();
         EXPECT_EQ(lan.subscriber(1).missed, 0U);

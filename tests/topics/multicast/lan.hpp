@@ -150,17 +150,17 @@ private:
             deliver(flights_.front());
         }
         for (; left_ != 0 && publish_at_ <= now &&
-               publisher().manager.publishing().make_room(*topic_, size_, {}) == Refusal::none;
+               publisher().manager.publishing().writer.make_room(*topic_, size_, {}) == Refusal::none;
              --left_, publish_at_ = publish_at_ + gap_) {
             std::memset(topic_->writer.message_of(protocol::topics::RecordWord::of(size_, false)),
                         static_cast<int>(topic_->writer.next_number() % 251), size_);
-            publisher().manager.publishing().commit(*topic_, size_, {});
+            publisher().manager.publishing().writer.commit(*topic_, size_, {});
         }
         Time next = left_ != 0 && publish_at_ > now ? earlier(end, publish_at_) : end;
         for (std::size_t index = 0; index < nodes_.size(); ++index) {
             next = earlier(next, turn(index));
         }
-        const bool has_room = publisher().manager.publishing().take_room();
+        const bool has_room = publisher().manager.publishing().subscribers.take_room();
         next = has_room ? now : flights_.empty() ? next : earlier(next, flights_.front().at);
         return now = std::max(next, now + Duration::us(5));
     }

@@ -35,7 +35,8 @@ protected:
         node.receive({.kind = FrameKind::hello});
         node.receive({.kind = FrameKind::offer, .a = 7, .bytes = name_bytes("md")});
         node.poll();
-        node.receive({.kind = FrameKind::start, .a = node.manager.subscribing().feeds().at(0).serial, .b = 1});
+        node.receive(
+            {.kind = FrameKind::start, .a = node.manager.subscribing().feeds.all().at(0).opening.serial, .b = 1});
         ASSERT_EQ(node.poll().size(), 1U);
     }
     void receive_message(std::uint64_t number) {
@@ -47,15 +48,15 @@ protected:
         node.poll();
         node.receive({.kind = FrameKind::offer, .flags = offer_flags, .a = epoch, .bytes = name_bytes("md")});
         node.poll();
-        const Feed& feed = node.manager.subscribing().feeds().at(0);
-        node.receive({.kind = FrameKind::start, .a = feed.serial, .b = 1});
-        return feed.from;
+        const Feed& feed = node.manager.subscribing().feeds.all().at(0);
+        node.receive({.kind = FrameKind::start, .a = feed.opening.serial, .b = 1});
+        return feed.opening.from;
     }
     /// Returns how many messages the topic took.
     int fill(Topic& topic) {
         int taken = 0;
-        for (; node.manager.publishing().make_room(topic, 1000, {}) == Refusal::none; ++taken) {
-            node.manager.publishing().commit(topic, 1000, {});
+        for (; node.manager.publishing().writer.make_room(topic, 1000, {}) == Refusal::none; ++taken) {
+            node.manager.publishing().writer.commit(topic, 1000, {});
         }
         return taken;
     }
@@ -81,12 +82,12 @@ TEST_F(TopicManager, CountsBadFramesAndGoesOn) {
     for (const Frame& frame : frames) {
         node.receive(frame);
         EXPECT_TRUE(node.poll().empty()) << malformed;
-        EXPECT_EQ(node.manager.figures().malformed, ++malformed);
+        EXPECT_EQ(node.manager.mailboxes().malformed(), ++malformed);
     }
     node.receive({.kind = static_cast<FrameKind>(99), .bytes = name_bytes("of a later version")});
     receive_message(1);
     EXPECT_EQ(node.poll().size(), 1U);
-    EXPECT_EQ(node.manager.figures().malformed, malformed);
+    EXPECT_EQ(node.manager.mailboxes().malformed(), malformed);
 }
 
 // Guards R15.
@@ -112,8 +113,8 @@ TEST(TopicPackets, ExceedTheMtuOnlyForANeighbourWhoseWindowShowsThatItTakesThem)
         node.receive({.kind = FrameKind::hello});
         node.receive({.kind = FrameKind::open, .a = 1, .b = 1});
         node.poll();
-        ASSERT_EQ(node.manager.publishing().make_room(topic, 1000, {}), Refusal::none);
-        node.manager.publishing().commit(topic, 1000, {});
+        ASSERT_EQ(node.manager.publishing().writer.make_room(topic, 1000, {}), Refusal::none);
+        node.manager.publishing().writer.commit(topic, 1000, {});
         node.poll();
         EXPECT_GT(node.longest_sent, kDeviceBytes / 2);
         EXPECT_EQ(node.longest_sent <= kDeviceBytes, is_old);
@@ -206,7 +207,10 @@ TEST_F(TopicManager, TellsOfARollbackThatAnOlderPublisherDoesNotFlag) {
                   .a = 9,
                   .bytes = name_bytes("orders")});
     node.poll();
-    node.receive({.kind = FrameKind::start, .topic = 1, .a = node.manager.subscribing().feeds().at(1).serial, .b = 1});
+    node.receive({.kind = FrameKind::start,
+                  .topic = 1,
+                  .a = node.manager.subscribing().feeds.all().at(1).opening.serial,
+                  .b = 1});
     const std::vector<Item> items = node.poll();
     ASSERT_EQ(items.size(), 2U);
     EXPECT_EQ(items[0].kind, Item::Kind::rewound);
@@ -231,7 +235,7 @@ TEST_F(TopicManager, ResumesWithinARunAfterTheLastMessageThatWasHandled) {
             ++number;
         }
         node.manager.confirm(node.now, 1);
-        EXPECT_EQ(node.manager.subscribing().feeds().at(0).handled, next);
+        EXPECT_EQ(node.manager.subscribing().feeds.all().at(0).progress.handled, next);
     }
     EXPECT_FALSE(node.manager.has_items());
 }
@@ -241,7 +245,7 @@ TEST_F(TopicManager, KeepsALoneMessageUntilItIsHandled) {
     for (const std::size_t handled : {0U, 1U}) {
         ASSERT_EQ(node.manager.collect(node.now, 8).size(), 1U);
         node.manager.confirm(node.now, handled);
-        EXPECT_EQ(node.manager.subscribing().feeds().at(0).handled, handled);
+        EXPECT_EQ(node.manager.subscribing().feeds.all().at(0).progress.handled, handled);
         EXPECT_EQ(node.shared_state.mailbox(0)->published() - node.shared_state.mailbox(0)->consumed(), 1 - handled);
     }
     EXPECT_FALSE(node.manager.has_items());
@@ -250,28 +254,29 @@ TEST_F(TopicManager, KeepsALoneMessageUntilItIsHandled) {
 TEST_F(TopicManager, CancelsWhenALoneMessageIsConfirmed) {
     receive_message(1);
     ASSERT_EQ(node.manager.collect(node.now, 8).size(), 1U);
-    node.manager.cancel(node.manager.subscribing().feeds().at(0).subscription);
+    node.manager.cancel(node.manager.subscribing().feeds.all().at(0).subscription);
     node.manager.confirm(node.now, 1);
-    EXPECT_TRUE(node.manager.subscribing().subscriptions().empty());
+    EXPECT_TRUE(node.manager.subscribing().subscriptions.all().empty());
 }
 
 TEST_F(TopicManager, NoticesANewStreamBehindALoneMessage) {
     receive_message(1);
     meet_process(8);
-    EXPECT_EQ(node.manager.subscribing().feeds().at(0).epoch, 8U);
+    EXPECT_EQ(node.manager.subscribing().feeds.all().at(0).epoch, 8U);
 }
 
 // Guards R23.
 TEST_F(TopicManager, KeepsItsPositionUntilARollbackWithinTheEpochIsHandled) {
-    const Feed& feed = node.manager.subscribing().feeds().at(0);
-    const auto next = [&] { return node.manager.subscribing().positions(feed.subscription).at(0).next; };
+    const Feed& feed = node.manager.subscribing().feeds.all().at(0);
+    const auto next = [&] { return node.manager.subscribing().progress.positions(feed.subscription).at(0).next; };
     receive_message(5);
     node.poll();
     node.associate(2);
     node.poll();
     node.receive(
         {.kind = FrameKind::offer, .flags = protocol::topics::kOfferJournaled, .a = 7, .bytes = name_bytes("md")});
-    node.receive({.kind = FrameKind::start, .flags = protocol::topics::kStartRewound, .a = feed.serial, .b = 3});
+    node.receive(
+        {.kind = FrameKind::start, .flags = protocol::topics::kStartRewound, .a = feed.opening.serial, .b = 3});
     ASSERT_EQ(node.manager.collect(node.now, SIZE_MAX).size(), 2U);
     EXPECT_EQ(next(), 6U);
     node.manager.confirm(node.now, 1);
@@ -289,7 +294,7 @@ TEST_F(TopicManager, AsksAReturningPublisherForTheMessagesThatWereRolledBack) {
 
 // Guards R15.
 TEST_F(TopicManager, UsesAStoredPositionWhenItsPublisherReturns) {
-    node.manager.cancel(node.manager.subscribing().feeds().at(0).subscription);
+    node.manager.cancel(node.manager.subscribing().feeds.all().at(0).subscription);
     node.manager.subscribe(node.now, {.pattern = "md", .positions = {{"peer", "md", 5, 201}}});
     EXPECT_EQ(meet_process(8), 1U);
     ASSERT_EQ(node.poll().at(0).kind, Item::Kind::started);
@@ -301,7 +306,7 @@ TEST_F(TopicManager, ReadsANameOnceThatIsOfferedUnderTwoNumbers) {
     node.receive({.kind = FrameKind::offer, .topic = 2, .a = 9, .bytes = name_bytes("twice")});
     node.poll();
     node.manager.subscribe(node.now, {.pattern = "twice", .positions = {}});
-    EXPECT_EQ(node.manager.subscribing().feeds().at(1).epoch, 8U);
+    EXPECT_EQ(node.manager.subscribing().feeds.all().at(1).epoch, 8U);
 }
 
 // Guards R16.
@@ -312,7 +317,7 @@ TEST_F(TopicManager, ReadsAYoungTopicWholeThoughThePollsTimeIsOld) {
     node.manager.subscribe(present - protocol::Duration::ms(2), {.pattern = "young", .positions = {}});
     node.receive({.kind = FrameKind::offer, .topic = 1, .a = 8, .b = 1'000'000, .bytes = name_bytes("young")});
     node.poll();
-    EXPECT_EQ(node.manager.subscribing().feeds().at(1).from, 1U);
+    EXPECT_EQ(node.manager.subscribing().feeds.all().at(1).opening.from, 1U);
 }
 
 // Guards R17.
@@ -354,16 +359,18 @@ TEST_F(TopicManager, HearsAHolderWhileItemsAreLeftUnread) {
 }
 
 TEST_F(TopicManager, TakesAListOfEpochsOnlyInOrderAndWellFormed) {
-    node.manager.ask_for_epochs();
+    node.manager.subscribing().opener.ask_for_epochs();
     node.associate(2);
     node.poll();
     node.receive(
         {.kind = FrameKind::offer, .flags = protocol::topics::kOfferJournaled, .a = 8, .bytes = name_bytes("md")});
     node.poll();
-    const Feed& feed = node.manager.subscribing().feeds().at(0);
+    const Feed& feed = node.manager.subscribing().feeds.all().at(0);
     const auto receive = [&](std::uint64_t before, const std::vector<std::uint64_t>& words) {
-        node.receive(
-            {.kind = FrameKind::epochs, .a = feed.serial, .b = before, .bytes = std::as_bytes(std::span(words))});
+        node.receive({.kind = FrameKind::epochs,
+                      .a = feed.opening.serial,
+                      .b = before,
+                      .bytes = std::as_bytes(std::span(words))});
         node.poll();
     };
     receive(0, {7, 1});
@@ -371,10 +378,10 @@ TEST_F(TopicManager, TakesAListOfEpochsOnlyInOrderAndWellFormed) {
     receive(1, {8});
     receive(1, {8, 0});
     receive(1, {8, UINT64_MAX});
-    EXPECT_EQ(node.manager.malformed(), 4U);
+    EXPECT_EQ(node.manager.mailboxes().malformed(), 4U);
     receive(1, {8, 9});
-    ASSERT_EQ(feed.epochs.size(), 2U);
-    EXPECT_EQ(feed.epochs[1].first, 9U);
+    ASSERT_EQ(feed.opening.epochs.list().size(), 2U);
+    EXPECT_EQ(feed.opening.epochs.list()[1].first, 9U);
 }
 
 TEST_F(TopicManager, AsksForPacketsWhenASharedLogHoldsRubbish) {
@@ -384,14 +391,14 @@ TEST_F(TopicManager, AsksForPacketsWhenASharedLogHoldsRubbish) {
     node.shared = SharedLog{writer.view(), &activity_ring, nullptr};
     writer.commit(RecordWord::of(0, false));
     writer.commit(RecordWord{0x1800'0000});
-    const Feed& feed = node.manager.subscribing().feeds().at(0);
+    const Feed& feed = node.manager.subscribing().feeds.all().at(0);
     node.associate(1);
     node.poll();
     node.receive({.kind = FrameKind::offer, .a = 7, .bytes = name_bytes("md")});
-    node.receive({.kind = FrameKind::start, .a = feed.serial, .b = 1});
+    node.receive({.kind = FrameKind::start, .a = feed.opening.serial, .b = 1});
     EXPECT_EQ(node.poll().size(), 1U);
-    EXPECT_FALSE(feed.shared);
-    node.receive({.kind = FrameKind::start, .a = feed.serial, .b = 2});
+    EXPECT_FALSE(feed.log.shared);
+    node.receive({.kind = FrameKind::start, .a = feed.opening.serial, .b = 2});
     receive_message(2);
     const std::vector<Item> items = node.poll();
     ASSERT_EQ(items.size(), 1U);

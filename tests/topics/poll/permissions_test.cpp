@@ -54,7 +54,7 @@ TEST_F(NodeWithRules, AReleasedPeerIsRefusedWithFramesThatItKnows) {
     permit({});
     EXPECT_EQ(answer_to({.kind = Kind::progress, .a = 1}), Kinds{Kind::offer});
     EXPECT_EQ(answer_to({.kind = Kind::open, .a = 1, .b = 1}), Kinds{Kind::refuse});
-    EXPECT_EQ(node.manager.guard().denials(Item::Kind::subscriber_denied), 1U);
+    EXPECT_EQ(node.manager.context().guard.denials(Item::Kind::subscriber_denied), 1U);
 }
 
 // Guards R29.
@@ -63,11 +63,11 @@ TEST_F(NodeWithRules, AnOpenWithoutAnOfferIsRefusedAndNeverEarnsTheName) {
     EXPECT_EQ(answer_to({.kind = Kind::hello}), Kinds{});
     EXPECT_EQ(answer_to({.kind = Kind::open, .a = 1}), Kinds{Kind::refuse});
     EXPECT_EQ(answer_to({.kind = Kind::open, .a = 2}), Kinds{Kind::refuse});
-    EXPECT_EQ(node.manager.guard().denials(Item::Kind::subscriber_denied), 1U);
+    EXPECT_EQ(node.manager.context().guard.denials(Item::Kind::subscriber_denied), 1U);
     node.associate(1);
     node.poll();
     EXPECT_EQ(answer_to({.kind = Kind::hello}), Kinds{});
-    EXPECT_FALSE(node.manager.may_subscribe(0, "own"));
+    EXPECT_FALSE(node.manager.publishing().offers.may_subscribe(0, "own"));
 }
 
 TEST_F(NodeWithRules, TheAnswerToAPatternDoesNotShowWhetherATopicExists) {
@@ -76,9 +76,9 @@ TEST_F(NodeWithRules, TheAnswerToAPatternDoesNotShowWhetherATopicExists) {
     EXPECT_EQ(answer_to({.kind = Kind::hello, .flags = protocol::topics::kHelloPermissions}), Kinds{Kind::permission});
     EXPECT_EQ(state_pattern(1, "own"), Kinds{Kind::permission});
     EXPECT_EQ(state_pattern(2, "absent"), Kinds{Kind::permission});
-    EXPECT_EQ(node.manager.malformed(), 0U);
+    EXPECT_EQ(node.manager.mailboxes().malformed(), 0U);
     EXPECT_EQ(state_pattern(3, "no pattern"), Kinds{});
-    EXPECT_EQ(node.manager.malformed(), 1U);
+    EXPECT_EQ(node.manager.mailboxes().malformed(), 1U);
 }
 
 }  // namespace

@@ -70,8 +70,8 @@ public:
     void append(std::size_t messages) {
         const auto word = protocol::topics::RecordWord::of(8, false, true);
         for (; messages != 0; --messages) {
-            BOWLINE_CHECK(node.publishing.reserve(self.log().stage(), word) != nullptr);
-            node.publishing.commit_record(self.log().stage(), word, std::nullopt);
+            BOWLINE_CHECK(node.publishing.writer.reserve(self.log().stage(), word) != nullptr);
+            node.publishing.writer.commit_record(self.log().stage(), word, std::nullopt);
         }
     }
 

@@ -140,7 +140,7 @@ bool Follower::on_frame(const Frame& frame) {
         is_sound = is_sound && word.size() <= size_max;
         const bool fits =
             stage != nullptr && record != nullptr && is_sound && from_leader_.number() < following.epoch_end;
-        std::byte* const to = fits ? node_.publishing.reserve(*stage, word) : nullptr;
+        std::byte* const to = fits ? node_.publishing.writer.reserve(*stage, word) : nullptr;
         if (to == nullptr) [[unlikely]] {
             following.phase = Phase::idle;
             if (record == nullptr && protocol::mutated(protocol::Mutant::r38_gap_forgets)) {
@@ -152,7 +152,7 @@ bool Follower::on_frame(const Frame& frame) {
             break;
         }
         std::memcpy(to + RecordWord::kBytes, record + RecordWord::kBytes, word.size() - RecordWord::kBytes);
-        node_.publishing.commit_record(*stage, word, std::nullopt);
+        node_.publishing.writer.commit_record(*stage, word, std::nullopt);
         from_leader_.pop(word.size());
     }
     node_.host.wake();

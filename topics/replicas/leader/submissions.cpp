@@ -139,7 +139,7 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
             break;
         }
         const RecordWord word = RecordWord::of_submission(given.length(), given.is_keyed(), submission_bytes);
-        std::byte* const to = stage != nullptr ? node_.publishing.reserve(*stage, word) : nullptr;
+        std::byte* const to = stage != nullptr ? node_.publishing.writer.reserve(*stage, word) : nullptr;
         if (to == nullptr) [[unlikely]] {
             client.phase = Client::Phase::joined;
             break;
@@ -149,7 +149,7 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
         std::memcpy(to + RecordWord::kBytes, record + RecordWord::kBytes, trailer_at - RecordWord::kBytes);
         std::memcpy(to + trailer_at, trailer.data(), word.trailer_bytes());
         protocol::wire::store_le64(to + trailer_at + RecordWord::kStampBytes, reader.number());
-        node_.publishing.commit_record(*stage, word, std::nullopt);
+        node_.publishing.writer.commit_record(*stage, word, std::nullopt);
         reader.pop(given.size());
         bytes += word.size();
     }

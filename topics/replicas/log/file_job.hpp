@@ -31,7 +31,7 @@ public:
     void start(const ReplicaFiles& files, Work work) {
         shared_ = std::make_shared<Shared>();
         files.journal.post([shared = shared_, work = std::move(work), writer = files.writer,
-                            &disk = files.journal.disk(), &bells = files.node.publishing.journal_bells()] {
+                            &disk = files.journal.disk(), &bells = files.node.agenda.journal_bells()] {
             shared->outcome.emplace(work(disk, *writer.lock()));
             shared->is_done = true;
             bells.has_news = true;

@@ -15,7 +15,7 @@ void restore_if_newest(topics::Topic& topic, const std::byte* record, std::uint6
     }
     if (protocol::topics::word_of(record).size() > writer.view().shape().slot_bytes() ||
         !writer.has_room_for_key(*key)) {
-        topic.has_slotless_keys = true;
+        topic.replica.has_slotless_keys = true;
     } else if (const std::optional<std::uint32_t> slot = writer.find_slot(*key);
                !slot || writer.view().number_in(*slot) < number) {
         writer.restore(record, number);

@@ -26,7 +26,7 @@ public:
         }
         cursor_.reset();
         feed_.next = first;
-        feed_.parts = {};
+        feed_.parts.bytes.clear();
         clear();
     }
     /// The same for a log of this node.

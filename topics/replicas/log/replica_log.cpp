@@ -73,7 +73,7 @@ void ReplicaLog::learn(const CommitPoint& point) {
 void ReplicaLog::post(Change change) {
     jobs_->is_pending = true;
     files_.journal.post([change = std::move(change), jobs = jobs_, kept = files_.writer, &disk = files_.journal.disk(),
-                         &bells = node_.publishing.journal_bells()]() mutable {
+                         &bells = node_.agenda.journal_bells()]() mutable {
         journal::Writer& writer = *kept.lock();
         const auto take_steps = [&]() -> journal::Outcome<void> {
             if (change.aside_for != 0) {
@@ -180,7 +180,7 @@ Topic* ReplicaLog::add_topic(Time now, topics::TopicSettings settings, std::uint
     link.holes = files_.holes;
     settings.has_timestamps = true;
     const std::span<std::byte> memory =
-        node_.publishing.next_id() ? node_.host.allocate(settings_.topic, settings) : std::span<std::byte>();
+        node_.publishing.table.next_id() ? node_.host.allocate(settings_.topic, settings) : std::span<std::byte>();
     lacks_memory_ = memory.empty();
     if (lacks_memory_) {
         return nullptr;
@@ -192,7 +192,7 @@ Topic* ReplicaLog::add_topic(Time now, topics::TopicSettings settings, std::uint
 }
 
 void ReplicaLog::open_stage(Time now) {
-    auto link = std::make_unique<JournalLink>(node_.publishing.journal_bells(), Epochs(), next_, false);
+    auto link = std::make_unique<JournalLink>(node_.agenda.journal_bells(), Epochs(), next_, false);
     link->keep_from = keeper_.durable_number() + 1;
     stage_ = add_topic(
         now,
@@ -224,7 +224,7 @@ void ReplicaLog::change(Epochs steps) {
     if (std::exchange(must_store_summary_, false) || leaves_gap) {
         change_->store = keeper_.make_store(summary_);
     }
-    node_.publishing.close(*stage_);
+    node_.publishing.table.close(*stage_);
 }
 
 void ReplicaLog::adopt(Summary summary) {
@@ -264,7 +264,7 @@ void ReplicaLog::open_shown(Time now, std::uint64_t commit) {
         return;  // subscribers read what is older from the files
     }
     constexpr std::uint32_t kTrailerMax = RecordWord::kStampBytes + protocol::topics::Submission::kBytesMax;
-    auto link = std::make_unique<JournalLink>(node_.publishing.journal_bells(), summary_.histories(), first, false);
+    auto link = std::make_unique<JournalLink>(node_.agenda.journal_bells(), summary_.histories(), first, false);
     link->has_restored_values = !summary_.may_have_keys();
     Topic* const topic =
         add_topic(now,

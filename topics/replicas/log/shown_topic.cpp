@@ -48,31 +48,31 @@ void ShownTopic::detach(std::uint64_t end) {
 void ShownTopic::close() {
     if (is_open()) {
         committed_.expect(1);
-        node_.publishing.close(*topic_);
+        node_.publishing.table.close(*topic_);
     }
 }
 
 void ShownTopic::announce(Time now, std::uint64_t epoch) {
-    if (!is_restoring_ && (topic_->is_withheld || topic_->leader_epoch != epoch)) {
-        node_.publishing.announce(now, *topic_, epoch);
+    if (!is_restoring_ && (topic_->replica.is_withheld || topic_->replica.leader_epoch != epoch)) {
+        node_.publishing.offers.announce(now, *topic_, epoch);
     }
 }
 
 void ShownTopic::resign(Time now) {
-    if (is_open() && topic_->leader_epoch != 0) {
-        node_.publishing.announce(now, *topic_, 0);
+    if (is_open() && topic_->replica.leader_epoch != 0) {
+        node_.publishing.offers.announce(now, *topic_, 0);
     }
 }
 
 void ShownTopic::set_has_heir(bool has) {
     if (is_open()) {
-        topic_->has_heir = has;
+        topic_->replica.has_heir = has;
     }
 }
 
 std::vector<PeerIndex> ShownTopic::left_behind() const {
     std::vector<PeerIndex> peers;
-    if (is_open() && !topic_->has_heir) {
+    if (is_open() && !topic_->replica.has_heir) {
         for (const auto& [peer, subscriber] : topic_->subscribers) {
             if (subscriber.is_up && subscriber.handled < last() && peer != node_.self()) {
                 peers.push_back(peer);
@@ -96,11 +96,11 @@ void ShownTopic::show(Time now, const Topic& stage, std::uint64_t commit) {
         keeper_.count((last() - before) * (journal::kBatchHeaderBytes + 4));  // each may be a batch
         node_.host.wake();
     }
-    if (topic_->is_withheld && last() >= offer_at_) {
+    if (topic_->replica.is_withheld && last() >= offer_at_) {
         announce(now, 0);
     }
-    if (node_.publishing.has_searches()) {
-        node_.publishing.answer_searches(now);
+    if (!node_.publishing.searches.empty()) {
+        node_.publishing.opens.answer_searches(now);
     }
 }
 
@@ -118,7 +118,7 @@ void ShownTopic::show(Time now, const Topic& stage, std::uint64_t commit) {
             return false;
         }
         const RecordWord word = protocol::topics::word_of(record);
-        std::byte* const to = bytes < bytes_max ? node_.publishing.reserve(topic, word) : nullptr;
+        std::byte* const to = bytes < bytes_max ? node_.publishing.writer.reserve(topic, word) : nullptr;
         if (to == nullptr) {
             return bytes >= bytes_max;
         }
@@ -126,7 +126,7 @@ void ShownTopic::show(Time now, const Topic& stage, std::uint64_t commit) {
         std::optional<std::uint64_t> key = protocol::topics::key_of(record);
         if (key && (word.size() > slot_bytes || !topic.writer.has_room_for_key(*key))) [[unlikely]] {
             key.reset();  // the record keeps it
-            topic.has_slotless_keys = true;
+            topic.replica.has_slotless_keys = true;
             if (!std::exchange(has_warned_of_keys_, true)) {
                 node_.host.log(
                     protocol::LogLevel::warning,
@@ -135,7 +135,7 @@ void ShownTopic::show(Time now, const Topic& stage, std::uint64_t commit) {
                                 settings_.topic, settings_.keys_max));
             }
         }
-        summary_.add(node_.publishing.commit_record(topic, word, key), record);
+        summary_.add(node_.publishing.writer.commit_record(topic, word, key), record);
         committed_.pop(word.size());
         bytes += word.size();
         keeper_.count(word.size());
@@ -171,7 +171,7 @@ void ShownTopic::restore_keys() {
     }
     if (std::exchange(is_restoring_, false) && is_open()) {
         topic_->journal->has_restored_values = !scan_.has_gap();
-        if (topic_->writer.view().keys() == 0 && !topic_->has_slotless_keys && last() == summary_.number()) {
+        if (topic_->writer.view().keys() == 0 && !topic_->replica.has_slotless_keys && last() == summary_.number()) {
             summary_.clear_may_have_keys();
         }
     }

@@ -156,14 +156,14 @@ bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
 
 void Submitter::begin(std::uint64_t last, bool may_be_forgotten) {
     log_.writer.begin_at(last + 1);
-    log_.is_withheld = false;
+    log_.replica.is_withheld = false;
     was_forgotten_ = may_be_forgotten;
     logged_ = before_ = last;
     advance(last);
     is_first_uncertain_ = may_be_forgotten;
     first_ = last + 1;
-    log_.time_next_send();
-    node_.publishing.note_room();
+    log_.gate.time_next_send();
+    node_.publishing.subscribers.note_room();
     node_.tell(Item::Kind::submitter_ready, log_.label, last + 1, may_be_forgotten ? 1 : 0);
     if (may_be_forgotten) {
         node_.warn(log_.name,
@@ -208,20 +208,20 @@ bool Submitter::reconcile(std::uint64_t run, std::uint64_t last, bool may_be_for
 void Submitter::advance(std::uint64_t number) {
     if (number > committed_) {
         committed_ = number;
-        if (log_.timed_number != 0 && log_.timed_number <= number) {
-            const Duration taken = node_.clock.now() - log_.timed_at;
+        if (log_.gate.timed_number() != 0 && log_.gate.timed_number() <= number) {
+            const Duration taken = node_.clock.now() - log_.gate.timed_at();
             commit_times_.record(static_cast<std::uint64_t>(std::max<std::int64_t>(taken.ns(), 0)));
-            log_.time_next_send();
+            log_.gate.time_next_send();
         }
-        node_.publishing.note_room();
-        node_.publishing.look_at_closing();
+        node_.publishing.subscribers.note_room();
+        node_.publishing.table.look_at_closing();
     }
 }
 
 void Submitter::report(std::uint64_t first, std::uint64_t last, const char* why) {
     if (first <= last) {
         reports_.emplace_back(first, last);
-        log_.time_next_send();  // the message that is being timed may never be committed
+        log_.gate.time_next_send();  // the message that is being timed may never be committed
         node_.tell(Item::Kind::unsubmitted, log_.label, first, last);
         node_.warn(log_.name,
                    fmt::format("this node's submissions {} to {} may be missing, because {}", first, last, why));
@@ -232,7 +232,7 @@ void Submitter::give_up() {
     if (!has_given_up_) {
         report(committed_ + 1, log_.writer.next_number() - 1, "it has stopped submitting before they were committed");
         advance(log_.writer.next_number() - 1);
-        node_.publishing.close(log_);
+        node_.publishing.table.close(log_);
         leave();
     }
 }

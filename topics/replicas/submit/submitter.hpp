@@ -37,7 +37,7 @@ public:
     /// For a leader on this node.
     [[nodiscard]] RecordReader& local_reader() { return local_; }
     /// That has read all, and wants to be served at the next message.
-    void await_next() { node_.publishing.retire(log_); }
+    void await_next() { node_.publishing.activity.retire(log_); }
 
     void watch_leader(Time now);
     void on_hello(PeerIndex peer) const;

@@ -1,0 +1,34 @@
+#include "topics/subscribe/intake.hpp"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+
+#include <gtest/gtest.h>
+
+#include "../lone_parts.hpp"
+
+namespace bowline::topics::test {
+namespace {
+
+using IntakeTest = SubscriberPartsTest;
+
+TEST_F(IntakeTest, KeepsARecordThatCameInPartsUntilItIsReleased) {
+    Feed& feed = started();
+    const protocol::topics::RecordWord word = protocol::topics::RecordWord::of(12, false);
+    const std::array<std::uint32_t, 4> record{word.value};
+    const std::span<const std::byte> bytes = std::as_bytes(std::span(record));
+    const std::uint64_t size = std::uint64_t{word.size()} << 32U;
+    EXPECT_TRUE(side.intake.take(feed, {.kind = FrameKind::part, .a = 1, .b = size, .bytes = bytes.first(8)}));
+    EXPECT_FALSE(side.intake.needs_release());
+    EXPECT_TRUE(side.intake.take(feed, {.kind = FrameKind::part, .a = 1, .b = size | 8U, .bytes = bytes.subspan(8)}));
+    EXPECT_EQ(told(), Kinds{Item::Kind::message});
+    EXPECT_EQ(last_item.first_message().size, 12U);
+    EXPECT_TRUE(side.intake.needs_release());
+    side.intake.release();
+    EXPECT_FALSE(side.intake.needs_release());
+}
+
+}  // namespace
+}  // namespace bowline::topics::test

@@ -1,0 +1,34 @@
+#include "topics/subscribe/opener.hpp"
+
+#include <gtest/gtest.h>
+
+#include "../lone_parts.hpp"
+
+namespace bowline::topics::test {
+namespace {
+
+using OpenerTest = SubscriberPartsTest;
+
+TEST_F(OpenerTest, SendsNoOpenWhileTheNeighboursHaveNotAnswered) {
+    neighbours_answer.is_pending = true;
+    const Feed& feed = offered();
+    side.on_deadline(now);
+    EXPECT_EQ(feed.state, Feed::State::sharing);
+    EXPECT_EQ(sent(), Sent{});
+    EXPECT_EQ(node.agenda.deadline(), now + Duration::us(200));
+    neighbours_answer.is_pending = false;
+    side.on_deadline(now);
+    EXPECT_EQ(sent(), Sent{FrameKind::open});
+}
+
+TEST_F(OpenerTest, TakesOnlyTheStartThatAnswersItsOpen) {
+    const Feed& feed = offered();
+    EXPECT_TRUE(side.opener.on_answer(kSelf, {.kind = FrameKind::start, .a = feed.opening.serial + 1, .b = 3}));
+    EXPECT_FALSE(side.opener.on_answer(kSelf, {.kind = FrameKind::start, .a = feed.opening.serial, .b = 0}));
+    EXPECT_TRUE(side.opener.on_answer(kSelf, {.kind = FrameKind::start, .a = feed.opening.serial, .b = 9}));
+    EXPECT_EQ(told(), Kinds{Item::Kind::started});
+    EXPECT_EQ(last_item.number, 9U);
+}
+
+}  // namespace
+}  // namespace bowline::topics::test

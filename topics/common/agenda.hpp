@@ -1,0 +1,60 @@
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+
+#include "protocol/check.hpp"
+#include "protocol/time.hpp"
+#include "topics/common/journal_link.hpp"
+
+namespace bowline::topics {
+
+/// The work that a poll does besides delivering messages.
+enum class Task : std::uint8_t {
+    topics,  ///< of this node: their activity, their holds, and closing them
+    replication = 0,
+    lists = 0,        ///< answering peers that ask for a list of topics
+    feeds,            ///< a round over all feeds
+    feeds_left_over,  ///< what such a round could not finish
+    selecting,        ///< in every poll while it is due, but no reason to poll
+};
+
+/// When each Task is due, and the news from other threads. An idle poll compares one time, and reads one cache line.
+///
+/// Thread: the application's, except where noted. Pure.
+class Agenda {
+public:
+    Agenda() { due_.fill(protocol::Time::never()); }
+
+    /// The task is due by then at the latest.
+    void advance(Task task, protocol::Time time) {
+        protocol::Time& due = due_[static_cast<std::size_t>(task)];
+        due = earlier(due, time);
+        earliest_ = earlier(earliest_, time);
+    }
+    void set(Task task, protocol::Time time) {
+        due_[static_cast<std::size_t>(task)] = time;
+        earliest_ = std::ranges::min(due_);
+    }
+    [[nodiscard]] bool is_due(Task task, protocol::Time now) const {
+        return due_[static_cast<std::size_t>(task)] <= now;
+    }
+    [[nodiscard]] bool is_any_due(protocol::Time now) const { return earliest_ <= now; }
+    /// When a poll is needed.
+    [[nodiscard]] protocol::Time deadline() const { return *std::min_element(due_.begin(), due_.end() - 1); }
+
+    /// For every JournalLink of this node. Any thread.
+    [[nodiscard]] JournalBells& journal_bells() { return journal_; }
+    [[nodiscard]] bool has_news() const { return journal_.has_news.load(std::memory_order_relaxed); }
+
+    void check_invariants() const { BOWLINE_CHECK(earliest_ == std::ranges::min(due_)); }
+
+private:
+    protocol::Time earliest_ = protocol::Time::never();
+    std::array<protocol::Time, static_cast<std::size_t>(Task::selecting) + 1> due_;
+    alignas(dataplane::kCacheLine) JournalBells journal_;
+};
+
+}  // namespace bowline::topics

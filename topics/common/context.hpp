@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <memory_resource>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "topics/common/agenda.hpp"
+#include "topics/common/exact_clock.hpp"
+#include "topics/common/figures_lock.hpp"
+#include "topics/common/item.hpp"
+#include "topics/common/outbox.hpp"
+#include "topics/common/permission_guard.hpp"
+
+namespace bowline::topics {
+
+using protocol::Duration;
+using protocol::Time;
+using protocol::topics::Denial;
+using protocol::topics::Frame;
+using protocol::topics::FrameKind;
+using protocol::topics::PermissionNotice;
+using protocol::topics::Permissions;
+using protocol::topics::TopicId;
+
+/// Of one node.
+inline constexpr std::size_t kSubscriptionsMax = 1024;
+
+/// Also answers for the node itself, which is the peer after the last.
+using NameOf = std::function<std::string_view(PeerIndex)>;
+
+/// The name or pattern in a frame.
+[[nodiscard]] inline std::string_view text_of(const Frame& frame) {
+    return {static_cast<const char*>(static_cast<const void*>(frame.bytes.data())), frame.bytes.size()};
+}
+
+/// What all parts of this layer share. They run on the application's thread, and are pure.
+struct TopicContext {
+    TopicContext(dataplane::topics::SharedState& shared, NameOf names,
+                 std::pmr::memory_resource* resource = std::pmr::new_delete_resource(),
+                 FiguresLock::Pause pause = nullptr)
+        : outbox(shared, resource),
+          name_of(std::move(names)),
+          guard(outbox, items, name_of),
+          memory(resource),
+          lock(pause) {}
+
+    [[nodiscard]] PeerIndex self() const { return outbox.self(); }
+    /// Whether items are waiting for the application.
+    [[nodiscard]] bool has_items() const { return items.data() + first_item != items.data() + items.size(); }
+
+    std::vector<Item> items;     ///< messages and events for the application
+    std::size_t first_item = 0;  ///< the first that it has not had
+    Outbox outbox;
+    const NameOf name_of;
+    PermissionGuard guard;
+    std::pmr::memory_resource* const memory;  ///< for whatever a peer makes the node keep
+    ExactClock clock;
+    mutable FiguresLock lock;
+    Agenda agenda;
+};
+
+}  // namespace bowline::topics

@@ -1,0 +1,185 @@
+#include "topics/publish/closer.hpp"
+
+#include <algorithm>
+#include <span>
+
+#include "protocol/check.hpp"
+#include "protocol/mutant.hpp"
+#include "topics/common/frame_words.hpp"
+
+namespace bowline::topics {
+
+namespace {
+
+/// A peer that uses no topics never says hello, so the wait for one needs a limit.
+constexpr Duration kHelloTime = Duration::ms(1000);
+
+}  // namespace
+
+void Closer::serve(Time now) {
+    table_.free_if([&](Topic& topic) { return continue_closing(now, topic); });
+}
+
+/// Returns whether the topic can be freed.
+bool Closer::continue_closing(Time now, Topic& topic) {
+    using Phase = Topic::Phase;
+    JournalLink* const journal = topic.journal;
+    if (topic.phase == Phase::draining) {
+        const bool has_failed = journal != nullptr && journal->state == JournalLink::State::failed;
+        if (topic.writer.next_number() !=
+            (has_failed && topic.stage != nullptr ? journal->synced + 1 : topic.front().writer.next_number())) {
+            return false;  // the journal has news when it has synced more
+        }
+        if (topic.settings.role == Role::submissions && *topic.taken + 1 != topic.writer.next_number()) {
+            return false;
+        }
+        topic.phase = Phase::ending;
+        topic.closing.gone_at = table_.now(now) + topic.settings.hold_limit;
+        activity_.retire(topic);
+        for (const auto& [peer, greeting] : offers_.greeted()) {
+            if (topic.settings.role == Role::plain && offers_.is_introduced(topic, peer) &&
+                offers_.may_subscribe(peer, topic.name) && !greeting.spent[topic.id]) {
+                offers_.tell_end(topic, peer);
+            }
+        }
+    }
+    if (topic.phase == Phase::ending) {
+        const Time gone_at =
+            is_read_to_end(topic) ? earlier(hellos_due(topic), topic.closing.gone_at) : topic.closing.gone_at;
+        if (topic.settings.role == Role::plain && now < gone_at &&
+            !protocol::mutated(protocol::Mutant::r32_waits_for_nobody)) {
+            table_.look_by(gone_at);
+            return false;
+        }
+        topic.phase = Phase::gone;
+        tell_gone(now, topic);
+        if (journal != nullptr) {
+            journal->is_ending = true;
+            node_.agenda.journal_bells().is_awaited = true;
+            hooks_.wake_journal();
+        }
+    }
+    if (journal != nullptr && journal->threads != 0) {
+        return false;
+    }
+    if (journal != nullptr) {
+        journal_news_.pass_events(topic);
+    }
+    hooks_.release(topic);
+    if (topic.settings.role == Role::plain || topic.settings.role == Role::submissions) {
+        node_.items.push_back(
+            {.second = topic.closing.last, .label = topic.label, .peer = node_.self(), .kind = Item::Kind::closed});
+    }
+    return true;
+}
+
+/// The streams begin with the node's first topic, and this thread learns of each one only later.
+Time Closer::hellos_due(const Topic& topic) const {
+    if (protocol::mutated(protocol::Mutant::r32_gone_before_hello)) {
+        return {};
+    }
+    for (PeerIndex peer = 0; peer != node_.self(); ++peer) {
+        if (node_.outbox.generation(peer) != 0 && !offers_.greeted().contains(peer) && offers_.is_up(peer)) {
+            return topic.born + kHelloTime;
+        }
+    }
+    return table_.labelled(kOwnLabel)->born + kHelloTime;
+}
+
+/// A peer acknowledges the end only after its open, so one that has subscribed in time is not left out.
+bool Closer::is_read_to_end(const Topic& topic) const {
+    const auto is_up = [this](PeerIndex peer) { return offers_.is_up(peer); };
+    return std::ranges::none_of(topic.peers.unaware, is_up) &&
+           std::ranges::none_of(
+               offers_.greeted(),
+               [&](const auto& entry) { return entry.second.offered <= topic.id && is_up(entry.first); }) &&
+           !searches_.is_awaited(topic) && std::ranges::none_of(topic.subscribers, [&](const auto& entry) {
+               return entry.second.is_listed && entry.second.handled + 1 < topic.writer.next_number();
+           });
+}
+
+void Closer::tell_gone(Time now, Topic& topic) {
+    const Frame gone{.kind = FrameKind::end,
+                     .flags = protocol::topics::kEndGone,
+                     .topic = topic.id,
+                     .a = topic.epoch,
+                     .b = topic.writer.next_number()};
+    const LastEnd last_end{gone, topic.journal != nullptr ? topic.journal->first : 1};
+    topic.peers.refused.clear();
+    searches_.erase(topic);
+    for (auto& [peer, subscriber] : topic.subscribers) {
+        if (subscriber.holds && subscriber.handled + 1 < gone.b) {
+            subscribers_.tell(Item::Kind::hold_expired, topic, peer, subscriber);
+        }
+        subscribers_.unlist(now, topic, peer, subscriber);
+        node_.outbox.halt(peer, topic.id);
+        if (offers_.greeted().contains(peer) && !node_.outbox.knows_symbols(peer)) {
+            node_.outbox.send(peer,
+                              {.kind = FrameKind::records, .topic = topic.id, .a = gone.b});  // a gap for the rest
+            offers_.warn_of_old_peer(topic, peer,
+                                     "it is not told that the topic is closed, and will not read that name again");
+        } else if (!subscriber.has_died) {
+            unheard_ends_[{peer, topic.id}] = last_end;
+        }
+    }
+    for (const auto& [peer, greeting] : offers_.greeted()) {
+        if (!offers_.may_offer(topic, peer)) {
+            continue;
+        }
+        const bool has_heard_of_it = greeting.offered > topic.id && offers_.may_subscribe(peer, topic.name);
+        if (!node_.outbox.knows_symbols(peer)) {
+            offers_.spend(topic, peer);
+        } else if (has_heard_of_it || topic.subscribers.contains(peer) || topic.peers.denied.contains(peer)) {
+            send_gone(peer, last_end);
+        }
+    }
+    topic.subscribers.clear();
+    topic.peers.unaware.clear();
+    topic.peers.denied.clear();
+    topic.peers.declined.clear();
+    subscribers_.forget(topic);
+    table_.withdraw(topic);
+}
+
+void Closer::send_gone(PeerIndex peer, const LastEnd& end) {
+    node_.outbox.send(peer, end.frame, FrameWords(std::span(&end.first, 1)).bytes());
+}
+
+void Closer::repeat_ends(PeerIndex peer) {
+    for (auto end = unheard_ends_.lower_bound({peer, 0}); end != unheard_ends_.end() && end->first.first == peer;) {
+        if (node_.outbox.knows_symbols(peer) && !protocol::mutated(protocol::Mutant::r32_end_sent_once)) {
+            send_gone(peer, (end++)->second);
+        } else {
+            end = unheard_ends_.erase(end);
+        }
+    }
+}
+
+bool Closer::on_end_ack(PeerIndex peer, const Frame& frame) {
+    if ((frame.flags & protocol::topics::kEndGone) != 0) {
+        if (const auto found = unheard_ends_.find({peer, frame.topic});
+            found != unheard_ends_.end() && found->second.frame.a == frame.a) {
+            unheard_ends_.erase(found);
+        }
+    } else if (Topic* const topic = table_.at(frame.topic); topic != nullptr && topic->epoch == frame.a) {
+        topic->peers.unaware.erase(peer);
+        table_.look_soon();
+    }
+    return true;
+}
+
+void Closer::on_restart(PeerIndex peer) {
+    std::erase_if(unheard_ends_, [peer](const auto& entry) { return entry.first.first == peer; });
+    for (Topic* const topic : table_.is_stopping() ? table_.topics() : table_.closing()) {
+        topic->peers.unaware.erase(peer);
+    }
+}
+
+void Closer::check_invariants() const {
+    for (const Topic* const topic : table_.closing()) {
+        BOWLINE_CHECK(topic->front().gate.is_sealed());
+        BOWLINE_CHECK(topic->phase != Topic::Phase::gone || (topic->subscribers.empty() && topic->journal != nullptr));
+    }
+}
+
+}  // namespace bowline::topics

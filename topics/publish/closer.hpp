@@ -1,0 +1,73 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <utility>
+
+#include "topics/common/context.hpp"
+#include "topics/publish/activity.hpp"
+#include "topics/publish/journal_news.hpp"
+#include "topics/publish/offers.hpp"
+#include "topics/publish/searches.hpp"
+#include "topics/publish/subscribers.hpp"
+#include "topics/publish/topic_table.hpp"
+
+namespace bowline::topics {
+
+/// Takes a topic that is being closed through its phases, until its number is free (R32).
+class Closer {
+public:
+    /// What it needs from outside.
+    struct Hooks {
+        std::function<void()> wake_journal = [] {};
+        /// Calls TopicScheduler::drop_topic() on each worker, and may then free the topic's memory.
+        std::function<void(const Topic&)> release = [](const Topic& /*topic*/) {};
+    };
+
+    Closer(TopicContext& node, TopicTable& table, Activity& activity, Offers& offers, Subscribers& subscribers,
+           JournalNews& journal_news, Searches& searches)
+        : node_(node),
+          table_(table),
+          activity_(activity),
+          offers_(offers),
+          subscribers_(subscribers),
+          journal_news_(journal_news),
+          searches_(searches) {}
+
+    void set_hooks(Hooks hooks) { hooks_ = std::move(hooks); }
+    void serve(Time now);
+    bool on_end_ack(PeerIndex peer, const Frame& frame);
+    /// For a peer that has said hello.
+    void repeat_ends(PeerIndex peer);
+    /// Another process has taken the peer's place.
+    void on_restart(PeerIndex peer);
+    void check_invariants() const;
+
+private:
+    /// That a topic is gone.
+    struct LastEnd {
+        Frame frame;
+        std::uint64_t first = 1;  ///< the first number since it was published
+    };
+
+    bool continue_closing(Time now, Topic& topic);
+    void tell_gone(Time now, Topic& topic);
+    void send_gone(PeerIndex peer, const LastEnd& end);
+    /// Until then, a subscriber that was there before the topic may not have said hello.
+    [[nodiscard]] Time hellos_due(const Topic& topic) const;
+    [[nodiscard]] bool is_read_to_end(const Topic& topic) const;
+
+    TopicContext& node_;
+    TopicTable& table_;
+    Activity& activity_;
+    Offers& offers_;
+    Subscribers& subscribers_;
+    JournalNews& journal_news_;
+    Searches& searches_;
+    Hooks hooks_;
+    /// The last `end` frames that subscribers have not acknowledged, which each new stream repeats.
+    std::pmr::map<std::pair<PeerIndex, TopicId>, LastEnd> unheard_ends_{node_.memory};
+};
+
+}  // namespace bowline::topics

@@ -1,0 +1,64 @@
+#include "topics/publish/journal_news.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <cstring>
+#include <optional>
+#include <span>
+
+#include "protocol/mutant.hpp"
+
+namespace bowline::topics {
+
+void JournalNews::take() {
+    node_.agenda.journal_bells().has_news.exchange(false);
+    subscribers_.note_journal_room();
+    for (Topic* const topic : table_.journaled()) {
+        pass_events(*topic);
+        if (topic->stage != nullptr && topic->phase < Topic::Phase::ending) {
+            release_synced(*topic);
+        }
+    }
+    table_.look_at_closing();
+}
+
+void JournalNews::pass_events(Topic& topic) {
+    for (Item event : topic.journal->take_events()) {
+        event.label = topic.label;
+        event.peer = node_.self();
+        node_.items.push_back(event);
+        if (event.kind == Item::Kind::journal_failed && !topic.journal->may_skip &&
+            !protocol::mutated(protocol::Mutant::r20_failure_ignored)) {
+            topic.front().writer.end_segment();  // so that the next send looks at the journal
+        }
+    }
+}
+
+/// A poll copies only so much, so that one long sync does not become one long poll.
+void JournalNews::release_synced(Topic& topic) {
+    constexpr std::size_t kBytesMax = 32'768;
+    Stage& stage = *topic.stage;
+    const std::uint64_t end =
+        (protocol::mutated(protocol::Mutant::r20_shows_unsynced) ? topic.journal->written : topic.journal->synced) + 1;
+    for (std::size_t bytes = 0; stage.cursor.number() < end;) {
+        if (bytes >= std::min(kBytesMax, topic.settings.shape.history_bytes / std::size_t{4})) {
+            node_.agenda.journal_bells().has_news = true;
+            break;
+        }
+        dataplane::topics::HeldCursor ahead = stage.cursor;
+        const std::span<const std::byte> record = ahead.take(end, 0).records;
+        const protocol::topics::RecordWord word{protocol::wire::load_le32(record.data())};
+        const std::optional<std::uint64_t> key = protocol::topics::key_of(record.data());
+        if (writer_.make_room(topic, word.length(), key) != Refusal::none) {
+            break;  // by a subscriber that holds; see subscribers_.note_room()
+        }
+        std::memcpy(topic.writer.message_of(word), record.data() + word.message_offset(), word.length());
+        writer_.commit(topic, word.length(), key, protocol::topics::stamp_of(record.data()).value_or(0));
+        stage.cursor = ahead;
+        bytes += record.size();
+    }
+    stage.released.store(stage.cursor.number() - 1, std::memory_order_relaxed);
+}
+
+}  // namespace bowline::topics

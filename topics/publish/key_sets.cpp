@@ -1,0 +1,120 @@
+#include "topics/publish/key_sets.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <memory_resource>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "protocol/check.hpp"
+#include "topics/common/frame_words.hpp"
+
+namespace bowline::topics {
+
+bool KeySets::on_keys(PeerIndex peer, const Frame& frame) {
+    PeerKeys& sets = by_peer_[peer];
+    if ((frame.flags & protocol::topics::kKeysDrop) != 0) {
+        sets.erase(frame.a);  // a cursor keeps its set for as long as it needs it
+        return true;
+    }
+    if (frame.a == 0 || frame.bytes.size() % 8 != 0 || (sets.size() == kSubscriptionsMax && !sets.contains(frame.a))) {
+        return false;
+    }
+    Set& set = sets[frame.a];
+    if (set.keys == nullptr) {
+        set.keys = std::allocate_shared<dataplane::topics::KeySet>(std::pmr::polymorphic_allocator<>(node_.memory),
+                                                                   node_.memory);
+    }
+    const std::size_t count = frame.bytes.size() / 8;
+    const bool is_last = (frame.flags & protocol::topics::kKeysLast) != 0;
+    if ((frame.flags & protocol::topics::kKeysRemove) != 0) {
+        for (std::size_t index = 0; index != count; ++index) {
+            set.keys->erase(word_in(frame.bytes, index));
+        }
+        return true;
+    }
+    std::size_t total = 0;
+    std::ranges::for_each(sets, [&total](const auto& entry) { total += entry.second.keys->size(); });
+    // A subscriber sends its changes in order, but a set that is new to this node in its present state.
+    const std::size_t room = 2 * std::size_t{protocol::topics::kKeysMax} - total;
+    if (count > room) {
+        return false;
+    }
+    node_.outbox.keep_for_worker(peer,
+                                 set.keys->reserve(is_last ? count : std::clamp<std::uint64_t>(frame.b, count, room)));
+    for (std::size_t index = 0; index != count; ++index) {
+        set.keys->insert(word_in(frame.bytes, index));
+    }
+    if (is_last) {
+        set.version = frame.b;
+        for (const Topic* const topic : table_.topics()) {
+            if (const auto found = topic->subscribers.find(peer);
+                found != topic->subscribers.end() && found->second.key_set == frame.a) {
+                node_.outbox.mark(peer, {.kind = FrameKind::keys_applied, .topic = topic->id, .b = set.version});
+            }
+        }
+    }
+    return true;
+}
+
+const KeySets::Set* KeySets::find(PeerIndex peer, std::uint64_t id) const {
+    const auto sets = by_peer_.find(peer);
+    return sets != by_peer_.end() && sets->second.contains(id) ? &sets->second.at(id) : nullptr;
+}
+
+/// This thread writes the slots, so it reads them without a race. Only a subscriber gets an answer (R29).
+bool KeySets::on_value_request(PeerIndex peer, const Frame& frame) {
+    if (frame.bytes.size() % 8 != 0 || frame.bytes.size() / 8 > FrameWords::kMost) {
+        return false;
+    }
+    Topic* const topic = table_.at(frame.topic);
+    if (topic == nullptr || !topic->subscribers.contains(peer) || topic->subscribers.at(peer).has_died) {
+        return true;
+    }
+    const dataplane::topics::LogView& log = topic->writer.view();
+    Subscriber& subscriber = topic->subscribers.at(peer);
+    if (frame.bytes.empty()) {  // about all keys
+        subscriber.values_end = topic->writer.next_number();
+        subscriber.lacks_values = topic->may_lack_values();
+    }
+    for (std::size_t index = 0; index != frame.bytes.size() / 8; ++index) {
+        const std::optional<std::uint32_t> slot = topic->writer.find_slot(word_in(frame.bytes, index));
+        if (!slot) {
+            subscriber.lacks_values = subscriber.lacks_values || topic->may_lack_values();
+            continue;
+        }
+        if (log.number_in(*slot) >= frame.b) {
+            subscriber.values_end = std::max(subscriber.values_end, log.number_in(*slot) + 1);
+            continue;
+        }
+        const std::string_view record(static_cast<const char*>(static_cast<const void*>(log.slot(*slot))),
+                                      protocol::topics::word_of(log.slot(*slot)).size());
+        for (std::size_t offset = 0; offset < record.size(); offset += protocol::topics::kNameBytesMax) {
+            node_.outbox.send(peer,
+                              {.kind = FrameKind::value,
+                               .topic = topic->id,
+                               .a = log.number_in(*slot),
+                               .b = std::uint64_t{record.size()} << 32U | offset},
+                              record.substr(offset, protocol::topics::kNameBytesMax));
+        }
+    }
+    if ((frame.flags & protocol::topics::kKeysLast) != 0) {
+        node_.outbox.send(peer,
+                          {.kind = FrameKind::values_end,
+                           .flags = std::exchange(subscriber.lacks_values, false) ? protocol::topics::kValuesUncertain
+                                                                                  : std::uint8_t{0},
+                           .topic = topic->id,
+                           .a = frame.a,
+                           .b = std::exchange(subscriber.values_end, 1U)});
+    }
+    return true;
+}
+
+void KeySets::check_invariants() const {
+    for (const auto& [peer, sets] : by_peer_) {
+        BOWLINE_CHECK(sets.size() <= kSubscriptionsMax && !sets.contains(0));
+    }
+}
+
+}  // namespace bowline::topics

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "protocol/check.hpp"
+#include "topics/publish/activity.hpp"
+#include "topics/publish/subscribers.hpp"
+#include "topics/publish/topic_table.hpp"
+
+namespace bowline::topics {
+
+/// Why a topic takes no message.
+enum class Refusal : std::uint8_t { none, held, too_large, too_many_keys, journal_failed, closed };
+
+/// Adds a message to a topic: make_room(), write it at `writer.message_of()`, commit().
+class MessageWriter {
+public:
+    using RecordWord = protocol::topics::RecordWord;
+
+    MessageWriter(TopicTable& table, Activity& activity, Subscribers& subscribers)
+        : table_(table), activity_(activity), subscribers_(subscribers) {}
+
+    [[nodiscard]] Refusal make_room(Topic& topic, std::size_t size, std::optional<std::uint64_t> key) {
+        if (topic.gate.is_plain(size) && topic.writer.has_room(RecordWord::of(size, key.has_value())) &&
+            (!key || (size <= topic.keyed_message_max && topic.writer.has_room_for_key(*key)))) [[likely]] {
+            return Refusal::none;
+        }
+        return make_any_room(topic, size, key);
+    }
+    /// Only for a topic without timestamps.
+    std::uint64_t commit(Topic& topic, std::size_t size, std::optional<std::uint64_t> key) {
+        BOWLINE_DCHECK(!topic.is_stamped);
+        return commit_record(topic, RecordWord::of(size, key.has_value()), key);
+    }
+    /// `stamp` counts only if the topic has timestamps.
+    std::uint64_t commit(Topic& topic, std::size_t size, std::optional<std::uint64_t> key, std::int64_t stamp) {
+        if (!topic.is_stamped) [[likely]] {
+            return commit(topic, size, key);
+        }
+        const RecordWord word = RecordWord::of(size, key.has_value(), true);
+        protocol::wire::store_le64(topic.writer.message_of(word) + size, static_cast<std::uint64_t>(stamp));
+        return commit_record(topic, word, key);
+    }
+    /// For a replica: where a whole record goes, to be followed by commit_record(). nullptr while the topic is held.
+    [[nodiscard]] std::byte* reserve(Topic& topic, RecordWord word) {
+        return topic.writer.has_room(word) || begin_segment(topic)
+                   ? topic.writer.message_of(word) - word.message_offset()
+                   : nullptr;
+    }
+    /// With `key`, the record also becomes the newest of that.
+    std::uint64_t commit_record(Topic& topic, RecordWord word, std::optional<std::uint64_t> key) {
+        const std::uint64_t number = key ? topic.writer.commit_keyed(word, *key) : topic.writer.commit(word);
+        if (!topic.gate.skips_activation()) [[unlikely]] {
+            activity_.activate(topic);
+        }
+        return number;
+    }
+
+private:
+    /// Returns false if the topic is held.
+    static bool begin_segment(Topic& topic);
+    Refusal make_any_room(Topic& topic, std::size_t size, std::optional<std::uint64_t> key);
+
+    TopicTable& table_;
+    Activity& activity_;
+    Subscribers& subscribers_;
+};
+
+}  // namespace bowline::topics

@@ -1,0 +1,190 @@
+#include "topics/publish/offers.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "protocol/check.hpp"
+#include "protocol/mutant.hpp"
+
+namespace bowline::topics {
+
+bool Offers::on_hello(PeerIndex peer) {
+    const bool is_first = greeted_.try_emplace(peer).second;
+    peers_owed_ += is_first && table_.ids_used() != 0 ? 1U : 0U;
+    if (is_first && !node_.outbox.knows_symbols(peer)) {
+        table_.meet_old_peer();
+    }
+    return is_first;
+}
+
+void Offers::on_new_stream(PeerIndex peer) {
+    peers_owed_ -= owes_offers(peer) ? 1U : 0U;
+    greeted_.erase(peer);
+}
+
+void Offers::on_added(Time now, Topic& topic, bool is_new_id) {
+    for (auto& [peer, greeting] : greeted_) {
+        greeting.offered += is_new_id && greeting.offered == topic.id ? 1 : 0;
+        if (greeting.offered > topic.id && !topic.is_private()) {  // otherwise continue_offers() gets there
+            introduce(now, topic, peer);
+        }
+    }
+}
+
+bool Offers::owes_offers(PeerIndex peer) const {
+    const auto found = greeted_.find(peer);
+    return found != greeted_.end() && found->second.offered != table_.ids_used();
+}
+
+void Offers::offer_next(Time now, PeerIndex peer) {
+    if (owes_offers(peer)) {
+        std::size_t& offered = greeted_.at(peer).offered;
+        for (; offered + 1 < table_.ids_used() && table_.at(offered) == nullptr; ++offered) {
+        }
+        if (Topic* const topic = table_.at(offered++)) {
+            introduce(now, *topic, peer);
+        }
+        table_.look_at_closing();
+        peers_owed_ -= owes_offers(peer) ? 0U : 1U;
+    }
+}
+
+[[gnu::noinline]] bool Offers::send_offers(Time now, PeerIndex peer, WorkBudget& budget) {
+    while (owes_offers(peer) &&
+           node_.outbox.backlog(peer) == 0) {  // after a backlog, the worker rings when there is room
+        if (!budget.spend(WorkBudget::kOffer)) {
+            return !protocol::mutated(protocol::Mutant::r16_offers_cut_short);
+        }
+        offer_next(now, peer);
+    }
+    return false;
+}
+
+void Offers::introduce(Time now, Topic& topic, PeerIndex peer) {
+    if (may_subscribe(peer, topic.name) || protocol::mutated(protocol::Mutant::r29_names_offered)) {
+        offer(now, topic, peer);
+    }
+    if (const auto denied = topic.peers.denied.find(peer); denied != topic.peers.denied.end() &&
+                                                           denied->second.was_reading &&
+                                                           !protocol::mutated(protocol::Mutant::r29_withdrawn_once)) {
+        tell_withdrawn(now, topic, peer, true);
+    }
+}
+
+void Offers::offer(Time now, Topic& topic, PeerIndex peer) {
+    if (!may_offer(topic, peer)) {
+        return;
+    }
+    if (is_spent(topic.id, peer)) {
+        return warn_of_old_peer(topic, peer, "it cannot read a topic that has taken the place of a closed one");
+    }
+    const auto age = static_cast<std::uint64_t>(std::max<std::int64_t>((table_.now(now) - topic.born).ns(), 0));
+    node_.outbox.send(peer,
+                      {.kind = FrameKind::offer,
+                       .flags = static_cast<std::uint8_t>(
+                           (topic.journal != nullptr ? protocol::topics::kOfferJournaled : 0) |
+                           (topic.settings.role == Role::replicated ? protocol::topics::kOfferReplicated : 0)),
+                       .topic = topic.id,
+                       .a = topic.epoch,
+                       .b = age},
+                      topic.name);
+    if (topic.replica.leader_epoch != 0) {
+        node_.outbox.send(
+            peer, {.kind = FrameKind::lead, .topic = topic.id, .a = topic.epoch, .b = topic.replica.leader_epoch});
+    }
+    if (topic.phase == Topic::Phase::ending) {
+        tell_end(topic, peer);
+    } else if (table_.is_stopping() && topic.settings.role == Role::replicated) {
+        ask(topic, peer);
+    }
+}
+
+void Offers::announce(Time now, Topic& topic, std::uint64_t leader_epoch) {
+    const bool was_withheld = std::exchange(topic.replica.is_withheld, false);
+    topic.replica.leader_epoch = leader_epoch;
+    for (const auto& [peer, greeting] : greeted_) {
+        if (!is_introduced(topic, peer)) {
+            continue;
+        }
+        if (was_withheld) {
+            introduce(now, topic, peer);
+        } else if (may_offer(topic, peer) && may_subscribe(peer, topic.name)) {
+            node_.outbox.send(peer, {.kind = FrameKind::lead, .topic = topic.id, .a = topic.epoch, .b = leader_epoch});
+        }
+    }
+}
+
+bool Offers::is_introduced(const Topic& topic, PeerIndex peer) const {
+    const auto found = greeted_.find(peer);
+    return found != greeted_.end() && found->second.offered > topic.id;
+}
+
+/// A released node would take each replica for another publisher.
+bool Offers::may_offer(const Topic& topic, PeerIndex peer) const {
+    return topic.settings.role == Role::plain ||
+           (topic.settings.role == Role::replicated && !topic.replica.is_withheld && node_.outbox.knows_replicas(peer));
+}
+
+bool Offers::may_subscribe(PeerIndex peer, std::string_view topic) const {
+    return node_.guard.judge(node_.self(), peer, topic) == Denial::none;
+}
+
+bool Offers::may_multicast(const Permissions& rules, const Topic& topic) const {
+    return rules.is_public(topic.name) && rules.may_publish(node_.name_of(node_.self()), topic.name);
+}
+
+void Offers::ask(Topic& topic, PeerIndex peer) {
+    node_.outbox.send(peer, {.kind = FrameKind::ask, .topic = topic.id, .a = topic.writer.next_number()});
+    if (topic.settings.role == Role::replicated && node_.outbox.has_said(peer, protocol::topics::kHelloAnswersAsk) &&
+        !protocol::mutated(protocol::Mutant::r39_last_replica_leaves)) {
+        topic.peers.unaware.insert(peer);
+    }
+}
+
+/// A release up to 0.3.0 has no frame for this. It is asked for its progress, as at a stop.
+void Offers::tell_end(Topic& topic, PeerIndex peer) {
+    const std::uint64_t end = topic.writer.next_number();
+    if (node_.outbox.knows_symbols(peer)) {
+        topic.peers.unaware.insert(peer);
+        node_.outbox.send(peer, {.kind = FrameKind::end, .topic = topic.id, .a = topic.epoch, .b = end});
+    } else if (topic.subscribers.contains(peer)) {
+        node_.outbox.send(peer, {.kind = FrameKind::ask, .topic = topic.id, .a = end});
+    }
+}
+
+/// A release up to 0.3.0 has no frame for this. It answers another offer with an open, and understands the refusal.
+void Offers::tell_withdrawn(Time now, Topic& topic, PeerIndex peer, bool was_reading) {
+    const Denial denial = node_.guard.judge(node_.self(), peer, topic.name);
+    node_.guard.notify(peer, PermissionNotice::withdrawn, {.topic = topic.id, .b = static_cast<std::uint64_t>(denial)});
+    if (was_reading && !node_.guard.is_known_to(peer)) {
+        offer(now, topic, peer);
+    }
+}
+
+void Offers::spend(const Topic& topic, PeerIndex peer) {
+    if (is_introduced(topic, peer)) {
+        greeted_.at(peer).spent[topic.id] = true;
+    }
+}
+
+bool Offers::is_spent(TopicId topic, PeerIndex peer) const {
+    const auto found = greeted_.find(peer);
+    return found != greeted_.end() && found->second.spent[topic];
+}
+
+void Offers::warn_of_old_peer(const Topic& topic, PeerIndex peer, const char* what) const {
+    if (node_.guard.hooks.log) {
+        node_.guard.hooks.log(protocol::LogLevel::warning,
+                              fmt::format("topic '{}': '{}' runs Bowline 0.3.0, so {}; upgrade or restart that node",
+                                          topic.name, node_.name_of(peer), what));
+    }
+}
+
+void Offers::check_invariants() const {
+    const auto is_owed = [this](const auto& entry) { return owes_offers(entry.first); };
+    BOWLINE_CHECK(static_cast<std::size_t>(std::ranges::count_if(greeted_, is_owed)) == peers_owed_);
+}
+
+}  // namespace bowline::topics

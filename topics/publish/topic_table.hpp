@@ -1,0 +1,85 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <deque>
+#include <list>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "topics/common/context.hpp"
+#include "topics/publish/topic.hpp"
+
+namespace bowline::topics {
+
+/// Every topic that the node has had, by label and by id.
+class TopicTable {
+public:
+    explicit TopicTable(TopicContext& node) : node_(node) {}
+
+    /// Those that subscribers can read, oldest first.
+    [[nodiscard]] const std::pmr::vector<Topic*>& topics() const { return topics_; }
+    /// One of those, or nullptr.
+    [[nodiscard]] Topic* at(std::size_t id) const { return id < slots_.size() ? slots_[id] : nullptr; }
+    /// No topic has had this id or a higher one.
+    [[nodiscard]] std::size_t ids_used() const { return slots_.size(); }
+    /// Any topic that the node has ever had, or nullptr.
+    [[nodiscard]] const Topic* labelled(Label label) const {
+        return label - kOwnLabel < made_.size() ? &made_[label - kOwnLabel] : nullptr;
+    }
+    /// Whether some topic is private, or has been closed.
+    [[nodiscard]] bool has_unreadable() const { return made_.size() != topics_.size(); }
+    /// Also one that is still being closed. Only of Role::plain.
+    [[nodiscard]] const Topic* find(std::string_view name) const;
+    [[nodiscard]] const std::pmr::vector<Topic*>& closing() const { return closing_; }
+    [[nodiscard]] const std::vector<Topic*>& journaled() const { return journaled_; }
+
+    /// That add() is going to give; nothing if all are taken.
+    [[nodiscard]] std::optional<TopicId> next_id() const;
+    /// A release up to 0.3.0 cannot read a topic whose id it has seen before, so from now on ids are reused as late as
+    /// possible.
+    void meet_old_peer() { has_met_old_peer_ = true; }
+    /// `memory`: see TopicWriter.
+    Topic& add(Time now, std::string name, TopicSettings settings, std::span<std::byte> memory, std::uint64_t epoch,
+               const Journaling& journaling = {});
+    /// The topic takes no more messages. Polls do the rest, and end with a `closed` item.
+    void close(Topic& topic);
+    /// No subscriber can read the topic any more.
+    void withdraw(Topic& topic);
+    /// Calls `is_free(topic)` for each that is being closed, and frees the ids of those for which it returns true.
+    template <typename IsFree>
+    void free_if(IsFree&& is_free) {
+        std::erase_if(closing_, [&](Topic* topic) { return is_free(*topic) && free(*topic); });
+    }
+    void begin_stop() { is_stopping_ = true; }
+    [[nodiscard]] bool is_stopping() const { return is_stopping_; }
+
+    void set_clock(const ExactClock& clock) { clock_ = clock; }
+    /// See ExactClock.
+    [[nodiscard]] Time now(Time polled = {}) const { return clock_.now(polled); }
+    /// Has a poll call Publishing::on_deadline() by then.
+    void look_by(Time time) { node_.agenda.advance(Task::topics, time); }
+    void look_soon() { look_by(Time()); }
+    /// The same, if a topic is being closed.
+    void look_at_closing() { look_by(closing_.empty() ? Time::never() : Time()); }
+    void check_invariants() const;
+
+private:
+    bool free(Topic& topic);
+
+    TopicContext& node_;
+    ExactClock clock_;
+    std::deque<Topic> made_;  ///< by label. A closed one stays, because the application has its name and its handle
+    std::pmr::vector<Topic*> topics_{node_.memory};
+    std::pmr::vector<Topic*> slots_{node_.memory};  ///< by id
+    std::pmr::list<TopicId> free_ids_{node_.memory};
+    std::pmr::vector<Topic*> closing_{node_.memory};
+    std::vector<Topic*> journaled_;
+    bool is_stopping_ = false;
+    bool has_met_old_peer_ = false;
+};
+
+}  // namespace bowline::topics

@@ -1,0 +1,96 @@
+#include "topics/subscribe/acceptor.hpp"
+
+#include <algorithm>
+#include <cstddef>
+#include <string_view>
+
+#include "protocol/mutant.hpp"
+
+namespace bowline::topics {
+
+void Acceptor::accept(Feed& feed, TopicId topic, std::uint64_t subscription) {
+    Source& source = feeds_.source(feed.peer);
+    const Offer& offer = source.offers[topic];
+    if (denials_.decline(feed, topic, subscription)) {
+        return;
+    }
+    source.feeds.resize(std::max<std::size_t>(source.feeds.size(), topic + 1U));
+    source.feeds[topic] = &feed;
+    feed.topic = topic;
+    feed.offer.is_valid = true;
+    feed.offer.is_journaled = offer.is_journaled;
+    feed.offer.born = offer.born;
+    feed.opening.repeats = 0;
+    if (feed.subscription == 0 || feed.end.is_detached ||
+        (feed.epoch != offer.epoch && !protocol::mutated(protocol::Mutant::r15_epoch_ignored))) {
+        begin(feed, offer, subscription);
+    } else if (feed.has_started() && protocol::mutated(protocol::Mutant::r16_opens_once)) {
+        return;
+    }
+    if (offer.ends_at != 0) {
+        endings_.expect_end(feed, offer.ends_at);
+    }
+    opener_.open(feed);
+}
+
+/// A log that has begun since the application asked for it is read whole, however late the two ends meet.
+void Acceptor::begin(Feed& feed, const Offer& offer, std::uint64_t subscription) {
+    const Interest& interest = subscriptions_.all().at(subscription);
+    const auto given = std::ranges::find_if(interest.positions, [&](const Position& position) {
+        return position.topic == std::string_view(feed.name) && position.publisher == node_.name_of(feed.publisher);
+    });
+    if (feed.subscription == 0 || (feed.opening.is_from_now && !feed.has_started())) {
+        feed.progress.known_next = 0;
+        feed.opening.was_journaled = false;
+        feed.opening.epochs.forget_lineage();
+    } else if (feed.has_started()) {
+        feed.progress.known_epoch = feed.epoch;
+        feed.progress.known_next = feed.next;
+    }
+    if (feed.progress.known_next == 0 && given != interest.positions.end()) {
+        feed.progress.known_epoch = given->epoch;
+        feed.progress.known_next = given->next;
+    }
+    feed.opening.is_from_now = feed.progress.known_next == 0 && !interest.from_first && !interest.since;
+    feed.opening.subscribed_at = interest.made;
+    const bool is_young = feed.subscription != 0 ||
+                          (offer.born >= interest.made && !protocol::mutated(protocol::Mutant::r15_young_log_from_now));
+    if (feed.progress.known_next != 0) {
+        // A journal may go on from an earlier epoch. Only its publisher knows how far.
+        feed.opening.from =
+            offer.is_journaled || feed.progress.known_epoch == offer.epoch ? feed.progress.known_next : 1;
+    } else if (offer.is_journaled && interest.since) {
+        feed.opening.from = protocol::topics::kFromTime;
+        feed.opening.since = *interest.since;
+    } else if (is_young && !offer.is_journaled) {
+        feed.progress.known_epoch = offer.epoch;
+        feed.opening.from = feed.progress.known_next = 1;
+    } else if (is_young && !interest.from_first) {
+        feed.opening.from = protocol::topics::kFromBirth;
+    } else {
+        feed.opening.from = interest.from_first ? protocol::topics::kFromFirst : protocol::topics::kFromNow;
+    }
+    if (const std::uint64_t left_at = feed.leave_epoch_for(offer.epoch); left_at != 0 && !offer.is_journaled) {
+        feed.progress.known_epoch = offer.epoch;
+        feed.opening.from = feed.progress.known_next = left_at;
+    }
+    if (feed.subscription == 0) {
+        feed.values.due.clear();
+        feed.values.lacks_end = interest.wants_latest && !interest.wants_initial_values;
+    }
+    feed.subscription = subscription;
+    feed.epoch = offer.epoch;
+    feed.opening.serial = subscriptions_.next_serial();
+    feed.opening.wants_latest = interest.wants_latest;
+    feed.opening.wants_replay = interest.wants_replay;
+    feed.opening.epochs.begin(interest.remembers_epochs);
+    feed.next = feed.end.stops_at = feed.progress.told = 0;
+    feed.progress.handled = 0;
+    feed.log.is_shunned = feed.offer.was_refused = feed.end.is_told = feed.end.is_detached = false;
+    feed.parts.bytes.clear();
+    endings_.forget_end(feed);
+    selections_.attach(feed, subscription);
+    progress_.choose_what_to_report(feed);
+}
+
+}  // namespace bowline::topics

@@ -1,0 +1,142 @@
+#include "topics/subscribe/denials.hpp"
+
+#include <utility>
+
+#include "protocol/check.hpp"
+#include "protocol/mutant.hpp"
+
+namespace bowline::topics {
+
+void Denials::announce(std::uint64_t subscription, std::string_view pattern) {
+    for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
+        if (feeds_.source(peer).wants_patterns) {
+            node_.guard.notify(peer, PermissionNotice::pattern, {.a = subscription}, pattern);
+        }
+    }
+    if (!pattern.empty() && !node_.guard.rules().may_subscribe(node_.name_of(node_.self()), pattern)) {
+        deny_pattern(node_.self(), subscription);
+    }
+}
+
+void Denials::on_permission(PeerIndex peer, const Frame& frame) {
+    Source& source = feeds_.source(peer);
+    const auto notice = static_cast<PermissionNotice>(frame.flags);
+    if (notice == PermissionNotice::has_rules && !std::exchange(source.wants_patterns, true)) {
+        for (const auto& [id, subscription] : subscriptions_.all()) {
+            node_.guard.notify(peer, PermissionNotice::pattern, {.a = id}, subscription.pattern);
+        }
+    } else if (notice == PermissionNotice::pattern_denied) {
+        deny_pattern(peer, frame.a);
+    } else if (notice == PermissionNotice::withdrawn) {
+        if (frame.topic < source.offers.size()) {
+            source.offers[frame.topic] = {};
+        }
+        if (Feed* const feed = feeds_.feed_of(peer, frame.topic); feed != nullptr && feed->subscription != 0) {
+            feed->offer.is_valid = false;
+            suspend(*feed);
+            const bool is_publishers = frame.b == static_cast<std::uint64_t>(Denial::publisher);
+            report_denied(*feed, is_publishers ? Denial::publisher : Denial::subscriber, feed->subscription, peer);
+            if (feed->is_replicated) {
+                opener_.leave_replica(*feed);
+            }
+        }
+    }
+}
+
+void Denials::on_rules(const Permissions& before) {
+    const PeerIndex self = node_.self();
+    for (const auto& [id, subscription] : subscriptions_.all()) {
+        const std::string& pattern = subscription.pattern;
+        if (before.may_subscribe(node_.name_of(self), pattern) &&
+            !node_.guard.rules().may_subscribe(node_.name_of(self), pattern)) {
+            deny_pattern(self, id);
+        }
+    }
+    feeds_.choose_all_soon();
+    // Between two streams a feed has no offer, but it still reads a shared log.
+    for (Feed& feed : feeds_.all()) {
+        const bool is_between = !feed.offer.is_valid && feed.state != Feed::State::closed;
+        if (const Denial denial = is_between ? node_.guard.judge(feed.peer, self, feed.name) : Denial::none;
+            denial != Denial::none) {
+            suspend(feed);
+            report_denied(feed, denial, feed.subscription, self);
+        }
+    }
+}
+
+void Denials::deny_pattern(PeerIndex peer, std::uint64_t subscription) {
+    const Interest* const interest = subscriptions_.find(subscription);
+    if (Feed* const feed = interest != nullptr ? feeds_.feed_named(peer, interest->pattern) : nullptr) {
+        report_denied(*feed, Denial::subscriber, subscription, peer);
+    }
+}
+
+bool Denials::decline(Feed& feed, TopicId topic, std::uint64_t subscription) {
+    const Denial by_rules = node_.guard.judge(feed.peer, node_.self(), feed.name);
+    const bool is_replicated = by_rules == Denial::none && is_namesake(feed);
+    const Denial denial = is_replicated ? Denial::publisher : by_rules;
+    if (denial == Denial::none ||
+        (denial == Denial::publisher && protocol::mutated(protocol::Mutant::r29_any_publisher))) {
+        return false;
+    }
+    const bool has_offer =
+        topic < feeds_.source(feed.peer).offers.size() && feeds_.source(feed.peer).offers[topic].name == feed.name;
+    feed.offer.is_valid =
+        has_offer && feeds_.feed_of(feed.peer, topic) == &feed;  // an earlier close may have gone down with its stream
+    suspend(feed);
+    if (has_offer) {
+        node_.guard.notify(feed.peer, PermissionNotice::declined,
+                           {.topic = topic, .a = is_replicated ? 1U : 0U, .b = static_cast<std::uint64_t>(denial)});
+    }
+    report_denied(feed, denial, subscription, node_.self(), is_replicated);
+    return true;
+}
+
+void Denials::know_as_replicated(std::string_view name) {
+    if (replicated_names_.contains(name) || replicated_names_.size() == FeedTable::kFeedsMax) {
+        return;
+    }
+    replicated_names_.emplace(name);
+    for (PeerIndex peer = 0; peer <= node_.self() && !subscriptions_.has_left(); ++peer) {
+        // Between two streams a feed has no offer, but it still reads a shared log.
+        if (Feed* const feed = feeds_.source(peer).named(name);
+            feed != nullptr && feed->subscription != 0 &&
+            (feed->offer.is_valid || feed->state != Feed::State::closed)) {
+            decline(*feed, feed->topic, feed->subscription);
+        }
+    }
+}
+
+bool Denials::is_namesake(const Feed& feed) const {
+    return !feed.is_replicated && replicated_names_.contains(feed.name) &&
+           !protocol::mutated(protocol::Mutant::r39_plain_mixed_in);
+}
+
+/// The feed keeps its position, and goes on there once it is allowed to. The new serial voids answers that are on their
+/// way.
+void Denials::suspend(Feed& feed) {
+    opener_.close(feed);
+    feed.opening.serial = subscriptions_.next_serial();
+}
+
+void Denials::report_denied(Feed& feed, Denial denial, std::uint64_t subscription, PeerIndex decider,
+                            bool is_replicated) {
+    if (const std::pair told(denial, subscription);
+        !subscriptions_.has_left() && std::exchange(feed.offer.denial, told) != told) {
+        node_.guard.report(
+            {.number = feed.subscription != 0 ? feed.next : 0,
+             .label = feed.label,
+             .peer = feed.peer,
+             .kind = denial == Denial::publisher ? Item::Kind::publisher_denied : Item::Kind::subscription_denied},
+            feed.name, decider, is_replicated);
+    }
+}
+
+void Denials::check_invariants() const {
+    for (const Feed& feed : feeds_.all()) {
+        BOWLINE_CHECK(feed.state != Feed::State::open ||
+                      (!is_namesake(feed) && node_.guard.judge(feed.peer, node_.self(), feed.name) == Denial::none));
+    }
+}
+
+}  // namespace bowline::topics

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstdint>
+#include <set>
+#include <string>
+#include <string_view>
+
+#include "topics/common/context.hpp"
+#include "topics/subscribe/feed_table.hpp"
+#include "topics/subscribe/opener.hpp"
+#include "topics/subscribe/subscriptions.hpp"
+
+namespace bowline::topics {
+
+/// Which publishers this node believes, and what publishers refuse it (R29).
+class Denials {
+public:
+    Denials(TopicContext& node, Subscriptions& subscriptions, FeedTable& feeds, Opener& opener)
+        : node_(node), subscriptions_(subscriptions), feeds_(feeds), opener_(opener) {}
+
+    /// Tells the peers that have rules. An empty pattern: it has been cancelled.
+    void announce(std::uint64_t subscription, std::string_view pattern);
+    /// `has_rules`, `pattern_denied` and `withdrawn`.
+    void on_permission(PeerIndex peer, const Frame& frame);
+    /// The guard has new rules in place of `before`. Only the offers are left to be considered again.
+    void on_rules(const Permissions& before);
+    /// Returns whether this node's rules make it decline the offer of that topic.
+    bool decline(Feed& feed, TopicId topic, std::uint64_t subscription);
+    /// From now on, ordinary topics of that name are refused (R39).
+    void know_as_replicated(std::string_view name);
+    /// Also those that have no feed.
+    [[nodiscard]] const std::pmr::set<std::pmr::string, std::less<>>& replicated_names() const {
+        return replicated_names_;
+    }
+    void check_invariants() const;
+
+private:
+    /// Whether the feed is of an ordinary topic that has the name of a replicated one.
+    [[nodiscard]] bool is_namesake(const Feed& feed) const;
+    void deny_pattern(PeerIndex peer, std::uint64_t subscription);
+    void suspend(Feed& feed);
+    void report_denied(Feed& feed, Denial denial, std::uint64_t subscription, PeerIndex decider,
+                       bool is_replicated = false);
+
+    TopicContext& node_;
+    Subscriptions& subscriptions_;
+    FeedTable& feeds_;
+    Opener& opener_;
+    std::pmr::set<std::pmr::string, std::less<>> replicated_names_{node_.memory};
+};
+
+}  // namespace bowline::topics

@@ -1,0 +1,89 @@
+#include "topics/subscribe/key_uploads.hpp"
+
+#include <algorithm>
+#include <span>
+
+#include "protocol/check.hpp"
+#include "topics/common/frame_words.hpp"
+
+namespace bowline::topics {
+
+void KeyUploads::add(const Change& change) {
+    for (auto& [peer, upload] : by_peer_) {
+        if (upload.sets.contains(change.set)) {
+            upload.changes.push_back(change);
+        }
+    }
+}
+
+void KeyUploads::drop(std::uint64_t id) {
+    for (auto& [peer, upload] : by_peer_) {
+        std::erase_if(upload.waiting, [](const Feed* feed) { return feed->selection == nullptr; });
+        std::erase_if(upload.changes, [id](const Change& change) { return change.set == id; });
+        if (upload.sets.erase(id) != 0) {
+            upload.changes.push_back({.set = id, .keys = nullptr, .flags = protocol::topics::kKeysDrop});
+        }
+    }
+}
+
+/// A publisher that shares its log, or does not know key sets, leaves the filtering to this node.
+bool KeyUploads::prepare_open(Feed& feed) {
+    FeedSelection& own = *feed.selection;
+    if (!own.shared.keys || (feed.log.shared && !feed.log.is_replaying) || feed.peer == node_.self() ||
+        !node_.outbox.knows_symbols(feed.peer)) {
+        if (own.is_filtered_remotely) {
+            requests_.end_remote_filter(feed);
+        }
+        return true;
+    }
+    Upload& upload = by_peer_.try_emplace(feed.peer, node_.memory).first->second;
+    if (upload.sets.insert(own.shared.id).second) {
+        upload.changes.push_back(
+            {.set = own.shared.id, .keys = selections_.all_keys_of(own.shared), .version = own.shared.version});
+    }
+    if (upload.changes.empty()) {
+        own.is_filtered_remotely = true;
+    } else if (!std::exchange(own.awaits_upload, true)) {
+        upload.waiting.push_back(&feed);
+        feeds_.look_soon();
+    }
+    return upload.changes.empty();
+}
+
+bool KeyUploads::is_waiting(const Feed& feed) const {
+    const auto upload = by_peer_.find(feed.peer);
+    return upload != by_peer_.end() && std::ranges::count(upload->second.waiting, &feed) != 0;
+}
+
+/// While the peer's mailbox has room. After a backlog, the worker rings when there is more.
+void KeyUploads::send_changes(PeerIndex peer, Upload& upload) {
+    while (!upload.changes.empty() && node_.outbox.backlog(peer) == 0) {
+        Change& change = upload.changes.front();
+        const auto left =
+            change.keys != nullptr ? std::span(*change.keys).subspan(change.sent) : std::span<const std::uint64_t>();
+        const FrameWords words(left);
+        const bool is_last = words.count() == left.size();
+        node_.outbox.send(
+            peer,
+            {.kind = FrameKind::keys,
+             .flags = static_cast<std::uint8_t>(change.flags | (is_last ? protocol::topics::kKeysLast : 0)),
+             .a = change.set,
+             .b = is_last ? change.version : left.size()},
+            words.bytes());
+        change.sent += words.count();
+        if (is_last) {
+            upload.changes.pop_front();
+        }
+    }
+}
+
+void KeyUploads::check_invariants() const {
+    for (const auto& [peer, upload] : by_peer_) {
+        BOWLINE_CHECK(std::ranges::all_of(upload.waiting, [](const Feed* feed) { return feed->selection != nullptr; }));
+        for (const Change& change : upload.changes) {
+            BOWLINE_CHECK(upload.sets.contains(change.set) != (change.flags == protocol::topics::kKeysDrop));
+        }
+    }
+}
+
+}  // namespace bowline::topics

@@ -1,0 +1,197 @@
+#include "topics/subscribe/progress.hpp"
+
+#include <algorithm>
+#include <map>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "protocol/check.hpp"
+#include "protocol/mutant.hpp"
+#include "protocol/topics/names.hpp"
+
+namespace bowline::topics {
+
+namespace {
+
+/// How often progress is told to a publisher that waits for it, and to one that only shows it.
+constexpr Duration kPromptProgress = Duration::us(200);
+constexpr Duration kLazyProgress = Duration::ms(100);
+constexpr std::size_t kFewFeeds = 32;
+
+}  // namespace
+
+void Progress::on_handled(Time now, const Item& item, std::size_t count) {
+    Feed& feed = feeds_.at(item.label);
+    if (item.is_message() || item.kind == Item::Kind::gap) {
+        advance(now, feed, item.is_message() ? item.number + count - 1 : item.second);
+    } else if (item.kind == Item::Kind::started) {
+        feed.progress.known_next = 0;
+    } else if (item.kind == Item::Kind::rewound) {
+        feed.progress.known_next = item.number;
+    } else if (feed.selection != nullptr && item.kind != Item::Kind::keys_added &&
+               item.kind != Item::Kind::values_complete && !item.has_records()) {
+        // An event that stops the reading names the next number, and covers what was left out before that.
+        const std::uint64_t next = item.kind == Item::Kind::ended ? feed.next : std::min(item.number, feed.next);
+        if (next > feed.progress.handled + 1) {
+            advance(now, feed, next - 1);
+        }
+    }
+}
+
+[[gnu::noinline]] void Progress::tell_or_owe(Time now, Feed& feed) {
+    if (!tell(now, feed)) {
+        feed.progress.is_owed = true;
+        owing_.push_back(&feed);
+    }
+}
+
+void Progress::owe(Feed& feed) {
+    if (!std::exchange(feed.progress.is_owed, true)) {
+        owing_.push_back(&feed);
+    }
+    feeds_.look_soon();
+}
+
+/// False if it has to wait, and then the deadline is set.
+[[gnu::noinline]] bool Progress::tell(Time now, Feed& feed) {
+    const std::uint64_t progress = feed.progress.value();
+    if (feed.state != Feed::State::open || progress == feed.progress.told) {
+        return true;
+    }
+    // The publisher acknowledges each word, which would soon cost it more than a channel's packets do.
+    const bool may_wait = feed.channel.state == FeedChannel::State::cast && feed.end.stops_at == 0 &&
+                          feed.channel.untold_bytes < feed.channel.prompt_bytes;
+    const Duration pause = feed.progress.is_prompt && !may_wait ? kPromptProgress : kLazyProgress;
+    // Behind a mailbox that is stuck, only the last word would count.
+    if (const bool is_stuck = node_.outbox.backlog(feed.peer) != 0 && feed.peer != node_.self();
+        is_stuck || now < feed.progress.told_at + pause) {
+        const Time due = is_stuck ? now + kLazyProgress / 10 : feed.progress.told_at + pause;
+        // Each round looks at all feeds that owe progress, so many of them share fewer rounds.
+        feeds_.look_by(owing_.size() > kFewFeeds ? std::max(due, now + pause / 4) : due);
+        return false;
+    }
+    feed.progress.told = progress;
+    feed.progress.told_at = now;
+    if (progress == feed.progress.handled) {  // otherwise the rest stays urgent
+        feed.channel.untold_bytes = 0;
+    }
+    node_.outbox.send(
+        feed.peer,
+        {.kind = FrameKind::progress, .topic = feed.topic, .a = feed.opening.serial, .b = feed.progress.told});
+    return true;
+}
+
+bool Progress::continue_round(Time now, WorkBudget& budget) {
+    while (seen_ != owing_.size()) {
+        Feed& feed = *owing_[seen_];
+        feed.progress.is_owed = !tell(now, feed);
+        if (feed.progress.is_owed) {
+            ++seen_;
+        } else {
+            owing_[seen_] = owing_.back();
+            owing_.pop_back();
+        }
+        if (!budget.spend(feed.progress.is_owed ? WorkBudget::kLook : WorkBudget::kProgress)) {
+            return false;
+        }
+    }
+    seen_ = 0;
+    return true;
+}
+
+// — positions —
+
+std::optional<Position> Progress::position_of(const Feed& feed) const {
+    if (feed.progress.known_next != 0 && !protocol::mutated(protocol::Mutant::r15_position_forgotten)) {
+        return Position{std::string(node_.name_of(feed.publisher)), std::string(feed.name), feed.progress.known_epoch,
+                        feed.progress.known_next};
+    }
+    if (feed.has_started()) {
+        return Position{std::string(node_.name_of(feed.publisher)), std::string(feed.name), feed.epoch,
+                        feed.progress.handled + 1};
+    }
+    return std::nullopt;
+}
+
+std::vector<Position> Progress::positions(std::uint64_t id) const {
+    const auto found = subscriptions_.all().find(id);
+    if (found == subscriptions_.all().end()) {
+        return {};
+    }
+    const Interest& interest = found->second;
+    std::map<std::pair<std::string_view, std::string_view>, Position> known;
+    for (const Position& given : interest.positions) {  // a publisher that has not been met yet keeps its place
+        known.try_emplace({given.publisher, given.topic}, given);
+    }
+    for (const Feed& feed : feeds_.all()) {
+        // A program may give one list to all its subscriptions. None of them may return an outdated entry of it.
+        const std::pair<std::string_view, std::string_view> log(node_.name_of(feed.publisher), feed.name);
+        if (feed.subscription != 0 && (protocol::topics::matches(interest.pattern, feed.name) || known.contains(log))) {
+            if (std::optional<Position> position = position_of(feed)) {
+                known[log] = *std::move(position);
+            }
+        }
+    }
+    std::vector<Position> positions;
+    positions.reserve(known.size());
+    for (auto& [log, position] : known) {
+        positions.push_back(std::move(position));
+    }
+    return positions;
+}
+
+void Progress::update_given_positions(const Feed& feed) {
+    if (const std::optional<Position> last = position_of(feed)) {
+        subscriptions_.replace_given(*last);
+    }
+}
+
+void Progress::hold_until_stored(std::uint64_t id) {
+    if (Interest* const interest = subscriptions_.find(id)) {
+        interest->holds_until_stored = true;
+        for (Feed& feed : feeds_.all()) {
+            if (protocol::topics::matches(interest->pattern, feed.name)) {
+                choose_what_to_report(feed);
+            }
+        }
+    }
+}
+
+void Progress::choose_what_to_report(Feed& feed) {
+    const bool reports_stored =
+        subscriptions_.holds_until_stored(feed.name) && !protocol::mutated(protocol::Mutant::r17_unstored_released);
+    if (std::exchange(feed.progress.reports_stored, reports_stored) != reports_stored) {
+        feed.progress.stored = feed.progress.handled;
+        owe(feed);
+    }
+}
+
+bool Progress::mark_stored(std::uint64_t id, const Position& position) {
+    const Interest* const interest = subscriptions_.find(id);
+    if (interest == nullptr || !protocol::topics::matches(interest->pattern, position.topic)) {
+        return false;
+    }
+    const auto mark = [&](Feed* feed) {
+        // A position from before a restart or a rollback says nothing about the messages that are being read now.
+        if (feed == nullptr || node_.name_of(feed->publisher) != position.publisher || position.epoch != feed->epoch ||
+            position.next > feed->next || position.next <= feed->progress.stored + 1) {
+            return false;
+        }
+        feed->progress.stored = position.next - 1;
+        owe(*feed);
+        return true;
+    };
+    bool is_marked = mark(feeds_.find_replicated(position.topic));
+    for (PeerIndex peer = 0; peer <= node_.self() && !is_marked; ++peer) {
+        is_marked = mark(feeds_.source(peer).named(position.topic));
+    }
+    return is_marked;
+}
+
+void Progress::check_invariants() const {
+    BOWLINE_CHECK(seen_ <= owing_.size());
+    BOWLINE_CHECK(lists_exactly(owing_, feeds_.all(), [](const Feed& feed) { return feed.progress.is_owed; }));
+}
+
+}  // namespace bowline::topics

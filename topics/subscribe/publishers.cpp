@@ -1,0 +1,181 @@
+#include "topics/subscribe/publishers.hpp"
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "protocol/mutant.hpp"
+#include "protocol/topics/names.hpp"
+
+namespace bowline::topics {
+
+bool Publishers::on_offer(Time now, PeerIndex peer, const Frame& frame) {
+    const std::string_view name = text_of(frame);
+    Source& source = feeds_.source(peer);
+    // A name, a number and an epoch go together until the topic is closed. A feed that had not started is not told
+    // that.
+    if (node_.outbox.knows_symbols(peer)) {
+        for (Feed* const old : {feeds_.feed_of(peer, frame.topic), source.named(name)}) {
+            if (old != nullptr && feeds_.feed_of(peer, old->topic) == old &&
+                (!old->has_started() || old->state == Feed::State::closed) &&
+                (old->topic != frame.topic || old->epoch != frame.a || old->name != name)) {
+                endings_.detach(*old);
+            }
+        }
+    }
+    const Feed* const numbered = feeds_.feed_of(peer, frame.topic);
+    const Feed* const named = source.named(name);
+    const bool is_consistent = numbered != nullptr ? numbered->name == name && numbered->epoch == frame.a
+                                                   : named == nullptr || feeds_.feed_of(peer, named->topic) != named;
+    if (protocol::topics::fault_of_name(name) != nullptr || !is_consistent) {
+        return false;
+    }
+    if (constexpr TopicId kFewTopics = 32; frame.topic >= kFewTopics) {
+        source.offers.reserve(protocol::topics::kTopicsMax);  // moving many of them would make a long poll
+    }
+    while (source.offers.size() <= frame.topic) {
+        source.offers.push_back({.name = std::pmr::string(node_.memory)});
+    }
+    source.offers[frame.topic] = {std::pmr::string(name, node_.memory), frame.a, opener_.birth_in(now, frame),
+                                  (frame.flags & protocol::topics::kOfferJournaled) != 0};
+    source.offers[frame.topic].is_replicated = (frame.flags & protocol::topics::kOfferReplicated) != 0;
+    consider(peer, frame.topic);
+    return true;
+}
+
+/// While the application has items of a feed before it, the feed's epoch and position must stay as they are.
+bool Publishers::must_postpone(PeerIndex peer, const Frame& offer) const {
+    const Feed* const feed = feeds_.source(peer).named(text_of(offer));
+    return feed != nullptr && feed->state == Feed::State::closed && feed->has_started() &&
+           feeds_.has_items_of(*feed, node_.first_item);
+}
+
+/// Answers an offer.
+void Publishers::consider(PeerIndex peer, TopicId topic) {
+    const Offer& offer = feeds_.source(peer).offers[topic];
+    if (offer.is_replicated && node_.guard.judge(peer, node_.self(), offer.name) != Denial::publisher) {
+        denials_.know_as_replicated(offer.name);
+    }
+    const std::uint64_t subscription = subscriptions_.reader_of(offer.name);
+    if (subscription == 0) {
+        // Its close may have gone down with the last stream (R16).
+        if (const Feed* const feed = feeds_.feed_of(peer, topic);
+            feed != nullptr && !feed->keeps_hold_at_stop() && !protocol::mutated(protocol::Mutant::r16_closes_once)) {
+            node_.outbox.send(
+                peer,
+                {.kind = FrameKind::close, .topic = topic, .a = feed->opening.serial, .b = feed->progress.value()});
+        }
+        return;
+    }
+    if (offer.is_replicated) {
+        return replicas_.consider(peer, topic);
+    }
+    Feed* const named = feeds_.feed_named(peer, offer.name);
+    if (named == nullptr) {
+        return;
+    }
+    Feed& feed = *named;
+    if (feed.topic != topic && feeds_.feed_of(peer, feed.topic) == &feed) {
+        return;  // the peer has offered one name under two numbers
+    }
+    acceptor_.accept(feed, topic, subscription);
+}
+
+void Publishers::consider_matching(std::string_view pattern) {
+    for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
+        for (TopicId topic = 0; topic < feeds_.source(peer).offers.size(); ++topic) {
+            const Feed* const feed = feeds_.feed_of(peer, topic);
+            if ((feed == nullptr || feed->subscription == 0) &&
+                protocol::topics::matches(pattern, feeds_.source(peer).offers[topic].name)) {
+                consider(peer, topic);
+            }
+        }
+    }
+}
+
+void Publishers::reconsider(Label label) {
+    Feed& feed = feeds_.at(label);
+    if (feed.is_replicated) {
+        return feeds_.choose_soon(feed);
+    }
+    if (const std::pmr::vector<Offer>& offers = feeds_.source(feed.peer).offers;
+        feed.topic < offers.size() && offers[feed.topic].name == feed.name &&
+        subscriptions_.earliest_for(feed.name) != 0) {
+        consider(feed.peer, feed.topic);
+    }
+}
+
+void Publishers::on_rules(const Permissions& before) {
+    if (subscriptions_.has_left() || protocol::mutated(protocol::Mutant::r29_feed_stays)) {
+        return;
+    }
+    denials_.on_rules(before);
+    for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
+        for (TopicId topic = 0; topic < feeds_.source(peer).offers.size(); ++topic) {
+            const std::string_view name = feeds_.source(peer).offers[topic].name;
+            if (!name.empty() &&
+                node_.guard.judge(before, peer, node_.self(), name) != node_.guard.judge(peer, node_.self(), name)) {
+                consider(peer, topic);
+            }
+        }
+    }
+}
+
+void Publishers::on_new_stream(PeerIndex peer, bool has_restarted) {
+    Source& source = feeds_.source(peer);
+    source.offers.clear();
+    source.wants_patterns = false;
+    feeds_.choose_all_soon();
+    if (!protocol::mutated(protocol::Mutant::r30_keys_sent_once)) {
+        uploads_.on_new_stream(peer);
+    }
+    for (Feed* const feed : source.feeds) {
+        if (feed == nullptr) {
+            continue;
+        }
+        feed->offer.is_valid = false;
+        channels_.leave_groups(*feed);
+        requests_.end_remote_filter(*feed);
+        feed->end.owes_ack = false;
+        if (feed->is_replicated) {
+            opener_.leave_replica(*feed);
+        } else if (has_restarted) {
+            endings_.end_log(*feed);
+            // A journal may go on in the same epoch. What the new process publishes is younger than the subscription.
+            feed->opening.from =
+                feed->opening.from == protocol::topics::kFromNow ? protocol::topics::kFromBirth : feed->opening.from;
+            feed->offer.was_refused = false;
+        } else if (feed->state != Feed::State::closed) {
+            shared_logs_.give_up(*feed);
+            feed->state = Feed::State::opening;  // by the next offer; a shared log is read on meanwhile
+        }
+    }
+    if (has_restarted) {
+        source.feeds.clear();
+        source.has_stopped = false;
+    }
+}
+
+void Publishers::on_liveness(PeerIndex peer, bool is_up) {
+    feeds_.source(peer).is_up = is_up;
+    feeds_.choose_all_soon();
+    for (Feed* const feed : feeds_.source(peer).feeds) {
+        if (feed != nullptr && is_up && feed->state == Feed::State::away && feed->offer.is_valid) {
+            opener_.open(*feed);
+        } else if (feed != nullptr && feed->log.cursor) {
+            shared_logs_.watch(*feed);
+        }
+    }
+}
+
+void Publishers::on_stopped(PeerIndex peer) {
+    feeds_.source(peer).has_stopped = true;
+    feeds_.choose_all_soon();
+    for (Feed* const feed : feeds_.source(peer).feeds) {
+        if (feed != nullptr && !feed->log.cursor) {  // a shared log is still read to its end
+            endings_.end_log(*feed);
+        }
+    }
+}
+
+}  // namespace bowline::topics

@@ -1,0 +1,86 @@
+#include "topics/subscribe/shared_logs.hpp"
+
+#include <utility>
+
+#include "protocol/check.hpp"
+
+namespace bowline::topics {
+
+bool SharedLogs::ask_neighbours(Feed& feed) {
+    Neighbours::Answer answer = neighbours_.share(feed.peer, feed.topic, feed.epoch);
+    feed.log.shared = std::move(answer.shared);
+    return !answer.is_pending;
+}
+
+void SharedLogs::share(Feed& feed, std::uint64_t snapshot_end) {
+    const bool wants_replay = feed.opening.wants_replay && feed.offer.is_journaled;
+    JournalLink* const own = wants_replay ? feed.log.shared->journal : nullptr;
+    feed.log.scratch.resize(feed.opening.wants_latest || snapshot_end != 0
+                                ? dataplane::topics::scratch_words_for(feed.log.shared->log.shape())
+                                : 0);
+    feed.log.cursor.emplace(
+        feed.log.shared->log, feed.topic,
+        dataplane::topics::Reading{feed.next, feed.opening.wants_latest, snapshot_end, wants_replay,
+                                   own != nullptr ? &own->reader(feed.peer, node_.memory).queue : nullptr,
+                                   feed.log.scratch});
+    if (std::ranges::find(watches_, feed.peer, &Watch::peer) == watches_.end()) {
+        watches_.push_back(
+            {feed.peer, dataplane::topics::ActivityReader(*feed.log.shared->activity_ring), feed.log.shared->keep});
+    }
+    watch(feed);
+}
+
+[[gnu::noinline]] void SharedLogs::unshare(Feed& feed) {
+    give_up(feed);
+    if (feed.log.cursor) {
+        feed.log.cursor->end_replay();
+    }
+    feed.log.cursor.reset();
+    feed.log.is_replaying = false;
+    if (!std::exchange(feed.log.shared, std::nullopt)) {
+        return;
+    }
+    // The watch keeps some log of the peer alive, so it goes with the last.
+    const auto is_read = [](const Feed* other) { return other != nullptr && other->log.cursor; };
+    if (std::ranges::none_of(feeds_.source(feed.peer).feeds, is_read)) {
+        std::erase_if(watches_, [&](const Watch& watch) { return watch.peer == feed.peer; });
+    }
+}
+
+[[gnu::noinline]] void SharedLogs::watch(Feed& feed) {
+    if (!std::exchange(feed.log.is_watched, true)) {
+        watched_.push_back(&feed);
+    }
+}
+
+[[gnu::noinline, gnu::cold]] void SharedLogs::read_activity(Watch& activity_ring) {
+    activity_ring.news.take_news([&](TopicId topic) {
+        if (Feed* const feed = feeds_.feed_of(activity_ring.peer, topic); feed != nullptr && feed->log.cursor) {
+            watch(*feed);
+        }
+    });
+}
+
+[[gnu::flatten]] bool SharedLogs::has_news() {
+    for (Watch& activity_ring : watches_) {
+        if (activity_ring.news.has_news()) [[unlikely]] {
+            read_activity(activity_ring);
+        }
+    }
+    for (Feed*& feed : watched_) {
+        if (needs_reading(*feed)) {
+            std::swap(feed, watched_.front());  // take_turns() looks only at the first few
+            return true;
+        }
+    }
+    return false;
+}
+
+void SharedLogs::check_invariants() const {
+    BOWLINE_CHECK(lists_exactly(watched_, feeds_.all(), [](const Feed& feed) { return feed.log.is_watched; }));
+    for (const Feed& feed : feeds_.all()) {
+        BOWLINE_CHECK(!feed.log.cursor || std::ranges::count(watches_, feed.peer, &Watch::peer) == 1);
+    }
+}
+
+}  // namespace bowline::topics

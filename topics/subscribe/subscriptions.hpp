@@ -1,0 +1,79 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "topics/common/context.hpp"
+
+namespace bowline::topics {
+
+struct Position {
+    std::string publisher;
+    std::string topic;
+    std::uint64_t epoch = 0;
+    std::uint64_t next = 1;
+};
+
+struct Interest {
+    std::string pattern;
+    bool from_first = false;
+    bool wants_latest = false;
+    std::vector<Position> positions;
+    bool wants_replay = false;
+    std::optional<std::int64_t> since = {};  ///< in ns since 1970; instead of `from_first`, where there is a journal
+    bool holds_until_stored = false;         ///< progress covers only what the application has marked as stored
+    std::optional<std::vector<std::uint64_t>> keys = {};  ///< subscribe() empties the list; see Selections
+    bool wants_initial_values = false;
+    Duration conflate_after = {};   ///< 0: never. Otherwise `wants_latest` is set
+    bool remembers_epochs = false;  ///< of journals, to be rewound only to where two histories part (R23)
+    bool reports_values = false;    ///< the application is told when its initial values are complete
+    Time made = {};                 ///< subscribe() sets it
+
+    [[nodiscard]] bool selects() const { return keys || conflate_after != Duration(); }
+};
+
+/// What the application has subscribed to.
+class Subscriptions {
+public:
+    [[nodiscard]] const std::map<std::uint64_t, Interest>& all() const { return all_; }
+    /// nullptr if it has been cancelled.
+    [[nodiscard]] Interest* find(std::uint64_t id) { return all_.contains(id) ? &all_.at(id) : nullptr; }
+    /// A number that no subscription, open or request has had. It is not 0.
+    std::uint64_t next_serial() { return ++last_serial_; }
+    const Interest& add(std::uint64_t id, Interest interest) { return all_[id] = std::move(interest); }
+    bool erase(std::uint64_t id) { return all_.erase(id) != 0; }
+    /// Sets Interest::reports_values.
+    void report_values(std::uint64_t id) {
+        if (Interest* const interest = find(id)) {
+            interest->reports_values = true;
+        }
+    }
+    /// The node is stopping, and reads nothing any more.
+    void leave() { has_left_ = true; }
+    [[nodiscard]] bool has_left() const { return has_left_; }
+
+    /// The subscription that a topic of that name follows; 0: none.
+    [[nodiscard]] std::uint64_t earliest_for(std::string_view name) const;
+    /// The same, but 0 once the node is stopping.
+    [[nodiscard]] std::uint64_t reader_of(std::string_view name) const { return has_left_ ? 0 : earliest_for(name); }
+    /// Whether any subscription that matches the name has Interest::holds_until_stored.
+    [[nodiscard]] bool holds_until_stored(std::string_view name) const;
+    [[nodiscard]] bool reports_values(std::uint64_t id) const;
+    /// Replaces the position that subscriptions were given for the same publisher and topic.
+    void replace_given(const Position& last);
+    /// A position in a replicated topic that another node has stored is as good as this node's own.
+    void adopt_position(std::uint64_t id, std::string_view topic, std::string_view own_name);
+    void check_invariants() const;
+
+private:
+    std::map<std::uint64_t, Interest> all_;
+    std::uint64_t last_serial_ = 0;
+    bool has_left_ = false;
+};
+
+}  // namespace bowline::topics
