@@ -1,5 +1,6 @@
 topics_tests = executable('topics-tests',
   files(
+    'common/agenda_test.cpp',
     'common/work_budget_test.cpp',
     'list/list_test.cpp',
     'multicast/channel_test.cpp',

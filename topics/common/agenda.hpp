@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 
@@ -13,12 +14,20 @@ namespace bowline::topics {
 
 /// The work that a poll does besides delivering messages.
 enum class Task : std::uint8_t {
-    topics,  ///< of this node: their activity, their holds, and closing them
-    replication = 0,
-    lists = 0,        ///< answering peers that ask for a list of topics
+    topics,           ///< of this node: their activity, their holds, and closing them
+    replication,      ///< all replicas and submitters
+    lists,            ///< answering peers that ask for a list of topics
     feeds,            ///< a round over all feeds
     feeds_left_over,  ///< what such a round could not finish
     selecting,        ///< in every poll while it is due, but no reason to poll
+};
+
+/// What has happened that a poll has to take note of. The journal's threads have JournalBells for that.
+enum class News : std::uint8_t {
+    rules = 1,        ///< there are new permissions
+    replication = 2,  ///< the record store has answered, or an operator has given an order
+    room = 4,         ///< messages that wait for a topic may fit now
+    searches = 8,     ///< opens that the journal may have answered are still waiting
 };
 
 /// When each Task is due, and the news from other threads. An idle poll compares one time, and reads one cache line.
@@ -41,20 +50,42 @@ public:
     [[nodiscard]] bool is_due(Task task, protocol::Time now) const {
         return due_[static_cast<std::size_t>(task)] <= now;
     }
+    /// The same, after which it is not due until it is advanced again.
+    [[nodiscard]] bool take_due(Task task, protocol::Time now) {
+        const bool was_due = is_due(task, now);
+        if (was_due) {
+            set(task, protocol::Time::never());
+        }
+        return was_due;
+    }
     [[nodiscard]] bool is_any_due(protocol::Time now) const { return earliest_ <= now; }
     /// When a poll is needed.
     [[nodiscard]] protocol::Time deadline() const { return *std::min_element(due_.begin(), due_.end() - 1); }
 
     /// For every JournalLink of this node. Any thread.
     [[nodiscard]] JournalBells& journal_bells() { return journal_; }
-    [[nodiscard]] bool has_news() const { return journal_.has_news.load(std::memory_order_relaxed); }
+    /// Any thread. It wakes nobody.
+    void raise(News news) { news_.fetch_or(static_cast<std::uint8_t>(news)); }
+    [[nodiscard]] bool is_raised(News news) const {
+        return (news_.load(std::memory_order_relaxed) & static_cast<std::uint8_t>(news)) != 0;
+    }
+    /// The same, after which it is not raised.
+    [[nodiscard]] bool take(News news) {
+        return is_raised(news) && news_.fetch_and(static_cast<std::uint8_t>(~static_cast<unsigned>(news))) != 0;
+    }
+    /// Of any kind, or from the journal.
+    [[nodiscard]] bool has_news() const {
+        return (news_.load(std::memory_order_relaxed) |
+                static_cast<std::uint8_t>(journal_.has_news.load(std::memory_order_relaxed))) != 0;
+    }
 
     void check_invariants() const { BOWLINE_CHECK(earliest_ == std::ranges::min(due_)); }
 
 private:
     protocol::Time earliest_ = protocol::Time::never();
     std::array<protocol::Time, static_cast<std::size_t>(Task::selecting) + 1> due_;
-    alignas(dataplane::kCacheLine) JournalBells journal_;
+    alignas(dataplane::kCacheLine) std::atomic<std::uint8_t> news_{0};
+    JournalBells journal_;
 };
 
 }  // namespace bowline::topics

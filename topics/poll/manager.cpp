@@ -105,12 +105,10 @@ void TopicManager::begin_replication(replicas::Host host) {
 
 // — permissions —
 
-/// A poll already looks at the journal's flag, so new rules use that one too.
 void TopicManager::set_permissions(Permissions rules) {
     const std::lock_guard lock(node_.lock);
     next_rules_ = std::move(rules);
-    has_next_rules_ = true;
-    node_.agenda.journal_bells().has_news = true;
+    node_.agenda.raise(News::rules);
 }
 
 void TopicManager::apply_permissions(Time now) {
@@ -119,7 +117,7 @@ void TopicManager::apply_permissions(Time now) {
 }
 
 void TopicManager::take_permissions(Time now) {
-    if (has_next_rules_.exchange(false)) {
+    if (node_.agenda.take(News::rules)) {
         router_.on_rules(now, node_.guard.replace_rules(std::exchange(next_rules_, {})));
     }
 }
@@ -142,19 +140,27 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
     return node_.has_items();
 }
 
-[[gnu::noinline]] void TopicManager::serve_other_threads(Time now) {
-    publishing_.journal_news.take();
-    if (replication_ != nullptr) {
-        node_.agenda.advance(Task::replication, Time());
+[[gnu::noinline]] void TopicManager::take_news(Time now) {
+    Agenda& agenda = node_.agenda;
+    const bool has_room = agenda.take(News::room);
+    if (agenda.journal_bells().has_news.exchange(false) || has_room) {
+        publishing_.journal_news.take();
+        agenda.advance(Task::replication, replication_ != nullptr ? Time() : Time::never());
+        if (!publishing_.searches.empty()) {
+            agenda.raise(News::searches);
+        }
     }
-    if (publishing_.searches.empty() && !has_next_rules_) {
+    if (agenda.take(News::replication)) {
+        agenda.advance(Task::replication, Time());
+    }
+    if (!agenda.is_raised(News::rules) && !agenda.is_raised(News::searches)) {
         return;
     }
     if (const std::unique_lock lock(node_.lock, std::try_to_lock); lock) {
         take_permissions(now);
-        publishing_.opens.answer_searches(now);
-    } else {
-        node_.agenda.journal_bells().has_news = true;
+        if (agenda.take(News::searches)) {
+            publishing_.opens.answer_searches(now);
+        }
     }
 }
 
@@ -164,13 +170,15 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
         if (const std::unique_lock lock(node_.lock, std::try_to_lock); lock) {
             if (agenda.is_due(Task::topics, now)) {
                 publishing_.on_deadline(now);
-                if (replication_ != nullptr) {
-                    replication_->serve(now);
-                }
+            }
+            if (agenda.take_due(Task::replication, now) && replication_ != nullptr) {
+                replication_->serve(now);
             }
             if (agenda.is_due(Task::feeds, now) || agenda.is_due(Task::feeds_left_over, now)) {
                 subscribing_.on_deadline(now);
             }
+        }
+        if (agenda.take_due(Task::lists, now)) {
             router_.list_answering().serve(now);
         }
     }

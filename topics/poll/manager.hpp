@@ -136,7 +136,7 @@ private:
     void serve_selections(Time now);
     /// Returns whether there may be more.
     bool read_more(Time now);
-    void serve_other_threads(Time now);
+    void take_news(Time now);
     void take_permissions(Time now);
     void read_logs();
     void release();
@@ -154,14 +154,13 @@ private:
     MailboxReader mailboxes_;
     std::vector<Item> listed_;  ///< what collect() returns as a list
     Permissions next_rules_;    ///< under the lock
-    std::atomic<bool> has_next_rules_{false};
     std::unique_ptr<replicas::Replication> replication_;
     std::atomic<replicas::Replication*> shown_replication_{nullptr};  ///< the same, for other threads
 };
 
 [[gnu::always_inline]] inline void TopicManager::prepare(Time now) {
     if (node_.agenda.has_news()) [[unlikely]] {
-        serve_other_threads(now);
+        take_news(now);
     }
     if (node_.items.empty() || !keep_items()) [[likely]] {
         if (shared_state_.application.may_have_rung()) {

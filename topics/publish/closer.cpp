@@ -66,6 +66,9 @@ bool Closer::continue_closing(Time now, Topic& topic) {
         journal_news_.pass_events(topic);
     }
     hooks_.release(topic);
+    if (topic.settings.role != Role::plain) {
+        node_.agenda.advance(Task::replication, Time());
+    }
     if (topic.settings.role == Role::plain || topic.settings.role == Role::submissions) {
         node_.items.push_back(
             {.second = topic.closing.last, .label = topic.label, .peer = node_.self(), .kind = Item::Kind::closed});

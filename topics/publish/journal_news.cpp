@@ -12,7 +12,6 @@
 namespace bowline::topics {
 
 void JournalNews::take() {
-    node_.agenda.journal_bells().has_news.exchange(false);
     subscribers_.note_journal_room();
     for (Topic* const topic : table_.journaled()) {
         pass_events(*topic);
@@ -43,7 +42,7 @@ void JournalNews::release_synced(Topic& topic) {
         (protocol::mutated(protocol::Mutant::r20_shows_unsynced) ? topic.journal->written : topic.journal->synced) + 1;
     for (std::size_t bytes = 0; stage.cursor.number() < end;) {
         if (bytes >= std::min(kBytesMax, topic.settings.shape.history_bytes / std::size_t{4})) {
-            node_.agenda.journal_bells().has_news = true;
+            node_.agenda.raise(News::room);
             break;
         }
         dataplane::topics::HeldCursor ahead = stage.cursor;

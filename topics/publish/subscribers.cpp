@@ -138,7 +138,7 @@ void Subscribers::serve(Time now) {
 void Subscribers::note_room() {
     has_room_ = true;
     if (!table_.journaled().empty()) {
-        node_.agenda.journal_bells().has_news = true;  // a stage may have been waiting for it
+        node_.agenda.raise(News::room);  // a stage or a replica may have been waiting for it
     }
 }
 

@@ -53,14 +53,14 @@ void Replication::answer(StoreAnswer answer) {
     const std::lock_guard lock(mail_mutex_);
     answers_.push_back(std::move(answer));
     has_mail_ = true;
-    node_.agenda.journal_bells().has_news = true;
+    node_.agenda.raise(News::replication);
 }
 
 void Replication::order(std::shared_ptr<Order> order) {
     const std::lock_guard lock(mail_mutex_);
     orders_.push_back(std::move(order));
     has_mail_ = true;
-    node_.agenda.journal_bells().has_news = true;
+    node_.agenda.raise(News::replication);
 }
 
 void Replication::take_mail(Time now) {
@@ -121,16 +121,19 @@ void Replication::on_hello(PeerIndex peer) {
 void Replication::on_new_stream(PeerIndex peer) {
     std::ranges::for_each(replicas_, [peer](const auto& replica) { replica->on_new_stream(peer); });
     std::ranges::for_each(submitters_, [peer](Submitter* submitter) { submitter->on_new_stream(peer); });
+    node_.serve_by(Time());
 }
 
 void Replication::on_rules() {
     std::ranges::for_each(replicas_, [](const auto& replica) { replica->on_rules(); });
     std::ranges::for_each(submitters_, [](Submitter* submitter) { submitter->on_rules(); });
+    node_.serve_by(Time());
 }
 
 void Replication::on_liveness(PeerIndex peer, bool is_up) {
     node_.is_up[peer] = is_up;
     std::ranges::for_each(submitters_, [&](Submitter* submitter) { submitter->on_liveness(peer, is_up); });
+    node_.serve_by(Time());
 }
 
 bool Replication::on_frame(Time polled, PeerIndex peer, const Frame& frame) {
