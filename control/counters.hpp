@@ -11,62 +11,81 @@
 
 namespace bowline::control {
 
-/// The control thread's counters, other than strays, decode errors and handshake refusals.
-enum class Counter : std::uint8_t {
-    arp_requests_sent,
-    arp_replies_sent,
-    arp_learned,         ///< new or changed MAC address
-    arp_unknown_sender,  ///< ARP from an address that is not a next hop
-    bad_source_mac,      ///< frame with a multicast or zero source address
-    arp_static_ignored,  ///< ARP that contradicts a configured MAC
-    arp_rate_limited,
-    duplicate_address,  ///< another host uses our IP address
-    address_defended,   ///< a probe for our address was answered, or a claim to it contradicted
-    own_frame,          ///< one of our own frames looped back
-    echo_replies_sent,
-    echo_rate_limited,
-    wrong_vlan,
-    not_for_us,             ///< wrong destination IP address or UDP port
-    unexpected_type,        ///< packet type that control does not handle
-    hello_unknown_address,  ///< HELLO* from an unconfigured address
-    hello_name_mismatch,    ///< HELLO* from a peer's address with the wrong name
-    hello_sent,
-    hello_ack_sent,
-    hello_done_sent,
-    resets_sent,
-    reset_unknown_address,  ///< unknown tag from an unconfigured address; not answered
-    reset_rate_limited,
-    reset_obeyed,  ///< RESET for the current association; triggers a handshake
-    reset_stale,   ///< RESET for a tag no longer in use
-    associations,  ///< associations established
-    peers_restarted,
-    peers_stopped,
-    peers_silent,
-    peers_gave_up,
-    close_stale,        ///< CLOSE for a tag no longer in use
-    close_unsupported,  ///< CLOSE for a reason other than an orderly stop
-    rotations_asked,    ///< rotations because the peer had no window for our connection
-    peers_forgotten,
-    heartbeats,
-    probes,
-    suspicions,
-    suspicions_refuted,
-    key_sessions,
-    key_messages_sent,
-    key_stale,
-    key_forged_hello,
-    key_refused,
-    key_other_level,
-    key_unknown_address,
-    key_rate_limited,
-    mld_reports_sent,
-    igmp_reports_sent,
-    warnings_suppressed,
-};
-inline constexpr std::size_t kCounters = static_cast<std::size_t>(Counter::warnings_suppressed) + 1;
+/// The control thread's counters, other than strays, decode errors and handshake refusals, each with its meaning for
+/// docs/reference/COUNTERS.md.
+#define BOWLINE_CONTROL_COUNTERS(COUNTER)                                                                              \
+    COUNTER(arp_requests_sent, "ARP requests and neighbour solicitations sent.")                                       \
+    COUNTER(arp_replies_sent, "ARP replies and solicited neighbour advertisements sent.")                              \
+    COUNTER(arp_learned, "MAC addresses learned or changed.")                                                          \
+    COUNTER(arp_unknown_sender, "ARP or neighbour discovery packets from neither a peer nor the gateway.")             \
+    COUNTER(bad_source_mac, "Frames from a multicast or all-zero MAC address.")                                        \
+    COUNTER(arp_static_ignored, "ARP or neighbour discovery packets that contradict a configured `mac`.")              \
+    COUNTER(arp_rate_limited, "ARP requests and neighbour solicitations not answered because of the rate limit.")      \
+    COUNTER(duplicate_address, "Frames from another machine that uses this node's IP address.")                        \
+    COUNTER(address_defended,                                                                                          \
+            "Times this node answered a probe for its address, or contested another host's claim to it.")              \
+    COUNTER(own_frame, "Frames that this node sent and then received itself.")                                         \
+    COUNTER(echo_replies_sent, "ICMP echo replies sent.")                                                              \
+    COUNTER(echo_rate_limited, "ICMP echo requests not answered because of the rate limit.")                           \
+    COUNTER(wrong_vlan, "Control frames of another VLAN.")                                                             \
+    COUNTER(not_for_us, "Control frames for another IP address or UDP port.")                                          \
+    COUNTER(unexpected_type, "Packets of a type that the control thread does not handle.")                             \
+    COUNTER(hello_unknown_address, "Handshake packets from an address that belongs to no peer.")                       \
+    COUNTER(hello_name_mismatch, "Handshake packets whose names differ from the configuration.")                       \
+    COUNTER(hello_sent, "HELLO packets sent.")                                                                         \
+    COUNTER(hello_ack_sent, "HELLO_ACK packets sent.")                                                                 \
+    COUNTER(hello_done_sent, "HELLO_DONE packets sent.")                                                               \
+    COUNTER(resets_sent, "RESET packets sent in answer to an unknown tag.")                                            \
+    COUNTER(reset_unknown_address, "Packets with an unknown tag that got no RESET because the sender is not a peer.")  \
+    COUNTER(reset_rate_limited, "RESET packets suppressed by the rate limit.")                                         \
+    COUNTER(reset_obeyed, "RESET packets that started a new handshake.")                                               \
+    COUNTER(reset_stale, "RESET packets for a tag that is no longer in use.")                                          \
+    COUNTER(associations, "Associations established.")                                                                 \
+    COUNTER(peers_restarted, "Times a peer came back as a new process.")                                               \
+    COUNTER(peers_stopped, "Times a peer shut down cleanly.")                                                          \
+    COUNTER(peers_silent, "Times a peer was declared down because it was silent.")                                     \
+    COUNTER(peers_gave_up, "Times a peer did not acknowledge within `give_up`.")                                       \
+    COUNTER(close_stale, "CLOSE packets for a tag that is no longer in use.")                                          \
+    COUNTER(close_unsupported, "CLOSE packets that reached the control thread with a reason other than a stop.")       \
+    COUNTER(rotations_asked, "Changes of connection id that a peer requested with NEED_FIRST.")                        \
+    COUNTER(peers_forgotten,                                                                                           \
+            "Times this node discarded its association with a peer and the state of the peer's stream.")               \
+    COUNTER(heartbeats, "Heartbeats sent to idle peers.")                                                              \
+    COUNTER(probes, "Probes sent to suspected peers.")                                                                 \
+    COUNTER(suspicions, "Times a peer was silent for `suspect_after`.")                                                \
+    COUNTER(suspicions_refuted, "Times a suspected peer answered.")                                                    \
+    COUNTER(key_sessions, "Secure sessions established, one for each key exchange.")                                   \
+    COUNTER(key_messages_sent, "Key exchange messages sent, including refusals.")                                      \
+    COUNTER(key_stale,                                                                                                 \
+            "Key exchange messages that had no effect: they were replayed or duplicated, crossed with this node's "    \
+            "own, or needed a ticket.")                                                                                \
+    COUNTER(                                                                                                           \
+        key_forged_hello,                                                                                              \
+        "Handshake packets that arrived with a key exchange, but failed authentication with its new encryption keys.") \
+    COUNTER(key_refused,                                                                                               \
+            "Key exchanges that failed because encryption keys or names do not match, or a public key is missing.")    \
+    COUNTER(key_other_level, "Handshake attempts from a peer with a different `security` setting.")                    \
+    COUNTER(key_unknown_address,                                                                                       \
+            "Key exchange messages and unauthenticated packets from an address that belongs to no peer.")              \
+    COUNTER(key_rate_limited, "Key exchange messages not sent or not processed because of a rate limit.")              \
+    COUNTER(mld_reports_sent,                                                                                          \
+            "MLD reports sent. They tell switches which IPv6 multicast groups this node has joined, such as the one "  \
+            "for neighbour solicitations.")                                                                            \
+    COUNTER(igmp_reports_sent,                                                                                         \
+            "IGMP reports sent. They tell switches which IPv4 multicast groups this node has joined.")                 \
+    COUNTER(warnings_suppressed, "Warnings left out of the diagnostic log because of its rate limit.")
+
+#define BOWLINE_ENUMERATOR(name, meaning) name,
+enum class Counter : std::uint8_t { BOWLINE_CONTROL_COUNTERS(BOWLINE_ENUMERATOR) };
+#undef BOWLINE_ENUMERATOR
+
+#define BOWLINE_NAME(name, meaning) #name,
+inline constexpr std::array kCounterNames = {BOWLINE_CONTROL_COUNTERS(BOWLINE_NAME)};
+#undef BOWLINE_NAME
+inline constexpr std::size_t kCounters = kCounterNames.size();
 
 /// The counter's name, such as "arp_learned"; static storage.
-[[nodiscard]] const char* name_of(Counter counter);
+[[nodiscard]] inline const char* name_of(Counter counter) { return kCounterNames[static_cast<std::size_t>(counter)]; }
 
 /// Counters written by the control thread and readable from any thread.
 class Counters {

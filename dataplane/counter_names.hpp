@@ -18,46 +18,9 @@ struct CounterName {
     std::uint64_t Counters::*value;
 };
 
-inline constexpr std::array kWorkerCounterNames = {
-    CounterName<WorkerCounters>{"rx_packets", &WorkerCounters::rx_packets},
-    CounterName<WorkerCounters>{"tx_packets", &WorkerCounters::tx_packets},
-    CounterName<WorkerCounters>{"rx_other_address", &WorkerCounters::rx_other_address},
-    CounterName<WorkerCounters>{"rx_wrong_vlan", &WorkerCounters::rx_wrong_vlan},
-    CounterName<WorkerCounters>{"rx_unknown_tag", &WorkerCounters::rx_unknown_tag},
-    CounterName<WorkerCounters>{"rx_ack_packets", &WorkerCounters::rx_ack_only},
-    CounterName<WorkerCounters>{"rx_unexpected", &WorkerCounters::rx_unexpected},
-    CounterName<WorkerCounters>{"notices_refused", &WorkerCounters::notices_refused},
-    CounterName<WorkerCounters>{"no_packet", &WorkerCounters::no_packet},
-    CounterName<WorkerCounters>{"rx_no_room", &WorkerCounters::rx_no_room},
-    CounterName<WorkerCounters>{"windows_short", &WorkerCounters::windows_short},
-    CounterName<WorkerCounters>{"events_full", &WorkerCounters::events_full},
-    CounterName<WorkerCounters>{"tx_refused", &WorkerCounters::tx_refused},
-    CounterName<WorkerCounters>{"tx_dropped", &WorkerCounters::tx_dropped},
-    CounterName<WorkerCounters>{"turns", &WorkerCounters::turns},
-    CounterName<WorkerCounters>{"excluded_data", &WorkerCounters::excluded_data},
-    CounterName<WorkerCounters>{"need_first_sent", &WorkerCounters::need_first_sent},
-    CounterName<WorkerCounters>{"need_first_received", &WorkerCounters::need_first_received},
-    CounterName<WorkerCounters>{"need_first_stale", &WorkerCounters::need_first_stale},
-    CounterName<WorkerCounters>{"asks_suppressed", &WorkerCounters::asks_suppressed},
-    CounterName<WorkerCounters>{"rotations", &WorkerCounters::rotations},
-    CounterName<WorkerCounters>{"closes_sent", &WorkerCounters::closes_sent},
-    CounterName<WorkerCounters>{"closes_received", &WorkerCounters::closes_received},
-    CounterName<WorkerCounters>{"closes_stale", &WorkerCounters::closes_stale},
-    CounterName<WorkerCounters>{"forgotten_clean", &WorkerCounters::forgotten_clean},
-    CounterName<WorkerCounters>{"forgotten_dirty", &WorkerCounters::forgotten_dirty},
-    CounterName<WorkerCounters>{"expects_over_live", &WorkerCounters::expects_over_live},
-    CounterName<WorkerCounters>{"messages_withdrawn", &WorkerCounters::messages_withdrawn},
-    CounterName<WorkerCounters>{"messages_expired", &WorkerCounters::messages_expired},
-    CounterName<WorkerCounters>{"log_refusals", &WorkerCounters::log_refusals},
-    CounterName<WorkerCounters>{"rx_authentic", &WorkerCounters::rx_authentic},
-    CounterName<WorkerCounters>{"rx_forged", &WorkerCounters::rx_forged},
-    CounterName<WorkerCounters>{"rx_replayed", &WorkerCounters::rx_replayed},
-    CounterName<WorkerCounters>{"rx_unknown_key", &WorkerCounters::rx_unknown_key},
-    CounterName<WorkerCounters>{"rx_unprotected", &WorkerCounters::rx_unprotected},
-    CounterName<WorkerCounters>{"tx_no_key", &WorkerCounters::tx_no_key},
-};
-
-static_assert(kWorkerCounterNames.size() * sizeof(std::uint64_t) == sizeof(WorkerCounters));
+#define BOWLINE_NAME(name, meaning) CounterName<WorkerCounters>{#name, &WorkerCounters::name},
+inline constexpr std::array kWorkerCounterNames = {BOWLINE_WORKER_COUNTERS(BOWLINE_NAME)};
+#undef BOWLINE_NAME
 
 /// Per-peer counters, shown summed over all peers.
 inline constexpr std::array kSendCounterNames = {

@@ -24,22 +24,4 @@ const Epoch& epoch_of(std::span<const Epoch> epochs, std::uint64_t number) {
     return epochs[i];
 }
 
-const char* name_of(GapCause cause) {
-    switch (cause) {
-        case GapCause::recorded:
-            return "recorded";
-        case GapCause::retired:
-            return "retired";
-        case GapCause::damaged:
-            return "damaged";
-        case GapCause::truncated:
-            return "truncated";
-        case GapCause::missing:
-            return "missing";
-        case GapCause::foreign:
-            return "foreign";
-    }
-    return "unknown";
-}
-
 }  // namespace bowline::journal

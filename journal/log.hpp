@@ -5,6 +5,8 @@
 #include <span>
 #include <string>
 
+#include "protocol/named_enum.hpp"
+
 /// The journal's files (docs/reference/JOURNAL_FORMAT.md). A folder holds logs; a log is one publisher's history
 /// under one topic's name. Every range of numbers is [first, end), and every time is in nanoseconds since 1970.
 namespace bowline::journal {
@@ -33,16 +35,17 @@ struct Epoch {
 /// The epoch to which `number` belongs; the oldest, if it lies before all. `epochs` is not empty.
 [[nodiscard]] const Epoch& epoch_of(std::span<const Epoch> epochs, std::uint64_t number);
 
+// clang-format off
 /// Why a log cannot give some numbers.
-enum class GapCause : std::uint8_t {
+BOWLINE_NAMED_ENUM(GapCause, std::uint8_t,
     recorded,   ///< its writer never had them, or had no room
     retired,    ///< retention has removed them
     damaged,    ///< their bytes are not those that were written
     truncated,  ///< their segment is cut short
     missing,    ///< their segment is gone
     foreign,    ///< another file stands in their segment's place
-};
-[[nodiscard]] const char* name_of(GapCause cause);
+)
+// clang-format on
 /// Whether something has happened to the files that no writer did.
 [[nodiscard]] constexpr bool is_harm(GapCause cause) { return cause > GapCause::retired; }
 

@@ -23,7 +23,7 @@ int create_without_signals(const std::function<int()>& create);
 /// Neither a signal handler nor wait() sees that process. False if it cannot be made. Throws what `body` throws.
 [[nodiscard]] bool run_under_another_pid(const std::function<void()>& body);
 
-/// Marks the calling thread as working for the engine: see library_calls.hpp.
+/// Marks the calling thread as working for the engine: see dataplane/dpdk/eal/library_calls.hpp.
 class EngineScope {
 public:
     EngineScope() : was_inside_(std::exchange(inside(), true)) {}

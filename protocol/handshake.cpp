@@ -7,15 +7,6 @@
 
 namespace bowline::protocol {
 
-const char* name_of(HandshakeRefusal refusal) {
-    static constexpr std::array<const char*, kHandshakeRefusals> names = {
-        "none",      "own_name",  "wrong_name",   "bad_parameters", "dead_incarnation",   "other_incarnation",
-        "old_nonce", "duplicate", "simultaneous", "wrong_nonce",    "stale_confirmation", "stopped",
-    };
-    static_assert(static_cast<std::size_t>(HandshakeRefusal::stopped) + 1 == kHandshakeRefusals);
-    return names[static_cast<std::size_t>(refusal)];
-}
-
 Handshake::Handshake(const OwnTerms& own, const wire::NodeName& peer_name, std::uint16_t slot_base, Random& random)
     : own_(&own),
       random_(&random),

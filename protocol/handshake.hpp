@@ -6,6 +6,7 @@
 #include <optional>
 
 #include "protocol/inspector.hpp"
+#include "protocol/named_enum.hpp"
 #include "protocol/random.hpp"
 #include "protocol/time.hpp"
 #include "protocol/wire/control_body.hpp"
@@ -13,8 +14,9 @@
 
 namespace bowline::protocol {
 
+// clang-format off
 /// Why a HELLO, HELLO_ACK, HELLO_DONE or confirmation had no effect. Each kind has its own counter.
-enum class HandshakeRefusal : std::uint8_t {
+BOWLINE_NAMED_ENUM(HandshakeRefusal, std::uint8_t,
     none,                ///< accepted
     own_name,            ///< the sender has our name: a reflection, or a second node with that name
     wrong_name,          ///< sender or recipient is not a party to this handshake
@@ -27,11 +29,9 @@ enum class HandshakeRefusal : std::uint8_t {
     wrong_nonce,         ///< matches none of our open handshakes
     stale_confirmation,  ///< for an association that is no longer expected
     stopped,             ///< after stop()
-};
-inline constexpr std::size_t kHandshakeRefusals = 12;
-
-/// The counter's name, such as "old_nonce"; static storage.
-[[nodiscard]] const char* name_of(HandshakeRefusal refusal);
+)
+// clang-format on
+inline constexpr std::size_t kHandshakeRefusals = static_cast<std::size_t>(HandshakeRefusal::stopped) + 1;
 
 /// The parameters a node advertises to every peer.
 struct OwnTerms {

@@ -2,12 +2,15 @@
 
 #include <cstdint>
 
+#include "protocol/named_enum.hpp"
+
 namespace bowline::protocol {
 
+// clang-format off
 /// Deliberate violations of the rules (§9 of docs/PROTOCOL.md), each modelled on a real or plausible protocol
 /// bug. Only the mutation-test build (`-Dmutants=true`) can enable one; in other builds mutated() is constant false and
 /// compiles away. A test checks that the simulation catches each one.
-enum class Mutant : std::uint16_t {
+BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     none,
     // R1: admit, then acknowledge
     r1_ack_discarded,    ///< JGRP-126: data without a window is dropped but acknowledged
@@ -363,8 +366,8 @@ enum class Mutant : std::uint16_t {
     members_withdrawn_listed,  ///< a key that a reload took away is taken from the source instead
     members_share_key,         ///< two names are proved by one key from the source
     count
-};
-[[nodiscard]] const char* name_of(Mutant mutant);
+)
+// clang-format on
 
 #ifdef BOWLINE_MUTANTS
 /// The active mutant, shared by all threads. Set between runs.

@@ -60,45 +60,55 @@ struct WorkerConfig {
     }
 };
 
-/// A worker's counters other than its streams'. Every refusal has a counter here (R10).
+/// A worker's counters other than its streams', each with its meaning for docs/reference/COUNTERS.md. Every refusal has
+/// a counter here (R10).
+#define BOWLINE_WORKER_COUNTERS(COUNTER)                                                                              \
+    COUNTER(rx_packets, "Frames received from the device.")                                                           \
+    COUNTER(tx_packets, "Frames handed to the device.")                                                               \
+    COUNTER(rx_other_address, "UDP datagrams for another address or port.")                                           \
+    COUNTER(rx_wrong_vlan, "Frames of another VLAN.")                                                                 \
+    COUNTER(rx_unknown_tag, "Packets whose tag belongs to no association, for example after a restart.")              \
+    COUNTER(rx_ack_packets, "ACK packets received.")                                                                  \
+    COUNTER(rx_unexpected, "Packets of a type that is not expected in the current state.")                            \
+    COUNTER(notices_refused, "Packets dropped because the control thread did not keep up.")                           \
+    COUNTER(no_packet, "Transmissions postponed because the packet pool was empty.")                                  \
+    COUNTER(rx_no_room, "Data packets dropped to protect other peers' share of the pool; they are retransmitted.")    \
+    COUNTER(windows_short,                                                                                            \
+            "Times a peer needed a full window while other peers were using all of them; see `active_peers`.")        \
+    COUNTER(events_full,                                                                                              \
+            "Times the worker postponed an action because the application had not yet polled a peer's events.")       \
+    COUNTER(tx_refused, "Times the device accepted fewer packets than it was offered. The rest are offered again.")   \
+    COUNTER(tx_dropped, "Acknowledgements and control packets dropped because the device had no room.")               \
+    COUNTER(turns, "Iterations of the worker's loop. Idle polls in inline mode do not count.")                        \
+    COUNTER(excluded_data, "Data packets rejected because their sender is not in the view.")                          \
+    COUNTER(need_first_sent,                                                                                          \
+            "NEED_FIRST packets sent because data arrived for a connection that is not open on this node.")           \
+    COUNTER(need_first_received, "NEED_FIRST packets received for the current connection.")                           \
+    COUNTER(need_first_stale, "NEED_FIRST packets received for another connection.")                                  \
+    COUNTER(asks_suppressed, "NEED_FIRST and CLOSE packets suppressed because one had just been sent.")               \
+    COUNTER(rotations, "Times a stream switched to a new connection id within an association.")                       \
+    COUNTER(closes_sent, "CLOSE packets sent.")                                                                       \
+    COUNTER(closes_received, "CLOSE packets received.")                                                               \
+    COUNTER(closes_stale, "CLOSE packets for connections that had already ended.")                                    \
+    COUNTER(forgotten_clean, "Times this node discarded the state of a peer's stream without losing messages.")       \
+    COUNTER(forgotten_dirty,                                                                                          \
+            "Times this node discarded the state of a peer's stream without knowing where the stream ended.")         \
+    COUNTER(expects_over_live, "Times a new association was assigned a slot that the previous one was still using.")  \
+    COUNTER(messages_withdrawn, "Messages that the application withdrew before they were transmitted.")               \
+    COUNTER(messages_expired, "Messages withdrawn because they were not transmitted within `expire_after`.")          \
+    COUNTER(log_refusals,                                                                                             \
+            "Times a local peer did not accept messages from the shared-memory log, so they were sent as packets.")   \
+    COUNTER(rx_authentic, "Protected packets that passed authentication.")                                            \
+    COUNTER(rx_forged, "Protected packets with a wrong authentication tag. They were forged, or damaged in transit.") \
+    COUNTER(rx_replayed, "Protected packets whose counter was already used, or is too old for the replay check.")     \
+    COUNTER(rx_unknown_key, "Protected packets of a session that this node does not have.")                           \
+    COUNTER(rx_unprotected, "Unprotected datagrams dropped because this node has security on.")                       \
+    COUNTER(tx_no_key, "Packets dropped because there was no secure session. Data packets are retransmitted later.")
+
 struct WorkerCounters {
-    std::uint64_t rx_packets = 0;
-    std::uint64_t tx_packets = 0;
-    std::uint64_t rx_other_address = 0;  ///< UDP for another address or port
-    std::uint64_t rx_wrong_vlan = 0;
-    std::uint64_t rx_unknown_tag = 0;
-    std::uint64_t rx_ack_only = 0;      ///< packets of type ACK
-    std::uint64_t rx_unexpected = 0;    ///< packet types that do not apply in this state
-    std::uint64_t notices_refused = 0;  ///< control did not keep up; the packet was dropped
-    std::uint64_t no_packet = 0;        ///< the pool was empty: sent later
-    std::uint64_t rx_no_room = 0;       ///< data that would displace other peers'; it is retransmitted
-    std::uint64_t windows_short = 0;    ///< a full window was needed and all were lent
-    std::uint64_t events_full = 0;      ///< an association waits for the application to take its events
-    std::uint64_t tx_refused = 0;       ///< the device took fewer than offered: retried
-    std::uint64_t tx_dropped = 0;       ///< acks and control packets for which the device had no room
-    std::uint64_t turns = 0;
-    std::uint64_t excluded_data = 0;        ///< data from a peer out of view: not admitted, CLOSE sent
-    std::uint64_t need_first_sent = 0;      ///< data had no window: the sender was asked where to start
-    std::uint64_t need_first_received = 0;  ///< for our current connection
-    std::uint64_t need_first_stale = 0;     ///< for another connection
-    std::uint64_t asks_suppressed = 0;      ///< NEED_FIRST and CLOSE suppressed by the rate limit
-    std::uint64_t rotations = 0;            ///< new conn-ids within the same association
-    std::uint64_t closes_sent = 0;
-    std::uint64_t closes_received = 0;
-    std::uint64_t closes_stale = 0;        ///< CLOSEs for connections that have ended
-    std::uint64_t forgotten_clean = 0;     ///< peer streams forgotten without loss
-    std::uint64_t forgotten_dirty = 0;     ///< peer streams forgotten with their end unknown
-    std::uint64_t expects_over_live = 0;   ///< associations expected in a slot that is in use
-    std::uint64_t messages_withdrawn = 0;  ///< by a call
-    std::uint64_t messages_expired = 0;    ///< by `expire_after`
-    std::uint64_t log_refusals = 0;        ///< a neighbour passed over records, which then left as packets
-    // With security on; see worker/envelopes.hpp.
-    std::uint64_t rx_authentic = 0;
-    std::uint64_t rx_forged = 0;
-    std::uint64_t rx_replayed = 0;
-    std::uint64_t rx_unknown_key = 0;
-    std::uint64_t rx_unprotected = 0;
-    std::uint64_t tx_no_key = 0;
+#define BOWLINE_FIELD(name, meaning) std::uint64_t name = 0;
+    BOWLINE_WORKER_COUNTERS(BOWLINE_FIELD)
+#undef BOWLINE_FIELD
 };
 
 }  // namespace bowline::dataplane

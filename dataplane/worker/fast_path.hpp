@@ -119,7 +119,7 @@ bool Worker<P>::take_plain(protocol::Time now, Packet* packet, wire::PlainPacket
 /// and does not hold up another peer's reply.
 template <Port P>
 void Worker<P>::take_bare_ack(protocol::Time now, Peer& peer, Packet* packet, wire::PlainAck ack) {
-    ++core_.counters.rx_ack_only;
+    ++core_.counters.rx_ack_packets;
     if (!peer.is_quiet() || core_.has_application_thread || !ack.is_present() || ack.conn_id() != peer.send.conn_id() ||
         ack.cum_ack() != peer.send.window().nxt().wire() || device_wait(core_.port, packet).ns() != 0) [[unlikely]] {
         core_.pending.defer_ack(now, peer, packet, ack);

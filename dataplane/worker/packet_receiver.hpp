@@ -196,7 +196,7 @@ private:
                 kept = on_data(now, peer, packet, segment);
                 break;
             case wire::Type::ack:
-                ++core_.counters.rx_ack_only;
+                ++core_.counters.rx_ack_packets;
                 break;
             case wire::Type::probe:
                 peer.answer_probe = true;

@@ -4,6 +4,9 @@
 
 #include <fmt/format.h>
 
+#include "control/counters.hpp"
+#include "dataplane/worker/config.hpp"
+
 namespace bowline::engine {
 
 namespace {
@@ -13,48 +16,12 @@ struct Meaning {
     std::string_view text;
 };
 
+#define BOWLINE_MEANING(name, meaning) {#name, meaning},
 constexpr Meaning kWorker[] = {
-    {"rx_packets", "Frames received from the device."},
-    {"tx_packets", "Frames handed to the device."},
-    {"rx_other_address", "UDP datagrams for another address or port."},
-    {"rx_wrong_vlan", "Frames of another VLAN."},
-    {"rx_unknown_tag", "Packets whose tag belongs to no association, for example after a restart."},
-    {"rx_ack_packets", "ACK packets received."},
-    {"rx_unexpected", "Packets of a type that is not expected in the current state."},
-    {"notices_refused", "Packets dropped because the control thread did not keep up."},
-    {"no_packet", "Transmissions postponed because the packet pool was empty."},
-    {"rx_no_room", "Data packets dropped to protect other peers' share of the pool; they are retransmitted."},
-    {"windows_short",
-     "Times a peer needed a full window while other peers were using all of them; see `active_peers`."},
-    {"events_full", "Times the worker postponed an action because the application had not yet polled a peer's events."},
-    {"tx_refused", "Times the device accepted fewer packets than it was offered. The rest are offered again."},
-    {"tx_dropped", "Acknowledgements and control packets dropped because the device had no room."},
-    {"turns", "Iterations of the worker's loop. Idle polls in inline mode do not count."},
-    {"excluded_data", "Data packets rejected because their sender is not in the view."},
-    {"need_first_sent", "NEED_FIRST packets sent because data arrived for a connection that is not open on this node."},
-    {"need_first_received", "NEED_FIRST packets received for the current connection."},
-    {"need_first_stale", "NEED_FIRST packets received for another connection."},
-    {"asks_suppressed", "NEED_FIRST and CLOSE packets suppressed because one had just been sent."},
-    {"rotations", "Times a stream switched to a new connection id within an association."},
-    {"closes_sent", "CLOSE packets sent."},
-    {"closes_received", "CLOSE packets received."},
-    {"closes_stale", "CLOSE packets for connections that had already ended."},
-    {"forgotten_clean", "Times this node discarded the state of a peer's stream without losing messages."},
-    {"forgotten_dirty",
-     "Times this node discarded the state of a peer's stream without knowing where the stream ended."},
-    {"expects_over_live", "Times a new association was assigned a slot that the previous one was still using."},
-    {"messages_withdrawn", "Messages that the application withdrew before they were transmitted."},
-    {"messages_expired", "Messages withdrawn because they were not transmitted within `expire_after`."},
-    {"log_refusals",
-     "Times a local peer did not accept messages from the shared-memory log, so they were sent as packets."},
-    {"rx_authentic", "Protected packets that passed authentication."},
-    {"rx_forged", "Protected packets with a wrong authentication tag. They were forged, or damaged in transit."},
-    {"rx_replayed", "Protected packets whose counter was already used, or is too old for the replay check."},
-    {"rx_unknown_key", "Protected packets of a session that this node does not have."},
-    {"rx_unprotected", "Unprotected datagrams dropped because this node has security on."},
-    {"tx_no_key", "Packets dropped because there was no secure session. Data packets are retransmitted later."},
+    BOWLINE_WORKER_COUNTERS(BOWLINE_MEANING)  // and one that the engine adds:
     {"turn_stalls", "Iterations of the worker's loop that took longer than `stall_after`."},
 };
+#undef BOWLINE_MEANING
 
 constexpr Meaning kStreams[] = {
     {"data_packets_sent", "Data packets sent, retransmissions included."},
@@ -125,69 +92,12 @@ constexpr Meaning kMulticast[] = {
     {"multicast_b_ahead", "1 if recent packets arrived first on line B more often than on line A."},
 };
 
+#define BOWLINE_MEANING(name, meaning) {"control_" #name, meaning},
 constexpr Meaning kControl[] = {
-    {"control_arp_requests_sent", "ARP requests and neighbour solicitations sent."},
-    {"control_arp_replies_sent", "ARP replies and solicited neighbour advertisements sent."},
-    {"control_arp_learned", "MAC addresses learned or changed."},
-    {"control_arp_unknown_sender", "ARP or neighbour discovery packets from neither a peer nor the gateway."},
-    {"control_bad_source_mac", "Frames from a multicast or all-zero MAC address."},
-    {"control_arp_static_ignored", "ARP or neighbour discovery packets that contradict a configured `mac`."},
-    {"control_arp_rate_limited", "ARP requests and neighbour solicitations not answered because of the rate limit."},
-    {"control_address_defended",
-     "Times this node answered a probe for its address, or contested another host's claim to it."},
-    {"control_duplicate_address", "Frames from another machine that uses this node's IP address."},
-    {"control_own_frame", "Frames that this node sent and then received itself."},
-    {"control_echo_replies_sent", "ICMP echo replies sent."},
-    {"control_echo_rate_limited", "ICMP echo requests not answered because of the rate limit."},
-    {"control_wrong_vlan", "Control frames of another VLAN."},
-    {"control_not_for_us", "Control frames for another IP address or UDP port."},
-    {"control_unexpected_type", "Packets of a type that the control thread does not handle."},
-    {"control_hello_unknown_address", "Handshake packets from an address that belongs to no peer."},
-    {"control_hello_name_mismatch", "Handshake packets whose names differ from the configuration."},
-    {"control_hello_sent", "HELLO packets sent."},
-    {"control_hello_ack_sent", "HELLO_ACK packets sent."},
-    {"control_hello_done_sent", "HELLO_DONE packets sent."},
-    {"control_resets_sent", "RESET packets sent in answer to an unknown tag."},
-    {"control_reset_unknown_address",
-     "Packets with an unknown tag that got no RESET because the sender is not a peer."},
-    {"control_reset_rate_limited", "RESET packets suppressed by the rate limit."},
-    {"control_reset_obeyed", "RESET packets that started a new handshake."},
-    {"control_reset_stale", "RESET packets for a tag that is no longer in use."},
-    {"control_associations", "Associations established."},
-    {"control_peers_restarted", "Times a peer came back as a new process."},
-    {"control_peers_stopped", "Times a peer shut down cleanly."},
-    {"control_peers_silent", "Times a peer was declared down because it was silent."},
-    {"control_peers_gave_up", "Times a peer did not acknowledge within `give_up`."},
-    {"control_close_stale", "CLOSE packets for a tag that is no longer in use."},
-    {"control_close_unsupported", "CLOSE packets that reached the control thread with a reason other than a stop."},
-    {"control_rotations_asked", "Changes of connection id that a peer requested with NEED_FIRST."},
-    {"control_peers_forgotten",
-     "Times this node discarded its association with a peer and the state of the peer's stream."},
-    {"control_heartbeats", "Heartbeats sent to idle peers."},
-    {"control_probes", "Probes sent to suspected peers."},
-    {"control_suspicions", "Times a peer was silent for `suspect_after`."},
-    {"control_suspicions_refuted", "Times a suspected peer answered."},
-    {"control_mld_reports_sent",
-     "MLD reports sent. They tell switches which IPv6 multicast groups this node has joined, such as the one for "
-     "neighbour solicitations."},
-    {"control_igmp_reports_sent",
-     "IGMP reports sent. They tell switches which IPv4 multicast groups this node has joined."},
-    {"control_key_sessions", "Secure sessions established, one for each key exchange."},
-    {"control_key_messages_sent", "Key exchange messages sent, including refusals."},
-    {"control_key_stale",
-     "Key exchange messages that had no effect: they were replayed or duplicated, crossed with this node's own, or "
-     "needed a ticket."},
-    {"control_key_forged_hello",
-     "Handshake packets that arrived with a key exchange, but failed authentication with its new encryption keys."},
-    {"control_key_refused",
-     "Key exchanges that failed because encryption keys or names do not match, or a public key is missing."},
-    {"control_key_other_level", "Handshake attempts from a peer with a different `security` setting."},
-    {"control_key_unknown_address",
-     "Key exchange messages and unauthenticated packets from an address that belongs to no peer."},
-    {"control_key_rate_limited", "Key exchange messages not sent or not processed because of a rate limit."},
-    {"control_warnings_suppressed", "Warnings left out of the diagnostic log because of its rate limit."},
+    BOWLINE_CONTROL_COUNTERS(BOWLINE_MEANING)  // and one that the engine adds:
     {"control_requests_refused", "Requests rejected because the control thread's queue was full."},
 };
+#undef BOWLINE_MEANING
 
 constexpr Meaning kHandshakes[] = {
     {"handshake_refused_own_name",

@@ -2,34 +2,6 @@
 
 namespace bowline::engine {
 
-const char* name_of(Stall stall) {
-    switch (stall) {
-        case Stall::none:
-            return "none";
-        case Stall::no_view:
-            return "no_view";
-        case Stall::neighbour:
-            return "neighbour";
-        case Stall::no_association:
-            return "no_association";
-        case Stall::no_answer:
-            return "no_answer";
-        case Stall::device_full:
-            return "device_full";
-        case Stall::pool_empty:
-            return "pool_empty";
-        case Stall::peer_not_reading:
-            return "peer_not_reading";
-        case Stall::window:
-            return "window";
-        case Stall::congestion:
-            return "congestion";
-        case Stall::not_reading:
-            return "not_reading";
-    }
-    return "none";
-}
-
 namespace {
 
 Stall why_stream_waits(const Reachability& peer, const dataplane::ConnectionSnapshot::Send& send) {

@@ -4,11 +4,13 @@
 #include <cstdint>
 
 #include "dataplane/connection_snapshot.hpp"
+#include "protocol/named_enum.hpp"
 
 namespace bowline::engine {
 
+// clang-format off
 /// Why traffic to or from a peer is stalled.
-enum class Stall : std::uint8_t {
+BOWLINE_NAMED_ENUM(Stall, std::uint8_t,
     none,
     no_view,           ///< the peer is not in the view
     neighbour,         ///< no ARP reply for its address
@@ -20,12 +22,12 @@ enum class Stall : std::uint8_t {
     window,            ///< packets in flight are limited by the peer's ring
     congestion,        ///< packets in flight are limited by congestion control
     not_reading,       ///< receive side: the local ring is full; the application is not polling
-};
+)
+// clang-format on
 /// All reasons except `none`.
 inline constexpr std::array kStalls = {Stall::no_view,     Stall::neighbour,  Stall::no_association,   Stall::no_answer,
                                        Stall::device_full, Stall::pool_empty, Stall::peer_not_reading, Stall::window,
                                        Stall::congestion,  Stall::not_reading};
-const char* name_of(Stall stall);
 
 /// The control thread's view of a peer's state.
 struct Reachability {

@@ -4,11 +4,14 @@
 #include <cstdint>
 #include <type_traits>
 
+#include "protocol/named_enum.hpp"
+
 namespace bowline::protocol::wire {
 
+// clang-format off
 /// Why a UDP payload is not a valid Bowline packet. The receiver counts each kind separately and drops the packet
 /// without replying.
-enum class DecodeError : std::uint8_t {
+BOWLINE_NAMED_ENUM(DecodeError, std::uint8_t,
     none,           ///< no error
     too_short,      ///< shorter than the fixed header
     bad_magic,      ///< wrong magic: another protocol's datagram
@@ -21,13 +24,11 @@ enum class DecodeError : std::uint8_t {
     bad_name,       ///< a node name is empty, too long, or not printable ASCII
     bad_frame,      ///< frames do not fill the content exactly, or are in an invalid order
     empty_data,     ///< DATA without a frame
-};
+)
+// clang-format on
 
 /// Number of DecodeError values, including `none`; sizes the counter tables.
-inline constexpr std::size_t kDecodeErrors = 12;
-
-/// The counter's name, such as "bad_magic"; static storage.
-[[nodiscard]] const char* name_of(DecodeError error);
+inline constexpr std::size_t kDecodeErrors = static_cast<std::size_t>(DecodeError::empty_data) + 1;
 
 /// A validated value or a DecodeError.
 template <typename T>

@@ -1,7 +1,6 @@
 #include "protocol/wire/ethernet.hpp"
 
 #include <algorithm>
-#include <array>
 
 #include "protocol/check.hpp"
 #include "protocol/wire/group.hpp"
@@ -17,16 +16,6 @@ constexpr std::uint8_t kIcmpEchoRequest = 8;
 constexpr std::uint8_t kIcmpEchoReply = 0;
 
 }  // namespace
-
-const char* name_of(Stray stray) {
-    static constexpr std::array<const char*, kStrays> names = {
-        "none",           "truncated",         "other_ethertype",  "bad_arp",
-        "bad_ip_header",  "bad_length",        "bad_ip_checksum",  "fragment",
-        "other_protocol", "bad_icmp_checksum", "bad_udp_checksum", "no_udp_checksum",
-    };
-    static_assert(static_cast<std::size_t>(Stray::no_udp_checksum) + 1 == kStrays);
-    return names[static_cast<std::size_t>(stray)];
-}
 
 namespace detail {
 

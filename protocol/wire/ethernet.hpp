@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 
+#include "protocol/named_enum.hpp"
 #include "protocol/wire/address.hpp"
 #include "protocol/wire/bytes.hpp"
 #include "protocol/wire/checksum.hpp"
@@ -50,8 +51,9 @@ enum class FrameClass : std::uint8_t {
     listener_report,    ///< a report of their older versions, which other hosts heed: see read_report()
 };
 
+// clang-format off
 /// Why a frame is dropped. Each kind has its own counter.
-enum class Stray : std::uint8_t {
+BOWLINE_NAMED_ENUM(Stray, std::uint8_t,
     none,
     truncated,        ///< ends inside a header, or short of the IP length
     other_ethertype,  ///< neither IP nor ARP
@@ -64,13 +66,11 @@ enum class Stray : std::uint8_t {
     bad_icmp_checksum,
     bad_udp_checksum,
     no_udp_checksum,  ///< the sender omitted a checksum that we require
-};
+)
+// clang-format on
 
 /// Number of Stray values, including `none`; sizes the counter tables.
-inline constexpr std::size_t kStrays = 12;
-
-/// The counter's name, such as "bad_ip_checksum"; static storage.
-[[nodiscard]] const char* name_of(Stray stray);
+inline constexpr std::size_t kStrays = static_cast<std::size_t>(Stray::no_udp_checksum) + 1;
 
 /// Selects the checksums that parse_frame() verifies. Those the device has verified can be skipped.
 struct Verify {

@@ -209,7 +209,7 @@ TEST(Security, OnePeerCannotSpeakForAnother) {
         }
         EXPECT_EQ(worker.counters().rx_authentic, before.rx_authentic + 2);
         EXPECT_EQ(worker.counters().rx_unknown_tag, before.rx_unknown_tag + 1);
-        EXPECT_EQ(worker.counters().rx_ack_only, before.rx_ack_only);
+        EXPECT_EQ(worker.counters().rx_ack_packets, before.rx_ack_packets);
         EXPECT_EQ(nodes.count(receiver, Counter::reset_stale), 1U);
         EXPECT_EQ(nodes.count(receiver, Counter::reset_obeyed), 0U);
     }

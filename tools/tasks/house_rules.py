@@ -172,7 +172,7 @@ def sizes(tree: Tree) -> Iterator[str]:
     for path, text in tree.text.items():
         if path.startswith(PRODUCT) and (lines := text.count("\n")) > FILE_LINES_MAX:
             yield f"{path}: has {lines} lines, and the limit is {FILE_LINES_MAX}: divide it"
-    for path in tree.files(*PRODUCT, without=("protocol/mutant.cpp",)):  # which is one table of names
+    for path in tree.files(*PRODUCT):
         for found in FUNCTION.finditer(tree.code[path]):
             if (lines := found[0].count("\n") + 1) > FUNCTION_LINES_MAX:
                 yield (f"{path}:{line_of(found)}: this function has {lines} lines, and the limit is "
