@@ -13,6 +13,7 @@ general_headers = [
   'os/standard_descriptors.hpp',
   'os/threads.hpp',
   'protocol/check.hpp',
+  'protocol/joined.hpp',
   'protocol/letter_case.hpp',
   'protocol/near_word.hpp',
   'protocol/printable.hpp',

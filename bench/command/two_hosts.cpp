@@ -9,6 +9,7 @@
 #include "engine/config/address.hpp"
 #include "engine/config/device.hpp"
 #include "engine/transport/kernel_paths.hpp"
+#include "protocol/joined.hpp"
 #include "tools/cli/errors.hpp"
 #include "tools/output/standard_error.hpp"
 #include "tools/process/child_process.hpp"
@@ -60,10 +61,8 @@ CommandLine words_of(const CommonOptions& options) {
 
 /// The bare socket takes the node's own address and port, which the way between the hosts is known to let through.
 CommandLine socket_options(const Config& config, std::uint32_t mtu) {
-    std::string own;
-    for (const control::Subnet& subnet : engine::own_address(config).subnets) {
-        own += (own.empty() ? "" : ",") + subnet.ip.to_string();
-    }
+    const std::string own = protocol::joined(engine::own_address(config).subnets, ",",
+                                             [](const control::Subnet& subnet) { return subnet.ip.to_string(); });
     const engine::PeerAddress peer = *engine::parse_peer_address(config.peers.front().address);
     return {"--own-address", own,
             "--own-port",    std::to_string(config.port),

@@ -11,6 +11,7 @@
 #include "dataplane/device/device_spelling.hpp"
 #include "dataplane/host/group_name.hpp"
 #include "protocol/check.hpp"
+#include "protocol/joined.hpp"
 #include "protocol/letter_case.hpp"
 #include "protocol/wire/address.hpp"
 
@@ -78,11 +79,7 @@ Result<void> check_memif_options(const DeviceSpec& spec) {
             continue;  // whether this DPDK has them shows when the device is opened
         }
         if (std::ranges::find(known, key) == known.end()) {
-            std::string names;
-            for (const std::string_view name : known) {
-                names += (names.empty() ? "" : ", ") + std::string(name);
-            }
-            return wrong(spec.text, "a memif has no option '" + key + "'; it has " + names);
+            return wrong(spec.text, "a memif has no option '" + key + "'; it has " + protocol::joined(known, ", "));
         }
     }
     return {};
@@ -296,11 +293,7 @@ std::string DeviceSpec::driver_args(const DriverNeeds& needs) const {
     } else if (kind == DeviceKind::null && options.empty()) {
         add_default(args, "no-rx", "1");  // otherwise the driver generates zero-filled packets on every poll
     }
-    std::string joined;
-    for (const auto& [key, value] : args) {
-        joined += (joined.empty() ? "" : ",") + key + "=" + value;
-    }
-    return joined;
+    return protocol::joined(args, ",", [](const auto& arg) { return arg.first + "=" + arg.second; });
 }
 
 std::string DeviceSpec::vdev(unsigned number, const DriverNeeds& needs) const {

@@ -13,6 +13,7 @@
 #include "engine/config/replicas.hpp"
 #include "engine/config/security.hpp"
 #include "engine/config/spelling.hpp"
+#include "protocol/joined.hpp"
 #include "protocol/letter_case.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/settings_text.hpp"
@@ -585,11 +586,7 @@ std::string value_text(const Config& config, const Key& key) {
         return config.*(*member);
     }
     if (const ListField* const member = std::get_if<ListField>(&key.field)) {
-        std::string list;
-        for (const std::string& element : config.*(*member)) {
-            list.append(list.empty() ? "" : ",").append(element);
-        }
-        return list;
+        return protocol::joined(config.*(*member), ",");
     }
     // Released programs that ask for `congestion` or `views` do not know `auto`.
     const std::int64_t number = key.name == keys::kCongestion.name ? static_cast<std::int64_t>(congestion_of(config))

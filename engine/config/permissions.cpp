@@ -9,6 +9,7 @@
 #include "engine/config/keys.hpp"
 #include "engine/config/permission_tables.hpp"
 #include "protocol/check.hpp"
+#include "protocol/joined.hpp"
 #include "protocol/letter_case.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/topics/names.hpp"
@@ -193,14 +194,8 @@ std::optional<std::string> append_permission(std::vector<TopicPermission>& rules
 }
 
 std::string permission_text(const TopicPermission& rule) {
-    const auto joined = [](const std::vector<std::string>& nodes) {
-        std::string list;
-        for (const std::string& node : nodes) {
-            list.append(list.empty() ? "" : ",").append(node);
-        }
-        return list;
-    };
-    return rule.topics + " publish=" + joined(rule.publish) + " subscribe=" + joined(rule.subscribe);
+    return rule.topics + " publish=" + protocol::joined(rule.publish, ",") +
+           " subscribe=" + protocol::joined(rule.subscribe, ",");
 }
 
 std::optional<std::string> check_permissions(const Config& config) {

@@ -6,6 +6,7 @@
 #include "engine/errors.hpp"
 #include "engine/observe/capture_switch.hpp"
 #include "engine/operate/ctl_call.hpp"
+#include "protocol/joined.hpp"
 #include "protocol/letter_case.hpp"
 #include "protocol/wire/header.hpp"
 
@@ -63,11 +64,8 @@ Result<std::uint32_t> packet_type_bits(const std::vector<std::string>& names) {
     for (const std::string& name : names) {
         const auto found = protocol::find_word(known, name);
         if (found == known.end()) {
-            std::string list;
-            for (const std::string& type : known) {
-                list += (list.empty() ? "" : ", ") + type;
-            }
-            return usage_error(fmt::format("there is no packet type '{}'; valid types: {}", name, list));
+            return usage_error(
+                fmt::format("there is no packet type '{}'; valid types: {}", name, protocol::joined(known, ", ")));
         }
         bits |= 2U << (found - known.begin());  // types start at 1
     }

@@ -8,6 +8,7 @@
 #include <nlohmann/json.hpp>
 
 #include "engine/errors.hpp"
+#include "protocol/joined.hpp"
 #include "protocol/letter_case.hpp"
 #include "protocol/printable.hpp"
 
@@ -77,13 +78,7 @@ constexpr std::array kCommands = {
     CtlCommand{"stop", CtlArgument::none, "stop the node gracefully, as SIGTERM does; a program may refuse"},
 };
 
-std::string known_commands() {
-    std::string list;
-    for (const CtlCommand& command : kCommands) {
-        list += fmt::format("{}{}", list.empty() ? "" : ", ", command.name);
-    }
-    return list;
-}
+std::string known_commands() { return protocol::joined(kCommands, ", ", &CtlCommand::name); }
 
 const char* field_of(CtlArgument argument) {
     switch (argument) {

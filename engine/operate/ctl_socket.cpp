@@ -22,6 +22,7 @@
 #include "engine/errors.hpp"
 #include "os/obstacle.hpp"
 #include "os/unix_socket.hpp"
+#include "protocol/joined.hpp"
 #include "protocol/shell_word.hpp"
 
 namespace bowline::engine {
@@ -216,11 +217,7 @@ std::vector<std::string> further_folders(const std::vector<std::string>& known) 
 }
 
 std::string listed(const std::vector<LiveSocket>& sockets) {
-    std::string list;
-    for (const LiveSocket& socket : sockets) {
-        list += fmt::format("{}{} ({})", list.empty() ? "" : ", ", socket.node, socket.path);
-    }
-    return list;
+    return protocol::joined(sockets, ", ", [](const LiveSocket& it) { return it.node + " (" + it.path + ")"; });
 }
 
 }  // namespace
@@ -385,11 +382,7 @@ Result<std::string> choose_node(const std::string& socket, const std::string& na
                                  "listens only with the setting control_socket",
                                  name, listed(sockets))};
     }
-    std::string looked_in;
-    for (const std::string& folder : folders) {
-        looked_in += (looked_in.empty() ? "" : ", ") + folder;
-    }
-    return Error{Error::Kind::system, "no node listens in " + looked_in +
+    return Error{Error::Kind::system, "no node listens in " + protocol::joined(folders, ", ") +
                                           ": start one with `bowline node`, or name its socket with --socket PATH"};
 }
 

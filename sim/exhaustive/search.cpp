@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "protocol/joined.hpp"
 #include "sim/abort_note.hpp"
 
 namespace bowline::sim {
@@ -30,11 +31,7 @@ Choice first_of(std::uint32_t choices) {
 }
 
 std::string text(const std::vector<Choice>& path) {
-    std::string numbers;
-    for (const Choice choice : path) {
-        numbers.append(numbers.empty() ? "" : ",").append(std::to_string(static_cast<unsigned>(choice)));
-    }
-    return numbers;
+    return protocol::joined(path, ",", [](Choice choice) { return static_cast<unsigned>(choice); });
 }
 
 }  // namespace

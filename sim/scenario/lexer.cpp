@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "protocol/joined.hpp"
 #include "protocol/letter_case.hpp"
 #include "protocol/near_word.hpp"
 #include "protocol/printable.hpp"
@@ -29,14 +30,7 @@ std::string in_quotes(std::string_view word) {
 
 }  // namespace
 
-std::string join(const std::vector<std::string_view>& words) {
-    std::string text;
-    for (const std::string_view word : words) {
-        text += text.empty() ? "" : ", ";
-        text += word;
-    }
-    return text;
-}
+std::string join(const std::vector<std::string_view>& words) { return protocol::joined(words, ", "); }
 
 LineReader::LineReader(std::string_view line) {
     line = line.substr(0, line.find('#'));

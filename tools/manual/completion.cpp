@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "engine/config/keys.hpp"
+#include "protocol/joined.hpp"
 
 namespace bowline::tools {
 
@@ -84,10 +85,7 @@ void add_key_words(Tables& tables) {
     std::string keys = "peer=";
     for (const engine::Key& key : engine::config_keys()) {
         keys += fmt::format(" {}=", key.name);
-        std::string choices;
-        for (const std::string_view choice : key.choices) {
-            choices += (choices.empty() ? "" : " ") + std::string(choice);
-        }
+        const std::string choices = protocol::joined(key.choices, " ");
         tables.words += choices.empty() ? "" : fmt::format("    ['-o {}']='{}'\n", key.name, choices);
     }
     tables.words += fmt::format("    ['-o']='{}'\n", keys);

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "engine/config/keys.hpp"
+#include "protocol/joined.hpp"
 #include "tools/manual/roff.hpp"
 
 namespace bowline::tools {
@@ -105,10 +106,7 @@ std::string heading(const Option& option) {
     if (names.empty()) {
         return roff_variable(option.positional_name());
     }
-    std::string text;
-    for (const std::string& name : names) {
-        text += (text.empty() ? "" : ", ") + roff_bold(name);
-    }
+    const std::string text = protocol::joined(names, ", ", roff_bold);
     return option.takes_value() ? text + " " + roff_variable(option.value_name()) : text;
 }
 

@@ -10,6 +10,7 @@
 #include <linux/capability.h>
 
 #include "dataplane/udp/socket_buffer.hpp"
+#include "protocol/joined.hpp"
 
 namespace bowline::tools {
 
@@ -23,15 +24,6 @@ std::string first_line(const std::string& path) {
     std::string line;
     std::getline(in, line);
     return line;
-}
-
-template <typename Value>
-std::string listed(const std::vector<Value>& values) {
-    std::string list;
-    for (const Value& value : values) {
-        list += fmt::format("{}{}", list.empty() ? "" : ", ", value);
-    }
-    return list;
 }
 
 std::string cpu_folder(const std::string& root, int cpu) {
@@ -102,7 +94,7 @@ Finding check_stale_files(const std::vector<std::string>& stale) {
         return {"stale files", Verdict::good, "no dead process has left any", ""};
     }
     return {"stale files", Verdict::slows,
-            fmt::format("left by dead processes and still holding memory: {}", listed(stale)),
+            fmt::format("left by dead processes and still holding memory: {}", protocol::joined(stale, ", ")),
             "bowline doctor --reclaim"};
 }
 
@@ -160,7 +152,8 @@ Finding check_cores(const std::string& root, std::optional<int> pinned, const st
     }
     if (std::find(allowed.begin(), allowed.end(), *pinned) == allowed.end()) {
         return {"cores", Verdict::stops,
-                fmt::format("CPU {} is not one of those that this process may use: {}", *pinned, listed(allowed)),
+                fmt::format("CPU {} is not one of those that this process may use: {}", *pinned,
+                            protocol::joined(allowed, ", ")),
                 "choose one of them, or extend the set with taskset or the service's CPUAffinity="};
     }
     if (std::find(isolated.begin(), isolated.end(), *pinned) == isolated.end()) {

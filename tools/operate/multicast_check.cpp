@@ -7,6 +7,7 @@
 
 #include "control/control_frame.hpp"
 #include "engine/config/multicast.hpp"
+#include "protocol/joined.hpp"
 #include "protocol/multicast/packets.hpp"
 #include "protocol/multicast/prefix.hpp"
 #include "protocol/wire/header.hpp"
@@ -24,15 +25,6 @@ constexpr unsigned kBeatsBetweenReports = 20;  // a switch may have missed the f
 constexpr std::size_t kSendersMax = 16;
 constexpr const char* kSwitchAdvice =
     "the same `multicast` at both ends; a querier, if the switch snoops; `multicast_ttl` for each router between";
-
-template <typename Names, typename Text>
-std::string with_commas(const Names& names, Text text) {
-    std::string all;
-    for (const auto& name : names) {
-        all += (all.empty() ? "" : ", ") + text(name);
-    }
-    return all;
-}
 
 }  // namespace
 
@@ -121,7 +113,7 @@ Finding MulticastCheck::finding_of(const LineProbe& line) {
                 fmt::format("nothing came on {}, which takes a `doctor` at a peer meanwhile", group),
                 fmt::format("run both at once with --wait 10s; if it stays so: {}", kSwitchAdvice)};
     }
-    const std::string senders = with_commas(line.heard, [](wire::IpAddress ip) { return ip.to_string(); });
+    const std::string senders = protocol::joined(line.heard, ", ", [](wire::IpAddress ip) { return ip.to_string(); });
     return {line.check, Verdict::good, fmt::format("{} passes from {}", group, senders), ""};
 }
 
@@ -153,17 +145,16 @@ Findings judge_multicast(const nlohmann::ordered_json& topics) {
     for (const nlohmann::ordered_json& feed : list(topics, "feeds")) {
         note(feed, "from " + cell(feed, "publisher"));
     }
-    const auto same = [](const std::string& text) { return text; };
     Findings findings;
     if (!passes.empty() || unheard.empty()) {
         findings.push_back({"multicast", Verdict::good,
                             passes.empty() ? "the running node has no topic that could go that way"
-                                           : "passes " + with_commas(passes, same),
+                                           : "passes " + protocol::joined(passes, ", "),
                             ""});
     }
     if (!unheard.empty()) {
         findings.push_back({"multicast", Verdict::slows,
-                            fmt::format("does not pass {}, so that goes by unicast", with_commas(unheard, same)),
+                            fmt::format("does not pass {}, so that goes by unicast", protocol::joined(unheard, ", ")),
                             kSwitchAdvice});
     }
     const nlohmann::ordered_json& lines = list(section(topics, "multicast"), "lines");

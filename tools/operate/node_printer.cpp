@@ -15,6 +15,7 @@
 #include "engine/observe/json_line.hpp"
 #include "engine/operate/serving.hpp"
 #include "os/wall_clock.hpp"
+#include "protocol/joined.hpp"
 #include "protocol/printable.hpp"
 #include "tools/output/shell_word.hpp"
 #include "tools/output/standard_error.hpp"
@@ -78,11 +79,8 @@ std::string clause(const Names& names, const char* verb) {
     }
     const std::span<const std::string> shown(names.data(), std::min(names.size(), kNamesShown));
     const std::size_t more = names.size() - shown.size();
-    std::string list;  // not fmt::join, in which GCC 12 sees an overflow when it optimises
-    for (const std::string_view name : shown) {
-        list.append(list.empty() ? "" : ", ").append(name);
-    }
-    return fmt::format("{}{} {}; ", list, more > 0 ? fmt::format(" and {} more", more) : "", verb);
+    return fmt::format("{}{} {}; ", protocol::joined(shown, ", "), more > 0 ? fmt::format(" and {} more", more) : "",
+                       verb);
 }
 
 }  // namespace

@@ -14,6 +14,7 @@
 
 #include "engine/observe/json_line.hpp"
 #include "engine/operate/ctl_socket.hpp"
+#include "protocol/joined.hpp"
 #include "tools/cli/command.hpp"
 #include "tools/cli/options.hpp"
 #include "tools/operate/node_client.hpp"
@@ -187,10 +188,7 @@ Result<void> show(Watch& watch, const StatOptions& options, StatOrder order) {
 Result<void> run(const StatOptions& options) {
     const std::optional<StatOrder> order = stat_order_of(options.sort);
     if (!order) {
-        std::string known;
-        for (const StatOrderName& name : stat_orders()) {
-            known += fmt::format("{}{}", known.empty() ? "" : ", ", name.word);
-        }
+        const std::string known = protocol::joined(stat_orders(), ", ", &StatOrderName::word);
         return Error{Error::Kind::configuration, fmt::format("--sort {}: must be one of {}", options.sort, known)};
     }
     if (options.interval < Duration::ms(50) || options.interval > Duration::s(3600)) {

@@ -16,6 +16,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "protocol/joined.hpp"
 #include "tools/output/standard_error.hpp"
 #include "tools/process/stop_flag.hpp"
 
@@ -153,14 +154,10 @@ Result<std::string> output_of(const std::vector<std::string>& command, const std
     if (status && *status == 0) {
         return read_file(out);
     }
-    std::string line;
-    for (const std::string& word : command) {
-        line += (line.empty() ? "" : " ") + word;
-    }
     std::string said = read_file(err);
     said.erase(said.find_last_not_of('\n') + 1);
     return Error{Error::Kind::system,
-                 fmt::format("`{}`: {} {}", line,
+                 fmt::format("`{}`: {} {}", protocol::joined(command, " "),
                              status ? fmt::format("ended with {}", *status) : status.error().message, said)};
 }
 

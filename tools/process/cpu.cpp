@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "tools/support/system.hpp"
+#include "tools/support/text.hpp"
 
 namespace bowline::tools {
 
@@ -19,11 +20,8 @@ Result<void> check_cpu(int cpu) {
     if (tried) {
         return {};
     }
-    std::string list;
-    for (const int candidate : before) {
-        list += (list.empty() ? "" : ", ") + std::to_string(candidate);
-    }
-    return Error{Error::Kind::configuration, fmt::format("--cpu {}: this process may use the CPUs {}", cpu, list)};
+    return Error{Error::Kind::configuration,
+                 fmt::format("--cpu {}: this process may use the CPUs {}", cpu, joined(before, ", "))};
 }
 
 Result<void> pin_this_thread(int cpu) {

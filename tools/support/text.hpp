@@ -1,5 +1,6 @@
 #pragma once
 
+#include "protocol/joined.hpp"
 #include "protocol/letter_case.hpp"
 #include "protocol/near_word.hpp"
 #include "protocol/printable.hpp"
@@ -14,6 +15,7 @@ using protocol::Duration;
 using protocol::excerpt;
 using protocol::format_duration;
 using protocol::format_size;
+using protocol::joined;
 using protocol::kDurationUnitsHint;
 using protocol::kSizeUnitsHint;
 using protocol::lower_case;

@@ -10,6 +10,8 @@
 #include <rte_log.h>
 #include <unistd.h>
 
+#include "protocol/joined.hpp"
+
 namespace bowline::dataplane::dpdk {
 namespace {
 
@@ -135,11 +137,7 @@ DpdkLogCapture::~DpdkLogCapture() {
 
 std::string DpdkLogCapture::text() {
     const std::lock_guard lock(sink().mutex);
-    std::string joined;
-    for (const std::string& line : sink().lines) {
-        joined += (joined.empty() ? "" : "; ") + line;
-    }
-    return joined;
+    return protocol::joined(sink().lines, "; ");
 }
 
 }  // namespace bowline::dataplane::dpdk

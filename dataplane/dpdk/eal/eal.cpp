@@ -40,6 +40,7 @@
 #include "os/memory_limit.hpp"
 #include "os/threads.hpp"
 #include "protocol/check.hpp"
+#include "protocol/joined.hpp"
 #include "protocol/letter_case.hpp"
 
 namespace bowline::dataplane::dpdk {
@@ -66,10 +67,7 @@ Process& this_process() {
 }
 
 std::string cpus_allowed() {
-    std::string list;
-    for (const int cpu : os::allowed_cpus()) {
-        list += (list.empty() ? "" : ",") + std::to_string(cpu);
-    }
+    const std::string list = protocol::joined(os::allowed_cpus(), ",");
     return list.empty() ? "0" : list;
 }
 
