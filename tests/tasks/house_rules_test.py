@@ -19,9 +19,18 @@ PROJECT = {
 }
 
 
-def violations(path, text):
-    tree = house_rules.Tree({**PROJECT, path: text})
+def violations_in(files):
+    tree = house_rules.Tree({**PROJECT, **files})
     return "\n".join(violation for rule in house_rules.RULES for violation in rule(tree))
+
+
+def violations(path, text):
+    return violations_in({path: text})
+
+
+def class_with(functions=1, fields=0):
+    members = "    void f();\n" * functions + "    int a_ = 0;\n" * fields
+    return "namespace bowline::os {\n\nclass A {\npublic:\n%s};\n\n}  // namespace bowline::os\n" % members
 
 
 def function(lines, indent=""):
@@ -90,20 +99,59 @@ class HouseRules(unittest.TestCase):
         in_class = "struct alignas(8) A {\n%s};\n"
         self.check_text("os/a.hpp", in_class % function(121, "    "), in_class % function(120, "    "), "121 lines")
 
-    def test_worker_has_at_most_100_member_functions(self):
-        worker = """class Worker {
-            explicit Worker(Options options = {});
-            Worker& operator=(const Worker&) = delete;
-            template <bool kFast = false>
-            [[nodiscard]] bool due() const { if (a() < b()) { c(); } return d(); }
-            struct Nested { void f(); };
-            static_assert(sizeof(Nested) == 1);
-            alignas(64) std::function<void()> hook_;
-            Time at_ = Time::never();
-            %s\n};"""
-        path = "dataplane/worker/worker.hpp"
-        self.check_text(path, worker % ("void f();" * 99), worker % ("void f();" * 98), "101 member functions")
-        self.assertIn("update this rule", violations(path, "class Other {\n};"))
+    def test_class_has_at_most_50_member_functions_and_20_fields(self):
+        self.check_text("os/a.hpp", class_with(51, 3), class_with(50, 3), "os::A has 51 member functions, 3 fields")
+        self.check_text("os/a.cpp", class_with(1, 21), class_with(1, 20), "21 fields")
+
+    def test_every_form_of_member_is_counted(self):
+        text = """class A final : public B {
+public:
+    explicit A(Options options = {}) : at_{options.at}, b_(1) {}
+    A& operator=(const A&) = delete;
+    bool operator()(int a) const;
+    template <bool kFast = false>
+    [[nodiscard]] bool due() const {
+        if (a() < b()) { c(); }
+        return d();
+    }
+    struct Nested {
+        void f();
+        int a;
+    };
+    using Pair = std::pair<int, int>;
+    friend void swap(A& a, A& b) {}
+
+private:
+    static_assert(sizeof(Nested) == 4);
+    static constexpr int kMax = 1 << 4;
+    alignas(64) std::function<void()> hook_;
+    Time at_ = Time::never();
+    std::map<int, int> b_{}, c_{};
+};
+"""
+        sizes = {found.name: found.size for found in house_rules.classes({"os/a.hpp": text})}
+        self.assertEqual(sizes, {"A": (3, 4, 0), "A::Nested": (1, 1, 0)})
+
+    def test_class_has_at_most_two_source_files(self):
+        source = "namespace bowline::%s {\n\nstd::string A::f() {\n}\n\n}  // namespace\n"
+        files = {"os/a.hpp": class_with(), "os/b.cpp": source % "os", "os/c.cpp": source % "os"}
+        self.assertIn("3 source files", violations_in({**files, "os/d.hpp": source % "os"}))
+        self.assertEqual(violations_in({**files, "os/d.cpp": source % "other"}), "")
+
+    def test_public_classes_and_plain_structs_have_no_size_limit(self):
+        self.check_place(class_with(51), "os/a.hpp", "include/bowline/a.hpp", "51 member functions")
+        self.check_text("os/a.hpp", class_with(1, 21), class_with(0, 21), "21 fields")
+
+    def test_listed_class_may_only_shrink(self):
+        def with_entry(text):
+            return violations_in({"os/a.hpp": text, house_rules.LARGE_CLASSES: "# Why.\nos::A functions=60\n"})
+
+        self.assertEqual(with_entry(class_with(60, 20)), "")
+        self.assertIn("its limits are 60 member functions", with_entry(class_with(61)))
+        self.assertIn("21 fields", with_entry(class_with(60, 21)))
+        self.assertIn("change its line to `os::A functions=59`", with_entry(class_with(59)))
+        self.assertIn("remove its line", with_entry(class_with(50)))
+        self.assertIn("there is no class os::A", with_entry(""))
 
     def test_folders_and_scenarios_are_described(self):
         self.check_place("", "engine/new/a.cpp", "engine/api/a.cpp", "`engine/new/`")

@@ -12,6 +12,7 @@ import sys
 from collections.abc import Iterator, Mapping
 from pathlib import PurePath
 
+from class_sizes import Size, classes
 from source_graph import HEADERS, SOURCES, our_files
 
 # The folders that each layer may include besides its own. `bowline/` is the public API.
@@ -49,7 +50,8 @@ ENGINE_STATE_USERS = ("engine/state.", "engine/api/", "engine/c/", "engine/lifec
                       "engine/multicast/setup.")
 FILE_LINES_MAX = 900
 FUNCTION_LINES_MAX = 120
-WORKER_FUNCTIONS_MAX = 100
+CLASS_MAX = Size(functions=50, fields=20, sources=2)
+LARGE_CLASSES = "tools/tasks/large_classes.txt"
 UNCHECKED_PYTHON_MAX = 38
 
 COMMENT_OR_LITERAL = re.compile(
@@ -179,27 +181,24 @@ def sizes(tree: Tree) -> Iterator[str]:
                        f"{FUNCTION_LINES_MAX}: divide it")
 
 
-def count_member_functions(body: str) -> int:
-    """Counts the functions in the body of a class, without deleted functions and those of nested classes."""
-    body = re.sub(r"operator[^(\w]+", "operator", body)
-    # Reduce each declaration to its outline, in which @ stands for a pair of parentheses.
-    for innermost, outline in ((r"\([^()]*\)", "@"), (r"\{[^{}]*\}", ";"), (r"<[^<>;]*>|\[[^\[\]]*\]", ""),
-                               (r"(?:alignas|decltype|static_assert)@", "")):
-        replaced = 1
-        while replaced:
-            body, replaced = re.subn(innermost, outline, body)
-    return sum("@" in declaration.partition("=")[0] and not re.search(r"\b(?:friend|delete)\b", declaration)
-               for declaration in body.split(";"))
-
-
-def worker_only_sequences(tree: Tree) -> Iterator[str]:
-    for path in tree.files("dataplane/worker/worker.hpp"):
-        found = re.search(r"^class Worker\b[^;{]*\{(.*?)^\};", tree.code[path], re.MULTILINE | re.DOTALL)
-        if found is None:
-            yield f"{path}: the class Worker is not here: update this rule"
-        elif (count := count_member_functions(found[1])) > WORKER_FUNCTIONS_MAX:
-            yield (f"{path}: Worker has {count} member functions, and the limit is {WORKER_FUNCTIONS_MAX}: move a "
-                   "mechanism and its state into a class of its own")
+def class_sizes(tree: Tree) -> Iterator[str]:
+    """The public classes are exempt, since what a release has offered cannot be divided. So are structs without
+    functions, such as counters, settings and reports."""
+    lines = (line.partition("#")[0].split() for line in tree.text.get(LARGE_CLASSES, "").splitlines())
+    listed = {words[0]: words[1:] for words in lines if words}
+    for name, path, size in classes({path: tree.code[path] for path in tree.files(*PRODUCT, without=("include/",))}):
+        excess = {measure: count for measure, count, limit in zip(Size._fields, size, CLASS_MAX)
+                  if count > limit and size.functions > 0}
+        allowed = {measure: int(count) for measure, count in (word.split("=") for word in listed.pop(name, []))}
+        if any(count > allowed.get(measure, 0) for measure, count in excess.items()):
+            limits = CLASS_MAX._replace(**allowed)
+            yield (f"{path}: {name} has {size}, and its limits are {limits}: move a mechanism and its state into a "
+                   "class of its own")
+        elif excess != allowed:
+            entry = " ".join([name, *(f"{measure}={count}" for measure, count in excess.items())])
+            advice = f"change its line to `{entry}`" if excess else "remove its line"
+            yield f"{LARGE_CLASSES}: {name} has only {size}: {advice}"
+    yield from (f"{LARGE_CLASSES}: there is no class {name}: remove its line" for name in listed)
 
 
 def folders_are_described(tree: Tree) -> Iterator[str]:
@@ -256,7 +255,7 @@ def python_has_no_import_cycles(tree: Tree) -> Iterator[str]:
 
 RULES = (layers, purity, worker_takes_no_lock, worker_has_no_virtual_functions, engine_state, dpdk, include_style,
          expensive_templates, assertions, lint_exemptions, sizes, folders_are_described, scenarios_are_described,
-         python_has_no_import_cycles, worker_only_sequences, checks_need_their_input)
+         python_has_no_import_cycles, class_sizes, checks_need_their_input)
 
 
 def main() -> int:
