@@ -7,7 +7,7 @@
 
 #include <gtest/gtest.h>
 
-#include "../bad_input.hpp"
+#include "../../bad_input.hpp"
 #include "protocol/printable.hpp"
 #include "tools/cli/options.hpp"
 

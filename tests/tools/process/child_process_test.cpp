@@ -4,7 +4,7 @@
 
 #include <gtest/gtest.h>
 
-#include "scratch_folder.hpp"
+#include "../scratch_folder.hpp"
 
 namespace bowline::tools {
 namespace {
