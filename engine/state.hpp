@@ -17,6 +17,7 @@
 #include "engine/api/owner.hpp"
 #include "engine/api/peer_group.hpp"
 #include "engine/api/thread_end.hpp"
+#include "engine/config/cpu_list.hpp"
 #include "engine/lifecycle/reload.hpp"
 #include "engine/lifecycle/runtime.hpp"
 #include "engine/lifecycle/sizing.hpp"
@@ -32,7 +33,6 @@
 #include "engine/threads/clock.hpp"
 #include "engine/threads/control_thread.hpp"
 #include "engine/topics/topics_slot.hpp"
-#include "os/cpus.hpp"
 
 namespace spdlog {
 class logger;
@@ -73,7 +73,7 @@ struct EngineState : std::enable_shared_from_this<EngineState> {
     std::string description;
     engine::Clock clock;
     /// Where the threads run that start later. By then, the owner may have pinned itself to a core of its own.
-    const std::vector<int> cpus_at_start = os::allowed_cpus();
+    const std::vector<int> background_cpus = engine::background_cpus_of(config);
 
     // — the application's side —
     Owner owner;

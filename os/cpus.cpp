@@ -28,4 +28,11 @@ bool confine_this_thread(std::span<const int> cpus) {
     return sched_setaffinity(0, sizeof set, &set) == 0;
 }
 
+std::vector<int> usable_cpus(std::span<const int> cpus) {
+    const std::vector<int> before = allowed_cpus();
+    std::vector<int> usable = confine_this_thread(cpus) ? allowed_cpus() : std::vector<int>();
+    confine_this_thread(before);
+    return usable;
+}
+
 }  // namespace bowline::os

@@ -12,4 +12,7 @@ namespace bowline::os {
 /// it may use none of them.
 bool confine_this_thread(std::span<const int> cpus);
 
+/// Those of `cpus` to which a thread of this process could be confined. The calling thread moves there for a moment.
+[[nodiscard]] std::vector<int> usable_cpus(std::span<const int> cpus);
+
 }  // namespace bowline::os

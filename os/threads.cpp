@@ -18,6 +18,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "os/cpus.hpp"
 #include "os/memory_limit.hpp"
 
 namespace bowline::os {
@@ -85,6 +86,11 @@ bool& EngineScope::inside() {
     return flag;
 }
 
+std::span<const int>& ThreadCpusScope::current() {
+    static thread_local std::span<const int> cpus;
+    return cpus;
+}
+
 int create_without_signals(const std::function<int()>& create) {
     const SignalsBlocked blocked;
     int error = create();
@@ -99,7 +105,10 @@ std::thread start_thread(std::function<void()> body) {
     std::thread thread;
     const int error = create_without_signals([&] {
         try {
-            thread = std::thread([body] {
+            thread = std::thread([body, cpus = ThreadCpusScope::cpus()] {
+                if (!cpus.empty()) {
+                    confine_this_thread(cpus);
+                }
                 const EngineScope scope;
                 body();
             });

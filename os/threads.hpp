@@ -1,8 +1,10 @@
 #pragma once
 
 #include <functional>
+#include <span>
 #include <thread>
 #include <utility>
+#include <vector>
 
 /// How the engine's threads are started: they leave signals to the application, and a refusal names its limit.
 namespace bowline::os {
@@ -22,6 +24,24 @@ int create_without_signals(const std::function<int()>& create);
 /// Runs `body` under another process id, with this process's memory and descriptors, while the calling thread waits.
 /// Neither a signal handler nor wait() sees that process. False if it cannot be made. Throws what `body` throws.
 [[nodiscard]] bool run_under_another_pid(const std::function<void()>& body);
+
+/// While it lives, the threads that the calling thread starts for the engine run on `cpus`, as do the threads that
+/// those start. Empty: they run where the calling thread may.
+class ThreadCpusScope {
+public:
+    /// `cpus` outlive this.
+    explicit ThreadCpusScope(std::span<const int> cpus) : before_(std::exchange(current(), cpus)) {}
+    ~ThreadCpusScope() { current() = before_; }
+    ThreadCpusScope(const ThreadCpusScope&) = delete;
+    ThreadCpusScope& operator=(const ThreadCpusScope&) = delete;
+
+    [[nodiscard]] static std::vector<int> cpus() { return {current().begin(), current().end()}; }
+
+private:
+    static std::span<const int>& current();
+
+    std::span<const int> before_;
+};
 
 /// Marks the calling thread as working for the engine: see dataplane/dpdk/eal/library_calls.hpp.
 class EngineScope {

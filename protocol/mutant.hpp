@@ -185,6 +185,8 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r20_refusal_forgotten,     ///< it takes a shorter message than the one that it has refused for that
     r20_stop_leaves_unsynced,  ///< a stop does not wait for the journal
     r20_removed_file_synced,   ///< messages in a file that was removed count as synced
+    r20_write_puts_off_sync,   ///< each write begins the wait for the next sync anew
+    r20_waiter_gets_round,     ///< a sync that somebody waits for is left to the next round
     // R21: the journal misses nothing in silence
     r21_journal_overrun,  ///< the log drops what the journal has not had
     r21_gap_unrecorded,   ///< the publisher is not told what a full journal passes over

@@ -72,7 +72,10 @@ public:
         text += options_.topic && holds() ? " with back-pressure" : "";
         text += options_.journal.empty() ? "" : ", journaled at both ends";
         text += options_.multicast.empty() ? "" : ", by multicast";
-        return text + (options_.prefault ? ", prefault on" : ", default settings");
+        for (const std::string& setting : options_.settings) {
+            text += ", " + setting;
+        }
+        return text + (options_.prefault ? ", prefault on" : options_.settings.empty() ? ", default settings" : "");
     }
 
 private:
@@ -103,6 +106,14 @@ private:
             config.message_max = 1U << 20U;
             config.peers_max = 16;
             config.packet_pool = 8192;
+        }
+        for (const std::string& setting : options_.settings) {
+            const std::size_t equals = std::min(setting.find('='), setting.size());
+            if (const Result<void> done =
+                    config.set(setting.substr(0, equals), setting.substr(std::min(equals + 1, setting.size())));
+                !done) {
+                throw PeerError(done.error().message);
+            }
         }
         return config;
     }

@@ -53,6 +53,7 @@ void bind(CLI::App& command, PeerOptions& o) {
     CLI::Option* const topic = command.add_flag("--topic", o.topic, "Bowline: a topic each way instead of unicast");
     command.add_option("--journal", o.journal, "Bowline: a directory for the topic's journal")->needs(topic);
     command.add_option("--multicast", o.multicast, "Bowline: the topic's multicast groups")->needs(topic);
+    command.add_option("-o", o.settings, "Bowline: KEY=VALUE of the configuration")->allow_extra_args(false);
     command.add_flag("--prefault", o.prefault, "Bowline: turn the setting `prefault` on");
 }
 

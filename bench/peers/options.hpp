@@ -35,9 +35,10 @@ struct PeerOptions {
     std::uint32_t datagram_bytes = 1452;
 
     // For Bowline.
-    bool topic = false;     ///< instead of unicast
-    std::string journal;    ///< the directory in which to create the topic's journal; empty: none
-    std::string multicast;  ///< the topic's multicast groups; empty: none
+    bool topic = false;                 ///< instead of unicast
+    std::vector<std::string> settings;  ///< of the engine, each KEY=VALUE
+    std::string journal;                ///< the directory in which to create the topic's journal; empty: none
+    std::string multicast;              ///< the topic's multicast groups; empty: none
     bool prefault = false;
 };
 

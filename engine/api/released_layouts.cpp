@@ -131,6 +131,20 @@ struct ConfigV3 : ConfigV2 {
     std::shared_ptr<const detail::ConfigOrigin> origin;
 };
 
+/// Never changes.
+struct ConfigV4 : ConfigV3 {
+    Config::Prefault prefault;
+    std::string advertise;
+    std::vector<std::string> metrics_topics;
+    std::vector<TopicPermission> permissions;
+    Config::ArrivalTimes arrival_times;
+    std::vector<std::string> replicas;
+    std::vector<std::string> replicas_in_memory;
+    std::int64_t failover_after_ns;
+    std::uint32_t in_sync_min;
+    std::uint32_t replica_keys_max;
+};
+
 /// Never changes; versions 0.1.0 and 0.2.0 have it.
 struct OldPeerStatus {
     bool up;
@@ -175,6 +189,12 @@ auto fields_added_in_v3(Layout& c) {
                     c.multicast_b_vlan, c.multicast_ttl, c.multicast_port, c.multicast_rate, c.origin);
 }
 
+template <typename Layout>
+auto fields_added_in_v4(Layout& c) {
+    return std::tie(c.prefault, c.advertise, c.metrics_topics, c.permissions, c.arrival_times, c.replicas,
+                    c.replicas_in_memory, c.failover_after_ns, c.in_sync_min, c.replica_keys_max);
+}
+
 void swap_fields(Config& config, ConfigV2& old) {
     auto first = fields_of_v1(old);
     auto added = fields_added_in_v2(old);
@@ -186,6 +206,12 @@ void swap_fields(Config& config, ConfigV3& old) {
     swap_fields(config, static_cast<ConfigV2&>(old));
     auto added = fields_added_in_v3(old);
     fields_added_in_v3(config).swap(added);
+}
+
+void swap_fields(Config& config, ConfigV4& old) {
+    swap_fields(config, static_cast<ConfigV3&>(old));
+    auto added = fields_added_in_v4(old);
+    fields_added_in_v4(config).swap(added);
 }
 
 Config from_v1(const ConfigV1& old) {
@@ -206,9 +232,28 @@ Config from_v3(const ConfigV3& old) {
     return config;
 }
 
+Config from_v4(const ConfigV4& old) {
+    Config config = from_v3(old);
+    fields_added_in_v4(config) = fields_added_in_v4(old);
+    return config;
+}
+
 Error lacking(const std::string& release, const char* feature) {
     return {Error::Kind::configuration, "this program was compiled against Bowline " + release + ", which has no " +
                                             feature + ": compile it again"};
+}
+
+/// Refuses the settings that are newer than version 0.4.0. The error names `release`.
+Result<void> check_fits_v4(const Config& config, const char* release) {
+    const Config usual;
+    if (config.journal_write_delay_ns != usual.journal_write_delay_ns ||
+        config.journal_sync_delay_ns != usual.journal_sync_delay_ns) {
+        return lacking(release, "keys 'journal_write_delay' and 'journal_sync_delay'");
+    }
+    if (!config.background_cpus.empty()) {
+        return lacking(release, "key 'background_cpus'");
+    }
+    return {};
 }
 
 /// Refuses the settings that are newer than version 0.3.0. The error names `release`.
@@ -231,7 +276,7 @@ Result<void> check_fits_v3(const Config& config, const char* release) {
     if (config.arrival_times != Config::ArrivalTimes::off) {
         return lacking(release, "key 'arrival_times'");
     }
-    return {};
+    return check_fits_v4(config, release);
 }
 
 /// Refuses the settings that are newer than version 0.2.0. The error names `release`.
@@ -296,6 +341,13 @@ Result<ConfigV2> to_v2(const Result<Config>& config) {
 Result<ConfigV3> to_v3(Result<Config> config) {
     BOWLINE_TRY(config ? check_fits_v3(*config, "0.3.0") : config.error());
     ConfigV3 old{};
+    swap_fields(*config, old);
+    return old;
+}
+
+Result<ConfigV4> to_v4(Result<Config> config) {
+    BOWLINE_TRY(config ? check_fits_v4(*config, "0.4.0") : config.error());
+    ConfigV4 old{};
     swap_fields(*config, old);
     return old;
 }
@@ -489,6 +541,46 @@ const char* cause_name(JournalEntry::Cause cause) { return to_string(cause); }
 }  // namespace v3
 
 namespace v4 {
+
+Result<ConfigV4> load(const std::string& path) asm(
+    "_ZN7bowline6ConfigB2v44loadERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE");
+Result<ConfigV4> parse(std::string_view text, const std::string& source) asm(
+    "_ZN7bowline6ConfigB2v45parseESt17basic_string_viewIcSt11char_traitsIcEERKNSt7__cxx1112basic_stringIcS3_SaIcEEE");
+Result<void> set(ConfigV4& self, std::string_view key, std::string_view value) asm(
+    "_ZN7bowline6ConfigB2v43setESt17basic_string_viewIcSt11char_traitsIcEES4_");
+Result<void> validate(const ConfigV4& self) asm("_ZNK7bowline6ConfigB2v48validateEv");
+Result<Engine> start(const ConfigV4& config) asm("_ZN7bowline6Engine5startERKNS_6ConfigB2v4E");
+Result<std::vector<ConfigChange>> reload(Engine& self,
+                                         const ConfigV4& wanted) asm("_ZN7bowline6Engine6reloadERKNS_6ConfigB2v4E");
+Result<Engine> start_with(const ConfigV4& config, const StartOptions& options) asm(
+    "_ZN7bowline6Engine10start_withERKNS_6ConfigB2v4ERKNS_12StartOptionsE");
+void log_line(const Engine& self, Config::LogLevel level, std::string_view line) asm(
+    "_ZNK7bowline6Engine3logENS_6ConfigB2v48LogLevelESt17basic_string_viewIcSt11char_traitsIcEE");
+
+Result<ConfigV4> load(const std::string& path) { return to_v4(Config::load(path)); }
+
+Result<ConfigV4> parse(std::string_view text, const std::string& source) { return to_v4(Config::parse(text, source)); }
+
+Result<void> set(ConfigV4& self, std::string_view key, std::string_view value) {
+    Config config;
+    swap_fields(config, self);
+    const Result<void> done = config.set(key, value);
+    swap_fields(config, self);
+    const Result<void> fits = check_fits_v4(config, "0.4.0");
+    return fits ? done : fits;
+}
+
+Result<void> validate(const ConfigV4& self) { return from_v4(self).validate(); }
+
+Result<Engine> start(const ConfigV4& config) { return Engine::start(from_v4(config)); }
+
+Result<std::vector<ConfigChange>> reload(Engine& self, const ConfigV4& wanted) { return self.reload(from_v4(wanted)); }
+
+Result<Engine> start_with(const ConfigV4& config, const StartOptions& options) {
+    return Engine::start_with(from_v4(config), options);
+}
+
+void log_line(const Engine& self, Config::LogLevel level, std::string_view line) { self.log(level, line); }
 
 /// Never changes.
 struct OldSubmitterStatus {

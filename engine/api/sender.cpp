@@ -88,6 +88,9 @@ void Senders::follow_topic(OpenSender& sender, bool is_final) {
     const std::uint64_t sent = topic.writer.next_number() - 1;
     is_final = is_final || (topic.journal != nullptr && topic.journal->state == topics::JournalLink::State::failed);
     std::uint64_t safe = topic.journal != nullptr ? topic.journal->synced.load() : sent;
+    if (topic.journal != nullptr && sender.queue->take_sync_request()) {
+        topic.journal->request_sync(sent);
+    }
     const topics::replicas::Submitter* const submitter = sender.topic->submitter;
     if (submitter != nullptr) {
         for (; sender.reports_passed < submitter->reports().size(); ++sender.reports_passed) {
@@ -158,8 +161,9 @@ void Senders::end() {
 }
 
 bool Senders::can_feed() const {
-    return std::ranges::any_of(senders_,
-                               [](const OpenSender& sender) { return !sender.blocked && !sender.queue->empty(); });
+    return std::ranges::any_of(senders_, [](const OpenSender& sender) {
+        return !sender.blocked && (!sender.queue->empty() || sender.queue->awaits_sync());
+    });
 }
 
 bool Senders::drained() const {
@@ -207,9 +211,9 @@ Result<Sender> Publisher::open_sender(std::size_t queue_bytes) try {
         return Error{Error::Kind::misuse,
                      "cannot open a sender for " + detail::in_quotes(topic.name) + ": it is closed"};
     }
-    Result<std::shared_ptr<detail::SenderQueue>> queue =
-        make_queue(state_->engine, queue_bytes, topic.message_max,
-                   detail::SenderQueue::TopicLimits{topic.keyed_message_max, topic.is_stamped});
+    Result<std::shared_ptr<detail::SenderQueue>> queue = make_queue(
+        state_->engine, queue_bytes, topic.message_max,
+        detail::SenderQueue::TopicLimits{topic.keyed_message_max, topic.is_stamped, topic.journal != nullptr});
     BOWLINE_TRY(queue);
     state_->engine.owner.senders.add(*state_, *queue);
     state_->engine.owner.end_plain_polls();

@@ -34,6 +34,7 @@ public:
     struct TopicLimits {
         std::size_t keyed_message_max = 0;
         bool is_stamped = false;
+        bool is_journaled = false;
     };
     /// What is queued with a message for a topic.
     struct TopicHeader {
@@ -104,17 +105,25 @@ public:
             // Reported from this side, because a push can race with the end.
             add_report({.first = std::exchange(taken_, pushed_) + 1, .last = pushed_});
         }
-        if (!has_reports_.load(std::memory_order_relaxed)) {
+        if (!reports_.any.load(std::memory_order_relaxed)) {
             return std::nullopt;
         }
-        const std::lock_guard lock(mutex_);
-        const Sender::Report report = reports_.front();
-        reports_.pop_front();
-        has_reports_.store(!reports_.empty(), std::memory_order_relaxed);
+        const std::lock_guard lock(reports_.mutex);
+        const Sender::Report report = reports_.list.front();
+        reports_.list.pop_front();
+        reports_.any.store(!reports_.list.empty(), std::memory_order_relaxed);
         return report;
     }
-    std::uint64_t acknowledged() { return show(acknowledged_, acknowledged_shown_); }
-    std::uint64_t handled() { return show(handled_, handled_shown_); }
+    std::uint64_t acknowledged() { return show(acknowledged_, told_.acknowledged); }
+    /// Whoever asks is waiting for the journal, if there is one.
+    std::uint64_t handled() {
+        const std::uint64_t number = show(handled_, told_.handled);
+        if (topic_ && topic_->is_journaled && number < pushed_ && std::exchange(told_.awaited, pushed_) != pushed_) {
+            awaits_sync_ = true;
+            alarm_->ring();
+        }
+        return number;
+    }
     void abandon() { abandoned_.store(true, std::memory_order_release); }
 
     // — owner —
@@ -191,6 +200,15 @@ public:
         set_status(SendStatus::closed);
         ended_.store(true, std::memory_order_release);
     }
+    /// Whether the sender waits for the journal. That lasts until take_sync_request() finds nothing queued.
+    [[nodiscard]] bool awaits_sync() const { return awaits_sync_.load(std::memory_order_relaxed); }
+    [[nodiscard]] bool take_sync_request() {
+        const bool was_made = awaits_sync() && awaits_sync_.exchange(false);
+        if (was_made && !empty()) {
+            awaits_sync_ = true;
+        }
+        return was_made;
+    }
     [[nodiscard]] bool empty() const { return ring_.empty(); }
     [[nodiscard]] bool is_finished() const { return abandoned_.load(std::memory_order_acquire) && empty(); }
 
@@ -200,6 +218,18 @@ private:
         std::uint64_t first;  ///< in the stream
         std::uint64_t last;
         std::uint64_t shift;  ///< the stream's number minus the sender's, modulo 2^64
+    };
+
+    struct Reports {
+        std::atomic<bool> any{false};
+        std::mutex mutex;  ///< guards `list`
+        std::deque<Sender::Report> list;
+    };
+    /// The last numbers that the sender has been shown, and that it has asked the journal for.
+    struct Told {
+        std::uint64_t acknowledged = 0;
+        std::uint64_t handled = 0;
+        std::uint64_t awaited = 0;
     };
 
     static constexpr std::size_t kRevocableRuns = 1024;
@@ -226,26 +256,26 @@ private:
     /// Holds a watermark back before the reports that have not been taken.
     std::uint64_t show(const std::atomic<std::uint64_t>& watermark, std::uint64_t& shown) {
         std::uint64_t number = watermark.load(std::memory_order_acquire);
-        if (has_reports_.load(std::memory_order_relaxed)) {
-            const std::lock_guard lock(mutex_);
-            for (const Sender::Report& report : reports_) {
+        if (reports_.any.load(std::memory_order_relaxed)) {
+            const std::lock_guard lock(reports_.mutex);
+            for (const Sender::Report& report : reports_.list) {
                 number = std::min(number, report.first - 1);
             }
         }
         return shown = std::max(shown, number);
     }
     void add_report(const Sender::Report& report) {
-        const std::lock_guard lock(mutex_);
-        Sender::Report* const latest = reports_.empty() ? nullptr : &reports_.back();
+        const std::lock_guard lock(reports_.mutex);
+        Sender::Report* const latest = reports_.list.empty() ? nullptr : &reports_.list.back();
         if (latest != nullptr && latest->last + 1 == report.first && latest->certainty == report.certainty) {
             latest->last = report.last;
-        } else if (latest != nullptr && reports_.size() == kReportsMost) {
+        } else if (latest != nullptr && reports_.list.size() == kReportsMost) {
             *latest = {std::min(latest->first, report.first), std::max(latest->last, report.last),
                        Certainty::uncertain};
         } else {
-            reports_.push_back(report);
+            reports_.list.push_back(report);
         }
-        has_reports_.store(true, std::memory_order_relaxed);
+        reports_.any.store(true, std::memory_order_relaxed);
     }
 
     dataplane::SendRing ring_;
@@ -258,16 +288,14 @@ private:
     std::atomic<SendStatus> status_{SendStatus::accepted};
     std::atomic<bool> abandoned_{false};
     std::atomic<bool> ended_{false};
-    std::atomic<bool> has_reports_{false};
-    std::mutex mutex_;  ///< guards reports_
-    std::deque<Sender::Report> reports_;
+    std::atomic<bool> awaits_sync_{false};
+    Reports reports_;
 
     engine::FutexAlarm room_;  ///< wakes push_within()
 
     // The sender's.
     alignas(dataplane::kCacheLine) std::uint64_t pushed_ = 0;
-    std::uint64_t acknowledged_shown_ = 0;
-    std::uint64_t handled_shown_ = 0;
+    Told told_;
 
     // The owner writes these.
     alignas(dataplane::kCacheLine) std::uint64_t taken_ = 0;  ///< until end()

@@ -84,7 +84,7 @@ std::string fault_of(const PublishOptions& options) {
         wake_for_topics(state.engine);  // to time the hold
     }
     if (state.topic.journal != nullptr) {
-        state.engine.journal->on_published();  // the program may not have polled since it began to send
+        state.engine.journal->hurry();  // the program may not have polled since it began to send
     }
     return SendStatus::back_pressured;
 }
@@ -137,6 +137,28 @@ std::string fault_of(const PublishOptions& options) {
     return send_to(state, bytes, std::nullopt);
 }
 
+PublisherStatus status_of_publisher(PublisherState& state) {
+    const bool may_race = state.engine.owner.shared_thread().load(std::memory_order_relaxed) != detail::thread_token();
+    if (may_race) {
+        ++state.readers;
+    }
+    const bool is_freed = state.is_freed;
+    PublisherStatus status{.oldest = is_freed ? state.last_oldest : state.shown.writer.view().oldest_number()};
+    // In this order, so that none is seen to be ahead of the next.
+    if (const topics::JournalLink* const journal = state.topic.journal) {
+        status.is_journaled = true;
+        status.has_journal_failed = journal->state == topics::JournalLink::State::failed;
+        status.oldest = std::min(status.oldest, journal->oldest.load());
+        status.synced = journal->synced;
+        status.written = journal->written;
+    }
+    status.sent = is_freed ? state.shown.closing.last : state.topic.writer.view().next_number() - 1;
+    if (may_race) {
+        --state.readers;
+    }
+    return status;
+}
+
 const topics::Item* item_behind(const detail::PeerState& peer, const detail::Opaque* buffer) {
     const engine::Topics* const topics = peer.engine->topics.get();
     return topics != nullptr ? topics->item_of(buffer) : nullptr;
@@ -175,7 +197,7 @@ Result<engine::Topics*> detail::topics_of(detail::EngineState& engine) {
          .clock = engine.clock,
          .multicast = engine::multicast_setup(engine),
          .prefaults = engine.config.prefault == Config::Prefault::on,
-         .cpus = engine.cpus_at_start,
+         .cpus = engine.background_cpus,
          .log = engine::make_log_sink(engine.logger),
          .between_turns =
              [&engine](std::size_t worker, const std::function<void()>& work) {
@@ -381,26 +403,17 @@ PublisherStatus Publisher::status() const {
     if (state_ == nullptr || detail::is_inherited()) {
         return {};
     }
-    const bool may_race =
-        state_->engine.owner.shared_thread().load(std::memory_order_relaxed) != detail::thread_token();
-    if (may_race) {
-        ++state_->readers;
-    }
-    const bool is_freed = state_->is_freed;
-    PublisherStatus status{.oldest = is_freed ? state_->last_oldest : state_->shown.writer.view().oldest_number()};
-    // In this order, so that none is seen to be ahead of the next.
-    if (const topics::JournalLink* const journal = state_->topic.journal) {
-        status.is_journaled = true;
-        status.has_journal_failed = journal->state == topics::JournalLink::State::failed;
-        status.oldest = std::min(status.oldest, journal->oldest.load());
-        status.synced = journal->synced;
-        status.written = journal->written;
-    }
-    status.sent = is_freed ? state_->shown.closing.last : state_->topic.writer.view().next_number() - 1;
-    if (may_race) {
-        --state_->readers;
+    const PublisherStatus status = status_of_publisher(*state_);
+    if (status.is_journaled) {
+        state_->topic.journal->on_synced_read(status.sent);
     }
     return status;
+}
+
+void Publisher::request_sync() {
+    if (state_ != nullptr && state_->topic.journal != nullptr && !detail::is_inherited()) {
+        state_->topic.journal->request_sync(status_of_publisher(*state_).sent);
+    }
 }
 
 SubmitterStatus Publisher::submitter_status() const {

@@ -182,6 +182,15 @@ bowline_status bowline_publisher_transmit(bowline_publisher* publisher) {
     });
 }
 
+bowline_status bowline_publisher_request_sync(bowline_publisher* publisher) {
+    BOWLINE_RETURN_IF_NULL(publisher);
+    if (bowline::detail::is_inherited()) {
+        return check_owner(*publisher->engine);
+    }
+    publisher->publisher.request_sync();
+    return BOWLINE_OK;
+}
+
 bowline_status bowline_publisher_close(bowline_publisher* publisher) {
     return while_publishing(publisher, [&] {
         BOWLINE_RETURN_UNLESS_OK(status_of(publisher->publisher.close()));

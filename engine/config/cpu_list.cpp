@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "os/cpus.hpp"
+
 namespace bowline::engine {
 
 namespace {
@@ -44,6 +46,11 @@ std::optional<std::vector<int>> parse_cpu_list(std::string_view text) {
         }
     }
     return cpus;
+}
+
+std::vector<int> background_cpus_of(const Config& config) {
+    const std::vector<int> named = parse_cpu_list(config.background_cpus).value_or(std::vector<int>());
+    return named.empty() ? os::allowed_cpus() : named;
 }
 
 }  // namespace bowline::engine

@@ -188,6 +188,9 @@ const std::array kKeys = {
     number("cpu", &Config::cpu, {-1, 1023}, "The CPU to which the dedicated worker is pinned. -1: not pinned."),
     text("cpus", &Config::cpus, is_cpu_list, "empty or CPUs such as '2,4-6', without duplicates",
          "The CPUs to which several dedicated workers are pinned, in order. Empty: not pinned."),
+    text("background_cpus", &Config::background_cpus, is_cpu_list, "empty or CPUs such as '0,2-3', without duplicates",
+         "The CPUs on which the engine's other threads run, such as those for the journal and for handshakes. Name "
+         "CPUs on which nothing polls. Empty: the CPUs of the thread that starts the engine."),
     duration("idle_sleep", &Config::idle_sleep_ns, {0, 10 * kMs},
              "How long a dedicated worker sleeps at a time once it has been idle for a few milliseconds. New work can "
              "be delayed by up to this long. 0: workers always spin."),
@@ -366,6 +369,12 @@ const std::array kKeys = {
              "A topic's oldest file is deleted when its newer files contain at least this many bytes. 0: no limit.")),
     or_zero(duration("journal_retain_age", &Config::journal_retain_age_ns, {1000 * kMs, 60 * kMinute * 1'000'000},
                      "A journal file is deleted once its newest message is this old. 0: no limit.")),
+    or_zero(duration("journal_write_delay", &Config::journal_write_delay_ns, {kMs, 60 * kMinute},
+                     "The longest time until the journal begins to write a message that nobody waits for. A crash of "
+                     "the process can lose such messages. If `journal_sync_delay` is shorter, that applies.")),
+    or_zero(duration("journal_sync_delay", &Config::journal_sync_delay_ns, {kMs, 60 * kMinute},
+                     "The longest time until the journal begins to sync a message that nobody waits for. A power cut "
+                     "can lose such messages. 0: each message is written and synced as soon as the disk is free.")),
     choice("journal_when_full", &Config::journal_when_full, kWhenFull,
            "What a topic does while the disk is full, or after the disk has failed. `hold`: the topic rejects new "
            "messages, so that none is missing from the journal. `gap`: the topic continues, and the journal has a gap. "

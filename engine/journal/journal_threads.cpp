@@ -5,7 +5,6 @@
 #include <chrono>
 #include <cstddef>
 #include <new>
-#include <optional>
 #include <stdexcept>
 #include <utility>
 
@@ -14,6 +13,7 @@
 #include <sys/prctl.h>
 
 #include "journal/marks.hpp"
+#include "os/cpus.hpp"
 #include "os/epoll_wait.hpp"
 #include "os/threads.hpp"
 #include "os/wall_clock.hpp"
@@ -27,44 +27,28 @@ namespace {
 
 std::uint64_t wall_time_ns() { return static_cast<std::uint64_t>(std::max<std::int64_t>(os::unix_time_ns(), 0)); }
 
-/// How a thread of the journal waits. Right after work it naps, which spares the owner the system call of waking it.
-/// After a while it arms its alarm, looks for work once more, and sleeps.
-class Drowse {
+constexpr protocol::Duration kFirstNap = protocol::Duration::us(4);
+constexpr protocol::Duration kLongestSleep = protocol::Duration::s(1);
+
+/// How a thread of the journal waits.
+class Sleeper {
 public:
-    /// With an `idle_nap`, it takes naps of that length instead of sleeping, and never arms the alarm.
-    Drowse(const char* name, Alarm& alarm, std::optional<protocol::Duration> idle_nap)
-        : alarm_(alarm), idle_nap_(idle_nap) {
+    Sleeper(const char* name, Alarm& alarm) : alarm_(alarm) {
         ::pthread_setname_np(::pthread_self(), name);
         ::prctl(PR_SET_TIMERSLACK, 1000UL);  // this thread's own
     }
 
-    /// After each look for work.
-    void after(bool has_worked, protocol::Time now, protocol::Time deadline) {
-        if (has_worked) {
-            naps_until_ = now + kNapsFor;
-            nap_ = kFirstNap;
-            is_armed_ = false;
-        } else if (now < naps_until_) {
-            wait(std::min(nap_, deadline - now), 0);
-            nap_ = std::min(nap_ + kFirstNap, kLongestNap);
-        } else if (idle_nap_) {
-            wait(std::min(*idle_nap_, deadline - now), 0);
-        } else if (std::exchange(is_armed_, !is_armed_)) {
-            wait(earlier(deadline, now + kLongestSleep) - now, 1);
-        } else {
-            alarm_.arm();
-        }
+    /// Nobody ends a nap, so it costs other threads no system call.
+    void nap(protocol::Duration time) {
+        is_armed_ = false;
+        wait(time, 0);
     }
-    /// What could not be done for lack of memory is tried again later.
-    void after_shortage() const { wait(kLongestSleep / 10, 0); }
+    /// The first call arms the alarm and returns, so that the caller looks for work once more. The second sleeps.
+    void sleep(protocol::Duration most) { std::exchange(is_armed_, !is_armed_) ? wait(most, 1) : alarm_.arm(); }
+    [[nodiscard]] bool is_armed() const { return is_armed_; }
+    void on_work() { is_armed_ = false; }
 
 private:
-    /// Short at first, since a sync is often answered with the next message.
-    static constexpr protocol::Duration kFirstNap = protocol::Duration::us(4);
-    static constexpr protocol::Duration kLongestNap = protocol::Duration::us(50);
-    static constexpr protocol::Duration kNapsFor = protocol::Duration::ms(10);
-    static constexpr protocol::Duration kLongestSleep = protocol::Duration::s(1);
-
     void wait(protocol::Duration time, nfds_t alarms) const {
         pollfd alarm{.fd = alarm_.fd(), .events = POLLIN, .revents = 0};
         const timespec limit = os::timespec_of(std::max<std::int64_t>(time.ns(), 0));
@@ -72,10 +56,60 @@ private:
     }
 
     Alarm& alarm_;
-    std::optional<protocol::Duration> idle_nap_;
-    protocol::Time naps_until_;
-    protocol::Duration nap_ = kFirstNap;
     bool is_armed_ = false;
+};
+
+/// How long the writing thread waits when it has nothing to do, and what may end that.
+class WriterPauses {
+public:
+    struct Pause {
+        enum class End : std::uint8_t { time, urgent_work, any_message };
+        End end;
+        protocol::Duration most;
+    };
+
+    WriterPauses(const topics::journaling::Journal& journal, bool is_never_woken)
+        : journal_(journal), is_never_woken_(is_never_woken) {}
+
+    void on_work(protocol::Time now) {
+        on_messages(now);
+        naps_until_ = must_watch() ? now + kNapsFor : naps_until_;
+        nap_ = kFirstNap;
+    }
+    /// It goes on with its rounds for a while, so that a pause in the traffic does not cost the owner a system call.
+    void on_messages(protocol::Time now) { rounds_until_ = now + kLongestSleep; }
+    /// If nobody wakes this thread, it has to watch for the next request by itself.
+    void on_hurry(protocol::Time now) { naps_until_ = is_never_woken_ ? now + kNapsFor : naps_until_; }
+
+    Pause next(protocol::Time now) {
+        if (now < naps_until_) {
+            return {Pause::End::time, std::exchange(nap_, std::min(nap_ + kFirstNap, kLongestNap))};
+        }
+        const protocol::Duration to_round = topics::journaling::Rounds::next_round(now, journal_.delays().write) - now;
+        if (is_never_woken_) {
+            return {Pause::End::time, must_watch() ? kWatchEvery : std::min(kLookEvery, to_round)};
+        }
+        return now < rounds_until_ && !must_watch() ? Pause{Pause::End::urgent_work, to_round}
+                                                    : Pause{Pause::End::any_message, kLongestSleep};
+    }
+
+private:
+    static constexpr protocol::Duration kLongestNap = protocol::Duration::us(50);
+    static constexpr protocol::Duration kNapsFor = protocol::Duration::ms(10);
+    /// These delay the first awaited sync after a pause.
+    static constexpr protocol::Duration kWatchEvery = protocol::Duration::us(100);
+    static constexpr protocol::Duration kLookEvery = protocol::Duration::ms(1);
+
+    /// The next message may be urgent, and nobody would say so.
+    [[nodiscard]] bool must_watch() const {
+        return journal_.must_watch_logs() || (is_never_woken_ && journal_.has_awaited_logs());
+    }
+
+    const topics::journaling::Journal& journal_;
+    const bool is_never_woken_;
+    protocol::Time naps_until_;
+    protocol::Time rounds_until_;
+    protocol::Duration nap_ = kFirstNap;
 };
 
 }  // namespace
@@ -83,8 +117,9 @@ private:
 Error error_of(const journal::Fault& fault) { return {Error::Kind::system, fault.message}; }
 
 Result<std::unique_ptr<JournalThreads>> JournalThreads::open(const Config& config, const Clock& clock, Alarm& owner,
-                                                             control::LogSink log) {
-    std::unique_ptr<JournalThreads> made(new JournalThreads(clock, owner, config.prefault == Config::Prefault::on));
+                                                             std::vector<int> cpus, control::LogSink log) {
+    std::unique_ptr<JournalThreads> made(
+        new JournalThreads(clock, owner, std::move(cpus), config.prefault == Config::Prefault::on));
     if (!made->writer_alarm_.open() || !made->reader_alarm_.open()) {
         return Error{Error::Kind::system, "no descriptor for the journal: " + os::explain_errno(errno)};
     }
@@ -103,7 +138,9 @@ Result<std::unique_ptr<JournalThreads>> JournalThreads::open(const Config& confi
                                             .retain_bytes = static_cast<std::uint64_t>(config.journal_retain_bytes),
                                             .retain_age_ns = static_cast<std::uint64_t>(config.journal_retain_age_ns),
                                             .replay_rate = config.journal_replay_rate,
-                                            .skips_when_full = config.journal_when_full == Config::WhenFull::gap},
+                                            .skips_when_full = config.journal_when_full == Config::WhenFull::gap,
+                                            .delays = {protocol::Duration::ns(config.journal_write_delay_ns),
+                                                       protocol::Duration::ns(config.journal_sync_delay_ns)}},
         std::move(log));
     if (made->journal_->retention().has_limit()) {
         try {  // retention also runs on a node that publishes nothing
@@ -117,6 +154,7 @@ Result<std::unique_ptr<JournalThreads>> JournalThreads::open(const Config& confi
 
 Result<void> JournalThreads::start(dataplane::topics::SharedState& shared_state, topics::JournalBells& bells) try {
     if (bells_ == nullptr) {
+        bells.hurry = [this] { hurry(); };
         bells_ = &bells;
     }
     if (!writer_.joinable()) {
@@ -161,14 +199,17 @@ void JournalThreads::tell_owner() {
 void JournalThreads::release_files_if_short() {
     if (disk_.is_short_of_descriptors()) {
         journal_->for_each_appender([](Appender& appender, JournalLink& /*link*/) { appender.release_files(); });
+        tell_owner();
     }
 }
 
 void JournalThreads::write() {
+    using End = WriterPauses::Pause::End;
     constexpr protocol::Duration kTendEvery = protocol::Duration::s(1);
-    constexpr protocol::Duration kIdleNap = protocol::Duration::us(100);  // it delays the first sync after a pause
     os::confine_this_thread(cpus_);
-    Drowse drowse("bowline-journal", writer_alarm_, never_sleeps_ ? std::optional(kIdleNap) : std::nullopt);
+    Sleeper sleeper("bowline-journal", writer_alarm_);
+    WriterPauses pauses(*journal_, is_never_woken_);
+    WriterPauses::Pause pause{};
     std::size_t topics = 0;
     for (protocol::Time tend_at; !is_ending_;) {
         try {
@@ -179,69 +220,107 @@ void JournalThreads::write() {
                     [](Appender& appender, JournalLink& /*link*/) { appender.tend(wall_time_ns()); });
                 tell_owner();
             }
-            protocol::Time deadline = tend_at;
-            const bool has_worked = append(deadline);
-            if (has_worked || topics != journal_->published()) {
+            const Pass pass = append(tend_at);
+            if (pass.has_worked || pass.awaits_round || topics != journal_->published()) {
                 topics = journal_->published();
                 release_files_if_short();
             }
             if (const bool has_closed = journal_->close_ended(wall_time_ns()); journal_->run_jobs() || has_closed) {
                 tell_owner();
             }
-            drowse.after(has_worked, clock_.now(), deadline);
+            const protocol::Time now = clock_.now();
+            if (is_hurried_ && is_hurried_.exchange(false)) {
+                pauses.on_hurry(now);
+            }
+            if (pass.has_worked) {
+                pauses.on_work(now);
+                sleeper.on_work();
+                continue;
+            }
+            if (pass.awaits_round) {
+                pauses.on_messages(now);
+            }
+            // A sleep for which the owner was not told to wake it must begin anew.
+            if (const End before = pause.end; (pause = pauses.next(now)).end != before) {
+                sleeper.on_work();
+            }
+            const protocol::Duration most = std::min(pause.most, pass.deadline - now);
+            pause.end == End::time ? sleeper.nap(most) : sleeper.sleep(most);
+            if (sleeper.is_armed()) {
+                wakes_for_any_message_.exchange(pause.end == End::any_message);
+            }
         } catch (const std::bad_alloc&) {
-            drowse.after_shortage();
+            sleeper.nap(kLongestSleep / 10);
         }
     }
 }
 
 /// All are written before any is synced, so that the disk works on them together.
-bool JournalThreads::append(protocol::Time& deadline) {
+JournalThreads::Pass JournalThreads::append(protocol::Time deadline) {
     const protocol::Time now = clock_.now();
-    bool has_worked = false;
+    const std::int64_t steady_ns = std::chrono::steady_clock::now().time_since_epoch().count();
+    Pass pass{.deadline = deadline};
     journal_->for_each_appender([&](Appender& appender, JournalLink& link) {
+        if (link.state == JournalLink::State::writing && link.written == link.synced) {
+            link.write_figures.unsynced_since_ns.store(steady_ns, std::memory_order_relaxed);
+        }
         if (appender.has_work(now)) {
-            if (link.state == JournalLink::State::writing) {
-                link.unsynced_since_ns = std::chrono::steady_clock::now().time_since_epoch().count();
-            }
             appender.write(now, wall_time_ns());
-            has_worked = true;
+            pass.has_worked = true;
         }
-        deadline = earlier(deadline, appender.deadline());
+        pass.awaits_round = pass.awaits_round || appender.awaits_round();
+        pass.deadline = earlier(pass.deadline, appender.deadline());
     });
-    if (!has_worked) {
-        return false;
+    if (pass.has_worked) {
+        tell_owner();
+        sync();
     }
-    tell_owner();
-    journal_->for_each_appender([&](Appender& appender, JournalLink& link) {
-        const protocol::Time before = clock_.now();
-        if (appender.sync()) {
-            tell_owner();
-            link.last_sync_ns = (clock_.now() - before).ns();
-            link.sync_ns += link.last_sync_ns;
-        }
-    });
-    return true;
+    return pass;
 }
 
+void JournalThreads::sync() {
+    for (const bool is_for_awaited : {true, false}) {
+        journal_->for_each_appender([&](Appender& appender, JournalLink& link) {
+            const protocol::Time before = clock_.now();
+            if ((!is_for_awaited || appender.is_awaited()) && appender.sync_if_due()) {
+                tell_owner();
+                link.write_figures.last_sync_ns = (clock_.now() - before).ns();
+                link.write_figures.sync_ns += link.write_figures.last_sync_ns;
+            }
+        });
+    }
+}
+
+/// After a read, the pauses double. A subscriber that reads fast finds its queue filled again, and a slow one costs few
+/// wake-ups. The later pauses end early if a cursor asks, but a dedicated worker cannot while the owner sleeps.
 void JournalThreads::read(dataplane::topics::SharedState& shared_state) {
-    constexpr protocol::Duration kIdleNap = protocol::Duration::ms(10);
+    constexpr protocol::Duration kLongestNap = protocol::Duration::us(100);
+    constexpr protocol::Duration kLongestPause = protocol::Duration::ms(10);
     os::confine_this_thread(cpus_);
-    Drowse drowse("bowline-replay", reader_alarm_, never_sleeps_ ? std::optional(kIdleNap) : std::nullopt);
+    Sleeper sleeper("bowline-replay", reader_alarm_);
     const topics::journaling::Replayer::Ring ring = [&](dataplane::PeerIndex peer) {
         if (peer < shared_state.spread.peers()) {
             shared_state.ring_worker(peer);
         }
         owner_.ring();
     };
-    while (!is_ending_) {
+    for (protocol::Duration pause = kLongestPause; !is_ending_;) {
         try {
             bells_->is_awaited.exchange(false);
             const topics::journaling::Replayer::Progress progress = journal_->replay(clock_.now(), ring);
             tell_owner();
-            drowse.after(progress.has_read, clock_.now(), progress.deadline);
+            if (progress.has_read) {
+                pause = kFirstNap;
+                sleeper.on_work();
+                continue;
+            }
+            const protocol::Duration idle = is_never_woken_ ? kLongestPause : kLongestSleep;
+            const protocol::Duration most =
+                std::min(pause < kLongestPause ? pause : idle, progress.deadline - clock_.now());
+            is_never_woken_ || pause < kLongestNap ? sleeper.nap(most) : sleeper.sleep(most);
+            pause = sleeper.is_armed() ? pause : std::min(pause * 2, kLongestPause);
         } catch (const std::bad_alloc&) {
-            drowse.after_shortage();
+            sleeper.nap(kLongestSleep / 10);
         }
     }
 }

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <memory>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "bowline/config.hpp"
@@ -11,21 +12,20 @@
 #include "engine/threads/alarm.hpp"
 #include "engine/threads/clock.hpp"
 #include "journal/posix_disk.hpp"
-#include "os/cpus.hpp"
 #include "topics/journal/journal.hpp"
 
 namespace bowline::engine {
 
 /// An engine's journal on a real disk, with one thread that writes and one that reads, so that a sync holds up no
-/// replay. While there is traffic they take short naps, and nobody has to wake them. With the setting `prefault` they
-/// always do. They run on the CPUs that the caller of open() had.
+/// replay. The writing one sleeps from round to round, and is woken for whoever waits. With the setting `prefault`
+/// nobody wakes them, so they look for work more often.
 ///
 /// Thread: the owner.
 class JournalThreads {
 public:
-    /// Makes and locks the folder. `clock` and `owner` outlive this.
+    /// Makes and locks the folder. `clock` and `owner` outlive this. The threads run on `cpus`.
     static Result<std::unique_ptr<JournalThreads>> open(const Config& config, const Clock& clock, Alarm& owner,
-                                                        control::LogSink log);
+                                                        std::vector<int> cpus, control::LogSink log);
     ~JournalThreads() { close(); }
     JournalThreads(const JournalThreads&) = delete;
     JournalThreads& operator=(const JournalThreads&) = delete;
@@ -33,8 +33,17 @@ public:
     [[nodiscard]] topics::journaling::Journal& journal() { return *journal_; }
     /// Call before each topic is published. Both last until close().
     Result<void> start(dataplane::topics::SharedState& shared_state, topics::JournalBells& bells);
-    /// A system call only after a pause in the traffic.
-    void on_published() { writer_alarm_.ring(); }
+    /// A system call only after a pause in the traffic, or for a message whose sync is awaited.
+    void on_published() {
+        if (wakes_for_any_message_.exchange(false) || journal_->has_urgent_work()) {
+            writer_alarm_.ring();
+        }
+    }
+    /// Somebody waits for the writing thread. Any thread.
+    void hurry() {
+        is_hurried_ = true;
+        writer_alarm_.ring();
+    }
     /// Call after a poll.
     void pass_on_requests() {
         if (bells_->is_awaited.load(std::memory_order_relaxed)) [[unlikely]] {
@@ -45,24 +54,33 @@ public:
     void close();
 
 private:
-    JournalThreads(const Clock& clock, Alarm& owner, bool never_sleeps)
-        : clock_(clock), owner_(owner), never_sleeps_(never_sleeps) {}
+    /// What the writing thread has found in one pass over its logs.
+    struct Pass {
+        bool has_worked = false;
+        bool awaits_round = false;
+        protocol::Time deadline;
+    };
+
+    JournalThreads(const Clock& clock, Alarm& owner, std::vector<int> cpus, bool is_never_woken)
+        : clock_(clock), owner_(owner), is_never_woken_(is_never_woken), cpus_(std::move(cpus)) {}
     void write();
-    /// Returns whether there was something to do.
-    bool append(protocol::Time& deadline);
+    Pass append(protocol::Time deadline);
+    void sync();
     void read(dataplane::topics::SharedState& shared_state);
     void tell_owner();
     void release_files_if_short();
 
     const Clock& clock_;
     Alarm& owner_;
-    const bool never_sleeps_;
-    const std::vector<int> cpus_ = os::allowed_cpus();
+    const bool is_never_woken_;
+    const std::vector<int> cpus_;
     journal::PosixDisk disk_{std::chrono::milliseconds(0)};  ///< one busy file must not hold up the other topics
     std::unique_ptr<topics::journaling::Journal> journal_;
     topics::JournalBells* bells_ = nullptr;
     Alarm writer_alarm_;
     Alarm reader_alarm_;
+    std::atomic<bool> wakes_for_any_message_{false};  ///< the writing thread has stopped its rounds
+    std::atomic<bool> is_hurried_{false};
     std::atomic<bool> is_ending_{false};
     std::thread writer_;
     std::thread reader_;

@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "engine/config/address.hpp"
+#include "engine/config/cpu_list.hpp"
 #include "engine/config/device.hpp"
 #include "engine/config/peer.hpp"
 #include "engine/members/roster.hpp"
@@ -105,6 +106,12 @@ Result<void> check_cpus(const Config& config, const control::LogSink& log) {
                              ": this process may not run on that CPU; it has " + std::to_string(count) +
                              " (see `taskset -p $$`): name one of them, or leave it out"};
         }
+    }
+    if (!config.background_cpus.empty() && os::usable_cpus(background_cpus_of(config)).empty()) {
+        return Error{Error::Kind::configuration,
+                     "background_cpus = " + config.background_cpus +
+                         ": this process may run on none of those CPUs: name others (see `lscpu` and its cpuset), or "
+                         "leave it out"};
     }
     if (config.workers > 1 && count <= config.workers) {
         log(control::LogLevel::warning,

@@ -5,6 +5,7 @@
 #include <initializer_list>
 #include <memory>
 #include <new>
+#include <span>
 #include <utility>
 
 #include <spdlog/spdlog.h>
@@ -88,6 +89,8 @@ public:
 
 private:
     Result<void> take(std::initializer_list<Result<void> (Start::*)()> steps) {
+        const os::ThreadCpusScope background(config_.background_cpus.empty() ? std::span<const int>()
+                                                                             : state_.background_cpus);
         for (const auto step : steps) {
             BOWLINE_TRY((this->*step)());
         }
@@ -136,8 +139,8 @@ Result<void> Start::open_journal() {
     if (config_.journal.empty()) {
         return {};
     }
-    Result<std::unique_ptr<JournalThreads>> opened =
-        JournalThreads::open(with_files_in(starting_directory(), config_), state_.clock, *state_.owner.alarm, log_);
+    Result<std::unique_ptr<JournalThreads>> opened = JournalThreads::open(
+        with_files_in(starting_directory(), config_), state_.clock, *state_.owner.alarm, state_.background_cpus, log_);
     BOWLINE_TRY(opened);
     state_.journal = *std::move(opened);
     return {};
@@ -308,7 +311,10 @@ std::string Start::describe() const {
 Result<void> Start::start_threads() {
     const Result<protocol::Duration> probe = address_probe_duration();
     BOWLINE_TRY(probe);
-    runtime_.workers->start();
+    {
+        const os::ThreadCpusScope polling({});
+        runtime_.workers->start();
+    }
     const bool is_behind_share = runtime_.host != nullptr && state_.control->follow(*runtime_.host);
     if (probe->ns() > 0 && (is_behind_share || runtime_.transport().info().may_have_other_hosts)) {
         runtime_.controller->probe_address_first(*probe);

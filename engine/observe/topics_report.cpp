@@ -20,7 +20,7 @@ TopicsReport::Journal journal_report(const TopicsReport::Published& topic) {
     const topics::JournalLink& link = *topic.journal;
     const State state = link.state;
     const std::uint64_t synced = link.synced;  // before `written`, which it must not pass
-    const std::int64_t since = link.unsynced_since_ns;
+    const std::int64_t since = link.write_figures.unsynced_since_ns;
     const std::int64_t now = std::chrono::steady_clock::now().time_since_epoch().count();
     const auto duration = [](std::int64_t ns) { return static_cast<std::uint64_t>(std::max<std::int64_t>(ns, 0)); };
     return {.name = topic.name,
@@ -28,21 +28,21 @@ TopicsReport::Journal journal_report(const TopicsReport::Published& topic) {
                      : state == State::full  ? "full"
                                              : "failed",
             .error = link.error(),
-            .bytes = link.file_bytes,
-            .segments = link.segments,
+            .bytes = link.write_figures.file_bytes,
+            .segments = link.write_figures.segments,
             .oldest = link.oldest,
             .written = link.written,
             .synced = synced,
             .unsynced = topic.sent - std::min(synced, topic.sent),
             .sync_lag_ns = since != 0 && synced < topic.sent ? duration(now - since) : 0,
-            .last_sync_ns = duration(link.last_sync_ns),
-            .syncing_ns = duration(link.sync_ns),
-            .writes = link.writes,
-            .written_bytes = link.written_bytes,
-            .syncs = link.syncs,
-            .skipped = link.skipped,
-            .replayed_bytes = link.replayed_bytes,
-            .read_errors = link.unreadable};
+            .last_sync_ns = duration(link.write_figures.last_sync_ns),
+            .syncing_ns = duration(link.write_figures.sync_ns),
+            .writes = link.write_figures.writes,
+            .written_bytes = link.write_figures.written_bytes,
+            .syncs = link.write_figures.syncs,
+            .skipped = link.write_figures.skipped,
+            .replayed_bytes = link.replay_figures.bytes,
+            .read_errors = link.replay_figures.unreadable};
 }
 
 TopicsReport::Multicast multicast_report(const Config& config, const dataplane::multicast::NodeCounters& figures) {

@@ -58,7 +58,7 @@ Result<void> Topics::start_replicas(detail::EngineState& engine) {
             replication.answer(std::move(answer));
             alarm_.ring();
         },
-        engine.cpus_at_start);
+        engine.background_cpus);
     for (ReplicaList& list : own_replica_lists(config)) {
         if (!manager_.context().guard.rules().may_publish(config.name, list.topic)) {
             return Error{

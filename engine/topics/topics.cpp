@@ -89,7 +89,7 @@ Topics::Topics(const Setup& setup, std::unique_ptr<OwnLogs> logs, os::Descriptor
       name_of_(setup.name_of),
       between_turns_(setup.between_turns) {
     manager_.set_clock(topics::ExactClock([this] { return clock_.now(); }));
-    manager_.publishing().closer.set_hooks({.wake_journal = [this] { journal_->on_published(); },
+    manager_.publishing().closer.set_hooks({.wake_journal = [this] { journal_->hurry(); },
                                             .release = [this](const topics::Topic& topic) { release(topic); }});
     manager_.context().guard.hooks = {
         .log = setup.log, .restrict_log = [this](const topics::Topic& topic) { follow_permissions(topic); }};
@@ -226,6 +226,10 @@ bool Topics::is_keyed(const detail::Opaque* buffer) const {
 bool Topics::drain(bool is_unread) {
     if (!std::exchange(is_stopping_, true)) {
         manager_.begin_stop();
+        if (journal_ != nullptr) {
+            journal_->journal().begin_stop();
+            journal_->hurry();
+        }
     }
     if (is_unread) {
         const protocol::Time now = clock_.now();
@@ -275,6 +279,9 @@ bool Topics::arm() {
                                                  [](const epoll_event& event) { return event.data.u64 != 0; });
     }
     borrowed_.prepare_to_sleep();
+    if (journal_ != nullptr) {
+        journal_->journal().request_seen_syncs();
+    }
     if (has_work()) {
         return false;
     }

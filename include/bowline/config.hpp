@@ -44,7 +44,7 @@ struct TopicPermission {
 ///
 /// The ABI tag identifies the layout of this struct, so that the library can also run programs that were compiled with
 /// an earlier layout.
-struct [[gnu::abi_tag("v4")]] Config {
+struct [[gnu::abi_tag("v5")]] Config {
     /// Which thread runs the worker.
     enum class Mode {
         inline_,    ///< "inline": the thread that calls poll() runs the worker, which gives the lowest latency
@@ -305,6 +305,13 @@ struct [[gnu::abi_tag("v4")]] Config {
     std::uint32_t in_sync_min = 0;          ///< how many replicas must have a message before it is committed; 0: "auto"
     std::uint32_t replica_keys_max = 4096;  ///< for how many message keys a replicated topic keeps the newest message
 
+    /// The longest time until the journal writes a message that nobody waits for. A crash can lose those.
+    std::int64_t journal_write_delay_ns = 10'000'000;
+    /// The longest time until it syncs such a message. A power cut can lose those. 0: it writes and syncs at once.
+    std::int64_t journal_sync_delay_ns = 100'000'000;
+    /// The CPUs of all threads that do not poll, such as `0-1`. Empty: those of the thread that starts the engine.
+    std::string background_cpus = {};
+
     /// `failover_after_ns` as a duration.
     [[nodiscard]] std::chrono::nanoseconds failover_after() const {
         return std::chrono::nanoseconds(failover_after_ns);
@@ -395,6 +402,18 @@ struct [[gnu::abi_tag("v4")]] Config {
     }
     /// Sets `journal_retain_age_ns`.
     void set_journal_retain_age(std::chrono::nanoseconds value) { journal_retain_age_ns = value.count(); }
+    /// `journal_write_delay_ns` as a duration.
+    [[nodiscard]] std::chrono::nanoseconds journal_write_delay() const {
+        return std::chrono::nanoseconds(journal_write_delay_ns);
+    }
+    /// Sets `journal_write_delay_ns`.
+    void set_journal_write_delay(std::chrono::nanoseconds value) { journal_write_delay_ns = value.count(); }
+    /// `journal_sync_delay_ns` as a duration.
+    [[nodiscard]] std::chrono::nanoseconds journal_sync_delay() const {
+        return std::chrono::nanoseconds(journal_sync_delay_ns);
+    }
+    /// Sets `journal_sync_delay_ns`.
+    void set_journal_sync_delay(std::chrono::nanoseconds value) { journal_sync_delay_ns = value.count(); }
 
     /// Reads a TOML file. If it has `[[node]]` tables, `set("name", NAME)` then selects one of those nodes.
     static Result<Config> load(const std::string& path);

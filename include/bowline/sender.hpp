@@ -21,7 +21,7 @@ class SenderQueue;
 /// For a topic, a message counts as acknowledged once it is in the topic log. It counts as handled at the same time, or
 /// once PublisherStatus::synced has passed it if the topic has a journal. A message that the topic rejects is reported
 /// as undelivered, for example if its message key exceeds `keys_max`. One that a failed journal has not synced is
-/// reported as uncertain.
+/// reported as uncertain. Calling handled() asks the journal for a sync, like Publisher::request_sync().
 ///
 /// With PublishOptions::submit, a message counts as handled once it is committed. What a `submissions_uncertain` event
 /// covers is also reported as uncertain here. After a forced leader, that can include messages that were handled.

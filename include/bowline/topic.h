@@ -122,6 +122,12 @@ bowline_status bowline_publisher_abandon(bowline_publisher* publisher);
  */
 bowline_status bowline_publisher_transmit(bowline_publisher* publisher);
 /**
+ * Asks the journal to write and sync all messages sent so far, without waiting for the setting `journal_sync_delay`.
+ * The call does not wait: bowline_publisher_get_status() tells when that is done. It does nothing without a journal.
+ * Any thread.
+ */
+bowline_status bowline_publisher_request_sync(bowline_publisher* publisher);
+/**
  * Ends the topic, and abandons an open claim. Sends return BOWLINE_CLOSED from now on, but the messages that senders
  * have queued are still published. Subscribers get the remaining messages, and then BOWLINE_EVENT_TOPIC_ENDED.
  *

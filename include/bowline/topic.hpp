@@ -250,6 +250,10 @@ public:
     /// In inline mode, immediately passes the published messages to the device and wakes sleeping subscribers. Without
     /// this call, the next poll does that. A local subscriber that is polling sees the messages without either call.
     void transmit();
+    /// Asks the journal to write and sync all messages sent so far, without waiting for the setting
+    /// `journal_sync_delay`. The call does not wait: PublisherStatus::synced tells when that is done. It may make one
+    /// system call, and does nothing without a journal. Any thread.
+    void request_sync();
     /// Opens a queue through which another thread can publish on this topic. `queue_bytes` must be a power of two from
     /// 4 KiB to 1 GiB. One message can take up to a quarter of the queue.
     ///
@@ -275,6 +279,8 @@ public:
     [[nodiscard]] std::size_t message_max() const;
     /// Returns the topic's sequence numbers and the state of its journal. You can also call this after the engine has
     /// stopped. Stopping syncs the journal. Any thread.
+    ///
+    /// A program that finds a message not synced, and then calls this again or waits, counts as calling request_sync().
     [[nodiscard]] PublisherStatus status() const;
     /// With PublishOptions::submit, returns what is committed. Otherwise all fields are zero. You can also call this
     /// after the engine has stopped. Any thread.

@@ -116,6 +116,7 @@ SIGNATURES: dict[str, list[Any]] = {
     "publisher_commit": [c_int, c_void_p, c_void_p],
     "publisher_abandon": [c_int, c_void_p],
     "publisher_transmit": [c_int, c_void_p],
+    "publisher_request_sync": [c_int, c_void_p],
     "publisher_close": [c_int, c_void_p],
     "publisher_open_sender": [c_int, c_void_p, c_size_t, c_void_p],
     "publisher_epoch": [c_uint64, c_void_p],

@@ -147,6 +147,11 @@ class Publisher(Outlet):
         last = self._node.last_words.get(self._handle)
         return (last[1] if last else read_journal_error(self._node.enter_peer(self._handle))) or None
 
+    def request_sync(self) -> None:
+        """Has the journal sync all that has been sent, ahead of journal_sync_delay. It does not wait."""
+        if self._node.handle is not None:
+            check(self._node.library.bowline_publisher_request_sync(self._node.enter_peer(self._handle)))
+
     def wait_for_sync(self, number: int | None = None, timeout: float | None = None) -> None:
         """Waits until the journal has synced that message, or all that have been sent, and so all before it.
 
@@ -243,6 +248,7 @@ class Publisher(Outlet):
         if status.synced >= last:
             return 0
         if (left := deadline.left()) and not status.has_journal_failed:
+            self.request_sync()
             return left
         what, why = f"messages {status.synced + 1} to {last} of {self.name!r}", self.journal_error()
         if status.has_journal_failed:
@@ -261,6 +267,7 @@ class Publisher(Outlet):
         if self._submits:
             return self.submitter_status().committed >= status.sent
         if status.is_journaled and status.synced < status.sent and not self.journal_error():
+            self.request_sync()
             return False  # the stop would wait for the disk, and the event loop with it
         behind = {it.peer.name for it in self.subscribers() if (it.up or it.holds) and it.handled < status.sent}
         return not behind or behind == {read_view(self._node.enter()).name}

@@ -17,6 +17,9 @@ struct JournalConfig {
     Duration retain_age = {};
     bool skips_when_full = false;
     std::int64_t replay_rate = 256 << 20;
+    /// Unlike in the configuration, there are no rounds unless a scenario asks for them.
+    Duration write_delay = Duration::ms(10);
+    Duration sync_delay = {};
 };
 
 /// How long each step of the journal's threads takes.

@@ -31,7 +31,8 @@ bool JournalEnd::open_folder(const std::string& name) {
                                     .retain_bytes = config.retain_bytes,
                                     .retain_age_ns = static_cast<std::uint64_t>(config.retain_age.ns()),
                                     .replay_rate = config.replay_rate,
-                                    .skips_when_full = config.skips_when_full},
+                                    .skips_when_full = config.skips_when_full,
+                                    .delays = {config.write_delay, config.sync_delay}},
         parts_.log);
     return true;
 }
@@ -144,7 +145,7 @@ void JournalEnd::for_each_log(bool may_write, const Step& step) {
 void JournalEnd::close_ended() {
     const bool has_closed = !has_died() && journal_->close_ended(wall_ns());
     for (const Kept& log : kept_) {
-        if (has_closed && !has_died() && log.link->is_ending) {
+        if (has_closed && !has_died() && log.link->requests.is_ending) {
             parts_.oracle.on_marks(log.id);
         }
     }
@@ -165,7 +166,7 @@ void JournalEnd::turn(Time local) {
         writer_ = Writer::syncing;
         write_at_ = local + parts_.machine.times().sync;
     } else if (write_at_ <= local) {
-        for_each_log(false, [](journaling::Appender& appender) { return appender.sync(); });
+        for_each_log(false, [](journaling::Appender& appender) { return appender.sync_if_due(); });
         close_ended();
         if (has_replicas_ && !has_died()) {
             journal_->run_jobs();
@@ -205,6 +206,12 @@ void JournalEnd::replay(Time local) {
     reader_wakes_at_ = progress.has_read ? local : progress.deadline;
 }
 
+void JournalEnd::begin_stop() {
+    if (journal_ != nullptr) {
+        journal_->begin_stop();
+    }
+}
+
 void JournalEnd::close() {
     is_closing_ = true;
     if (has_replicas_) {
@@ -230,11 +237,21 @@ Time JournalEnd::deadline(Time local) {
         write_at_ = local + parts_.machine.times().write;
     }
     journal_->for_each_appender([&](const journaling::Appender& appender, const topics::JournalLink& link) {
-        if (writer_ == Writer::idle && (appender.has_work(local) || (link.is_ending && appender.may_close()))) {
+        if (writer_ == Writer::idle &&
+            (appender.has_work(local) || (link.requests.is_ending && appender.may_close()))) {
             writer_ = Writer::writing;
             write_at_ = local + parts_.machine.times().write;
         }
         next = writer_ == Writer::idle ? earlier(next, appender.deadline()) : next;
+    });
+    awaits_round_ = false;
+    journal_->for_each_appender([&](const journaling::Appender& appender, const topics::JournalLink& link) {
+        if (writer_ == Writer::idle && appender.awaits_round()) {
+            awaits_round_ = true;
+            if (!link.is_of_replica) {
+                parts_.oracle.on_marks(std::ranges::find(kept_, &link, &Kept::link)->id, true);
+            }
+        }
     });
     if (read_at_.is_never() &&
         (parts_.manager.context().agenda.journal_bells().is_awaited || reader_wakes_at_ <= local)) {

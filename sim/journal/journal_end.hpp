@@ -49,12 +49,13 @@ public:
     void forget(const topics::JournalLink& link);
     /// Takes the steps that are due.
     void turn(Time local);
+    void begin_stop();
     /// As at the end of a stop.
     void close();
     /// Call after anything that may have given it work.
     [[nodiscard]] Time deadline(Time local);
-    /// A step is under way, as of the last deadline().
-    [[nodiscard]] bool is_busy() const { return writer_ != Writer::idle || !read_at_.is_never(); }
+    /// A step is under way or waits for its round, as of the last deadline().
+    [[nodiscard]] bool is_busy() const { return writer_ != Writer::idle || awaits_round_ || !read_at_.is_never(); }
     /// A crash has fallen into a call of the disk. Nothing that the process has done since may be seen.
     [[nodiscard]] bool has_died() const { return parts_.machine.disk().is_down(); }
 
@@ -85,6 +86,7 @@ private:
     Writer writer_ = Writer::idle;
     bool has_replicas_ = false;
     bool is_closing_ = false;
+    bool awaits_round_ = false;
     Time write_at_ = Time::never();
     Time tend_at_ = Time::never();
     Time read_at_ = Time::never();

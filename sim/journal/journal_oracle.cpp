@@ -52,6 +52,20 @@ std::string check_timestamp(const LogRecord& log, const journal::Item& batch) {
                        message->second.write->wall_ns);
 }
 
+/// For a journal that leaves its disk idle.
+std::string check_delays(const LogRecord& log, const JournalConfig& config, Time now) {
+    const auto check = [&](std::uint64_t done, Duration delay, const char* step) {
+        const auto oldest = log.messages.upper_bound(done);
+        // The node's clock may be slow.
+        return oldest != log.messages.end() && oldest->second.published + delay + delay / 8 < now
+                   ? fmt::format("message {} of {} is overdue for its {}", oldest->first, log.name, step)
+                   : "";
+    };
+    const std::string wrong = check(log.journal->written, config.write_delay, "write");
+    const Duration sync_delay = log.journal->delivers_synced ? Duration() : config.sync_delay;
+    return wrong.empty() ? check(log.journal->synced, sync_delay, "sync") : wrong;
+}
+
 /// The messages from `first` to `last`.
 template <typename Messages>
 auto messages_in(Messages& messages, std::uint64_t first, std::uint64_t last) {
@@ -196,7 +210,7 @@ void TopicOracle::on_write(LogId id, std::string first_file, std::string last_fi
     for (auto& [number, message] : messages_in(log.messages, log.journal->written + 1, log.last)) {
         message.write = write;
     }
-    const std::uint64_t skipped = log.topic->journal->skipped - log.journal->skipped;
+    const std::uint64_t skipped = log.topic->journal->write_figures.skipped - log.journal->skipped;
     if (skipped == 0) {
         return;
     }
@@ -218,7 +232,7 @@ void TopicOracle::on_write(LogId id, std::string first_file, std::string last_fi
     log.journal->untold_skipped += skipped;
 }
 
-void TopicOracle::on_marks(LogId id) {
+void TopicOracle::on_marks(LogId id, bool is_pausing) {
     using State = topics::JournalLink::State;
     LogRecord& log = logs_[id - 1];
     JournalRecord& journal = *log.journal;
@@ -264,6 +278,9 @@ void TopicOracle::on_marks(LogId id) {
         message.is_excused = true;
     }
     journal.oldest = link.oldest;
+    if (const std::string wrong = is_pausing ? check_delays(log, disk.config, clock_.now()) : ""; !wrong.empty()) {
+        fail(log.node, wrong);
+    }
 }
 
 void TopicOracle::on_close(LogId id) {

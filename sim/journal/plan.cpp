@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <iterator>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -18,7 +19,10 @@ namespace {
 class JournalPlanner {
 public:
     JournalPlanner(std::uint64_t seed, NodeId nodes, Duration active)
-        : random_(seed ^ 0x4A6F75726E616C), nodes_(nodes), active_(active) {}  // "Journal"
+        : random_(seed ^ 0x4A6F75726E616C),       // "Journal"
+          rounds_random_(seed ^ 0x526F756E6473),  // "Rounds"
+          nodes_(nodes),
+          active_(active) {}
 
     bool is_chosen() { return one_in(6); }
 
@@ -97,6 +101,10 @@ private:
         }
         if (one_in(3)) {
             set(node, "journal_replay_rate", any_of(std::array{"0", "1MiB", "16MiB"}));
+        }
+        if (const std::optional<PlannedDelays> delays = plan_delays(rounds_random_)) {
+            set(node, "journal_write_delay", delays->write);
+            set(node, "journal_sync_delay", delays->sync);
         }
     }
 
@@ -220,12 +228,21 @@ private:
     }
 
     protocol::Random random_;
+    protocol::Random rounds_random_;
     const NodeId nodes_;
     const Duration active_;
     TopicPlan plan_;
 };
 
 }  // namespace
+
+std::optional<PlannedDelays> plan_delays(protocol::Random& random) {
+    constexpr std::array kChoices = {PlannedDelays{"0", "500us"}, PlannedDelays{"100us", "1ms"},
+                                     PlannedDelays{"700us", "3ms"}, PlannedDelays{"5ms", "2ms"},
+                                     PlannedDelays{"10ms", "100ms"}};
+    const std::uint64_t choice = random.below(2 * kChoices.size());
+    return choice < kChoices.size() ? std::optional(kChoices[choice]) : std::nullopt;
+}
 
 TopicPlan plan_journals(std::uint64_t seed, NodeId nodes, const std::vector<Action>& others, Duration active) {
     JournalPlanner planner(seed, nodes, active);

@@ -1,13 +1,23 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <vector>
 
+#include "protocol/random.hpp"
 #include "sim/clock.hpp"
 #include "sim/scenario/scenario.hpp"
 #include "sim/topics/plan.hpp"
 
 namespace bowline::sim {
+
+/// Values for `journal_write_delay` and `journal_sync_delay`.
+struct PlannedDelays {
+    const char* write;
+    const char* sync;
+};
+/// Half of all journals work in rounds.
+[[nodiscard]] std::optional<PlannedDelays> plan_delays(protocol::Random& random);
 
 /// Topics with journals, and what happens to their disks. Five seeds of six are left to plan_recording(). For a seed
 /// that plan_topics() has given none; the arguments are the same.

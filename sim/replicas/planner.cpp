@@ -1,6 +1,10 @@
 #include "sim/replicas/planner.hpp"
 
+#include <optional>
+
 #include <fmt/format.h>
+
+#include "sim/journal/plan.hpp"
 
 namespace bowline::sim {
 
@@ -34,6 +38,10 @@ std::string ReplicaPlanner::text(const std::string& more_nodes, const std::strin
         "nodes{} S T U{} detector\nseed {}\nset journal=on heartbeat=5ms suspect_after=30ms rto_min=500us "
         "rto_max=4ms\n{}{}",
         listed_, more_nodes, seed_, settings, network_);
+    protocol::Random rounds_random(seed_ ^ 0x526F756E6473);  // "Rounds"
+    if (const std::optional<PlannedDelays> delays = plan_delays(rounds_random)) {
+        text += fmt::format("set journal_write_delay={} journal_sync_delay={}\n", delays->write, delays->sync);
+    }
     for (const auto& [time, action] : actions_) {
         text += fmt::format("at {}us {}\n", time, action);
     }

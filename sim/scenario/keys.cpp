@@ -177,6 +177,12 @@ constexpr std::array kKeys = {
     sim_key(
         "journal_retain_age", ValueKind::duration, 0, kDay,
         [](NodeSettings& settings, std::int64_t value) { settings.config.journal.retain_age = Duration::ns(value); }),
+    sim_key(
+        "journal_write_delay", ValueKind::duration, 0, kDay,
+        [](NodeSettings& settings, std::int64_t value) { settings.config.journal.write_delay = Duration::ns(value); }),
+    sim_key(
+        "journal_sync_delay", ValueKind::duration, 0, kDay,
+        [](NodeSettings& settings, std::int64_t value) { settings.config.journal.sync_delay = Duration::ns(value); }),
     Key{{.name = "journal_when_full", .kind = ValueKind::choice, .choices = kWhenFullWords},
         [](NodeSettings& settings, std::int64_t value) { settings.config.journal.skips_when_full = value != 0; }},
     sim_key("journal_replay_rate", ValueKind::size, 0, 1 << 30,

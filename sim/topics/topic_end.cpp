@@ -460,6 +460,9 @@ void TopicEnd::begin_stop() {
     if (replicas_ != nullptr) {
         replicas_->begin_stop();
     }
+    if (journal_) {
+        journal_->begin_stop();
+    }
     manager_.begin_stop();
     world_.oracle.on_stop(options_.node);
 }

@@ -96,7 +96,8 @@ public:
     /// After each step that may have written, also if the process has died of it. See WriteRecord.
     void on_write(LogId id, std::string first_file, std::string last_file, bool is_closing);
     /// After each step that the process has survived.
-    void on_marks(LogId id);
+    /// `is_pausing`: the journal has messages that are not synced, and leaves its disk idle.
+    void on_marks(LogId id, bool is_pausing = false);
     void on_close(LogId id);
     /// Each event that the publisher is handed.
     void on_journal_event(LogId id, const topics::Item& item);

@@ -216,6 +216,7 @@ static void every_way_of_sending_arrives(void) {
     CHECK(accepted == 2 && number == 6);
     CHECK_OK(bowline_publisher_send(publisher, NULL, 0, NULL));
     CHECK_OK(bowline_publisher_transmit(publisher));
+    CHECK_OK(bowline_publisher_request_sync(publisher));
     POLL_UNTIL(subscriber_of(publisher).handled == 7);
 
     const char* const texts[] = {"one", "two", "three", "four", "five", "six", ""};

@@ -275,6 +275,19 @@ TEST(JournalSequences, AnyTwoPowerCutsKeepThePromise) {
     }
 }
 
+// Several messages share a write, and several writes a sync.
+constexpr std::string_view kShortRounds = "set A journal_write_delay=50us journal_sync_delay=170us\n";
+
+// Guards R20, R21, R22, R23.
+TEST(JournalSequences, AnyThreeStepsKeepThePromiseInRounds) {
+    expect_journal_keeps_promise(run_all_for_journals("", 3, kShortRounds), "", 1 + 12 + 12 * 12 + 12 * 12 * 12);
+}
+
+// Guards R20, R23.
+TEST(JournalSequences, AnyTwoPowerCutsKeepThePromiseInRounds) {
+    expect_journal_keeps_promise(cut_power_everywhere("", 40, kShortRounds), "", 1 + 40 + 40 * 40);
+}
+
 // Guards R24, R25, R26.
 TEST(MulticastSequences, AnyThreeStepsKeepTheContract) {
     const LogSequencesResult result = run_all_for_multicast(3);

@@ -54,6 +54,16 @@ class Journals(Case):
         engine.stop(0)
         return publisher
 
+    def test_a_request_has_the_journal_sync_before_its_round(self):
+        engine = self.started(journal_write_delay="1h", journal_sync_delay="1h")
+        publisher = engine.publish("orders")
+        publisher.send(order(1))
+        publisher.wait_for_sync(timeout=PATIENCE)
+        publisher.send(order(2))
+        publisher.request_sync()
+        poll_until(engine, lambda _: bowline.list_journal(self.journal)[0].synced == 2)
+        self.assertEqual(bowline.list_journal(self.journal)[0].newest, 2)
+
     def time_after(self, number):
         """Returns once every later message will be younger than that."""
         later = JournalReader(self.journal, "orders", start=number).read().time + datetime.timedelta(microseconds=1)

@@ -38,12 +38,17 @@ after 0us publish A md 1
 run quiet
 )";
 
+std::string prelude_with(std::string_view settings) {
+    std::string text(kJournalPrelude);
+    return text.insert(text.find("at 0us"), settings);
+}
+
 }  // namespace
 
-LogSequencesResult run_all_for_journals(std::string_view delivery, std::size_t length) {
-    return run_sequences(length, kJournalSteps.size(), [delivery](std::span<const std::size_t> sequence) {
+LogSequencesResult run_all_for_journals(std::string_view delivery, std::size_t length, std::string_view settings) {
+    return run_sequences(length, kJournalSteps.size(), [=](std::span<const std::size_t> sequence) {
         std::string text = fmt::format("{}at 0us topic A md {}\nat 0us publish A md 2\nat 60us publish A md 2\n",
-                                       kJournalPrelude, delivery);
+                                       prelude_with(settings), delivery);
         for (const std::size_t step : sequence) {
             text += fmt::format("after 12us {}\n", fmt::format(fmt::runtime(kJournalSteps[step]), delivery));
         }
@@ -51,10 +56,10 @@ LogSequencesResult run_all_for_journals(std::string_view delivery, std::size_t l
     });
 }
 
-LogSequencesResult cut_power_everywhere(std::string_view delivery, std::size_t changes) {
-    return run_sequences(2, changes, [delivery](std::span<const std::size_t> cuts) {
+LogSequencesResult cut_power_everywhere(std::string_view delivery, std::size_t changes, std::string_view settings) {
+    return run_sequences(2, changes, [=](std::span<const std::size_t> cuts) {
         // The network is quicker than this disk, so that B has what a cut takes back.
-        std::string text = fmt::format("{}at 0us disk A takes write=45us sync=20us\n", kJournalPrelude);
+        std::string text = fmt::format("{}at 0us disk A takes write=45us sync=20us\n", prelude_with(settings));
         std::size_t seed = 1;  // which decides what the cache leaves
         for (const std::size_t change : cuts) {
             seed = 100 * seed + change;

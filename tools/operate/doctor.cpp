@@ -108,6 +108,21 @@ Finding look_at_cores(const Config& config, const DoctorOptions& options) {
     return finding;
 }
 
+/// Says nothing if it is not known where the node polls, unless the setting would stop the start.
+void look_at_background_cpus(const Config& config, const DoctorOptions& options, Diagnosis& diagnosis) {
+    std::vector<int> polling;
+    if (config.mode == Config::Mode::dedicated) {
+        polling = engine::parse_cpu_list(config.cpus).value_or(std::vector<int>());
+        polling.push_back(config.cpu);
+    }
+    polling.push_back(options.common.cpu.value_or(-1));
+    std::erase(polling, -1);
+    const std::vector<int> background = os::usable_cpus(engine::background_cpus_of(config));
+    if (!polling.empty() || background.empty()) {
+        diagnosis.add(check_background_cpus("", polling, background, os::allowed_cpus()));
+    }
+}
+
 Finding look_for_stale_files(bool remove) {
     std::vector<std::string> left;
     std::vector<std::string> removed;
@@ -151,6 +166,7 @@ void look_at_machine(const Config& config, const DoctorOptions& options, const D
     }
     const std::optional<int> cpu = polling_cpu(config, options);
     diagnosis.add(look_at_cores(config, options));
+    look_at_background_cpus(config, options, diagnosis);
     if (const std::optional<os::CpuQuota> quota = os::cgroup_cpu_quota()) {
         diagnosis.add(check_cpu_quota(*quota, os::allowed_cpus().size()));
     }

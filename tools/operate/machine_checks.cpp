@@ -164,6 +164,31 @@ Finding check_cores(const std::string& root, std::optional<int> pinned, const st
     return {"cores", Verdict::good, fmt::format("CPU {} is isolated", *pinned), ""};
 }
 
+Finding check_background_cpus(const std::string& root, const std::vector<int>& polling,
+                              const std::vector<int>& background, std::vector<int> others) {
+    if (background.empty()) {
+        return {"background", Verdict::stops, "this process may run on none of the CPUs in 'background_cpus'",
+                "name others, or leave the setting out"};
+    }
+    std::vector<int> taken = polling;  // with the other hardware threads of their cores
+    for (const int cpu : polling) {
+        for (const int sibling : parse_cpu_list(first_line(cpu_folder(root, cpu) + "/topology/thread_siblings_list"))) {
+            taken.push_back(sibling);
+        }
+    }
+    const auto is_taken = [&](int cpu) { return std::ranges::find(taken, cpu) != taken.end(); };
+    const auto shared = std::ranges::find_if(background, is_taken);
+    if (shared == background.end()) {
+        return {"background", Verdict::good, "the engine's other threads keep off the cores that poll", ""};
+    }
+    std::erase_if(others, is_taken);
+    return {"background", Verdict::slows,
+            fmt::format("the engine's other threads may run on CPU {}, whose core polls: each wake-up delays messages",
+                        *shared),
+            others.empty() ? "give the process one more core, and name it in 'background_cpus'"
+                           : "-o background_cpus=" + protocol::joined(others, ",")};
+}
+
 Finding check_cpu_quota(const os::CpuQuota& quota, std::size_t allowed) {
     std::string reason = fmt::format("{} has a CPU quota of {:g} CPUs, and this process may run on {}", quota.folder,
                                      quota.cpus, allowed);

@@ -35,6 +35,11 @@ Finding check_clock_source(const std::string& root);
 /// Checks the polling thread's core. `pinned`: its CPU, if any; `allowed`: the CPUs this process may use.
 Finding check_cores(const std::string& root, std::optional<int> pinned, const std::vector<int>& allowed);
 
+/// Checks that the engine's other threads keep off the cores that poll. `background`: the CPUs that they get; `others`:
+/// those that they could be given instead.
+Finding check_background_cpus(const std::string& root, const std::vector<int>& polling,
+                              const std::vector<int>& background, std::vector<int> others);
+
 /// Checks that the quota cannot run out on the `allowed` CPUs.
 Finding check_cpu_quota(const os::CpuQuota& quota, std::size_t allowed);
 

@@ -9,6 +9,7 @@
 #include <string>
 #include <string_view>
 #include <system_error>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
@@ -159,7 +160,7 @@ private:
 
     /// Fails on a file in UTF-16, and warns once of a line whose key nobody is likely to ask for.
     bool check_symbol(std::string_view line) {
-        if (topic_.messages() == 0) {
+        if (std::exchange(is_first_line_, false)) {
             if (const std::string advice = advice_on_utf16(line); !advice.empty()) {
                 failure_ = "standard input " + advice;
                 return false;
@@ -228,6 +229,7 @@ private:
     std::uint64_t bytes_ = 0;
     std::string failure_;
     bool has_doubted_ = false;
+    bool is_first_line_ = true;
 };
 
 void print(const PublishedTopic& topic, const std::string& journal, bool json, std::uint64_t bytes, double seconds) {

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <memory_resource>
 #include <mutex>
@@ -9,6 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/spsc_ring.hpp"
+#include "dataplane/topics/layout.hpp"
 #include "dataplane/topics/replay_queue.hpp"
 #include "topics/common/item.hpp"
 
@@ -16,10 +19,12 @@ namespace bowline::topics {
 
 class Holes;
 
-/// What the journal's threads and the application's raise for each other. They wake nobody.
+/// What the journal's threads and the application's raise for each other. The flags wake nobody.
 struct JournalBells {
     std::atomic<bool> has_news{false};    ///< for the application: some JournalLink has changed
     std::atomic<bool> is_awaited{false};  ///< for the Replayer: a cursor or an opening waits
+    /// Has the writing thread look at its logs before its next round. Set before the first link is made. Any thread.
+    std::function<void()> hurry = [] {};
 };
 
 /// All that a topic and its journal share. The topic's side never touches the disk.
@@ -47,6 +52,46 @@ public:
         std::atomic<std::uint64_t> answered{0};
     };
 
+    /// What the application wants of the journal.
+    struct Requests {
+        /// Somebody waits for the sync of every message. Set before the journal's threads get the link.
+        bool awaits_each_sync = true;
+        /// The topic is closed. Each of the journal's threads finishes its part, and then counts `threads` down.
+        std::atomic<bool> is_ending{false};
+        std::atomic<std::uint64_t> sync_to{0};  ///< somebody waits until this number is synced
+        std::atomic<std::uint64_t> seen_to{0};  ///< the last number that the program has seen as not synced
+    };
+    /// Thread: the writing one.
+    struct alignas(dataplane::kCacheLine) WriteFigures {
+        /// For a link that has no Appender.
+        void copy_from(const WriteFigures& other) {
+            for (const auto figure : {&WriteFigures::appended_bytes, &WriteFigures::file_bytes, &WriteFigures::segments,
+                                      &WriteFigures::writes, &WriteFigures::written_bytes, &WriteFigures::syncs}) {
+                (this->*figure).store(other.*figure, std::memory_order_relaxed);
+            }
+            last_sync_ns.store(other.last_sync_ns, std::memory_order_relaxed);
+        }
+
+        std::atomic<std::uint64_t> skipped{0};         ///< messages left out for lack of room
+        std::atomic<std::uint64_t> appended_bytes{0};  ///< of records, by this process
+        std::atomic<std::uint64_t> file_bytes{0};
+        std::atomic<std::uint64_t> segments{0};
+        std::atomic<std::uint64_t> writes{0};         ///< by this process, like the next two
+        std::atomic<std::uint64_t> written_bytes{0};  ///< with headers
+        std::atomic<std::uint64_t> syncs{0};
+
+        // Whoever drives the Appender may time it.
+        std::atomic<std::int64_t> sync_ns{0};  ///< in all
+        std::atomic<std::int64_t> last_sync_ns{0};
+        /// When the thread last found all that was written to be synced, by the steady clock.
+        std::atomic<std::int64_t> unsynced_since_ns{0};
+    };
+    /// Thread: the reading one.
+    struct ReplayFigures {
+        std::atomic<std::uint64_t> bytes{0};
+        std::atomic<std::uint64_t> unreadable{0};  ///< times that a reader has met damage or an error
+    };
+
     /// `history`: oldest first; the last is the present one. `next`: the number with which this process goes on.
     JournalLink(JournalBells& node_bells, std::vector<Epoch> history, std::uint64_t next, bool skips)
         : bells(node_bells),
@@ -59,7 +104,7 @@ public:
           synced(next - 1) {}
     ~JournalLink() {
         for (Reader* it = newest_reader(); it != nullptr;) {
-            std::pmr::polymorphic_allocator<>(memory_).delete_object(std::exchange(it, it->next));
+            std::pmr::polymorphic_allocator<>(readers_.memory).delete_object(std::exchange(it, it->next));
         }
     }
     JournalLink(const JournalLink&) = delete;
@@ -72,49 +117,77 @@ public:
         if (Reader* const known = find_reader(peer); known != nullptr) {
             return *known;
         }
-        memory_ = memory;
+        readers_.memory = memory;
         Reader* const made =
             std::pmr::polymorphic_allocator<>(memory).new_object<Reader>(peer, bells.is_awaited, newest_reader());
-        newest_reader_.store(made, std::memory_order_release);
+        readers_.newest.store(made, std::memory_order_release);
         return *made;
     }
     /// Events for the application, without label and peer.
     [[nodiscard]] std::vector<Item> take_events() {
-        if (!has_events_.load(std::memory_order_relaxed) || !has_events_.exchange(false)) {
+        if (!notices_.has_events.load(std::memory_order_relaxed) || !notices_.has_events.exchange(false)) {
             return {};
         }
-        const std::lock_guard lock(mutex_);
-        return std::exchange(events_, {});
+        const std::lock_guard lock(notices_.mutex);
+        return std::exchange(notices_.events, {});
+    }
+    /// Call when the topic's log has begun a segment.
+    void on_segment(const dataplane::topics::LogView& log) const {
+        if (is_filling(log) && state != State::failed) {
+            bells.hurry();
+        }
     }
 
     // — the journal's threads —
 
     void tell(Item::Kind kind, std::uint64_t from, std::uint64_t last = 0) {
-        const std::lock_guard lock(mutex_);
-        if (kind == Item::Kind::journal_gap && !events_.empty() && events_.back().kind == kind &&
-            events_.back().second + 1 == from) {
-            events_.back().second = last;
+        const std::lock_guard lock(notices_.mutex);
+        std::vector<Item>& events = notices_.events;
+        if (kind == Item::Kind::journal_gap && !events.empty() && events.back().kind == kind &&
+            events.back().second + 1 == from) {
+            events.back().second = last;
         } else {
-            events_.push_back({.number = from, .second = last, .kind = kind});
+            events.push_back({.number = from, .second = last, .kind = kind});
         }
-        has_events_ = true;
+        notices_.has_events = true;
         bells.has_news = true;
     }
     void set_state(State next, std::string why) {
-        const std::lock_guard lock(mutex_);
-        error_ = std::move(why);
+        const std::lock_guard lock(notices_.mutex);
+        notices_.error = std::move(why);
         state = next;
     }
 
     // — any thread —
 
+    /// Has all messages up to `number` synced without waiting for a round.
+    void request_sync(std::uint64_t number) {
+        for (std::uint64_t known = requests.sync_to; known < number && synced < number;) {
+            if (requests.sync_to.compare_exchange_weak(known, number)) {
+                return bells.hurry();
+            }
+        }
+    }
+    /// The program has read `synced` while `sent` was its last message. If an earlier read has found a message not
+    /// synced, and that still is not, the program is waiting for it.
+    void on_synced_read(std::uint64_t sent) {
+        if (synced < sent && synced < requests.seen_to.exchange(sent)) {
+            request_sync(sent);
+        }
+    }
+    /// Whether an eighth of the log is not synced. The rest is room for what is published during the sync.
+    [[nodiscard]] bool is_filling(const dataplane::topics::LogView& log) const {
+        constexpr std::uint64_t kPart = dataplane::topics::kSegments / 8;
+        const std::uint64_t segment = log.header().segment.load(std::memory_order_acquire);
+        return segment >= kPart && synced + 1 < log.first_number(segment + 1 - kPart);
+    }
     /// Empty while it is writing.
     [[nodiscard]] std::string error() const {
-        const std::lock_guard lock(mutex_);
-        return error_;
+        const std::lock_guard lock(notices_.mutex);
+        return notices_.error;
     }
     /// The start of the list of readers, which last as long as this.
-    [[nodiscard]] Reader* newest_reader() const { return newest_reader_.load(std::memory_order_acquire); }
+    [[nodiscard]] Reader* newest_reader() const { return readers_.newest.load(std::memory_order_acquire); }
     [[nodiscard]] bool is_replaying(PeerIndex peer) const {
         const Reader* const found = find_reader(peer);
         return found != nullptr && found->queue.wanted().from != 0;
@@ -127,9 +200,8 @@ public:
     /// The topic's slots have the newest of each key from before `first` too. Thread: the application's.
     bool has_restored_values = false;
 
-    /// The topic is closed. Each of the journal's threads finishes its part, and then counts `threads` down.
-    std::atomic<bool> is_ending{false};
-    std::atomic<unsigned> threads{2};
+    Requests requests;
+    std::atomic<unsigned> threads{2};  ///< of the journal, that still use the topic's log
 
     // A replica's files outlast its topics, and other replicas have the same messages.
     bool is_of_replica = false;                        ///< set before the journal's threads get the link
@@ -143,25 +215,24 @@ public:
     std::atomic<std::uint64_t> taken;  ///< the log may drop all up to this one
     std::atomic<std::uint64_t> written;
     std::atomic<std::uint64_t> synced;
-    std::atomic<std::uint64_t> skipped{0};         ///< messages left out for lack of room
-    std::atomic<std::uint64_t> appended_bytes{0};  ///< of records, by this process
-    std::atomic<std::uint64_t> file_bytes{0};
-    std::atomic<std::uint64_t> segments{0};
-    std::atomic<std::uint64_t> writes{0};         ///< by this process, like the next two
-    std::atomic<std::uint64_t> written_bytes{0};  ///< with headers
-    std::atomic<std::uint64_t> syncs{0};
 
-    // Whoever drives the Appender may time it.
-    std::atomic<std::int64_t> sync_ns{0};  ///< in all
-    std::atomic<std::int64_t> last_sync_ns{0};
-    /// When the oldest message that is not synced was seen, by the steady clock. Stale while there is none.
-    std::atomic<std::int64_t> unsynced_since_ns{0};
-
-    // The Replayer writes these.
-    std::atomic<std::uint64_t> replayed_bytes{0};
-    std::atomic<std::uint64_t> unreadable{0};  ///< times that a reader has met damage or an error
+    WriteFigures write_figures;
+    ReplayFigures replay_figures;
 
 private:
+    /// The application's thread adds to them.
+    struct Readers {
+        std::atomic<Reader*> newest{nullptr};
+        std::pmr::memory_resource* memory = nullptr;
+    };
+    /// From the journal's threads to the application.
+    struct Notices {
+        mutable std::mutex mutex;  ///< for the events and the error
+        std::vector<Item> events;
+        std::atomic<bool> has_events{false};
+        std::string error;
+    };
+
     [[nodiscard]] Reader* find_reader(PeerIndex peer) const {
         Reader* it = newest_reader();
         for (; it != nullptr && it->peer != peer; it = it->next) {
@@ -169,12 +240,8 @@ private:
         return it;
     }
 
-    std::atomic<Reader*> newest_reader_{nullptr};
-    std::pmr::memory_resource* memory_ = nullptr;  ///< of the readers
-    mutable std::mutex mutex_;                     ///< for the events and the error
-    std::vector<Item> events_;
-    std::atomic<bool> has_events_{false};
-    std::string error_;
+    Readers readers_;
+    Notices notices_;
 };
 
 }  // namespace bowline::topics

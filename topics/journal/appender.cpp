@@ -22,8 +22,8 @@ constexpr protocol::Duration kBusyCountsAsFullAfter = protocol::Duration::s(1);
 }  // namespace
 
 Appender::Appender(std::shared_ptr<journal::Writer> writer, topics::JournalLink& link,
-                   const dataplane::topics::LogView& log, const protocol::LogSink& report)
-    : writer_(std::move(writer)), link_(link), log_(log), report_(report), cursor_(log) {
+                   const dataplane::topics::LogView& log, const Pacing& pacing, const protocol::LogSink& report)
+    : writer_(std::move(writer)), link_(link), log_(log), pacing_(pacing), report_(report), cursor_(log) {
     show();
 }
 
@@ -32,13 +32,25 @@ bool Appender::has_work(Time now) const {
         return false;
     }
     if (!obstacle_) {
-        return writer_->synced() != log_.next_number();
+        return rounds_.due(now, marks(), awaited()) != Rounds::Step::none;
     }
     return retry_at_.is_never() || retry_at_ <= now || (writer_->synced() != writer_->written() && !is_sync_blocked_) ||
            (link_.state == State::full && link_.may_skip && cursor_.number() < log_.middle_number());
 }
 
+Time Appender::deadline() const { return awaits_round() ? earlier(retry_at_, rounds_.deadline(marks())) : retry_at_; }
+
+Rounds::Awaited Appender::awaited() const {
+    const topics::JournalLink::Requests& requests = link_.requests;
+    const bool awaits_all = requests.awaits_each_sync || requests.is_ending || pacing_.is_stopping ||
+                            link_.is_filling(log_) || obstacle_.has_value();
+    const std::uint64_t synced = awaits_all ? UINT64_MAX : requests.sync_to + 1;
+    return {.written = link_.is_of_replica && pacing_.has_jobs ? UINT64_MAX : 0,
+            .synced = protocol::mutated(protocol::Mutant::r20_waiter_gets_round) ? 0 : synced};  // R20
+}
+
 void Appender::write(Time now, std::uint64_t wall_ns) {
+    rounds_.begin(now, marks(), awaited());
     if (retry_at_ <= now && !protocol::mutated(protocol::Mutant::r21_full_is_final)) {
         tend(wall_ns);
         retry_at_ = Time::never();
@@ -59,7 +71,7 @@ void Appender::write(Time now, std::uint64_t wall_ns) {
     if (obstacle_) {
         wait_for_disk(now);
     }
-    if (writer_->figures().segments != link_.segments) {
+    if (writer_->figures().segments != link_.write_figures.segments) {
         tend(wall_ns);  // in a flood, a second is too long for that
     }
     show();
@@ -109,7 +121,7 @@ void Appender::settle_queued() {
             cursor_ = begin;
             break;
         }
-        link_.appended_bytes += bytes;
+        link_.write_figures.appended_bytes += bytes;
     }
     queued_.clear();
 }
@@ -123,7 +135,7 @@ void Appender::skip_to(std::uint64_t number) {
         cursor_.take(number, SIZE_MAX);
     }
     skipped_to_ = number;
-    link_.skipped += number - first;
+    link_.write_figures.skipped += number - first;
     if (!protocol::mutated(protocol::Mutant::r21_gap_unrecorded)) {
         link_.tell(topics::Item::Kind::journal_gap, first, number - 1);  // R21
     }
@@ -178,7 +190,7 @@ void Appender::close(std::uint64_t wall_ns) {
     if (link_.state != State::failed) {
         // Subscribers may have had what is left, so its numbers must not come again in this epoch.
         const bool is_done = check(is_whole ? writer_->close() : writer_->sync());
-        if (is_done && is_whole && link_.skipped == 0) {
+        if (is_done && is_whole && link_.write_figures.skipped == 0) {
             link_.set_state(State::writing, {});
         } else if (!is_done && obstacle_) {
             enter(State::full, *obstacle_);
@@ -217,11 +229,11 @@ void Appender::enter(State state, const journal::Fault& fault) {
 void Appender::show() {
     const journal::WriterFigures figures = writer_->figures();
     link_.oldest = figures.first;
-    link_.file_bytes = figures.bytes;
-    link_.segments = figures.segments;
-    link_.written_bytes = figures.bytes_written;
-    link_.writes = figures.writes;
-    link_.syncs = figures.syncs;
+    link_.write_figures.file_bytes = figures.bytes;
+    link_.write_figures.segments = figures.segments;
+    link_.write_figures.written_bytes = figures.bytes_written;
+    link_.write_figures.writes = figures.writes;
+    link_.write_figures.syncs = figures.syncs;
     const std::uint64_t written = writer_->written() - 1;
     const std::uint64_t synced =
         protocol::mutated(protocol::Mutant::r20_written_is_synced) ? written : writer_->synced() - 1;  // R20

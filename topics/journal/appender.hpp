@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -11,25 +12,37 @@
 #include "protocol/log_sink.hpp"
 #include "protocol/time.hpp"
 #include "topics/common/journal_link.hpp"
+#include "topics/journal/rounds.hpp"
 
 namespace bowline::topics::journaling {
+
+/// What all Appenders of a node go by.
+struct Pacing {
+    Delays delays;
+    std::atomic<bool> is_stopping{false};
+    std::atomic<bool> has_jobs{false};  ///< they may read a replica's files
+};
 
 /// Moves a topic's messages from its log to the disk. It is a cursor that holds, from before the first message, so it
 /// writes straight from the log's memory. Thread: the journal's writing one. Pure.
 class Appender {
 public:
-    /// `link` and `report` outlive this.
+    /// `link`, `pacing` and `report` outlive this.
     Appender(std::shared_ptr<journal::Writer> writer, topics::JournalLink& link, const dataplane::topics::LogView& log,
-             const protocol::LogSink& report);
+             const Pacing& pacing, const protocol::LogSink& report);
 
-    /// Whether write() or sync() has something to do now.
+    /// Whether write() or sync_if_due() has something to do now.
     [[nodiscard]] bool has_work(protocol::Time now) const;
-    /// When a full or busy disk is tried again.
-    [[nodiscard]] protocol::Time deadline() const { return retry_at_; }
+    /// When the next round has something to do, or a full or busy disk is tried again.
+    [[nodiscard]] protocol::Time deadline() const;
+    /// Whether there are messages that wait for nothing but a round.
+    [[nodiscard]] bool awaits_round() const { return !obstacle_ && !may_close(); }
+    /// Whether somebody waits for the next sync.
+    [[nodiscard]] bool is_awaited() const { return writer_->synced() < awaited().synced; }
     /// `wall_ns`: the time of day, which the batches get.
     void write(protocol::Time now, std::uint64_t wall_ns);
-    /// Returns whether there was anything to sync.
-    bool sync();
+    /// Follows write(). Returns whether it has tried to sync.
+    bool sync_if_due() { return (obstacle_ || rounds_.owes_sync(marks())) && sync(); }
     /// Retention. About once a second.
     void tend(std::uint64_t wall_ns);
     /// Whether try_close() has no messages left to wait for.
@@ -40,12 +53,19 @@ public:
     void close(std::uint64_t wall_ns);
     /// Like close(), but gives nothing up, so it may be repeated. Returns the fault that is worth waiting for, if any.
     journal::Outcome<void> try_close(std::uint64_t wall_ns);
-    /// See journal::Writer::release_files().
-    void release_files() { writer_->release_files(); }
+    /// Syncs, so that the Writer can give up its descriptors.
+    void release_files() {
+        sync();
+        writer_->release_files();
+    }
 
 private:
     using State = topics::JournalLink::State;
 
+    [[nodiscard]] Rounds::Marks marks() const { return {log_.next_number(), writer_->written(), writer_->synced()}; }
+    [[nodiscard]] Rounds::Awaited awaited() const;
+    /// Returns whether there was anything to sync.
+    bool sync();
     /// Returns whether all that it took has been written.
     bool write_some(std::uint64_t wall_ns);
     bool write_rest(std::uint64_t wall_ns);
@@ -61,7 +81,9 @@ private:
     std::shared_ptr<journal::Writer> writer_;
     topics::JournalLink& link_;
     const dataplane::topics::LogView log_;
+    const Pacing& pacing_;
     const protocol::LogSink& report_;
+    Rounds rounds_{pacing_.delays};
     dataplane::topics::HeldCursor cursor_;
     std::vector<std::pair<dataplane::topics::HeldCursor, std::size_t>> queued_;  ///< where each batch began; its bytes
     protocol::Time retry_at_ = protocol::Time::never();

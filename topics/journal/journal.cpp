@@ -21,6 +21,7 @@ Journal::Journal(std::unique_ptr<journal::Folder> folder, JournalSettings settin
           *folder_, settings_.retain_bytes, settings_.retain_age_ns,
           [this](const std::string& line) { report_(protocol::LogLevel::warning, line); },
           replicas::first_unsummarized),
+      pacing_{.delays = {std::min(settings_.delays.write, settings_.delays.sync), settings_.delays.sync}},
       budget_(settings_.replay_rate) {}
 
 bool Journal::keeps(std::string_view topic) const {
@@ -68,6 +69,7 @@ journal::Outcome<std::unique_ptr<Journal::Opened>> Journal::open(topics::TopicMa
     log->link =
         std::make_unique<topics::JournalLink>(manager.context().agenda.journal_bells(), std::move(epochs),
                                               log->writer->end(), settings_.skips_when_full && !delivers_synced);
+    log->link->requests.awaits_each_sync = delivers_synced;
     return log;
 }
 
@@ -160,7 +162,12 @@ void Journal::serve(topics::JournalLink& link, const std::string& path, const da
     kept.link = &link;
     kept.replayer.emplace(folder_->disk(), path, link, shown, report_);
     if (writer != nullptr) {
-        kept.appender.emplace(std::move(writer), link, written, report_);
+        if (link.requests.awaits_each_sync) {
+            std::erase_if(awaited_, [](const AwaitedLog& it) { return it.link->requests.is_ending.load(); });
+            awaited_.push_back({&link, written, written.next_number()});
+        }
+        kept.appender.emplace(std::move(writer), link, written, pacing_, report_);
+        awaited_count_ += link.requests.awaits_each_sync ? 1U : 0U;
         kept.is_written = true;
     } else {
         --link.threads;
@@ -169,15 +176,34 @@ void Journal::serve(topics::JournalLink& link, const std::string& path, const da
     ++published_;
 }
 
+bool Journal::has_urgent_work() {
+    bool has_work = pacing_.has_jobs;
+    for (AwaitedLog& it : awaited_count_ <= kAwaitedLogsMax ? std::span(awaited_) : std::span<AwaitedLog>()) {
+        if (!it.link->requests.is_ending) {  // otherwise its memory may be gone
+            const std::uint64_t next = it.log.next_number();
+            has_work = std::exchange(it.seen, next) != next || has_work;
+        }
+    }
+    return has_work;
+}
+
+void Journal::request_seen_syncs() const {
+    for (const std::unique_ptr<Log>& log : logs()) {
+        if (log->link != nullptr) {
+            log->link->request_sync(log->link->requests.seen_to);
+        }
+    }
+}
+
 void Journal::post(std::function<bool()> job) {
     const std::lock_guard lock(jobs_mutex_);
     jobs_.push_back(std::move(job));
-    has_jobs_ = true;
+    pacing_.has_jobs = true;
 }
 
 bool Journal::run_jobs() {
     bool has_finished = false;
-    while (has_jobs_) {
+    while (pacing_.has_jobs) {
         std::unique_lock lock(jobs_mutex_);
         const std::function<bool()>& job = jobs_.front();  // a deque does not move it
         lock.unlock();
@@ -186,7 +212,7 @@ bool Journal::run_jobs() {
         }
         lock.lock();
         jobs_.pop_front();
-        has_jobs_ = !jobs_.empty();
+        pacing_.has_jobs = !jobs_.empty();
         has_finished = true;
     }
     return has_finished;
@@ -206,12 +232,13 @@ void let_go(std::atomic<bool>& is_used, topics::JournalLink& link) {
 bool Journal::close_ended(std::uint64_t wall_ns) {
     bool has_closed = false;
     for (const std::unique_ptr<Log>& log : logs()) {
-        if (log->is_written.load(std::memory_order_acquire) && log->link->is_ending && log->appender->may_close() &&
-            (log->link->is_of_replica || log->appender->try_close(wall_ns))) {
+        if (log->is_written.load(std::memory_order_acquire) && log->link->requests.is_ending &&
+            log->appender->may_close() && (log->link->is_of_replica || log->appender->try_close(wall_ns))) {
             if (!log->link->is_of_replica) {
                 log->appender->close(wall_ns);
             }
             log->appender.reset();
+            awaited_count_ -= log->link->requests.awaits_each_sync ? 1U : 0U;
             let_go(log->is_written, *log->link);
             has_closed = true;
         }
@@ -225,7 +252,8 @@ Replayer::Progress Journal::replay(protocol::Time now, const Replayer::Ring& rin
     const std::span<const std::unique_ptr<Log>> all = logs();
     for (std::size_t index = turn_, end = turn_ + all.size(); index != end; ++index) {
         const protocol::Time before = budget_.opens_at();
-        if (Log& log = *all[index % all.size()]; log.is_read.load(std::memory_order_acquire) && log.link->is_ending) {
+        if (Log& log = *all[index % all.size()];
+            log.is_read.load(std::memory_order_acquire) && log.link->requests.is_ending) {
             log.replayer.reset();
             let_go(log.is_read, *log.link);
         } else if (log.is_read.load(std::memory_order_acquire)) {

@@ -18,6 +18,7 @@
 #include "journal/folder_retention.hpp"
 #include "topics/journal/appender.hpp"
 #include "topics/journal/replayer.hpp"
+#include "topics/journal/rounds.hpp"
 #include "topics/poll/manager.hpp"
 
 namespace bowline::topics::journaling {
@@ -33,6 +34,7 @@ struct JournalSettings {
     std::uint64_t retain_age_ns = 0;
     std::int64_t replay_rate = 0;
     bool skips_when_full = false;
+    Delays delays = {};
 };
 
 /// A node's journal: for each topic that it keeps, a log in the folder, an Appender and a Replayer. Three threads use
@@ -81,12 +83,25 @@ public:
                 const dataplane::topics::LogView& written = {});
     /// Has the writing thread call `job` until it returns true. Jobs are done in order.
     void post(std::function<bool()> job);
+    /// From now on, no message waits for a round.
+    void begin_stop() { pacing_.is_stopping = true; }
+    /// Call after messages were published. Whether a job or a message has come that must not wait for a round.
+    [[nodiscard]] bool has_urgent_work();
+    /// The program is going to sleep. It waits for the messages that it has seen as not synced.
+    void request_seen_syncs() const;
     [[nodiscard]] const JournalSettings& settings() const { return settings_; }
     [[nodiscard]] journal::Disk& disk() const { return folder_->disk(); }
 
     // — the writing thread —
 
-    [[nodiscard]] bool has_jobs() const { return has_jobs_; }
+    [[nodiscard]] bool has_jobs() const { return pacing_.has_jobs; }
+    /// Whether it has logs of which each sync is awaited.
+    [[nodiscard]] bool has_awaited_logs() const { return awaited_count_ != 0; }
+    /// Whether this thread has to find urgent messages by itself, because has_urgent_work() does not tell of them.
+    [[nodiscard]] bool must_watch_logs() const {
+        return pacing_.delays.write == protocol::Duration() || awaited_count_ > kAwaitedLogsMax;
+    }
+    [[nodiscard]] const Delays& delays() const { return pacing_.delays; }
     /// Returns whether it has finished any.
     bool run_jobs();
 
@@ -119,6 +134,16 @@ public:
     void close(std::uint64_t wall_ns);
 
 private:
+    /// The most that a poll looks at.
+    static constexpr std::size_t kAwaitedLogsMax = 16;
+
+    /// A log of which each sync is awaited.
+    struct AwaitedLog {
+        const topics::JournalLink* link;
+        dataplane::topics::LogView log;
+        std::uint64_t seen;  ///< its next number at the last look
+    };
+
     [[nodiscard]] std::span<const std::unique_ptr<Log>> logs() const {
         return std::span(logs_).first(count_.load(std::memory_order_acquire));
     }
@@ -135,7 +160,9 @@ private:
     std::vector<std::shared_ptr<journal::Writer>> replica_writers_;
     std::mutex jobs_mutex_;
     std::deque<std::function<bool()>> jobs_;
-    std::atomic<bool> has_jobs_{false};
+    Pacing pacing_;
+    std::vector<AwaitedLog> awaited_;            ///< thread: the application's. May have closed topics
+    std::atomic<std::size_t> awaited_count_{0};  ///< of those that have an Appender
     std::array<std::unique_ptr<Log>, protocol::topics::kTopicsMax> logs_;
     std::atomic<std::size_t> count_{0};
     std::atomic<std::size_t> published_{0};

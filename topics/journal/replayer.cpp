@@ -1,9 +1,11 @@
 #include "topics/journal/replayer.hpp"
 
 #include <algorithm>
+#include <cstring>
 
 #include <fmt/format.h>
 
+#include "dataplane/topics/racing_reads.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/topics/records.hpp"
 #include "topics/common/holes.hpp"
@@ -27,6 +29,35 @@ constexpr unsigned kReadTries = 50;
 constexpr unsigned kBadBlockTries = 3;
 /// So many temporary errors in a row are logged.
 constexpr unsigned kWaitsBeforeWarning = 10;
+
+/// Returns the first number from `from` on whose timestamp is not older than `since`, as far as the log has them.
+std::uint64_t pass_older_in(const dataplane::topics::LogView& log, std::uint64_t from, std::int64_t since) {
+    const std::uint64_t end = log.next_number();
+    const std::uint64_t newest = log.header().segment.load(std::memory_order_acquire);
+    std::uint64_t segment = newest;
+    while (segment != 0 && newest - segment + 1 < dataplane::topics::kSegments && log.first_number(segment) > from) {
+        --segment;
+    }
+    for (std::vector<std::byte> copy; segment <= newest && from < end; ++segment) {
+        copy.resize(log.shape().segment_bytes());
+        std::uint64_t number = log.first_number(segment);
+        const std::uint64_t last = segment == newest ? end : std::min(end, log.first_number(segment + 1));
+        {
+            const dataplane::topics::RacingReads racing;
+            std::memcpy(copy.data(), log.ring(segment * copy.size()), copy.size());
+        }
+        if (!log.has_kept(segment * copy.size()) || number > from) {
+            break;
+        }
+        for (const std::byte* record = copy.data(); number < last; record += protocol::topics::word_of(record).size()) {
+            if (number >= from && protocol::topics::stamp_of(record).value_or(since) >= since) {
+                return number;
+            }
+            from = std::max(from, ++number);
+        }
+    }
+    return from;
+}
 
 }  // namespace
 
@@ -69,7 +100,7 @@ void Replayer::serve(Time now, ReplayBudget& budget, const Ring& ring, Progress&
             session = std::make_unique<Session>();
             session->serial = wanted.serial;
             session->next = wanted.from;
-            session->paid_to = link_.appended_bytes;
+            session->paid_to = link_.write_figures.appended_bytes;
         }
         budget.renew(session->permit);
         if (take_turn(now, shared->queue, *session, budget, progress)) {
@@ -90,7 +121,7 @@ bool Replayer::take_turn(Time now, Queue& queue, Session& session, ReplayBudget&
     if (session.permit ? !has_room(queue, session) : queue.has_any()) {
         return false;
     }
-    const bool is_free = session.paid_to < link_.appended_bytes;
+    const bool is_free = session.paid_to < link_.write_figures.appended_bytes;
     if (const Time may_at = std::max(session.rests_until, is_free ? now : budget.opens_at()); may_at > now) {
         progress.deadline = earlier(progress.deadline, may_at);
         return false;
@@ -114,6 +145,7 @@ bool Replayer::take_turn(Time now, Queue& queue, Session& session, ReplayBudget&
 bool Replayer::find_time(topics::JournalLink::Reader& shared) {
     const std::uint64_t asked = shared.asked;
     const bool has_files = link_.written != 0;
+    const std::uint64_t taken = link_.taken;
     const auto since = static_cast<std::uint64_t>(
         protocol::mutated(protocol::Mutant::r22_time_ignored) ? 0 : std::max<std::int64_t>(shared.since, 0));
     const journal::Outcome<std::unique_ptr<journal::Reader>> reader = journal::Reader::open(disk_, path_);
@@ -122,10 +154,14 @@ bool Replayer::find_time(topics::JournalLink::Reader& shared) {
         return false;
     }
     if (!found && has_files) {
-        ++link_.unreadable;
+        ++link_.replay_figures.unreadable;
         report_(protocol::LogLevel::error, found.fault().message);
     }
-    shared.found = std::max<std::uint64_t>(found ? *found : link_.oldest.load(), 1);
+    std::uint64_t first = std::max<std::uint64_t>(found ? *found : link_.oldest.load(), 1);
+    if (first > taken && log_.is_stamped()) {  // the rest waits for the next round
+        first = pass_older_in(log_, first, static_cast<std::int64_t>(since));
+    }
+    shared.found = first;
     shared.answered = asked;
     link_.bells.has_news = true;
     return true;
@@ -171,7 +207,7 @@ bool Replayer::postpone(Time now, Session& session, const journal::Outcome<journ
         has_bad_blocks_ = has_bad_blocks_ || item;
         return false;
     } else if (!item && session.faults == 1) {
-        ++link_.unreadable;
+        ++link_.replay_figures.unreadable;
         report_(protocol::LogLevel::error, item.fault().message);
     }
     session.reader.reset();
@@ -231,7 +267,7 @@ bool Replayer::read(Time now, Queue& queue, Session& session, ReplayBudget& budg
     } else if (item && item->kind == journal::Item::Kind::gap) {
         run.first = session.next = item->first + item->count;
         if (journal::is_harm(item->cause)) {
-            ++link_.unreadable;
+            ++link_.replay_figures.unreadable;
             report_(
                 protocol::LogLevel::error,
                 fmt::format("messages {} to {} cannot be replayed, since {} is {}: {}", item->first, run.first - 1,
@@ -246,8 +282,8 @@ bool Replayer::read(Time now, Queue& queue, Session& session, ReplayBudget& budg
     }
     const std::size_t bytes = session.bytes[place] = run.records.size();
     queue.push(run);
-    link_.replayed_bytes += bytes;
-    if (const std::uint64_t appended = link_.appended_bytes; session.paid_to < appended) {
+    link_.replay_figures.bytes += bytes;
+    if (const std::uint64_t appended = link_.write_figures.appended_bytes; session.paid_to < appended) {
         session.paid_to = std::max(session.paid_to + kCreditMax, appended) - kCreditMax + bytes;
     } else {
         budget.spend(now, bytes);

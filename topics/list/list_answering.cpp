@@ -124,7 +124,7 @@ void ListAnswering::send_topic(protocol::Time now, PeerIndex peer, const Answer&
     if (const JournalLink* const journal = topic.journal) {
         figures.oldest = std::min(figures.oldest, journal->oldest.load());
         figures.synced = std::min(figures.sent, journal->synced.load());
-        figures.journal_bytes = journal->file_bytes;
+        figures.journal_bytes = journal->write_figures.file_bytes;
         figures.journal = listed_state_of(journal->state);
     }
     node_.outbox.send(

@@ -54,7 +54,7 @@ bool Closer::continue_closing(Time now, Topic& topic) {
         topic.phase = Phase::gone;
         tell_gone(now, topic);
         if (journal != nullptr) {
-            journal->is_ending = true;
+            journal->requests.is_ending = true;
             node_.agenda.journal_bells().is_awaited = true;
             hooks_.wake_journal();
         }

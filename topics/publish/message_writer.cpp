@@ -40,7 +40,7 @@ namespace bowline::topics {
         topic.gate.count_refusal();
         return Refusal::held;
     }
-    topic.writer.begin_segment();
+    topic.begin_segment();
     return grant();
 }
 
@@ -48,7 +48,7 @@ bool MessageWriter::begin_segment(Topic& topic) {
     if (*topic.taken < topic.writer.oldest_after_segment() - 1) {
         return false;
     }
-    topic.writer.begin_segment();
+    topic.begin_segment();
     return true;
 }
 

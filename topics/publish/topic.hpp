@@ -149,6 +149,12 @@ struct Topic {
     [[nodiscard]] bool may_lack_values() const {
         return replica.has_slotless_keys || (journal != nullptr && journal->first > 1 && !journal->has_restored_values);
     }
+    void begin_segment() {
+        writer.begin_segment();
+        if (journal != nullptr) {
+            journal->on_segment(writer.view());
+        }
+    }
 
     dataplane::topics::TopicWriter writer;
     const std::size_t message_max;

@@ -13,6 +13,8 @@
 #include <new>
 #include <string_view>
 #include <thread>
+#include <utility>
+#include <vector>
 
 #include <dlfcn.h>
 #include <fcntl.h>
@@ -30,6 +32,8 @@
 #include <unistd.h>
 
 #include "dataplane/dpdk/eal/import_table.hpp"
+#include "os/cpus.hpp"
+#include "os/memory_limit.hpp"
 #include "os/open_descriptors.hpp"
 #include "os/reserve.hpp"
 #include "os/threads.hpp"
@@ -132,10 +136,14 @@ int guest_epoll_create(int size) {
 struct ThreadStart {
     void* (*body)(void*);
     void* argument;
+    std::vector<int> cpus;
 };
 
 void* run_library_thread(void* argument) {
-    const ThreadStart start = *std::unique_ptr<ThreadStart>(static_cast<ThreadStart*>(argument));
+    const ThreadStart start = std::move(*std::unique_ptr<ThreadStart>(static_cast<ThreadStart*>(argument)));
+    if (!start.cpus.empty()) {
+        os::confine_this_thread(start.cpus);
+    }
     const os::EngineScope scope;
     return start.body(start.argument);
 }
@@ -144,7 +152,8 @@ int guest_pthread_create(pthread_t* thread, const pthread_attr_t* attributes, vo
     if (!os::EngineScope::is_inside()) {
         return ::pthread_create(thread, attributes, body, argument);
     }
-    auto* const start = new (std::nothrow) ThreadStart{body, argument};
+    ThreadStart* start = nullptr;
+    os::try_allocating([&] { start = new ThreadStart{body, argument, os::ThreadCpusScope::cpus()}; });
     const auto create = [&] { return ::pthread_create(thread, attributes, run_library_thread, start); };
     const int error = start != nullptr ? os::create_without_signals(std::cref(create)) : EAGAIN;
     if (error != 0) {

@@ -8,8 +8,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <fstream>
 #include <iterator>
 #include <optional>
+#include <set>
 #include <stdexcept>
 #include <string>
 #include <thread>
@@ -18,6 +20,7 @@
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
+#include <sched.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
@@ -416,6 +419,144 @@ TEST_P(JournaledTopics, AWaitEndsWhenAMessageIsSynced) {
         a->engine.poll(*a);
     }
     EXPECT_EQ(topic.status().written, 1U);
+}
+
+/// A journal whose next round is an hour away. Its files are looked at, because reading the status asks for a sync.
+class JournalRounds : public JournaledTopics {
+protected:
+    void begin(const PublishOptions& options = {}) {
+        Config config = journaling("journal");
+        config.set_journal_write_delay(std::chrono::hours(1));
+        config.set_journal_sync_delay(std::chrono::hours(1));
+        restart(config);
+        ASSERT_TRUE(open(options) && append(1) && await_synced(1));
+    }
+    [[nodiscard]] bool append(int count, std::size_t size = 20) {
+        for (; count != 0 && topic.send(numbered(sent + 1, size)); --count) {
+            ++sent;
+        }
+        a->engine.poll(*a);
+        return count == 0;
+    }
+    [[nodiscard]] JournalLog files() const {
+        const Result<std::vector<JournalLog>> logs = list_journal(path_of("journal"));
+        return logs && !logs->empty() ? logs->front() : JournalLog();
+    }
+    [[nodiscard]] bool await_synced(std::uint64_t number) {
+        return until([&] { return files().synced >= number; });
+    }
+
+    std::uint64_t sent = 0;
+};
+
+INSTANTIATE_TEST_SUITE_P(Ways, JournalRounds,
+                         testing::Values(std::tuple(Config::Mode::inline_, TopicWay::shared_log),
+                                         std::tuple(Config::Mode::dedicated, TopicWay::udp)),
+                         name_of_way);
+
+TEST_P(JournalRounds, SubscribersAndOneLookAtTheStatusDoNotHurryTheDisk) {
+    begin();
+    ASSERT_TRUE(append(5));
+    EXPECT_EQ(topic.status().sent, 6U);
+    ASSERT_TRUE(b->engine.subscribe("md.x", {.from = From::first}) && until([&] { return read().messages == 6; }));
+    EXPECT_EQ(files().newest, 1U);
+    topic.request_sync();
+    EXPECT_TRUE(await_synced(6));
+}
+
+TEST_P(JournalRounds, AProgramThatKeepsReadingTheStatusIsWaiting) {
+    begin();
+    ASSERT_TRUE(append(5));
+    EXPECT_TRUE(sync());
+}
+
+TEST_P(JournalRounds, AProgramThatReadsTheStatusAndSleepsIsWaiting) {
+    begin();
+    ASSERT_TRUE(append(5));
+    EXPECT_EQ(topic.status().synced, 1U);
+    while (files().synced != 6) {
+        ASSERT_TRUE(a->engine.wait_for(kTopicPatience));
+        a->engine.poll(*a);
+    }
+}
+
+TEST_P(JournalRounds, ASenderThatAsksWhatIsHandledIsWaiting) {
+    begin();
+    Sender sender = *topic.open_sender();
+    ASSERT_TRUE(sender.send(numbered(2, 20)));
+    EXPECT_TRUE(until([&] { return sender.handled() == 1; }));
+}
+
+TEST_P(JournalRounds, ATopicThatDeliversWhatIsSyncedAwaitsNoRound) {
+    begin({.deliver = Deliver::synced});
+    ASSERT_TRUE(b->engine.subscribe("md.x", {.from = From::first}));
+    for (int i = 0; i < 3; ++i) {
+        ASSERT_TRUE(append(1) && until([&] { return read().messages == sent; }));
+    }
+}
+
+TEST_P(JournalRounds, ALogIsSyncedBeforeItIsFull) {
+    begin();
+    ASSERT_TRUE(append(20, 500));
+    EXPECT_TRUE(await_synced(2));
+}
+
+TEST_P(JournalRounds, ClosingATopicAwaitsNoRound) {
+    begin();
+    ASSERT_TRUE(append(5) && topic.close() && until([&] {
+                    TestClock::advance(std::chrono::milliseconds(100));  // past the wait for peers that use no topics
+                    return a->has_heard("topic_closed");
+                }));
+    EXPECT_EQ(files().synced, 6U);
+}
+
+TEST_P(JournalRounds, AStopAwaitsNoRound) {
+    begin();
+    ASSERT_TRUE(append(5));
+    b->engine.stop(*b, {});
+    const auto begun = std::chrono::steady_clock::now();
+    a->engine.stop(*a, 2 * kTopicPatience);
+    EXPECT_LT(std::chrono::steady_clock::now() - begun, kTopicPatience);
+    EXPECT_EQ(files().synced, 6U);
+}
+
+TEST_P(JournaledTopics, TheRoundsNeedNobodyToAsk) {
+    ASSERT_TRUE(open());
+    for (std::uint64_t number = 1; number <= 3; ++number) {
+        ASSERT_TRUE(topic.send(numbered(number, 20)));
+        ASSERT_TRUE(until([&] {
+            const Result<std::vector<JournalLog>> logs = list_journal(path_of("journal"));
+            return logs && !logs->empty() && logs->front().synced == number;
+        }));
+    }
+}
+
+TEST_P(JournaledTopics, BackgroundThreadsRunOnTheCpusThatAreNamed) {
+    b.reset();
+    Config config = journaling("journal");
+    config.background_cpus = std::to_string(sched_getcpu());
+    restart(config);
+    ASSERT_TRUE(open());
+    const auto threads_there = [&] {
+        std::set<std::string> names;
+        for (const auto& task : std::filesystem::directory_iterator("/proc/self/task")) {
+            cpu_set_t cpus{};
+            std::string name;
+            if (sched_getaffinity(std::stoi(task.path().filename()), sizeof cpus, &cpus) == 0 &&
+                CPU_COUNT(&cpus) == 1 && CPU_ISSET(std::stoul(config.background_cpus), &cpus) &&
+                std::ifstream(task.path() / "comm") >> name) {
+                names.insert(name);
+            }
+        }
+        return names;
+    };
+    const std::set<std::string> wanted = {"bowline-journal", "bowline-pages", "bowline-replay"};
+    EXPECT_TRUE(until([&] { return std::ranges::includes(threads_there(), wanted); }));
+    EXPECT_GT(threads_there().size(), wanted.size());  // the control thread has the name of the process
+
+    config = config_of("c");
+    config.background_cpus = "1023";
+    EXPECT_THAT(Engine::start(config).error().message, HasSubstr("background_cpus = 1023"));
 }
 
 TEST_P(JournaledTopics, AHandlerThatThrowsOrStopsLosesNothingOfAReplay) {

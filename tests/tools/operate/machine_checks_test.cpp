@@ -92,6 +92,17 @@ TEST(MachineChecks, APollingThreadWantsAnIsolatedCore) {
     EXPECT_EQ(check_cores(machine.root(), 4, kAllowed).verdict, Verdict::stops);
 }
 
+TEST(MachineChecks, BackgroundThreadsOnACoreThatPollsSlow) {
+    MadeUpMachine machine;
+    machine.write("sys/devices/system/cpu/cpu3/topology/thread_siblings_list", "2-3");
+    const Finding shared = check_background_cpus(machine.root(), {3}, {0, 1, 2, 3}, {0, 1, 2, 3});
+    EXPECT_EQ(shared.verdict, Verdict::slows);
+    EXPECT_EQ(shared.mend, "-o background_cpus=0,1");
+    EXPECT_EQ(check_background_cpus(machine.root(), {3}, {2}, {0, 1, 2, 3}).verdict, Verdict::slows);
+    EXPECT_EQ(check_background_cpus(machine.root(), {3}, {0, 1}, {0, 1, 2, 3}).verdict, Verdict::good);
+    EXPECT_EQ(check_background_cpus(machine.root(), {3}, {}, {0, 1, 2, 3}).verdict, Verdict::stops);
+}
+
 TEST(MachineChecks, AGovernorThatSavesPowerSlows) {
     MadeUpMachine machine;
     machine.write("sys/devices/system/cpu/online", "0-1");

@@ -194,6 +194,7 @@ Topic* ReplicaLog::add_topic(Time now, topics::TopicSettings settings, std::uint
 void ReplicaLog::open_stage(Time now) {
     auto link = std::make_unique<JournalLink>(node_.agenda.journal_bells(), Epochs(), next_, false);
     link->keep_from = keeper_.durable_number() + 1;
+    link->requests.awaits_each_sync = settings_.is_synced;
     stage_ = add_topic(
         now,
         {.shape = {.history_bytes = 4 * settings_.history_bytes}, .hold_for = {}, .role = topics::Role::replica_log},
@@ -260,8 +261,11 @@ void ReplicaLog::run_cursor(PeerIndex peer, std::uint64_t first) const {
 
 void ReplicaLog::open_shown(Time now, std::uint64_t commit) {
     const std::uint64_t first = shown_.next_first(next());
-    if (first == 0 || first > next() || first > stage_->journal->written + 1) {
-        return;  // subscribers read what is older from the files
+    if (first == 0 || first > next()) {
+        return;
+    }
+    if (first > stage_->journal->written + 1) {
+        return stage_->journal->request_sync(first - 1);  // subscribers read what is older from the files
     }
     constexpr std::uint32_t kTrailerMax = RecordWord::kStampBytes + protocol::topics::Submission::kBytesMax;
     auto link = std::make_unique<JournalLink>(node_.agenda.journal_bells(), summary_.histories(), first, false);

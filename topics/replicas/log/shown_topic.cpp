@@ -150,13 +150,7 @@ void ShownTopic::mirror_journal(const JournalLink& from) const {
     copy(last(), to.written);
     copy(last(), to.synced);
     copy(from.oldest, to.oldest);
-    copy(from.file_bytes, to.file_bytes);
-    copy(from.segments, to.segments);
-    copy(from.appended_bytes, to.appended_bytes);
-    copy(from.writes, to.writes);
-    copy(from.written_bytes, to.written_bytes);
-    copy(from.syncs, to.syncs);
-    copy(from.last_sync_ns, to.last_sync_ns);
+    to.write_figures.copy_from(from.write_figures);
 }
 
 void ShownTopic::restore_keys() {
