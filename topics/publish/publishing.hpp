@@ -24,13 +24,11 @@ namespace bowline::topics {
 /// The publisher's side: this node's topics, who reads them, and who holds them back. It only sequences its parts, each
 /// of which uses only those before it. Thread: the application's. Pure.
 class Publishing {
-private:
-    TopicContext& node_;
-    dataplane::topics::ActivityRing& activity_ring_;
+    TopicContext& node_;  // before the parts, which are given it
 
 public:
     Publishing(TopicContext& node, dataplane::topics::ActivityRing& activity_ring)
-        : node_(node), activity_ring_(activity_ring) {}
+        : node_(node), activity(node, activity_ring, table) {}
 
     /// The caller has checked name, settings and limit. `memory`: see TopicWriter.
     Topic& add(Time now, std::string name, TopicSettings settings, std::span<std::byte> memory, std::uint64_t epoch,
@@ -49,7 +47,7 @@ public:
     void check_invariants() const;
 
     TopicTable table{node_};
-    Activity activity{node_, activity_ring_, table};
+    Activity activity;
     Offers offers{node_, table};
     Subscribers subscribers{node_, table, offers};
     MessageWriter writer{table, activity, subscribers};

@@ -30,13 +30,11 @@ namespace bowline::topics {
 /// The subscriber's side: what peers offer, what the application wants, and a Feed wherever the two meet. It only
 /// sequences its parts, each of which uses only those before it. Thread: the application's. Pure.
 class Subscribing {
-private:
-    TopicContext& node_;
-    Neighbours& neighbours_;
+    TopicContext& node_;  // before the parts, which are given it
     WorkBudget budget_;
 
 public:
-    Subscribing(TopicContext& node, Neighbours& neighbours) : node_(node), neighbours_(neighbours) {}
+    Subscribing(TopicContext& node, Neighbours& neighbours) : node_(node), shared_logs(node, neighbours, feeds) {}
 
     /// The caller has checked pattern and limit. Returns its id, which is not 0.
     std::uint64_t subscribe(Time now, Interest interest);
@@ -71,7 +69,7 @@ public:
     Subscriptions subscriptions;
     FeedTable feeds{node_};
     Progress progress{node_, subscriptions, feeds};
-    SharedLogs shared_logs{node_, neighbours_, feeds};
+    SharedLogs shared_logs;
     ValueReports values{node_, subscriptions, feeds};
     Selections selections{node_};
     Selector selector{node_, subscriptions, feeds, progress};
