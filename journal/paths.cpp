@@ -47,6 +47,13 @@ std::string slug_of(std::string_view name) {
     return slug;
 }
 
+std::optional<std::uint64_t> number_in_name(std::string_view name, std::string_view suffix) {
+    if (name.size() != kHexWidth + suffix.size() || !name.ends_with(suffix)) {
+        return std::nullopt;
+    }
+    return from_hex(name.substr(0, kHexWidth));
+}
+
 }  // namespace
 
 std::string log_stem(const LogName& name) { return slug_of(name.topic) + '@' + slug_of(name.publisher) + '.'; }
@@ -67,23 +74,13 @@ std::string segment_path(const std::string& log, std::uint64_t segment) {
     return log + '/' + to_hex(segment) + std::string(kSegmentSuffix);
 }
 
-std::optional<std::uint64_t> segment_in_name(std::string_view name) {
-    if (name.size() != kHexWidth + kSegmentSuffix.size() || !name.ends_with(kSegmentSuffix)) {
-        return std::nullopt;
-    }
-    return from_hex(name.substr(0, kHexWidth));
-}
+std::optional<std::uint64_t> segment_in_name(std::string_view name) { return number_in_name(name, kSegmentSuffix); }
 
 std::string patch_path(const std::string& log, std::uint64_t first) {
     return log + '/' + to_hex(first) + std::string(kPatchSuffix);
 }
 
-std::optional<std::uint64_t> patch_in_name(std::string_view name) {
-    if (name.size() != kHexWidth + kPatchSuffix.size() || !name.ends_with(kPatchSuffix)) {
-        return std::nullopt;
-    }
-    return from_hex(name.substr(0, kHexWidth));
-}
+std::optional<std::uint64_t> patch_in_name(std::string_view name) { return number_in_name(name, kPatchSuffix); }
 
 std::string parent_of(std::string_view path) {
     const std::size_t slash = path.rfind('/', path.find_last_not_of('/'));
