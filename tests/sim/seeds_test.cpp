@@ -20,9 +20,9 @@ std::uint64_t hash_of_seeds(std::uint64_t first, std::uint64_t count) {
 
 // After a change to a planner, put the new numbers here, and run the stage `optimized`.
 TEST(Seeds, ASeedIsTheSameScenarioWithEveryCompiler) {
-    EXPECT_EQ(hash_of_seeds(1, 500), 278040962395039324U);
-    EXPECT_EQ(hash_of_seeds(kFirstReplicaSeed, 100), 16997993927004211642U);
-    EXPECT_EQ(hash_of_seeds(kFirstOperatorSeed, 100), 267807961639455489U);
+    EXPECT_EQ(hash_of_seeds(1, 500), 13563328187841742450U);
+    EXPECT_EQ(hash_of_seeds(kFirstReplicaSeed, 100), 15700497262369382573U);
+    EXPECT_EQ(hash_of_seeds(kFirstOperatorSeed, 100), 5805315762892358034U);
 }
 
 }  // namespace
