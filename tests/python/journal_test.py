@@ -54,6 +54,15 @@ class Journals(Case):
         engine.stop(0)
         return publisher
 
+    def time_after(self, number):
+        """Returns once every later message will be younger than that."""
+        later = JournalReader(self.journal, "orders", start=number).read().time + datetime.timedelta(microseconds=1)
+        while datetime.datetime.now(UTC) < later + datetime.timedelta(milliseconds=20):  # for a coarse clock
+            time.sleep(0.005)
+        return later
+
+
+class Publishing(Journals):
     def test_a_request_has_the_journal_sync_before_its_round(self):
         engine = self.started(journal_write_delay="1h", journal_sync_delay="1h")
         publisher = engine.publish("orders")
@@ -64,15 +73,6 @@ class Journals(Case):
         poll_until(engine, lambda _: bowline.list_journal(self.journal)[0].synced == 2)
         self.assertEqual(bowline.list_journal(self.journal)[0].newest, 2)
 
-    def time_after(self, number):
-        """Returns once every later message will be younger than that."""
-        later = JournalReader(self.journal, "orders", start=number).read().time + datetime.timedelta(microseconds=1)
-        while datetime.datetime.now(UTC) < later + datetime.timedelta(milliseconds=20):  # for a coarse clock
-            time.sleep(0.005)
-        return later
-
-
-class Publishing(Journals):
     def test_the_watermarks_outlast_the_engine_and_the_numbers_go_on(self):
         first = self.write(100)
         self.assertEqual((first.status()[1:], first.journal_error()), ((100, 100, 100, True, False), None))

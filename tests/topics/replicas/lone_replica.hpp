@@ -49,7 +49,7 @@ public:
             manager_.confirm(now, manager_.collect(now, SIZE_MAX).size());
             journal_.for_each_appender([this](journaling::Appender& appender, const JournalLink& /*link*/) {
                 appender.write(now, 1);
-                appender.sync();
+                appender.sync_if_due();
             });
             journal_.close_ended(1);
             journal_.run_jobs();
