@@ -191,7 +191,7 @@ std::string records_of(std::span<const std::byte> rest) {
 std::string words_of(std::span<const std::byte> bytes) {
     std::ostringstream out;
     for (std::size_t index = 0; index < bytes.size() / 8; ++index) {
-        out << (index == 0 ? " words=" : ",") << topics::word_in(bytes, index);
+        out << (index == 0 ? " words=" : ",") << bowline::topics::word_in(bytes, index);
     }
     return out.str();
 }
@@ -243,9 +243,9 @@ std::string listed_subscriber_of(const topics::Frame& frame) {
 }
 
 std::string replica_status_of(const topics::Frame& frame) {
-    using topics::replicas::Status;
+    using bowline::topics::replicas::Status;
     const Status status = Status::of(frame);
-    EXPECT_TRUE(std::ranges::equal(view_of(topics::FrameWords(status.words()).bytes()), frame.bytes));
+    EXPECT_TRUE(std::ranges::equal(view_of(bowline::topics::FrameWords(status.words()).bytes()), frame.bytes));
     const std::vector<std::pair<std::uint64_t, const char*>> flags = {{Status::kLeads, " leads"},
                                                                       {Status::kIsInEpoch, " in_epoch"},
                                                                       {Status::kHearsLeader, " hears_leader"},
@@ -258,7 +258,7 @@ std::string replica_status_of(const topics::Frame& frame) {
     for (const auto& [flag, name] : flags) {
         out << (status.has(flag) ? name : "");
     }
-    out << " of_orders=" << (frame.a == topics::replicas::hash_of("orders")) << " epoch=" << status.epoch
+    out << " of_orders=" << (frame.a == bowline::topics::replicas::hash_of("orders")) << " epoch=" << status.epoch
         << " copy=" << status.copy << " version=" << status.version << " number=" << status.number
         << " round=" << status.round << " settings=" << status.settings << " log=" << status.log_epoch << '/'
         << status.log_end;
@@ -267,16 +267,16 @@ std::string replica_status_of(const topics::Frame& frame) {
 
 std::string replica_state_of(const topics::Frame& frame) {
     constexpr std::size_t kSerialAndSizeBytes = 16;
-    if (topics::word_in(frame.bytes, 1) + kSerialAndSizeBytes != frame.bytes.size()) {
+    if (bowline::topics::word_in(frame.bytes, 1) + kSerialAndSizeBytes != frame.bytes.size()) {
         return words_of(frame.bytes);  // only a piece
     }
-    topics::replicas::WordReader in(frame.bytes.subspan(kSerialAndSizeBytes));
+    bowline::topics::replicas::WordReader in(frame.bytes.subspan(kSerialAndSizeBytes));
     std::ostringstream out;
     out << words_of(frame.bytes.first(kSerialAndSizeBytes));
-    for (const topics::replicas::Epoch& epoch : in.epochs()) {
+    for (const bowline::topics::replicas::Epoch& epoch : in.epochs()) {
         out << " epoch=" << epoch.epoch << '/' << epoch.first;
     }
-    const auto summary = topics::replicas::Summary::read(in);
+    const auto summary = bowline::topics::replicas::Summary::read(in);
     const auto gateway = summary.latest("gateway");
     out << " covers=" << summary.number() << " has_forgotten=" << summary.has_forgotten()
         << " history=" << summary.history() << " gateway=" << gateway.run << '/' << gateway.number << '/' << gateway.at;
