@@ -9,6 +9,7 @@
 
 #include "bowline/config.hpp"
 #include "bowline/result.hpp"
+#include "control/log.hpp"
 #include "engine/threads/alarm.hpp"
 #include "engine/threads/clock.hpp"
 #include "journal/posix_disk.hpp"
