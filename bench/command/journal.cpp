@@ -38,6 +38,27 @@ constexpr JournalCase kJournalCases[] = {
     {"journal replay 1KiB, within the node", "reading the files", "/s", "replay-own", 1024},
 };
 
+struct DurableCase {
+    const char* name;
+    const char* against;
+    const char* kind;
+};
+constexpr DurableCase kDurableCases[] = {
+    {"round trip with journals", "without journals", "trip"},
+    {"commit in memory", "the same hops as unicast", "commit"},
+    {"synced commit", "the same hops as unicast", "commit-synced"},
+};
+
+struct DurableFigure {
+    const char* name;
+    const char* key;
+    const char* unit;
+};
+constexpr DurableFigure kDurableFigures[] = {
+    {"p50", "p50", "ns"},   {"p99", "p99", "ns"}, {"p99.9", "p99.9", "ns"}, {"background CPU time", "background", "ns"},
+    {"rate", "rate", "/s"},
+};
+
 struct RestartFigure {
     const char* name;
     const char* key;
@@ -63,12 +84,11 @@ Result<Json> sample_journal(const JournalBench& bench, const char* kind, const s
     return figures.is_object() ? Result<Json>(std::move(figures)) : system_error(bench.program + " printed no figures");
 }
 
-Result<Json> measure_journal_case(const JournalBench& bench, const JournalCase& one) {
+Result<Json> sample_pairs(const JournalBench& bench, const char* kind, std::uint64_t size) {
     const std::string folder = bench.folder + "/sample";
     Json pairs = Json::array();
     while (pairs.size() < bench.pairs) {
-        Result<Json> pair =
-            sample_journal(bench, one.kind, folder, one.size, static_cast<std::uint64_t>(bench.time_ms));
+        Result<Json> pair = sample_journal(bench, kind, folder, size, static_cast<std::uint64_t>(bench.time_ms));
         std::error_code ignored;
         std::filesystem::remove_all(folder, ignored);
         if (!pair) {
@@ -76,7 +96,36 @@ Result<Json> measure_journal_case(const JournalBench& bench, const JournalCase& 
         }
         pairs.push_back(*std::move(pair));
     }
-    return journal_case(one.name, one.against, one.unit, pairs);
+    return pairs;
+}
+
+Result<Json> measure_journal_case(const JournalBench& bench, const JournalCase& one) {
+    const Result<Json> pairs = sample_pairs(bench, one.kind, one.size);
+    return pairs ? Result<Json>(journal_case(one.name, one.against, one.unit, *pairs)) : pairs;
+}
+
+/// Each of `samples` has several figures for each side, and each figure becomes a case.
+void add_durable_cases(const DurableCase& one, const Json& samples, Json& cases) {
+    const auto pairs_of = [&](const char* key, bool adds_syncs) {
+        Json pairs = Json::array();
+        for (const Json& sample : samples) {
+            const Json raw = sample.value("raw", Json::object());
+            pairs.push_back({{"engine", sample.value("engine", Json::object()).value(key, 0.0)},
+                             {"raw", raw.value(key, 0.0) + (adds_syncs ? raw.value("bare_syncs", 0.0) : 0.0)}});
+        }
+        return pairs;
+    };
+    const Json raw = samples.front().value("raw", Json::object());
+    for (const DurableFigure& figure : kDurableFigures) {
+        if (raw.contains(figure.key)) {
+            cases.push_back(journal_case(fmt::format("{}, {}", one.name, figure.name), one.against, figure.unit,
+                                         pairs_of(figure.key, false)));
+        }
+    }
+    if (raw.value("bare_syncs", 0.0) > 0) {
+        cases.push_back(journal_case(fmt::format("{}, p50 beside the disk", one.name),
+                                     "those hops and three bare syncs at once", "ns", pairs_of("p50", true)));
+    }
 }
 
 /// Each sample starts on what the one before has left, adds to it and dies.
@@ -165,6 +214,20 @@ std::string journal_line(const Json& of_case) {
                        ratio.is_null() ? ""
                                        : fmt::format("; {:.2f} x ({:.2f} to {:.2f})", median(ratio),
                                                      ratio.at("min").get<double>(), ratio.at("max").get<double>()));
+}
+
+Json measure_durable(const JournalBench& bench, std::vector<std::string>& warnings) {
+    Json cases = Json::array();
+    for (const DurableCase& one : kDurableCases) {
+        if (const Result<Json> samples = sample_pairs(bench, one.kind, 64)) {
+            add_durable_cases(one, *samples, cases);
+        } else if (stop_requested()) {
+            return nullptr;
+        } else {
+            warnings.push_back(fmt::format("left out: {}: {}", one.name, samples.error().message));
+        }
+    }
+    return cases.empty() ? Json() : Json{{"file_system", file_system_of(bench.folder)}, {"cases", std::move(cases)}};
 }
 
 Json measure_journal(const JournalBench& bench, std::vector<std::string>& warnings) {

@@ -23,7 +23,10 @@ struct JournalBench {
 /// is left out with a warning. Ends early on a stop request.
 [[nodiscard]] nlohmann::ordered_json measure_journal(const JournalBench& bench, std::vector<std::string>& warnings);
 
-/// One of its `cases`. Each of `pairs` has the figures `engine` and `raw`, in `unit`: "/s", "ns" or "bytes".
+/// Likewise `durable` of report.json, which has the same form: a journaled round trip and commits.
+[[nodiscard]] nlohmann::ordered_json measure_durable(const JournalBench& bench, std::vector<std::string>& warnings);
+
+/// One of their `cases`. Each of `pairs` has the figures `engine` and `raw`, in `unit`: "/s", "ns" or "bytes".
 [[nodiscard]] nlohmann::ordered_json journal_case(const std::string& name, const std::string& against, const char* unit,
                                                   const nlohmann::ordered_json& pairs);
 /// A case's `engine` or `raw`, for people.

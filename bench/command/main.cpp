@@ -176,22 +176,22 @@ Json measure_scale(const BenchPrograms& programs, const BenchSetup& setup, bool 
     return scale.is_object() ? scale : Json();
 }
 
-/// On failure, adds a warning and returns null.
-Json measure_disk(const BenchOptions& options, const BenchPrograms& programs, const BenchSetup& setup,
-                  std::vector<std::string>& warnings) {
+/// `measure` is measure_journal() or measure_durable(). On failure, adds a warning and returns null.
+Json measure_disk(decltype(measure_journal)& measure, const BenchOptions& options, const BenchPrograms& programs,
+                  const BenchSetup& setup, std::vector<std::string>& warnings) {
     const TemporaryFolder folder("bowline-bench", options.journal_folder);
     if (programs.journal.empty() || folder.path().empty()) {
         warnings.emplace_back(programs.journal.empty() ? "left out: journal: the program 'journal-bench' was not found"
                                                        : "left out: journal: cannot create a directory for it");
         return nullptr;
     }
-    return measure_journal({.program = programs.journal,
-                            .folder = folder.path(),
-                            .cpus = {setup.cpus[0], setup.cpus[1]},
-                            .pairs = options.pairs,
-                            .time_ms = setup.time_ms,
-                            .quick = options.quick},
-                           warnings);
+    return measure({.program = programs.journal,
+                    .folder = folder.path(),
+                    .cpus = {setup.cpus[0], setup.cpus[1]},
+                    .pairs = options.pairs,
+                    .time_ms = setup.time_ms,
+                    .quick = options.quick},
+                   warnings);
 }
 
 /// Measures the cold start and the comparison, as far as they are wanted, and adds their cases to `series`.
@@ -240,8 +240,8 @@ Result<void> print_and_write(const Json& report, const BenchOptions& options) {
     for (const Json* result : all_results(report)) {
         fmt::print("{}\n", case_line(*result));
     }
-    if (const Json& journal = report.at("journal"); journal.is_object()) {
-        for (const Json& one : journal.at("cases")) {
+    for (const char* const part : {"journal", "durable"}) {
+        for (const Json& one : report.at(part).is_object() ? report.at(part).at("cases") : Json::array()) {
             fmt::print("{}\n", journal_line(one));
         }
     }
@@ -302,12 +302,15 @@ Result<void> measure(const BenchOptions& options, const BenchPrograms& programs,
         context.scale = measure_scale(programs, setup, options.quick, context.warnings);
     }
     if (options.wants_journal()) {
-        context.journal = measure_disk(options, programs, setup, context.warnings);
+        context.journal = measure_disk(measure_journal, options, programs, setup, context.warnings);
+    }
+    if (options.wants_durable()) {
+        context.durable = measure_disk(measure_durable, options, programs, setup, context.warnings);
     }
     if (stop_requested()) {
         return system_error("interrupted before the end of the measurement");
     }
-    if (series.empty() && context.journal.is_null()) {
+    if (series.empty() && context.journal.is_null() && context.durable.is_null()) {
         return system_error("nothing to measure; " + context.warnings.back());
     }
     context.seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
@@ -333,11 +336,12 @@ Result<void> check_only(const BenchOptions& options) {
                                    Medium::veth, Medium::af_xdp, Medium::bridge};
     for (const std::string& name : options.only) {
         const std::string word = protocol::lower_case(name);
-        if (word != "journal" && word != "cold-start" && word != "comparison" &&
+        if (word != "journal" && word != "durable" && word != "cold-start" && word != "comparison" &&
             std::ranges::none_of(kMedia, [&](Medium medium) { return word == name_of(medium); })) {
-            return usage_error(fmt::format(
-                "--only '{}': must be host, udp, memif, veth, af_xdp, bridge, journal, cold-start or comparison",
-                name));
+            return usage_error(
+                fmt::format("--only '{}': must be host, udp, memif, veth, af_xdp, bridge, journal, durable, cold-start "
+                            "or comparison",
+                            name));
         }
     }
     if (!options.journal_folder.empty() && TemporaryFolder("bowline-bench", options.journal_folder).path().empty()) {

@@ -33,8 +33,8 @@ void bind_bench(Command& command, BenchOptions& options) {
         .type_name("FOLDER");
     command
         .add_option("--only", options.only,
-                    "measure only these: host, udp, memif, veth (af_packet), af_xdp, bridge, journal, cold-start, "
-                    "comparison")
+                    "measure only these: host, udp, memif, veth (af_packet), af_xdp, bridge, journal, durable, "
+                    "cold-start, comparison")
         .delimiter(',')
         .type_name("MEDIUM,...");
     command
@@ -55,7 +55,8 @@ void bind_bench(Command& command, BenchOptions& options) {
         "file writes and reads, which needs 13 GiB of disk space, or about 1 GiB with --quick. The two CPUs that it\n"
         "uses should be otherwise idle.\n\n"
         "Without --quick, it also measures latency from a cold start: at a fixed rate, from the first message on, for\n"
-        "unicast and topics. `--only cold-start` measures only that, in about 3 minutes.\n\n"
+        "unicast and topics. `--only cold-start` measures only that, in about 3 minutes. Likewise, `--only durable`\n"
+        "measures a round trip with journals and the commits of a replicated topic, in about one.\n\n"
         "Between two hosts, each with its device, address and peer:\n"
         "  bowline bench --responder --device pci:0000:3b:00.0 --address 10.0.0.2/24 --peer a=10.0.0.1\n"
         "  bowline bench             --device pci:0000:3b:00.0 --address 10.0.0.1/24 --peer b=10.0.0.2\n\n"

@@ -51,6 +51,9 @@ struct BenchOptions {
     [[nodiscard]] bool wants_journal() const {
         return only.empty() ? !memif_only && !between_hosts() : names("journal");
     }
+    [[nodiscard]] bool wants_durable() const {
+        return only.empty() ? !quick && !memif_only && !between_hosts() : names("durable");
+    }
     [[nodiscard]] bool wants_dpdk() const {
         return uses(Medium::memif) || wants(Medium::veth) || wants(Medium::af_xdp) || wants(Medium::bridge);
     }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <utility>
 
 #include <fmt/format.h>
 
@@ -227,21 +228,27 @@ std::string side_by_side_tables(const Json& results) {
 }
 
 std::string journal_section(const Json& report) {
-    const Json journal = report.value("journal", Json());
-    if (!journal.is_object()) {
-        return "";
+    constexpr std::pair<const char*, const char*> kParts[] = {{"journal", "Journal"},
+                                                              {"durable", "Round trips with journals, and commits"}};
+    std::string html;
+    for (const auto& [key, title] : kParts) {
+        const Json part = report.value(key, Json());  // reports of earlier releases lack them
+        if (!part.is_object()) {
+            continue;
+        }
+        html += fmt::format(
+                    "<h2>{}</h2><p>On {}. Rates are messages that have been synced, or read by a subscriber on "
+                    "the same machine. Times are the medians of the samples.</p><table>",
+                    title, text_of(part.at("file_system"))) +
+                head({"Bowline", "against", "", "ratio", "pairs"});
+        for (const Json& one : part.at("cases")) {
+            html += fmt::format("<tr><td>{}</td>", text_of(one.at("name"))) + cell(journal_figure(one, "engine")) +
+                    cell(text_of(one.at("against"))) + cell(journal_figure(one, "raw")) + ratio_cell(one.at("ratio")) +
+                    cell(std::to_string(one.at("pairs").size())) + "</tr>";
+        }
+        html += "</table>\n";
     }
-    std::string rows;
-    for (const Json& one : journal.at("cases")) {
-        rows += fmt::format("<tr><td>{}</td>", text_of(one.at("name"))) + cell(journal_figure(one, "engine")) +
-                cell(text_of(one.at("against"))) + cell(journal_figure(one, "raw")) + ratio_cell(one.at("ratio")) +
-                cell(std::to_string(one.at("pairs").size())) + "</tr>";
-    }
-    return fmt::format(
-               "<h2>Journal</h2><p>On {}. Rates are messages that have been synced, or read by a subscriber on "
-               "the same machine. Times are medians.</p><table>",
-               text_of(journal.at("file_system"))) +
-           head({"Bowline", "against", "", "ratio", "pairs"}) + rows + "</table>\n";
+    return html;
 }
 
 std::string scale_table(const Json& report) {

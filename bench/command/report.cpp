@@ -120,10 +120,11 @@ Json bench_report(const std::vector<BenchSeries>& series, const BenchContext& co
     report["core_distance"] = core_distances(series);
     report["scale"] = context.scale;
     report["journal"] = context.journal;
+    report["durable"] = context.durable;
     report["cold_start"] = side_by_side_report(series, BenchCase::Suite::cold_start, context.cold_start_ms);
     report["comparison"] = side_by_side_report(series, BenchCase::Suite::comparison, context.sample_ms);
     // These may be moved into another report, so each says for itself where it is from.
-    for (const char* part : {"journal", "cold_start", "comparison"}) {
+    for (const char* part : {"journal", "durable", "cold_start", "comparison"}) {
         for (const char* key : {"when", "machine", "build"}) {
             if (report.at(part).is_object()) {
                 report[part][key] = Json(report.at(key));

@@ -21,6 +21,7 @@ struct BenchContext {
     std::vector<std::string> warnings;
     nlohmann::ordered_json scale;    ///< output of bench/scale; null: not measured
     nlohmann::ordered_json journal;  ///< from measure_journal(); null: not measured
+    nlohmann::ordered_json durable;  ///< likewise from measure_durable()
 };
 
 /// Builds report.json. Its keys are stable: they may be added but never removed.

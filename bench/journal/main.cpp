@@ -1,5 +1,6 @@
 // One sample of the journal for `bowline bench`, through the public API, with that of the bare disk. Prints JSON.
 // Usage: journal-bench rate|sync|replay|replay-own FOLDER CPU CPU MESSAGE_BYTES MILLISECONDS
+//        journal-bench trip|commit|commit-synced FOLDER CPU CPU MESSAGE_BYTES MILLISECONDS
 //        journal-bench crash FOLDER CPU CPU BYTES_TO_ADD SEGMENT_BYTES
 //        journal-bench read FOLDER CPU CPU MESSAGE_BYTES MESSAGES
 // The application has the first CPU, and the journal's threads or the bare calls have the second.
@@ -22,6 +23,7 @@
 #include <vector>
 
 #include "bench/journal/bare_disk.hpp"
+#include "bench/journal/durable.hpp"
 #include "bowline/config.hpp"
 #include "bowline/engine.hpp"
 #include "bowline/journal.hpp"
@@ -119,6 +121,7 @@ public:
         }
     }
     void await_sync() {
+        topic.request_sync();
         for (poll(); topic.status().synced < sent; poll()) {
             engine.wait_for(milliseconds(100));
         }
@@ -408,6 +411,10 @@ bool run(const std::vector<std::string>& words) {
         measure_sync(task);
     } else if (words[0] == "replay" || words[0] == "replay-own") {
         measure_replay(task, words[0] == "replay-own");
+    } else if (words[0] == "trip") {
+        measure_journaled_trip({task.folder, task.cpus, task.size, task.time});
+    } else if (words[0] == "commit" || words[0] == "commit-synced") {
+        measure_commit({task.folder, task.cpus, task.size, task.time}, words[0] != "commit");
     } else {
         return false;
     }

@@ -1,5 +1,5 @@
 journal_bench = executable('journal-bench',
-  files('main.cpp'),
+  files('durable.cpp', 'main.cpp'),
   dependencies: [engine_dep, threads],
   include_directories: bench_include,
   override_options: hot + ['unity=off'],

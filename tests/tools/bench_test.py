@@ -175,6 +175,20 @@ class JournalTest(unittest.TestCase):
             self.assertIn(case["name"], page)
             self.assertIn(case["name"], done.stdout)
 
+    def test_only_durable_messages(self):
+        with tempfile.TemporaryDirectory() as output:
+            done = bench("--only", "durable", "--pairs", "1", "--time", "10ms", "--output", output)
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            report, page = report_in(output)
+        self.assertIsNone(report["journal"])
+        cases = {case["name"]: case for case in report["durable"]["cases"]}
+        for name in ("round trip with journals, p50", "commit in memory, p99", "commit in memory, rate",
+                     "synced commit, p50 beside the disk"):
+            self.assertIn(name, cases, report["warnings"])
+            self.assertGreater(cases[name]["ratio"]["median"], 0)
+            self.assertIn(name, page)
+            self.assertIn(name, done.stdout)
+
 
 def peer_program(name):
     return os.path.join(os.path.dirname(BOWLINE), "..", "bench", "peers", f"peer-{name}")

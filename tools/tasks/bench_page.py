@@ -1,12 +1,19 @@
 """Makes the tables of PERFORMANCE.md and of the README from one report of `bowline bench`."""
 
+import statistics
 from typing import Optional
 
 import bench_side_by_side
-from bench_figures import Figure, Json, Row, journal_figures, journal_text, rows, topic_row, two_digits
+from bench_figures import Figure, Json, Row, journal_figures, journal_text, rows, scaled, topic_row, two_digits
 from bench_side_by_side import NONE, headline_contestants
 
 HEADLINE_MEDIA = {"host": "shared memory", "udp": "UDP sockets"}
+DURABLE_ROWS = (
+    ("A topic's round trip", "round trip with journals", "raw"),
+    ("The same with a journal at both ends", "round trip with journals", "engine"),
+    ("A commit on three replicas, in memory", "commit in memory", "engine"),
+    ("The same, synced to disk", "synced commit", "engine"),
+)
 CORES = {  # the classes of bench/command/core_distance.hpp
     "adjacent": "adjacent cores",
     "near": "cores that share a cache",
@@ -51,12 +58,13 @@ def origin(part: Json, described: Optional[Json] = None) -> str:
     return f"on {part['when'].split()[0]} on {where}."
 
 
-def journal_lines(report: Json) -> list[str]:
-    journal = report.get("journal")
+def journal_lines(report: Json, key: str, title: str) -> list[str]:
+    journal = report.get(key)
     if not journal:
         return []
-    lines = ["", "### The journal", "",
-             f"The journal, on {journal['file_system']}, was measured {origin(journal, report)}", "",
+    lines = ["", f"### {title}", "",
+             f"{title}, on {journal['file_system']}, {'was' if key == 'journal' else 'were'} measured "
+             + origin(journal, report), "",
              "| case | pairs | Bowline | against | ratio |", "|---|---|---|---|---|"]
     for case in journal["cases"]:
         *figures, ratio = journal_figures(case)
@@ -96,7 +104,21 @@ def table(report: Json) -> str:
     shown = {row.case["name"] for row in found}
     if left_out := [case["name"] for case in report["results"] if case["name"] not in shown]:
         lines += ["", f"Too noisy to show: {'; '.join(left_out)}."]
-    return "\n".join(lines + side_by_side_lines(report) + journal_lines(report)) + "\n"
+    lines += side_by_side_lines(report) + journal_lines(report, "journal", "The journal")
+    return "\n".join(lines + journal_lines(report, "durable", "Durable messages")) + "\n"
+
+
+def durable_headline(report: Json) -> list[str]:
+    """The README's second table. Like a cold start, it shows medians however far apart the samples are."""
+    durable = report.get("durable")
+    if not durable:
+        return []
+    pairs = {case["name"]: case["pairs"] for case in durable["cases"]}
+    lines = [bench_side_by_side.row(title, *(
+        scaled(statistics.median(pair[side] for pair in pairs[f"{name}, {figure}"]), ("ns", "µs", "ms", "s"))
+        for figure in ("p50", "p99"))) for title, name, side in DURABLE_ROWS if f"{name}, p50" in pairs]
+    return ["", "With a journal or replicas, on shared memory and at a fixed rate:",
+            *bench_side_by_side.head("Case", "Median", "p99"), *lines]
 
 
 def headline(report: Json) -> str:
@@ -116,4 +138,5 @@ def headline(report: Json) -> str:
     if not lines:
         raise SystemExit("the report has no comparison of 64-byte round trips: measure again, with --compare")
     head = bench_side_by_side.head("Transport", "Sent with", "Median round trip", "p99", "Messages per second")
-    return "\n".join([f"64-byte messages between warm processes, on {machine(comparison)}:", *head, *lines]) + "\n"
+    return "\n".join([f"64-byte messages between warm processes, on {machine(comparison)}:", *head, *lines,
+                      *durable_headline(report)]) + "\n"

@@ -10,6 +10,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/deps_upstream.sh"
 # libdpdk-dev pulls in every device driver (memif, af_packet, af_xdp, tap, ring, null, pcap, …) and the mempool drivers.
 # Without dpkg-dev, meson installs into lib64, where neither the loader nor CMake looks on Debian.
 deps_to_compile_tests="libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev libasio-dev valgrind"
+deps_of_transports="libacl1-dev libenet-dev libfabric-dev libiceoryx-posh-dev libucx-dev libzmq3-dev"
 declare -gA deps=(
     [build]="g++ meson ninja-build pkg-config python3 libdpdk-dev libtbb-dev libtomlplusplus-dev libcli11-dev
              libspdlog-dev libfmt-dev nlohmann-json3-dev libcurl4-openssl-dev libssl-dev libipsec-mb-dev
@@ -26,7 +27,8 @@ declare -gA deps=(
     [lint]="$deps_to_compile_tests git shellcheck flake8 mypy
             clang-14 clang-format-14 clang-tidy-14 libclang-14-dev llvm-14-dev"
     [docs]="python3 doxygen"
-    [bench]="libacl1-dev libenet-dev libfabric-dev libiceoryx-posh-dev libucx-dev libzmq3-dev"
+    [transports]="$deps_of_transports"
+    [bench]="$deps_of_transports default-jdk-headless maven"
 )
 
 # Prints debian-12, debian-13, debian-like (a derivative, or another release) or other. Tests set BOWLINE_DEPS_ROOT.

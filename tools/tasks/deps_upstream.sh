@@ -85,6 +85,8 @@ declare -gA upstream=(
     [libiceoryx-posh-dev]="library libiceoryx_posh.so - iceoryx 2"
     [libucx-dev]="pkg-config ucx - UCX"
     [libzmq3-dev]="pkg-config libzmq - ZeroMQ"
+    [default-jdk-headless]="command javac - a Java Development Kit"
+    [maven]="command mvn - Apache Maven"
 )
 
 # upstream_at_least TEXT LEAST: whether the first version number in TEXT is LEAST or higher.

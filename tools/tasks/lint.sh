@@ -117,7 +117,7 @@ passed=0
 failed=()
 left_out=()
 # The checks run side by side, since most of them use one core.
-[[ " ${checks[*]} " != *' tidy '* ]] || ! command -v clang-tidy-14 >/dev/null || ensure_deps bench
+[[ " ${checks[*]} " != *' tidy '* ]] || ! command -v clang-tidy-14 >/dev/null || ensure_deps transports
 outputs=$(mktemp -d)
 trap 'end_jobs; rm -r "$outputs"' EXIT
 trap 'exit 130' INT
