@@ -60,6 +60,14 @@ public:
     /// The same for as many records as fit. It takes none if they reach the end of a segment. The copies that both
     /// functions make are well-formed, whatever the writer does meanwhile.
     [[nodiscard]] protocol::topics::RunSize take_run(std::span<std::byte> out);
+    /// For the thread that writes the log: the next record, which stays in place until that thread writes again.
+    /// nullptr if there is none, or if only pack() can go on.
+    [[nodiscard]] const std::byte* peek();
+    /// Passes the record that peek() has returned.
+    void skip(std::size_t record_bytes) {
+        position_ += record_bytes;
+        told_ = ++number_;
+    }
     /// The log holds something that no writer writes. The cursor stays where it is.
     [[nodiscard]] bool is_broken() const { return state_ == State::broken; }
     /// Its next message is only in a journal that it cannot reach. It stays where it is.
@@ -155,6 +163,17 @@ inline bool TopicCursor::has_more() const {
     const RacingReads racing;
     __builtin_prefetch(log_.ring(position_) + 64);  // so that the two lines of a short record travel together
     return load_word(log_.ring(position_)).value != 0 || !log_.has_kept(position_);
+}
+
+inline const std::byte* TopicCursor::peek() {
+    if (state_ != State::reading || piece_at_ != 0 || !log_.has_kept(position_)) [[unlikely]] {
+        return nullptr;
+    }
+    if (load_word(log_.ring(position_)).value == RecordWord::kNextSegment) [[unlikely]] {
+        position_ += left_in_segment();
+    }
+    const std::byte* const record = log_.ring(position_);
+    return load_word(record).is_record() ? record : nullptr;
 }
 
 inline RecordWord TopicCursor::take_lone(std::span<std::byte> out) {

@@ -46,14 +46,19 @@ struct Submission {
     std::uint64_t run = 0;     ///< tells the submitter's processes apart
     std::string_view name;     ///< in the record
 };
-[[nodiscard]] inline std::optional<Submission> submission_of(const std::byte* record) {
+/// Where a record has that, or nullptr.
+[[nodiscard]] inline const std::byte* submission_in(const std::byte* record) {
     const RecordWord word = word_of(record);
-    if (word.submission_bytes() == 0) {
+    return word.submission_bytes() != 0 ? record + word.message_offset() + word.length() + RecordWord::kStampBytes
+                                        : nullptr;
+}
+[[nodiscard]] inline std::optional<Submission> submission_of(const std::byte* record) {
+    const std::byte* const at = submission_in(record);
+    if (at == nullptr) {
         return std::nullopt;
     }
-    const std::byte* const at = record + word.message_offset() + word.length() + RecordWord::kStampBytes;
     const std::string_view padded(static_cast<const char*>(static_cast<const void*>(at + Submission::kNameOffset)),
-                                  word.submission_bytes() - Submission::kNameOffset);
+                                  word_of(record).submission_bytes() - Submission::kNameOffset);
     return Submission{wire::load_le64(at), wire::load_le64(at + 8), padded.substr(0, padded.find('\0'))};
 }
 

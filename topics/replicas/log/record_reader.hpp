@@ -11,10 +11,11 @@
 
 namespace bowline::topics::replicas {
 
-/// Turns what a cursor packs into single records, each once and in order. The cursor is a peer's, or its own.
+/// Gives single records, each once and in order, from a peer's frames or from a log that this thread writes. It reads
+/// such a log in place, and has its cursor pack only what comes from the files, and the first records after a search.
 class RecordReader {
 public:
-    RecordReader() = default;
+    RecordReader() { items_.reserve(4); }
     RecordReader(const RecordReader&) = delete;
     RecordReader& operator=(const RecordReader&) = delete;
     ~RecordReader() = default;
@@ -25,6 +26,7 @@ public:
             cursor_->end_replay();
         }
         cursor_.reset();
+        in_place_ = nullptr;
         feed_.next = first;
         feed_.parts.bytes.clear();
         clear();
@@ -41,14 +43,24 @@ public:
                                                                   : feed_.take_part(frame, items_, assembled_);
     }
 
-    /// Whether there is a record or a gap.
-    [[nodiscard]] bool has_next() { return first_ != items_.size() || refill(); }
-    [[nodiscard]] std::uint64_t number() const { return items_[first_].number; }
+    /// Whether there is a record or a gap. The four that follow need that, and that its log has not been written since.
+    [[nodiscard]] bool has_next() {
+        return first_ != items_.size() || (cursor_ && (in_place_ = cursor_->peek()) != nullptr) || refill();
+    }
+    [[nodiscard]] std::uint64_t number() const {
+        return in_place_ != nullptr ? cursor_->number() : items_[first_].number;
+    }
     /// nullptr at a gap.
-    [[nodiscard]] const std::byte* record() const { return items_[first_].bytes; }
+    [[nodiscard]] const std::byte* record() const { return in_place_ != nullptr ? in_place_ : items_[first_].bytes; }
     [[nodiscard]] std::uint64_t gap_end() const { return items_[first_].second + 1; }
     /// `bytes`: the record's size.
     void pop(std::size_t bytes) {
+        if (in_place_ != nullptr) {
+            in_place_ = nullptr;
+            cursor_->skip(bytes);
+            ++feed_.next;
+            return;
+        }
         topics::Item& run = items_[first_];
         run.bytes += bytes;
         ++run.number;
@@ -82,6 +94,7 @@ private:
     std::size_t first_ = 0;
     std::pmr::vector<topics::Feed::Bytes> assembled_;
     std::optional<dataplane::topics::TopicCursor> cursor_;
+    const std::byte* in_place_ = nullptr;  ///< the cursor's next record
     std::vector<std::byte> copies_;
 };
 

@@ -51,11 +51,12 @@ public:
         }
         number_ = number;
         may_have_keys_ = may_have_keys_ || protocol::topics::word_of(record).is_keyed();
-        if (const auto submission = protocol::topics::submission_of(record)) {
-            if (recent_ == nullptr || recent_->run != submission->run) [[unlikely]] {
-                recent_ = &entry_of(submission->name);
+        if (const std::byte* const submission = protocol::topics::submission_in(record)) {
+            const std::uint64_t run = protocol::wire::load_le64(submission + 8);
+            if (recent_ == nullptr || recent_->run != run) [[unlikely]] {
+                recent_ = &entry_of(protocol::topics::submission_of(record)->name);
             }
-            *recent_ = {submission->run, submission->number, number};
+            *recent_ = {run, protocol::wire::load_le64(submission), number};
         }
     }
     /// The messages before `end` cannot be read. Any submitter may have had one among them.
