@@ -349,6 +349,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r39_last_replica_leaves,  ///< the last replica stops before a subscriber has moved over to it
     r39_no_leader_untold,     ///< subscribers and submitters wait for a leader in silence
     r39_deposed_untold,       ///< a replaced leader lets subscribers and submitters believe that it leads
+    r39_mark_always_waits,    ///< a follower's subscribers get each message a millisecond late
     r39_plain_mixed_in,       ///< a subscriber of a replicated topic reads an ordinary one of that name
     // R40: liveness
     r40_deaf_claims,        ///< TigerBeetle 476: a replica that hears nobody replaces a healthy leader

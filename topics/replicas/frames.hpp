@@ -38,6 +38,7 @@ struct Status {
     static constexpr std::uint64_t kHasSubmitters = 128;
     static constexpr std::uint64_t kExcludes = 256;  ///< the sender's rules do not let the receiver be a replica
     static constexpr std::uint64_t kRepairs = 512;   ///< it answers `repair_request`
+    static constexpr std::uint64_t kHasNoSubscribers = 1024;  ///< so a follower can wait for a new commit mark
     static constexpr std::size_t kWords = 8;
 
     std::uint64_t epoch = 0;  ///< the latest that the sender knows
@@ -70,10 +71,10 @@ struct Status {
         const auto word = [&frame](std::size_t index) { return topics::word_in(frame.bytes, index); };
         return {frame.b, word(0), word(1), word(2), word(3), word(4), word(5), word(6), word(7)};
     }
-    /// Whether the receiver has to hear of the difference before the next heartbeat.
-    [[nodiscard]] bool is_news_after(const Status& sent) const {
-        return std::tie(epoch, flags, copy, version, number, round) !=
-               std::tie(sent.epoch, sent.flags, sent.copy, sent.version, sent.number, sent.round);
+    /// The receiver has to hear of such a difference before the next heartbeat, and of one in `number`.
+    [[nodiscard]] bool has_state_of(const Status& other) const {
+        return std::tie(epoch, flags, copy, version, round) ==
+               std::tie(other.epoch, other.flags, other.copy, other.version, other.round);
     }
 };
 

@@ -24,9 +24,9 @@ public:
     [[nodiscard]] const ReplicaSettings& settings() const { return settings_; }
     [[nodiscard]] ReplicaLog& log() { return log_; }
     [[nodiscard]] const ReplicaLog& log() const { return log_; }
-    [[nodiscard]] const std::string& name() const { return name_; }
+    [[nodiscard]] const std::string& name() const { return member_.name; }
     [[nodiscard]] std::uint64_t key() const { return key_; }
-    [[nodiscard]] Member member() const { return {name_, log_.copy()}; }
+    [[nodiscard]] const Member& member() const { return member_; }
     /// The latest that it knows. It acknowledges no other.
     [[nodiscard]] std::uint64_t epoch() const { return epoch_; }
     [[nodiscard]] std::uint64_t commit() const { return commit_; }
@@ -40,8 +40,8 @@ public:
     [[nodiscard]] bool has_caught_up() const { return has_caught_up_; }
     [[nodiscard]] bool may_be_replica(const std::string& name) const {
         return node_.guard.rules().may_publish(name, settings_.topic) ||
-               protocol::mutated(name == name_ ? protocol::Mutant::r29_forbidden_leads
-                                               : protocol::Mutant::r29_replica_unchecked);
+               protocol::mutated(name == member_.name ? protocol::Mutant::r29_forbidden_leads
+                                                      : protocol::Mutant::r29_replica_unchecked);
     }
 
     void enter_epoch(std::uint64_t epoch) {
@@ -50,7 +50,7 @@ public:
     }
     void raise_commit(std::uint64_t number) { commit_ = std::max(commit_, number); }
     void set_leads(bool leads) { leads_ = leads; }
-    void on_rules() { is_permitted_ = may_be_replica(name_); }
+    void on_rules() { is_permitted_ = may_be_replica(name()); }
     void on_caught_up() {
         has_caught_up_ = true;
         log_.clear_touched();
@@ -65,6 +65,8 @@ public:
     [[nodiscard]] Duration interval() const { return failover_after() / 4; }
     /// What a replica that answers may need for its disk, or for the record store.
     [[nodiscard]] Duration patience() const { return failover_after() * 4; }
+    /// For which work that no message waits for may be put off.
+    [[nodiscard]] Duration slack() const { return std::min(interval(), Duration::ms(1)); }
     /// Returns how much more time has passed than a heartbeat allows.
     Duration advance_time(Time now) { return now - std::exchange(now_, now) - interval(); }
     /// Moves a time of the past on by a pause of this process.
@@ -99,16 +101,16 @@ public:
 private:
     Context& node_;
     const ReplicaSettings settings_;
-    const std::string name_{node_.name_of(node_.self())};
     const std::uint64_t key_ = hash_of(settings_.topic);
     ReplicaLog log_;
+    const Member member_{std::string(node_.name_of(node_.self())), log_.copy()};
     const Time started_at_;
     Time now_ = started_at_;
     std::uint64_t epoch_ = log_.stored_epoch();
     std::uint64_t commit_ = history_of(epoch_) == log_.summary().history() ? log_.committed() : 0;
     std::uint64_t last_serial_ = 0;
     bool leads_ = false;
-    bool is_permitted_ = may_be_replica(name_);
+    bool is_permitted_ = may_be_replica(name());
     bool is_stopping_ = false;
     bool has_caught_up_ = false;
 };

@@ -32,7 +32,10 @@ struct Record {
     std::vector<std::string> replicas;
     std::vector<Member> in_sync;
 
-    [[nodiscard]] bool is_in_sync(const Member& member) const { return std::ranges::count(in_sync, member) != 0; }
+    [[nodiscard]] bool is_in_sync(const std::string& name, std::uint64_t copy) const {
+        return std::ranges::any_of(in_sync, [&](const Member& it) { return it.copy == copy && it.name == name; });
+    }
+    [[nodiscard]] bool is_in_sync(const Member& member) const { return is_in_sync(member.name, member.copy); }
     [[nodiscard]] bool is_before(const Record& other) const {
         return std::tie(epoch, version) < std::tie(other.epoch, other.version);
     }

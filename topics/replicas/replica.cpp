@@ -18,6 +18,7 @@ void Replica::on_new_stream(PeerIndex peer) {
 }
 
 void Replica::on_rules() {
+    leader_.review_soon();
     self_.on_rules();
     set_.on_rules();
     for (const Other& other : set_.others()) {
@@ -69,6 +70,10 @@ bool Replica::on_status(Time now, const Other& other, const Frame& frame) {
         std::max(status.number, status.epoch) >= protocol::topics::kNumberLimit) {
         return false;
     }
+    if (leads() && !(set_.is_heard(other) && status.has_state_of(*other.status) && other.is_in_sync(*keeper_.record())))
+        [[unlikely]] {
+        leader_.review_soon();
+    }
     if (set_.on_status(now, *other.peer, status, Status::commit_point_in(frame))) [[unlikely]] {
         repair_.try_again();
     }
@@ -92,6 +97,7 @@ bool Replica::on_status(Time now, const Other& other, const Frame& frame) {
 }
 
 void Replica::on_answer(Time now, StoreAnswer answer) {
+    leader_.review_soon();
     const RecordKeeper::News news = keeper_.on_answer(now, std::move(answer));
     if (news == RecordKeeper::News::no_record) {
         return;
@@ -182,6 +188,7 @@ void Replica::serve_repair() {
             {other.name, answers ? other.peer : std::nullopt, std::max(other.heard_at, self_.started_at())});
     }
     repair_.serve(self_.now(), sources);
+    leader_.review_soon();
 }
 
 void Replica::send_statuses() {
@@ -197,6 +204,7 @@ void Replica::send_statuses() {
                  flag(Status::kHearsLeader, follower_.hears_leader()) |
                  flag(Status::kLacksRecord, keeper_.lacks_record()) | flag(Status::kWasInSync, set_.was_in_sync()) |
                  flag(Status::kIsStopping, self_.is_stopping() || log_.has_failed() || !self_.is_permitted()) |
+                 flag(Status::kHasNoSubscribers, acknowledges && !log_.shown().has_subscribers()) |
                  flag(Status::kHasSubmitters, leader_.submissions().submitters_up() != 0),
         .copy = log_.copy(),
         .version = keeper_.record() ? keeper_.record()->version : 0,

@@ -108,13 +108,27 @@ void ReplicaSet::excuse(Duration pause) {
     }
 }
 
+bool ReplicaSet::puts_off_mark(Other& other) const {
+    if (!self_.leads() || self_.is_stopping() || !other.status ||
+        !(other.status->has(Status::kHasNoSubscribers) || protocol::mutated(protocol::Mutant::r39_mark_always_waits))) {
+        return false;
+    }
+    other.mark_due = earlier(other.mark_due, self_.now() + self_.slack());
+    if (self_.now() < other.mark_due) {
+        self_.node().serve_by(other.mark_due);
+    }
+    return self_.now() < other.mark_due;
+}
+
 void ReplicaSet::send(const Status& common, const std::string& successor, std::optional<PeerIndex> leader) {
     for (Other& other : others_) {
         Status status = common;
         status.flags |=
             (successor == other.name ? Status::kTakeOver : 0) | (other.is_permitted ? 0 : Status::kExcludes);
         const bool is_concerned = self_.leads() || leader == other.peer || status.flags != other.sent.flags;
-        if (!other.peer || !(other.owes_status || (is_concerned && status.is_news_after(other.sent))) ||
+        const bool has_news = is_concerned && (!status.has_state_of(other.sent) ||
+                                               (status.number != other.sent.number && !puts_off_mark(other)));
+        if (!other.peer || !(other.owes_status || has_news) ||
             self_.is_blocked(*other.peer, other.blocked_since)) {  // only the last one would count
             continue;
         }
@@ -123,6 +137,7 @@ void ReplicaSet::send(const Status& common, const std::string& successor, std::o
         self_.node().send(*other.peer, FrameKind::replica_status, self_.key(), status.epoch,
                           std::span(words).first(is_due ? words.size() : Status::kWords));
         other.sent = status;
+        other.mark_due = Time::never();
     }
 }
 

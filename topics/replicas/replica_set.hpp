@@ -14,6 +14,9 @@ namespace bowline::topics::replicas {
 /// Another replica.
 struct Other {
     [[nodiscard]] Member member() const { return {name, status ? status->copy : 0}; }
+    [[nodiscard]] bool is_in_sync(const Record& record) const {
+        return status && record.is_in_sync(name, status->copy);
+    }
 
     std::string name;
     std::optional<PeerIndex> peer = {};  ///< once it has said hello
@@ -23,6 +26,7 @@ struct Other {
     Time advanced_at = {};     ///< when it last had everything, or acknowledged more
     bool is_permitted = true;  ///< by this node's rules
     Status sent = {};
+    Time mark_due = Time::never();  ///< a commit mark that has been put off
     Time blocked_since = Time::never();
     bool owes_status = true;
 };
@@ -111,6 +115,9 @@ public:
     void check_invariants() const;
 
 private:
+    /// Whether a leader's new commit mark waits for later ones, because nobody reads from that follower (R39).
+    bool puts_off_mark(Other& other) const;
+
     const LocalReplica& self_;
     std::vector<std::string> names_;
     std::vector<Other> others_;

@@ -1,5 +1,9 @@
 #include "topics/replicas/replica_set.hpp"
 
+#include <cstdint>
+#include <optional>
+#include <vector>
+
 #include <gtest/gtest.h>
 
 #include "lone_replica.hpp"
@@ -30,6 +34,27 @@ TEST(ReplicaSet, AFollowerTellsOnlyItsLeaderOfProgressBetweenHeartbeats) {
     const auto sent = it.take_sent();
     ASSERT_EQ(sent.size(), 1U);
     EXPECT_EQ(sent[0].peer, LoneReplica::kC);
+}
+
+TEST(ReplicaSet, ACommitMarkWaitsOnlyForAFollowerWithoutSubscribers) {
+    LoneReplica it;
+    ReplicaSet set(it.self);
+    it.self.set_leads(true);
+    it.hear(set, LoneReplica::kB, LoneReplica::ack(2));
+    it.hear(set, LoneReplica::kC, LoneReplica::ack(2, Status::kIsInEpoch | Status::kHasNoSubscribers));
+    const auto told = [&](std::uint64_t mark) {
+        set.send(LoneReplica::ack(mark, Status::kLeads), "", std::nullopt);
+        std::vector<PeerIndex> peers;
+        for (const LoneReplica::Sent& sent : it.take_sent()) {
+            peers.push_back(sent.peer);
+        }
+        return peers;
+    };
+    EXPECT_EQ(told(0).size(), 2U);
+    EXPECT_EQ(told(1), std::vector{LoneReplica::kB});
+    EXPECT_EQ(told(2), std::vector{LoneReplica::kB});
+    it.pass(it.self.slack());
+    EXPECT_EQ(told(2), std::vector{LoneReplica::kC});
 }
 
 TEST(ReplicaSet, ReturnsThoseThatANewListLeavesOut) {

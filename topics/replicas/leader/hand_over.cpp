@@ -50,8 +50,7 @@ void HandOver::serve(bool has_submitters) {
         return;
     }
     const auto objects = [this](const Other& other) {
-        return set_.says(other, Status::kExcludes) && set_.is_available(other) &&
-               keeper_.record()->is_in_sync(other.member());
+        return set_.says(other, Status::kExcludes) && set_.is_available(other) && other.is_in_sync(*keeper_.record());
     };
     if (self_.is_stopping()) {
         ask(*best, "it is stopping");

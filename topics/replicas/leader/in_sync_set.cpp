@@ -7,16 +7,6 @@
 
 namespace bowline::topics::replicas {
 
-const Status* InSyncSet::ack_of(const Member& member) const {
-    const Other* const other = set_.named(member.name);
-    if (other == nullptr || !other->status || other->status->copy != member.copy) {
-        return nullptr;
-    }
-    const Status& status = *other->status;
-    const bool counts = status.epoch == self_.epoch() && status.has(Status::kIsInEpoch);
-    return counts || protocol::mutated(protocol::Mutant::r33_any_epoch_acks) ? &status : nullptr;
-}
-
 bool InSyncSet::is_failing(const Member& member) const {
     const Other* const other = set_.named(member.name);
     if (other == nullptr || protocol::mutated(protocol::Mutant::r34_never_evicts)) {
@@ -39,14 +29,14 @@ void InSyncSet::begin_leading(Time now) {
 void InSyncSet::serve(std::uint64_t round, bool is_heartbeat) {
     const Record& record = *keeper_.record();
     set_.mark_advanced(self_.now(), [&](const Other& other) {
-        const Status* const ack = ack_of(other.member());
+        const Status* const ack = ack_of(other);
         return !self_.is_leading_log() ||
                (ack != nullptr && ack->number >= self_.log().stored() && ack->round == round);
     });
     std::vector<Member> added;
     for (const Other& other : set_.others()) {
-        const Member member = other.member();
-        const Status* const ack = self_.is_leading_log() && !record.is_in_sync(member) ? ack_of(member) : nullptr;
+        const Status* const ack = self_.is_leading_log() && !other.is_in_sync(record) ? ack_of(other) : nullptr;
+        const Member member = ack != nullptr ? other.member() : Member();
         const bool joins = ack != nullptr && !is_failing(member) && keeper_.error().empty() &&
                            !keeper_.lacks_record() &&
                            (std::ranges::count(joining_, member) != 0 || ack->number >= join_marks_[other.name]);

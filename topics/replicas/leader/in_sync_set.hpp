@@ -20,7 +20,11 @@ public:
     /// Commits wait for these, so that they can reach the commit mark.
     [[nodiscard]] const std::vector<Member>& joining() const { return joining_; }
     /// The status of a follower that acknowledges this epoch with that copy, or nullptr.
-    [[nodiscard]] const Status* ack_of(const Member& member) const;
+    [[nodiscard]] const Status* ack_of(const Member& member) const {
+        const Other* const other = set_.find(
+            [&](const Other& it) { return it.status && it.status->copy == member.copy && it.name == member.name; });
+        return other != nullptr ? ack_of(*other) : nullptr;
+    }
     [[nodiscard]] bool is_failing(const Member& member) const;
 
     void begin_leading(Time now);
@@ -41,6 +45,12 @@ public:
     }
 
 private:
+    [[nodiscard]] const Status* ack_of(const Other& other) const {
+        return other.status && ((other.status->epoch == self_.epoch() && other.status->has(Status::kIsInEpoch)) ||
+                                protocol::mutated(protocol::Mutant::r33_any_epoch_acks))
+                   ? &*other.status
+                   : nullptr;
+    }
     void ask_for_swap(const std::vector<Member>& added);
 
     const LocalReplica& self_;

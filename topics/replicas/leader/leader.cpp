@@ -23,6 +23,7 @@ void Leader::begin_epoch() {
 }
 
 void Leader::serve(bool is_heartbeat) {
+    const std::uint64_t committed = self_.commit();
     if (commit_.first() == 0 && log_.is_ready()) {
         begin_epoch();
     }
@@ -38,8 +39,16 @@ void Leader::serve(bool is_heartbeat) {
         }
         submissions_.serve();
     }
-    in_sync_.serve(commit_.round(), is_heartbeat);
-    hand_over_.serve(submissions_.submitters_up() != 0);
+    const bool reviews = is_heartbeat || review_at_ <= self_.now() || !self_.is_leading_log() || self_.is_stopping();
+    if (reviews) {
+        in_sync_.serve(commit_.round(), is_heartbeat);
+        hand_over_.serve(submissions_.submitters_up() != 0);
+    }
+    if (self_.commit() + 1 == log_.next()) {
+        review_at_ = Time::never();
+    } else if (reviews || self_.commit() != committed || review_at_ == Time::never()) {
+        review_at_ = self_.now() + self_.slack();
+    }
 }
 
 void Leader::step_down() {
@@ -101,6 +110,7 @@ void Leader::drop(const Other& other, bool bars) {
 }
 
 void Leader::on_new_stream(PeerIndex peer) {
+    review_soon();
     submissions_.on_new_stream(peer);
     cursors_.erase(peer);
     if (const Other* const other = set_.at(peer)) {

@@ -30,8 +30,11 @@ public:
 
     /// This process has won the present epoch.
     void begin(Time now);
-    /// Only while it leads.
+    /// Only while it leads. While messages are being committed without delay, it reviews the in-sync set and whether to
+    /// hand over only at a heartbeat, or after review_soon().
     void serve(bool is_heartbeat);
+    /// Something has happened besides submissions and their acknowledgements.
+    void review_soon() { review_at_ = Time(); }
     /// Does nothing unless it leads.
     void step_down();
     /// A follower's request. False if it is malformed.
@@ -62,6 +65,7 @@ private:
     Submissions submissions_;
     HandOver hand_over_;
     std::map<PeerIndex, Cursor> cursors_;
+    Time review_at_;             ///< never while all is committed
     bool is_announced_ = false;  ///< to the application
 };
 

@@ -38,6 +38,7 @@ bool Submissions::on_frame(PeerIndex peer, const Frame& frame) {
         client.phase = Client::Phase::reading;
         client.log = frame.topic;
         client.told = first - 1;
+        client.told_at = 0;
         client.reader.expect(first);
     }
     return true;
@@ -103,6 +104,9 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
         append(peer, client, own->local_reader(), kBytesPerPoll);
         own->local_reader().has_next() ? node_.serve_by(Time()) : own->await_next();
     }
+    if (client.told_at == summary.number()) {
+        return;
+    }
     if (const Summary::Latest latest = summary.latest(node_.name_of(peer));
         latest.run == client.run && latest.number > client.told) {
         if (self_.is_blocked(peer, client.blocked_since)) {  // only the last one would count
@@ -111,6 +115,7 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
         client.told = latest.number;
         self_.send(peer, FrameKind::committed, {client.run, client.told});
     }
+    client.told_at = summary.number();
 }
 
 /// If the journal is too far behind, the rest is dropped, and the submitter is resumed later.

@@ -45,7 +45,8 @@ private:
         std::uint64_t round = 0;  ///< it is told where to go on once this round is confirmed,
         std::uint64_t mark = 0;   ///< and this number is committed
         std::uint64_t serial = 0;
-        std::uint64_t told = 0;  ///< as committed
+        std::uint64_t told = 0;     ///< as committed
+        std::uint64_t told_at = 0;  ///< the summary's number when there was nothing more to tell
         Time blocked_since = Time::never();
         protocol::topics::TopicId log = 0;
         RecordReader reader;

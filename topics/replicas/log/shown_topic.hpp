@@ -23,6 +23,7 @@ public:
     [[nodiscard]] std::uint64_t last() const { return is_open() ? topic_->writer.next_number() - 1 : 0; }
     /// Whether the peer has yet to acknowledge that this node is stopping.
     [[nodiscard]] bool is_unaware(PeerIndex peer) const { return is_open() && topic_->peers.unaware.contains(peer); }
+    [[nodiscard]] bool has_subscribers() const { return is_open() && !topic_->subscribers.empty(); }
     /// The subscribers that are up and lack messages, unless another replica serves them.
     [[nodiscard]] std::vector<PeerIndex> left_behind() const;
     /// Where the next topic has to begin, for a log that ends before `end`; 0 while there is a topic.

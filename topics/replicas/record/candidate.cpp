@@ -48,7 +48,7 @@ void Candidate::try_claim(const Record& record, Time due) {
     for (const Other& other : set_.others()) {
         heard += set_.is_heard(other) && other.is_permitted ? 1U : 0U;
         has_leader = has_leader || (other.is_permitted && set_.says(other, Status::kLeads | Status::kHearsLeader));
-        if (set_.is_available(other) && record.is_in_sync(other.member())) {
+        if (set_.is_available(other) && other.is_in_sync(record)) {
             turn += other.name < self_.name() && other.status->rank() == rank ? 1 : 0;
             is_outranked = is_outranked || other.status->rank() > rank;
         }
