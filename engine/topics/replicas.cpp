@@ -12,11 +12,13 @@
 
 #include "engine/config/paths.hpp"
 #include "engine/errors.hpp"
+#include "engine/replicas/deferred_thread.hpp"
 #include "engine/replicas/store_thread.hpp"
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
 #include "engine/topics/with_heartbeats.hpp"
 #include "os/entropy.hpp"
+#include "os/prefault.hpp"
 #include "os/wall_clock.hpp"
 #include "protocol/topics/names.hpp"
 #include "topics/replicas/replication.hpp"
@@ -29,6 +31,7 @@ replicas::Replication& Topics::use_replication(detail::EngineState& engine) {
     if (manager_.replication() == nullptr) {
         const auto next = std::make_shared<Memories>();
         const auto allocate = [this, next](const std::string& name, const topics::TopicSettings& settings) {
+            const os::PrefaultScope prefaulting(prefaults_);
             const Result<OwnLogs::Memory> memory =
                 settings.role == topics::Role::replicated ? add_log(name, settings.shape) : private_log(settings.shape);
             next->front() = memory ? *memory : OwnLogs::Memory();
@@ -41,7 +44,8 @@ replicas::Replication& Topics::use_replication(detail::EngineState& engine) {
              .ask_store = [this](replicas::StoreRequest request) { store_->ask(std::move(request)); },
              .entropy = [] { return os::entropy(); },
              .wall_ns = [] { return os::unix_time_ns(); },
-             .log = manager_.context().guard.hooks.log});
+             .log = manager_.context().guard.hooks.log,
+             .defers_work = prefaults_});
     }
     return *manager_.replication();
 }
@@ -88,6 +92,9 @@ Result<void> Topics::start_replicas(detail::EngineState& engine) {
                                  .keys_max = config.replica_keys_max},
                                 journal_->journal(), *std::move(opened));
     }
+    if (prefaults_) {
+        deferred_ = std::make_shared<DeferredThread>(replication, engine.background_cpus);
+    }
     return {};
 }
 
@@ -112,6 +119,7 @@ void Topics::give_up_submissions() {
 
 void Topics::end_replicas() {
     if (store_ != nullptr) {
+        deferred_.reset();
         manager_.replication()->end();
         store_.reset();
     }

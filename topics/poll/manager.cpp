@@ -95,7 +95,7 @@ void TopicManager::begin_replication(replicas::Host host) {
     publishing_.opens.set_wall_clock(host.wall_ns);
     replication_ = std::make_unique<replicas::Replication>(
         replicas::Context{std::move(host), node_.outbox, publishing_, node_.guard, node_.items, node_.name_of,
-                          node_.clock, node_.agenda, std::vector<bool>(node_.self() + 1U, true)});
+                          node_.clock, node_.agenda, node_.memory, std::vector<bool>(node_.self() + 1U, true)});
     router_.set_replication(*replication_);
     for (PeerIndex peer = 0; peer < node_.self(); ++peer) {
         replication_->on_liveness(peer, mailboxes_.is_up(peer));
@@ -167,6 +167,7 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
 [[gnu::noinline]] void TopicManager::serve_deadlines(Time now) {
     Agenda& agenda = node_.agenda;
     if (agenda.deadline() <= now) {
+        const bool may_commit = agenda.is_due(Task::replication, now);
         if (const std::unique_lock lock(node_.lock, std::try_to_lock); lock) {
             if (agenda.is_due(Task::topics, now)) {
                 publishing_.on_deadline(now);
@@ -177,6 +178,9 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
             if (agenda.is_due(Task::feeds, now) || agenda.is_due(Task::feeds_left_over, now)) {
                 subscribing_.on_deadline(now);
             }
+        }
+        if (may_commit && node_.items.empty()) {
+            read_logs();  // this node's subscriptions get a message in the poll that commits it
         }
         if (agenda.take_due(Task::lists, now)) {
             router_.list_answering().serve(now);

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
+#include <memory_resource>
 #include <span>
 #include <string>
 #include <vector>
@@ -48,6 +49,10 @@ struct Host {
     std::function<std::uint64_t()> entropy;
     std::function<std::int64_t()> wall_ns;
     protocol::LogSink log;
+    /// In a steady state, a poll must neither allocate nor lock. So another thread calls
+    /// Replication::finish_deferred_work() every few milliseconds, which may call `ask_store`. The journal's threads
+    /// need no waking.
+    bool defers_work = false;
 };
 
 /// The node, as its replicas and submitters see it.
@@ -95,7 +100,8 @@ struct Context {
     const topics::NameOf& name_of;
     const topics::ExactClock& clock;
     topics::Agenda& agenda;
-    std::vector<bool> is_up;  ///< by peer
+    std::pmr::memory_resource* memory;  ///< see TopicContext
+    std::vector<bool> is_up;            ///< by peer
 };
 
 }  // namespace bowline::topics::replicas

@@ -96,9 +96,9 @@ bool Replica::on_status(Time now, const Other& other, const Frame& frame) {
     return true;
 }
 
-void Replica::on_answer(Time now, StoreAnswer answer) {
+void Replica::on_answer(Time now, const StoreAnswer& answer) {
     leader_.review_soon();
-    const RecordKeeper::News news = keeper_.on_answer(now, std::move(answer));
+    const RecordKeeper::News news = keeper_.on_answer(now, answer);
     if (news == RecordKeeper::News::no_record) {
         return;
     }

@@ -42,7 +42,12 @@ public:
         return follower_.reads(peer, frame.topic) ? follower_.on_records(frame)
                                                   : leader_.submissions().on_records(peer, frame);
     }
-    void on_answer(Time now, StoreAnswer answer);
+    void on_answer(Time now, const StoreAnswer& answer);
+    /// Any thread. See Host::defers_work.
+    void finish_deferred_work() {
+        log_.finish_deferred_work();
+        keeper_.finish_deferred_work();
+    }
     void on_order(Time now, std::shared_ptr<Order> order) { orders_.take(now, std::move(order)); }
 
     void begin_stop();

@@ -1,6 +1,8 @@
 #include "topics/replicas/replication.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <span>
 
 #include <fmt/format.h>
 
@@ -51,6 +53,7 @@ Figures Replication::figures() const {
 
 void Replication::answer(StoreAnswer answer) {
     const std::lock_guard lock(mail_mutex_);
+    answers_.erase(answers_.begin(), answers_.begin() + std::exchange(answers_taken_, 0));
     answers_.push_back(std::move(answer));
     has_mail_ = true;
     node_.agenda.raise(News::replication);
@@ -63,6 +66,8 @@ void Replication::order(std::shared_ptr<Order> order) {
     node_.agenda.raise(News::replication);
 }
 
+void Replication::finish_deferred_work() const { std::ranges::for_each(replicas_, &Replica::finish_deferred_work); }
+
 void Replication::take_mail(Time now) {
     const std::unique_lock lock(mail_mutex_, std::try_to_lock);
     if (!lock) {
@@ -70,9 +75,9 @@ void Replication::take_mail(Time now) {
     }
     has_mail_ = false;
     for (const std::unique_ptr<Replica>& replica : replicas_) {
-        for (StoreAnswer& answer : answers_) {
+        for (const StoreAnswer& answer : std::span(answers_.begin() + answers_taken_, answers_.end())) {
             if (answer.topic == replica->topic()) {
-                replica->on_answer(now, std::exchange(answer, {}));
+                replica->on_answer(now, answer);
             }
         }
         for (std::shared_ptr<Order>& order : orders_) {
@@ -86,7 +91,7 @@ void Replication::take_mail(Time now) {
             order->finish("this node is not one of its replicas; `bowline ctl replicas` lists those that it is");
         }
     }
-    answers_.clear();
+    answers_taken_ = std::ssize(answers_);
     orders_.clear();
 }
 

@@ -35,6 +35,8 @@ public:
     /// Any thread, without the lock. The caller then wakes the owner.
     void answer(StoreAnswer answer);
     void order(std::shared_ptr<Order> order);
+    /// Any thread, without the lock, once all replicas have been added. See Host::defers_work.
+    void finish_deferred_work() const;
 
     void serve(Time polled);
     void on_hello(PeerIndex peer);
@@ -67,6 +69,7 @@ private:
     std::vector<Submitter*> submitters_;  ///< whose topics are not closed
     std::mutex mail_mutex_;
     std::vector<StoreAnswer> answers_;
+    std::ptrdiff_t answers_taken_ = 0;  ///< the first ones, which the next answer() frees
     std::vector<std::shared_ptr<Order>> orders_;
     std::atomic<bool> has_mail_{false};
 };

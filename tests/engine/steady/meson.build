@@ -9,3 +9,10 @@ if is_complete
       env: 'MALLOC_PERTURB_=0', depends: bowline, suite: suite, timeout: 300)
   endforeach
 endif
+steady_replicas = executable('steady-replicas', 'steady_replicas.cpp', export_dynamic: true,
+  kwargs: as_a_program + {'dependencies': threads, 'cpp_args': few_headers})
+if is_complete
+  foreach mode : ['memory', 'synced']
+    test('steady-replicas-' + mode, steady_replicas, args: mode, env: 'MALLOC_PERTURB_=0', suite: 'dpdk', timeout: 300)
+  endforeach
+endif

@@ -78,7 +78,7 @@ private:
     Context& node_ = self_.node();
     ReplicaLog& log_ = self_.log();
     std::optional<Following> following_;
-    RecordReader from_leader_;
+    RecordReader from_leader_{node_.memory};
     Time heard_at_ = self_.now();
 };
 

@@ -19,7 +19,7 @@ bool Submissions::on_frame(PeerIndex peer, const Frame& frame) {
     const std::uint64_t word = topics::word_in(frame.bytes, 0);
     if (frame.kind == FrameKind::submitter_join) {
         clients_.erase(peer);
-        clients_[peer].run = word;
+        clients_.try_emplace(peer, word, node_.memory);
         return true;
     }
     const auto found = clients_.find(peer);

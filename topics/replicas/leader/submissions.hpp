@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory_resource>
 #include <optional>
 #include <utility>
 
@@ -40,7 +41,9 @@ private:
     struct Client {
         enum class Phase : std::uint8_t { joined, waiting, resumed, reading, denied };
 
-        std::uint64_t run = 0;
+        Client(std::uint64_t its_run, std::pmr::memory_resource* memory) : run(its_run), reader(memory) {}
+
+        const std::uint64_t run;
         Phase phase = Phase::joined;
         std::uint64_t round = 0;  ///< it is told where to go on once this round is confirmed,
         std::uint64_t mark = 0;   ///< and this number is committed

@@ -26,8 +26,8 @@ class FileJob {
 public:
     using Work = std::function<journal::Outcome<Value>(journal::Disk&, journal::Writer&)>;
 
-    [[nodiscard]] bool is_running() const { return shared_ != nullptr; }
-    /// The outcome of one that is running is dropped.
+    [[nodiscard]] bool is_running() const { return is_running_; }
+    /// The outcome of one that is running is dropped. Any one thread if Host::defers_work.
     void start(const ReplicaFiles& files, Work work) {
         shared_ = std::make_shared<Shared>();
         files.journal.post([shared = shared_, work = std::move(work), writer = files.writer,
@@ -37,14 +37,18 @@ public:
             bells.has_news = true;
             return true;
         });
-        files.node.host.wake();
+        is_running_ = true;
+        if (!files.node.host.defers_work) {
+            files.node.host.wake();
+        }
     }
-    /// Nothing until it is done.
+    /// Nothing until it is done. It frees no memory.
     [[nodiscard]] std::optional<journal::Outcome<Value>> take() {
-        if (shared_ == nullptr || !shared_->is_done) {
+        if (!is_running_ || !shared_->is_done) {
             return std::nullopt;
         }
-        return std::move(std::exchange(shared_, nullptr)->outcome);
+        is_running_ = false;
+        return std::move(shared_->outcome);
     }
 
 private:
@@ -54,6 +58,7 @@ private:
     };
 
     std::shared_ptr<Shared> shared_;
+    bool is_running_ = false;
 };
 
 }  // namespace bowline::topics::replicas

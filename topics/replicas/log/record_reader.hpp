@@ -15,7 +15,11 @@ namespace bowline::topics::replicas {
 /// such a log in place, and has its cursor pack only what comes from the files, and the first records after a search.
 class RecordReader {
 public:
-    RecordReader() { items_.reserve(4); }
+    /// `memory` is for the records that come in parts.
+    explicit RecordReader(std::pmr::memory_resource* memory = std::pmr::new_delete_resource())
+        : feed_(0, 0, {}, memory), assembled_(memory) {
+        items_.reserve(4);
+    }
     RecordReader(const RecordReader&) = delete;
     RecordReader& operator=(const RecordReader&) = delete;
     ~RecordReader() = default;
@@ -89,7 +93,7 @@ private:
         return !items_.empty();
     }
 
-    topics::Feed feed_{0, 0, {}, std::pmr::new_delete_resource()};
+    topics::Feed feed_;
     std::vector<topics::Item> items_;
     std::size_t first_ = 0;
     std::pmr::vector<topics::Feed::Bytes> assembled_;

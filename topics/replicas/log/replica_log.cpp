@@ -71,6 +71,7 @@ void ReplicaLog::learn(const CommitPoint& point) {
 
 /// A job that meets a full or busy disk is repeated, so it drops each step that it has done.
 void ReplicaLog::post(Change change) {
+    keeper_.finish_deferred_work();
     jobs_->is_pending = true;
     files_.journal.post([change = std::move(change), jobs = jobs_, kept = files_.writer, &disk = files_.journal.disk(),
                          &bells = node_.agenda.journal_bells()]() mutable {

@@ -1,6 +1,7 @@
 #include "topics/replicas/log/state_keeper.hpp"
 
 #include <algorithm>
+#include <cstddef>
 #include <utility>
 
 #include "protocol/mutant.hpp"
@@ -31,7 +32,10 @@ StateKeeper::StateKeeper(const ReplicaFiles& files, const OpenedCopy& opened, Du
       touched_at_(opened.touched_at),
       is_established_(!opened.must_be_stored),
       posted_number_(opened.summary.number()),
-      durable_number_(posted_number_) {}
+      durable_number_(posted_number_) {
+    constexpr std::size_t kUsualSummaryBytes = 16'384;  // some hundred submitters
+    copied_summary_.bytes.resize(kUsualSummaryBytes);
+}
 
 void StateKeeper::clear_touched() {
     if (touched_at_ != 0) {
@@ -48,7 +52,7 @@ void StateKeeper::set_in_sync_among(std::uint64_t replicas) {
 
 void StateKeeper::collect(Time now) {
     constexpr Duration kRetryAfter = Duration::ms(100);
-    if (!state_job_.is_running()) {
+    if (state_posting_.is_pending() || !state_job_.is_running()) {
         return;
     }
     if (const std::optional<journal::Outcome<std::uint64_t>> anchor = state_job_.take(); anchor && *anchor) {
@@ -65,27 +69,43 @@ void StateKeeper::collect(Time now) {
 
 void StateKeeper::store_if_due(Time now, const Summary& summary) {
     const bool has_changed = summary.number() != posted_number_;
-    if (!state_job_.is_running() && retry_at_ <= now &&
+    if (!state_posting_.is_pending() && !state_job_.is_running() && retry_at_ <= now &&
         (store_at_ == Time() || (has_changed && (store_at_ <= now || unstored_bytes_ > bytes_per_store_)))) {
         store_at_ = now + every_;
-        state_job_.start(files_, make_store(summary));
+        copy_state(summary);
+        state_posting_.start(files_.node.host.defers_work);
     }
 }
 
 FileJob<std::uint64_t>::Work StateKeeper::make_store(const Summary& summary) {
+    state_posting_.finish();
     state_job_ = {};
+    copy_state(summary);
+    return store_copy();
+}
+
+void StateKeeper::copy_state(const Summary& summary) {
     posted_number_ = summary.number();
     durable_number_ = std::min(durable_number_, posted_number_);
     unstored_bytes_ = 0;
-    WordWriter out;
-    summary.write(out);
-    return [state = state_, bytes = std::move(out.bytes)](journal::Disk& disk, journal::Writer& writer) {
+    copied_state_ = state_;
+    copied_summary_.bytes.clear();
+    summary.write(copied_summary_);
+}
+
+FileJob<std::uint64_t>::Work StateKeeper::store_copy() const {
+    return [state = copied_state_, bytes = copied_summary_.bytes](journal::Disk& disk, journal::Writer& writer) {
         return store_state(disk, writer, state, bytes);
     };
 }
 
 /// Without the point, the replica only knows less after a restart. So a failure merely causes another attempt.
 void StateKeeper::store(const CommitPoint& point, bool is_last) {
+    if (is_last) {
+        finish_deferred_work();
+    } else if (point_posting_.is_pending()) {
+        return;
+    }
     if (const std::optional<journal::Outcome<void>> stored = point_job_.take(); stored && !*stored) {
         posted_point_ = {};
     }
@@ -93,10 +113,14 @@ void StateKeeper::store(const CommitPoint& point, bool is_last) {
         (point.number != posted_point_.number || point.history != posted_point_.history) &&
         !protocol::mutated(protocol::Mutant::r41_commit_forgotten)) {
         posted_point_ = point;
-        point_job_.start(files_, [point](journal::Disk& disk, journal::Writer& writer) {
-            return store_commit_point(disk, writer, point);
-        });
+        point_posting_.start(files_.node.host.defers_work && !is_last);
     }
+}
+
+void StateKeeper::post_point() {
+    point_job_.start(files_, [point = posted_point_](journal::Disk& disk, journal::Writer& writer) {
+        return store_commit_point(disk, writer, point);
+    });
 }
 
 }  // namespace bowline::topics::replicas

@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "protocol/check.hpp"
+#include "topics/replicas/deferred_work.hpp"
 #include "topics/replicas/log/file_job.hpp"
 #include "topics/replicas/log/state_file.hpp"
 
@@ -43,9 +44,20 @@ public:
     /// Call just before the journal is closed.
     void store_at_end(const Summary& summary) { state_job_.start(files_, make_store(summary)); }
 
+    /// Any thread. Gives the journal the jobs that have been put off. Call it before posting one that must follow them.
+    void finish_deferred_work() {
+        state_posting_.finish();
+        point_posting_.finish();
+    }
+
     void check_invariants() const { BOWLINE_CHECK(durable_number_ <= posted_number_); }
 
 private:
+    /// Takes a copy of the state and the summary, for store_copy().
+    void copy_state(const Summary& summary);
+    [[nodiscard]] FileJob<std::uint64_t>::Work store_copy() const;
+    void post_point();
+
     const ReplicaFiles& files_;
     const Duration every_;
     const std::uint64_t bytes_per_store_;
@@ -61,6 +73,10 @@ private:
     CommitPoint posted_point_;
     FileJob<std::uint64_t> state_job_;
     FileJob<void> point_job_;
+    CopyState copied_state_;
+    WordWriter copied_summary_;
+    DeferredWork state_posting_{[this] { state_job_.start(files_, store_copy()); }};
+    DeferredWork point_posting_{[this] { post_point(); }};
 };
 
 }  // namespace bowline::topics::replicas

@@ -21,21 +21,21 @@ Record RecordKeeper::make_own(std::uint64_t epoch) const {
     return {epoch, record_ ? record_->version + 1 : 1, self_.name(), process_, set_.names(), {self_.member()}};
 }
 
-void RecordKeeper::ask(std::optional<Record> wanted) {
-    if (protocol::mutated(protocol::Mutant::r34_evicts_before_swap) && wanted && self_.leads() &&
-        wanted->epoch == record_->epoch && wanted->replicas == record_->replicas) {
-        record_->in_sync = wanted->in_sync;
+void RecordKeeper::ask(Record wanted) {
+    if (protocol::mutated(protocol::Mutant::r34_evicts_before_swap) && self_.leads() &&
+        wanted.epoch == record_->epoch && wanted.replicas == record_->replicas) {
+        record_->in_sync = wanted.in_sync;
     }
     is_asking_ = true;
     epoch_when_asked_ = self_.epoch();
     self_.node().host.ask_store({.topic = self_.settings().topic, .wanted = std::move(wanted), .revision = revision_});
 }
 
-RecordKeeper::News RecordKeeper::on_answer(Time now, StoreAnswer answer) {
+RecordKeeper::News RecordKeeper::on_answer(Time now, const StoreAnswer& answer) {
     // A takeover then needs only the swap, and finds an endpoint that works.
     constexpr Duration kReadEvery = Duration::s(1);
     is_asking_ = false;
-    error_ = std::move(answer.error);
+    error_ = answer.error;
     if (!error_.empty()) {
         read_at_ = retry_at_ = now + std::min(self_.interval(), kReadEvery);
         return News::no_record;
@@ -54,7 +54,9 @@ RecordKeeper::News RecordKeeper::on_answer(Time now, StoreAnswer answer) {
             "shows that list, so copy it into the setting");
     }
     const News news = !record_ || record_->is_before(*answer.record) ? News::later_record : News::same_record;
-    record_ = std::move(answer.record);
+    if (record_ != answer.record) {
+        record_ = answer.record;
+    }
     return news;
 }
 
@@ -66,8 +68,11 @@ void RecordKeeper::on_status(const Status& status) {
 }
 
 void RecordKeeper::read_if_due() {
-    if (may_ask() && read_at_ <= self_.now()) {
-        ask(std::nullopt);
+    // An answer can come before the other thread has noted that it has asked.
+    if (may_ask() && read_at_ <= self_.now() && !reading_.is_pending()) {
+        is_asking_ = true;
+        epoch_when_asked_ = self_.epoch();
+        reading_.start(self_.node().host.defers_work);
     }
     if (!is_asking_) {
         self_.node().serve_by(read_at_);

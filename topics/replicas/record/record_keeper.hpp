@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "topics/replicas/deferred_work.hpp"
 #include "topics/replicas/replica_set.hpp"
 
 namespace bowline::topics::replicas {
@@ -33,12 +34,15 @@ public:
     /// The next record, in which this process leads, and is the only one in sync.
     [[nodiscard]] Record make_own(std::uint64_t epoch) const;
 
-    /// For a swap, or with nothing only for the record. Needs may_ask().
-    void ask(std::optional<Record> wanted);
-    News on_answer(Time now, StoreAnswer answer);
+    /// For a swap. Needs may_ask().
+    void ask(Record wanted);
+    /// One that changes nothing does not use the heap.
+    News on_answer(Time now, const StoreAnswer& answer);
     /// Reads soon if that replica knows a later record.
     void on_status(const Status& status);
     void read_if_due();
+    /// Any thread.
+    void finish_deferred_work() { reading_.finish(); }
 
     void check_invariants() const {
         BOWLINE_CHECK(retry_at_ <= read_at_);
@@ -57,6 +61,7 @@ private:
     std::string error_;
     Time read_at_;
     Time retry_at_;
+    DeferredWork reading_{[this] { self_.node().host.ask_store({.topic = self_.settings().topic}); }};
 };
 
 }  // namespace bowline::topics::replicas
