@@ -5,6 +5,7 @@
 #include <chrono>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <thread>
 #include <utility>
 
@@ -27,6 +28,11 @@ namespace bowline::engine {
 
 namespace replicas = topics::replicas;
 
+struct ReplicaThreads {
+    std::optional<StoreThread> store;
+    std::optional<DeferredThread> deferred;  ///< with `prefault`. It asks the store, so it ends first
+};
+
 replicas::Replication& Topics::use_replication(detail::EngineState& engine) {
     if (manager_.replication() == nullptr) {
         const auto next = std::make_shared<Memories>();
@@ -41,7 +47,7 @@ replicas::Replication& Topics::use_replication(detail::EngineState& engine) {
             {.allocate = allocate,
              .adopt = [this, next, &engine](topics::Topic& topic) { adopt(engine, topic, std::exchange(*next, {})); },
              .wake = [this] { static_cast<void>(on_published()); },
-             .ask_store = [this](replicas::StoreRequest request) { store_->ask(std::move(request)); },
+             .ask_store = [this](replicas::StoreRequest request) { replica_threads_->store->ask(std::move(request)); },
              .entropy = [] { return os::entropy(); },
              .wall_ns = [] { return os::unix_time_ns(); },
              .log = manager_.context().guard.hooks.log,
@@ -55,7 +61,8 @@ Result<void> Topics::start_replicas(detail::EngineState& engine) {
     replicas::Replication& replication = use_replication(engine);
     BOWLINE_TRY(engine.journal->start(shared_state_, manager_.context().agenda.journal_bells()));
     journal_ = engine.journal.get();
-    store_ = std::make_shared<StoreThread>(
+    replica_threads_ = std::make_shared<ReplicaThreads>();
+    replica_threads_->store.emplace(
         config.views == Config::Views::etcd ? make_etcd_store(with_files_in(starting_directory(), config))
                                             : make_folder_store(engine.runtime->host->folder()),
         [this, &replication](replicas::StoreAnswer answer) {
@@ -93,7 +100,7 @@ Result<void> Topics::start_replicas(detail::EngineState& engine) {
                                 journal_->journal(), *std::move(opened));
     }
     if (prefaults_) {
-        deferred_ = std::make_shared<DeferredThread>(replication, engine.background_cpus);
+        replica_threads_->deferred.emplace(replication, engine.background_cpus);
     }
     return {};
 }
@@ -118,10 +125,10 @@ void Topics::give_up_submissions() {
 }
 
 void Topics::end_replicas() {
-    if (store_ != nullptr) {
-        deferred_.reset();
+    if (replica_threads_ != nullptr) {
+        replica_threads_->deferred.reset();
         manager_.replication()->end();
-        store_.reset();
+        replica_threads_.reset();
     }
 }
 

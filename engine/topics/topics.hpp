@@ -59,8 +59,7 @@ struct PublisherState {
 
 namespace bowline::engine {
 
-class DeferredThread;
-class StoreThread;
+struct ReplicaThreads;
 
 /// An engine's topics: the TopicManager and the schedulers, with the memory, the clock and the descriptors that those
 /// lack. It adds their items to the owner's polls, behind those of the peers.
@@ -240,8 +239,7 @@ private:
     dataplane::host::Mesh* const mesh_;
     const topics::NameOf name_of_;
     const decltype(Setup::between_turns) between_turns_;
-    std::shared_ptr<StoreThread> store_;        ///< on a replica
-    std::shared_ptr<DeferredThread> deferred_;  ///< on a replica that prefaults
+    std::shared_ptr<ReplicaThreads> replica_threads_;  ///< on a replica
     /// A Message cannot grow, so the address of one of these, as its buffer, says which of the poll's runs it is in.
     /// Each run has two, and the odd one is for messages with a key.
     alignas(2) std::array<std::byte, 2 * detail::Batch::kMost> marks_{};
