@@ -169,9 +169,12 @@ void TopicFeed::on_event(const Event& event) {
     }
 }
 
+/// A denial names the replica that was refused, but the messages of a replicated topic name this node.
 void TopicFeed::lift_denials(Peer publisher, std::string_view topic) {
+    const bool is_replicated = publisher.name() == own_name_;
     std::erase_if(denials_, [&](const auto& denial) {
-        return (denial.first.empty() || denial.first == publisher.name()) && topic_matches(denial.second, topic);
+        return (denial.first.empty() || denial.first == publisher.name() || is_replicated) &&
+               topic_matches(denial.second, topic);
     });
 }
 
