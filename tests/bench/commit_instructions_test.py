@@ -16,7 +16,8 @@ def main(program):
     rounds = {name: [] for name in BOUNDS}
     with tempfile.TemporaryDirectory(prefix="bowline-commit.") as folder:
         subprocess.run(["valgrind", "-q", "--tool=callgrind", "--instr-atstart=no", "--collect-atstart=no",
-                        "--collect-systime=yes", f"--callgrind-out-file={folder}/counts.%p", program, folder], check=True)
+                        "--collect-systime=yes", f"--callgrind-out-file={folder}/counts.%p", program, folder],
+                       check=True)
         for path in pathlib.Path(folder).glob("counts.*.*"):
             text = path.read_text(errors="replace")
             messages, name = re.search(r"^desc: Trigger: Client Request: (\d+) (.*)", text, re.M).groups()
