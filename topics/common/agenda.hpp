@@ -30,7 +30,7 @@ enum class News : std::uint8_t {
     searches = 8,     ///< opens that the journal may have answered are still waiting
 };
 
-/// When each Task is due, and the news from other threads. An idle poll compares one time, and reads one cache line.
+/// When each Task is due, and the news from other threads. An idle poll compares one time, and tests two flags.
 ///
 /// Thread: the application's, except where noted. Pure.
 class Agenda {
