@@ -30,6 +30,7 @@ foreach name, suites : {
   'some-seeds': ['explore'], 'every-order': ['mutants', 'slow'], 'api': ['tsan-api'], 'old': ['old-releases'],
   'interpreter': ['pythons'], 'packages': ['packages'], 'faults': ['chaos'], 'timed': ['timing'],
   'tidy': ['tidy'], 'compose': ['manifests'], 'more-seeds': ['explore', 'slow'], 'new-seeds': ['new-seeds'],
+  'languages': ['bindings'], 'outside': ['new-projects'],
 }
   test(name, note, args: name, suite: suites, depends: program, is_parallel: name not in ['device', 'guest'])
 endforeach
@@ -50,11 +51,11 @@ STAND_INS = {
     "other_debian.sh": "#!/bin/sh\necho needs a mirror; exit 1",
 }
 QUICK = ["device", "nodes", "plain", "threads"]
-CI = ["bounds", "mutant", "plain", "some-seeds", "threads", "threads"]
+CI = ["bounds", "languages", "mutant", "plain", "some-seeds", "threads", "threads"]
 # The stage `searches` runs "plain" and "threads" again, with all of UBSan's checks.
 SLOW = sorted(CI + ["api", "device", "every-order", "faults", "feed", "guest", "interpreter", "lean", "nodes", "old",
                     "packages", "parser", "plain", "promises", "scripts", "seeds", "threads", "tidy", "timed",
-                    "compose", "more-seeds", "new-seeds"])
+                    "compose", "more-seeds", "new-seeds", "outside"])
 
 
 class Stages(unittest.TestCase):
