@@ -68,6 +68,7 @@ engine_options = {
 
 lifecycle_lib = static_library('bowline-lifecycle',
   files(
+    'api/handover.cpp',
     'api/health.cpp',
     'api/subscription.cpp',
     'api/topic_list.cpp',
@@ -193,6 +194,7 @@ c_api_lib = static_library('bowline-c-api',
     'c/request.cpp',
     'c/status.cpp',
     'c/subscription.cpp',
+    'c/threads.cpp',
     'c/topic_list.cpp',
   ),
   link_with: [engine_lib, dedicated_lib],

@@ -3,6 +3,7 @@
 #include <string>
 
 #include "bowline/peer_group.hpp"
+#include "engine/api/group_alarm.hpp"
 #include "engine/errors.hpp"
 #include "engine/state.hpp"
 #include "engine/threads/dedicated_workers.hpp"
@@ -41,7 +42,7 @@ Result<std::vector<PeerIndex>> find_members(EngineState& engine, std::span<const
     return members;
 }
 
-Result<void> make_group_waiter(Group* state) try {
+Result<void> make_group_waiter(Group* state, const std::shared_ptr<engine::Alarm>& alarm = {}) try {
     if (state == nullptr) {
         return detail::moved_from_error();
     }
@@ -53,7 +54,7 @@ Result<void> make_group_waiter(Group* state) try {
     if (group.waiter != nullptr) {
         return {};
     }
-    auto made = group.poller.make_waiter({group.batch, std::make_shared<engine::Alarm>(),
+    auto made = group.poller.make_waiter({group.batch, alarm != nullptr ? alarm : std::make_shared<engine::Alarm>(),
                                           [&engine] { return engine.stop.is_done(); }, engine.owner.sends});
     BOWLINE_TRY(made->open(engine.peers));
     group.waiter = std::move(made);
@@ -123,6 +124,10 @@ void detail::Group::on_threads_end() {
     for (const PeerIndex index : members) {
         engine->peers[index].on_thread_end(thread_token());
     }
+}
+
+Result<void> detail::wait_on(Group& group, const std::shared_ptr<engine::Alarm>& alarm) {
+    return make_group_waiter(&group, alarm);
 }
 
 bool detail::enter_group(Group& group) {

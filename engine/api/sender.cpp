@@ -133,6 +133,7 @@ void Senders::follow_topic(OpenSender& sender, bool is_final) {
 
 [[gnu::noinline]] void Senders::follow(std::span<const Item> items) {
     for (OpenSender& sender : senders_) {
+        sender.queue->set_owner((sender.topic != nullptr ? sender.topic->engine : *sender.peer->engine).owner.thread);
         if (sender.topic != nullptr) {
             follow_topic(sender, sender.topic->is_freed);
             continue;

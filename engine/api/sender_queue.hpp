@@ -10,11 +10,11 @@
 #include <mutex>
 #include <optional>
 #include <span>
-#include <thread>
 #include <utility>
 
 #include "bowline/sender.hpp"
 #include "dataplane/send_ring.hpp"
+#include "engine/api/ownership.hpp"
 #include "engine/threads/alarm.hpp"
 #include "engine/threads/futex_alarm.hpp"
 #include "os/cycle_clock.hpp"
@@ -88,7 +88,7 @@ public:
     SendResult push_within(std::span<const std::byte> bytes, std::chrono::nanoseconds timeout,
                            std::optional<std::uint64_t> key = {}) {
         SendResult sent = push(bytes, key);
-        if (sent.status != SendStatus::back_pressured || timeout.count() == 0 || std::this_thread::get_id() == owner_) {
+        if (sent.status != SendStatus::back_pressured || timeout.count() == 0 || thread_token() == owner_) {
             return sent;
         }
         const Stamp began = stamp_now();
@@ -127,6 +127,13 @@ public:
     void abandon() { abandoned_.store(true, std::memory_order_release); }
 
     // — owner —
+
+    /// Only a change is written, since the sender reads this cache line.
+    void set_owner(const void* thread) {
+        if (owner_.load(std::memory_order_relaxed) != thread) [[unlikely]] {
+            owner_ = thread;
+        }
+    }
 
     /// Passes up to `limit` messages to `offer(bytes, age)`, which returns a SendResult. False on back-pressure.
     template <typename Offer>
@@ -284,7 +291,7 @@ private:
     const std::size_t header_bytes_;
     const std::size_t message_max_;
     const std::shared_ptr<engine::Alarm> alarm_;
-    const std::thread::id owner_ = std::this_thread::get_id();
+    std::atomic<const void*> owner_{thread_token()};
     std::atomic<SendStatus> status_{SendStatus::accepted};
     std::atomic<bool> abandoned_{false};
     std::atomic<bool> ended_{false};

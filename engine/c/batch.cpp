@@ -28,6 +28,7 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
         bowline_batch& batch = *static_cast<bowline_batch*>(context);
         if (std::exchange(batch.is_taken, false)) {
             batch.items.clear();
+            batch.entries.clear();
             batch.payloads.clear();
             batch.details.clear();
         }
@@ -44,6 +45,41 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
         const int32_t kind = !part.is_first() ? -3 : part.remaining() != 0 ? -2 : -1;
         batch.items.push_back(
             {message->peer, message->number, part.remaining(), static_cast<uint32_t>(message->length), kind, 0, 0});
+    }
+    static void on_message_as_entry(void* context, const bowline_message* message) {
+        bowline_batch& batch = ready(context);
+        const bowline_poller& poller = bowline::c_abi::poller_of(*message);
+        const bowline::Message& known = *poller.current;
+        bowline_batch_entry entry = {};
+        entry.peer = message->peer;
+        entry.first = entry.last = message->number;
+        entry.offset = batch.payloads.size();
+        entry.length = static_cast<uint32_t>(message->length);
+        entry.kind = BOWLINE_BATCH_MESSAGE;
+        entry.arrival_time_ns = bowline::c_abi::unix_ns_of(known.arrival_time());
+        if (const std::string_view topic = known.topic(); !topic.empty()) {
+            batch.describe_published(known, topic, entry);
+            entry.subscription = bowline::c_abi::current_subscription(poller);
+        } else {
+            entry.remaining = static_cast<uint32_t>(known.remaining());
+            entry.flags = known.is_first() ? 0 : uint32_t{BOWLINE_BATCH_LATER_FRAGMENT};
+        }
+        const auto* const bytes = static_cast<const std::byte*>(message->data);
+        batch.payloads.insert(batch.payloads.end(), bytes, bytes + message->length);
+        batch.entries.push_back(entry);
+    }
+    static void on_event_as_entry(void* context, const bowline_event* event) {
+        bowline_batch& batch = ready(context);
+        const char* const topic = bowline_event_topic(event);
+        bowline_batch_entry entry = {};
+        entry.peer = event->peer;
+        entry.first = event->first;
+        entry.last = event->last;
+        entry.kind = static_cast<int32_t>(event->kind);
+        entry.topic = topic != nullptr ? batch.number_of(topic) : 0;
+        entry.certainty = event->certainty;
+        entry.down = event->down;
+        batch.entries.push_back(entry);
     }
     static void on_message_with_detail(void* context, const bowline_message* message) {
         const bowline::Message& known = *bowline::c_abi::poller_of(*message).current;
@@ -89,6 +125,19 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
                          (key ? -5 : -4) - 256 * static_cast<int32_t>(topic), static_cast<uint32_t>(epoch),
                          static_cast<uint32_t>(epoch >> 32U)});
     }
+    void describe_published(const bowline::Message& known, std::string_view topic, bowline_batch_entry& entry) {
+        const std::optional<uint64_t> key = known.key();
+        entry.key = key.value_or(0);
+        entry.flags = (key ? uint32_t{BOWLINE_BATCH_KEYED} : 0) |
+                      (known.is_initial_value() ? uint32_t{BOWLINE_BATCH_INITIAL_VALUE} : 0);
+        entry.epoch = known.epoch();
+        entry.send_time_ns = bowline::c_abi::unix_ns_of(known.send_time());
+        entry.submission_number = known.submission_number();
+        entry.submitter = entry.submission_number != 0 ? number_of(known.submitter()) : 0;
+        entry.topic = number_of(topic);
+    }
+    [[nodiscard]] bool has_entries() const { return handler.on_event == on_event_as_entry; }
+    [[nodiscard]] std::size_t count() const { return has_entries() ? entries.size() : items.size(); }
     /// The batch has numbers and names of its own, since it may outlive an engine, or serve several.
     uint32_t number_of(std::string_view topic) {
         if (latest_topic == 0 || topics[latest_topic - 1] != topic) {
@@ -104,6 +153,7 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
 
     bowline_handler handler = {sizeof(bowline_handler), this, on_message, on_event};
     std::vector<bowline_batch_item> items;
+    std::vector<bowline_batch_entry> entries;  ///< instead of `items` and `details`
     std::vector<std::byte> payloads;
     std::vector<bowline_batch_detail> details;  ///< until it is taken, only up to the last item that has one
     bool is_taken = false;
@@ -138,13 +188,14 @@ bowline_status copy_into(bowline_batch& batch, const bowline::detail::Batch* col
     }
     bowline::c_abi::Adapter adapter(poller, &batch.handler);
     const std::span<const bowline::detail::Item> items = collected->items();
-    const std::size_t items_before = bowline_batch::ready(&batch).items.size();
+    const std::size_t items_before = bowline_batch::ready(&batch).count();
     const std::size_t bytes_before = batch.payloads.size();
     for (const bowline::detail::Item& item : items) {
+        poller.collected = &item;
         bowline::detail::hand_over(item, adapter);
     }
-    if (batch.items.size() != items_before + items.size()) {  // no memory for the copy
-        batch.items.resize(items_before);
+    if (batch.count() != items_before + items.size()) {  // no memory for the copy
+        batch.has_entries() ? batch.entries.resize(items_before) : batch.items.resize(items_before);
         batch.payloads.resize(bytes_before);
         batch.details.resize(std::min(batch.details.size(), items_before));
         bowline::detail::put_back_collected(source);
@@ -154,9 +205,10 @@ bowline_status copy_into(bowline_batch& batch, const bowline::detail::Batch* col
     return BOWLINE_OK;
 }
 
-template <auto send, typename Handle>
-bowline_status send_each(Handle* to, const void* data, const size_t* lengths, size_t count, size_t* accepted,
-                         uint64_t* last_number) {
+/// `send` takes a message's bytes, their length and where to put its number.
+template <typename Send>
+bowline_status send_each(const void* data, const size_t* lengths, size_t count, size_t* accepted, uint64_t* last_number,
+                         Send send) {
     if (accepted == nullptr || last_number == nullptr || (lengths == nullptr && count > 0)) {
         return fail_null(accepted == nullptr ? "accepted" : last_number == nullptr ? "last_number" : "lengths");
     }
@@ -164,7 +216,7 @@ bowline_status send_each(Handle* to, const void* data, const size_t* lengths, si
     *last_number = 0;
     for (*accepted = 0; *accepted < count; ++*accepted) {
         uint64_t number = 0;
-        BOWLINE_RETURN_UNLESS_OK(send(to, at, lengths[*accepted], &number));
+        BOWLINE_RETURN_UNLESS_OK(send(at, lengths[*accepted], &number));
         *last_number = number;
         at += lengths[*accepted];
     }
@@ -185,7 +237,19 @@ void bowline_batch_destroy(bowline_batch* batch) { delete batch; }
 
 bowline_status bowline_batch_enable_details(bowline_batch* batch) {
     BOWLINE_RETURN_IF_NULL(batch);
-    batch->handler.on_message = bowline_batch::on_message_with_detail;
+    if (!batch->has_entries()) {
+        batch->handler.on_message = bowline_batch::on_message_with_detail;
+    }
+    return BOWLINE_OK;
+}
+
+bowline_status bowline_batch_enable_entries(bowline_batch* batch) {
+    BOWLINE_RETURN_IF_NULL(batch);
+    if (!batch->is_taken && !batch->items.empty()) {
+        return bowline::c_abi::fail(BOWLINE_WRONG_STATE, "the batch has items: take them first");
+    }
+    batch->handler.on_message = bowline_batch::on_message_as_entry;
+    batch->handler.on_event = bowline_batch::on_event_as_entry;
     return BOWLINE_OK;
 }
 
@@ -204,8 +268,9 @@ bowline_status bowline_batch_take(bowline_batch* batch, bowline_batch_content* c
         }));
     }
     const bowline_status status =
-        bowline::c_abi::fill(*content, {0, batch->items.data(), batch->items.size(), batch->payloads.data(),
-                                        batch->payloads.size(), batch->details.data(), batch->details.size()});
+        bowline::c_abi::fill(*content, {0, batch->has_entries() ? nullptr : batch->items.data(), batch->count(),
+                                        batch->payloads.data(), batch->payloads.size(), batch->details.data(),
+                                        batch->details.size(), batch->entries.data(), sizeof(bowline_batch_entry)});
     batch->is_taken = status == BOWLINE_OK;
     return status;
 }
@@ -278,10 +343,21 @@ size_t bowline_group_put_back(bowline_group* group, size_t count) {
 
 bowline_status bowline_peer_send_batch(bowline_peer* peer, const void* data, const size_t* lengths, size_t count,
                                        size_t* accepted, uint64_t* last_number) {
-    return send_each<bowline_peer_send>(peer, data, lengths, count, accepted, last_number);
+    return send_each(data, lengths, count, accepted, last_number,
+                     [&](auto... message) { return bowline_peer_send(peer, message...); });
 }
 
 bowline_status bowline_publisher_send_batch(bowline_publisher* publisher, const void* data, const size_t* lengths,
                                             size_t count, size_t* accepted, uint64_t* last_number) {
-    return send_each<bowline_publisher_send>(publisher, data, lengths, count, accepted, last_number);
+    return send_each(data, lengths, count, accepted, last_number,
+                     [&](auto... message) { return bowline_publisher_send(publisher, message...); });
+}
+
+bowline_status bowline_publisher_send_keyed_batch(bowline_publisher* publisher, const uint64_t* keys, const void* data,
+                                                  const size_t* lengths, size_t count, size_t* accepted,
+                                                  uint64_t* last_number) {
+    return send_each(data, lengths, count, accepted, last_number, [&](auto... message) {
+        return keys != nullptr ? bowline_publisher_send_keyed(publisher, keys[*accepted], message...)
+                               : fail_null("keys");
+    });
 }

@@ -115,7 +115,7 @@ bowline_status bowline_engine_wait(bowline_engine* engine, int64_t timeout_ns, i
 }
 
 int bowline_engine_stop_requested(const bowline_engine* engine) {
-    return engine != nullptr && engine->engine.stop_requested() ? 1 : 0;
+    return engine != nullptr && (engine->engine.stop_requested() || *engine->is_stop_requested) ? 1 : 0;
 }
 
 bowline_status bowline_engine_stop(bowline_engine* engine, const bowline_handler* handler, int64_t linger_ns) {
@@ -270,7 +270,8 @@ bowline_status bowline_message_hold(const bowline_message* message, bowline_held
                                          current.arrival_time(),
                                          current.is_initial_value(),
                                          std::string(current.submitter()),
-                                         current.submission_number()};
+                                         current.submission_number(),
+                                         bowline::c_abi::current_subscription(poller)};
         ++poller.held;
         return BOWLINE_OK;
     });

@@ -8,6 +8,7 @@
 #include <cstring>
 #include <exception>
 #include <list>
+#include <memory>
 #include <new>
 #include <optional>
 #include <span>
@@ -22,6 +23,7 @@
 #include "bowline/bowline.h"
 #include "bowline/bowline.hpp"
 #include "bowline/topic.h"
+#include "engine/api/handover.hpp"
 #include "engine/api/ownership.hpp"
 
 // The state behind the handles of bowline.h, and helpers shared by its functions.
@@ -33,11 +35,12 @@ struct bowline_config {
 /// Private state of a polling thread: the engine's owner, or a peer group's thread.
 struct bowline_poller {
     bowline_engine* engine = nullptr;
-    const bowline_group* group = nullptr;       ///< nullptr for the owner
-    const bowline::Message* current = nullptr;  ///< the message being handled
-    std::uint64_t turn = 0;                     ///< incremented when a poll begins and when it ends
-    std::size_t held = 0;                       ///< number of held messages
-    const void* frame = nullptr;                ///< on the stack, of the call that polls
+    const bowline_group* group = nullptr;              ///< nullptr for the owner
+    const bowline::Message* current = nullptr;         ///< the message being handled
+    std::uint64_t turn = 0;                            ///< incremented when a poll begins and when it ends
+    std::size_t held = 0;                              ///< number of held messages
+    const void* frame = nullptr;                       ///< on the stack, of the call that polls
+    const bowline::detail::Item* collected = nullptr;  ///< the item that is being copied into a batch
     bool in_poll = false;
 };
 
@@ -61,6 +64,7 @@ struct bowline_publisher {
 struct bowline_subscription {
     bowline_engine* engine = nullptr;
     bowline::Subscription subscription;
+    std::uint64_t id = 0;
 };
 
 /// Thread: owner.
@@ -73,6 +77,9 @@ struct bowline_engine {
     std::list<bowline_publisher> publishers;
     std::list<bowline_subscription> subscriptions;
     std::atomic<std::size_t> peer_groups{0};  ///< that are open
+    const std::shared_ptr<std::atomic<bool>> is_stop_requested =
+        std::make_shared<std::atomic<bool>>(false);  ///< by a waker
+    bowline::detail::Handover handover{*bowline::detail::Access::pointer(engine)};
 };
 
 /// Thread: the first to poll it.
@@ -84,6 +91,7 @@ struct bowline_group {
 
     bowline::PeerGroup group;
     bowline_poller poller;
+    const std::shared_ptr<bowline::engine::Alarm> alarm = std::make_shared<bowline::engine::Alarm>();  ///< any thread
 };
 
 struct bowline_held_message {
@@ -97,6 +105,7 @@ struct bowline_held_message {
     bool is_initial_value;
     std::string submitter;
     std::uint64_t submission_number;
+    std::uint64_t subscription;
 };
 
 struct bowline_sender {
@@ -181,6 +190,9 @@ inline bowline_poller& poller_of(const bowline_message& message) {
     // `internal` is const only in the C struct; it points to the poller that delivered the message.
     return *static_cast<bowline_poller*>(const_cast<void*>(message.internal));
 }
+
+/// The id of the subscription that the poller's current message belongs to; 0: none.
+std::uint64_t current_subscription(const bowline_poller& poller);
 
 /// Checks that the message's handler is still running. `advice`: what to do there.
 inline bowline_status check_current(const bowline_message& message, const char* advice) {

@@ -10,6 +10,8 @@
 #include "bowline/topic.h"
 #include "bowline/topic.hpp"
 #include "engine/c/handles.hpp"
+#include "engine/state.hpp"
+#include "engine/topics/topics.hpp"
 
 using bowline::c_abi::check_owner;
 using bowline::c_abi::check_running;
@@ -108,7 +110,25 @@ bowline_status change_keys(bowline_subscription* subscription, const std::uint64
     });
 }
 
+std::uint64_t newest_subscription(const bowline_engine& engine) {
+    const bowline::topics::TopicManager& manager =
+        bowline::detail::Access::state(engine.engine).topics.get()->manager();
+    return manager.subscribing().subscriptions.all().rbegin()->first;
+}
+
 }  // namespace
+
+std::uint64_t bowline::c_abi::current_subscription(const bowline_poller& poller) {
+    const detail::EngineState& engine = detail::Access::state(poller.engine->engine);
+    engine::Topics* const topics = poller.group == nullptr ? engine.topics.get() : nullptr;
+    if (topics == nullptr) {
+        return 0;
+    }
+    const detail::Batch& batch = engine.owner.batch;
+    const topics::Item* const run =
+        topics->item_of(batch.is_in_handler() ? batch.handed_out().back().buffer : poller.collected->buffer);
+    return run != nullptr ? topics->manager().subscribing().feeds.at(run->label).subscription : 0;
+}
 
 extern "C" {
 
@@ -129,11 +149,16 @@ bowline_status bowline_engine_subscribe(bowline_engine* engine, const char* patt
         const bowline::Result<bowline::Subscription> opened = engine->engine.subscribe(pattern, wanted);
         BOWLINE_RETURN_UNLESS_OK(status_of(opened));
         if (subscription != nullptr) {
-            *subscription = &(made.front() = {.engine = engine, .subscription = *opened});
+            *subscription =
+                &(made.front() = {.engine = engine, .subscription = *opened, .id = newest_subscription(*engine)});
             engine->subscriptions.splice(engine->subscriptions.end(), made);
         }
         return BOWLINE_OK;
     });
+}
+
+uint64_t bowline_subscription_id(const bowline_subscription* subscription) {
+    return subscription == nullptr ? 0 : subscription->id;
 }
 
 bowline_status bowline_subscription_cancel(bowline_subscription* subscription) {
@@ -240,6 +265,12 @@ const char* bowline_message_topic(const bowline_message* message) {
     return current == nullptr ? nullptr : topic_or_null(current->topic());
 }
 
+uint64_t bowline_message_subscription(const bowline_message* message) {
+    return message_in_handler(message) == nullptr
+               ? 0
+               : bowline::c_abi::current_subscription(bowline::c_abi::poller_of(*message));
+}
+
 uint64_t bowline_message_epoch(const bowline_message* message) {
     const bowline::Message* const current = message_in_handler(message);
     return current == nullptr ? 0 : current->epoch();
@@ -281,6 +312,10 @@ const char* bowline_event_topic(const bowline_event* event) {
 
 const char* bowline_held_message_topic(const bowline_held_message* held) {
     return held == nullptr ? nullptr : topic_or_null(held->topic);
+}
+
+uint64_t bowline_held_message_subscription(const bowline_held_message* held) {
+    return held == nullptr ? 0 : held->subscription;
 }
 
 uint64_t bowline_held_message_epoch(const bowline_held_message* held) { return held == nullptr ? 0 : held->epoch; }

@@ -186,7 +186,7 @@ public:
             seated_.worker.send_bare_heartbeats(time);
         }
     }
-    void end() override {}
+    void end() override { thread_.reset(); }
     void attach_topics(Schedulers schedulers) override { seated_.worker.attach_topics(*schedulers.front()); }
     void between_turns(std::size_t /*worker*/, const std::function<void()>& work) override { work(); }
     bool withdraw(dataplane::PeerIndex peer, std::uint64_t number) override {

@@ -53,7 +53,6 @@ DryRun::DryRun(const WorkerSetup& real)
     channels_.links.front()->vouched = protocol::Time::never();  // its keys protect nothing
     for (std::size_t i = 0; i < peers_.size(); ++i) {
         peers_[i].engine = real.peers.front().engine;
-        peers_[i].thread = detail::thread_token();
         peers_[i].index = static_cast<dataplane::PeerIndex>(i);
     }
     if (real.host != nullptr) {
@@ -146,7 +145,9 @@ void DryRun::command(const dataplane::Command& command) {
 bool DryRun::exchange(Way way, std::span<const std::byte> bytes) {
     constexpr std::size_t kHeadersMax = 64;
     const std::size_t most = std::min<std::size_t>(kDryMessageMax, setup_.node.packet_bytes_max - kHeadersMax);
-    detail::send_dry(peers_[static_cast<std::size_t>(way)], bytes.first(std::min(bytes.size(), most)), true);
+    detail::PeerState& peer = peers_[static_cast<std::size_t>(way)];
+    peer.thread.store(detail::thread_token(), std::memory_order_relaxed);  // the engine may have changed its owner
+    detail::send_dry(peer, bytes.first(std::min(bytes.size(), most)), true);
     const std::size_t questions = poll(true);
     return poll(false) != 0 && questions != 0;
 }

@@ -20,6 +20,7 @@ typedef struct bowline_batch bowline_batch;
 
 /**
  * A message or an event. Items are stored in an array, so this struct will never get more fields and has no `size`.
+ * New code should use bowline_batch_entry, which needs no decoding.
  *
  * Only a node that publishes or subscribes gets items that belong to topics. In the following, T is the topic's number
  * for bowline_batch_topic(). A topic message has the `kind` `-4 - 256 * T`. If it has a message key, its `kind` is
@@ -40,9 +41,11 @@ typedef struct bowline_batch_item {
     uint32_t down;      /**< as in bowline_event */
 } bowline_batch_item;
 
-/** The bits in the `flags` of a bowline_batch_detail. More may be added. */
+/** The bits in the `flags` of a bowline_batch_detail or a bowline_batch_entry. More may be added. */
 typedef enum bowline_batch_flag {
-    BOWLINE_BATCH_INITIAL_VALUE = 1 /**< see bowline_message_is_initial_value() */
+    BOWLINE_BATCH_INITIAL_VALUE = 1, /**< see bowline_message_is_initial_value() */
+    BOWLINE_BATCH_KEYED = 2,         /**< only in an entry: the message has a message key */
+    BOWLINE_BATCH_LATER_FRAGMENT = 4 /**< only in an entry: a fragment that is not the first of its message */
 } bowline_batch_flag;
 
 /**
@@ -57,15 +60,47 @@ typedef struct bowline_batch_detail {
     uint64_t submitter;         /**< then bowline_batch_topic() returns the submitter's name for this number */
 } bowline_batch_detail;
 
+/** The `kind` of a bowline_batch_entry that is no event. */
+typedef enum bowline_batch_kind {
+    BOWLINE_BATCH_MESSAGE = -1 /**< a message, or a fragment of one */
+} bowline_batch_kind;
+
+/**
+ * A message or an event, with a field for each property. Fields that do not apply are 0. Later versions may add fields,
+ * so step from one entry to the next by the content's `entry_size`. See bowline_batch_enable_entries().
+ */
+typedef struct bowline_batch_entry {
+    bowline_peer* peer;         /**< the sender of a message, or the peer that an event is about */
+    uint64_t first;             /**< a message's sequence number; for an event, as in bowline_event */
+    uint64_t last;              /**< the same as `first` for a message; for an event, as in bowline_event */
+    uint64_t offset;            /**< where the message begins in the content's `payloads` */
+    uint64_t epoch;             /**< as from bowline_message_epoch() */
+    uint64_t key;               /**< the message key, if `flags` has BOWLINE_BATCH_KEYED */
+    uint64_t subscription;      /**< as from bowline_message_subscription() */
+    uint64_t submission_number; /**< as from bowline_message_submitter() */
+    int64_t send_time_ns;       /**< as from bowline_message_send_time() */
+    int64_t arrival_time_ns;    /**< as from bowline_message_arrival_time() */
+    int32_t kind;               /**< BOWLINE_BATCH_MESSAGE or a bowline_event_kind */
+    uint32_t length;            /**< a message's size in bytes */
+    uint32_t topic;             /**< the topic of a message or an event, as a number for bowline_batch_topic() */
+    uint32_t submitter;         /**< the submitter's name, as a number for bowline_batch_topic() */
+    uint32_t flags;             /**< a combination of bowline_batch_flag */
+    uint32_t remaining;         /**< for a fragment, the bytes of its message that follow */
+    uint32_t certainty;         /**< as in bowline_event */
+    uint32_t down;              /**< as in bowline_event */
+} bowline_batch_entry;
+
 /** The items that a batch has collected. They are valid until the batch's handler is next used. */
 typedef struct bowline_batch_content {
     size_t size;                         /**< sizeof(bowline_batch_content) */
-    const bowline_batch_item* items;     /**< the items, in order */
+    const bowline_batch_item* items;     /**< the items, in order; NULL if the batch collects entries */
     size_t count;                        /**< the number of items */
     const void* payloads;                /**< the payloads of all messages, in order and without padding */
     size_t length;                       /**< the size of `payloads` in bytes */
     const bowline_batch_detail* details; /**< the details of the items, in the same order */
     size_t detail_count;                 /**< the number of details: equal to `count`, or 0 if no item has any */
+    const bowline_batch_entry* entries;  /**< the items, in order, if the batch collects entries */
+    size_t entry_size;                   /**< the library's sizeof(bowline_batch_entry) */
 } bowline_batch_content;
 
 /** Creates an empty batch. The caller must destroy it. */
@@ -77,6 +112,11 @@ void bowline_batch_destroy(bowline_batch* batch);
  * them, and `detail_count` is always 0.
  */
 bowline_status bowline_batch_enable_details(bowline_batch* batch);
+/**
+ * From now on, the batch collects a bowline_batch_entry for each item, instead of a bowline_batch_item and a detail.
+ * Returns BOWLINE_WRONG_STATE if the batch has items that were not taken.
+ */
+bowline_status bowline_batch_enable_entries(bowline_batch* batch);
 /** Returns a handler that copies every message and event into the batch. Pass it to any poll or stop function. */
 const bowline_handler* bowline_batch_handler(bowline_batch* batch);
 /** Fills `content` with the items that were collected since the last call. */
@@ -132,6 +172,10 @@ bowline_status bowline_peer_send_batch(bowline_peer* peer, const void* data, con
 /** Like bowline_peer_send_batch(), but publishes the messages on a topic, without message keys. */
 bowline_status bowline_publisher_send_batch(bowline_publisher* publisher, const void* data, const size_t* lengths,
                                             size_t count, size_t* accepted, uint64_t* last_number);
+/** Like bowline_publisher_send_batch(), with one of the `count` message keys in `keys` for each message. */
+bowline_status bowline_publisher_send_keyed_batch(bowline_publisher* publisher, const uint64_t* keys, const void* data,
+                                                  const size_t* lengths, size_t count, size_t* accepted,
+                                                  uint64_t* last_number);
 
 /**
  * Queues the lines of the diagnostic log for one thread of the binding to read, so that the engine's threads never wait

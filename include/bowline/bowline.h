@@ -16,7 +16,8 @@
  * claims and retained messages, or copy its view and counters. On any other thread, these calls return
  * BOWLINE_WRONG_THREAD and do nothing. In dedicated mode, another thread can take over some of the peers with
  * bowline_engine_open_group(). That thread then acts as the owner of those peers. A bowline_config, or a copy of the
- * view or counters, may be used by any thread, but only by one at a time.
+ * view or counters, may be used by any thread, but only by one at a time. bowline_engine_detach() gives the engine to a
+ * new owner, and a bowline_waker wakes the owner from another thread.
  *
  * Processes: in a forked child, every call on the parent's engine or its objects returns BOWLINE_WRONG_PROCESS and does
  * nothing. This includes the functions that stop, destroy, close and release.
@@ -45,6 +46,7 @@ typedef struct bowline_engine bowline_engine;             /**< a running node */
 typedef struct bowline_peer bowline_peer;                 /**< another node, or this one; it belongs to its engine */
 typedef struct bowline_group bowline_group;               /**< peers that another thread polls */
 typedef struct bowline_sender bowline_sender;             /**< a queue through which another thread sends */
+typedef struct bowline_waker bowline_waker;               /**< ends a wait from another thread */
 typedef struct bowline_requests bowline_requests;         /**< a client's open requests */
 typedef struct bowline_held_message bowline_held_message; /**< a message that outlives its handler */
 typedef struct bowline_view bowline_view;                 /**< a copy of the view */
@@ -349,8 +351,8 @@ bowline_status bowline_engine_descriptor(bowline_engine* engine, int* fd);
  */
 bowline_status bowline_engine_wait(bowline_engine* engine, int64_t timeout_ns, int* ready);
 /**
- * Returns 1 once `bowline ctl stop` has asked the program to stop. The engine rejects `bowline ctl stop` until the
- * program has called this function at least once. Any thread.
+ * Returns 1 once `bowline ctl stop` or bowline_waker_request_stop() has asked the program to stop. The engine rejects
+ * `bowline ctl stop` until the program has called this function at least once. Any thread.
  */
 int bowline_engine_stop_requested(const bowline_engine* engine);
 
@@ -414,6 +416,37 @@ bowline_status bowline_engine_reload_file(bowline_engine* engine, bowline_on_cha
 /* ---- several threads ---- */
 
 /**
+ * Gives up the engine, so that another thread can take it with bowline_engine_attach(). Until then, no thread may use,
+ * stop or destroy it. An engine in inline mode does not run in the meantime, so attach it within `suspect_after`.
+ *
+ * The call confirms collected items. It returns BOWLINE_WRONG_STATE inside a handler and while a peer group is open.
+ */
+bowline_status bowline_engine_detach(bowline_engine* engine);
+/**
+ * Makes the calling thread the owner of an engine that was detached, or whose owner has ended. Peers, publishers,
+ * subscriptions, senders, retained messages and the descriptor stay valid. On the owner's thread, the call does
+ * nothing.
+ *
+ * Returns BOWLINE_WRONG_THREAD if another thread owns the engine, and BOWLINE_WRONG_STATE while a peer group is open.
+ */
+bowline_status bowline_engine_attach(bowline_engine* engine);
+
+/** Creates a waker for the engine's owner. The caller must close it. It may outlive the engine. Any thread. */
+bowline_status bowline_engine_open_waker(bowline_engine* engine, bowline_waker** waker);
+/**
+ * Ends the current wait, or else the next one, as if a poll had work: `ready` is 1 and the descriptor is readable until
+ * a poll has run. Any number of threads may call this at once, and so may a signal handler.
+ */
+void bowline_waker_wake(const bowline_waker* waker);
+/**
+ * Makes bowline_engine_stop_requested() return 1, and wakes the engine's owner, which should then stop the engine. A
+ * peer group's waker also wakes the group's thread. Any thread or signal handler.
+ */
+void bowline_waker_request_stop(const bowline_waker* waker);
+/** Frees the waker. No other thread may be using it. */
+void bowline_waker_close(bowline_waker* waker);
+
+/**
  * Creates a peer group, so that another thread can poll and send to the `count` named peers. The first thread that
  * polls the group owns those peers, their claims and their messages. Calls from other threads return
  * BOWLINE_WRONG_THREAD. This call waits for one iteration of each worker's loop.
@@ -431,6 +464,8 @@ bowline_status bowline_group_break_poll(bowline_group* group);
 bowline_status bowline_group_descriptor(bowline_group* group, int* fd);
 /** Like bowline_engine_wait(), for the group's peers. */
 bowline_status bowline_group_wait(bowline_group* group, int64_t timeout_ns, int* ready);
+/** Like bowline_engine_open_waker(), for the group's thread. The waker may outlive the group. */
+bowline_status bowline_group_open_waker(bowline_group* group, bowline_waker** waker);
 /**
  * Frees the peer group, and gives its peers back to the engine's owner, along with any items that have not been polled
  * yet. Call it on the thread that polls the group. Returns BOWLINE_WRONG_STATE inside a handler or while messages are

@@ -311,6 +311,8 @@ typedef struct bowline_subscribe_options {
  */
 bowline_status bowline_engine_subscribe(bowline_engine* engine, const char* pattern,
                                         const bowline_subscribe_options* options, bowline_subscription** subscription);
+/** Returns a number that is not 0, and that no other subscription of the engine has had. Any thread. */
+uint64_t bowline_subscription_id(const bowline_subscription* subscription);
 /**
  * Ends the subscription and frees it. If the call fails, the subscription is not freed. If you call this from a
  * handler, the current poll may still deliver the rest of its batch. A topic that also matches another subscription
@@ -386,10 +388,16 @@ bowline_status bowline_subscription_get_status(const bowline_subscription* subsc
  * Returns the name of the message's topic, or NULL for a unicast message. The name is valid for the engine's lifetime.
  * For a topic message, `peer` is the publisher, and `number` is the sequence number in that publisher's topic log.
  *
- * This function and the next five work only inside the message's handler. Elsewhere they return NULL or 0, and
+ * This function and the next six work only inside the message's handler. Elsewhere they return NULL or 0, and
  * bowline_last_error() says why.
  */
 const char* bowline_message_topic(const bowline_message* message);
+/**
+ * Returns the bowline_subscription_id() of the subscription that the message belongs to. If several match its topic,
+ * that is the earliest one. A subscription that a handler has cancelled counts until the end of that poll. Returns 0
+ * for a unicast message.
+ */
+uint64_t bowline_message_subscription(const bowline_message* message);
 /** Returns the epoch of the publisher's topic log, or 0 for a unicast message. */
 uint64_t bowline_message_epoch(const bowline_message* message);
 /** Returns 1 if the message has a message key, otherwise 0. `key`, unless NULL, receives the message key, or 0. */
@@ -416,8 +424,10 @@ uint64_t bowline_message_submitter(const bowline_message* message, char* name);
  */
 const char* bowline_event_topic(const bowline_event* event);
 
-/** Like bowline_message_topic(). Any thread may call this function and the next five while the message is retained. */
+/** Like bowline_message_topic(). Any thread may call this function and the next six while the message is retained. */
 const char* bowline_held_message_topic(const bowline_held_message* held);
+/** Like bowline_message_subscription(), as of the time at which the message was retained. */
+uint64_t bowline_held_message_subscription(const bowline_held_message* held);
 /** Like bowline_message_epoch(). */
 uint64_t bowline_held_message_epoch(const bowline_held_message* held);
 /** Like bowline_message_key(). */
