@@ -13,9 +13,9 @@ import shutil
 import subprocess
 
 TREE = pathlib.Path(__file__).resolve().parents[1]
-SMALL = ["-Ddpdk=disabled", "-Detcd=disabled", "-Dmetrics=disabled", "-Dcommand=disabled"]
+SMALL = ["-Ddpdk=disabled", "-Detcd=enabled", "-Dmetrics=disabled", "-Dcommand=disabled"]
 # Every machine that takes a manylinux wheel has these, and a process can have only one of each.
-OF_THE_SYSTEM = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|gcc_s|stdc\+\+|z))\.so")
+OF_THE_SYSTEM = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|resolv|gcc_s|stdc\+\+|z))\.so")
 ADVICE = ("To build the library, run `./run deps` in the tree. For a wheel that uses an installed libbowline1, set "
           "BOWLINE_WHEEL_LIBRARY=none.")
 
@@ -37,6 +37,10 @@ class Source:
         else:
             self.is_wanted = self._has_tree()
 
+    def tools_from_pip(self) -> list[str]:
+        """The missing tools that pip can install for the build."""
+        return [tool for tool in self._missing if tool != "strip"] if self.is_wanted else []
+
     def path(self) -> pathlib.Path:
         if self._missing:
             raise SystemExit(f"bowline: {' and '.join(self._missing)} not found. {ADVICE}")
@@ -46,9 +50,10 @@ class Source:
                                  "libbowline.so.1, or `none`")
             return pathlib.Path(self._given)
         folder = TREE / "build-wheel"
-        steps = [["meson", "compile", "-C", str(folder), "engine/bowline:shared_library"]]
-        if not (folder / "build.ninja").exists():
-            steps.insert(0, ["meson", "setup", str(folder), str(TREE), *SMALL])
+        # The folder of an earlier build may have other options, and tools that pip has removed since.
+        again = ["--reconfigure"] if (folder / "build.ninja").exists() else []
+        steps = [["meson", "setup", *again, str(folder), str(TREE), *SMALL],
+                 ["meson", "compile", "-C", str(folder), "engine/bowline:shared_library"]]
         if any(subprocess.run(step, check=False).returncode != 0 for step in steps):
             raise SystemExit(f"bowline: the library was not built; see above. {ADVICE}")
         return folder / "engine" / "libbowline.so.1"

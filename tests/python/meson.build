@@ -25,6 +25,7 @@ if is_complete
     test('python-' + version, files('on_version.sh'), args: version, env: environment, depends: [bowline, shared_lib],
       suite: ['pythons', 'slow'], timeout: 900)
   endforeach
+  test('python-pip', files('pip.sh'), suite: ['new-projects', 'slow'], timeout: 900)
 elif not (dpdk.found() or curl.found() or prometheus.found() or is_sanitized)
   test('python-wheel', files('wheel.sh'), args: shared_lib, env: environment[0], depends: bowline, suite: 'small',
     timeout: 180)
