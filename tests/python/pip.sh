@@ -4,7 +4,7 @@
 source "$(dirname "$0")/../e2e/helpers/lib.sh"
 need_command git etcd
 unset BOWLINE_LIBRARY BOWLINE_WHEEL_LIBRARY PYTHONPATH LD_LIBRARY_PATH
-export XDG_RUNTIME_DIR=$work PIP_CACHE_DIR=${PIP_CACHE_DIR:-$work/cache}
+export XDG_RUNTIME_DIR=$work PIP_CACHE_DIR=$work/cache
 
 step "a repository with the files of this tree"
 mkdir "$work/repository"
@@ -29,7 +29,7 @@ step "from the git URL"
 from-git/bin/pip install "$url" >pip.err 2>&1 || fail "pip failed"
 
 step "from a file"
-from-git/bin/pip wheel "$url" >pip.err 2>&1 || fail "pip failed" # its cache has the wheel of this commit
+find "$PIP_CACHE_DIR/wheels" -name 'bowline-*.whl' -exec cp {} . \; # `pip wheel` would compile the same again
 /usr/bin/python3 -m venv from-file
 from-file/bin/pip install bowline-*-py3-none-manylinux_2_*.whl >pip.err 2>&1 || fail "pip failed"
 step "the wheel has $(stat -c %s bowline-*.whl) bytes"

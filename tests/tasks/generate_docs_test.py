@@ -81,6 +81,7 @@ class GenerateDocs(unittest.TestCase):
         self.write("examples/greet.cpp", "int greet;\n")
         self.write("examples/tutorial/a.cpp", "int a;\n")
         self.write("docs/learn/TUTORIAL.md", "```cpp a.cpp\n```\n")
+        self.write("docs/learn/JAVA.md", "")
         self.generate(0)
 
     def write(self, name, text):

@@ -19,7 +19,8 @@ REPORT = pathlib.Path("bench/report.json")
 API = pathlib.Path("docs/reference/api")
 METRICS = pathlib.Path("docs/reference/METRICS.md")
 TUTORIAL = pathlib.Path("docs/learn/TUTORIAL.md")
-LISTING = re.compile(r"^(```(?:cpp|python) (\S+)\n).*?^```$", re.MULTILINE | re.DOTALL)
+JAVA = pathlib.Path("docs/learn/JAVA.md")
+LISTING = re.compile(r"^(```(?:cpp|python|java) (\S+)\n).*?^```$", re.MULTILINE | re.DOTALL)
 
 Files = dict[pathlib.Path, str]
 
@@ -35,7 +36,7 @@ def with_part(page: pathlib.Path, part: str, source: str = str(REPORT)) -> str:
 def with_listings(text: str, directory: pathlib.Path) -> str:
     """Fills each code block that names a file with the text of that file in `directory`."""
     def listing(block: re.Match[str]) -> str:
-        source = directory / block.group(2)
+        source = directory / block.group(2).removeprefix("src/main/java/")
         if not source.is_file():
             sys.exit(f"a code block names {source}, which does not exist")
         return block.group(1) + source.read_text() + "```"
@@ -77,7 +78,7 @@ def metrics() -> Files:
 
 
 def tutorial() -> Files:
-    return {TUTORIAL: with_listings(TUTORIAL.read_text(), pathlib.Path("examples/tutorial"))}
+    return {page: with_listings(page.read_text(), pathlib.Path("examples/tutorial")) for page in (TUTORIAL, JAVA)}
 
 
 def main() -> int:

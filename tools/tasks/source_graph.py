@@ -9,7 +9,8 @@ from pathlib import Path
 SOURCES = (".c", ".cpp")
 HEADERS = (".h", ".hpp")
 # Build folders, what dpkg-buildpackage leaves, and what is kept of a release.
-NOT_OURS = re.compile(r"build(-[^/]*)?|obj-[^/]*|debian|bench-report|python/build|\.git|tests/released/\d[^/]*")
+NOT_OURS = re.compile(r"build(-[^/]*)?|obj-[^/]*|debian|bench-report|python/build|java/(.*/)?target|\.git"
+                      r"|tests/released/\d[^/]*")
 INCLUDE = re.compile(r'^\s*#\s*include\s*["<]([^">]+)[">]', re.MULTILINE)
 
 

@@ -19,8 +19,8 @@ import sys
 from pathlib import Path
 
 from source_graph import HEADERS, SourceGraph
-from tidy_units import (WORKERS, Unit, alone_units, built_units, first_include, switched_units, unbuilt_units,
-                        with_workers_together, without_unchanged_tests)
+from tidy_units import (UNCHECKED, WORKERS, Unit, alone_units, built_units, first_include, switched_units,
+                        unbuilt_units, with_workers_together, without_unchanged_tests)
 
 MARK = Path("tools/tasks/tidy_mark.txt")
 TESTS_MARK = Path("tools/tasks/tidy_tests_mark.txt")
@@ -110,7 +110,7 @@ def main(folder: Path, plugin: Path, checks_all: bool) -> int:
     units = built_units(folder, graph) + unbuilt_units(graph)
     covered = graph.seen_by(source for unit in units for source in unit.sources)
     faults = [f"{file}: nothing compiles it, so nothing checks it. Add it to a meson.build, include it, or name its "
-              "flags in tools/tasks/tidy_units.py.\n" for file in sorted(set(graph.text) - covered)]
+              "flags in tools/tasks/tidy_units.py.\n" for file in sorted(set(graph.text) - covered - UNCHECKED)]
     print("".join(faults), end="", flush=True)
 
     changed = changed_since(marked_commit())

@@ -23,9 +23,15 @@ UNBUILT = {
     "tests/e2e/devices/moody_card.c": "pkg-config --cflags libdpdk | sed 's/-I/-isystem /g'",
     "tests/tools/stalled_disk.c": "echo -fPIC",
     "tests/e2e/helpers/slow_clock.c": "echo -fPIC",
+    "tests/bindings/java/layouts.c": "echo -std=c11 -I../include",
+    "java/src/main/c/bowline_jni.c":
+        'jdk=$(realpath "$(command -v javac)"); echo -std=c11 -I../include -isystem "${jdk%/bin/*}/include"'
+        ' -isystem "${jdk%/bin/*}/include/linux"',
     "tools/tasks/precompiled.hpp": "echo -std=c++20 -I.. -I../include",
     "tools/tasks/tidy_scope.cpp": "echo -std=c++17 -isystem $(llvm-config-14 --includedir)",
 }
+# It includes a header that only Maven can generate.
+UNCHECKED = {Path("java/examples/sbe/reader.cpp")}
 
 
 @dataclasses.dataclass(frozen=True)

@@ -7,7 +7,7 @@ With a heading, it follows only the section `## HEADING`.
 
 In a block ```console, what follows `# ` or `$ ` is typed into a terminal, `^C` is Ctrl-C, and the other lines must appear
 in the output, in order; numbers, times and sizes may differ, and `…` matches anything. ```console terminal-2 selects
-a second terminal. A block ```toml FILE is saved as FILE, and so are C++ and Python.
+a second terminal. A block ```toml FILE is saved as FILE, and so are C++, Python, Rust, Java and XML.
 ```console build is skipped: the caller has already built. Every command must succeed.
 A terminal whose prompt is `$ ` has no privilege. A command continues on the next line after a backslash.
 A prompt without a command waits until the terminal's last command has ended.
@@ -115,7 +115,8 @@ def main(page, heading=None):
     whole = open(page).read()
     section = whole.split(f"\n## {heading}\n")[1].split("\n## ")[0] if heading else whole
     for language, word, text in BLOCK.findall(section):
-        if language in ("toml", "cpp", "python") and word:
+        if language in ("toml", "cpp", "python", "rust", "java", "xml") and word:
+            os.makedirs(os.path.dirname(word) or ".", exist_ok=True)
             with open(word, "w") as file:
                 file.write(text)
         if language != "console" or word == "build":

@@ -1,0 +1,63 @@
+<?xml version="1.0" encoding="UTF-8"?>
+<!-- `mvn compile` generates the codecs of orders.xml for Java and C++. -->
+<project xmlns="http://maven.apache.org/POM/4.0.0">
+  <modelVersion>4.0.0</modelVersion>
+  <groupId>bowline</groupId>
+  <artifactId>sbe-example</artifactId>
+  <version>0</version>
+  <properties>
+    <maven.compiler.release>17</maven.compiler.release>
+    <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
+  </properties>
+  <dependencies>
+    <dependency>
+      <groupId>bowline</groupId>
+      <artifactId>bowline</artifactId>
+      <version>0.4.0+dev</version>
+    </dependency>
+    <dependency>
+      <groupId>uk.co.real-logic</groupId>
+      <artifactId>sbe-tool</artifactId>
+      <version>1.34.1</version>
+    </dependency>
+  </dependencies>
+  <build>
+    <plugins>
+      <plugin>
+        <groupId>org.codehaus.mojo</groupId>
+        <artifactId>exec-maven-plugin</artifactId>
+        <version>3.5.0</version>
+        <configuration>
+          <executable>${java.home}/bin/java</executable>
+        </configuration>
+        <executions>
+          <execution>
+            <id>java-codecs</id>
+            <phase>generate-sources</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <commandlineArgs>--add-opens java.base/jdk.internal.misc=ALL-UNNAMED -Dsbe.output.dir=target/codecs -cp %classpath uk.co.real_logic.sbe.SbeTool orders.xml</commandlineArgs>
+              <sourceRoot>${project.build.directory}/codecs</sourceRoot>
+            </configuration>
+          </execution>
+          <execution>
+            <id>cpp-codecs</id>
+            <phase>generate-sources</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <commandlineArgs>--add-opens java.base/jdk.internal.misc=ALL-UNNAMED -Dsbe.output.dir=target/include -Dsbe.target.language=Cpp -cp %classpath uk.co.real_logic.sbe.SbeTool orders.xml</commandlineArgs>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
+      <plugin>
+        <artifactId>maven-compiler-plugin</artifactId>
+        <version>3.13.0</version>
+      </plugin>
+    </plugins>
+  </build>
+</project>

@@ -1,0 +1,43 @@
+/* Prints what the Java library assumes about the C headers, as "CLASS CONSTANT VALUE". Layouts.java compares them. */
+#include <stddef.h>
+#include <stdint.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "bowline/batch.h"
+#include "bowline/bowline.h"
+#include "bowline/journal.h"
+
+static void say(const char* type, const char* name, size_t value) { printf("%s %s %zu\n", type, name, value); }
+
+/* Up to the first value that the library does not know, which is Java's UNKNOWN. */
+static void say_names(const char* type, const char* (*name_of)(uint32_t)) {
+    uint32_t value = 0;
+    do {
+        say(type, name_of(value), value);
+    } while (strcmp(name_of(value++), "unknown") != 0);
+}
+
+#define ENTRY(name, field) say("Batch", name, offsetof(bowline_batch_entry, field))
+#define CONTENT(name, field) say("Batch", name, offsetof(bowline_batch_content, field))
+#define STORED(name, field) say("JournalEntry", name, offsetof(bowline_journal_entry, field))
+
+int main(void) {
+    ENTRY("PEER", peer), ENTRY("FIRST", first), ENTRY("LAST", last), ENTRY("OFFSET", offset), ENTRY("EPOCH", epoch);
+    ENTRY("KEY", key), ENTRY("SUBSCRIPTION", subscription), ENTRY("SUBMISSION_NUMBER", submission_number);
+    ENTRY("SEND_TIME", send_time_ns), ENTRY("ARRIVAL_TIME", arrival_time_ns), ENTRY("KIND", kind);
+    ENTRY("LENGTH", length), ENTRY("TOPIC", topic), ENTRY("SUBMITTER", submitter), ENTRY("FLAGS", flags);
+    ENTRY("CERTAINTY", certainty), ENTRY("DOWN", down);
+    CONTENT("PAYLOADS", payloads), CONTENT("ENTRIES", entries), CONTENT("ENTRY_SIZE", entry_size);
+    STORED("KIND", kind), STORED("CAUSE", cause), STORED("NUMBER", number), STORED("LAST", last);
+    STORED("EPOCH", epoch), STORED("TIME", time_ns), STORED("DATA", data), STORED("LENGTH", length);
+    STORED("FILE", file), STORED("KEY", key), STORED("HAS_KEY", has_key), STORED("SEND_TIME", send_time_ns);
+    STORED("LOG_INDEX", log_index);
+    say("Peer", "HANDLED", offsetof(bowline_peer_status, handled));
+
+    say_names("EventKind", bowline_event_kind_name);
+    say_names("Event$Down", bowline_down_name);
+    say_names("JournalEntry$Cause", bowline_gap_cause_name);
+    say_names("JournalLog$State", bowline_journal_state_name);
+    return 0;
+}
