@@ -8,4 +8,9 @@ if is_complete and not is_sanitized
     suite: ['new-projects', 'slow'], timeout: 600)
 
   test('bindings-behaviours', python, args: [files('run.py'), meson.current_build_dir()], kwargs: quick)
+  test('rust-crate', files('rust/crate.sh'), kwargs: quick + {'depends': shared_lib})
+  test('rust-tokio', files('rust/tokio.sh'), env: environment, depends: shared_lib, suite: ['new-projects', 'slow'],
+    timeout: 600)
+  test('rust-new-project', files('rust/new_project.sh'), env: environment, depends: [bowline, shared_lib] + installed,
+    suite: ['new-projects', 'slow'], timeout: 600)
 endif
