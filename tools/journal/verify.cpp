@@ -201,8 +201,10 @@ void print_verdict(const JournalLog& log, const journal::Verdict& verdict) {
         fmt::print("  {}\n", protocol::printable(remark));
     }
     if (!verdict.is_sound() && log.publisher == journal::kReplicaPublisher) {
-        fmt::print("  to fetch damaged messages from the other replicas, run `bowline ctl repair {}` on this one\n",
-                   protocol::printable(log.topic));
+        fmt::print(
+            "  to fetch damaged messages from the other replicas, run `bowline ctl repair {}` on this one\n"
+            "  if it does not start, move its journal away; it then fetches all that the others have\n",
+            protocol::printable(log.topic));
     }
     print_other_files(verdict.other_files, "  ");
     static_cast<void>(std::fflush(stdout));  // the next log may take minutes

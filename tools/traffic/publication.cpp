@@ -300,6 +300,7 @@ void Publication::on_event(const Event& event) {
         if (event.kind == Kind::publication_denied) {
             denied_ = event.topic();
         } else if (event.kind == Kind::submissions_uncertain) {
+            topic.tell_of_uncertain(event);
             not_submitted_ += fmt::format("{}messages {} to {} may be missing from '{}'",
                                           not_submitted_.empty() ? "" : "; ", event.first, event.last, event.topic());
         } else if (event.kind == Kind::leader_down || event.kind == Kind::leader_up) {

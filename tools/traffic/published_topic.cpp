@@ -28,6 +28,14 @@ void PublishedTopic::tell_of_leader(const Event& event) const {
     }
 }
 
+void PublishedTopic::tell_of_uncertain(const Event& event) const {
+    if (settings_.json) {
+        say("{}\n",
+            JsonObject{{"event", event.name()}, {"topic", event.topic()}, {"first", event.first}, {"last", event.last}}
+                .as_event());
+    }
+}
+
 void PublishedTopic::tell_of_no_leader() const {
     const JsonObject line = {{"event", "no_leader"}, {"topic", publisher_.name()}};
     say("{}\n",

@@ -115,8 +115,9 @@ journal::Outcome<void> Journal::restore_latest(const Opened& log, const std::str
         return journal::Fault{
             journal::Fault::Kind::refused,
             restored->has_too_many_keys
-                ? fmt::format("its journal has more than {} message keys to restore: raise keys_max (--keys-max)",
-                              shape.keys_max)
+                ? fmt::format("its journal has more than {} message keys to restore: raise keys_max (--keys-max), "
+                              "to {} at most, or leave out restore_latest (--restore-latest)",
+                              shape.keys_max, protocol::topics::kKeysMax)
                 : fmt::format("its journal has a message of {} bytes to restore: raise keyed_message_max "
                               "(--keyed-message-max) to {}",
                               restored->too_long, restored->too_long + protocol::topics::RecordWord::kStampBytes)};

@@ -74,6 +74,7 @@ replicas r1 r2
 wait_for 60 "the advice" shows r1 'force-leader'
 ctl r1 force-leader orders --discard-better-copy >/dev/null
 wait_for 60 "the report" says gateway 'submissions 101 to 800 may be missing'
+await_event gateway submissions_uncertain first=101 last=800
 close_input gateway
 finish gateway 60
 ((status == 1)) || fail "pub has ended with status $status"
@@ -115,3 +116,41 @@ echo 3 | submit gateway
 wait_for 60 "the explanation" shows r1 'this node may not publish it'
 [[ $(leader_by r2) != r1 ]] || fail "r1 still leads"
 has_stored r1 2 || fail "r1 has got an order without permission"
+
+step "a reader whose replica is forbidden fails only if no other one serves it"
+permit '"r1", "r2", "r3"'
+reload_all
+for name in r1 r2 r3; do
+    await_in_sync "$(leader_by r2)" "$name"
+done
+ctl "$(leader_by r2)" hand-over orders r1 >/dev/null
+wait_for 60 "r1 to lead" shows r1 '"leader":"r1"'
+reads_from() {
+    [[ $(ctl reader topics --json) =~ \"publisher\":\"$1\",\"state\":\"open\" ]]
+}
+reads_nothing() {
+    ! reads_from 'r[123]'
+}
+start_reader() {
+    start reader on_group reader sub orders --json --lines --from first -o "control_socket=$work/reader.sock"
+    await_node reader
+    wait_for 60 "the reader to open the topic" reads_from "$1"
+}
+start_reader r1
+permit '"r2", "r3"'
+reload_all
+await_event reader publisher_denied
+echo "the last order" | submit gateway
+wait_for 60 "the order" grep -q "the last order" "$work/reader.out"
+kill -TERM "${pids[reader]}"
+finish_ok reader 60
+start_reader 'r[23]'
+permit '"r9"'
+reload_all
+for name in r2 r3; do
+    wait_for 60 "$name to take the rules" shows "$name" 'this node may not publish it'
+done
+wait_for 60 "the reader to be refused" reads_nothing
+kill -TERM "${pids[reader]}"
+finish reader 60
+((status == 1)) || fail "sub has ended with status $status"

@@ -143,7 +143,8 @@ TEST_P(Topics, AJournalRestoresLatestValuesAndReplaysByKey) {
     send_by_turns(topic, 300, 100);
     restart();
     const Result<Publisher> too_small = a->engine.publish("md.x", {.keys_max = 99, .restore_latest = true});
-    EXPECT_NE(too_small.error().message.find("raise keys_max"), std::string::npos) << too_small.error().message;
+    EXPECT_NE(too_small.error().message.find("raise keys_max (--keys-max), to 2097152 at most"), std::string::npos)
+        << too_small.error().message;
     topic = *a->engine.publish("md.x", {.history_bytes = kSmallHistory, .restore_latest = true});
     ASSERT_TRUE(await_offers());
     b->selects = true;
