@@ -63,10 +63,10 @@ public:
     /// For the thread that writes the log: the next record, which stays in place until that thread writes again.
     /// nullptr if there is none, or if only pack() can go on.
     [[nodiscard]] const std::byte* peek();
-    /// Passes the record that peek() has returned.
-    void skip(std::size_t record_bytes) {
-        position_ += record_bytes;
-        told_ = ++number_;
+    /// Passes the record that peek() has returned, and perhaps more of its segment.
+    void skip(protocol::topics::RunSize run) {
+        position_ += run.bytes;
+        told_ = number_ += run.count;
     }
     /// The log holds something that no writer writes. The cursor stays where it is.
     [[nodiscard]] bool is_broken() const { return state_ == State::broken; }

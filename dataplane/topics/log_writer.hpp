@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <optional>
 #include <span>
 
@@ -45,6 +46,19 @@ public:
         header_->next_number.store(number + 1, std::memory_order_release);
         prefetch_for_writing(next + kPrefetchBytes);
         return number;
+    }
+    /// How many bytes of records fit into the segment. Needs has_room().
+    [[nodiscard]] std::size_t room() const { return static_cast<std::size_t>(end_ - at_) - 1; }
+    /// Copies `count` whole records that fit, and publishes them at once. Their keys get no slots.
+    void append(std::span<const std::byte> records, std::uint64_t count) {
+        std::byte* const first = at_;
+        std::memcpy(first + RecordWord::kBytes, &records[RecordWord::kBytes], records.size() - RecordWord::kBytes);
+        at_ += records.size();
+        next_number_ += count;
+        word_at(at_).store(0, std::memory_order_relaxed);
+        word_at(first).store(protocol::wire::load_le32(records.data()), std::memory_order_release);
+        header_->next_number.store(next_number_, std::memory_order_release);
+        prefetch_for_writing(at_ + kPrefetchBytes);
     }
     /// commit() prefetches one cache line. After a message of `size` bytes, this prefetches the others.
     void prefetch_after(std::size_t size) const {

@@ -78,6 +78,30 @@ public:
         return received_ == goal;
     }
 
+    /// For comparison: the leader's node publishes an ordinary topic with a journal, which the gateway reads.
+    bool open_plain_topic() {
+        plain_ = *nodes_[1].publish("plain");
+        const std::size_t goal = received_ + 1;
+        const bool is_sound = nodes_[0].subscribe("plain", {.from = From::first}) && plain_.send(message_).accepted();
+        await([&] { return !is_sound || received_ == goal; });
+        return is_sound;
+    }
+    bool publish(std::size_t messages) {
+        const std::size_t goal = received_ + messages;
+        has_still_clock = true;
+        {
+            const Counted counted;
+            for (std::size_t sent = 0; sent < messages && plain_.send(message_).accepted(); ++sent) {
+            }
+            poll(1);
+        }
+        has_still_clock = false;
+        for (int round = 0; round < 64 && received_ != goal; ++round) {
+            poll(0);
+        }
+        return received_ == goal;
+    }
+
 private:
     void poll(std::size_t node) {
         nodes_[node].poll([this](const Message& /*message*/) { ++received_; });
@@ -95,6 +119,7 @@ private:
 
     std::vector<Engine> nodes_;
     Publisher orders_;
+    Publisher plain_;
     const std::vector<std::byte> message_ = make_message();
     std::size_t received_ = 0;
 };
@@ -111,9 +136,17 @@ bool count_commits(Desk& desk) {
             return is_sound;
         };
     };
+    const auto publish = [&desk] {
+        bool is_sound = true;
+        for (std::size_t i = 0; i < kCommits; ++i) {
+            is_sound = desk.publish(kPerTurn) && is_sound;
+        }
+        return is_sound;
+    };
     return count_rounds("commit, all nodes", kCommits, repeat(1, 0, 3)) &&
            count_rounds("commit, leader", kCommits, repeat(1, 1, 1)) &&
-           count_rounds("flood, leader", kCommits * kPerTurn, repeat(kPerTurn, 1, 1));
+           count_rounds("flood, leader", kCommits * kPerTurn, repeat(kPerTurn, 1, 1)) && desk.open_plain_topic() &&
+           count_rounds("flood, publisher with a journal", kCommits * kPerTurn, publish);
 }
 
 }  // namespace

@@ -9,7 +9,12 @@ import sys
 import tempfile
 
 # Instructions and system calls, for the release build of g++ 12. Lower them with every gain.
-BOUNDS = {"commit, all nodes": (32000, 0.05), "commit, leader": (14500, 0.05), "flood, leader": (630, 0.05)}
+BOUNDS = {
+    "commit, all nodes": (32000, 0.05),
+    "commit, leader": (14500, 0.05),
+    "flood, leader": (530, 0.05),
+    "flood, publisher with a journal": (90, 0.05),
+}
 
 
 def main(program):

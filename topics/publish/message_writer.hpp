@@ -57,6 +57,13 @@ public:
         }
         return number;
     }
+    /// For a replica: see TopicWriter::append(). reserve() has made room for the first.
+    void append(Topic& topic, const std::byte* records, protocol::topics::RunSize run) {
+        topic.writer.append({records, run.bytes}, run.count);
+        if (!topic.gate.skips_activation()) [[unlikely]] {
+            activity_.activate(topic);
+        }
+    }
 
 private:
     /// Returns false if the topic is held.

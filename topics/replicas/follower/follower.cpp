@@ -1,7 +1,6 @@
 #include "topics/replicas/follower/follower.hpp"
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 #include <vector>
 
@@ -140,8 +139,7 @@ bool Follower::on_frame(const Frame& frame) {
         is_sound = is_sound && word.size() <= size_max;
         const bool fits =
             stage != nullptr && record != nullptr && is_sound && from_leader_.number() < following.epoch_end;
-        std::byte* const to = fits ? node_.publishing.writer.reserve(*stage, word) : nullptr;
-        if (to == nullptr) [[unlikely]] {
+        if (!fits || node_.publishing.writer.reserve(*stage, word) == nullptr) [[unlikely]] {
             following.phase = Phase::idle;
             if (record == nullptr && protocol::mutated(protocol::Mutant::r38_gap_forgets)) {
                 following.goal = from_leader_.gap_end();
@@ -151,9 +149,10 @@ bool Follower::on_frame(const Frame& frame) {
             }
             break;
         }
-        std::memcpy(to + RecordWord::kBytes, record + RecordWord::kBytes, word.size() - RecordWord::kBytes);
-        node_.publishing.writer.commit_record(*stage, word, std::nullopt);
-        from_leader_.pop(word.size());
+        const protocol::topics::RunSize run = from_leader_.pop_while(
+            {.bytes = stage->writer.room(), .count = following.epoch_end - from_leader_.number()},
+            [size_max](const std::byte* /*record*/, RecordWord next) { return next.size() <= size_max; });
+        node_.publishing.writer.append(*stage, record, run);
     }
     node_.host.wake();
     node_.serve_by(Time());

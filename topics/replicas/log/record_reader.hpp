@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory_resource>
@@ -11,7 +12,7 @@
 
 namespace bowline::topics::replicas {
 
-/// Gives single records, each once and in order, from a peer's frames or from a log that this thread writes. It reads
+/// Gives records, each once and in order, from a peer's frames or from a log that this thread writes. It reads
 /// such a log in place, and has its cursor pack only what comes from the files, and the first records after a search.
 class RecordReader {
 public:
@@ -47,7 +48,7 @@ public:
                                                                   : feed_.take_part(frame, items_, assembled_);
     }
 
-    /// Whether there is a record or a gap. The four that follow need that, and that its log has not been written since.
+    /// Whether there is a record or a gap. The five that follow need that, and that its log has not been written since.
     [[nodiscard]] bool has_next() {
         return first_ != items_.size() || (cursor_ && (in_place_ = cursor_->peek()) != nullptr) || refill();
     }
@@ -58,22 +59,41 @@ public:
     [[nodiscard]] const std::byte* record() const { return in_place_ != nullptr ? in_place_ : items_[first_].bytes; }
     [[nodiscard]] std::uint64_t gap_end() const { return items_[first_].second + 1; }
     /// `bytes`: the record's size.
-    void pop(std::size_t bytes) {
-        if (in_place_ != nullptr) {
-            in_place_ = nullptr;
-            cursor_->skip(bytes);
-            ++feed_.next;
-            return;
+    void pop(std::size_t bytes) { pop({.bytes = bytes, .count = 1}); }
+    /// Pops the records that lie side by side, as long as they stay within `most` and `takes(record, word)` says so.
+    template <typename Takes>
+    protocol::topics::RunSize pop_while(protocol::topics::RunSize most, const Takes& takes) {
+        const std::byte* const first = record();
+        const std::uint64_t count =
+            in_place_ != nullptr ? most.count : std::min<std::uint64_t>(most.count, items_[first_].count);
+        protocol::topics::RunSize run;
+        for (; run.count != count; ++run.count) {
+            const protocol::topics::RecordWord word = protocol::topics::word_of(first + run.bytes);
+            if (!word.is_record() || run.bytes + word.size() > most.bytes || !takes(first + run.bytes, word)) {
+                break;
+            }
+            run.bytes += word.size();
         }
-        topics::Item& run = items_[first_];
-        run.bytes += bytes;
-        ++run.number;
-        first_ += --run.count == 0 ? 1U : 0U;
+        pop(run);
+        return run;
     }
 
 private:
     static constexpr std::size_t kCopiesBytes = 32'768;
 
+    void pop(protocol::topics::RunSize run) {
+        if (in_place_ != nullptr) {
+            in_place_ = nullptr;
+            cursor_->skip(run);
+            feed_.next += run.count;
+            return;
+        }
+        topics::Item& item = items_[first_];
+        item.bytes += run.bytes;
+        item.number += run.count;
+        item.count -= static_cast<std::uint32_t>(run.count);
+        first_ += item.count == 0 ? 1U : 0U;
+    }
     void clear() {
         items_.clear();
         assembled_.clear();

@@ -100,7 +100,7 @@ void ShownTopic::show(Time now, const Topic& stage, std::uint64_t commit) {
         announce(now, 0);
     }
     if (!node_.publishing.searches.empty()) {
-        node_.publishing.opens.answer_searches(now);
+        node_.agenda.raise(News::searches);
     }
 }
 
@@ -108,7 +108,6 @@ void ShownTopic::show(Time now, const Topic& stage, std::uint64_t commit) {
 [[gnu::flatten]] bool ShownTopic::copy_committed(std::uint64_t commit) {
     const std::size_t bytes_max = std::min(65'536U, settings_.history_bytes / 4);  // one poll overruns no reader
     Topic& topic = *topic_;
-    const std::size_t slot_bytes = topic.writer.view().shape().slot_bytes();
     for (std::size_t bytes = 0; topic.writer.next_number() <= commit && committed_.has_next();) {
         const std::byte* const record = committed_.record();
         if (record == nullptr) [[unlikely]] {  // a topic log has no gaps, so another one begins behind this
@@ -122,25 +121,50 @@ void ShownTopic::show(Time now, const Topic& stage, std::uint64_t commit) {
         if (to == nullptr) {
             return bytes >= bytes_max;
         }
-        std::memcpy(to + RecordWord::kBytes, record + RecordWord::kBytes, word.size() - RecordWord::kBytes);
-        std::optional<std::uint64_t> key = protocol::topics::key_of(record);
-        if (key && (word.size() > slot_bytes || !topic.writer.has_room_for_key(*key))) [[unlikely]] {
-            key.reset();  // the record keeps it
-            topic.replica.has_slotless_keys = true;
-            if (!std::exchange(has_warned_of_keys_, true)) {
-                node_.host.log(
-                    protocol::LogLevel::warning,
-                    fmt::format("topic '{}' has more than {} message keys, so the newest message is not kept for "
-                                "the others; raise 'replica_keys_max'",
-                                settings_.topic, settings_.keys_max));
-            }
-        }
-        summary_.add(node_.publishing.writer.commit_record(topic, word, key), record);
-        committed_.pop(word.size());
-        bytes += word.size();
-        keeper_.count(word.size());
+        const std::size_t copied =
+            word.is_keyed() ? copy_keyed(to) : copy_run(commit, std::max(bytes_max - bytes, word.size()));
+        bytes += copied;
+        keeper_.count(copied);
     }
     return false;
+}
+
+/// All that the summary needs is one look at each record, so a run without keys is copied in one piece.
+std::size_t ShownTopic::copy_run(std::uint64_t commit, std::size_t bytes_max) {
+    const std::byte* const first = committed_.record();
+    std::uint64_t number = topic_->writer.next_number();
+    const protocol::topics::RunSize run =
+        committed_.pop_while({.bytes = std::min(bytes_max, topic_->writer.room()), .count = commit + 1 - number},
+                             [&](const std::byte* record, RecordWord word) {
+                                 if (!word.is_keyed()) {
+                                     summary_.add(number++, record);
+                                 }
+                                 return !word.is_keyed();
+                             });
+    node_.publishing.writer.append(*topic_, first, run);
+    return run.bytes;
+}
+
+std::size_t ShownTopic::copy_keyed(std::byte* to) {
+    Topic& topic = *topic_;
+    const std::byte* const record = committed_.record();
+    const RecordWord word = protocol::topics::word_of(record);
+    std::memcpy(to + RecordWord::kBytes, record + RecordWord::kBytes, word.size() - RecordWord::kBytes);
+    std::optional<std::uint64_t> key = protocol::topics::key_of(record);
+    if (word.size() > topic.writer.view().shape().slot_bytes() || !topic.writer.has_room_for_key(*key)) [[unlikely]] {
+        key.reset();  // the record keeps it
+        topic.replica.has_slotless_keys = true;
+        if (!std::exchange(has_warned_of_keys_, true)) {
+            node_.host.log(
+                protocol::LogLevel::warning,
+                fmt::format("topic '{}' has more than {} message keys, so the newest message is not kept for "
+                            "the others; raise 'replica_keys_max'",
+                            settings_.topic, settings_.keys_max));
+        }
+    }
+    summary_.add(node_.publishing.writer.commit_record(topic, word, key), record);
+    committed_.pop(word.size());
+    return word.size();
 }
 
 /// The topic's link has no Appender, but operators and subscribers read these from it.

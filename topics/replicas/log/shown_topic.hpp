@@ -68,6 +68,9 @@ public:
 private:
     void read(const topics::Topic& stage);
     bool copy_committed(std::uint64_t commit);
+    /// These two need room for the next record, and return how many bytes they have copied.
+    std::size_t copy_run(std::uint64_t commit, std::size_t bytes_max);
+    std::size_t copy_keyed(std::byte* to);
     void mirror_journal(const topics::JournalLink& from) const;
 
     Context& node_;
