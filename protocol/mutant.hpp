@@ -319,6 +319,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r32_ends_before_values,  ///< the end is told while initial values are on their way
     // R33: committing
     r33_any_epoch_acks,      ///< Aeron 2147: a position from an earlier epoch counts as an acknowledgement
+    r33_foreign_acks,  ///< an acknowledgement for another leader of the same epoch counts
     r33_joiner_not_awaited,  ///< a replica that the leader has asked to add is not waited for
     r33_unsynced_acks,       ///< a replica acknowledges what it has not synced
     // R34: changing the in-sync set
@@ -326,8 +327,10 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r34_never_evicts,        ///< Aeron 1601: one hung follower stops the topic
     // R35: taking over
     r35_anybody_claims,  ///< a replica that is not in sync takes over
+    r35_second_winner,   ///< a record counts although another replica has led its epoch
     // R36: following
     r36_follows_older_epoch,  ///< a follower goes back to a leader that has been replaced
+    r36_follows_two_leaders,  ///< a follower goes to and fro between two leaders of one epoch
     r36_no_truncation,        ///< KIP-279: a follower keeps messages that its leader does not have
     r36_asks_once,            ///< a follower waits for ever for the answer to a request that the leader has ignored
     // R37: forgetting

@@ -93,7 +93,8 @@ bool FrameRouter::on_control(Time now, PeerIndex peer, const Frame& frame) {
             return list_asking_->on_answer(peer, frame);
         default:
             // Of replication, or of a later version.
-            return replication_ == nullptr || replication_->on_frame(now, peer, frame);
+            return replication_ == nullptr || !is_of_replication(frame.kind) ||
+                   replication_->on_frame(now, peer, frame);
     }
 }
 

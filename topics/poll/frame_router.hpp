@@ -8,6 +8,11 @@
 
 namespace bowline::topics {
 
+/// Such a frame changes nothing that needs the figures' lock.
+[[nodiscard]] constexpr bool is_of_replication(FrameKind kind) {
+    return kind >= FrameKind::replica_status && kind <= FrameKind::repair;
+}
+
 namespace replicas {
 class Replication;
 }  // namespace replicas

@@ -253,10 +253,14 @@ bool MailboxReader::read_packet(Time now, PeerIndex peer, std::span<const std::b
 }
 
 [[gnu::noinline]] void MailboxReader::read_own(Time now) {
-    const std::unique_lock lock(node_.lock, std::try_to_lock);
+    std::unique_lock lock(node_.lock, std::defer_lock);
     own_budget_.refill(now);
-    while (lock && node_.outbox.has_own() && own_budget_.spend(WorkBudget::kControl)) {
+    while (node_.outbox.has_own() && own_budget_.spend(WorkBudget::kControl)) {
         Outbox::TopicCommand command = node_.outbox.next_own();
+        const bool needs_lock = !is_of_replication(command.frame.kind) && command.frame.kind != FrameKind::progress;
+        if (needs_lock && !lock && !lock.try_lock()) {
+            break;
+        }
         command.frame.bytes = std::as_bytes(std::span(command.name)).first(command.name_bytes);
         if (command.frame.kind == FrameKind::offer &&
             subscribing_.publishers.must_postpone(node_.self(), command.frame)) {
@@ -279,6 +283,9 @@ bool MailboxReader::read_packet(Time now, PeerIndex peer, std::span<const std::b
     if (frame.kind == FrameKind::progress) {
         return budget_.spend(WorkBudget::kProgress) ? std::optional(publishing_.subscribers.on_progress(peer, frame))
                                                     : std::nullopt;
+    }
+    if (is_of_replication(frame.kind)) {
+        return budget_.spend(WorkBudget::kControl) ? std::optional(router_.on_control(now, peer, frame)) : std::nullopt;
     }
     if (frame.kind == FrameKind::offer && subscribing_.publishers.must_postpone(peer, frame)) {
         return std::nullopt;

@@ -93,9 +93,9 @@ const std::string* TopicManager::find_rival(const Interest& interest) const {
 
 void TopicManager::begin_replication(replicas::Host host) {
     publishing_.opens.set_wall_clock(host.wall_ns);
-    replication_ = std::make_unique<replicas::Replication>(
-        replicas::Context{std::move(host), node_.outbox, publishing_, node_.guard, node_.items, node_.name_of,
-                          node_.clock, node_.agenda, node_.memory, std::vector<bool>(node_.self() + 1U, true)});
+    replication_ = std::make_unique<replicas::Replication>(replicas::Context{
+        std::move(host), node_.outbox, publishing_, node_.guard, node_.items, node_.name_of, node_.clock, node_.agenda,
+        node_.lock, node_.memory, std::vector<bool>(node_.self() + 1U, true)});
     router_.set_replication(*replication_);
     for (PeerIndex peer = 0; peer < node_.self(); ++peer) {
         replication_->on_liveness(peer, mailboxes_.is_up(peer));
@@ -164,18 +164,27 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
     }
 }
 
+void TopicManager::serve_topics(Time now) {
+    if (const std::unique_lock lock(node_.lock, std::try_to_lock); lock) {
+        publishing_.on_deadline(now);
+        if (replication_ != nullptr) {
+            replication_->drop_closed_submitters();
+        }
+    }
+}
+
 [[gnu::noinline]] void TopicManager::serve_deadlines(Time now) {
     Agenda& agenda = node_.agenda;
     if (agenda.deadline() <= now) {
-        const bool may_commit = agenda.is_due(Task::replication, now);
-        if (const std::unique_lock lock(node_.lock, std::try_to_lock); lock) {
-            if (agenda.is_due(Task::topics, now)) {
-                publishing_.on_deadline(now);
-            }
-            if (agenda.take_due(Task::replication, now) && replication_ != nullptr) {
-                replication_->serve(now);
-            }
-            if (agenda.is_due(Task::feeds, now) || agenda.is_due(Task::feeds_left_over, now)) {
+        if (agenda.is_due(Task::topics, now)) {
+            serve_topics(now);
+        }
+        const bool may_commit = agenda.take_due(Task::replication, now) && replication_ != nullptr;
+        if (may_commit) {
+            replication_->serve(now);
+        }
+        if (agenda.is_due(Task::feeds, now) || agenda.is_due(Task::feeds_left_over, now)) {
+            if (const std::unique_lock lock(node_.lock, std::try_to_lock); lock) {
                 subscribing_.on_deadline(now);
             }
         }

@@ -29,8 +29,7 @@ struct Host;
 /// spreads its other work over several polls by a WorkBudget.
 class TopicManager {
 public:
-    /// A poll allocates only from
-    /// `memory`. That and `neighbours` outlive this.
+    /// A poll allocates only from `memory`. That and `neighbours` outlive this.
     TopicManager(dataplane::topics::SharedState& shared_state, Neighbours& neighbours, const NameOf& name_of,
                  std::pmr::memory_resource* memory = std::pmr::new_delete_resource(),
                  FiguresLock::Pause pause = nullptr);
@@ -133,6 +132,7 @@ private:
     bool keep_items();
     void pass_items(Time now, std::size_t count);
     void serve_deadlines(Time now);
+    void serve_topics(Time now);
     void serve_selections(Time now);
     /// Returns whether there may be more.
     bool read_more(Time now);

@@ -100,6 +100,7 @@ struct Context {
     const topics::NameOf& name_of;
     const topics::ExactClock& clock;
     topics::Agenda& agenda;
+    topics::FiguresLock& lock;
     std::pmr::memory_resource* memory;  ///< see TopicContext
     std::vector<bool> is_up;            ///< by peer
 };

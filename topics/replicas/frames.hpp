@@ -44,7 +44,7 @@ struct Status {
     std::uint64_t epoch = 0;  ///< the latest that the sender knows
     std::uint64_t flags = 0;
     std::uint64_t copy = 0;
-    std::uint64_t version = 0;    ///< of the latest record that it has read
+    std::uint64_t version = 0;    ///< of its latest record of that epoch, or 0. The highest: none of those counts
     std::uint64_t number = 0;     ///< a leader's commit mark; the last message that a follower has stored
     std::uint64_t round = 0;      ///< a leader's, which its followers repeat
     std::uint64_t settings = 0;   ///< a hash of those that all replicas must share

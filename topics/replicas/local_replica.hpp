@@ -29,6 +29,11 @@ public:
     [[nodiscard]] const Member& member() const { return member_; }
     /// The latest that it knows. It acknowledges no other.
     [[nodiscard]] std::uint64_t epoch() const { return epoch_; }
+    /// Whether it knows that another replica than that one has led the epoch. An epoch is won twice only if the store
+    /// has gone back.
+    [[nodiscard]] bool knows_other_leader(const std::string& name) const {
+        return !epoch_leader_.empty() && epoch_leader_ != name;
+    }
     [[nodiscard]] std::uint64_t commit() const { return commit_; }
     [[nodiscard]] bool leads() const { return leads_; }
     [[nodiscard]] bool is_log_in_epoch() const { return log_.is_ready() && log_.epoch() == epoch_; }
@@ -47,7 +52,9 @@ public:
     void enter_epoch(std::uint64_t epoch) {
         commit_ = history_of(epoch) == history_of(epoch_) ? commit_ : 0;
         epoch_ = epoch;
+        epoch_leader_.clear();
     }
+    void set_epoch_leader(const std::string& name) { epoch_leader_ = name; }
     void raise_commit(std::uint64_t number) { commit_ = std::max(commit_, number); }
     void set_leads(bool leads) { leads_ = leads; }
     void on_rules() { is_permitted_ = may_be_replica(name()); }
@@ -107,6 +114,7 @@ private:
     const Time started_at_;
     Time now_ = started_at_;
     std::uint64_t epoch_ = log_.stored_epoch();
+    std::string epoch_leader_;  ///< the first that this process has known to lead it
     std::uint64_t commit_ = history_of(epoch_) == log_.summary().history() ? log_.committed() : 0;
     std::uint64_t last_serial_ = 0;
     bool leads_ = false;

@@ -1,6 +1,7 @@
 #include "topics/replicas/replica.hpp"
 
 #include <algorithm>
+#include <string_view>
 #include <vector>
 
 #include <fmt/format.h>
@@ -10,6 +11,7 @@ namespace bowline::topics::replicas {
 // — what it hears —
 
 void Replica::on_new_stream(PeerIndex peer) {
+    shared_figures_.mark_stale();
     leader_.on_new_stream(peer);
     repair_.on_new_stream(peer);
     repair_server_.forget(peer);
@@ -18,6 +20,7 @@ void Replica::on_new_stream(PeerIndex peer) {
 }
 
 void Replica::on_rules() {
+    shared_figures_.mark_stale();
     leader_.review_soon();
     self_.on_rules();
     set_.on_rules();
@@ -39,6 +42,9 @@ void Replica::on_rules() {
 }
 
 bool Replica::on_frame(Time now, PeerIndex peer, const Frame& frame) {
+    if (frame.kind != FrameKind::replica_status) [[unlikely]] {
+        shared_figures_.mark_stale();
+    }
     if (frame.kind == FrameKind::submitter_join || frame.kind == FrameKind::submitter_leave ||
         frame.kind == FrameKind::submitter_start) {
         return leader_.submissions().on_frame(peer, frame);
@@ -70,9 +76,10 @@ bool Replica::on_status(Time now, const Other& other, const Frame& frame) {
         std::max(status.number, status.epoch) >= protocol::topics::kNumberLimit) {
         return false;
     }
-    if (leads() && !(set_.is_heard(other) && status.has_state_of(*other.status) && other.is_in_sync(*keeper_.record())))
-        [[unlikely]] {
+    if (!set_.is_heard(other) || !status.has_state_of(*other.status) ||
+        (leads() && !other.is_in_sync(*keeper_.record()))) [[unlikely]] {
         leader_.review_soon();
+        shared_figures_.mark_stale();
     }
     if (set_.on_status(now, *other.peer, status, Status::commit_point_in(frame))) [[unlikely]] {
         repair_.try_again();
@@ -88,6 +95,12 @@ bool Replica::on_status(Time now, const Other& other, const Frame& frame) {
         if (status.epoch != epoch()) {
             enter_epoch(now, status.epoch);
         }
+        if (follower_.leader() != other.peer) [[unlikely]] {
+            if (self_.knows_other_leader(other.name) && !protocol::mutated(protocol::Mutant::r36_follows_two_leaders)) {
+                return true;
+            }
+            self_.set_epoch_leader(other.name);
+        }
         follower_.on_leader(now, *other.peer);
         candidate_.set_asked(status.has(Status::kTakeOver));
     } else {
@@ -98,6 +111,7 @@ bool Replica::on_status(Time now, const Other& other, const Frame& frame) {
 
 void Replica::on_answer(Time now, const StoreAnswer& answer) {
     leader_.review_soon();
+    shared_figures_.mark_stale();
     const RecordKeeper::News news = keeper_.on_answer(now, answer);
     if (news == RecordKeeper::News::no_record) {
         return;
@@ -177,6 +191,10 @@ void Replica::serve(Time now) {
     if (self_.is_stopping()) {
         log_.shown().set_has_heir(has_heir());
     }
+    shared_figures_.set_numbers(log_.last(), commit());
+    if (is_heartbeat || shared_figures_.is_stale() || orders_.has_outcome()) [[unlikely]] {
+        share_figures();
+    }
     self_.node().serve_by(heartbeat_at_);
 }
 
@@ -207,7 +225,7 @@ void Replica::send_statuses() {
                  flag(Status::kHasNoSubscribers, acknowledges && !log_.shown().has_subscribers()) |
                  flag(Status::kHasSubmitters, leader_.submissions().submitters_up() != 0),
         .copy = log_.copy(),
-        .version = keeper_.record() ? keeper_.record()->version : 0,
+        .version = keeper_.version(),
         .number = leads() ? commit() : (log_.is_ready() ? log_.stored() : 0),
         .round = leads() ? leader_.round() : (acknowledges ? set_.at(*follower_.leader())->status->round : 0),
         .settings = set_.settings_hash(),
@@ -247,40 +265,45 @@ void Replica::end() {
     log_.end();
 }
 
-ReplicaFigures Replica::figures() const {
+void Replica::share_figures() {
+    if (shared_figures_.try_update(self_.node().lock, [this](ReplicaFigures& figures) { describe(figures); })) {
+        orders_.answer();
+    } else {
+        self_.node().serve_by(self_.now() + self_.slack());
+    }
+}
+
+/// The strings keep their memory, so a steady state does not use the heap.
+void Replica::describe(ReplicaFigures& figures) const {
     const auto last_of = [](const Other& it) {
         return it.status ? std::max(it.status->log_end, std::uint64_t{1}) - 1 : 0;
     };
     const Other* const leader = set_.heard_leader();
-    ReplicaFigures figures{.topic = topic(),
-                           .leader = leader != nullptr ? leader->name : (leads() ? self_.name() : ""),
-                           .leads = leads(),
-                           .epoch = epoch(),
-                           .last = log_.last_seen(),
-                           .committed = commit(),
-                           .in_sync_min = set_.in_sync_min(),
-                           .submitters = leader_.submissions().submitters_up(),
-                           .leader_changes = leader_changes_,
-                           .has_store = keeper_.error().empty(),
-                           .trouble = trouble_.reported(),
-                           .members = {}};
-    const std::uint64_t furthest = leader != nullptr ? last_of(*leader) : figures.last;
-    for (const std::string& name : set_.names()) {
-        const Other* const other = set_.named(name);
+    figures.topic = topic();
+    figures.leader = leads() ? self_.name() : (leader != nullptr ? leader->name : std::string_view());
+    figures.leads = leads();
+    figures.epoch = epoch();
+    figures.in_sync_min = set_.in_sync_min();
+    figures.submitters = leader_.submissions().submitters_up();
+    figures.leader_changes = leader_changes_;
+    figures.has_store = keeper_.error().empty();
+    figures.trouble = trouble_.reported();
+    const std::uint64_t furthest = leader != nullptr ? last_of(*leader) : log_.last();
+    figures.members.resize(set_.names().size());
+    for (std::size_t index = 0; index < figures.members.size(); ++index) {
+        ReplicaFigures::Member& member = figures.members[index];
+        member.name = set_.names()[index];
+        const Other* const other = set_.named(member.name);
         const auto is_its_copy = [&](const Member& it) {
             return other == nullptr ? it == self_.member()
-                                    : it.name == name && (!other->status || it == other->member());
+                                    : it.name == member.name && (!other->status || it.copy == other->status->copy);
         };
-        const std::uint64_t last = other == nullptr ? figures.last : last_of(*other);
-        figures.members.push_back(
-            {.name = name,
-             .is_up = other == nullptr || set_.is_heard(*other),
-             .is_in_sync = keeper_.record() && std::ranges::any_of(keeper_.record()->in_sync, is_its_copy),
-             .is_best = figures.leader.empty() && other == set_.better_copy(),
-             .last = last,
-             .lag = furthest - std::min(furthest, last)});
+        member.is_up = other == nullptr || set_.is_heard(*other);
+        member.is_in_sync = keeper_.record() && std::ranges::any_of(keeper_.record()->in_sync, is_its_copy);
+        member.is_best = figures.leader.empty() && other == set_.better_copy();
+        member.last = other == nullptr ? log_.last() : last_of(*other);
+        member.lag = furthest - std::min(furthest, member.last);
     }
-    return figures;
 }
 
 void Replica::check_invariants() const {

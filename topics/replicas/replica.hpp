@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "topics/replicas/operate/orders.hpp"
+#include "topics/replicas/operate/shared_figures.hpp"
 #include "topics/replicas/record/candidate.hpp"
 
 namespace bowline::topics::replicas {
@@ -16,10 +17,14 @@ namespace bowline::topics::replicas {
 /// is safe.
 class Replica {
 public:
+    /// Under the figures' lock.
     Replica(Context& node, ReplicaSettings settings, journaling::Journal& journal, OpenedCopy opened,
             Submissions::FindSubmitter own, Time now)
         : self_(node, std::move(settings), journal, std::move(opened), now),
-          leader_(self_, set_, keeper_, repair_, std::move(own)) {}
+          leader_(self_, set_, keeper_, repair_, std::move(own)) {
+        shared_figures_.update([this](ReplicaFigures& figures) { describe(figures); });
+        shared_figures_.set_numbers(log_.last(), commit());
+    }
 
     [[nodiscard]] const std::string& topic() const { return self_.settings().topic; }
     [[nodiscard]] std::uint64_t key() const { return self_.key(); }
@@ -27,7 +32,8 @@ public:
     [[nodiscard]] bool leads() const { return self_.leads(); }
     [[nodiscard]] std::uint64_t epoch() const { return self_.epoch(); }
     [[nodiscard]] std::uint64_t commit() const { return self_.commit(); }
-    [[nodiscard]] ReplicaFigures figures() const;
+    /// Any thread, under the figures' lock.
+    [[nodiscard]] ReplicaFigures figures() const { return shared_figures_.copy(); }
 
     void serve(Time now);
     void on_hello(PeerIndex peer) { set_.on_hello(peer); }
@@ -36,8 +42,7 @@ public:
     void on_rules();
     /// False for a frame that no replica or submitter sends.
     bool on_frame(Time now, PeerIndex peer, const Frame& frame);
-    /// `records` and `part`. Nothing if they are not for this replica, and otherwise whether they are well-formed. It
-    /// changes nothing that figures() reads.
+    /// `records` and `part`. Nothing if they are not for this replica, and otherwise whether they are well-formed.
     std::optional<bool> on_data(PeerIndex peer, const Frame& frame) {
         return follower_.reads(peer, frame.topic) ? follower_.on_records(frame)
                                                   : leader_.submissions().on_records(peer, frame);
@@ -62,6 +67,8 @@ private:
     void enter_epoch(Time now, std::uint64_t epoch);
     void serve_repair();
     void send_statuses();
+    void share_figures();
+    void describe(ReplicaFigures& figures) const;
     /// Whether another replica knows that this one is stopping, and goes on.
     [[nodiscard]] bool has_heir() const;
 
@@ -76,6 +83,7 @@ private:
     Leader leader_;
     Trouble trouble_{self_, set_, keeper_, follower_, repair_};
     Orders orders_{self_, set_, keeper_, repair_, leader_, trouble_};
+    SharedFigures shared_figures_;
     Time heartbeat_at_;
     std::uint64_t leader_changes_ = 0;
     bool has_told_of_stop_ = false;

@@ -34,7 +34,7 @@ const Other* ReplicaSet::ahead_in_commits() const {
 
 const Other* ReplicaSet::better_copy() const {
     const Other* best = nullptr;
-    auto rank = std::pair(self_.log().epoch(), self_.log().last_seen() + 1);
+    auto rank = std::pair(self_.log().epoch(), self_.log().next());
     for (const Other& other : others_) {
         if (is_available(other) && other.status->rank() > rank) {
             best = &other;

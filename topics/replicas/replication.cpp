@@ -97,7 +97,7 @@ void Replication::take_mail(Time now) {
 
 // — polls —
 
-void Replication::serve(Time polled) {
+void Replication::drop_closed_submitters() {
     std::erase_if(submitters_, [](Submitter* submitter) {
         const bool is_closed = submitter->log().phase == topics::Topic::Phase::closed;
         if (is_closed) {
@@ -105,6 +105,9 @@ void Replication::serve(Time polled) {
         }
         return is_closed;
     });
+}
+
+void Replication::serve(Time polled) {
     const Time now = node_.clock.now(polled);
     if (has_mail_) {
         take_mail(now);
@@ -142,8 +145,7 @@ void Replication::on_liveness(PeerIndex peer, bool is_up) {
 }
 
 bool Replication::on_frame(Time polled, PeerIndex peer, const Frame& frame) {
-    if (frame.kind < FrameKind::replica_status || frame.kind > FrameKind::repair ||
-        !node_.outbox.knows_replicas(peer)) {
+    if (!node_.outbox.knows_replicas(peer)) {
         return true;
     }
     if (frame.kind == FrameKind::resume || frame.kind == FrameKind::committed ||

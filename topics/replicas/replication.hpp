@@ -15,48 +15,50 @@
 
 namespace bowline::topics::replicas {
 
-/// A node's replicas and submitters. It exists only on a node that has any, and the TopicManager calls it under its
-/// lock, except where noted.
+/// A node's replicas and submitters. It exists only on a node that has any.
+///
+/// Thread: the application's, except where noted. Only what says so needs the figures' lock, so no commit waits for a
+/// thread that reads the figures.
 class Replication {
 public:
     explicit Replication(Context node) : node_(std::move(node)) {}
 
-    /// `journal` outlives this. The caller has checked the limit, and that the topic is new.
+    /// Under the lock. `journal` outlives this. The caller has checked the limit, and that the topic is new.
     void add_replica(Time now, ReplicaSettings settings, journaling::Journal& journal, OpenedCopy opened);
-    /// For a new topic of Role::submissions. The result lasts as long as this.
+    /// Under the lock, for a new topic of Role::submissions. The result lasts as long as this.
     Submitter& add_submitter(topics::Topic& log);
-    /// Owner, without the lock.
+    /// Under the lock, and before that is released if a topic has been closed.
+    void drop_closed_submitters();
     [[nodiscard]] const Replica* replica_of(std::string_view topic) const;
-    /// Likewise. One whose topic is not closed yet.
+    /// One whose topic is not closed yet.
     [[nodiscard]] Submitter* submitter_of(std::string_view topic) const { return submitter_with(hash_of(topic)); }
+    /// Any thread, under the lock.
     [[nodiscard]] Figures figures() const;
     [[nodiscard]] Context& context() { return node_; }
 
-    /// Any thread, without the lock. The caller then wakes the owner.
+    /// Any thread. The caller then wakes the application's.
     void answer(StoreAnswer answer);
     void order(std::shared_ptr<Order> order);
-    /// Any thread, without the lock, once all replicas have been added. See Host::defers_work.
+    /// Any thread, once all replicas have been added. See Host::defers_work.
     void finish_deferred_work() const;
 
+    /// Not under the lock.
     void serve(Time polled);
     void on_hello(PeerIndex peer);
     void on_new_stream(PeerIndex peer);
     void on_rules();
     void on_liveness(PeerIndex peer, bool is_up);
-    /// These two return false for a frame that is malformed.
+    /// These two return false for a frame that is malformed. The first takes those of is_of_replication().
     bool on_frame(Time polled, PeerIndex peer, const Frame& frame);
-    /// Owner, without the lock.
     bool on_data(PeerIndex peer, const Frame& frame);
 
     void begin_stop();
-    /// Owner, without the lock.
     [[nodiscard]] bool is_drained() const;
     /// The stop waits no longer: reports the submissions that are not committed.
     void give_up();
     /// Call just before the journal is closed.
     void end();
 
-    /// Owner, without the lock.
     void check_invariants() const;
 
 private:

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
+#include <mutex>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -14,7 +15,9 @@
 #include <gtest/gtest.h>
 
 #include "engine/state.hpp"
+#include "engine/topics/topics.hpp"
 #include "tests/engine/topics/nodes.hpp"
+#include "topics/replicas/figures.hpp"
 
 namespace bowline::tests {
 namespace {
@@ -40,6 +43,9 @@ protected:
                    return topic.submitter_status().committed == topic.status().sent &&
                           c->logs["c:orders"].messages == topic.status().sent;
                });
+    }
+    [[nodiscard]] static engine::Topics& topics_of(const TopicNode& node) {
+        return *detail::Access::state(node.engine).topics.get();
     }
     /// The others go on polling, since the stop waits for a successor.
     void stop(std::optional<TopicNode>& node) {
@@ -82,6 +88,26 @@ TEST_P(ReplicatedTopics, AReplicaWhoseFolderIsDeletedFetchesEverything) {
     ASSERT_TRUE(b->engine.subscribe("orders", {.from = From::first}));
     ASSERT_TRUE(until([&] { return b->logs["b:orders"].messages == 1000; }));
     EXPECT_EQ(b->logs["b:orders"].epoch, c->logs["c:orders"].epoch);
+}
+
+TEST_P(ReplicatedTopics, TheLeadersSubscriptionHasAMessageInThePollThatCommitsIt) {
+    ASSERT_TRUE(a->engine.subscribe("orders", {.from = From::first}));
+    ASSERT_TRUE(commit(1, 8) && until([&] { return a->logs["a:orders"].messages == 1; }));
+    for (std::uint64_t number = 2; number <= 20; ++number) {
+        ASSERT_TRUE(publish(1, 8));
+        ASSERT_TRUE(until([&] { return topics_of(*a).replication_figures().replicas.at(0).committed == number; }));
+        EXPECT_EQ(a->logs["a:orders"].messages, number);
+    }
+}
+
+TEST_P(ReplicatedTopics, NoCommitWaitsForAThreadThatReadsTheFigures) {
+    ASSERT_TRUE(commit(10, 8));
+    {
+        const std::scoped_lock reading(topics_of(*a).manager().context().lock, topics_of(*b).manager().context().lock,
+                                       topics_of(*c).manager().context().lock);
+        ASSERT_TRUE(publish(1000, 64) && until([&] { return c->logs["c:orders"].messages == 1010; }));
+    }
+    EXPECT_EQ(topics_of(*a).replication_figures().replicas.at(0).committed, 1010U);
 }
 
 TEST_P(ReplicatedTopics, AHandlerThatThrowsDisturbsNoReplica) {

@@ -64,7 +64,7 @@ private:
     const RecordKeeper& keeper_;
     const InSyncSet& in_sync_;
     std::uint64_t first_ = 0;
-    std::uint64_t round_ = 0;
+    std::uint64_t round_ = keeper_.first_round();
     std::uint64_t confirmed_round_ = 0;
     bool has_committed_inherited_ = false;
 };

@@ -19,7 +19,7 @@ public:
     [[nodiscard]] const std::vector<Member>& asked() const { return asked_; }
     /// Commits wait for these, so that they can reach the commit mark.
     [[nodiscard]] const std::vector<Member>& joining() const { return joining_; }
-    /// The status of a follower that acknowledges this epoch with that copy, or nullptr.
+    /// The status of a follower that acknowledges this leader with that copy, or nullptr.
     [[nodiscard]] const Status* ack_of(const Member& member) const {
         const Other* const other = set_.find(
             [&](const Other& it) { return it.status && it.status->copy == member.copy && it.name == member.name; });
@@ -46,8 +46,12 @@ public:
 
 private:
     [[nodiscard]] const Status* ack_of(const Other& other) const {
-        return other.status && ((other.status->epoch == self_.epoch() && other.status->has(Status::kIsInEpoch)) ||
-                                protocol::mutated(protocol::Mutant::r33_any_epoch_acks))
+        const auto is_for_this_leader = [this](const Status& status) {
+            return status.epoch == self_.epoch() && status.has(Status::kIsInEpoch) &&
+                   (keeper_.is_own_round(status.round) || protocol::mutated(protocol::Mutant::r33_foreign_acks));
+        };
+        return other.status &&
+                       (is_for_this_leader(*other.status) || protocol::mutated(protocol::Mutant::r33_any_epoch_acks))
                    ? &*other.status
                    : nullptr;
     }

@@ -8,6 +8,7 @@ namespace bowline::topics::replicas {
 
 void Leader::begin(Time now) {
     self_.set_leads(true);
+    self_.set_epoch_leader(self_.name());
     in_sync_.begin_leading(now);
     hand_over_.begin_leading(now);
 }

@@ -1,6 +1,7 @@
 #include "topics/replicas/log/replica_log.hpp"
 
 #include <algorithm>
+#include <mutex>
 #include <utility>
 
 #include <fmt/format.h>
@@ -177,6 +178,11 @@ void ReplicaLog::serve(Time now) {
 // — the stage —
 
 Topic* ReplicaLog::add_topic(Time now, topics::TopicSettings settings, std::uint64_t epoch, JournalLink& link) {
+    const std::unique_lock lock(node_.lock, std::try_to_lock);
+    if (!lock) {
+        node_.serve_by(Time());
+        return nullptr;
+    }
     link.is_of_replica = true;
     link.holes = files_.holes;
     settings.has_timestamps = true;

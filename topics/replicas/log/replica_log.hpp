@@ -35,8 +35,7 @@ public:
     /// The latest that its files have ever had.
     [[nodiscard]] std::uint64_t stored_epoch() const { return stored_epoch_; }
     [[nodiscard]] std::uint64_t next() const { return stage_ != nullptr ? stage_->writer.next_number() : next_; }
-    /// The last message, as of the last serve(). Unlike next(), it changes only under the topic manager's lock.
-    [[nodiscard]] std::uint64_t last_seen() const { return next_ - 1; }
+    [[nodiscard]] std::uint64_t last() const { return next() - 1; }
     /// The last message that it may acknowledge. Needs is_ready().
     [[nodiscard]] std::uint64_t stored() const;
     /// It is not in the middle of a change, and its files work.
@@ -108,6 +107,7 @@ private:
     void notice_failure();
     [[nodiscard]] CommitPoint point_at(std::uint64_t number) const;
     [[nodiscard]] CommitPoint durable_commit_point() const;
+    /// nullptr if there is no memory, or while another thread is reading the table of topics.
     topics::Topic* add_topic(Time now, topics::TopicSettings settings, std::uint64_t epoch, topics::JournalLink& link);
     void open_stage(Time now);
     void open_shown(Time now, std::uint64_t commit);

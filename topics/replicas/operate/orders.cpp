@@ -17,7 +17,7 @@ void Orders::take(Time now, std::shared_ptr<Order> order) {
 }
 
 void Orders::serve(bool follows) {
-    if (order_ == nullptr) {
+    if (order_ == nullptr || outcome_) {
         return;
     }
     std::optional<std::string> outcome;
@@ -44,9 +44,15 @@ void Orders::serve(bool follows) {
         if (outcome->empty() && order_->kind != Order::Kind::repair) {
             trouble_.on_cured();  // the answer must not repeat what the order has cured
         }
-        std::exchange(order_, nullptr)->finish(*std::move(outcome));
+        outcome_ = std::move(outcome);
     } else {
         self_.node().serve_by(order_until_);
+    }
+}
+
+void Orders::answer() {
+    if (outcome_) {
+        std::exchange(order_, nullptr)->finish(*std::exchange(outcome_, std::nullopt));
     }
 }
 
@@ -130,10 +136,14 @@ std::optional<std::string> Orders::force(bool discards_better_copy) {
         return trouble_.present();
     }
     std::uint64_t known = std::max(self_.epoch(), ordered_epoch_);
-    bool has_leader = self_.leads() && !keeper_.lacks_record();
+    const Other* const rival = self_.leads() ? set_.heard_leader() : nullptr;
+    if (rival != nullptr && set_.ahead_in_commits() != nullptr && !discards_better_copy) {
+        return fmt::format("'{}' has committed messages that this replica lacks, so force that one", rival->name);
+    }
+    bool has_leader = self_.leads() && !keeper_.lacks_record() && rival == nullptr;
     for (const Other& other : set_.others()) {
         known = std::max(known, other.status ? other.status->epoch : 0);
-        if (set_.says(other, Status::kLeads)) {
+        if (set_.says(other, Status::kLeads) && &other != rival) {
             return fmt::format("'{}' leads it; use hand-over, or force that node", other.name);
         }
         has_leader = has_leader || (set_.says(other, Status::kHearsLeader) && !self_.leads());

@@ -20,8 +20,11 @@ public:
     void take(Time now, std::shared_ptr<Order> order);
     /// `follows`: this replica has a leader.
     void serve(bool follows);
+    [[nodiscard]] bool has_outcome() const { return outcome_.has_value(); }
+    /// Tells that to the operator, who then reads the replica's figures.
+    void answer();
 
-    void check_invariants() const { BOWLINE_CHECK(order_ == nullptr || !order_->is_done); }
+    void check_invariants() const { BOWLINE_CHECK(order_ == nullptr ? !outcome_ : !order_->is_done); }
 
 private:
     /// These return the refusal, or an empty string once the order is carried out. Nothing while it is under way.
@@ -36,6 +39,7 @@ private:
     Leader& leader_;
     Trouble& trouble_;
     std::shared_ptr<Order> order_;
+    std::optional<std::string> outcome_;
     Time order_until_;
     std::uint64_t ordered_epoch_ = 0;  ///< not 0: the order is under way, and began in this epoch
 };

@@ -100,6 +100,11 @@ std::string Trouble::with_others() const {
             "ctl force-leader {1}` on '{0}'; to keep the leader's, stop '{0}' and move its journal away",
             ahead != nullptr ? ahead->name : self_.name(), self_.settings().topic);
     }
+    if (const Other* const rival = self_.leads() ? set_.heard_leader() : nullptr) {
+        return fmt::format(
+            "'{}' leads in the same epoch as this node, as after etcd was restored during a takeover; {}", rival->name,
+            advice_to_force());
+    }
     return {};
 }
 

@@ -5,16 +5,22 @@
 
 namespace bowline::topics::replicas {
 
+bool RecordKeeper::names_other_leader(const Record& record) const {
+    return record.epoch == self_.epoch() && self_.knows_other_leader(record.leader) &&
+           !protocol::mutated(protocol::Mutant::r35_second_winner);
+}
+
 bool RecordKeeper::is_outdated(const Record& record) const {
-    return std::ranges::any_of(set_.others(), [&](const Other& other) {
+    const auto knows_later = [&](const Other& other) {
         if (!set_.says(other, Status::kLacksRecord)) {
             return false;
         }
         const Status& status = *other.status;
-        return status.log_epoch == record.epoch
-                   ? status.epoch == record.epoch && status.version > record.version
-                   : status.log_epoch > record.epoch && history_of(status.log_epoch) == history_of(record.epoch);
-    });
+        const std::uint64_t history = history_of(record.epoch);  // another may be that of another deployment
+        return std::pair(status.epoch, status.version) > std::pair(record.epoch, record.version) &&
+               (history_of(status.epoch) == history || history_of(status.log_epoch) == history);
+    };
+    return names_other_leader(record) || std::ranges::any_of(set_.others(), knows_later);
 }
 
 Record RecordKeeper::make_own(std::uint64_t epoch) const {
@@ -43,6 +49,9 @@ RecordKeeper::News RecordKeeper::on_answer(Time now, const StoreAnswer& answer) 
     retry_at_ = now;
     read_at_ = now + kReadEvery;
     revision_ = answer.revision;
+    if (answer.record && names_other_leader(*answer.record)) {
+        epoch_won_twice_ = answer.record->epoch;
+    }
     lacks_record_ = !answer.record || answer.record->epoch < epoch_when_asked_ ||
                     (record_ && answer.record->is_before(*record_)) || is_outdated(*answer.record);
     if (lacks_record_) {

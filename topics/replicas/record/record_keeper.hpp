@@ -21,6 +21,12 @@ public:
     [[nodiscard]] const std::optional<Record>& record() const { return record_; }
     /// The store has none, or an outdated one.
     [[nodiscard]] bool lacks_record() const { return lacks_record_; }
+    /// See Status::version.
+    [[nodiscard]] std::uint64_t version() const {
+        return epoch_won_twice_ == self_.epoch()            ? UINT64_MAX
+               : record_ && record_->epoch == self_.epoch() ? record_->version
+                                                            : 0;
+    }
     [[nodiscard]] bool is_store_empty() const { return revision_ == 0; }
     /// Of the last request; empty if that has been answered.
     [[nodiscard]] const std::string& error() const { return error_; }
@@ -29,7 +35,10 @@ public:
     [[nodiscard]] bool has_won() const {
         return record_->leader == self_.name() && record_->process == process_ && record_->is_in_sync(self_.member());
     }
-    /// Whether another replica has read a later one, and has then found that the store has gone back.
+    /// A leader's rounds begin with bits of its process's id. So those that followers repeat tell whom they follow.
+    [[nodiscard]] std::uint64_t first_round() const { return process_ >> (kRoundBits + 1) << kRoundBits; }
+    [[nodiscard]] bool is_own_round(std::uint64_t round) const { return (round ^ first_round()) >> kRoundBits == 0; }
+    /// Whether it comes from a store that has gone back: another replica knows a later one, or has led its epoch.
     [[nodiscard]] bool is_outdated(const Record& record) const;
     /// The next record, in which this process leads, and is the only one in sync.
     [[nodiscard]] Record make_own(std::uint64_t epoch) const;
@@ -50,12 +59,17 @@ public:
     }
 
 private:
+    static constexpr unsigned kRoundBits = 40;
+
+    [[nodiscard]] bool names_other_leader(const Record& record) const;
+
     const LocalReplica& self_;
     const ReplicaSet& set_;
     const std::uint64_t process_ = self_.node().host.entropy();
     std::optional<Record> record_;
     std::uint64_t revision_ = 0;  ///< of what the store had at its last answer
     std::uint64_t epoch_when_asked_ = 0;
+    std::optional<std::uint64_t> epoch_won_twice_;
     bool is_asking_ = false;
     bool lacks_record_ = false;
     std::string error_;

@@ -25,6 +25,7 @@ TEST(Orders, AHandOverIsDoneOnceTheReplicaFollows) {
         auto order = std::make_shared<Order>(Order::Kind::hand_over, "orders", "", successor);
         orders.take(it.now, order);
         orders.serve(false);
+        orders.answer();
         orders.check_invariants();
         return order;
     };
@@ -35,6 +36,8 @@ TEST(Orders, AHandOverIsDoneOnceTheReplicaFollows) {
     EXPECT_TRUE(hand_over("b")->refusal.starts_with("another request"));
     EXPECT_FALSE(order->is_done);
     orders.serve(true);
+    EXPECT_TRUE(orders.has_outcome() && !order->is_done);
+    orders.answer();
     EXPECT_TRUE(order->is_done && order->refusal.empty());
 }
 
