@@ -70,7 +70,7 @@ def main() -> None:
     parser.add_argument("folder", nargs="?", default="build", type=lambda name: pathlib.Path(name).resolve())
     parser.add_argument("--rounds", type=int, default=9)
     parser.add_argument("--count", type=int, default=200_000, help="round trips in each run")
-    parser.add_argument("--terms", nargs="*", default=["256k", "16m"], help="the sizes of Aeron's terms to try")
+    parser.add_argument("--terms", nargs="*", default=["64k", "256k"], help="the sizes of Aeron's terms to try")
     parser.add_argument("--cpus", nargs=2, default=[str(cpu) for cpu in sorted(os.sched_getaffinity(0))[-2:]])
     options = parser.parse_args()
     if len(set(options.cpus)) != 2 or min(options.rounds, options.count) < 1:

@@ -4,7 +4,7 @@ if is_complete and not is_sanitized
   quick = {'env': environment, 'depends': [bowline, shared_lib], 'suite': 'bindings', 'timeout': 180}
 
   test('java', files('java/test.sh'), kwargs: quick)
-  test('java-new-project', files('java/new_project.sh'), env: environment[0], depends: [bowline, shared_lib],
+  test('java-new-project', files('java/new_project.sh'), env: environment[0], depends: [bowline, shared_lib] + installed,
     suite: ['new-projects', 'slow'], timeout: 600)
 
   test('bindings-behaviours', python, args: [files('run.py'), meson.current_build_dir()], kwargs: quick)

@@ -8,7 +8,7 @@ import java.util.Locale;
 final class Layouts {
     public static void main(String[] words) throws Exception {
         final List<String> lines = Files.readAllLines(Path.of(words[0]));
-        Tests.expect(lines.size() > 80, true);
+        Tests.expect(lines.size() > 60, true);
         for (final String line : lines) {
             final String[] parts = line.split(" ");
             final Class<?> type = Class.forName("bowline." + parts[0]);

@@ -19,7 +19,9 @@ import bowline.BowlineException;
 import bowline.Claim;
 import bowline.Config;
 import bowline.Engine;
+import bowline.Event;
 import bowline.EventKind;
+import bowline.Handler;
 import bowline.JournalEntry;
 import bowline.JournalLog;
 import bowline.JournalReader;
@@ -214,6 +216,29 @@ final class Tests {
         expect(b.texts(), "1 2 3 4 5");
         Node.until(() -> peer.handled() == 5, a);
         expect(a.has(EventKind.UNDELIVERED), false);
+    }
+
+    void testAHandlerThatThrowsAtAnEventLosesNothing() {
+        final Peer peer = a.engine.peer("b");
+        peer.send("first".getBytes());
+        thrown(StackOverflowError.class, () -> {
+            for (;;) {
+                a.poll(a, 256);
+                b.poll(new Handler() {
+                    @Override
+                    public void onMessage(Message message) {
+                        b.onMessage(message);
+                    }
+
+                    @Override
+                    public void onEvent(Event event) {
+                        throw new StackOverflowError();
+                    }
+                }, 256);
+            }
+        });
+        Node.until(() -> peer.handled() == 1, a, b);
+        expect(b.texts(), "first");
     }
 
     void testAHandlerMayCancelAndThrow() {

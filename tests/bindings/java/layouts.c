@@ -4,7 +4,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "bowline/batch.h"
 #include "bowline/bowline.h"
 #include "bowline/journal.h"
 
@@ -18,17 +17,11 @@ static void say_names(const char* type, const char* (*name_of)(uint32_t)) {
     } while (strcmp(name_of(value++), "unknown") != 0);
 }
 
-#define ENTRY(name, field) say("Batch", name, offsetof(bowline_batch_entry, field))
-#define CONTENT(name, field) say("Batch", name, offsetof(bowline_batch_content, field))
+#define MESSAGE(name, field) say("Message", name, offsetof(bowline_message, field))
 #define STORED(name, field) say("JournalEntry", name, offsetof(bowline_journal_entry, field))
 
 int main(void) {
-    ENTRY("PEER", peer), ENTRY("FIRST", first), ENTRY("LAST", last), ENTRY("OFFSET", offset), ENTRY("EPOCH", epoch);
-    ENTRY("KEY", key), ENTRY("SUBSCRIPTION", subscription), ENTRY("SUBMISSION_NUMBER", submission_number);
-    ENTRY("SEND_TIME", send_time_ns), ENTRY("ARRIVAL_TIME", arrival_time_ns), ENTRY("KIND", kind);
-    ENTRY("LENGTH", length), ENTRY("TOPIC", topic), ENTRY("SUBMITTER", submitter), ENTRY("FLAGS", flags);
-    ENTRY("CERTAINTY", certainty), ENTRY("DOWN", down);
-    CONTENT("PAYLOADS", payloads), CONTENT("ENTRIES", entries), CONTENT("ENTRY_SIZE", entry_size);
+    MESSAGE("PEER", peer), MESSAGE("NUMBER", number), MESSAGE("DATA", data), MESSAGE("LENGTH", length);
     STORED("KIND", kind), STORED("CAUSE", cause), STORED("NUMBER", number), STORED("LAST", last);
     STORED("EPOCH", epoch), STORED("TIME", time_ns), STORED("DATA", data), STORED("LENGTH", length);
     STORED("FILE", file), STORED("KEY", key), STORED("HAS_KEY", has_key), STORED("SEND_TIME", send_time_ns);

@@ -7,7 +7,6 @@
 #include <stdint.h>
 #include <stdlib.h>
 
-#include "bowline/batch.h"
 #include "bowline/bowline.h"
 #include "bowline/journal.h"
 #include "bowline/topic.h"
@@ -39,7 +38,6 @@ struct Callback {
     jobject consumer;
     jmethodID accept;
     jthrowable thrown; /* the first exception, which does not end the library's call */
-    bowline_batch* batch;
 };
 
 static struct Callback begin_callbacks(JNIEnv* env, jobject consumer) {
@@ -47,9 +45,8 @@ static struct Callback begin_callbacks(JNIEnv* env, jobject consumer) {
     return (struct Callback){.env = env, .consumer = consumer, .accept = accept};
 }
 
-static void call_back(struct Callback* callback, const void* argument) {
+static void keep_exception(struct Callback* callback) {
     JNIEnv* const env = callback->env;
-    (*env)->CallVoidMethod(env, callback->consumer, callback->accept, (jlong)argument);
     if ((*env)->ExceptionCheck(env)) {
         if (callback->thrown == NULL) {
             callback->thrown = (*env)->ExceptionOccurred(env);
@@ -58,8 +55,14 @@ static void call_back(struct Callback* callback, const void* argument) {
     }
 }
 
-static jlong end_callbacks(const struct Callback* callback, bowline_status status) {
+static void call_back(struct Callback* callback, const void* argument) {
+    (*callback->env)->CallVoidMethod(callback->env, callback->consumer, callback->accept, (jlong)argument);
+    keep_exception(callback);
+}
+
+static jlong end_callbacks(struct Callback* callback, bowline_status status) {
     if (callback->thrown != NULL) {
+        keep_exception(callback); /* JNI wants the latest call checked before the next */
         (*callback->env)->Throw(callback->env, callback->thrown);
     }
     return status;
@@ -73,43 +76,57 @@ static jlong end_callbacks(const struct Callback* callback, bowline_status statu
                                        : end_callbacks(&callback, function(P(handle), on_##name, &callback)); \
     }
 
-/* ---- polling ---- */
+/* ---- polling, which passes the address of each message and event to a bowline.Dispatcher ---- */
+
+static jclass dispatcher_type;
+static jmethodID on_message_method;
+static jmethodID on_event_method;
+
+METHOD(prepare, jclass dispatcher) {
+    dispatcher_type = (*env)->NewWeakGlobalRef(env, dispatcher);
+    on_message_method = (*env)->GetMethodID(env, dispatcher, "onMessage", "(J)Z");
+    on_event_method = on_message_method == NULL ? NULL : (*env)->GetMethodID(env, dispatcher, "onEvent", "(J)Z");
+    return 0;
+}
+
+struct Poll {
+    struct Callback callback;
+    bowline_engine* engine;
+    int has_called;
+};
+
+/* The method returns false to end the poll, and so does a call that throws. A check for exceptions takes time, and JNI
+ * needs one only before the next call. */
+static void dispatch(struct Poll* poll, jmethodID method, const void* item) {
+    JNIEnv* const env = poll->callback.env;
+    const jvalue argument = {.j = (jlong)item};
+    if (poll->has_called) {
+        keep_exception(&poll->callback);
+    }
+    poll->has_called = 1;
+    if (!(*env)->CallNonvirtualBooleanMethodA(env, poll->callback.consumer, dispatcher_type, method, &argument)) {
+        keep_exception(&poll->callback);
+        bowline_engine_break_poll(poll->engine);
+    }
+}
+
+static void on_message(void* poll, const bowline_message* message) { dispatch(poll, on_message_method, message); }
+
+static void on_event(void* poll, const bowline_event* event) { dispatch(poll, on_event_method, event); }
 
 /* Returns the number of items, or the negated status. */
-METHOD(collect, jlong engine, jlong batch, jlong limit, jlong content) {
+METHOD(poll, jlong engine, jlong limit, jobject dispatcher) {
+    struct Poll poll = {.callback = {.env = env, .consumer = dispatcher}, .engine = P(engine)};
+    const bowline_handler handler = {sizeof handler, &poll, on_message, on_event};
     size_t count = 0;
-    bowline_status status = bowline_engine_collect(P(engine), P(batch), U(limit), &count);
-    if (count != 0) {
-        status = bowline_batch_take(P(batch), P(content));
-    }
-    return status == BOWLINE_OK ? (jlong)count : -(jlong)status;
+    const jlong status = end_callbacks(&poll.callback, bowline_engine_poll(P(engine), &handler, U(limit), &count));
+    return status == BOWLINE_OK ? (jlong)count : -status;
 }
 
-/* A stop passes on each item by itself, so that it counts as handled only after Java's handler has had it. */
-static void pass_on_batch(struct Callback* callback) {
-    bowline_batch_content content = {.size = sizeof content};
-    bowline_batch_take(callback->batch, &content);
-    call_back(callback, &content);
-}
-
-static void on_last_message(void* context, const bowline_message* message) {
-    const bowline_handler* const handler = bowline_batch_handler(((struct Callback*)context)->batch);
-    handler->on_message(handler->context, message);
-    pass_on_batch(context);
-}
-
-static void on_last_event(void* context, const bowline_event* event) {
-    const bowline_handler* const handler = bowline_batch_handler(((struct Callback*)context)->batch);
-    handler->on_event(handler->context, event);
-    pass_on_batch(context);
-}
-
-METHOD(stop, jlong engine, jlong batch, jlong linger, jobject consumer) {
-    struct Callback callback = begin_callbacks(env, consumer);
-    callback.batch = P(batch);
-    const bowline_handler handler = {sizeof handler, &callback, on_last_message, on_last_event};
-    return callback.accept == NULL ? BOWLINE_NO_MEMORY
-                                   : end_callbacks(&callback, bowline_engine_stop(P(engine), &handler, linger));
+METHOD(stop, jlong engine, jlong linger, jobject dispatcher) {
+    struct Poll poll = {.callback = {.env = env, .consumer = dispatcher}, .engine = P(engine)};
+    const bowline_handler handler = {sizeof handler, &poll, on_message, on_event};
+    return end_callbacks(&poll.callback, bowline_engine_stop(P(engine), &handler, linger));
 }
 
 /* ---- calls whose last argument receives a result: they return it, or the negated status ---- */
@@ -177,13 +194,16 @@ METHOD(configSet, jlong config, jlong key, jlong value) RETURN(bowline_config_se
 METHOD(configValidate, jlong config) RETURN(bowline_config_validate(P(config)))
 METHOD(configDestroy, jlong config) VOID(bowline_config_destroy(P(config)))
 
-METHOD(batchCreate, jlong batch) RETURN(bowline_batch_create(P(batch)))
-METHOD(batchEnableEntries, jlong batch) RETURN(bowline_batch_enable_entries(P(batch)))
-METHOD(batchTopic, jlong batch, jlong number) RETURN(bowline_batch_topic(P(batch), (uint32_t)number))
-METHOD(batchDestroy, jlong batch) VOID(bowline_batch_destroy(P(batch)))
+METHOD(messageTopic, jlong message) RETURN(bowline_message_topic(P(message)))
+METHOD(messageSubscription, jlong message) RETURN(bowline_message_subscription(P(message)))
+METHOD(messageEpoch, jlong message) RETURN(bowline_message_epoch(P(message)))
+METHOD(messageKey, jlong message, jlong key) RETURN(bowline_message_key(P(message), P(key)))
+METHOD(messageIsInitialValue, jlong message) RETURN(bowline_message_is_initial_value(P(message)))
+METHOD(messageSendTime, jlong message, jlong time) RETURN(bowline_message_send_time(P(message), P(time)))
+METHOD(messageArrivalTime, jlong message, jlong time) RETURN(bowline_message_arrival_time(P(message), P(time)))
+METHOD(messageSubmitter, jlong message, jlong name) RETURN(bowline_message_submitter(P(message), P(name)))
+METHOD(eventTopic, jlong event) RETURN(bowline_event_topic(P(event)))
 
-METHOD(engineConfirm, jlong engine) RETURN(bowline_engine_confirm(P(engine)))
-METHOD(enginePutBack, jlong engine, jlong count) RETURN(bowline_engine_put_back(P(engine), U(count)))
 METHOD(engineStopRequested, jlong engine) RETURN(bowline_engine_stop_requested(P(engine)))
 METHOD(engineDescribe, jlong engine) RETURN(bowline_engine_describe(P(engine)))
 METHOD(enginePeerAt, jlong engine, jlong index) RETURN(bowline_engine_peer_at(P(engine), U(index)))

@@ -5,8 +5,8 @@ import java.nio.ByteBuffer;
 /**
  * Room for one message in an outgoing packet or log. Write every byte, and commit.
  *
- * <p>An engine has one open claim at a time. It is abandoned when a handler's poll ends, and at the next call that
- * sends, claims, polls, waits or changes the engine.
+ * <p>An engine has one open claim at a time. It is abandoned when its handler returns, and any other call on the
+ * engine, or on one of its peers, publishers or subscriptions, may abandon it too.
  */
 public final class Claim extends Payload implements AutoCloseable {
     private final Outlet outlet;

@@ -21,20 +21,16 @@ public final class Engine implements AutoCloseable {
     private final Arena arena = new Arena();
     private final long scratch = arena.allocate(SCRATCH_BYTES);
     private final long handle;
-    private final Batch batch;
+    private final Dispatcher dispatcher = new Dispatcher(this);
     private Table<Peer> peers = new Table<>();
+    private Table<String> topics = new Table<>();  // by the address of the name
     private Claim claim;  // the open one, or null
     private long waker;  // opened when it is first needed, and guarded by `owner`
-    private boolean isInHandler;
-    private boolean isPollBroken;
-    private boolean mayHaveSent;  // since the handler was first called in this poll
 
     private Engine(Config config) {
-        batch = new Batch(this, arena);
         try {
             handle = config.use(settings -> Native.result(Native.engineStart(settings)));
         } catch (RuntimeException error) {
-            Native.batchDestroy(batch.handle);
             arena.close();
             throw error;
         }
@@ -60,47 +56,16 @@ public final class Engine implements AutoCloseable {
         if (limit < 0) {
             throw new BowlineException(Status.INVALID_ARGUMENT, "limit: must be 0 or more, not " + limit);
         }
-        final int count = (int) Native.result(Native.collect(handle, batch.handle, limit, batch.content));
-        return count == 0 ? 0 : deliver(count, handler);
-    }
-
-    private int deliver(int count, Handler handler) {
-        int given = 0;
-        isInHandler = true;
-        isPollBroken = false;
-        mayHaveSent = false;
-        try {
-            batch.begin(batch.content);
-            while (given < count && !isPollBroken) {
-                batch.deliver(given++, handler);
-            }
-        } finally {
-            isInHandler = false;
-            endClaim();
-            finishPoll(given, count);
-        }
-        return given;
-    }
-
-    /** A collect without room for items confirms the batch too, and transmits what the handler has sent. */
-    private void finishPoll(int given, int count) {
-        if (given < count) {
-            Native.enginePutBack(handle, given);
-        }
-        if (mayHaveSent) {
-            Native.collect(handle, batch.handle, 0, batch.content);
-        } else {
-            Native.engineConfirm(handle);
-        }
+        return (int) Native.result(Native.poll(handle, limit, dispatcher.with(handler)));
     }
 
     /** In a handler, ends the poll after the current item. The others wait for the next poll. A stop goes on. */
     public void breakPoll() {
         owner.check();
-        if (!isInHandler) {
+        if (!dispatcher.isInHandler()) {
             throw new BowlineException(Status.WRONG_STATE, "there is no poll to end: call this from its handler");
         }
-        isPollBroken = true;
+        dispatcher.breakPoll();
     }
 
     /**
@@ -162,19 +127,7 @@ public final class Engine implements AutoCloseable {
     public void stop(Handler handler, Duration linger) {
         Objects.requireNonNull(handler);
         enterOutsideHandler();
-        isInHandler = true;
-        try {
-            Native.check(Native.stop(handle, batch.handle, Times.nanos(linger), content -> {
-                try {
-                    batch.begin(content);
-                    batch.deliver(0, handler);
-                } finally {
-                    endClaim();
-                }
-            }));
-        } finally {
-            isInHandler = false;
-        }
+        Native.check(Native.stop(handle, Times.nanos(linger), dispatcher.with(handler)));
     }
 
     /**
@@ -192,7 +145,6 @@ public final class Engine implements AutoCloseable {
             Native.check(Native.engineDestroy(handle));
             owner.close();
             Native.wakerClose(waker);
-            Native.batchDestroy(batch.handle);
             arena.close();
         }
     }
@@ -296,6 +248,15 @@ public final class Engine implements AutoCloseable {
         return peer;
     }
 
+    String topicAt(long address) {
+        String topic = topics.get(address);
+        if (topic == null && address != 0) {
+            topic = Memory.getText(address);
+            topics = topics.with(address, topic);
+        }
+        return topic;
+    }
+
     /** An output struct whose field `size` is set. It is valid until the next call. */
     long scratch(int bytes) {
         Memory.putLong(scratch, bytes);
@@ -306,12 +267,11 @@ public final class Engine implements AutoCloseable {
     void enter() {
         owner.check();
         endClaim();
-        mayHaveSent = true;
     }
 
     private void enterOutsideHandler() {
         enter();
-        if (isInHandler) {
+        if (dispatcher.isInHandler()) {
             throw new BowlineException(Status.WRONG_STATE,
                 "a handler cannot poll, wait for, detach, stop or close its engine: do that after the poll");
         }
@@ -321,7 +281,7 @@ public final class Engine implements AutoCloseable {
         claim = open;
     }
 
-    private void endClaim() {
+    void endClaim() {
         if (claim != null) {
             claim.close();
         }

@@ -1,11 +1,28 @@
 package bowline;
 
-/** A received message. It is valid until its handler returns: copy what you need later. */
-public final class Message extends Payload {
-    private final Batch batch;
+import java.util.function.LongBinaryOperator;
 
-    Message(Batch batch) {
-        this.batch = batch;
+/** A received message, whose bytes are still where they have arrived. It is valid until its handler returns. */
+public final class Message extends Payload {
+    // Offsets in a bowline_message.
+    private static final int PEER = 8;
+    private static final int NUMBER = 16;
+    private static final int DATA = 24;
+    private static final int LENGTH = 32;
+    private static final int NAME_BYTES = 64;
+
+    private final Engine engine;
+    private final Cursor struct = new Cursor();
+    private long handle;
+
+    Message(Engine engine) {
+        this.engine = engine;
+    }
+
+    void moveTo(long address) {
+        handle = address;
+        struct.moveTo(address);
+        open(struct.getLong(DATA), (int) struct.getLong(LENGTH));
     }
 
     @Override
@@ -13,68 +30,80 @@ public final class Message extends Payload {
         return "a message is valid only inside its handler: copy what you need there, for example with toByteArray()";
     }
 
-    private Batch entry() {
+    private long handle() {
         check();
-        return batch;
+        return handle;
+    }
+
+    /** Makes a call that writes a number to its last argument. */
+    private long fetch(LongBinaryOperator call) {
+        final long message = handle();
+        final long result = engine.scratch(Long.BYTES);
+        call.applyAsLong(message, result);
+        return Memory.getLong(result);
     }
 
     /** Returns the sender, or the publisher of the topic. */
     public Peer peer() {
-        return entry().peer();
+        check();
+        return engine.peerAt(struct.getLong(PEER));
     }
 
     /** Returns the number in the sender's stream or in the topic log, counted from 1. */
     public long number() {
-        return entry().getLong(Batch.FIRST);
+        check();
+        return struct.getLong(NUMBER);
     }
 
     /** Returns the name of the topic, or null for a unicast message. */
     public String topic() {
-        return entry().getName(Batch.TOPIC);
+        return engine.topicAt(Native.messageTopic(handle()));
     }
 
     /** Returns the {@link Subscription#id()} of the earliest subscription that matches the topic, or 0. */
     public long subscriptionId() {
-        return entry().getLong(Batch.SUBSCRIPTION);
+        return Native.messageSubscription(handle());
     }
 
     /** Returns the epoch of the topic log, or 0 for a unicast message. */
     public long epoch() {
-        return entry().getLong(Batch.EPOCH);
+        return Native.messageEpoch(handle());
     }
 
     /** Returns whether the message has a key. */
     public boolean hasKey() {
-        return (entry().getInt(Batch.FLAGS) & Batch.KEYED) != 0;
+        return Native.messageKey(handle(), 0) != 0;
     }
 
     /** Returns the message key, or 0 if there is none. */
     public long key() {
-        return entry().getLong(Batch.KEY);
+        return fetch(Native::messageKey);
     }
 
     /** Returns whether this is the newest message of its key from before this node began to read that key. */
     public boolean isInitialValue() {
-        return (entry().getInt(Batch.FLAGS) & Batch.INITIAL_VALUE) != 0;
+        return Native.messageIsInitialValue(handle()) != 0;
     }
 
     /** Returns when the message was sent, in nanoseconds since 1970, or 0 if the topic has no timestamps. */
     public long sendTimeNanos() {
-        return entry().getLong(Batch.SEND_TIME);
+        return fetch(Native::messageSendTime);
     }
 
     /** Returns when the message arrived, in nanoseconds since 1970, or 0 without the setting arrival_times. */
     public long arrivalTimeNanos() {
-        return entry().getLong(Batch.ARRIVAL_TIME);
+        return fetch(Native::messageArrivalTime);
     }
 
-    /** Returns the node that submitted this message to a replicated topic, or null. */
+    /** Returns a new string with the node that submitted this message to a replicated topic, or null. */
     public String submitter() {
-        return entry().getName(Batch.SUBMITTER);
+        final long message = handle();
+        final long name = engine.scratch(NAME_BYTES);
+        return Native.messageSubmitter(message, name) == 0 ? null : Memory.getText(name);
     }
 
     /** Returns the number that the submitter has given the message, or 0. */
     public long submissionNumber() {
-        return entry().getLong(Batch.SUBMISSION_NUMBER);
+        return Native.messageSubmitter(handle(), 0);
     }
 }

@@ -7,6 +7,7 @@ import java.util.function.LongConsumer;
 final class Native {
     static {
         Loader.load();
+        prepare(Dispatcher.class);
     }
 
     private Native() {
@@ -33,7 +34,7 @@ final class Native {
     }
 
     // These return a result, or the negated status.
-    static native long collect(long engine, long batch, long limit, long content);
+    static native long poll(long engine, long limit, Dispatcher dispatcher);
     static native long configLoad(long path);
     static native long configParse(long text, long source);
     static native long engineStart(long config);
@@ -65,7 +66,8 @@ final class Native {
     static native ByteBuffer window(long address, int length);
     static native long lastError();
     static native long version();
-    static native long stop(long engine, long batch, long linger, LongConsumer each);
+    static native long prepare(Class<Dispatcher> dispatcher);
+    static native long stop(long engine, long linger, Dispatcher dispatcher);
     static native long allocate(long bytes);
     static native long free(long address);
     static native long addressOf(ByteBuffer buffer);
@@ -74,12 +76,15 @@ final class Native {
     static native long configSet(long config, long key, long value);
     static native long configValidate(long config);
     static native long configDestroy(long config);
-    static native long batchCreate(long batch);
-    static native long batchEnableEntries(long batch);
-    static native long batchTopic(long batch, long number);
-    static native long batchDestroy(long batch);
-    static native long engineConfirm(long engine);
-    static native long enginePutBack(long engine, long count);
+    static native long messageTopic(long message);
+    static native long messageSubscription(long message);
+    static native long messageEpoch(long message);
+    static native long messageKey(long message, long key);
+    static native long messageIsInitialValue(long message);
+    static native long messageSendTime(long message, long time);
+    static native long messageArrivalTime(long message, long time);
+    static native long messageSubmitter(long message, long name);
+    static native long eventTopic(long event);
     static native long engineStopRequested(long engine);
     static native long engineDescribe(long engine);
     static native long enginePeerAt(long engine, long index);
