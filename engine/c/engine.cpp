@@ -39,6 +39,16 @@ bowline_status check_may_end(const bowline_engine& engine) {
     return check_nothing_held(engine.owner, "the engine");
 }
 
+/// All the checks of a poll. After a longjmp out of a handler, they pass.
+[[gnu::noinline]] bowline_status check_unusual_poll(bowline_engine* engine, const bowline_handler* handler,
+                                                    const void* frame) {
+    BOWLINE_RETURN_IF_NULL(engine);
+    BOWLINE_RETURN_IF_NULL(handler);
+    bowline::c_abi::notice_jump(engine->owner, frame);
+    BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::check_may_poll(*engine));
+    return check_handler(handler);
+}
+
 bowline_status tell_changes(const Result<std::vector<bowline::ConfigChange>>& changes, bowline_on_change on_change,
                             void* context) {
     BOWLINE_RETURN_UNLESS_OK(status_of(changes));
@@ -71,18 +81,16 @@ bowline_status bowline_engine_start(const bowline_config* config, bowline_engine
     });
 }
 
-bowline_status bowline_engine_poll(bowline_engine* engine, const bowline_handler* handler, size_t limit,
-                                   size_t* count) {
+[[gnu::flatten, gnu::hot]] bowline_status bowline_engine_poll(bowline_engine* engine, const bowline_handler* handler,
+                                                              size_t limit, size_t* count) {
     set_number(count, 0);
-    if (engine == nullptr || handler == nullptr) {
-        return fail_null(engine == nullptr ? "engine" : "handler");
+    if (engine == nullptr || handler == nullptr || !Access::state(engine->engine).owner.is_caller() ||
+        engine->owner.in_poll || Access::state(engine->engine).stop.has_begun() || handler->size != sizeof *handler)
+        [[unlikely]] {
+        BOWLINE_RETURN_UNLESS_OK(check_unusual_poll(engine, handler, __builtin_frame_address(0)));
     }
-    bowline::c_abi::notice_jump(engine->owner, __builtin_frame_address(0));
-    return guarded([&] {
-        const bowline_status status = bowline::c_abi::check_may_poll(*engine);
-        return status == BOWLINE_OK ? bowline::c_abi::poll_into(*handler, engine->engine, engine->owner, limit, count)
-                                    : status;
-    });
+    engine->owner.frame = __builtin_frame_address(0);
+    return guarded([&] { return bowline::c_abi::poll_into(*handler, engine->engine, engine->owner, limit, count); });
 }
 
 bowline_status bowline_engine_break_poll(bowline_engine* engine) {

@@ -66,9 +66,9 @@ bowline_status bowline_group_poll(bowline_group* group, const bowline_handler* h
     }
     bowline::c_abi::notice_jump(group->poller, __builtin_frame_address(0));
     return guarded([&] {
-        const bowline_status status = check_outside_handler(group->poller);
-        return status == BOWLINE_OK ? bowline::c_abi::poll_into(*handler, group->group, group->poller, limit, count)
-                                    : status;
+        BOWLINE_RETURN_UNLESS_OK(check_outside_handler(group->poller));
+        BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::check_handler(handler));
+        return bowline::c_abi::poll_into(*handler, group->group, group->poller, limit, count);
     });
 }
 

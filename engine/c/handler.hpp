@@ -27,7 +27,7 @@ inline bowline_status check_handler(const bowline_handler* handler) {
 class Adapter {
 public:
     Adapter(bowline_poller& poller, const bowline_handler* handler)
-        : poller_(poller), handler_(handler != nullptr ? *handler : bowline_handler{}) {
+        : poller_(poller), handler_(handler != nullptr ? copy_of(*handler) : bowline_handler{}) {
         poller_.in_poll = true;
         ++poller_.turn;
     }
@@ -74,6 +74,12 @@ public:
     }
 
 private:
+    /// Word by word. The caller may just have written the struct, and a wider load would wait until all earlier stores
+    /// have left the core, also those of a message into a cache line that its receiver is polling.
+    static bowline_handler copy_of(const volatile bowline_handler& handler) {
+        return {0, handler.context, handler.on_message, handler.on_event};
+    }
+
     // A C caller cannot catch, so the poll goes on and fails at its end.
     template <typename Call>
     void call(Call&& handler) {
@@ -100,13 +106,13 @@ inline bowline_status check_may_poll(const bowline_engine& engine) {
 /// handler has left by longjmp(), and notes the frame of one that begins.
 void notice_jump(bowline_poller& poller, const void* frame);
 
-/// Polls `source`, an Engine or a PeerGroup, on behalf of `poller`.
+/// Polls `source`, an Engine or a PeerGroup, on behalf of `poller`. The handler has been checked. It cannot begin a
+/// stop, so the poll never has to complete one.
 template <typename Source>
 bowline_status poll_into(const bowline_handler& handler, Source& source, bowline_poller& poller, std::size_t limit,
                          std::size_t* count) {
-    BOWLINE_RETURN_UNLESS_OK(check_handler(&handler));
     Adapter adapter(poller, &handler);
-    const std::size_t items = source.poll(adapter, limit);
+    const std::size_t items = detail::take_turn(detail::Access::pointer(source), adapter, limit).count;
     if (count != nullptr) {
         *count = items;
     }

@@ -204,10 +204,8 @@ inline bowline_status check_current(const bowline_message& message, const char* 
                 std::string("this message's handler has returned: ") + advice + " inside the handler");
 }
 
-inline bowline_status status_of(SendStatus status) {
+[[gnu::noinline]] inline bowline_status status_of_refusal(SendStatus status) {
     switch (status) {
-        case SendStatus::accepted:
-            return BOWLINE_OK;
         case SendStatus::back_pressured:
             return fail(BOWLINE_BACK_PRESSURED);
         case SendStatus::excluded:
@@ -222,10 +220,15 @@ inline bowline_status status_of(SendStatus status) {
             return fail(BOWLINE_TOO_MANY_KEYS);
         case SendStatus::wrong_process:
             return fail(BOWLINE_WRONG_PROCESS, detail::kInheritedEngine);
+        case SendStatus::accepted:
         case SendStatus::wrong_thread:
             break;
     }
     return fail(BOWLINE_WRONG_THREAD);
+}
+
+inline bowline_status status_of(SendStatus status) {
+    return status == SendStatus::accepted ? BOWLINE_OK : status_of_refusal(status);
 }
 
 template <typename T>

@@ -55,7 +55,7 @@ const char* bowline_peer_name(const bowline_peer* peer) {
     return peer == nullptr ? nullptr : peer->peer.name().data();  // a whole std::string: NUL-terminated
 }
 
-bowline_status bowline_peer_send(bowline_peer* peer, const void* data, size_t length, uint64_t* number) {
+[[gnu::hot]] bowline_status bowline_peer_send(bowline_peer* peer, const void* data, size_t length, uint64_t* number) {
     set_number(number, 0);
     if (peer == nullptr || (data == nullptr && length > 0)) {
         return fail_null(peer == nullptr ? "peer" : "data");

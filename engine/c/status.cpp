@@ -54,7 +54,7 @@ const char* text_of(bowline_status status) {
 
 }  // namespace
 
-bowline_status fail(bowline_status status, std::string_view why) noexcept {
+[[gnu::noinline]] bowline_status fail(bowline_status status, std::string_view why) noexcept {
     const std::size_t size = std::min(why.size(), last_error.size() - 1);
     std::memmove(last_error.data(), why.data(), size);
     last_error[size] = '\0';
@@ -62,7 +62,7 @@ bowline_status fail(bowline_status status, std::string_view why) noexcept {
     return status;
 }
 
-bowline_status fail(bowline_status status) noexcept {
+[[gnu::noinline]] bowline_status fail(bowline_status status) noexcept {
     last_error_text = text_of(status);
     return status;
 }

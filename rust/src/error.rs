@@ -56,7 +56,7 @@ impl Error {
         Self { kind, text: text.into() }
     }
 
-    #[inline(never)]
+    #[cold]
     fn latest(status: u32) -> Self {
         // SAFETY: the first string is static, and the second is valid until the next failure on this thread.
         let text = unsafe {

@@ -21,22 +21,30 @@ pub enum Item<'a> {
     Event(Event<'a>),
 }
 
+type Panic = Box<dyn Any + Send>;
+
 struct Context<'a, F> {
     node: &'a Rc<Node>,
     handler: F,
-    /// A stop goes on after a panic, so there can be several.
-    panics: Vec<Box<dyn Any + Send>>,
+    /// A stop goes on after a panic, so there can be several. The box leaves each poll only one word to set.
+    #[allow(clippy::box_collection)]
+    panics: Option<Box<Vec<Panic>>>,
 }
 
 impl<F: FnMut(Item<'_>)> Context<'_, F> {
     /// A panic must not unwind through the library, so it ends the poll and is resumed afterwards.
-    #[inline]
+    #[inline(always)]
     fn deliver(&mut self, item: Item<'_>) {
         if let Err(payload) = panic::catch_unwind(AssertUnwindSafe(|| (self.handler)(item))) {
-            self.panics.push(payload);
-            // SAFETY: this is the engine's callback.
-            unsafe { sys::bowline_engine_break_poll(self.node.raw) };
+            self.on_panic(payload);
         }
+    }
+
+    #[cold]
+    fn on_panic(&mut self, payload: Panic) {
+        self.panics.get_or_insert_with(Box::default).push(payload);
+        // SAFETY: this is the engine's callback.
+        unsafe { sys::bowline_engine_break_poll(self.node.raw) };
     }
 
     unsafe extern "C" fn on_message(context: *mut c_void, raw: *const sys::bowline_message) {
@@ -60,15 +68,15 @@ pub(crate) fn with_handler<F: FnMut(Item<'_>)>(
     call: impl FnOnce(&sys::bowline_handler) -> u32,
 ) -> Result<()> {
     node.check_no_claim()?;
-    let mut context = Context { node, handler, panics: Vec::new() };
+    let mut context = Context { node, handler, panics: None };
     let result = check(call(&sys::bowline_handler {
         size: mem::size_of::<sys::bowline_handler>(),
         context: ptr::addr_of_mut!(context).cast(),
         on_message: Context::<F>::on_message,
         on_event: Context::<F>::on_event,
     }));
-    if !context.panics.is_empty() {
-        panic::resume_unwind(context.panics.swap_remove(0));
+    if let Some(mut panics) = context.panics {
+        panic::resume_unwind(panics.swap_remove(0));
     }
     result
 }
