@@ -58,7 +58,7 @@ int main(int argc, char** argv) {
     config.name = arguments[1];
     config.device = arguments[2];
     config.control_socket = "none";
-    config.log_level = bowline::Config::LogLevel::error;
+    config.log_level = "error";
     bowline::Result<bowline::Engine> engine = bowline::Engine::start(config);
     const bowline::Result<bowline::Peer> peer =
         engine ? engine->peer(config.name == "echo" ? "ping" : "echo") : engine.error();

@@ -34,7 +34,8 @@ bytes_at = ctypes.PYFUNCTYPE(ctypes.py_object)(("PyBytes_FromStringAndSize", cty
 
 class BatchContent(ctypes.Structure):
     _fields_ = [("size", c_size_t), ("items", c_void_p), ("count", c_size_t), ("payloads", c_void_p),
-                ("length", c_size_t), ("details", c_void_p), ("detail_count", c_size_t)]
+                ("length", c_size_t), ("details", c_void_p), ("detail_count", c_size_t), ("entries", c_void_p),
+                ("entry_size", c_size_t)]
 
 
 # The result, then the arguments.

@@ -29,22 +29,23 @@ static inline void begin_tests(void) {
 
 static inline void check_time(void) { CHECK(time(NULL) < began + 200); }
 
+static const char* dpdk_device; /* NULL: `host` */
+
 /* With one more setting. */
 static inline bowline_engine* start_node(const char* name, const char* key, const char* value) {
-    char device[64];
-    snprintf(device, sizeof device, "host:%s/group", folder);
-    const char* const keys[][2] = {{"name", name},
-                                   {"device", device},
-                                   {"control_socket", "none"},
-                                   {"log_level", "error"},
-                                   {"suspect_after", "1min"},
-                                   {"give_up", "2min"},
-                                   {key, value}};
+    const char* const common = "control_socket = 'none'\nlog_level = 'error'\nsuspect_after = '1min'\ngive_up = '2min'";
+    char host[64];
     bowline_config* config = NULL;
     bowline_engine* engine = NULL;
-    CHECK_OK(bowline_config_create(&config));
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; ++i) {
-        CHECK_OK(bowline_config_set(config, keys[i][0], keys[i][1]));
+    snprintf(host, sizeof host, "host:%s/group", folder);
+    CHECK_OK(bowline_config_parse(common, "test", &config));
+    CHECK_OK(bowline_config_set(config, "name", name));
+    CHECK_OK(bowline_config_set(config, "device", dpdk_device != NULL ? dpdk_device : host));
+    CHECK_OK(bowline_config_set(config, key, value));
+    if (dpdk_device != NULL) {
+        CHECK_OK(bowline_config_set(config, "address", "10.77.0.1/16"));
+        CHECK_OK(bowline_config_set(config, "peer", "b=10.77.0.2"));
+        CHECK_OK(bowline_config_set(config, "hugepages", "off"));
     }
     CHECK_OK(bowline_engine_start(config, &engine));
     bowline_config_destroy(config);

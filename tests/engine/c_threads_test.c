@@ -125,6 +125,41 @@ static void test_handover(const char* mode) {
     CHECK_OK(bowline_engine_destroy(engine));
 }
 
+static bowline_peer* other;
+
+static void attach_send_and_detach(void) {
+    CHECK_OK(bowline_engine_attach(engine));
+    CHECK_OK(bowline_peer_warm(other, "x", 1));
+    for (int i = 0; i < 10; ++i) {
+        bowline_peer_send(other, "x", 1, NULL); /* a rejected message takes no number */
+    }
+    CHECK_OK(bowline_engine_wait(engine, 1000000, NULL));
+    CHECK_OK(bowline_engine_poll(engine, &handler, 256, NULL));
+    CHECK_OK(bowline_engine_detach(engine));
+}
+
+static void count_in_order(void* context, const bowline_message* message) {
+    CHECK(message->number == ++*(uint64_t*)context);
+}
+
+static void test_a_stream_continues_over_many_handovers(const char* mode) {
+    uint64_t count = 0;
+    const bowline_handler counter = {sizeof counter, &count, count_in_order, NULL};
+    bowline_engine* const receiver = start_node("b", "mode", "inline");
+    start(mode);
+    CHECK_OK(bowline_engine_peer(engine, "b", &other));
+    CHECK_OK(bowline_engine_detach(engine));
+    while (count < 500) {
+        check_time();
+        on_another_thread(attach_send_and_detach);
+        CHECK_OK(bowline_engine_poll(receiver, &counter, 256, NULL));
+    }
+    CHECK_OK(bowline_engine_attach(engine));
+    CHECK_OK(bowline_engine_stop(engine, NULL, 0));
+    CHECK_OK(bowline_engine_destroy(engine));
+    CHECK_OK(bowline_engine_destroy(receiver));
+}
+
 static void start_inline(void) { start("inline"); }
 
 static void test_first_owner_has_ended(void) {
@@ -281,6 +316,13 @@ int main(void) {
     test_a_wake_lasts_until_a_poll("dedicated");
     test_a_stop_request_ends_the_waits_of_owner_and_group();
     test_wrong_calls();
+    test_a_stream_continues_over_many_handovers("inline");
+    test_a_stream_continues_over_many_handovers("dedicated");
+#ifdef BOWLINE_DPDK
+    dpdk_device = "null"; /* an inline owner registers with DPDK */
+    test_handover("inline");
+    test_first_owner_has_ended();
+#endif
     end_tests();
     return 0;
 }

@@ -1,4 +1,4 @@
-"""Python has everything that C has: each function of the headers is called by the package, or has its twin there."""
+"""Each function of the C headers is called by the package, has its twin there, or is listed as lacking."""
 
 import functools
 import pathlib
@@ -28,7 +28,7 @@ TWINS = {
     "Down": "down_text down_name",
     "Event.uncertain": "certainty_text",
     "Event.restarted": "event_restarted",
-    "Engine.poll": "engine_poll",
+    "Engine.poll": "engine_poll batch_enable_entries",
     "Group.poll": "group_poll",
     "Engine.__iter__": "engine_break_poll",  # `break`
     "Group.__iter__": "group_break_poll",
@@ -61,6 +61,10 @@ TWINS = {
     "Request.reply": "peer_reply",
 }
 
+# A Python engine ends with its thread, and its messages do not name their subscription. `send_all` takes no keys.
+LACKING = ("engine_attach engine_detach engine_open_waker group_open_waker waker_wake waker_request_stop waker_close "
+           "subscription_id message_subscription held_message_subscription publisher_send_keyed_batch")
+
 
 def header(name):
     return re.sub(r"/\*.*?\*/", "", (ROOT / "include/bowline" / name).read_text(), flags=re.DOTALL)
@@ -77,7 +81,7 @@ class Surface(unittest.TestCase):
     def test_every_function_is_called_or_has_a_twin(self):
         declared = set(re.findall(r"\bbowline_(\w+)\(", HEADERS))
         self.assertGreater(len(declared), 90)
-        self.assertEqual(declared, {*SIGNATURES, *" ".join(TWINS.values()).split()},
+        self.assertEqual(declared, {*SIGNATURES, *" ".join(TWINS.values()).split(), *LACKING.split()},
                          "give a new function its Python in python/bowline/, or name its twin in this file")
         for twin in TWINS:
             functools.reduce(getattr, twin.split("."), bowline)

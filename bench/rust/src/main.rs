@@ -26,7 +26,7 @@ fn ping(engine: &Engine, count: usize) -> Result<()> {
     for time in &mut times {
         payload[0] = payload[0].wrapping_add(1);
         let began = Instant::now();
-        peer.send(payload)?;
+        peer.send(payload.as_slice())?;
         let mut is_answered = false;
         while !is_answered {
             engine.poll(|item| {
