@@ -42,7 +42,7 @@ static void on_message(void* context, const bowline_message* message) {
     }
 }
 
-static const bowline_handler handler = {sizeof handler, NULL, on_message, NULL};
+static bowline_handler handler = {sizeof handler, NULL, on_message, NULL};
 
 static void start(const char* mode) {
     engine = start_node("a", "mode", mode);
