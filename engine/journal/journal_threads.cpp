@@ -89,8 +89,14 @@ public:
         if (is_never_woken_) {
             return {Pause::End::time, must_watch() ? kWatchEvery : std::min(kLookEvery, to_round)};
         }
-        return now < rounds_until_ && !must_watch() ? Pause{Pause::End::urgent_work, to_round}
-                                                    : Pause{Pause::End::any_message, kLongestSleep};
+        if (now < rounds_until_ && !must_watch()) {
+            return {Pause::End::urgent_work, to_round};
+        }
+        // Only a poll wakes this thread, and the program may be busy for long after a send.
+        return {Pause::End::any_message,
+                has_own_topics()
+                    ? (journal_.delays().write < kIdleRound ? kIdleRound : std::min(to_round, kLongestSleep))
+                    : kLongestSleep};
     }
 
 private:
@@ -99,7 +105,15 @@ private:
     /// These delay the first awaited sync after a pause.
     static constexpr protocol::Duration kWatchEvery = protocol::Duration::us(100);
     static constexpr protocol::Duration kLookEvery = protocol::Duration::ms(1);
+    static constexpr protocol::Duration kIdleRound = protocol::Duration::ms(10);
 
+    /// A replica gets its messages only in polls.
+    [[nodiscard]] bool has_own_topics() const {
+        bool has = false;
+        journal_.for_each_appender(
+            [&](Appender& /*appender*/, JournalLink& link) { has = has || !link.is_of_replica; });
+        return has;
+    }
     /// The next message may be urgent, and nobody would say so.
     [[nodiscard]] bool must_watch() const {
         return journal_.must_watch_logs() || (is_never_woken_ && journal_.has_awaited_logs());

@@ -31,7 +31,8 @@ TopicsReport::Journal journal_report(const TopicsReport::Published& topic) {
             .bytes = link.write_figures.file_bytes,
             .segments = link.write_figures.segments,
             .oldest = link.oldest,
-            .written = link.written,
+            .written = link.is_of_replica ? std::max(synced, std::min(link.written.load(), link.taken.load()))
+                                          : link.written.load(),
             .synced = synced,
             .unsynced = topic.sent - std::min(synced, topic.sent),
             .sync_lag_ns = since != 0 && synced < topic.sent ? duration(now - since) : 0,

@@ -25,6 +25,7 @@
 #include "engine/operate/metric_families.hpp"
 #include "engine/operate/metrics_socket.hpp"
 #include "engine/operate/topic_metrics.hpp"
+#include "os/cpus.hpp"
 #include "os/descriptor.hpp"
 #include "os/limits.hpp"
 #include "os/memory_limit.hpp"
@@ -87,13 +88,18 @@ std::unique_ptr<prometheus::Exposer> start_server(const std::string& address) {
     static std::condition_variable changed;
     static struct sigaction action;
     static unsigned restored;
+    static std::vector<int> cpus;
     const std::lock_guard starting(one_at_a_time);
     sigaction(SIGPIPE, nullptr, &action);
     restored = 0;
+    cpus = os::ThreadCpusScope::cpus();
     mg_callbacks callbacks{};
     callbacks.init_thread = [](const mg_context* /*server*/, int thread_type) -> void* {
         const std::lock_guard lock(mutex);
         sigaction(SIGPIPE, &action, nullptr);
+        if (!cpus.empty()) {
+            os::confine_this_thread(cpus);
+        }
         restored += thread_type <= 1 ? 1U : 0U;  // the accepting thread or an answering one
         changed.notify_one();
         return nullptr;

@@ -133,8 +133,12 @@ Result<topics::Topic*> Topics::publish_journaled(detail::EngineState& engine, Wa
         !restored) {
         return error_of(restored.fault());
     }
-    return &journal.journal().publish(clock_.now(), manager_, *std::move(log), std::move(wanted.name),
-                                      std::move(wanted.settings), memories[0].bytes, memories[1].bytes);
+    topics::Topic& topic = journal.journal().publish(clock_.now(), manager_, *std::move(log), std::move(wanted.name),
+                                                     std::move(wanted.settings), memories[0].bytes, memories[1].bytes);
+    if (!prefaults_) {
+        journal.hurry();  // without a topic, its thread has no rounds
+    }
+    return &topic;
 }
 
 std::optional<topics::SharedLog> Topics::own_log(protocol::topics::TopicId id, std::uint64_t epoch) {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include <fmt/format.h>
+
 #include "protocol/mutant.hpp"
 
 namespace bowline::topics::journaling {
@@ -197,6 +199,12 @@ void Appender::close(std::uint64_t wall_ns) {
         }
     }
     show();
+    if (link_.state == State::full && link_.synced + 1 < log_.next_number()) {
+        report_(
+            protocol::LogLevel::error,
+            fmt::format("the journal {} is closed while its disk is full, so messages {} to {} may be missing from it",
+                        writer_->path(), link_.synced + 1, log_.next_number() - 1));
+    }
 }
 
 bool Appender::check(const journal::Outcome<void>& outcome) {

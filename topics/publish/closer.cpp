@@ -25,6 +25,9 @@ bool Closer::continue_closing(Time now, Topic& topic) {
     using Phase = Topic::Phase;
     JournalLink* const journal = topic.journal;
     if (topic.phase == Phase::draining) {
+        if (journal != nullptr && topic.settings.role == Role::plain) {
+            journal->request_sync(topic.closing.last);  // R20
+        }
         const bool has_failed = journal != nullptr && journal->state == JournalLink::State::failed;
         if (topic.writer.next_number() !=
             (has_failed && topic.stage != nullptr ? journal->synced + 1 : topic.front().writer.next_number())) {

@@ -43,6 +43,8 @@ synced=$(($(events a journal_full | sed -n 1p | json_field first) - 1))
 await_number b "$synced"
 kill -TERM "${pids[a]}"
 fails a 1 "messages $((synced + 1))\.\.[0-9]+ of 'md.xnas' are not synced: .*space"
+says a "closed while its disk is full, so messages $((synced + 1)) to [0-9]+ may be missing" ||
+    fail "the diagnostic log does not name the messages"
 end_subscriber b
 head -n "$synced" "$work/ticks" >"$work/synced"
 accounts_for "$work/synced" b

@@ -503,11 +503,10 @@ TEST_P(JournalRounds, ALogIsSyncedBeforeItIsFull) {
 
 TEST_P(JournalRounds, ClosingATopicAwaitsNoRound) {
     begin();
-    ASSERT_TRUE(append(5) && topic.close() && until([&] {
-                    TestClock::advance(std::chrono::milliseconds(100));  // past the wait for peers that use no topics
-                    return a->has_heard("topic_closed");
-                }));
-    EXPECT_EQ(files().synced, 6U);
+    ASSERT_TRUE(b->engine.subscribe("md.x", {.from = From::first}) && until([&] { return read().messages == 1; }));
+    b->limit = 0;  // so the topic waits for this subscriber
+    ASSERT_TRUE(append(5) && topic.close() && await_synced(6));
+    EXPECT_FALSE(a->has_heard("topic_closed"));
 }
 
 TEST_P(JournalRounds, AStopAwaitsNoRound) {
@@ -531,10 +530,34 @@ TEST_P(JournaledTopics, TheRoundsNeedNobodyToAsk) {
     }
 }
 
+TEST_P(JournaledTopics, TheRoundsNeedNoPollAfterAPause) {
+    using namespace std::chrono_literals;
+    b.reset();
+    ASSERT_TRUE(open());
+    const auto written = [&] {
+        const Result<std::vector<JournalLog>> logs = list_journal(path_of("journal"));
+        return logs && !logs->empty() ? logs->front().newest : 0;
+    };
+    std::chrono::steady_clock::duration shortest = 1h;
+    for (std::uint64_t number = 1; number <= 20 && shortest > 300ms; ++number) {
+        TestClock::advance(2s);
+        std::this_thread::sleep_for(200ms);  // nothing shows that the journal's thread has ended its rounds
+        const auto sent_at = std::chrono::steady_clock::now();
+        ASSERT_TRUE(topic.send(numbered(number, 20)));
+        while (written() != number) {
+            ASSERT_LT(std::chrono::steady_clock::now() - sent_at, kTopicPatience);
+            std::this_thread::sleep_for(1ms);
+        }
+        shortest = std::min(shortest, std::chrono::steady_clock::now() - sent_at);
+    }
+    EXPECT_LE(shortest, 300ms);  // a thread that waited for a poll would look once a second
+}
+
 TEST_P(JournaledTopics, BackgroundThreadsRunOnTheCpusThatAreNamed) {
     b.reset();
     Config config = journaling("journal");
     config.background_cpus = std::to_string(sched_getcpu());
+    config.metrics = "127.0.0.1:" + std::to_string(free_port());
     restart(config);
     ASSERT_TRUE(open());
     const auto threads_there = [&] {
@@ -550,7 +573,8 @@ TEST_P(JournaledTopics, BackgroundThreadsRunOnTheCpusThatAreNamed) {
         }
         return names;
     };
-    const std::set<std::string> wanted = {"bowline-journal", "bowline-pages", "bowline-replay"};
+    const std::set<std::string> wanted = {"bowline-journal", "bowline-pages", "bowline-replay", "civetweb-master",
+                                          "civetweb-worker"};
     EXPECT_TRUE(until([&] { return std::ranges::includes(threads_there(), wanted); }));
     EXPECT_GT(threads_there().size(), wanted.size());  // the control thread has the name of the process
 

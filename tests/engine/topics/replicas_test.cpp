@@ -14,6 +14,8 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include "bowline/journal.hpp"
+#include "engine/observe/admin.hpp"
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
 #include "tests/engine/topics/nodes.hpp"
@@ -108,6 +110,27 @@ TEST_P(ReplicatedTopics, NoCommitWaitsForAThreadThatReadsTheFigures) {
         ASSERT_TRUE(publish(1000, 64) && until([&] { return c->logs["c:orders"].messages == 1010; }));
     }
     EXPECT_EQ(topics_of(*a).replication_figures().replicas.at(0).committed, 1010U);
+}
+
+TEST_P(ReplicatedTopics, InMemoryModeTheFiguresShowWhatIsNotOnDisk) {
+    stop(b);
+    stop(a);
+    for (const std::string name : {"a", "b"}) {
+        Config config = replica(name);
+        config.replicas_in_memory = {"orders"};
+        config.set_journal_write_delay(std::chrono::hours(1));
+        config.set_journal_sync_delay(std::chrono::hours(1));
+        (name == "a" ? a : b).emplace(config);
+    }
+    const auto journal = [&] { return engine::admin_of(a->engine).topics().journals.at(0); };
+    // The first round is due at once, and storing the replica's state also writes its log.
+    do {
+        ASSERT_TRUE(commit(10, 64));
+        ASSERT_LT(topic.status().sent, 1000U);
+    } while (journal().written == topic.status().sent);
+    EXPECT_LE(journal().synced, journal().written);
+    EXPECT_EQ(journal().unsynced, topic.status().sent - journal().synced);
+    EXPECT_LE(journal().written, list_journal(disk.path() + "/a")->at(0).newest);
 }
 
 TEST_P(ReplicatedTopics, AHandlerThatThrowsDisturbsNoReplica) {

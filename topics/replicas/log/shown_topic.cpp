@@ -167,12 +167,14 @@ std::size_t ShownTopic::copy_keyed(std::byte* to) {
     return word.size();
 }
 
-/// The topic's link has no Appender, but operators and subscribers read these from it.
+/// The topic's link has no Appender, but operators and subscribers read these from it. Its `written` is how far
+/// subscribers may ask, and its `taken` is what is in the files.
 void ShownTopic::mirror_journal(const JournalLink& from) const {
     JournalLink& to = *topic_->journal;
     const auto copy = [](const auto& source, auto& target) { target.store(source, std::memory_order_relaxed); };
     copy(last(), to.written);
-    copy(last(), to.synced);
+    copy(std::min(last(), from.synced.load()), to.synced);
+    copy(from.write_figures.unsynced_since_ns, to.write_figures.unsynced_since_ns);
     copy(from.oldest, to.oldest);
     to.write_figures.copy_from(from.write_figures);
 }
