@@ -13,6 +13,7 @@ meson install -C "$build_root" --no-rebuild --quiet --destdir "$work/tree" >"$wo
 PKG_CONFIG_PATH=$(dirname "$(find "$work/tree" -name bowline.pc)")
 PATH=$(dirname "$(find "$work/tree" -path '*/bin/bowline')"):$PATH
 export PKG_CONFIG_PATH LD_LIBRARY_PATH=${PKG_CONFIG_PATH%/*} CARGO_HOME=$work/home CHECKOUT=$work/checkout
+export CARGO_NET_GIT_FETCH_WITH_CLI=true # Cargo's own git would compress the whole history again
 unset BOWLINE_LIB_DIR CARGO_TARGET_DIR
 git -c safe.directory="$source_root/.git" clone --quiet "$source_root" "$CHECKOUT"
 
