@@ -228,11 +228,13 @@ private:
             const std::uint64_t end = plan_.end_after(time);
             plan_.act(end, kept, one_in(3) ? "force anyway" : "force");
         }
+        std::vector<std::uint64_t> rounds = {20'000, 60'000, 100'000};
         if (one_in(4)) {
             plan_.act(plan_.any_time(), "V", "store_loses");
+            rounds.push_back(1'100'000);  // a leader notices that at its next read, within a second
         }
         plan_.act(ReplicaPlanner::kFaultsBegin - 1, "A", "force");  // which tells the oracle what may happen
-        for (const std::uint64_t round : {20'000U, 60'000U, 100'000U}) {
+        for (const std::uint64_t round : rounds) {
             for (const std::string& node : plan_.replicas) {
                 plan_.act(ReplicaPlanner::kFaultsEnd + round, node, "force");
             }

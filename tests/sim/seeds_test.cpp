@@ -22,7 +22,7 @@ std::uint64_t hash_of_seeds(std::uint64_t first, std::uint64_t count) {
 TEST(Seeds, ASeedIsTheSameScenarioWithEveryCompiler) {
     EXPECT_EQ(hash_of_seeds(1, 500), 13563328187841742450U);
     EXPECT_EQ(hash_of_seeds(kFirstReplicaSeed, 100), 15700497262369382573U);
-    EXPECT_EQ(hash_of_seeds(kFirstOperatorSeed, 100), 5805315762892358034U);
+    EXPECT_EQ(hash_of_seeds(kFirstOperatorSeed, 100), 10773782133602658838U);
 }
 
 }  // namespace

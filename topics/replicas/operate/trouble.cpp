@@ -8,6 +8,10 @@
 namespace bowline::topics::replicas {
 
 std::string Trouble::advice_to_force() const {
+    if (const Other* const leader = self_.leads() ? nullptr : set_.heard_leader()) {
+        return fmt::format("run `bowline ctl force-leader {}` on the leader, '{}'", self_.settings().topic,
+                           leader->name);
+    }
     const Other* const best = self_.leads() ? nullptr : set_.better_copy();
     return fmt::format("run `bowline ctl force-leader {}` on '{}', which has the best copy of those that are up",
                        self_.settings().topic, best != nullptr ? best->name : self_.name());
@@ -19,8 +23,9 @@ std::string Trouble::without_record() const {
                         });
     const std::string lost =
         keeper_.is_store_empty() ? "its record is lost" : "its record is older than this replica's log";
-    const std::string advice = self_.leads() ? "this leader goes on, but no other can take over"
-                                             : "nothing is committed until there is one again";
+    const std::string advice = self_.leads()                    ? "this leader goes on, but no other can take over"
+                               : set_.heard_leader() != nullptr ? "the leader goes on, but no other can take over"
+                                                                : "nothing is committed until there is one again";
     const std::string force = advice_to_force();
     for (const Other& other : set_.others()) {
         if (!set_.is_heard(other)) {

@@ -24,5 +24,23 @@ TEST(Trouble, IsReportedOnlyOnceItHasLasted) {
     trouble.check_invariants();
 }
 
+TEST(Trouble, AFollowerWithoutARecordAdvisesToForceItsLeader) {
+    LoneReplica it;
+    it.begin_epoch();
+    ReplicaSet set(it.self);
+    RecordKeeper keeper(it.self, set);
+    const Repair repair(it.node, it.self.settings(), it.self.log());
+    const Follower follower(it.self, set);
+    const Trouble trouble(it.self, set, keeper, follower, repair);
+    it.pass({});
+    keeper.on_answer(it.now, {.topic = "orders"});
+    Status leading = LoneReplica::ack(0, Status::kLeads | Status::kLacksRecord);
+    leading.settings = set.settings_hash();
+    it.hear(set, LoneReplica::kB, leading);
+    EXPECT_EQ(trouble.present(),
+              "its record is lost, and the leader goes on, but no other can take over; start replica 'c', or else run "
+              "`bowline ctl force-leader orders` on the leader, 'b'");
+}
+
 }  // namespace
 }  // namespace bowline::topics::replicas::test
