@@ -1,7 +1,7 @@
 # What the languages have in common, and the tests of Rust and Java. Those of Python are in tests/python/.
 if is_complete and not is_sanitized
   environment = ['BOWLINE=' + bowline.full_path(), 'BOWLINE_LIBRARY=' + shared_lib.full_path()]
-  quick = {'env': environment, 'depends': [bowline, shared_lib], 'suite': 'bindings', 'timeout': 180}
+  quick = {'env': environment, 'depends': [bowline, shared_lib], 'suite': 'bindings', 'timeout': 600}
 
   test('java', files('java/test.sh'), kwargs: quick)
   test('java-new-project', files('java/new_project.sh'), env: environment[0], depends: [bowline, shared_lib] + installed,

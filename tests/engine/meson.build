@@ -35,7 +35,7 @@ test('config', config_tests, args: '--gtest_filter=-*LinearTime' + (omits_varian
 test('config-large', config_tests, args: '--gtest_filter=*LinearTime', suite: 'slow', timeout: 300)
 
 sender_queue_tests = executable('sender-queue-tests',
-  files('../../engine/threads/futex_alarm.cpp', 'api/sender_queue_test.cpp'),
+  files('../../engine/api/ownership.cpp', '../../engine/threads/futex_alarm.cpp', 'api/sender_queue_test.cpp'),
   dependencies: [dataplane_dep, gtest, threads],
   include_directories: public_include,
   cpp_args: engine_args + isa_args,
