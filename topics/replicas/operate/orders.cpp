@@ -57,6 +57,9 @@ void Orders::answer() {
 }
 
 std::optional<std::string> Orders::hand_over(const Order& order, bool follows) {
+    if (self_.leads() && keeper_.lacks_record()) {
+        return "its record is lost, so no other replica can take over; `bowline ctl replicas` says what to do";
+    }
     if (ordered_epoch_ != 0) {
         return follows ? std::optional(std::string()) : std::nullopt;
     }

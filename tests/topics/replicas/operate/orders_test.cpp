@@ -39,6 +39,13 @@ TEST(Orders, AHandOverIsDoneOnceTheReplicaFollows) {
     EXPECT_TRUE(orders.has_outcome() && !order->is_done);
     orders.answer();
     EXPECT_TRUE(order->is_done && order->refusal.empty());
+
+    // One that cannot succeed must not keep the operator from forcing a leader.
+    const auto hopeless = hand_over("b");
+    keeper.on_answer(it.now, {.topic = "orders"});
+    orders.serve(false);
+    orders.answer();
+    EXPECT_TRUE(hopeless->refusal.starts_with("its record is lost"));
 }
 
 }  // namespace
