@@ -1,7 +1,7 @@
 import java.util.Arrays;
 
 /**
- * The side of Java in compare.py. `ping` prints the median and the 99th percentile of its round trips, in ns.
+ * The side of Java in compare_java.py. `ping` prints the median and the p99 of its round trips, in ns.
  * Usage: RoundTrip bowline|aeron ping|echo host:FOLDER COUNT
  */
 public final class RoundTrip {

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The library that compare.py measures beside Bowline's. Nothing else needs it. -->
+<!-- The library that compare_java.py measures beside Bowline's. Nothing else needs it. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>bowline</groupId>

@@ -1,4 +1,4 @@
-# compare.py builds this, and the Rust program beside it. Both use the shared library.
+# compare_rust.py builds this, and the Rust program beside it. Both use the shared library.
 executable('round-trip', 'round_trip.cpp',
   link_with: shared_lib,
   include_directories: public_include,

@@ -1,4 +1,4 @@
-// The side of C++ in compare.py. `ping` prints the median and the 99th percentile of its round trips, in ns.
+// The side of C++ in compare_rust.py. `ping` prints the median and the p99 of its round trips, in ns.
 #include <algorithm>
 #include <array>
 #include <chrono>

@@ -1,4 +1,4 @@
-//! Rust's side of ../compare.py. It does what ../round_trip.cpp does.
+//! Rust's side of ../compare_rust.py. It does what ../round_trip.cpp does.
 
 use std::env;
 use std::time::{Duration, Instant};
