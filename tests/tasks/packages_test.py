@@ -251,7 +251,8 @@ class Elsewhere(Machine):
     def test_every_package_has_an_upstream_name_and_a_way_to_find_it(self):
         self.new_machine(RHEL)
         names = self.shell(f"list_deps {GROUPS}").stdout.splitlines()
-        self.assertEqual(len(names), len(set(self.words(f"deps_of {GROUPS}")) - {"build-essential", "dpkg-dev"}))
+        only_debians = {"build-essential", "dpkg-dev", "librust-tokio-dev"}
+        self.assertEqual(len(names), len(set(self.words(f"deps_of {GROUPS}")) - only_debians))
         missing = self.shell(f"ensure_deps {GROUPS}").stderr.splitlines()[1:]
         self.assertEqual([line.strip() for line in missing], names)
 
