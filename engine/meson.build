@@ -73,6 +73,7 @@ lifecycle_lib = static_library('bowline-lifecycle',
   files(
     'api/handover.cpp',
     'api/health.cpp',
+    'api/replicas.cpp',
     'api/subscription.cpp',
     'api/topic_list.cpp',
     'ingest/capture_thread.cpp',

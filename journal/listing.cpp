@@ -21,7 +21,8 @@ namespace {
 
 bool is_replicas_file(std::string_view name) {
     name.remove_suffix(name.ends_with(".new") ? 4 : 0);
-    return name == "replica" || name == "replica.anchor" || name == "replica.commit" || patch_in_name(name);
+    return name == "replica" || name == "replica.anchor" || name == "replica.commit" || name.starts_with("snapshot.") ||
+           patch_in_name(name);
 }
 
 /// Moves `info.end` over the whole batches that are written and not synced.

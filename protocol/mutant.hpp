@@ -365,6 +365,23 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r41_lacking_claims,       ///< a replica takes over although another has committed messages that it lacks
     r41_shorter_claims,       ///< a replica takes over although it hears an in-sync one that has more
     r41_forces_worse,         ///< a replica lets itself be forced although it hears a better copy
+    // R42: expiry and withdrawal
+    r42_orders_expired,    ///< a leader puts a message in order that has expired on its way
+    r42_orders_stalled,    ///< a leader that can commit nothing goes on putting expiring messages in order
+    r42_drops_at_once,     ///< a submitter reports a withdrawn message without asking the leader
+    r42_passes_withdrawn,  ///< a leader reads on beyond the number at which the submitter wants it to stop
+    // R43: results
+    r43_only_committed_count,  ///< a leader takes a result again while its first copy is not committed
+    // R44: snapshots
+    r44_before_results,     ///< a snapshot is stored while results of earlier messages are not committed
+    r44_damage_unnoticed,   ///< a damaged snapshot is loaded
+    r44_only_own,           ///< a replica loads its own snapshot although another has a newer one
+    r44_retention_ignores,  ///< retention removes messages that a snapshot needs
+    // R45: groups and priorities
+    r45_joins_by_one_topic,  ///< a follower joins a group's in-sync set when it has caught up in one topic
+    r45_copy_of_one_topic,   ///< a group's copy keeps its id although one of its topics may have lost messages
+    r45_low_claims,          ///< a replica of low priority takes over like any other
+    r45_low_stays,           ///< it goes on leading when another replica could
     // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor

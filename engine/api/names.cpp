@@ -117,6 +117,8 @@ KindNames names_of_kind(Event::Kind kind) {
             return {"IngestGap", "ingest_gap"};
         case Event::Kind::ingest_restarted:
             return {"IngestRestarted", "ingest_restarted"};
+        case Event::Kind::submissions_dropped:
+            return {"SubmissionsDropped", "submissions_dropped"};
     }
     return {"unknown", "unknown"};
 }

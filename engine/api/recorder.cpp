@@ -155,10 +155,12 @@ Result<void> JournalRecorder::attach(Subscription subscription) {
 void JournalRecorder::on_message(const Message& message) {
     static_cast<void>(with_recorder(state_, [&] {  // the next write() returns a failure
         if (const std::string_view topic = message.topic(); !topic.empty() && !message.is_initial_value()) {
+            using protocol::topics::Submission;
             const auto sent = message.send_time();
-            state_->recorder.on_message({message.peer().name(), topic}, message.number(), message.key(),
-                                        message.bytes(),
-                                        sent ? std::optional(sent->time_since_epoch().count()) : std::nullopt);
+            state_->recorder.on_message(
+                {message.peer().name(), topic}, message.number(), message.key(), message.bytes(),
+                sent ? std::optional(sent->time_since_epoch().count()) : std::nullopt,
+                sent ? Submission{.number = message.submission_number(), .name = message.submitter()} : Submission());
         }
         return Result<void>();
     }));

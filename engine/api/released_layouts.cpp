@@ -132,11 +132,18 @@ struct ConfigV3 : ConfigV2 {
 };
 
 /// Never changes.
+struct OldTopicPermission {
+    std::string topics;
+    std::vector<std::string> publish;
+    std::vector<std::string> subscribe;
+};
+
+/// Never changes.
 struct ConfigV4 : ConfigV3 {
     Config::Prefault prefault;
     std::string advertise;
     std::vector<std::string> metrics_topics;
-    std::vector<TopicPermission> permissions;
+    std::vector<OldTopicPermission> permissions;
     Config::ArrivalTimes arrival_times;
     std::vector<std::string> replicas;
     std::vector<std::string> replicas_in_memory;
@@ -191,8 +198,8 @@ auto fields_added_in_v3(Layout& c) {
 
 template <typename Layout>
 auto fields_added_in_v4(Layout& c) {
-    return std::tie(c.prefault, c.advertise, c.metrics_topics, c.permissions, c.arrival_times, c.replicas,
-                    c.replicas_in_memory, c.failover_after_ns, c.in_sync_min, c.replica_keys_max);
+    return std::tie(c.prefault, c.advertise, c.metrics_topics, c.arrival_times, c.replicas, c.replicas_in_memory,
+                    c.failover_after_ns, c.in_sync_min, c.replica_keys_max);
 }
 
 void swap_fields(Config& config, ConfigV2& old) {
@@ -208,6 +215,22 @@ void swap_fields(Config& config, ConfigV3& old) {
     fields_added_in_v3(config).swap(added);
 }
 
+std::vector<TopicPermission> permissions_in(const ConfigV4& old) {
+    std::vector<TopicPermission> rules;
+    for (const OldTopicPermission& rule : old.permissions) {
+        rules.push_back({rule.topics, rule.publish, rule.subscribe});
+    }
+    return rules;
+}
+
+void copy_permissions(const Config& config, ConfigV4& old) {
+    old.permissions.clear();
+    for (const TopicPermission& rule : config.permissions) {
+        old.permissions.push_back({rule.topics, rule.publish, rule.subscribe});
+    }
+}
+
+/// Except for the permissions, whose layout differs.
 void swap_fields(Config& config, ConfigV4& old) {
     swap_fields(config, static_cast<ConfigV3&>(old));
     auto added = fields_added_in_v4(old);
@@ -235,6 +258,7 @@ Config from_v3(const ConfigV3& old) {
 Config from_v4(const ConfigV4& old) {
     Config config = from_v3(old);
     fields_added_in_v4(config) = fields_added_in_v4(old);
+    config.permissions = permissions_in(old);
     return config;
 }
 
@@ -255,6 +279,14 @@ Result<void> check_fits_v4(const Config& config, const char* release) {
     }
     if (!config.background_cpus.empty()) {
         return lacking(release, "key 'background_cpus'");
+    }
+    if (!config.replica_groups.empty() || config.replica_priority != usual.replica_priority ||
+        !config.journal_retain_since_snapshot.empty()) {
+        return lacking(release, "keys 'replica_groups', 'replica_priority' and 'journal_retain_since_snapshot'");
+    }
+    if (std::ranges::any_of(config.permissions,
+                            [](const auto& it) { return !it.submit.empty() || !it.replicate.empty(); })) {
+        return lacking(release, "permissions 'submit' and 'replicate'");
     }
     return {};
 }
@@ -351,6 +383,7 @@ Result<ConfigV3> to_v3(Result<Config> config) {
 Result<ConfigV4> to_v4(Result<Config> config) {
     BOWLINE_TRY(config ? check_fits_v4(*config, "0.4.0") : config.error());
     ConfigV4 old{};
+    copy_permissions(*config, old);
     swap_fields(*config, old);
     return old;
 }
@@ -566,10 +599,14 @@ Result<ConfigV4> parse(std::string_view text, const std::string& source) { retur
 
 Result<void> set(ConfigV4& self, std::string_view key, std::string_view value) {
     Config config;
+    config.permissions = permissions_in(self);
     swap_fields(config, self);
     const Result<void> done = config.set(key, value);
     swap_fields(config, self);
     const Result<void> fits = check_fits_v4(config, "0.4.0");
+    if (fits) {
+        copy_permissions(config, self);
+    }
     return fits ? done : fits;
 }
 
@@ -584,6 +621,32 @@ Result<Engine> start_with(const ConfigV4& config, const StartOptions& options) {
 }
 
 void log_line(const Engine& self, Config::LogLevel level, std::string_view line) { self.log(level, line); }
+
+/// Never changes.
+struct OldPublishOptions {
+    std::size_t history_bytes;
+    std::vector<std::string> hold_for;
+    bool hold_for_all;
+    std::chrono::nanoseconds hold_limit;
+    std::uint32_t keys_max;
+    std::uint32_t keyed_message_max;
+    std::uint32_t subscribers_max;
+    Deliver deliver;
+    bool timestamps;
+    bool restore_latest;
+    bool submit;
+};
+
+Result<Publisher> publish(Engine& self, std::string_view name, const OldPublishOptions& options) asm(
+    "_ZN7bowline6Engine7publishESt17basic_string_viewIcSt11char_traitsIcEERKNS_14PublishOptionsB2v2E");
+
+Result<Publisher> publish(Engine& self, std::string_view name, const OldPublishOptions& options) try {
+    return self.publish(name, {options.history_bytes, options.hold_for, options.hold_for_all, options.hold_limit,
+                               options.keys_max, options.keyed_message_max, options.subscribers_max, options.deliver,
+                               options.timestamps, options.restore_latest, options.submit});
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
 
 /// Never changes.
 struct OldSubmitterStatus {

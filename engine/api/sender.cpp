@@ -94,8 +94,8 @@ void Senders::follow_topic(OpenSender& sender, bool is_final) {
     const topics::replicas::Submitter* const submitter = sender.topic->submitter;
     if (submitter != nullptr) {
         for (; sender.reports_passed < submitter->reports().size(); ++sender.reports_passed) {
-            const auto [first, last] = submitter->reports()[sender.reports_passed];
-            sender.queue->on_undelivered(first, last, Certainty::uncertain);
+            const auto [first, last, is_dropped] = submitter->reports()[sender.reports_passed];
+            sender.queue->on_undelivered(first, last, is_dropped ? Certainty::undelivered : Certainty::uncertain);
         }
         safe = submitter->committed();
     }
@@ -211,6 +211,11 @@ Result<Sender> Publisher::open_sender(std::size_t queue_bytes) try {
     if (topic.gate.refuses_owner()) {
         return Error{Error::Kind::misuse,
                      "cannot open a sender for " + detail::in_quotes(topic.name) + ": it is closed"};
+    }
+    if (state_->submitter != nullptr && state_->submitter->terms().is_service()) {
+        return Error{Error::Kind::misuse,
+                     "cannot open a sender for " + detail::in_quotes(topic.name) +
+                         ": a service's results have a fixed order, so send them on the engine's thread"};
     }
     Result<std::shared_ptr<detail::SenderQueue>> queue = make_queue(
         state_->engine, queue_bytes, topic.message_max,

@@ -32,6 +32,25 @@ using detail::in_quotes;
 using detail::PublisherState;
 using detail::wake_for_topics;
 
+std::string fault_of_terms(const PublishOptions& options) {
+    const bool expires = options.expire_after.count() != 0;
+    if (!options.submit && (expires || !options.service.empty())) {
+        return "expire_after and service are for replicated topics: set submit too, or leave them out";
+    }
+    if (options.expire_after.count() < 0) {
+        return "expire_after is below 0: give a time, or 0 for no limit";
+    }
+    if (options.service.empty()) {
+        return "";
+    }
+    if (!protocol::wire::NodeName::make(options.service) ||
+        options.service.size() > topics::replicas::kServiceNameMax) {
+        return "service is " + in_quotes(options.service) +
+               ": its name has 1 to 55 printable ASCII characters without space";
+    }
+    return expires ? "service cannot be combined with expire_after, because no result may be left out" : "";
+}
+
 /// Empty if they are usable.
 std::string fault_of(const PublishOptions& options) {
     if (!std::has_single_bit(options.history_bytes) || options.history_bytes < dataplane::topics::kHistoryBytesMin ||
@@ -61,6 +80,9 @@ std::string fault_of(const PublishOptions& options) {
     if (options.submit && options.keyed_message_max > topics::replicas::kKeyedMessageMax) {
         return fmt::format("keyed_message_max is {}: with submit, give at most {}", options.keyed_message_max,
                            topics::replicas::kKeyedMessageMax);
+    }
+    if (std::string fault = fault_of_terms(options); !fault.empty()) {
+        return fault;
     }
     const auto bad = std::ranges::find_if_not(options.hold_for, [](const std::string& name) {
         return static_cast<bool>(protocol::wire::NodeName::make(name));
@@ -107,8 +129,14 @@ std::string fault_of(const PublishOptions& options) {
     return refusal == topics::Refusal::none ? SendStatus::accepted : status_of_refusal(*state, refusal);
 }
 
+[[gnu::noinline]] std::int64_t submission_stamp(topics::replicas::Submitter& submitter) {
+    return submitter.terms().is_service() ? submitter.number_result() : os::unix_time_ns();
+}
+
 [[gnu::always_inline]] inline std::int64_t stamp_for(const PublisherState& state) {
-    return state.topic.is_stamped ? os::unix_time_ns() : 0;
+    return !state.topic.is_stamped      ? 0
+           : state.submitter == nullptr ? os::unix_time_ns()
+                                        : submission_stamp(*state.submitter);
 }
 
 [[gnu::always_inline]] inline std::byte* in_draft(PublisherState& state, bool is_keyed) {
@@ -287,10 +315,13 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
         return failure(topics.error().kind, topics.error().message);
     }
     const topics::Publishing& publishing = (*topics)->manager().publishing();
-    if (!(*topics)->manager().context().guard.rules().may_publish(state_->config.name, name)) {
+    if (const protocol::topics::Permissions& rules = (*topics)->manager().context().guard.rules();
+        !(options.submit ? rules.may_submit(state_->config.name, name)
+                         : rules.may_publish(state_->config.name, name))) {
         return failure(Error::Kind::configuration,
-                       "permission denied; add '" + state_->config.name +
-                           "' to `publish` in the first [[permission]] that matches it, or add such a rule");
+                       "permission denied; add '" + state_->config.name + "' to `" +
+                           (options.submit ? "submit" : "publish") +
+                           "` in the first [[permission]] that matches it, or add such a rule");
     }
     const topics::replicas::Replication* const replication = (*topics)->manager().replication();
     const auto lists_it = [name](std::string_view entry) { return entry.substr(0, entry.find('=')) == name; };
@@ -313,8 +344,9 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
                        "a node has at most 1024 topics; close one, or tell things apart by keys within one, to which "
                        "nodes can subscribe");
     }
+    const topics::replicas::Terms terms{protocol::Duration::ns(options.expire_after.count()), options.service};
     const std::uint32_t stamp_bytes =
-        options.timestamps && !options.submit ? protocol::topics::RecordWord::kStampBytes : 0;
+        (options.submit ? !terms.is_plain() : options.timestamps) ? protocol::topics::RecordWord::kStampBytes : 0;
     const Result<PublisherState*> made = (*topics)->publish(
         *state_, {.name = std::string(name),
                   .settings = {.shape = {.history_bytes = static_cast<std::uint32_t>(options.history_bytes),
@@ -328,7 +360,8 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
                                .role = options.submit ? topics::Role::submissions : topics::Role::plain,
                                .message_max = options.submit ? topics::replicas::kMessageMax : SIZE_MAX},
                   .delivers_synced = options.deliver == Deliver::synced,
-                  .restores_latest = options.restore_latest});
+                  .restores_latest = options.restore_latest,
+                  .terms = terms});
     if (!made) {
         return failure(made.error().kind, made.error().message);
     }

@@ -155,12 +155,14 @@ bowline_status fail(const Error& error) noexcept;
 /// Reports that the argument `what` is NULL.
 bowline_status fail_null(const char* what) noexcept;
 
-/// Copies the caller's options, which have today's size or `released_size`. The fields that the caller lacks stay 0.
+/// Copies the caller's options, which have today's size or one of `released_sizes`. The fields that the caller lacks
+/// stay 0.
 template <typename Options>
-bowline_status copy_options(const Options* given, std::size_t released_size, const char* type, Options& copy) {
+bowline_status copy_options(const Options* given, std::initializer_list<std::size_t> released_sizes, const char* type,
+                            Options& copy) {
     std::size_t size = 0;
     std::memcpy(&size, given, sizeof size);
-    if (size != sizeof(Options) && size != released_size) {
+    if (size != sizeof(Options) && std::ranges::count(released_sizes, size) == 0) {
         return fail(BOWLINE_INVALID_ARGUMENT, std::string("options: `size` must be sizeof(") + type +
                                                   "), as in the topic.h of this library's version or an earlier one");
     }

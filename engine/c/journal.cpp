@@ -87,6 +87,7 @@ bowline_status check_entry_size(const bowline_journal_entry* entry) {
 }
 
 bowline_status fill_journal_entry(bowline_journal_entry& entry, const bowline::JournalEntry& found) {
+    const std::string_view submitter = found.send_time ? found.submitter() : std::string_view();
     return bowline::c_abi::fill(entry, {.size = 0,
                                         .kind = static_cast<uint32_t>(found.kind),
                                         .cause = static_cast<uint32_t>(found.cause),
@@ -102,7 +103,10 @@ bowline_status fill_journal_entry(bowline_journal_entry& entry, const bowline::J
                                         .reserved = 0,
                                         .send_time_ns = found.send_time ? ns_since_1970(*found.send_time) : 0,
                                         .has_send_time = found.send_time ? 1U : 0U,
-                                        .log_index = found.log_index});
+                                        .log_index = found.log_index,
+                                        .submitter = submitter.data(),
+                                        .submitter_length = submitter.size(),
+                                        .submission_number = submitter.empty() ? 0 : found.submission_number()});
 }
 
 template <typename Read>

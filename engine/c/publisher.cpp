@@ -28,8 +28,9 @@ namespace {
 
 bowline_status read_publish_options(const bowline_publish_options* passed, bowline::PublishOptions& options) {
     bowline_publish_options given = {};
-    BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::copy_options(passed, offsetof(bowline_publish_options, timestamps),
-                                                          "bowline_publish_options", given));
+    BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::copy_options(
+        passed, {offsetof(bowline_publish_options, timestamps), offsetof(bowline_publish_options, expire_after_ns)},
+        "bowline_publish_options", given));
     if (given.deliver > BOWLINE_DELIVER_SYNCED) {
         return fail(BOWLINE_INVALID_ARGUMENT, "deliver: must be BOWLINE_DELIVER_AT_ONCE or BOWLINE_DELIVER_SYNCED");
     }
@@ -50,6 +51,8 @@ bowline_status read_publish_options(const bowline_publish_options* passed, bowli
     options.timestamps = given.timestamps != 0;
     options.restore_latest = given.restore_latest != 0;
     options.submit = given.submit != 0;
+    options.expire_after = std::chrono::nanoseconds(given.expire_after_ns);
+    options.service = given.service != nullptr ? given.service : "";
     options.deliver = static_cast<bowline::Deliver>(given.deliver);
     set_unless_zero(options.history_bytes, given.history_bytes);
     set_unless_zero(options.hold_limit, std::chrono::nanoseconds(given.hold_limit_ns));
@@ -197,6 +200,18 @@ bowline_status bowline_publisher_close(bowline_publisher* publisher) {
         publisher->claim.reset();
         return BOWLINE_OK;
     });
+}
+
+bowline_status bowline_publisher_withdraw(bowline_publisher* publisher, uint64_t first, uint64_t last) {
+    return while_publishing(publisher, [&] { return status_of(publisher->publisher.withdraw(first, last)); });
+}
+
+bowline_status bowline_publisher_set_cause(bowline_publisher* publisher, uint64_t cause) {
+    return while_publishing(publisher, [&] { return status_of(publisher->publisher.set_cause(cause)); });
+}
+
+int bowline_publisher_is_committed(const bowline_publisher* publisher, uint64_t number) {
+    return publisher != nullptr && publisher->publisher.is_committed(number) ? 1 : 0;
 }
 
 bowline_status bowline_publisher_open_sender(bowline_publisher* publisher, size_t queue_bytes,

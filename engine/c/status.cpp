@@ -161,6 +161,7 @@ static_assert(BOWLINE_EVENT_LEADER_UP == static_cast<int>(Event::Kind::leader_up
 static_assert(BOWLINE_EVENT_INITIAL_VALUES_COMPLETE == static_cast<int>(Event::Kind::initial_values_complete));
 static_assert(BOWLINE_EVENT_INGEST_GAP == static_cast<int>(Event::Kind::ingest_gap));
 static_assert(BOWLINE_EVENT_INGEST_RESTARTED == static_cast<int>(Event::Kind::ingest_restarted));
+static_assert(BOWLINE_EVENT_SUBMISSIONS_DROPPED == static_cast<int>(Event::Kind::submissions_dropped));
 static_assert(BOWLINE_UNCERTAIN == static_cast<int>(Certainty::uncertain));
 static_assert(BOWLINE_DOWN_EXCLUDED == static_cast<int>(Event::Down::excluded));
 
@@ -173,11 +174,11 @@ const char* bowline_last_error() { return bowline::c_abi::last_error_text; }
 const char* bowline_version() { return BOWLINE_VERSION; }
 
 const char* bowline_event_kind_text(uint32_t kind) {
-    return kind <= BOWLINE_EVENT_INGEST_RESTARTED ? to_string(static_cast<Event::Kind>(kind)) : "unknown";
+    return kind <= BOWLINE_EVENT_SUBMISSIONS_DROPPED ? to_string(static_cast<Event::Kind>(kind)) : "unknown";
 }
 
 const char* bowline_event_kind_name(uint32_t kind) {
-    return kind <= BOWLINE_EVENT_INGEST_RESTARTED ? Event::name_of(static_cast<Event::Kind>(kind)) : "unknown";
+    return kind <= BOWLINE_EVENT_SUBMISSIONS_DROPPED ? Event::name_of(static_cast<Event::Kind>(kind)) : "unknown";
 }
 
 const char* bowline_down_name(uint32_t down) {

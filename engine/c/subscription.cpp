@@ -41,7 +41,7 @@ bowline_status read_positions(const bowline_topic_position* given, std::size_t c
 
 bowline_status read_subscribe_options(const bowline_subscribe_options* passed, bowline::SubscribeOptions& options) {
     bowline_subscribe_options given = {};
-    BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::copy_options(passed, offsetof(bowline_subscribe_options, keys),
+    BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::copy_options(passed, {offsetof(bowline_subscribe_options, keys)},
                                                           "bowline_subscribe_options", given));
     if (given.from > BOWLINE_FROM_TIME) {
         return fail(BOWLINE_INVALID_ARGUMENT,
@@ -339,6 +339,43 @@ uint64_t bowline_held_message_submitter(const bowline_held_message* held, char* 
 
 int bowline_held_message_arrival_time(const bowline_held_message* held, int64_t* time_ns) {
     return store_time(held == nullptr ? std::nullopt : held->arrival_time, time_ns);
+}
+
+bowline_status bowline_engine_save_snapshot(bowline_engine* engine, const bowline_topic_position* position,
+                                            const void* state, size_t length) {
+    BOWLINE_RETURN_IF_NULL(engine);
+    BOWLINE_RETURN_IF_NULL(position);
+    BOWLINE_RETURN_IF_NULL(position->topic);
+    if (state == nullptr && length > 0) {
+        return bowline::c_abi::fail_null("state");
+    }
+    return guarded([&] {
+        BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::check_running(*engine));
+        return status_of(
+            engine->engine.save_snapshot({.topic = position->topic, .epoch = position->epoch, .next = position->next},
+                                         {static_cast<const std::byte*>(state), length}));
+    });
+}
+
+bowline_status bowline_engine_load_snapshot(bowline_engine* engine, const char* topic, bowline_on_snapshot on_snapshot,
+                                            void* context) {
+    BOWLINE_RETURN_IF_NULL(engine);
+    BOWLINE_RETURN_IF_NULL(topic);
+    BOWLINE_RETURN_IF_NULL(on_snapshot);
+    return guarded([&] {
+        BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::check_running(*engine));
+        const bowline::Result<std::optional<bowline::Snapshot>> loaded = engine->engine.load_snapshot(topic);
+        if (loaded && *loaded) {
+            const auto& [position, state] = **loaded;
+            const bowline_snapshot out = {
+                .size = sizeof(bowline_snapshot),
+                .position = {position.publisher.c_str(), position.topic.c_str(), position.epoch, position.next},
+                .state = state.data(),
+                .length = state.size()};
+            on_snapshot(context, &out);
+        }
+        return status_of(loaded);
+    });
 }
 
 }  // extern "C"

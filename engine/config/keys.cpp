@@ -34,6 +34,7 @@ constexpr std::array kModes = {"inline"sv, "dedicated"sv};
 constexpr std::array kIntegrities = {"auto"sv, "always"sv, "never"sv};
 constexpr std::array kAutoOnOff = {"auto"sv, "on"sv, "off"sv};
 constexpr std::array kOffOn = {"off"sv, "on"sv};
+constexpr std::array kReplicaPriorities = {"normal"sv, "low"sv};
 constexpr std::array kViews = {"static"sv, "external"sv, "etcd"sv, "host"sv, "auto"sv};
 constexpr std::array kSecurities = {"auto"sv, "none"sv, "authenticated"sv, "sealed"sv};
 constexpr std::array kCongestions = {"fixed"sv, "swift"sv, "auto"sv};
@@ -402,6 +403,16 @@ const std::array kKeys = {
         "majority. All replicas must use the same value.")),
     number("replica_keys_max", &Config::replica_keys_max, {0, 2'097'152},
            "For how many message keys a replicated topic keeps the newest message."),
+    text("replica_groups", &Config::replica_groups, protocol::is_printable,
+         "a list of groups with 2 or more replicated topics each, such as 'desk=orders,reports'",
+         "The [groups of replicated topics](../operate/REPLICAS.md#one-leader-for-several-topics) that have one "
+         "leader and fail over together. All replicas must use the same value."),
+    choice("replica_priority", &Config::replica_priority, kReplicaPriorities,
+           "`low`: this node's replicas lead only while no replica of normal priority can."),
+    text("journal_retain_since_snapshot", &Config::journal_retain_since_snapshot, is_topic_pattern,
+         "a list of up to 16 patterns such as 'orders.>'",
+         "The replicated topics whose retention keeps every message since the older of their two newest "
+         "[snapshots](../learn/ORDER_FLOW.md#snapshots), whatever its limits are."),
     text("multicast", &Config::multicast, protocol::is_printable, "empty or groups such as '239.9.0.0/24'",
          "The range of [multicast](../operate/MULTICAST.md) groups for topics. Each topic is assigned to one of them. "
          "Empty: topics use only unicast."),
@@ -520,11 +531,12 @@ std::optional<std::string> assign_list(Config& config, const Key& key, std::stri
     if (key.name == "etcd" && text.find('@') != std::string_view::npos) {
         return "must not contain credentials; use 'etcd_user' and 'etcd_password_file'";
     }
-    if (key.name == "replicas") {  // whose entries have commas of their own
+    if (key.name == "replicas" || key.name == "replica_groups") {  // whose entries have commas of their own
         std::vector<std::string> entries = split_replica_lists(text);
-        std::optional<std::string> fault = fault_of_replica_lists(entries);
+        std::optional<std::string> fault =
+            key.name == "replicas" ? fault_of_replica_lists(entries) : fault_of_replica_groups(entries);
         if (!fault) {
-            config.replicas = std::move(entries);
+            config.*std::get<ListField>(key.field) = std::move(entries);
         }
         return fault;
     }

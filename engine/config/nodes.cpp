@@ -128,8 +128,10 @@ std::vector<std::string> warnings_about_rules(const Config& config) {
     std::ranges::sort(names);
     std::set<std::string_view> entries;
     for (const TopicPermission& rule : config.permissions) {
-        entries.insert(rule.publish.begin(), rule.publish.end());
-        entries.insert(rule.subscribe.begin(), rule.subscribe.end());
+        for (const std::vector<std::string>* const nodes :
+             {&rule.publish, &rule.subscribe, &rule.submit, &rule.replicate}) {
+            entries.insert(nodes->begin(), nodes->end());
+        }
     }
     std::vector<std::string> warnings;
     for (const std::string_view entry : entries) {

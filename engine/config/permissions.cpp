@@ -20,7 +20,17 @@ namespace {
 
 using RuleFault = std::optional<std::string>;
 
-constexpr std::array<std::string_view, 3> kRuleKeys = {"topics", "publish", "subscribe"};
+/// A rule must have the first three.
+constexpr std::array<std::string_view, 5> kRuleKeys = {"topics", "publish", "subscribe", "submit", "replicate"};
+
+/// nullptr if the key is not that of a list.
+std::vector<std::string>* list_in(TopicPermission& rule, std::string_view key) {
+    return key == "publish"     ? &rule.publish
+           : key == "subscribe" ? &rule.subscribe
+           : key == "submit"    ? &rule.submit
+           : key == "replicate" ? &rule.replicate
+                                : nullptr;
+}
 
 RuleFault fault_of_topics(std::string_view pattern) {
     const char* const fault = protocol::topics::fault_of_pattern(pattern);
@@ -52,7 +62,7 @@ RuleFault fault_of_order(std::span<const TopicPermission> earlier, const TopicPe
 
 RuleFault fault_of_rule(std::span<const TopicPermission> earlier, const TopicPermission& rule) {
     RuleFault fault = fault_of_topics(rule.topics);
-    for (const std::vector<std::string>* const list : {&rule.publish, &rule.subscribe}) {
+    for (const std::vector<std::string>* const list : {&rule.publish, &rule.subscribe, &rule.submit, &rule.replicate}) {
         for (auto entry = list->begin(); entry != list->end() && !fault; ++entry) {
             fault = fault_of_node(*entry);
         }
@@ -99,9 +109,9 @@ public:
                 return key_error(key.source(), key.str(), "is also written in another letter case: keep only one");
             }
             BOWLINE_TRY(name == "topics" ? read_pattern(node, rule.topics)
-                                         : read_nodes(name, node, name == "publish" ? rule.publish : rule.subscribe));
+                                         : read_nodes(name, node, *list_in(rule, name)));
         }
-        for (const std::string_view key : kRuleKeys) {
+        for (const std::string_view key : std::span(kRuleKeys).first(3)) {
             if (!seen.contains(std::string(key))) {
                 return error(table.source(),
                              "[[permission]] has no '" + std::string(key) + "': " +
@@ -123,7 +133,8 @@ private:
         }
         const auto meant = closest(key, kRuleKeys);
         return meant ? "unknown key; did you mean '" + std::string(*meant) + "'?"
-                     : "unknown key; a rule has 'topics', 'publish' and 'subscribe'";
+                     : "unknown key; a rule has 'topics', 'publish' and 'subscribe', and may have 'submit' and "
+                       "'replicate'";
     }
 
     Result<void> read_pattern(const toml::node& node, std::string& pattern) const {
@@ -181,12 +192,12 @@ std::optional<std::string> append_permission(std::vector<TopicPermission>& rules
     for (std::string_view word = take_rule_word(text); !word.empty(); word = take_rule_word(text)) {
         const std::size_t equals = word.find('=');
         const std::string key = protocol::lower_case(word.substr(0, equals));
-        if (equals == std::string_view::npos || (key != "publish" && key != "subscribe") || !seen.insert(key).second) {
+        if (equals == std::string_view::npos || list_in(rule, key) == nullptr || !seen.insert(key).second) {
             return malformed;
         }
-        (key == "publish" ? rule.publish : rule.subscribe) = split_nodes(word.substr(equals + 1));
+        *list_in(rule, key) = split_nodes(word.substr(equals + 1));
     }
-    RuleFault fault = seen.size() == 2 ? fault_of_rule(rules, rule) : malformed;
+    RuleFault fault = seen.contains("publish") && seen.contains("subscribe") ? fault_of_rule(rules, rule) : malformed;
     if (!fault) {
         rules.push_back(std::move(rule));
     }
@@ -195,7 +206,9 @@ std::optional<std::string> append_permission(std::vector<TopicPermission>& rules
 
 std::string permission_text(const TopicPermission& rule) {
     return rule.topics + " publish=" + protocol::joined(rule.publish, ",") +
-           " subscribe=" + protocol::joined(rule.subscribe, ",");
+           " subscribe=" + protocol::joined(rule.subscribe, ",") +
+           (rule.submit.empty() ? "" : " submit=" + protocol::joined(rule.submit, ",")) +
+           (rule.replicate.empty() ? "" : " replicate=" + protocol::joined(rule.replicate, ","));
 }
 
 std::optional<std::string> check_permissions(const Config& config) {
@@ -247,7 +260,7 @@ protocol::topics::Permissions permissions_of(const std::vector<TopicPermission>&
     std::vector<protocol::topics::PermissionRule> converted;
     converted.reserve(rules.size());
     for (const TopicPermission& rule : rules) {
-        converted.push_back({rule.topics, rule.publish, rule.subscribe});
+        converted.push_back({rule.topics, rule.publish, rule.subscribe, rule.submit, rule.replicate});
     }
     return protocol::topics::Permissions(std::move(converted));
 }

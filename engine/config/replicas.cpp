@@ -44,6 +44,28 @@ std::optional<std::string> fault_of_replica_list(const std::string& entry) {
     return std::nullopt;
 }
 
+/// Whether a group that is well-formed fits the setting `replicas`.
+std::optional<std::string> fault_of_group_in(const Config& config, const ReplicaList& group) {
+    const auto list_of = [&](const std::string& topic) {
+        const auto found =
+            std::ranges::find_if(config.replicas, [&](const std::string& it) { return it.starts_with(topic + '='); });
+        return found != config.replicas.end() ? parse_replica_list(*found).replicas : std::vector<std::string>();
+    };
+    if (!list_of(group.topic).empty()) {
+        return "a replicated topic has that name; give the group another";
+    }
+    for (const std::string& topic : group.replicas) {
+        if (list_of(topic).empty()) {
+            return fmt::format("'{}' is not a replicated topic; add it to 'replicas'", topic);
+        }
+        if (!std::ranges::is_permutation(list_of(topic), list_of(group.replicas.front()))) {
+            return fmt::format("'{}' and '{}' have different replicas; give them the same in 'replicas'",
+                               group.replicas.front(), topic);
+        }
+    }
+    return std::nullopt;
+}
+
 }  // namespace
 
 std::vector<std::string> split_replica_lists(std::string_view text) {
@@ -87,6 +109,39 @@ std::optional<std::string> fault_of_replica_lists(const std::vector<std::string>
     return std::nullopt;
 }
 
+std::optional<std::string> fault_of_replica_groups(const std::vector<std::string>& entries) {
+    std::set<std::string> names;
+    for (const std::string& entry : entries) {
+        ReplicaList group = parse_replica_list(entry);
+        const auto fault = [&](const std::string& text) {
+            return fmt::format("has '{}': {}", protocol::excerpt(entry), text);
+        };
+        if (group.replicas.size() < 2) {
+            return fault("it must be a group's name and two or more topics, such as 'desk=orders,reports'");
+        }
+        group.replicas.push_back(group.topic);
+        for (const std::string& name : group.replicas) {
+            if (const char* const wrong = protocol::topics::fault_of_name(name)) {
+                return fault(fmt::format("the name '{}' {}", protocol::excerpt(name), wrong));
+            }
+            if (!names.insert(name).second) {
+                return fault(
+                    fmt::format("'{}' is there twice; a topic is in one group, and each group has its own name", name));
+            }
+        }
+    }
+    return std::nullopt;
+}
+
+std::string group_of(const Config& config, const std::string& topic) {
+    for (const std::string& entry : config.replica_groups) {
+        if (const ReplicaList group = parse_replica_list(entry); std::ranges::count(group.replicas, topic) != 0) {
+            return group.topic;
+        }
+    }
+    return {};
+}
+
 std::vector<ReplicaList> own_replica_lists(const Config& config) {
     std::vector<ReplicaList> lists;
     for (const std::string& entry : config.replicas) {
@@ -100,6 +155,14 @@ std::vector<ReplicaList> own_replica_lists(const Config& config) {
 std::optional<std::string> check_replica_keys(const Config& config) {
     if (const std::optional<std::string> fault = fault_of_replica_lists(config.replicas)) {
         return "key 'replicas': " + *fault;
+    }
+    if (const std::optional<std::string> fault = fault_of_replica_groups(config.replica_groups)) {
+        return "key 'replica_groups': " + *fault;
+    }
+    for (const std::string& entry : config.replica_groups) {
+        if (const std::optional<std::string> fault = fault_of_group_in(config, parse_replica_list(entry))) {
+            return fmt::format("key 'replica_groups': has '{}': {}", entry, *fault);
+        }
     }
     for (const ReplicaList& list : own_replica_lists(config)) {
         if (config.journal.empty()) {

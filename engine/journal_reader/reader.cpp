@@ -23,6 +23,7 @@
 #include "journal/listing.hpp"
 #include "journal/posix_disk.hpp"
 #include "os/memory_limit.hpp"
+#include "protocol/printable.hpp"
 #include "protocol/topics/records.hpp"
 
 namespace bowline {
@@ -35,7 +36,23 @@ constexpr std::chrono::nanoseconds kJournalNapMax = std::chrono::milliseconds(20
 
 Error moved_reader_error() { return {Error::Kind::misuse, "this JournalReader has been moved from"}; }
 
+/// A JournalEntry cannot grow, but its bytes are in their record.
+protocol::topics::Submission submission_around(const JournalEntry& entry) {
+    if (entry.kind != JournalEntry::Kind::message || !entry.send_time) {
+        return {};
+    }
+    const std::size_t offset = protocol::topics::RecordWord::of(0, entry.key.has_value()).message_offset();
+    return protocol::topics::submission_of(entry.bytes.data() - offset).value_or(protocol::topics::Submission());
+}
+
 }  // namespace
+
+std::string_view JournalEntry::submitter() const {
+    const std::string_view name = submission_around(*this).name;
+    return protocol::is_printable(name) ? name : std::string_view();
+}
+
+std::uint64_t JournalEntry::submission_number() const { return submission_around(*this).number; }
 
 struct detail::JournalReaderState {
     /// Changes nothing if it fails.

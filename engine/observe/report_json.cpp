@@ -316,6 +316,8 @@ Json replicas_answer(const TopicsReport& report) {
                             {"committed", it.committed},
                             {"in_sync_min", it.in_sync_min},
                             {"submitters", it.submitters},
+                            {"group", text_or_null(it.group)},
+                            {"snapshot", it.snapshot},
                             {"error", text_or_null(it.trouble)},
                             {"replicas", std::move(members)}});
     }

@@ -63,7 +63,10 @@ Result<Json> order_replica(const Admin& admin, CtlCall call) {
                     ? admin.order(Kind::repair, topic, "", "")
                     : admin.order(call.discards_better_copy ? Kind::force_worse : Kind::force, topic, "", ""));
     TopicsReport report = admin.topics();
-    std::erase_if(report.replication.replicas, [&](const auto& replica) { return replica.topic != topic; });
+    std::vector<topics::replicas::ReplicaFigures>& replicas = report.replication.replicas;
+    const auto named = std::ranges::find(replicas, topic, &topics::replicas::ReplicaFigures::topic);
+    const std::string group = named != replicas.end() && !named->group.empty() ? named->group : topic;
+    std::erase_if(replicas, [&](const auto& replica) { return replica.topic != topic && replica.group != group; });
     report.replication.submitters.clear();
     return replicas_answer(report);
 }

@@ -18,12 +18,12 @@ void Topics::set_permissions(const std::vector<TopicPermission>& rules) {
 }
 
 /// The mesh numbers its neighbours as the engine does its peers.
-bool Topics::restrict_log(protocol::topics::TopicId id, const std::string& name) {
+bool Topics::restrict_log(protocol::topics::TopicId id, const std::string& name, bool is_replicated) {
     if (mesh_ == nullptr) {
         return true;
     }
     protocol::topics::Permissions rules = manager_.context().guard.rules().for_topic(name);
-    const bool is_published = rules.may_publish(name_of_(shared_state_.spread.peers()), name);
+    const bool is_published = rules.may_offer(name_of_(shared_state_.spread.peers()), name, is_replicated);
     return mesh_->restrict_log(
         id, [rules = std::move(rules), is_published, name, name_of = name_of_](std::uint32_t place) {
             return is_published && rules.may_subscribe(name_of(static_cast<dataplane::PeerIndex>(place)), name);
@@ -32,7 +32,7 @@ bool Topics::restrict_log(protocol::topics::TopicId id, const std::string& name)
 
 /// A mapping cannot be taken away from another process, so the topic continues in other memory.
 void Topics::follow_permissions(const topics::Topic& topic) {
-    if (restrict_log(topic.id, topic.name)) {
+    if (restrict_log(topic.id, topic.name, topic.is_replicated())) {
         return;
     }
     Result<os::Descriptor> moved = move_log(topic.writer, mesh_->withdraw_log(topic.id));

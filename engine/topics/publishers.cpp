@@ -85,9 +85,10 @@ Result<topics::Topic*> Topics::add_topic(detail::EngineState& engine, Wanted wan
                              topics::epoch_from(os::entropy()));
 }
 
-Result<OwnLogs::Memory> Topics::add_log(const std::string& name, const dataplane::topics::LogShape& shape) {
+Result<OwnLogs::Memory> Topics::add_log(const std::string& name, const dataplane::topics::LogShape& shape,
+                                        bool is_replicated) {
     const protocol::topics::TopicId id = manager_.publishing().table.next_id().value_or(0);
-    restrict_log(id, name);
+    restrict_log(id, name, is_replicated);
     return logs_->add(id, shape.bytes());
 }
 

@@ -3,11 +3,13 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -38,8 +40,9 @@ replicas::Replication& Topics::use_replication(detail::EngineState& engine) {
         const auto next = std::make_shared<Memories>();
         const auto allocate = [this, next](const std::string& name, const topics::TopicSettings& settings) {
             const os::PrefaultScope prefaulting(prefaults_);
-            const Result<OwnLogs::Memory> memory =
-                settings.role == topics::Role::replicated ? add_log(name, settings.shape) : private_log(settings.shape);
+            const Result<OwnLogs::Memory> memory = settings.role == topics::Role::replicated
+                                                       ? add_log(name, settings.shape, true)
+                                                       : private_log(settings.shape);
             next->front() = memory ? *memory : OwnLogs::Memory();
             return next->front().bytes;
         };
@@ -70,8 +73,9 @@ Result<void> Topics::start_replicas(detail::EngineState& engine) {
             alarm_.ring();
         },
         engine.background_cpus);
+    std::map<std::string, std::vector<std::pair<replicas::ReplicaSettings, replicas::OpenedCopy>>> groups;
     for (ReplicaList& list : own_replica_lists(config)) {
-        if (!manager_.context().guard.rules().may_publish(config.name, list.topic)) {
+        if (!manager_.context().guard.rules().may_replicate(config.name, list.topic)) {
             return Error{
                 Error::Kind::configuration,
                 fmt::format(
@@ -79,9 +83,11 @@ Result<void> Topics::start_replicas(detail::EngineState& engine) {
                     "[[permission]] that matches it",
                     list.topic, config.name)};
         }
-        const bool is_synced = std::ranges::none_of(config.replicas_in_memory, [&](const std::string& pattern) {
-            return protocol::topics::matches(pattern, list.topic);
-        });
+        const auto is_in = [&](const std::vector<std::string>& patterns) {
+            return std::ranges::any_of(
+                patterns, [&](const std::string& it) { return protocol::topics::matches(it, list.topic); });
+        };
+        const bool is_synced = !is_in(config.replicas_in_memory);
         auto opened = run_with_heartbeats(engine, [&] {
             return replicas::open_copy(journal_->journal(), list.topic, is_synced, os::entropy(),
                                        static_cast<std::uint64_t>(os::unix_time_ns()));
@@ -89,15 +95,24 @@ Result<void> Topics::start_replicas(detail::EngineState& engine) {
         if (!opened) {
             return error_of(opened.fault());
         }
+        replicas::ReplicaSettings settings{.topic = list.topic,
+                                           .replicas = std::move(list.replicas),
+                                           .failover_after = protocol::Duration::ns(config.failover_after_ns),
+                                           .in_sync_min = config.in_sync_min,
+                                           .is_synced = is_synced,
+                                           .keys_max = config.replica_keys_max,
+                                           .is_low_priority = config.replica_priority == Config::ReplicaPriority::low,
+                                           .retains_since_snapshot = is_in(config.journal_retain_since_snapshot)};
+        if (const std::string group = group_of(config, list.topic); !group.empty()) {
+            groups[group].emplace_back(std::move(settings), *std::move(opened));
+        } else {
+            const std::lock_guard lock(manager_.context().lock);
+            replication.add_replica(clock_.now(), std::move(settings), journal_->journal(), *std::move(opened));
+        }
+    }
+    for (auto& [name, topics] : groups) {
         const std::lock_guard lock(manager_.context().lock);
-        replication.add_replica(clock_.now(),
-                                {.topic = std::move(list.topic),
-                                 .replicas = std::move(list.replicas),
-                                 .failover_after = protocol::Duration::ns(config.failover_after_ns),
-                                 .in_sync_min = config.in_sync_min,
-                                 .is_synced = is_synced,
-                                 .keys_max = config.replica_keys_max},
-                                journal_->journal(), *std::move(opened));
+        replication.add_group(clock_.now(), name, std::move(topics), journal_->journal());
     }
     if (prefaults_) {
         replica_threads_->deferred.emplace(replication, engine.background_cpus);
@@ -113,7 +128,7 @@ Result<topics::Topic*> Topics::add_submissions(detail::EngineState& engine, Want
     topics::Topic& log =
         manager_.publish(clock_.now(), std::move(wanted.name), std::move(wanted.settings), memories[0].bytes, 0);
     const std::lock_guard lock(manager_.context().lock);
-    replication.add_submitter(log);
+    replication.add_submitter(log, std::move(wanted.terms));
     return &log;
 }
 

@@ -204,6 +204,7 @@ void Topics::add_message(detail::Batch& batch, detail::PeerState& publisher, con
         {TopicItem::Kind::values_complete, Event::Kind::initial_values_complete},
         {TopicItem::Kind::ingest_gap, Event::Kind::ingest_gap},
         {TopicItem::Kind::ingest_restarted, Event::Kind::ingest_restarted},
+        {TopicItem::Kind::dropped, Event::Kind::submissions_dropped},
     });
     const auto* const known = std::ranges::find_if(kKinds, [&](const auto& kinds) { return kinds.first == item.kind; });
     const bool is_ready = item.kind == TopicItem::Kind::submitter_ready;

@@ -30,6 +30,7 @@
 #include "engine/waiting/waiter.hpp"
 #include "topics/poll/manager.hpp"
 #include "topics/replicas/figures.hpp"
+#include "topics/replicas/submit/terms.hpp"
 
 namespace bowline::topics::replicas {
 class Submitter;
@@ -54,7 +55,7 @@ struct PublisherState {
     std::uint64_t last_oldest = 1;  ///< of the log, once `is_freed` is set
     std::atomic<bool> is_freed = false;
     std::atomic<unsigned> readers = 0;
-    const topics::replicas::Submitter* submitter = nullptr;  ///< with PublishOptions::submit
+    topics::replicas::Submitter* submitter = nullptr;  ///< with PublishOptions::submit
 };
 
 }  // namespace bowline::detail
@@ -91,6 +92,7 @@ public:
         topics::TopicSettings settings;
         bool delivers_synced = false;
         bool restores_latest = false;
+        topics::replicas::Terms terms = {};
     };
 
     static Result<std::unique_ptr<Topics>> open(const Setup& setup);
@@ -205,7 +207,8 @@ private:
     using Memories = std::array<OwnLogs::Memory, 2>;
     Result<topics::Topic*> add_topic(detail::EngineState& engine, Wanted wanted, Memories& memories);
     /// For the next topic.
-    Result<OwnLogs::Memory> add_log(const std::string& name, const dataplane::topics::LogShape& shape);
+    Result<OwnLogs::Memory> add_log(const std::string& name, const dataplane::topics::LogShape& shape,
+                                    bool is_replicated = false);
     /// For a log that no other process may map.
     static Result<OwnLogs::Memory> private_log(const dataplane::topics::LogShape& shape);
     /// Takes care of a new topic's memory.
@@ -215,7 +218,7 @@ private:
     void release(const topics::Topic& topic);
     [[nodiscard]] std::optional<topics::SharedLog> own_log(protocol::topics::TopicId id, std::uint64_t epoch);
     /// Returns false if a neighbour has been given the log, and may not read it under the rules in force.
-    bool restrict_log(protocol::topics::TopicId id, const std::string& name);
+    bool restrict_log(protocol::topics::TopicId id, const std::string& name, bool is_replicated);
     void follow_permissions(const topics::Topic& topic);
     Result<topics::Topic*> publish_journaled(detail::EngineState& engine, Wanted wanted, Memories& memories);
     /// `run`: its index for TopicManager::collected().

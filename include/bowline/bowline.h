@@ -260,7 +260,12 @@ typedef enum bowline_event_kind {
      * The exchange has begun a new session, or its numbers have restarted, in this node's ingest for the topic. `first`
      * is the first of the new numbers, and `last` the last of the old ones.
      */
-    BOWLINE_EVENT_INGEST_RESTARTED = 31
+    BOWLINE_EVENT_INGEST_RESTARTED = 31,
+    /**
+     * The messages `first` to `last` that this node has submitted to the topic have expired or were withdrawn. They are
+     * not in the topic, and never will be.
+     */
+    BOWLINE_EVENT_SUBMISSIONS_DROPPED = 32
 } bowline_event_kind;
 
 /** What the sender knows about a message that was reported to it as possibly lost. */

@@ -28,10 +28,12 @@ struct PeerConfig {
 
 /// A rule that says which nodes may publish and read some topics. In the lists, `*` stands for every node, and a name
 /// that ends in `*` for every node whose name begins like it.
-struct TopicPermission {
+struct [[gnu::abi_tag("v2")]] TopicPermission {
     std::string topics = {};                  ///< a topic's name, or a pattern such as `orders.>`
     std::vector<std::string> publish = {};    ///< the nodes that may publish these topics; empty: none
     std::vector<std::string> subscribe = {};  ///< the nodes that may read them; empty: none
+    std::vector<std::string> submit = {};     ///< the nodes that may submit to them, besides those in `publish`
+    std::vector<std::string> replicate = {};  ///< the nodes that may be their replicas, besides those in `publish`
 
     /// Whether two rules are the same.
     friend bool operator==(const TopicPermission&, const TopicPermission&) = default;
@@ -191,6 +193,11 @@ struct [[gnu::abi_tag("v5")]] Config {
         off,  ///< Message::arrival_time() returns nothing
         on,   ///< Message::arrival_time() returns a time for every message
     };
+    /// How readily this node's replicas lead.
+    enum class ReplicaPriority {
+        normal,  ///< like any other replica
+        low,     ///< only while no replica of normal priority can
+    };
 
     std::string name = {};    ///< the name by which peers know this node
     std::string device = {};  ///< `host`, `udp`, `pci:ADDRESS`, ...
@@ -338,6 +345,11 @@ struct [[gnu::abi_tag("v5")]] Config {
     /// The CPUs of all threads that do not poll, such as `0-1`. Empty: those of the thread that starts the engine.
     std::string background_cpus = {};
     std::vector<IngestConfig> ingests = {};  ///< the exchanges' feeds that this node publishes as topics
+    /// Groups of replicated topics that have one leader, each with its name, as in `desk=orders,reports`.
+    std::vector<std::string> replica_groups = {};
+    ReplicaPriority replica_priority = ReplicaPriority::normal;  ///< how readily this node's replicas lead
+    /// Patterns of the replicated topics whose retention keeps every message that a snapshot needs.
+    std::vector<std::string> journal_retain_since_snapshot = {};
 
     /// `failover_after_ns` as a duration.
     [[nodiscard]] std::chrono::nanoseconds failover_after() const {

@@ -28,7 +28,9 @@ namespace bowline {
 class Publisher;
 class Sender;
 class Subscription;
-struct [[gnu::abi_tag("v2")]] PublishOptions;
+struct Snapshot;
+struct TopicPosition;
+struct [[gnu::abi_tag("v3")]] PublishOptions;
 struct [[gnu::abi_tag("v2")]] SubscribeOptions;
 
 namespace engine {
@@ -220,6 +222,22 @@ public:
     Result<Subscription> subscribe(std::string_view pattern, const SubscribeOptions& options);
     /// An overload that uses the default options.
     Result<Subscription> subscribe(std::string_view pattern);
+
+    /// Hands this node's replica a *snapshot*: the program's state after all messages before `position`. The call
+    /// copies `state` and does not wait for the disk, so a handler may make it. `position.publisher` is ignored.
+    ///
+    /// The replica stores the snapshot once the results that this node has sent so far are committed; see
+    /// PublishOptions::service. The other replicas then fetch it. Each keeps the newest two.
+    ///
+    /// Fails if this node is not a replica of the topic, if it has not read up to `position`, if `state` exceeds 1 GiB,
+    /// if a replica runs version 0.4.0, on the wrong thread, or if the engine is stopping.
+    Result<void> save_snapshot(const TopicPosition& position, std::span<const std::byte> state);
+    /// Returns the newest undamaged snapshot of a replicated topic, from another replica if need be. Until the replica
+    /// has caught up with a leader and has the snapshot, the call returns `std::nullopt`: poll, and call it again.
+    /// Include `bowline/topic.hpp` to use this function.
+    ///
+    /// Fails if this node is not a replica of the topic, on the wrong thread, or if the engine is stopping.
+    Result<std::optional<Snapshot>> load_snapshot(std::string_view topic);
 
     /// Sets the view to the named nodes plus this node, which you need not list. Requires `views = "external"`. Removed
     /// peers go down with the reason `excluded`, and handshakes start with added peers. The call returns as soon as the

@@ -119,6 +119,10 @@ typedef struct bowline_journal_entry {
     int64_t send_time_ns;   /**< when the message was sent, by the publisher's system clock, or 0 */
     uint32_t has_send_time; /**< 1 if the message has a send time */
     uint32_t log_index;     /**< the journal log's place in bowline_merged_reader_logs(); otherwise 0 */
+    /** In a replicated topic, the name of who has submitted the message, without a NUL. Valid as long as `data`. */
+    const char* submitter;
+    size_t submitter_length;    /**< the size of that name; 0 if there is no submitter */
+    uint64_t submission_number; /**< the number that the submitter has given the message, or 0 */
 } bowline_journal_entry;
 
 /** The bits in the `flags` of a batch. */

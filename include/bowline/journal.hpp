@@ -99,6 +99,11 @@ struct [[gnu::abi_tag("v2")]] JournalEntry {
     std::optional<std::chrono::system_clock::time_point> send_time = {};
     std::uint32_t log_index = 0;  ///< the journal log's place in MergedJournalReader::logs(); otherwise 0
 
+    /// In a replicated topic, who has submitted the message, as in Message::submitter(); otherwise an empty string.
+    /// This and the next function read the reader's memory, so they need `bytes` to be valid and unchanged.
+    [[nodiscard]] std::string_view submitter() const;
+    /// As in Message::submission_number(); 0 if there is no submitter.
+    [[nodiscard]] std::uint64_t submission_number() const;
     /// The bytes as text.
     [[nodiscard]] std::string_view text() const {
         return {static_cast<const char*>(static_cast<const void*>(bytes.data())), bytes.size()};

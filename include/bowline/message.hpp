@@ -65,10 +65,11 @@ public:
     /// When the message was sent, by the publisher's system clock. Only a topic with PublishOptions::timestamps has
     /// this time. In a replicated topic, it is the time at which the leader has put the message in order.
     [[nodiscard]] std::optional<std::chrono::system_clock::time_point> send_time() const;
-    /// The name of the node that has submitted a message of a replicated topic; otherwise an empty string. It is valid
-    /// until the handler returns.
+    /// The name of the node that has submitted a message of a replicated topic; otherwise an empty string. For a
+    /// service's result, it is `service`, a space and the service's name. It is valid until the handler returns.
     [[nodiscard]] std::string_view submitter() const;
-    /// The number that Publisher::send() has returned to that node; 0 if the topic is not replicated.
+    /// The number that Publisher::send() has returned to that node; 0 if the topic is not replicated. For a service's
+    /// result, see Publisher::set_cause().
     [[nodiscard]] std::uint64_t submission_number() const;
     /// When the message arrived, by this machine's system clock. Returns `std::nullopt` unless the setting
     /// `arrival_times` is on. Call it on the thread that has polled.
@@ -208,6 +209,9 @@ struct Event {
         /// The exchange has begun a new session, or its numbers have restarted, in this node's ingest for topic().
         /// `first` is the first of the new numbers, and `last` the last of the old ones. `peer` is this node.
         ingest_restarted,
+        /// The messages `first` to `last` that this node has submitted to topic() have expired or were withdrawn. They
+        /// are not in the topic, and never will be. See PublishOptions::expire_after and Publisher::withdraw().
+        submissions_dropped,
     };
     /// Why a peer is down.
     enum class Down : std::uint8_t {

@@ -72,6 +72,10 @@ typedef struct bowline_publish_options {
     uint32_t restore_latest;
     uint32_t submit;     /**< 1: submit to the replicated topic of that name, instead of publishing one's own */
     uint32_t reserved_2; /**< 0 */
+    /** With `submit`: no leader puts a message in order later than this after it was sent; 0: no limit. */
+    int64_t expire_after_ns;
+    /** With `submit`: the name of the service whose results the messages are, or NULL. */
+    const char* service;
 } bowline_publish_options;
 
 /**
@@ -137,11 +141,28 @@ bowline_status bowline_publisher_request_sync(bowline_publisher* publisher);
  */
 bowline_status bowline_publisher_close(bowline_publisher* publisher);
 
+/**
+ * With the option `submit`, withdraws the messages `first` to `last`, unless a leader has already put them in order.
+ * Each is later either committed, or reported by BOWLINE_EVENT_SUBMISSIONS_DROPPED. See Publisher::withdraw in
+ * topic.hpp.
+ */
+bowline_status bowline_publisher_withdraw(bowline_publisher* publisher, uint64_t first, uint64_t last);
+/**
+ * With the option `service`, says that the following messages are the results of `cause`. See Publisher::set_cause in
+ * topic.hpp.
+ */
+bowline_status bowline_publisher_set_cause(bowline_publisher* publisher, uint64_t cause);
+/**
+ * Returns 1 if this process has submitted that message, and knows it to be committed. Returns 0 for a message that is
+ * reported, and on the wrong thread. Also after the stop.
+ */
+int bowline_publisher_is_committed(const bowline_publisher* publisher, uint64_t number);
+
 /** How far this node has got with submitting to a replicated topic. See SubmitterStatus in topic.hpp. */
 typedef struct bowline_submitter_status {
     size_t size;        /**< sizeof(bowline_submitter_status) */
     uint64_t first;     /**< the number of this process's first message; 0 until BOWLINE_EVENT_SUBMITTER_READY */
-    uint64_t committed; /**< all messages up to this one are committed, or have been reported as uncertain */
+    uint64_t committed; /**< all messages up to this one are committed, or have been reported */
     const char* leader; /**< the leader's name, valid for the engine's lifetime; NULL if there is none that is up */
     /** 1 if the topic may have forgotten this node, so that `first` does not tell what earlier processes submitted. */
     uint64_t is_first_uncertain;
@@ -273,6 +294,29 @@ typedef struct bowline_topic_position {
     uint64_t epoch;        /**< the epoch of `next`; a topic that never had this epoch is read from its beginning */
     uint64_t next;         /**< the sequence number of the first message to deliver */
 } bowline_topic_position;
+
+/**
+ * Hands this node's replica a snapshot: the program's state after all messages before `position`. The call copies the
+ * state, and a callback may make it. `position->publisher` is ignored. See Engine::save_snapshot in engine.hpp.
+ */
+bowline_status bowline_engine_save_snapshot(bowline_engine* engine, const bowline_topic_position* position,
+                                            const void* state, size_t length);
+
+/** A program's state, and the position to which it belongs. Valid until the callback returns. */
+typedef struct bowline_snapshot {
+    size_t size;                     /**< the library's sizeof(bowline_snapshot) */
+    bowline_topic_position position; /**< where to subscribe; its `next` is 1 if there is no snapshot */
+    const void* state;               /**< as it was saved; do not read it if `length` is 0 */
+    size_t length;                   /**< the state's size in bytes */
+} bowline_snapshot;
+/** Called by bowline_engine_load_snapshot(). */
+typedef void (*bowline_on_snapshot)(void* context, const bowline_snapshot* snapshot);
+/**
+ * Calls `on_snapshot` with the newest undamaged snapshot of a replicated topic. Until the replica has that, the call
+ * returns BOWLINE_OK without a callback: poll, and call it again. See Engine::load_snapshot in engine.hpp.
+ */
+bowline_status bowline_engine_load_snapshot(bowline_engine* engine, const char* topic, bowline_on_snapshot on_snapshot,
+                                            void* context);
 
 /** The options of a subscription. See SubscribeOptions in topic.hpp. */
 typedef struct bowline_subscribe_options {

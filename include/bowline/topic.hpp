@@ -40,7 +40,7 @@ enum class Deliver : std::uint8_t {
 };
 
 /// The options of a topic. See Engine::publish().
-struct [[gnu::abi_tag("v2")]] PublishOptions {
+struct [[gnu::abi_tag("v3")]] PublishOptions {
     /// The size of the topic log, which keeps the most recent messages in memory. It must be a power of two from 64 KiB
     /// to 1 GiB. Memory is used only as the topic log fills. The largest message is 1/64 of this size, minus 16 bytes.
     std::size_t history_bytes = std::size_t{16} << 20U;
@@ -73,6 +73,15 @@ struct [[gnu::abi_tag("v2")]] PublishOptions {
     /// committed yet. A message has at most 262,016 bytes, or 1,024 with a message key. `hold_for`, `hold_for_all`,
     /// `deliver` and `restore_latest` cannot be used.
     bool submit = false;
+    /// With `submit`: no leader puts a message in order later than this after it was sent. A `submissions_dropped`
+    /// event reports it instead. This compares the system clocks of this node and of the leader. 0: no limit.
+    std::chrono::nanoseconds expire_after = {};
+    /// With `submit`: the messages are the *results* of the service with this name, which has up to 55 characters.
+    /// Every instance of the service sends all results, and the topic takes each only once. See Publisher::set_cause().
+    ///
+    /// Sends are accepted before the `submitter_ready` event. The numbers that they return, and those in
+    /// SubmitterStatus, count this process's results from 1. `expire_after` and Senders cannot be used.
+    std::string service = {};
 };
 
 /// Where a subscriber starts in a topic that existed before the subscription. A topic that is opened after the
@@ -103,6 +112,13 @@ struct TopicPosition {
     std::string topic = {};      ///< the topic's name
     std::uint64_t epoch = 0;     ///< the epoch of `next`; a topic that never had this epoch is read from its beginning
     std::uint64_t next = 1;      ///< the sequence number of the first message to deliver
+};
+
+/// A program's state, and the position to which it belongs. See Engine::load_snapshot().
+struct Snapshot {
+    /// Subscribe with this in SubscribeOptions::positions. If there is no snapshot, its `next` is 1.
+    TopicPosition position = {};
+    std::vector<std::byte> state = {};  ///< as given to Engine::save_snapshot(); empty if there is no snapshot
 };
 
 /// The options of a subscription. See Engine::subscribe().
@@ -170,8 +186,8 @@ struct [[gnu::abi_tag("v2")]] SubmitterStatus {
     /// The number of this process's first message. Earlier processes with this node's name got exactly as far as the
     /// number before it, unless `is_first_uncertain`. 0 until the `submitter_ready` event.
     std::uint64_t first = 0;
-    /// All messages up to this one are committed, except those that a `submissions_uncertain` event reports.
-    /// Engine::wait() returns when this number advances.
+    /// All messages up to this one are committed, except those that a `submissions_uncertain` or `submissions_dropped`
+    /// event reports. Engine::wait() returns when this number advances.
     std::uint64_t committed = 0;
     /// The leader that this node submits to. False in a condition if there is none, or if that is down.
     Peer leader = {};
@@ -254,6 +270,21 @@ public:
     /// `journal_sync_delay`. The call does not wait: PublisherStatus::synced tells when that is done. It may make one
     /// system call, and does nothing without a journal. Any thread.
     void request_sync();
+    /// With PublishOptions::submit, withdraws the messages `first` to `last`, unless a leader has already put them in
+    /// order. The call does not wait. Each of them is later either committed, or reported by `submissions_dropped`.
+    ///
+    /// Fails if those messages have not been sent, with PublishOptions::service, if the leader runs version 0.4.0, on
+    /// the wrong thread, or if the engine is stopping.
+    Result<void> withdraw(std::uint64_t first, std::uint64_t last);
+    /// With PublishOptions::service, says that the following messages are the results of `cause`, which is usually the
+    /// number of the message that is being handled. Every instance of the service must send the same results for the
+    /// same cause, in the same order. A cause can have 999,999 results. Subscribers see the submission number
+    /// `cause` × 1,000,000 + 1 for the first.
+    ///
+    /// Fails if `cause` is lower than the previous one or above 4 × 10¹², without a service, on the wrong thread, or if
+    /// the engine is stopping.
+    Result<void> set_cause(std::uint64_t cause);
+
     /// Opens a queue through which another thread can publish on this topic. `queue_bytes` must be a power of two from
     /// 4 KiB to 1 GiB. One message can take up to a quarter of the queue.
     ///
@@ -285,6 +316,10 @@ public:
     /// With PublishOptions::submit, returns what is committed. Otherwise all fields are zero. You can also call this
     /// after the engine has stopped. Any thread.
     [[nodiscard]] SubmitterStatus submitter_status() const;
+    /// Whether this process has submitted that message, and knows it to be committed. Unlike
+    /// SubmitterStatus::committed, this leaves out the messages that are reported, even before a poll has delivered
+    /// their event. You can also call this after the engine has stopped. False on the wrong thread.
+    [[nodiscard]] bool is_committed(std::uint64_t number) const;
     /// Explains why the journal is not accepting messages: what is wrong, where, and what to do. Returns an empty
     /// string while the journal works. Any thread.
     [[nodiscard]] std::string journal_error() const;

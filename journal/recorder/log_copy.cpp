@@ -30,11 +30,13 @@ void LogCopy::start(std::uint64_t epoch, std::uint64_t first, std::uint64_t floo
 }
 
 void LogCopy::add(std::uint64_t number, std::optional<std::uint64_t> key, std::span<const std::byte> message,
-                  std::optional<std::int64_t> sent_ns) {
+                  std::optional<std::int64_t> sent_ns, const protocol::topics::Submission& submission) {
     using protocol::topics::RecordWord;
     // Damage costs a whole batch, and a segment should take several.
     const std::size_t batch_max = std::min<std::size_t>(256 * 1024, options_.segment_bytes / 4);
-    const RecordWord word = RecordWord::of(message.size(), key.has_value(), sent_ns.has_value());
+    const RecordWord word = submission.name.empty()
+                                ? RecordWord::of(message.size(), key.has_value(), sent_ns.has_value())
+                                : RecordWord::of_submission(message.size(), key.has_value(), submission.bytes());
     if (queue_.empty() || queue_.back().kind != Step::Kind::messages || queue_.back().end != number ||
         queue_.back().records.size() + word.size() > batch_max) {
         queue_.push_back({.kind = Step::Kind::messages, .first = number});
@@ -52,6 +54,11 @@ void LogCopy::add(std::uint64_t number, std::optional<std::uint64_t> key, std::s
         protocol::wire::store_le64(record + word.message_offset() + message.size(),
                                    static_cast<std::uint64_t>(*sent_ns));
         batch.has_send_times = true;
+    }
+    if (!submission.name.empty()) {
+        std::byte* const to = record + word.message_offset() + message.size() + RecordWord::kStampBytes;
+        protocol::wire::store_le64(to, submission.number);
+        std::ranges::copy(std::as_bytes(std::span(submission.name)), to + protocol::topics::Submission::kNameOffset);
     }
 }
 

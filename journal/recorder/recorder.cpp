@@ -131,17 +131,18 @@ void Recorder::on_started(Source source, Epoch start, std::uint64_t floor, std::
 }
 
 void Recorder::on_message(Source source, std::uint64_t number, std::optional<std::uint64_t> key, Bytes message,
-                          std::optional<std::int64_t> sent_ns) {
+                          std::optional<std::int64_t> sent_ns, const protocol::topics::Submission& submission) {
     Topic* const topic = started_topic(source);
     if (topic == nullptr) {
         return;
     }
     advance(*topic, number + 1);
-    const std::size_t bytes = protocol::topics::RecordWord::of(message.size(), true, sent_ns.has_value()).size();
+    const std::size_t bytes =
+        protocol::topics::RecordWord::of(message.size(), true, sent_ns.has_value()).size() + submission.bytes();
     topic->unreleased_bytes += bytes;
     note_if_blocking(*topic);
     if (topic->copy && number >= topic->floor) {
-        queue_of(*topic).add(number, key, message, sent_ns);
+        queue_of(*topic).add(number, key, message, sent_ns, submission);
         queued_bytes_ += bytes;
     }
 }

@@ -65,7 +65,8 @@ public:
     /// See LogCopy::start(). Messages below `floor` are skipped.
     void on_started(Source source, Epoch start, std::uint64_t floor, std::vector<Epoch> epochs);
     void on_message(Source source, std::uint64_t number, std::optional<std::uint64_t> key, Bytes message,
-                    std::optional<std::int64_t> sent_ns = std::nullopt);
+                    std::optional<std::int64_t> sent_ns = std::nullopt,
+                    const protocol::topics::Submission& submission = {});
     /// The messages before `end` will not come.
     void on_gap(Source source, std::uint64_t end);
     /// Ends the recording: nothing more is queued, written or reported as stored. The first fault stays.

@@ -70,6 +70,10 @@ enum class FrameKind : std::uint8_t {
     resigned = 42,
     repair_request = 43,
     repair = 44,
+    // These go only to a peer whose hello has kHelloOrderFlow.
+    snapshot_list = 45,
+    snapshot_request = 46,
+    snapshot_piece = 47,
 };
 
 /// What a `permission` frame says.
@@ -131,6 +135,8 @@ inline constexpr std::uint8_t kHelloReplicas = 8;    ///< the node knows replica
 inline constexpr std::uint8_t kOfferReplicated = 2;  ///< other nodes offer the same messages under the same numbers
 /// A flag of `hello`: the node answers the `ask` of a replica with an `end_ack`.
 inline constexpr std::uint8_t kHelloAnswersAsk = 16;
+/// A flag of `hello`: the node knows a submitter's terms, snapshots, groups of topics and priorities.
+inline constexpr std::uint8_t kHelloOrderFlow = 32;
 
 /// An extended `open` from now has two more words: the least age that the topic can have had when the subscription was
 /// made, as an i64, and the subscription's age. Both are in ns.

@@ -16,6 +16,8 @@ struct PermissionRule {
     std::string topics;  ///< a pattern without fault
     std::vector<std::string> publish;
     std::vector<std::string> subscribe;
+    std::vector<std::string> submit = {};
+    std::vector<std::string> replicate = {};
 
     bool operator==(const PermissionRule&) const = default;
 };
@@ -37,6 +39,17 @@ public:
     }
     [[nodiscard]] bool may_subscribe(std::string_view node, std::string_view topics) const {
         return allows(&PermissionRule::subscribe, node, topics);
+    }
+    /// These two are for replicated topics. A node that may publish may do both.
+    [[nodiscard]] bool may_submit(std::string_view node, std::string_view topics) const {
+        return may_publish(node, topics) || allows(&PermissionRule::submit, node, topics);
+    }
+    [[nodiscard]] bool may_replicate(std::string_view node, std::string_view topics) const {
+        return may_publish(node, topics) || allows(&PermissionRule::replicate, node, topics);
+    }
+    /// Whether subscribers may get the topic from that node.
+    [[nodiscard]] bool may_offer(std::string_view node, std::string_view topics, bool is_replicated) const {
+        return is_replicated ? may_replicate(node, topics) : may_publish(node, topics);
     }
     /// Whether any node may read the topic, whatever its name. Otherwise the topic is *restricted*.
     [[nodiscard]] bool is_public(std::string_view topic) const;

@@ -42,6 +42,9 @@ struct Submission {
         return static_cast<std::uint32_t>((kNameOffset + name_bytes + 31) / 32 * 32);
     }
 
+    /// In a record; 0 without a name.
+    [[nodiscard]] constexpr std::uint32_t bytes() const { return name.empty() ? 0 : bytes_for(name.size()); }
+
     std::uint64_t number = 0;  ///< the submitter's own
     std::uint64_t run = 0;     ///< tells the submitter's processes apart
     std::string_view name;     ///< in the record

@@ -19,6 +19,7 @@ from ._peer import Peer
 from ._positions import TopicPosition
 from ._publisher import Publisher, SubscriberStatus
 from ._sender import Report, Sender
+from ._snapshots import Snapshot
 from ._status import PeerStatus
 from ._subscription import Subscription
 from ._subscription_status import SubscriptionStatus
@@ -36,5 +37,5 @@ __all__ = ["BackPressured", "Change", "Claim", "Closed", "Config", "Configuratio
            "ListedTopic", "JournalState", "Member", "Message", "Peer", "PeerStatus", "Publisher", "PublisherStatus",
            "Report", "Request", "RequestFailed", "RequestTimedOut", "Sender", "SubscriberStatus", "Subscription",
            "TooLarge", "TooManyKeys", "TopicEvent", "TopicMessage", "TopicPosition", "View", "ViewMember",
-           "library_path", "SubmitterStatus", "SubscriptionStatus", "symbol_key",
+           "library_path", "Snapshot", "SubmitterStatus", "SubscriptionStatus", "symbol_key",
            "check_topic_name", "check_topic_pattern", "list_journal", "topic_matches", "version"]

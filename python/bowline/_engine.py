@@ -19,7 +19,7 @@ from ._interrupts import MAY_DROP_RESULTS
 from ._health import Health, read_health
 from ._items import Down, Event, EventKind, Message
 from ._keys import Value
-from ._library import c_string, c_strings, check, new_handle
+from ._library import Data, c_string, c_strings, check, new_handle
 from ._log import default_logger
 from ._members import Member, View, read_members, read_view
 from ._node import LINGER
@@ -28,6 +28,7 @@ from ._peer import Peer
 from ._positions import TopicPosition
 from ._publisher import Publisher, publish_options
 from ._receiver import Peers, Receiver
+from ._snapshots import Loading, Snapshot, save
 from ._status import PeerStatus
 from ._subscription import Subscription
 from ._symbols import Key
@@ -98,7 +99,8 @@ class Engine(Receiver):
                 hold_for_all: bool = False, hold_limit: float | None = None, keys_max: int | None = None,
                 keyed_message_max: int | None = None, subscribers_max: int | None = None,
                 deliver: Literal["at_once", "synced"] = "at_once", timestamps: bool = False,
-                restore_latest: bool = False, submit: bool = False) -> Publisher:
+                restore_latest: bool = False, submit: bool = False, expire_after: float | None = None,
+                service: str | None = None) -> Publisher:
         """Opens a topic: a numbered log that any peer, and this node, may subscribe to. It lasts until it is closed.
 
         The nodes in `hold_for` hold the publisher back rather than miss a message, each time for up to `hold_limit`
@@ -110,9 +112,12 @@ class Engine(Receiver):
 
         With `submit`, the messages go to the replicated topic of that name instead, where each appears exactly once and
         in order, or is reported. Sends are back-pressured until a leader is found: see Publisher.wait_for_leader().
+        A message that no leader has put in order within `expire_after` seconds is reported by SUBMISSIONS_DROPPED.
+        With `service`, the messages are that service's results, and the topic takes each from whichever instance
+        sends it first: see Publisher.set_cause().
         """
         options = publish_options(history_bytes, hold_for, hold_for_all, hold_limit, keys_max, keyed_message_max,
-                                  subscribers_max, deliver, timestamps, restore_latest, submit)
+                                  subscribers_max, deliver, timestamps, restore_latest, submit, expire_after, service)
         self._publishers.append(publisher := Publisher(self._shared, self._peers, topic, options))
         return publisher
 
@@ -139,6 +144,21 @@ class Engine(Receiver):
         """
         return Subscription(self._shared, pattern, start, when_behind, positions, hold_until_stored, keys,
                             initial_values, conflate_after, report_initial_values)
+
+    def save_snapshot(self, position: TopicPosition, state: Data) -> None:
+        """Hands this node's replica the program's state after all messages before `position`. It does not wait.
+
+        The replica stores it once the results that this node has sent so far are committed.
+        """
+        save(self._shared.node, position, state)
+
+    def load_snapshot(self, topic: str, timeout: float | None = None) -> Snapshot:
+        """Waits for the newest undamaged snapshot, from another replica if need be, or raises TimeoutError."""
+        return Loading(self._shared.node, topic).wait(timeout)
+
+    async def load_snapshot_async(self, topic: str, timeout: float | None = None) -> Snapshot:
+        """The same, while other tasks run."""
+        return await Loading(self._shared.node, topic).wait_async(timeout)
 
     def request_topic_list(self, pattern: str = ">") -> None:
         """Asks every peer, and this node, for its topics that match, without subscribing to them.

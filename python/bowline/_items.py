@@ -51,6 +51,7 @@ class EventKind(enum.Enum):
     INITIAL_VALUES_COMPLETE = 29  # those of add_keys() call `last`, or 0 at the start; `uncertain`: some may be missing
     INGEST_GAP = 30  # no line of this node's ingest has brought the exchange's numbers `first` to `last`
     INGEST_RESTARTED = 31  # the exchange's numbers begin anew with `first`, after `last`
+    SUBMISSIONS_DROPPED = 32  # its submissions `first` to `last` have expired or were withdrawn, and are not in it
     UNKNOWN = -1  # from a library that is newer than this package
 
     @classmethod

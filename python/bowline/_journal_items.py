@@ -26,9 +26,11 @@ class GapCause(enum.Enum):
 
 
 class _TimeOfStamped(int):
-    """A `time_ns` that carries the send time, because programs unpack a JournalMessage into five fields."""
+    """A `time_ns` that carries the send time and the submitter, because programs unpack a message into its fields."""
 
     send_time_ns: int
+    submitter: str | None = None
+    submission_number: int | None = None
 
 
 class JournalMessage(NamedTuple):
@@ -54,6 +56,16 @@ class JournalMessage(NamedTuple):
     def send_time(self) -> datetime | None:
         """`send_time_ns` in UTC."""
         return None if self.send_time_ns is None else datetime_of(self.send_time_ns)
+
+    @property
+    def submitter(self) -> str | None:
+        """In a replicated topic, who has submitted it."""
+        return getattr(self.time_ns, "submitter", None)
+
+    @property
+    def submission_number(self) -> int | None:
+        """The number that its submitter has given it."""
+        return getattr(self.time_ns, "submission_number", None)
 
 
 class JournalGap(NamedTuple):
@@ -87,7 +99,8 @@ class EntryStruct(ctypes.Structure):
     _fields_ = [("size", c_size_t), ("kind", c_uint32), ("cause", c_uint32), ("number", c_uint64), ("last", c_uint64),
                 ("epoch", c_uint64), ("time_ns", c_int64), ("data", c_void_p), ("length", c_size_t),
                 ("file", c_char_p), ("key", c_uint64), ("has_key", c_uint32), ("reserved", c_uint32),
-                ("send_time_ns", c_int64), ("has_send_time", c_uint32), ("log_index", c_uint32)]
+                ("send_time_ns", c_int64), ("has_send_time", c_uint32), ("log_index", c_uint32),
+                ("submitter", c_void_p), ("submitter_length", c_size_t), ("submission_number", c_uint64)]
 
     def __init__(self) -> None:
         super().__init__(ctypes.sizeof(EntryStruct))
@@ -98,13 +111,17 @@ class EntryStruct(ctypes.Structure):
         content: bytes = bytes_at(*self._payload)
         return content
 
+    def stamped_time(self) -> int:
+        time_ns = _TimeOfStamped(self.time_ns)
+        time_ns.send_time_ns = self.send_time_ns
+        if self.submitter_length:
+            time_ns.submitter = ctypes.string_at(self.submitter, self.submitter_length).decode(errors="replace")
+            time_ns.submission_number = self.submission_number
+        return time_ns
+
     def message(self) -> JournalMessage:
-        time_ns = self.time_ns
-        if self.has_send_time:
-            time_ns = _TimeOfStamped(time_ns)
-            time_ns.send_time_ns = self.send_time_ns
         return JournalMessage(self.number, bytes_at(*self._payload), self.epoch, self.key if self.has_key else None,
-                              time_ns)
+                              self.stamped_time() if self.has_send_time else self.time_ns)
 
     def gap(self) -> JournalGap:
         return JournalGap(self.number, self.last, GapCause(self.cause), self.file and os.fsdecode(self.file))

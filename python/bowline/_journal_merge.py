@@ -30,6 +30,16 @@ class MergedMessage(NamedTuple):
     log: JournalLog  # which has its `topic` and `publisher`
 
     @property
+    def submitter(self) -> str | None:
+        """In a replicated topic, who has submitted it."""
+        return getattr(self.time_ns, "submitter", None)
+
+    @property
+    def submission_number(self) -> int | None:
+        """The number that its submitter has given it."""
+        return getattr(self.time_ns, "submission_number", None)
+
+    @property
     def time(self) -> datetime:
         """`time_ns` in UTC."""
         return datetime_of(self.time_ns)
@@ -117,8 +127,8 @@ class MergedJournalReader(Reading[MergedMessage, MergedGap | MergedRewound]):
     def _message(self) -> MergedMessage:
         entry = self._entry
         return MergedMessage(entry.number, entry.payload(), entry.epoch, entry.key if entry.has_key else None,
-                             entry.time_ns, entry.send_time_ns if entry.has_send_time else None,
-                             self.logs[entry.log_index])
+                             entry.stamped_time() if entry.submitter_length else entry.time_ns,
+                             entry.send_time_ns if entry.has_send_time else None, self.logs[entry.log_index])
 
     def _report(self, handle: c_void_p) -> MergedGap | MergedRewound:
         entry, log = self._entry, self.logs[self._entry.log_index]

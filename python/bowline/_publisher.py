@@ -13,7 +13,8 @@ from ._claim import Claim
 from ._deadline import Deadline
 from ._errors import BackPressured, Error, JournalFailed
 from ._gather import gather
-from ._library import BACK_PRESSURED, Data, as_bytes, as_choice, as_duration, c_string, c_strings, check, in_range
+from ._library import (BACK_PRESSURED, Data, as_bytes, as_choice, as_duration, as_unsigned, c_string, c_strings, check,
+                       in_range)
 from ._members import read_view
 from ._outlet import Outlet, Shared
 from ._peer import Peer
@@ -37,7 +38,7 @@ class PublishOptions(ctypes.Structure):
                 ("hold_for_count", c_size_t), ("hold_limit_ns", c_int64), ("hold_for_all", c_uint32),
                 ("keys_max", c_uint32), ("keyed_message_max", c_uint32), ("subscribers_max", c_uint32),
                 ("deliver", c_uint32), ("reserved", c_uint32), ("timestamps", c_uint32), ("restore_latest", c_uint32),
-                ("submit", c_uint32), ("reserved_2", c_uint32)]
+                ("submit", c_uint32), ("reserved_2", c_uint32), ("expire_after_ns", c_int64), ("service", c_char_p)]
 
 
 class _Subscriber(ctypes.Structure):
@@ -47,7 +48,8 @@ class _Subscriber(ctypes.Structure):
 
 def publish_options(history_bytes: int | None, hold_for: Iterable[str], hold_for_all: bool, hold_limit: float | None,
                     keys_max: int | None, keyed_message_max: int | None, subscribers_max: int | None,
-                    deliver: str, timestamps: bool, restore_latest: bool, submit: bool) -> PublishOptions:
+                    deliver: str, timestamps: bool, restore_latest: bool, submit: bool,
+                    expire_after: float | None, service: str | None) -> PublishOptions:
     def limit(what: str, value: int | None, least: int, most: int) -> int:
         return 0 if value is None else in_range(what, value, least, most)  # the library takes 0 for the default
 
@@ -57,7 +59,8 @@ def publish_options(history_bytes: int | None, hold_for: Iterable[str], hold_for
         as_duration("hold_limit", hold_limit), bool(hold_for_all),
         limit("keys_max", keys_max, 1, KEYS_MOST), limit("keyed_message_max", keyed_message_max, 1, 1 << 16),
         limit("subscribers_max", subscribers_max, 1, 2**32 - 1), as_choice("deliver", deliver, "at_once", "synced"),
-        0, bool(timestamps), bool(restore_latest), bool(submit))
+        0, bool(timestamps), bool(restore_latest), bool(submit), 0, as_duration("expire_after", expire_after),
+        None if service is None else c_string(service))
 
 
 class Publisher(Outlet):
@@ -173,6 +176,28 @@ class Publisher(Outlet):
         last = self._node.last_words.get(self._handle)
         return last[2] if last else read_submitter_status(self._node.enter_peer(self._handle))
 
+    def is_committed(self, number: int) -> bool:
+        """Whether this process has submitted that message, and it is committed, rather than reported or under way."""
+        return bool(self._node.library.bowline_publisher_is_committed(
+            self._node.enter_peer(self._handle), as_unsigned("number", number)))
+
+    def withdraw(self, first: int, last: int | None = None) -> None:
+        """Withdraws that submission, or those up to `last`, unless a leader has already put them in order.
+
+        It does not wait. Each is later either committed, or reported by SUBMISSIONS_DROPPED.
+        """
+        check(self._node.library.bowline_publisher_withdraw(
+            self._node.enter_peer(self._handle), as_unsigned("first", first),
+            as_unsigned("last", first if last is None else last)))
+
+    def set_cause(self, cause: int) -> None:
+        """With service=, the following messages are the results of `cause`, such as the number of an order.
+
+        Causes never decrease. Every instance must send the same results for the same cause, in the same order.
+        """
+        check(self._node.library.bowline_publisher_set_cause(
+            self._node.enter_peer(self._handle), as_unsigned("cause", cause)))
+
     def wait_for_leader(self, timeout: float | None = None) -> SubmitterStatus:
         """Waits until a leader has said where this submitter goes on, or raises TimeoutError."""
         if not _waiting.until(self._node, self._has_committed(0), Deadline(timeout)):
@@ -188,7 +213,7 @@ class Publisher(Outlet):
     def wait_for_commit(self, number: int | None = None, timeout: float | None = None) -> None:
         """Waits until that submission is committed, or all that have been sent, or raises TimeoutError.
 
-        It also passes the messages that SUBMISSIONS_UNCERTAIN reports.
+        It also passes the messages that SUBMISSIONS_UNCERTAIN or SUBMISSIONS_DROPPED reports: see is_committed().
         """
         last = self._sent_number(number)
         if not _waiting.until(self._node, self._has_committed(last), Deadline(timeout)):

@@ -21,7 +21,7 @@ class PublisherStatus(NamedTuple):
 
 class _SubmitterFields(NamedTuple):
     first: int  # that of this process's first message; 0 until SUBMITTER_READY
-    committed: int  # all up to this one are committed, except those that SUBMISSIONS_UNCERTAIN reports
+    committed: int  # all up to this one are committed, except those that an event reports as uncertain or dropped
     leader: str | None  # the one that it submits to, if that is up
 
 

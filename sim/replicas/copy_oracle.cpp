@@ -34,7 +34,7 @@ std::string CopyOracle::on_poll(NodeId node, const topics::replicas::Replica& re
     const bool lacks = history == committed_.history() && copy.next <= committed_.committed();
     Machine& machine = *world_.machines[node];
     machine.may_lack_unnoticed = machine.may_lack_unnoticed && (lacks || history != committed_.history());
-    const bool may_take_over = record != nullptr && record->is_in_sync({world_.names[node], log.copy()}) &&
+    const bool may_take_over = record != nullptr && record->is_in_sync(replica.member()) &&
                                topics::replicas::history_of(record->epoch) == committed_.history() &&
                                copy.next <= committed_.committed();
     // Where the record or the files mislead a replica, the others have to keep it from leading. Two that are
@@ -54,7 +54,7 @@ std::string CopyOracle::check_permission(NodeId node, Copy& copy, bool leads) co
     const auto allows_it = [&](const auto& other) {
         const TopicEnd* const end = world_.ends[other.first];
         return (other.first == node) == leads &&
-               (end == nullptr || end->manager().context().guard.rules().may_publish(world_.names[node], topic_));
+               (end == nullptr || end->manager().context().guard.rules().may_replicate(world_.names[node], topic_));
     };
     copy.ceiling =
         std::ranges::any_of(copies_, allows_it) ? std::nullopt : std::optional(copy.ceiling.value_or(highest_next_));

@@ -23,6 +23,26 @@ std::string plan_failures(std::uint64_t seed) {
     return plan.text("", "", "20s");
 }
 
+std::string plan_order_flow(std::uint64_t seed) {
+    ReplicaPlanner plan(seed);
+    plan.order_flow = {.is_group = plan.random.below(3) != 0,
+                       .low_priority = plan.any<std::string>({"", "A", plan.replicas.back()})};
+    plan.begin_all();
+    for (std::uint64_t faults = 1 + plan.random.below(7); faults != 0; --faults) {
+        plan.disturb(plan.any_time());
+    }
+    for (std::uint64_t left = plan.random.below(12); left != 0; --left) {
+        const std::uint64_t time = plan.any_time();
+        const char* const node = plan.any({"S", "T"});
+        const std::uint64_t count = 1 + plan.random.below(4);
+        plan.act(time, node, fmt::format("withdraw {}{}", count, plan.any({"", " spare=2"})));
+    }
+    if (const std::uint64_t time = plan.any_time(); plan.random.below(2) == 0) {
+        plan.act(time, plan.any_replica(), "damage_snapshot");
+    }
+    return plan.text("", plan.any({"", "set journal_segment_bytes=2KiB journal_retain_bytes=8KiB\n"}), "5s");
+}
+
 /// Adds retention, damage, full disks, orderly stops, new owners and permissions to those failures. Each seed also has
 /// one *theme*. Two themes together could lose every in-sync copy, and only a forced leader would then end the wait.
 class OperatorPlanner {
@@ -257,8 +277,9 @@ private:
 }  // namespace
 
 Scenario make_replica_scenario(std::uint64_t seed) {
-    ParsedScenario parsed =
-        parse_scenario(seed < kFirstOperatorSeed ? plan_failures(seed) : OperatorPlanner(seed).make());
+    ParsedScenario parsed = parse_scenario(seed < kFirstOperatorSeed     ? plan_failures(seed)
+                                           : seed >= kFirstOrderFlowSeed ? plan_order_flow(seed)
+                                                                         : OperatorPlanner(seed).make());
     BOWLINE_CHECK(!parsed.error);
     return std::move(parsed.scenario);
 }

@@ -10,6 +10,8 @@ namespace bowline::sim {
 /// what happens to files and what operators do.
 inline constexpr std::uint64_t kFirstReplicaSeed = 1'000'001;
 inline constexpr std::uint64_t kFirstOperatorSeed = 2'000'001;
+/// The last tenth of those has expiry, withdrawals, a service with snapshots, a group and priorities instead.
+inline constexpr std::uint64_t kFirstOrderFlowSeed = 2'900'001;
 [[nodiscard]] constexpr bool is_replica_seed(std::uint64_t seed) {
     return seed >= kFirstReplicaSeed && seed < kFirstOperatorSeed + 1'000'000;
 }

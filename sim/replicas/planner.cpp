@@ -59,8 +59,22 @@ void ReplicaPlanner::act(std::uint64_t time, const std::string& node, const std:
 
 void ReplicaPlanner::begin(std::uint64_t time, const std::string& node) {
     const bool is_replica = node < "S";
+    const std::string keep = fmt::format("keep{}{}{}", listed_, is_in_memory ? " commit=memory" : "",
+                                         order_flow && order_flow->low_priority == node ? " priority=low" : "");
     if (is_replica) {
-        act(time, node, fmt::format("keep{}{}", listed_, is_in_memory ? " commit=memory" : ""));
+        act(time, node,
+            keep + (!order_flow            ? ""
+                    : order_flow->is_group ? " retain=snapshot with=reports"
+                                           : " retain=snapshot"));
+    }
+    if (order_flow && (node == "U" || (is_replica && !order_flow->is_group))) {
+        at(time, fmt::format("replicas {} reports {}", node, is_replica ? keep : "read"));
+    }
+    if (order_flow && node < "C") {
+        act(time, node, fmt::format("serve results=reports snapshot_every={}", any({5, 20, 50})));
+    }
+    if (order_flow && node != "T" && node != "U" && (node == "S" || random.below(5) == 0)) {
+        act(time, node, fmt::format("submit 5 expire_after={}", any({"300us", "2ms", "10ms", "30ms"})));
     }
     if (node == "S" || node == "T" || (is_replica && random.below(5) == 0)) {
         const bool floods = random.below(4) == 0;

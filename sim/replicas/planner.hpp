@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <initializer_list>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -50,6 +51,12 @@ public:
     std::uint64_t copies_to_lose = 0;
     bool has_power_cuts = true;
     bool empties_disks = true;
+    /// With this, A and B run a service, whose results U reads, and the submissions of S expire.
+    struct OrderFlow {
+        bool is_group = false;
+        std::string low_priority = {};  ///< a replica, or none
+    };
+    std::optional<OrderFlow> order_flow;
 
 private:
     /// What the node's program does at each start.

@@ -45,23 +45,38 @@ void ReplicaEnd::expect(const std::string& topic, const std::string& violation) 
     }
 }
 
+const replicas::Record* ReplicaEnd::record_of(const std::string& topic) const {
+    return world_.store.record_of(world_.record_names.try_emplace(topic, topic).first->second);
+}
+
+ReplicaOracle& ReplicaEnd::use_oracle(const std::string& topic) {
+    world_.copies.try_emplace(topic, parts_.world, world_.oracles[topic], topic);
+    return world_.oracles[topic];
+}
+
 // — what the script asks for —
 
 void ReplicaEnd::carry_out(Time local, const std::string& topic, const ReplicaDeed& deed) {
     using Kind = ReplicaDeed::Kind;
-    ReplicaOracle& oracle = world_.oracles[topic];
-    world_.copies.try_emplace(topic, parts_.world, oracle, topic);
+    ReplicaOracle& oracle = use_oracle(topic);
     if (deed.kind == Kind::keep) {
         keep(local, topic, deed);
     } else if (deed.kind == Kind::submit) {
         begin_submitting(local, topic, deed);
     } else if (deed.kind == Kind::read) {
         read(local, topic);
+    } else if (deed.kind == Kind::withdraw) {
+        withdraw(topic, deed);
+    } else if (deed.kind == Kind::serve) {
+        begin_serving(local, topic, deed);
+    } else if (deed.kind == Kind::damage_snapshot) {
+        damage_snapshot();
     } else if (deed.kind == Kind::damage) {
         damage(topic, deed.count);
     } else if (deed.kind >= Kind::store_up) {
         oracle.was_store_restored = oracle.was_store_restored || deed.kind == Kind::store_restores;
-        world_.store.suffer(parts_.world.clock.now(), parts_.node, topic, deed);
+        world_.store.suffer(parts_.world.clock.now(), parts_.node,
+                            world_.record_names.try_emplace(topic, topic).first->second, deed);
     } else {
         order(topic, deed);
     }
@@ -71,43 +86,112 @@ void ReplicaEnd::keep(Time local, const std::string& topic, const ReplicaDeed& d
     if (parts_.journal == nullptr) {
         return expect(topic, "a replica needs a disk; expected 'set journal=on'");
     }
-    topics::journaling::Journal* const journal =
-        watching_.contains(topic) ? nullptr : parts_.journal->for_replicas(local, topic);
-    if (journal == nullptr) {
-        return;
+    std::vector<std::pair<replicas::ReplicaSettings, replicas::OpenedCopy>> kept;
+    topics::journaling::Journal* journal = nullptr;
+    for (const std::string& name : {topic, deed.other_topic}) {
+        if (name.empty()) {
+            break;
+        }
+        journal = watching_.contains(name) || (!kept.empty() && name == topic)
+                      ? nullptr
+                      : parts_.journal->for_replicas(local, name);
+        if (journal == nullptr) {
+            return;
+        }
+        const bool is_synced = !deed.is_in_memory || name != topic;
+        auto opened =
+            replicas::open_copy(*journal, name, is_synced, random_.next(), time_of_day(parts_.world.clock.now()));
+        if (!opened) {
+            return parts_.log(control::LogLevel::error, opened.fault().message);
+        }
+        replicas::ReplicaSettings settings{.topic = name,
+                                           .replicas = {},
+                                           .failover_after = deed.failover_after,
+                                           .in_sync_min = deed.in_sync_min,
+                                           .is_synced = is_synced,
+                                           .keys_max = 16,
+                                           .history_bytes = kReplicaHistoryBytes,
+                                           .store_state_every = deed.failover_after * 2,
+                                           .repair_wait = kSimulatedRepairWait,
+                                           .is_low_priority = deed.is_low_priority,
+                                           .retains_since_snapshot = deed.retains_since_snapshot && name == topic};
+        for (const NodeId node : deed.nodes) {
+            settings.replicas.push_back(parts_.world.names[node]);
+        }
+        kept.emplace_back(std::move(settings), *std::move(opened));
     }
-    auto opened =
-        replicas::open_copy(*journal, topic, !deed.is_in_memory, random_.next(), time_of_day(parts_.world.clock.now()));
-    if (!opened) {
-        return parts_.log(control::LogLevel::error, opened.fault().message);
+    if (kept.size() == 1) {
+        replication().add_replica(local, std::move(kept[0].first), *journal, std::move(kept[0].second));
+    } else {
+        replication().add_group(local, "group", std::move(kept), *journal);
     }
-    replicas::ReplicaSettings settings{.topic = topic,
-                                       .replicas = {},
-                                       .failover_after = deed.failover_after,
-                                       .in_sync_min = deed.in_sync_min,
-                                       .is_synced = !deed.is_in_memory,
-                                       .keys_max = 16,
-                                       .history_bytes = kReplicaHistoryBytes,
-                                       .store_state_every = deed.failover_after * 2,
-                                       .repair_wait = kSimulatedRepairWait};
-    for (const NodeId node : deed.nodes) {
-        settings.replicas.push_back(parts_.world.names[node]);
+    for (const std::string& name : {topic, deed.other_topic}) {
+        if (!name.empty()) {
+            use_oracle(name);
+            watching_[name];
+            world_.copies.at(name).on_open(parts_.node);
+            world_.record_names[name] = replication().replica_of(name)->record_name();
+        }
     }
-    replication().add_replica(local, std::move(settings), *journal, *std::move(opened));
-    watching_[topic];
-    world_.copies.at(topic).on_open(parts_.node);
+}
+
+topics::Topic& ReplicaEnd::add_submissions(Time local, const std::string& topic, bool has_stamps) {
+    const topics::TopicSettings settings{.shape = {kReplicaHistoryBytes, TopicDeed::kKeysMax, 1000},
+                                         .hold_for = {},
+                                         .has_timestamps = has_stamps,
+                                         .role = topics::Role::submissions};
+    return parts_.manager.publish(local, topic, settings, parts_.allocate(settings.shape.bytes()), 0);
 }
 
 void ReplicaEnd::begin_submitting(Time local, const std::string& topic, const ReplicaDeed& deed) {
+    if (!submitting_.contains(topic) && replication().submitter_of(topic) != nullptr) {
+        return;  // its service does
+    }
     Submitting& it = submitting_[topic];
     if (it.log == nullptr) {
-        const topics::TopicSettings settings{.shape = {kReplicaHistoryBytes, TopicDeed::kKeysMax, 1000},
-                                             .hold_for = {},
-                                             .role = topics::Role::submissions};
-        it.log = &parts_.manager.publish(local, topic, settings, parts_.allocate(settings.shape.bytes()), 0);
-        it.submitter = &replication().add_submitter(*it.log);
+        it.log = &add_submissions(local, topic, deed.expire_after != Duration());
+        it.submitter = &replication().add_submitter(*it.log, {.expire_after = deed.expire_after});
     }
     it.jobs.push_back({deed, local});
+}
+
+void ReplicaEnd::withdraw(const std::string& topic, const ReplicaDeed& deed) {
+    const auto it = submitting_.find(topic);
+    if (it == submitting_.end() || is_stopping_) {
+        return;
+    }
+    replicas::Submitter& submitter = *it->second.submitter;
+    const std::uint64_t next = it->second.log->writer.next_number();
+    const std::uint64_t end = next - std::min(next, deed.spared);
+    const std::uint64_t first = std::max(submitter.first(), end - std::min(end, deed.count));
+    if (first != 0 && first < end && submitter.withdraw(first, end - 1).empty()) {
+        for (std::uint64_t number = first; number != end; ++number) {
+            it->second.droppable_ns[number] = 0;
+        }
+    }
+}
+
+void ReplicaEnd::begin_serving(Time local, const std::string& topic, const ReplicaDeed& deed) {
+    if (watching_.contains(topic) && replication().submitter_of(deed.other_topic) == nullptr && !is_stopping_ &&
+        reading_.try_emplace(topic).second) {
+        serving_.try_emplace(
+            topic,
+            SimService::Parts{replication(), *replication().replica_of(topic),
+                              add_submissions(local, deed.other_topic, true), use_oracle(deed.other_topic)},
+            deed.snapshot_every);
+    }
+}
+
+/// The newest of the node's.
+void ReplicaEnd::damage_snapshot() {
+    Machine* const machine = parts_.world.machines[parts_.node].get();
+    std::string newest;
+    for (const std::string& path : machine != nullptr ? machine->disk().files() : std::vector<std::string>()) {
+        newest = path.find("/snapshot.0") != std::string::npos ? std::max(newest, path) : newest;
+    }
+    if (!newest.empty()) {
+        machine->disk().flip_bit(newest, 8 * (replicas::kSnapshotHeaderBytes + 1));
+    }
 }
 
 void ReplicaEnd::read(Time local, const std::string& topic) {
@@ -160,7 +244,25 @@ void ReplicaEnd::take_answers() {
     });
 }
 
+void ReplicaEnd::on_dropped(const std::string& topic, NumberRange range) {
+    const std::map<std::uint64_t, std::int64_t>& droppable_ns = submitting_.at(topic).droppable_ns;
+    for (std::uint64_t number = range.first; number <= range.last; ++number) {
+        const auto found = droppable_ns.find(number);
+        const bool may = found != droppable_ns.end() &&
+                         found->second <= static_cast<std::int64_t>(time_of_day(parts_.world.clock.now()));
+        expect(topic, may ? "" : fmt::format("its submission {} is dropped for no reason", number));
+    }
+    expect(topic, world_.oracles[topic].on_dropped(name(), process_, range));
+}
+
 void ReplicaEnd::check() {
+    for (auto& [topic, it] : submitting_) {  // a leader on this node may commit later ones before the event comes
+        for (; it.reports_seen != it.submitter->reports().size(); ++it.reports_seen) {
+            if (const auto [first, last, is_dropped] = it.submitter->reports()[it.reports_seen]; is_dropped) {
+                world_.oracles[topic].on_reported(name(), {first, last});
+            }
+        }
+    }
     for (auto& [topic, watching] : watching_) {
         check_replica(topic, watching);
     }
@@ -193,8 +295,7 @@ void ReplicaEnd::check_replica(const std::string& topic, Watching& watching) {
             reader.pop(record != nullptr ? protocol::topics::word_of(record).size() : 0);
         }
     }
-    expect(topic, world_.copies.at(topic).on_poll(parts_.node, *replication().replica_of(topic),
-                                                  world_.store.record_of(topic)));
+    expect(topic, world_.copies.at(topic).on_poll(parts_.node, *replication().replica_of(topic), record_of(topic)));
 }
 
 bool ReplicaEnd::handle(const topics::Item& item) {
@@ -214,7 +315,9 @@ bool ReplicaEnd::handle(const topics::Item& item) {
         }
         return is_replicated;
     }
-    if (item.kind == Kind::submitter_ready) {
+    if (item.kind == Kind::dropped) {
+        on_dropped(topic, {item.number, item.second});
+    } else if (item.kind == Kind::submitter_ready && submitting_.contains(topic)) {
         ReplicaOracle& oracle = world_.oracles[topic];
         expect(topic, item.second != 0 ? oracle.on_forgotten(name()) : oracle.on_ready(name(), item.number - 1));
     } else if (item.kind == Kind::unsubmitted) {
@@ -240,6 +343,9 @@ void ReplicaEnd::on_feed_item(const std::string& topic, const topics::Item& item
                              protocol::topics::RecordWord::of(0, item.kind == Kind::keyed_message).message_offset())
                    : world_.copies.at(topic).on_gap(reading.history, {item.number, item.second}));
         reading.next = (item.is_message() ? item.number : item.second) + 1;
+        if (const auto service = serving_.find(topic); service != serving_.end() && !item.is_message()) {
+            service->second.on_gap(item.second);
+        }
     } else if (item.kind == Kind::rewound) {
         expect(topic, oracle.was_forced
                           ? ""
@@ -262,7 +368,25 @@ void ReplicaEnd::on_feed_item(const std::string& topic, const topics::Item& item
     world_.positions[{parts_.node, topic}] = {name(), topic, reading.history, reading.next};
 }
 
+void ReplicaEnd::serve(Time local) {
+    for (auto& [topic, service] : serving_) {
+        Reading& reading = reading_.at(topic);
+        expect(topic, service.serve(local, reading.history, reading.next));
+        if (const std::optional<replicas::SnapshotId> start = service.take_start()) {
+            reading = {start->history, start->number + 1};
+            parts_.manager.subscribe(local, {.pattern = topic,
+                                             .from_first = true,
+                                             .positions = {{name(), topic, reading.history, reading.next}},
+                                             .wants_replay = true});
+        }
+    }
+}
+
 void ReplicaEnd::submit(Time local, bool has_room) {
+    if (!is_stopping_) {
+        serve(local);
+    }
+    const auto now_ns = static_cast<std::int64_t>(time_of_day(parts_.world.clock.now()));
     for (auto& [topic, it] : submitting_) {
         ReplicaOracle& oracle = world_.oracles[topic];
         if (const std::uint64_t committed = it.submitter->committed();
@@ -281,10 +405,15 @@ void ReplicaEnd::submit(Time local, bool has_room) {
                     deed.count = it.is_held ? deed.count : 0;
                     break;
                 }
-                fill_content(oracle.on_accepted(name(), process_, it.log->writer.next_number(), deed.size),
+                const std::int64_t life_ns = it.submitter->terms().expire_after.ns();
+                if (life_ns != 0) {
+                    it.droppable_ns[it.log->writer.next_number()] = now_ns + life_ns / 2;
+                }
+                fill_content(oracle.on_accepted(name(), process_, it.log->writer.next_number(), deed.size,
+                                                life_ns != 0 ? now_ns + life_ns : INT64_MAX),
                              {it.log->writer.message_of(protocol::topics::RecordWord::of(deed.size, key.has_value())),
                               deed.size});
-                parts_.manager.publishing().writer.commit(*it.log, deed.size, key);
+                parts_.manager.publishing().writer.commit(*it.log, deed.size, key, now_ns);
             }
         }
         std::erase_if(it.jobs, [this](const Job& job) { return job.deed.count == 0 || is_stopping_; });
@@ -300,6 +429,9 @@ Time ReplicaEnd::deadline(Time local) const {
         for (const Job& job : it.jobs) {
             next = it.is_held ? next : earlier(next, job.due);
         }
+    }
+    for (const auto& [topic, service] : serving_) {
+        next = is_stopping_ ? next : earlier(next, service.deadline());
     }
     return next;
 }
@@ -321,8 +453,13 @@ const char* ReplicaEnd::owed() const {
             return "the committed messages";
         }
     }
+    for (const auto& [topic, service] : serving_) {
+        if (!service.is_done(reading_.at(topic).next)) {
+            return "its results";
+        }
+    }
     for (const auto& [topic, watching] : watching_) {
-        const replicas::Record* const record = world_.store.record_of(topic);
+        const replicas::Record* const record = record_of(topic);
         const replicas::Replica& replica = *replication().replica_of(topic);
         if (record != nullptr && std::ranges::count(record->replicas, name()) == 0) {
             continue;
@@ -362,9 +499,9 @@ bool ReplicaEnd::leads(const std::string& topic) const {
 }
 
 bool ReplicaEnd::is_in_sync(const std::string& topic) const {
-    const replicas::Record* const record = world_.store.record_of(topic);
+    const replicas::Record* const record = record_of(topic);
     return watching_.contains(topic) && record != nullptr &&
-           record->is_in_sync({name(), replication().replica_of(topic)->log().copy()});
+           record->is_in_sync(replication().replica_of(topic)->member());
 }
 
 }  // namespace bowline::sim

@@ -13,6 +13,7 @@
 #include "sim/replicas/copy_oracle.hpp"
 #include "sim/replicas/record_store.hpp"
 #include "sim/replicas/replica_oracle.hpp"
+#include "sim/replicas/service.hpp"
 #include "sim/topics/topic_end.hpp"
 #include "topics/replicas/replication.hpp"
 
@@ -25,6 +26,7 @@ struct ReplicaWorld {
     std::map<std::string, CopyOracle> copies;      ///< likewise
     /// What each node's subscriber has stored, by topic.
     std::map<std::pair<NodeId, std::string>, topics::Position> positions;
+    std::map<std::string, std::string> record_names;  ///< of the topics that are in a group
     std::uint64_t processes = 0;
 };
 
@@ -76,6 +78,8 @@ private:
         std::vector<Job> jobs;
         bool is_held = false;
         std::uint64_t checked = 0;  ///< as committed
+        std::size_t reports_seen = 0;
+        std::map<std::uint64_t, std::int64_t> droppable_ns;  ///< from when each message may be dropped
     };
     struct Reading {
         std::uint64_t history = 0;
@@ -93,7 +97,15 @@ private:
     void expect(const std::string& topic, const std::string& violation) const;
     void keep(Time local, const std::string& topic, const ReplicaDeed& deed);
     void begin_submitting(Time local, const std::string& topic, const ReplicaDeed& deed);
+    [[nodiscard]] const topics::replicas::Record* record_of(const std::string& topic) const;
+    ReplicaOracle& use_oracle(const std::string& topic);
+    topics::Topic& add_submissions(Time local, const std::string& topic, bool has_stamps);
     void read(Time local, const std::string& topic);
+    void withdraw(const std::string& topic, const ReplicaDeed& deed);
+    void begin_serving(Time local, const std::string& topic, const ReplicaDeed& deed);
+    void serve(Time local);
+    void on_dropped(const std::string& topic, NumberRange range);
+    void damage_snapshot();
     void order(const std::string& topic, const ReplicaDeed& deed);
     void damage(const std::string& topic, std::uint64_t number);
     void check_replica(const std::string& topic, Watching& watching);
@@ -107,6 +119,7 @@ private:
     std::map<std::string, Submitting> submitting_;
     std::map<std::string, Reading> reading_;
     std::map<std::string, Watching> watching_;
+    std::map<std::string, SimService> serving_;
     std::set<topics::Label> leaderless_;  ///< as it has been told
     bool is_stopping_ = false;
 };

@@ -6,18 +6,52 @@
 #include <fmt/format.h>
 
 #include "protocol/topics/records.hpp"
+#include "topics/replicas/submit/terms.hpp"
 
 namespace bowline::sim {
+namespace {
+
+std::string service_submitter() { return std::string(topics::replicas::kServicePrefix) + kSimulatedService; }
+
+/// The number of the service's next result. 0 stands before the first.
+std::uint64_t result_after(std::uint64_t number) {
+    std::uint64_t cause = number / topics::replicas::kNumbersPerCause;
+    if (number % topics::replicas::kNumbersPerCause < results_of(cause)) {
+        return number + 1;
+    }
+    while (results_of(++cause) == 0) {
+    }
+    return cause * topics::replicas::kNumbersPerCause + 1;
+}
+
+}  // namespace
 
 ContentKey ReplicaOracle::on_accepted(const std::string& submitter, std::uint64_t process, std::uint64_t number,
-                                      std::uint32_t size) {
+                                      std::uint32_t size, std::int64_t expires_ns) {
     const ContentKey key{.incarnation = process, .number = number};
-    accepted_.emplace(std::pair(submitter, number), Accepted{key, size});
+    accepted_.emplace(std::pair(submitter, number), Accepted{key, size, expires_ns});
     return key;
 }
 
 void ReplicaOracle::on_reported(const std::string& submitter, NumberRange range) {
     reported_.emplace(submitter, range);
+}
+
+std::string ReplicaOracle::on_dropped(const std::string& submitter, std::uint64_t process, NumberRange range) {
+    on_reported(submitter, range);
+    for (std::uint64_t number = range.first; number <= range.last; ++number) {
+        dropped_.emplace(process, number);
+    }
+    for (const Entry& entry : logs_.empty() || was_forced ? std::span<const Entry>() : logs_.rbegin()->second.entries) {
+        if (dropped_.contains({entry.accepted.key.incarnation, entry.number})) {
+            return fmt::format("its submission {} is reported as dropped, but is committed", entry.number);
+        }
+    }
+    return {};
+}
+
+bool ReplicaOracle::has_results_up_to(std::uint64_t cause) const {
+    return result_after(last_of(service_submitter())) / topics::replicas::kNumbersPerCause > cause;
 }
 
 bool ReplicaOracle::is_reported(const std::string& submitter, std::uint64_t number) const {
@@ -82,6 +116,11 @@ std::string ReplicaOracle::on_record(std::uint64_t history, std::uint64_t number
         return fmt::format("message {} is not what {} has submitted as {}", number, entry.submitter, entry.number);
     }
     entry.accepted = accepted->second;
+    if (entry.time_ns >= entry.accepted.expires_ns ||
+        (!was_forced && dropped_.contains({entry.accepted.key.incarnation, entry.number}))) {
+        return fmt::format("message {} is submission {} of {}, which had expired or was reported as dropped", number,
+                           entry.number, entry.submitter);
+    }
     entry.key = protocol::topics::key_of(record);
     Log& log = logs_.at(history);
     log.entries.resize(std::max<std::size_t>(log.entries.size(), number));
@@ -109,7 +148,8 @@ std::set<std::uint64_t> ReplicaOracle::keys_before(std::uint64_t history, std::u
 std::string ReplicaOracle::check_order(Log& log) const {
     for (; log.ordered != log.entries.size() && !log.entries[log.ordered].submitter.empty(); ++log.ordered) {
         const Entry& entry = log.entries[log.ordered];
-        const std::uint64_t due = std::exchange(log.last[entry.submitter], entry.number) + 1;
+        const std::uint64_t before = std::exchange(log.last[entry.submitter], entry.number);
+        const std::uint64_t due = entry.submitter == service_submitter() ? result_after(before) : before + 1;
         const bool begins_again =
             entry.number == 1 && forgotten_.contains(entry.submitter) && entry.run != log.runs[entry.submitter];
         log.runs[entry.submitter] = entry.run;

@@ -14,14 +14,21 @@
 
 namespace bowline::sim {
 
+/// The submitter of the simulated service's results.
+inline constexpr const char* kSimulatedService = "matcher";
+/// How many results that service has for a message.
+[[nodiscard]] constexpr std::uint64_t results_of(std::uint64_t cause) { return cause % 3; }
+
 /// What is committed in one replicated topic. It checks that a number means one message wherever it is seen, and that
 /// each submitter's messages stand once and in order. A function that returns a string returns a violation, or an empty
 /// one.
 class ReplicaOracle {
 public:
-    /// Returns the key of the message's content.
+    /// Returns the key of the message's content. `expires_ns`: when it may no longer be put in order.
     ContentKey on_accepted(const std::string& submitter, std::uint64_t process, std::uint64_t number,
-                           std::uint32_t size);
+                           std::uint32_t size, std::int64_t expires_ns = INT64_MAX);
+    /// A process has been told that these are not in the topic, and never will be (R42).
+    [[nodiscard]] std::string on_dropped(const std::string& submitter, std::uint64_t process, NumberRange range);
     /// The submitter has been told that these may be missing.
     void on_reported(const std::string& submitter, NumberRange range);
     /// A submitter has been told that its messages up to `number` are committed.
@@ -39,6 +46,8 @@ public:
     [[nodiscard]] std::uint64_t history() const { return logs_.empty() ? 0 : logs_.rbegin()->first; }
     /// The last number that is known to be committed in that.
     [[nodiscard]] std::uint64_t committed() const { return logs_.empty() ? 0 : logs_.rbegin()->second.entries.size(); }
+    /// Whether the service's results for all causes up to that one are committed (R43).
+    [[nodiscard]] bool has_results_up_to(std::uint64_t cause) const;
     /// The content of that message of the latest history; empty if there is none.
     [[nodiscard]] std::vector<std::byte> content_of(std::uint64_t number) const;
     /// Whether the two histories have the same messages below `end`.
@@ -60,6 +69,7 @@ private:
     struct Accepted {
         ContentKey key;
         std::uint32_t size = 0;
+        std::int64_t expires_ns = INT64_MAX;
     };
     struct Entry {
         std::string submitter;  ///< empty: nobody has been seen to have it
@@ -87,6 +97,7 @@ private:
     std::map<std::uint64_t, Log> logs_;  ///< by history
     std::multimap<std::pair<std::string, std::uint64_t>, Accepted> accepted_;
     std::multimap<std::string, NumberRange> reported_;
+    std::set<std::pair<std::uint64_t, std::uint64_t>> dropped_;  ///< a process, and its number
     std::set<std::string> forgotten_;
 };
 

@@ -37,8 +37,24 @@ void parse_replica_option(ReplicaDeed& deed, LineReader& in) {
         deed.every = in.duration(key);
     } else if (key == "delay") {
         deed.delay = std::clamp(in.duration(key), Duration::us(1), Duration::s(60));
+    } else if (key == "priority") {
+        deed.is_low_priority = in.take("low");
+        deed.is_low_priority ? void() : in.keyword("normal");
+    } else if (key == "retain") {
+        in.keyword("snapshot");
+        deed.retains_since_snapshot = true;
+    } else if (key == (deed.kind == ReplicaDeed::Kind::serve ? "results" : "with")) {
+        deed.other_topic = parse_topic_name(in);
+    } else if (key == "expire_after") {
+        deed.expire_after = in.duration(key);
+    } else if (key == "spare") {
+        deed.spared = in.number(key, 1);
+    } else if (key == "snapshot_every") {
+        deed.snapshot_every = in.number(key, 1);
     } else {
-        in.fail_unknown("key", key, {"commit", "in_sync_min", "failover_after", "size", "keys", "every", "delay"});
+        in.fail_unknown("key", key,
+                        {"commit", "in_sync_min", "failover_after", "size", "keys", "every", "delay", "priority",
+                         "retain", "with", "results", "expire_after", "spare", "snapshot_every"});
     }
 }
 
@@ -53,12 +69,15 @@ ReplicaDeed parse_replica_deed(LineReader& in, const std::function<NodeId()>& no
         return {};
     }
     ReplicaDeed deed{.kind = static_cast<Kind>(found - kReplicaWords.begin())};
-    if (deed.kind == Kind::submit || deed.kind == Kind::damage) {
-        deed.count = in.number(deed.kind == Kind::submit ? "the number of messages" : "the number of a message", 1);
+    if (deed.kind == Kind::submit || deed.kind == Kind::withdraw || deed.kind == Kind::damage) {
+        deed.count = in.number(deed.kind != Kind::damage ? "the number of messages" : "the number of a message", 1);
     }
     deed.is_insisting = deed.kind == Kind::force && in.take("anyway");
     while (!in.done() && !in.failed()) {
         in.peek(1) == "=" ? parse_replica_option(deed, in) : deed.nodes.push_back(node());
+    }
+    if (deed.kind == Kind::serve && deed.other_topic.empty()) {
+        in.fail("'serve' needs a topic for its results; expected 'results=NAME'");
     }
     const bool names_one = deed.kind == Kind::add || deed.kind == Kind::remove;
     const std::size_t least = deed.kind == Kind::keep || deed.kind == Kind::replace ? 2 : names_one ? 1 : 0;
@@ -89,6 +108,12 @@ std::string format(const ReplicaDeed& deed, const std::vector<std::string>& node
     add(deed.keys != 0, fmt::format("keys={}", deed.keys));
     add(deed.every != usual.every, "every=" + protocol::format_duration(deed.every));
     add(deed.delay != usual.delay, "delay=" + protocol::format_duration(deed.delay));
+    add(deed.is_low_priority, "priority=low");
+    add(deed.retains_since_snapshot, "retain=snapshot");
+    add(!deed.other_topic.empty(), (deed.kind == ReplicaDeed::Kind::serve ? "results=" : "with=") + deed.other_topic);
+    add(deed.expire_after != usual.expire_after, "expire_after=" + protocol::format_duration(deed.expire_after));
+    add(deed.spared != 0, fmt::format("spare={}", deed.spared));
+    add(deed.snapshot_every != 0, fmt::format("snapshot_every={}", deed.snapshot_every));
     return text;
 }
 

@@ -172,6 +172,12 @@ TopicDeed parse_rules(LineReader& in) {
     TopicDeed deed{.kind = TopicDeed::Kind::permit, .name = {}};
     while (!in.done() && !in.failed()) {
         deed.rules.push_back({parse_pattern(in), parse_node_list(in, "publish"), parse_node_list(in, "subscribe")});
+        for (const auto& [key, nodes] :
+             {std::pair("submit", &deed.rules.back().submit), {"replicate", &deed.rules.back().replicate}}) {
+            if (!in.done() && in.peek(1) == "=" && in.peek(0) == key) {
+                *nodes = parse_node_list(in, key);
+            }
+        }
     }
     return deed;
 }
@@ -233,6 +239,8 @@ std::string format(const TopicDeed& deed, const std::vector<std::string>& nodes)
     for (const protocol::topics::PermissionRule& rule : deed.rules) {
         text += fmt::format("{}{} publish={} subscribe={}", text.empty() ? "" : " ", rule.topics,
                             format_node_list(rule.publish), format_node_list(rule.subscribe));
+        add(!rule.submit.empty(), "submit=" + format_node_list(rule.submit));
+        add(!rule.replicate.empty(), "replicate=" + format_node_list(rule.replicate));
     }
     add(deed.history_bytes != usual.history_bytes, "history=" + protocol::format_size(deed.history_bytes));
     add(deed.hold_for_all, "hold_for=*");

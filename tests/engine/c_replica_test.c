@@ -21,7 +21,7 @@
 static char folder[] = "/tmp/bowline-c-replica-XXXXXX";
 static bowline_engine* engines[2];
 static bowline_held_message* held;
-static bowline_event events[BOWLINE_EVENT_LEADER_UP + 1]; /* the latest of each kind */
+static bowline_event events[BOWLINE_EVENT_SUBMISSIONS_DROPPED + 1]; /* the latest of each kind */
 
 static void on_message(void* context, const bowline_message* message) {
     char submitter[64] = "?";
@@ -34,6 +34,12 @@ static void on_message(void* context, const bowline_message* message) {
 static void on_event(void* context, const bowline_event* event) {
     (void)context;
     events[event->kind] = *event;
+}
+
+static void on_snapshot(void* context, const bowline_snapshot* snapshot) {
+    CHECK(snapshot->position.next == 1 ? snapshot->length == 0
+                                       : snapshot->length == 4 && memcmp(snapshot->state, "book", 4) == 0);
+    *(uint64_t*)context = snapshot->position.next;
 }
 
 static void take_turn(time_t began) {
@@ -95,7 +101,18 @@ int main(void) {
     CHECK(status.first == 1 && status.leader != NULL && strcmp(status.leader, "r1") == 0);
     CHECK(status.size == sizeof status && status.is_first_uncertain == 0);
     CHECK(bowline_held_message_submitter(held, submitter) == 1 && strcmp(submitter, "r2") == 0);
+    const bowline_topic_position position = {NULL, "orders", bowline_held_message_epoch(held), 2};
     bowline_held_message_release(held);
+
+    CHECK_OK(bowline_publisher_send(orders, "sell", 4, NULL));
+    CHECK_OK(bowline_publisher_withdraw(orders, 2, 2));
+    CHECK(bowline_publisher_withdraw(orders, 2, 3) == BOWLINE_MISUSE &&
+          bowline_publisher_set_cause(orders, 1) == BOWLINE_MISUSE);
+    CHECK_OK(bowline_engine_save_snapshot(engines[0], &position, "book", 4));
+    for (uint64_t next = 0; next != 2 || events[BOWLINE_EVENT_SUBMISSIONS_DROPPED].last != 2; take_turn(began)) {
+        CHECK_OK(bowline_engine_load_snapshot(engines[1], "orders", on_snapshot, &next));
+    }
+    CHECK(bowline_publisher_is_committed(orders, 1) == 1 && bowline_publisher_is_committed(orders, 2) == 0);
     CHECK(bowline_publisher_get_submitter_status(orders, NULL) == BOWLINE_INVALID_ARGUMENT);
     for (size_t i = 0; i < 2; ++i) {
         CHECK_OK(bowline_engine_stop(engines[i], NULL, 0));

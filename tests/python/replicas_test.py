@@ -4,6 +4,7 @@ import asyncio
 import json
 import os
 import pathlib
+import signal
 import struct
 import subprocess
 import unittest
@@ -41,6 +42,45 @@ class Replicas(Case):
         self.addCleanup(process.wait)
         self.addCleanup(process.kill)
         return process
+
+    def test_an_order_that_waits_too_long_expires(self):
+        leader, _ = self.replica("r1"), self.replica("r2")
+        with self.node("gateway") as engine:
+            self.assertRaisesRegex(bowline.Error, "set submit too", engine.publish, "quotes", expire_after=1)
+            orders = engine.publish("orders", submit=True, expire_after=0.05)
+            orders.wait_for_leader(PATIENCE)
+            leader.send_signal(signal.SIGSTOP)
+            os.waitpid(leader.pid, os.WUNTRACED)
+            stale = orders.send(b"stale")
+            self.assertRaises(TimeoutError, orders.wait_for_commit, timeout=0.1)
+            leader.send_signal(signal.SIGCONT)
+            orders.wait_for_commit(timeout=PATIENCE)
+            self.assertFalse(orders.is_committed(stale))
+            items = poll_until(engine, lambda items: events_in(items, EventKind.SUBMISSIONS_DROPPED))
+            self.assertEqual([(it.topic, it.first, it.last) for it in events_in(items, EventKind.SUBMISSIONS_DROPPED)],
+                             [("orders", stale, stale)])
+            self.assertRaisesRegex(bowline.Error, "has not sent messages 2 to 2", orders.withdraw, 2)
+
+    def test_a_service_repeats_no_result_and_goes_on_from_its_snapshot(self):
+        self.replica("r1")
+        for causes in [7, 8], [8, 9]:
+            with self.node("r2", **self.replica_keys("r2")) as engine:
+                position, state = engine.load_snapshot("orders", PATIENCE)
+                self.assertEqual((position.next, state), (1, b"") if causes[0] == 7 else (3, b"[7, 8]"))
+                results = engine.publish("orders", submit=True, service="matcher")
+                for cause in causes:
+                    results.set_cause(cause)
+                    results.send(b"result of %d" % cause)
+                self.assertRaisesRegex(bowline.Error, "causes never decrease", results.set_cause, 1)
+                results.wait_for_commit(timeout=PATIENCE)
+                engine.subscribe("orders", positions=[position])
+                got = messages_in(poll_until(engine, lambda items: len(messages_in(items)) == 9 - causes[0]))
+                self.assertRaisesRegex(bowline.Error, "has not read message 8", engine.save_snapshot,
+                                       position._replace(next=9), b"")
+                engine.save_snapshot(position._replace(next=got[-1].number + 1), str(causes).encode())
+        with bowline.JournalReader(self.replica_keys("r1")["journal"], "orders") as reader:
+            self.assertEqual([(it.submitter, it.submission_number) for it in reader],
+                             [("service matcher", cause * 1_000_000 + 1) for cause in (7, 8, 9)])
 
     def test_a_submitter_goes_on_where_its_last_process_has_ended(self):
         self.replica("r1"), self.replica("r2")

@@ -13,6 +13,7 @@ from bowline._journal_logs import LogStruct
 from bowline._library import SIGNATURES, BatchContent
 from bowline._positions import PositionStruct
 from bowline._publisher import PublishOptions
+from bowline._snapshots import SnapshotStruct
 from bowline._subscription import SubscribeOptions
 from bowline._subscription_status import SubscriptionStatusStruct
 from bowline._topic_list import ListedNodeStruct, ListedSubscriberStruct, ListedTopicStruct
@@ -120,7 +121,7 @@ class Surface(unittest.TestCase):
                              ("journal_entry", EntryStruct), ("journal_log", LogStruct),
                              ("journal_batch", BatchStruct), ("submitter_status", SubmitterStatusStruct),
                              ("listed_node", ListedNodeStruct), ("listed_topic", ListedTopicStruct),
-                             ("listed_subscriber", ListedSubscriberStruct)]:
+                             ("listed_subscriber", ListedSubscriberStruct), ("snapshot", SnapshotStruct)]:
             fields = re.search(rf"struct bowline_{name} {{(.*?)}}", HEADERS, re.S)[1]
             self.assertEqual([field for field, _ in struct._fields_], re.findall(r"(\w+);", fields))
 

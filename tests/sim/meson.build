@@ -56,6 +56,10 @@ test('explore-operators', bowline, args: ['sim', '--seeds', '2000001..2000020'],
   kwargs: explored)
 test('explore-more-operators', bowline, args: ['sim', '--seeds', '2000021..2000300'], env: 'MALLOC_PERTURB_=0',
   kwargs: explored + {'suite': ['explore', 'slow']})
+test('explore-order-flow', bowline, args: ['sim', '--seeds', '2900001..2900020'], env: 'MALLOC_PERTURB_=0',
+  kwargs: explored)
+test('explore-more-order-flow', bowline, args: ['sim', '--seeds', '2900021..2900300'], env: 'MALLOC_PERTURB_=0',
+  kwargs: explored + {'suite': ['explore', 'slow']})
 test('explore-exhaustive', bowline, args: ['sim', '--exhaustive', '--budget', 'small'], kwargs: explored)
 test('seeds', executable('seeds-tests', 'seeds_test.cpp', dependencies: [sim_dep, gtest], cpp_args: sim_args + isa_args,
   override_options: unoptimized, implicit_include_directories: false), suite: 'dpdk')
@@ -64,7 +68,8 @@ test('seeds', executable('seeds-tests', 'seeds_test.cpp', dependencies: [sim_dep
 foreach kind, range_and_count : {
   'streams': ['3000001', '999999999999', '5000'],
   'replicas': ['1001001', '2000000', '500'],
-  'operators': ['2000301', '3000000', '500'],
+  'operators': ['2000301', '2900000', '500'],
+  'order-flow': ['2900301', '3000000', '500'],
 }
   test('new-seeds-' + kind, files('new_seeds.sh'), args: [bowline, range_and_count], env: 'MALLOC_PERTURB_=0',
     depends: bowline_sim, suite: 'new-seeds', is_parallel: false, verbose: true, timeout: 900)

@@ -51,6 +51,7 @@ struct JournalCatOptions {
     bool label = false;
     bool timestamps = false;
     bool send_times = false;
+    bool submitters = false;
     bool follow = false;
     bool json = false;
     Duration timeout;
@@ -155,6 +156,10 @@ private:
         if (options_.label) {
             const fmt::format_int number(message.number);
             batch_.append(names_[message.log_index]).append(" ").append(number.data(), number.size()).append(" ");
+        }
+        if (options_.submitters) {
+            const std::string_view name = message.submitter();
+            batch_ += fmt::format("'{}' {} ", name, message.submission_number());
         }
         batch_ += message.text();
         if (options_.lines) {
@@ -406,6 +411,10 @@ void bind_journal_cat(Command& command, JournalCatOptions& options) {
     command
         .add_flag("--send-times", options.send_times,
                   "prefix each message with its send time, or with - if it has none")
+        .needs(lines);
+    command
+        .add_flag("--submitters", options.submitters,
+                  "prefix each message with its submitter in quotes, and its submission number")
         .needs(lines);
     command
         .add_option_function(

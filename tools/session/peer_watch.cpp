@@ -88,6 +88,9 @@ std::string describe(const Event& event) {
             return fmt::format("submitting to '{}' from number {}", topic, event.first);
         case Event::Kind::submissions_uncertain:
             return fmt::format("submissions {}..{} may be missing from '{}'", event.first, event.last, topic);
+        case Event::Kind::submissions_dropped:
+            return fmt::format("submissions {}..{} to '{}' have expired or were withdrawn", event.first, event.last,
+                               topic);
         case Event::Kind::leader_down:
             return fmt::format("'{}' has no leader", topic);
         case Event::Kind::leader_up:

@@ -47,12 +47,13 @@ PublishOptions enlarged_for(const TopicNeeds& needs, PublishOptions settings) {
 }
 
 /// A submitter has no subscribers and no journal.
-PublishOptions for_submitting(const PublishOptions& own) {
+PublishOptions for_submitting(const PublishOptions& own, Duration expire_after) {
     return {.history_bytes = own.history_bytes,
             .keys_max = own.keys_max,
             .keyed_message_max = std::min<std::uint32_t>(own.keyed_message_max, kKeyedSubmissionMax),
             .timestamps = own.timestamps,
-            .submit = true};
+            .submit = true,
+            .expire_after = std::chrono::nanoseconds(expire_after.ns())};
 }
 
 bool is_replicated(const Config& config, const std::string& topic) {
@@ -87,6 +88,9 @@ Result<void> check_submitting(const Config& config, const PublicationOptions& op
     const auto is_listed = [&](const TopicNeeds& it) { return is_replicated(config, it.name); };
     const bool has_own_topics = is_selective && !std::ranges::all_of(topics, is_listed);
     const std::string unfit = has_own_topics ? "" : unfit_for_submitting(options);
+    if (!options.submit && options.expire_after != Duration()) {
+        return usage_error("--expire-after is for replicated topics: add --submit, or leave it out");
+    }
     if (options.submit && !unfit.empty()) {
         return usage_error(
             fmt::format("{} cannot be used with --submit: the replicas store the topic and serve its "
@@ -151,6 +155,8 @@ std::vector<Option> bind_publication(Command& command, PublicationOptions& optio
             .default_str("at_once"),
         command.add_flag("--submit", options.submit,
                          "submit to the replicated topic of that name, instead of publishing one's own"),
+        add_duration(command, "--expire-after", options.expire_after,
+                     "with --submit, drop a message that no leader has put in order within this time; 0: never"),
     };
 }
 
@@ -226,7 +232,8 @@ Result<Publication> Publication::open(std::span<Session> sessions, const Publica
         watching.submits = options.submit && (!is_selective || is_replicated(session.config, topic.name));
         const PublishOptions own = enlarged_for(topic, settings);
         Engine& node = sessions[publication.topics_.size() / kTopicsPerNode].engine;
-        const Result<Publisher> publisher = node.publish(topic.name, watching.submits ? for_submitting(own) : own);
+        const Result<Publisher> publisher =
+            node.publish(topic.name, watching.submits ? for_submitting(own, options.expire_after) : own);
         if (!publisher) {
             return publisher.error();
         }
@@ -255,6 +262,10 @@ Result<void> Publication::turn(std::chrono::nanoseconds length, pollfd other) {
             messages += topic.messages();
         }
         return interrupted_error(fmt::format("after {} messages", messages));
+    }
+    if (!denied_.empty() && options_->expire_after != Duration()) {
+        return system_error(
+            fmt::format("the replicas of '{}' refuse this submitter; the line above says why", denied_));
     }
     if (!denied_.empty()) {
         return system_error(
@@ -299,10 +310,12 @@ void Publication::on_event(const Event& event) {
     if (topic.submits()) {
         if (event.kind == Kind::publication_denied) {
             denied_ = event.topic();
-        } else if (event.kind == Kind::submissions_uncertain) {
-            topic.tell_of_uncertain(event);
-            not_submitted_ += fmt::format("{}messages {} to {} may be missing from '{}'",
-                                          not_submitted_.empty() ? "" : "; ", event.first, event.last, event.topic());
+        } else if (event.kind == Kind::submissions_uncertain || event.kind == Kind::submissions_dropped) {
+            topic.tell_of_report(event);
+            not_submitted_ += fmt::format(
+                "{}messages {} to {} {} '{}'", not_submitted_.empty() ? "" : "; ", event.first, event.last,
+                event.kind == Kind::submissions_dropped ? "have expired, and are not in" : "may be missing from",
+                event.topic());
         } else if (event.kind == Kind::leader_down || event.kind == Kind::leader_up) {
             topic.tell_of_leader(event);
         }

@@ -48,9 +48,11 @@ struct PublicationOptions {
     bool timestamps = false;
     bool restore_latest = false;
     bool submit = false;
+    Duration expire_after;  ///< zero: never
 };
 
-/// Adds --wait-for, --hold-for, --hold-limit, --history, --linger, --deliver and --submit, and returns them.
+/// Adds --wait-for, --hold-for, --hold-limit, --history, --linger, --deliver, --submit and --expire-after, and returns
+/// them.
 std::vector<Option> bind_publication(Command& command, PublicationOptions& options);
 /// Adds --speed: a factor, or 0 for `max`.
 Option add_speed(Command& command, double& speed, const std::string& help);

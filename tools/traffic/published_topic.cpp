@@ -28,7 +28,7 @@ void PublishedTopic::tell_of_leader(const Event& event) const {
     }
 }
 
-void PublishedTopic::tell_of_uncertain(const Event& event) const {
+void PublishedTopic::tell_of_report(const Event& event) const {
     if (settings_.json) {
         say("{}\n",
             JsonObject{{"event", event.name()}, {"topic", event.topic()}, {"first", event.first}, {"last", event.last}}

@@ -44,7 +44,8 @@ public:
     void tell_of_no_leader() const;
     /// `leader_down` and `leader_up`. For people, the engine has logged them.
     void tell_of_leader(const Event& event) const;
-    void tell_of_uncertain(const Event& event) const;
+    /// `submissions_uncertain` and `submissions_dropped`, likewise.
+    void tell_of_report(const Event& event) const;
 
     void on_subscriber_event(const Event& event);
     /// `subscriber_denied` and `publication_denied`.

@@ -50,6 +50,7 @@ struct Item {
         initial_value,     ///< one record like a run, which does not move the position
         ingest_gap,        ///< the exchange's numbers, up to `second`
         ingest_restarted,  ///< `number`: the first of the new run. `second`: the last of the old
+        dropped,           ///< submissions up to `second`
     };
 
     [[nodiscard]] bool is_message() const { return kind <= Kind::keyed_message; }

@@ -38,6 +38,9 @@ public:
     [[nodiscard]] bool has_said(PeerIndex peer, std::uint8_t flag) const { return (hellos_[peer] & flag) != 0; }
     [[nodiscard]] bool knows_symbols(PeerIndex peer) const { return has_said(peer, protocol::topics::kHelloSymbols); }
     [[nodiscard]] bool knows_replicas(PeerIndex peer) const { return has_said(peer, protocol::topics::kHelloReplicas); }
+    [[nodiscard]] bool knows_order_flow(PeerIndex peer) const {
+        return has_said(peer, protocol::topics::kHelloOrderFlow);
+    }
 
     void send(PeerIndex peer, const protocol::topics::Frame& frame, std::string_view name = {});
     /// `serial`: see Topic::serial(). `memory` is what `reading` points to. It is kept until the cursor has ended.

@@ -7,11 +7,11 @@
 namespace bowline::topics {
 
 PermissionGuard::Denial PermissionGuard::judge(const Permissions& rules, PeerIndex publisher, PeerIndex subscriber,
-                                               std::string_view topic) const {
+                                               std::string_view topic, bool is_replicated) const {
     if (!rules.has_rules()) {
         return Denial::none;
     }
-    if (!rules.may_publish(name_of_(publisher), topic)) {
+    if (!rules.may_offer(name_of_(publisher), topic, is_replicated)) {
         return Denial::publisher;
     }
     return rules.may_subscribe(name_of_(subscriber), topic) ? Denial::none : Denial::subscriber;

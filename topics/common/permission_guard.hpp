@@ -42,9 +42,10 @@ public:
     Permissions replace_rules(Permissions rules) { return std::exchange(rules_, std::move(rules)); }
     /// Why `rules` keep the topic from going from one node to the other.
     [[nodiscard]] Denial judge(const Permissions& rules, PeerIndex publisher, PeerIndex subscriber,
-                               std::string_view topic) const;
-    [[nodiscard]] Denial judge(PeerIndex publisher, PeerIndex subscriber, std::string_view topic) const {
-        return judge(rules_, publisher, subscriber, topic);
+                               std::string_view topic, bool is_replicated) const;
+    [[nodiscard]] Denial judge(PeerIndex publisher, PeerIndex subscriber, std::string_view topic,
+                               bool is_replicated) const {
+        return judge(rules_, publisher, subscriber, topic, is_replicated);
     }
 
     /// Whether the peer's present stream has said that it knows the frame `permission`.

@@ -9,7 +9,7 @@ namespace bowline::topics {
 
 bool ListAsking::is_believed(PeerIndex peer, std::string_view name) const {
     return protocol::topics::matches(pattern_, name) &&
-           (guard_.judge(peer, outbox_.self(), name) == protocol::topics::Denial::none ||
+           (guard_.judge(peer, outbox_.self(), name, true) == protocol::topics::Denial::none ||
             protocol::mutated(protocol::Mutant::r29_any_list_believed));
 }
 

@@ -41,7 +41,7 @@ bool Closer::continue_closing(Time now, Topic& topic) {
         activity_.retire(topic);
         for (const auto& [peer, greeting] : offers_.greeted()) {
             if (topic.settings.role == Role::plain && offers_.is_introduced(topic, peer) &&
-                offers_.may_subscribe(peer, topic.name) && !greeting.spent[topic.id]) {
+                offers_.may_subscribe(peer, topic) && !greeting.spent[topic.id]) {
                 offers_.tell_end(topic, peer);
             }
         }
@@ -132,7 +132,7 @@ void Closer::tell_gone(Time now, Topic& topic) {
         if (!offers_.may_offer(topic, peer)) {
             continue;
         }
-        const bool has_heard_of_it = greeting.offered > topic.id && offers_.may_subscribe(peer, topic.name);
+        const bool has_heard_of_it = greeting.offered > topic.id && offers_.may_subscribe(peer, topic);
         if (!node_.outbox.knows_symbols(peer)) {
             offers_.spend(topic, peer);
         } else if (has_heard_of_it || topic.subscribers.contains(peer) || topic.peers.denied.contains(peer)) {

@@ -63,7 +63,7 @@ void Offers::offer_next(Time now, PeerIndex peer) {
 }
 
 void Offers::introduce(Time now, Topic& topic, PeerIndex peer) {
-    if (may_subscribe(peer, topic.name) || protocol::mutated(protocol::Mutant::r29_names_offered)) {
+    if (may_subscribe(peer, topic) || protocol::mutated(protocol::Mutant::r29_names_offered)) {
         offer(now, topic, peer);
     }
     if (const auto denied = topic.peers.denied.find(peer); denied != topic.peers.denied.end() &&
@@ -110,7 +110,7 @@ void Offers::announce(Time now, Topic& topic, std::uint64_t leader_epoch) {
         }
         if (was_withheld) {
             introduce(now, topic, peer);
-        } else if (may_offer(topic, peer) && may_subscribe(peer, topic.name)) {
+        } else if (may_offer(topic, peer) && may_subscribe(peer, topic)) {
             node_.outbox.send(peer, {.kind = FrameKind::lead, .topic = topic.id, .a = topic.epoch, .b = leader_epoch});
         }
     }
@@ -127,12 +127,13 @@ bool Offers::may_offer(const Topic& topic, PeerIndex peer) const {
            (topic.settings.role == Role::replicated && !topic.replica.is_withheld && node_.outbox.knows_replicas(peer));
 }
 
-bool Offers::may_subscribe(PeerIndex peer, std::string_view topic) const {
-    return node_.guard.judge(node_.self(), peer, topic) == Denial::none;
+bool Offers::may_subscribe(PeerIndex peer, const Topic& topic) const {
+    return node_.guard.judge(node_.self(), peer, topic.name, topic.is_replicated()) == Denial::none;
 }
 
 bool Offers::may_multicast(const Permissions& rules, const Topic& topic) const {
-    return rules.is_public(topic.name) && rules.may_publish(node_.name_of(node_.self()), topic.name);
+    return rules.is_public(topic.name) &&
+           rules.may_offer(node_.name_of(node_.self()), topic.name, topic.is_replicated());
 }
 
 void Offers::ask(Topic& topic, PeerIndex peer) {
@@ -156,7 +157,7 @@ void Offers::tell_end(Topic& topic, PeerIndex peer) {
 
 /// A release up to 0.3.0 has no frame for this. It answers another offer with an open, and understands the refusal.
 void Offers::tell_withdrawn(Time now, Topic& topic, PeerIndex peer, bool was_reading) {
-    const Denial denial = node_.guard.judge(node_.self(), peer, topic.name);
+    const Denial denial = node_.guard.judge(node_.self(), peer, topic.name, topic.is_replicated());
     node_.guard.notify(peer, PermissionNotice::withdrawn, {.topic = topic.id, .b = static_cast<std::uint64_t>(denial)});
     if (was_reading && !node_.guard.is_known_to(peer)) {
         offer(now, topic, peer);

@@ -48,7 +48,7 @@ public:
     [[nodiscard]] bool is_introduced(const Topic& topic, PeerIndex peer) const;
     [[nodiscard]] bool may_offer(const Topic& topic, PeerIndex peer) const;
     /// Whether the peer may read this node's topic of that name, and so may learn the name.
-    [[nodiscard]] bool may_subscribe(PeerIndex peer, std::string_view topic) const;
+    [[nodiscard]] bool may_subscribe(PeerIndex peer, const Topic& topic) const;
     [[nodiscard]] bool may_multicast(const Permissions& rules, const Topic& topic) const;
 
     /// Tells a peer that this node is stopping, if it reads the topic, or might yet move here from another replica.

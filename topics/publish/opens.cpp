@@ -39,7 +39,7 @@ bool Opens::on_open(Time now, PeerIndex peer, const Frame& asked) {
         return false;
     }
     openers_.insert(peer);
-    if (!offers_.may_subscribe(peer, topic.name) && !protocol::mutated(protocol::Mutant::r29_open_unchecked)) {
+    if (!offers_.may_subscribe(peer, topic) && !protocol::mutated(protocol::Mutant::r29_open_unchecked)) {
         report_denied(topic, peer);
         node_.outbox.send(peer, {.kind = FrameKind::refuse, .topic = topic.id, .a = asked.a});
         return true;
@@ -125,7 +125,7 @@ void Opens::remove_subscriber(Time now, Topic& topic, PeerIndex peer) {
 
 /// Once for each process, until it is allowed. If this node may not publish the topic, no subscriber is at fault.
 void Opens::report_denied(Topic& topic, PeerIndex peer) {
-    if (node_.guard.judge(node_.self(), peer, topic.name) == Denial::subscriber &&
+    if (node_.guard.judge(node_.self(), peer, topic.name, topic.is_replicated()) == Denial::subscriber &&
         !std::exchange(topic.peers.denied[peer].is_reported, true)) {
         node_.guard.report({.label = topic.label, .peer = peer, .kind = Item::Kind::subscriber_denied}, topic.name,
                            node_.self());

@@ -65,7 +65,7 @@ void Publishing::begin_stop() {
         for (const auto& [peer, greeting] : offers.greeted()) {
             if (topic->settings.role == Role::replicated && !topic->subscribers.contains(peer) &&
                 offers.is_introduced(*topic, peer) && offers.may_offer(*topic, peer) &&
-                offers.may_subscribe(peer, topic->name)) {
+                offers.may_subscribe(peer, *topic)) {
                 offers.ask(*topic, peer);
             }
         }

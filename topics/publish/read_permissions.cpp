@@ -42,21 +42,27 @@ void ReadPermissions::follow_rules(Time now, Topic& topic, const Permissions& be
         context->channel(topic.id)->is_restricted = !offers_.may_multicast(is, topic);
         context->changed_channels.ring(topic.id);
     }
-    if (was.may_publish(node_.name_of(self), topic.name) && !is.may_publish(node_.name_of(self), topic.name)) {
+    const auto allows_it = [&](const Permissions& rules) {
+        return topic.settings.role == Role::submissions
+                   ? rules.may_submit(node_.name_of(self), topic.name)
+                   : rules.may_offer(node_.name_of(self), topic.name, topic.is_replicated());
+    };
+    if (allows_it(was) && !allows_it(is)) {
         node_.guard.report({.label = topic.label, .peer = self, .kind = Item::Kind::publication_denied}, topic.name,
                            self);
     }
     // First, or a place that falls free would be offered to one that has just lost its permission.
     const std::set<PeerIndex> waiting(topic.peers.refused.begin(), topic.peers.refused.end());
-    std::erase_if(topic.peers.refused,
-                  [&](PeerIndex peer) { return node_.guard.judge(is, self, peer, topic.name) != Denial::none; });
+    std::erase_if(topic.peers.refused, [&](PeerIndex peer) {
+        return node_.guard.judge(is, self, peer, topic.name, topic.is_replicated()) != Denial::none;
+    });
     std::set<PeerIndex> peers;
     std::ranges::for_each(offers_.greeted(), [&](const auto& entry) { peers.insert(entry.first); });
     std::ranges::for_each(topic.subscribers, [&](const auto& entry) { peers.insert(entry.first); });
     std::ranges::for_each(topic.peers.denied, [&](const auto& entry) { peers.insert(entry.first); });
     for (const PeerIndex peer : peers) {
-        const bool was_allowed = node_.guard.judge(was, self, peer, topic.name) == Denial::none;
-        if (node_.guard.judge(is, self, peer, topic.name) != Denial::none) {
+        const bool was_allowed = node_.guard.judge(was, self, peer, topic.name, topic.is_replicated()) == Denial::none;
+        if (node_.guard.judge(is, self, peer, topic.name, topic.is_replicated()) != Denial::none) {
             if (waiting.contains(peer)) {
                 topic.peers.denied[peer].was_reading = true;
             }
@@ -102,7 +108,7 @@ bool ReadPermissions::on_permission(Time now, PeerIndex peer, const Frame& frame
         }
         Topic& topic = *table_.at(frame.topic);
         opens_.remove_subscriber(now, topic, peer);
-        if (offers_.may_subscribe(peer, topic.name) && topic.peers.declined.insert(peer).second) {
+        if (offers_.may_subscribe(peer, topic) && topic.peers.declined.insert(peer).second) {
             const bool is_own = frame.b == static_cast<std::uint64_t>(Denial::publisher);
             node_.guard.report({.label = topic.label,
                                 .peer = peer,
@@ -131,7 +137,7 @@ bool ReadPermissions::on_permission(Time now, PeerIndex peer, const Frame& frame
 /// The answer depends only on the rules, so it does not reveal whether such a topic exists. A pattern that may read
 /// some topics is not refused: the others are simply not offered.
 void ReadPermissions::judge_pattern(PeerIndex peer, std::uint64_t subscription, Pattern& pattern) {
-    const bool is_denied = node_.guard.judge(node_.self(), peer, pattern.text) == Denial::subscriber;
+    const bool is_denied = node_.guard.judge(node_.self(), peer, pattern.text, true) == Denial::subscriber;
     if (std::exchange(pattern.is_denied, is_denied) || !is_denied) {
         return;
     }
@@ -160,7 +166,7 @@ void ReadPermissions::check_invariants() const {
     }
     for (const Topic* const topic : table_.topics()) {
         for (const auto& [peer, subscriber] : topic->subscribers) {
-            BOWLINE_CHECK(offers_.may_subscribe(peer, topic->name));
+            BOWLINE_CHECK(offers_.may_subscribe(peer, *topic));
         }
     }
 }

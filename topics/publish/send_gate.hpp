@@ -42,17 +42,18 @@ public:
     void seal() { is_sealed_ = true; }
     [[nodiscard]] bool is_sealed() const { return is_sealed_; }
 
-    /// Makes the next send take the slow path, which calls begin_timing(). So other sends pay nothing. Only for a topic
-    /// without timestamps.
+    /// Makes the next send take the slow path, which calls begin_timing(). So other sends pay nothing.
     void time_next_send() {
         timed_number_ = plain_below_ = 0;
         takes_plain_sends_ = false;
+        times_next_send_ = true;
     }
-    [[nodiscard]] bool times_next_send() const { return plain_below_ != limit_; }
+    [[nodiscard]] bool times_next_send() const { return times_next_send_; }
     void begin_timing(std::uint64_t number, protocol::Time now) {
         timed_number_ = number;
         timed_at_ = now;
         plain_below_ = limit_;
+        times_next_send_ = false;
         set_active(is_active_);
     }
     /// The message that was sent at timed_at(); 0: none.
@@ -72,6 +73,7 @@ private:
     bool takes_plain_sends_ = false;
     bool refuses_owner_ = false;
     bool is_sealed_ = false;
+    bool times_next_send_ = false;
     const std::size_t limit_;
     std::uint64_t timed_number_ = 0;
     protocol::Time timed_at_;

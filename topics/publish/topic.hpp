@@ -144,6 +144,7 @@ struct Topic {
     [[nodiscard]] protocol::topics::RecordWord word_for(std::size_t size, bool is_keyed) const {
         return protocol::topics::RecordWord::of(size, is_keyed, is_stamped);
     }
+    [[nodiscard]] bool is_replicated() const { return settings.role != Role::plain; }
     [[nodiscard]] bool is_private() const { return settings.role >= Role::replica_log; }
     /// Whether a key that has no slot may have had a message all the same.
     [[nodiscard]] bool may_lack_values() const {

@@ -23,6 +23,15 @@ using protocol::topics::Frame;
 using protocol::topics::FrameKind;
 using topics::PeerIndex;
 
+/// What the topics of a group have in common on one node (R45).
+struct Group {
+    std::string name = {};      ///< empty: the topic is in none
+    std::string record = {};    ///< the name of its record, which depends on its topics too
+    std::uint64_t process = 0;  ///< see Record
+    std::uint64_t copy = 0;     ///< changes whenever the copy of any topic does
+    bool decides = true;        ///< for one topic only, whose replica reads and changes the record
+};
+
 /// How a node keeps one replicated topic.
 struct ReplicaSettings {
     std::string topic;
@@ -34,6 +43,9 @@ struct ReplicaSettings {
     std::uint32_t history_bytes = 16U << 20U;  ///< of the committed messages. The private log has four times as much
     Duration store_state_every = Duration::s(60);
     Duration repair_wait = Duration::s(30);  ///< for a replica that may have messages which this one lacks
+    bool is_low_priority = false;
+    bool retains_since_snapshot = false;
+    Group group = {};
 };
 
 /// What replication needs from outside.

@@ -23,6 +23,7 @@ struct ReplicaFigures {
     };
 
     std::string topic;
+    std::string group;   ///< empty: none
     std::string leader;  ///< empty if this replica hears none
     bool leads = false;
     std::uint64_t epoch = 0;
@@ -30,6 +31,7 @@ struct ReplicaFigures {
     std::uint64_t committed = 0;
     std::uint64_t in_sync_min = 0;
     std::uint64_t submitters = 0;
+    std::uint64_t snapshot = 0;        ///< the last message that its newest snapshot covers; 0: none is known
     std::uint64_t leader_changes = 0;  ///< that this process has seen
     bool has_store = false;            ///< the record store has answered the last request
     std::string trouble;               ///< what an operator should know, and do

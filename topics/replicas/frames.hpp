@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -39,6 +40,7 @@ struct Status {
     static constexpr std::uint64_t kExcludes = 256;  ///< the sender's rules do not let the receiver be a replica
     static constexpr std::uint64_t kRepairs = 512;   ///< it answers `repair_request`
     static constexpr std::uint64_t kHasNoSubscribers = 1024;  ///< so a follower can wait for a new commit mark
+    static constexpr std::uint64_t kIsLowPriority = 2048;
     static constexpr std::size_t kWords = 8;
 
     std::uint64_t epoch = 0;  ///< the latest that the sender knows
@@ -95,6 +97,20 @@ public:
 private:
     std::vector<std::byte> bytes_;
 };
+
+/// Appends a name of up to 64 characters to a frame's words, padded with zeros. name_in() reads it.
+inline void add_name(std::vector<std::uint64_t>& words, std::string_view name) {
+    for (std::size_t at = 0; at < name.size(); ++at) {
+        words.resize(words.size() + (at % 8 == 0 ? 1 : 0));
+        words.back() |= std::uint64_t{static_cast<unsigned char>(name[at])} << (at % 8 * 8);
+    }
+}
+/// The name that begins with that word; empty if there is none.
+[[nodiscard]] inline std::string_view name_in(const protocol::topics::Frame& frame, std::size_t index) {
+    const std::span<const std::byte> bytes = frame.bytes.subspan(std::min(frame.bytes.size(), 8 * index));
+    const std::string_view padded(static_cast<const char*>(static_cast<const void*>(bytes.data())), bytes.size());
+    return padded.substr(0, padded.find('\0'));
+}
 
 /// In `follow`, in place of a number.
 inline constexpr std::uint64_t kFollowNothing = 0;

@@ -26,6 +26,11 @@ public:
     [[nodiscard]] const ReplicaLog& log() const { return log_; }
     [[nodiscard]] const std::string& name() const { return member_.name; }
     [[nodiscard]] std::uint64_t key() const { return key_; }
+    [[nodiscard]] bool is_in_group() const { return !settings_.group.name.empty(); }
+    /// In the record store.
+    [[nodiscard]] const std::string& record_name() const {
+        return is_in_group() ? settings_.group.record : settings_.topic;
+    }
     [[nodiscard]] const Member& member() const { return member_; }
     /// The latest that it knows. It acknowledges no other.
     [[nodiscard]] std::uint64_t epoch() const { return epoch_; }
@@ -44,7 +49,7 @@ public:
     /// In this process. Until then, its disk may have gone back in time.
     [[nodiscard]] bool has_caught_up() const { return has_caught_up_; }
     [[nodiscard]] bool may_be_replica(const std::string& name) const {
-        return node_.guard.rules().may_publish(name, settings_.topic) ||
+        return node_.guard.rules().may_replicate(name, settings_.topic) ||
                protocol::mutated(name == member_.name ? protocol::Mutant::r29_forbidden_leads
                                                       : protocol::Mutant::r29_replica_unchecked);
     }
@@ -110,7 +115,7 @@ private:
     const ReplicaSettings settings_;
     const std::uint64_t key_ = hash_of(settings_.topic);
     ReplicaLog log_;
-    const Member member_{std::string(node_.name_of(node_.self())), log_.copy()};
+    const Member member_{std::string(node_.name_of(node_.self())), is_in_group() ? settings_.group.copy : log_.copy()};
     const Time started_at_;
     Time now_ = started_at_;
     std::uint64_t epoch_ = log_.stored_epoch();

@@ -8,6 +8,13 @@
 
 namespace bowline::topics::replicas {
 
+void Replica::join(Replica& other) {
+    keeper_.join(other.keeper_);
+    candidate_.join(other.candidate_);
+    leader_.join(other.leader_);
+    orders_.join(other.orders_);
+}
+
 // — what it hears —
 
 void Replica::on_new_stream(PeerIndex peer) {
@@ -15,6 +22,7 @@ void Replica::on_new_stream(PeerIndex peer) {
     leader_.on_new_stream(peer);
     repair_.on_new_stream(peer);
     repair_server_.forget(peer);
+    snapshots_.forget(peer);
     set_.on_new_stream(peer);
     follower_.forget(peer);
 }
@@ -28,6 +36,7 @@ void Replica::on_rules() {
         if (other.peer && (!self_.is_permitted() || !other.is_permitted)) {
             leader_.drop(other, true);
             repair_server_.forget(*other.peer);
+            snapshots_.forget(*other.peer);
             if (follower_.leader() == other.peer) {
                 follower_.stop();
             }
@@ -62,6 +71,9 @@ bool Replica::on_frame(Time now, PeerIndex peer, const Frame& frame) {
     if (frame.kind == FrameKind::repair_request || frame.kind == FrameKind::repair) {
         return frame.kind == FrameKind::repair ? repair_.on_answer(now, peer, frame)
                                                : repair_server_.on_request(peer, frame);
+    }
+    if (frame.kind >= FrameKind::snapshot_list) {
+        return snapshots_.on_frame(peer, frame);
     }
     if (frame.b != epoch()) {
         return true;
@@ -174,6 +186,9 @@ void Replica::serve(Time now) {
     } else if (follower_.leader()) {
         follower_.serve();
     }
+    if (snapshots_.is_used()) [[unlikely]] {
+        snapshots_.serve(is_heartbeat);
+    }
     orders_.serve(follower_.leader().has_value());
     candidate_.serve(follower_.leader_heard_at());
     keeper_.read_if_due();
@@ -223,8 +238,9 @@ void Replica::send_statuses() {
                  flag(Status::kLacksRecord, keeper_.lacks_record()) | flag(Status::kWasInSync, set_.was_in_sync()) |
                  flag(Status::kIsStopping, self_.is_stopping() || log_.has_failed() || !self_.is_permitted()) |
                  flag(Status::kHasNoSubscribers, acknowledges && !log_.shown().has_subscribers()) |
+                 flag(Status::kIsLowPriority, set_.is_low_priority()) |
                  flag(Status::kHasSubmitters, leader_.submissions().submitters_up() != 0),
-        .copy = log_.copy(),
+        .copy = self_.member().copy,
         .version = keeper_.version(),
         .number = leads() ? commit() : (log_.is_ready() ? log_.stored() : 0),
         .round = leads() ? leader_.round() : (acknowledges ? set_.at(*follower_.leader())->status->round : 0),
@@ -252,7 +268,8 @@ bool Replica::has_heir() const {
 bool Replica::is_drained() const {
     const bool is_copying = log_.shown().is_open() && log_.shown().last() < commit() && !has_heir() &&
                             (self_.is_leading_log() || follower_.is_following_log());
-    return has_told_of_stop_ && !is_copying && (!leads() || leader_.hand_over().best_successor() == nullptr);
+    return has_told_of_stop_ && !is_copying && snapshots_.is_drained() &&
+           (!leads() || leader_.hand_over().best_successor() == nullptr);
 }
 
 void Replica::end() {
@@ -280,6 +297,8 @@ void Replica::describe(ReplicaFigures& figures) const {
     };
     const Other* const leader = set_.heard_leader();
     figures.topic = topic();
+    figures.group = group().name;
+    figures.snapshot = snapshots_.newest();
     figures.leader = leads() ? self_.name() : (leader != nullptr ? leader->name : std::string_view());
     figures.leads = leads();
     figures.epoch = epoch();

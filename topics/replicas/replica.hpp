@@ -26,8 +26,15 @@ public:
         shared_figures_.set_numbers(log_.last(), commit());
     }
 
+    /// Makes that replica's topic one of this one's group.
+    void join(Replica& other);
+
     [[nodiscard]] const std::string& topic() const { return self_.settings().topic; }
     [[nodiscard]] std::uint64_t key() const { return self_.key(); }
+    [[nodiscard]] const Group& group() const { return self_.settings().group; }
+    [[nodiscard]] const std::string& record_name() const { return self_.record_name(); }
+    [[nodiscard]] const Member& member() const { return self_.member(); }
+    [[nodiscard]] Snapshots& snapshots() { return snapshots_; }
     [[nodiscard]] const ReplicaLog& log() const { return log_; }
     [[nodiscard]] bool leads() const { return self_.leads(); }
     [[nodiscard]] std::uint64_t epoch() const { return self_.epoch(); }
@@ -81,7 +88,8 @@ private:
     Candidate candidate_{self_, set_, keeper_};
     Follower follower_{self_, set_};
     Leader leader_;
-    Trouble trouble_{self_, set_, keeper_, follower_, repair_};
+    Snapshots snapshots_{self_, set_};
+    Trouble trouble_{self_, set_, keeper_, follower_, repair_, snapshots_};
     Orders orders_{self_, set_, keeper_, repair_, leader_, trouble_};
     SharedFigures shared_figures_;
     Time heartbeat_at_;

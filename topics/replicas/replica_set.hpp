@@ -45,8 +45,10 @@ public:
     [[nodiscard]] std::size_t in_sync_min() const { return in_sync_min(names_.size()); }
     /// See Status::settings.
     [[nodiscard]] std::uint64_t settings_hash() const {
-        return hash_ + 2 * in_sync_min() + (self_.settings().is_synced ? 1 : 0);
+        return hash_ + 2 * in_sync_min() + (self_.settings().is_synced ? 1 : 0) + group_hash_;
     }
+    /// This replica's. A replica of 0.4.0 would wait for its turn all the same, so it then has the usual one.
+    [[nodiscard]] bool is_low_priority() const { return self_.settings().is_low_priority && old_replica() == nullptr; }
     /// See Status::kWasInSync.
     [[nodiscard]] bool was_in_sync() const { return self_.log().in_sync_among() == hash_ && !self_.log().has_failed(); }
 
@@ -84,6 +86,10 @@ public:
     }
     /// The one that is heard with that copy.
     [[nodiscard]] const Other* present(const Member& member) const;
+    /// One that runs version 0.4.0.
+    [[nodiscard]] const Other* old_replica() const {
+        return find([this](const Other& it) { return it.peer && !self_.node().outbox.knows_order_flow(*it.peer); });
+    }
     /// Of this replica's epoch.
     [[nodiscard]] const Other* heard_leader() const;
     /// One that knows a message to be committed which this one lacks (R41).
@@ -122,6 +128,7 @@ private:
     std::vector<std::string> names_;
     std::vector<Other> others_;
     std::uint64_t hash_ = 0;
+    const std::uint64_t group_hash_ = self_.is_in_group() ? hash_of(self_.record_name()) : 0;
     bool is_listed_ = false;
 };
 

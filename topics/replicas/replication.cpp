@@ -20,11 +20,54 @@ void Replication::add_replica(Time now, ReplicaSettings settings, journaling::Jo
     node_.serve_by(Time());
 }
 
-Submitter& Replication::add_submitter(topics::Topic& log) {
-    return *submitters_.emplace_back(&all_submitters_.emplace_back(node_, log));
+/// The last topic decides, because it is served after the others.
+void Replication::add_group(Time now, const std::string& name,
+                            std::vector<std::pair<ReplicaSettings, OpenedCopy>> topics, journaling::Journal& journal) {
+    std::ranges::sort(topics, {}, [](const auto& it) { return it.first.topic; });
+    std::string names;
+    std::string copies;
+    for (const auto& [settings, opened] : topics) {
+        names += settings.topic + ' ';
+        copies = fmt::format("{}{:x} ", protocol::mutated(protocol::Mutant::r45_copy_of_one_topic) ? "" : copies,
+                             opened.state.copy);
+    }
+    Group group{name, fmt::format("group {} {:016x}", name, hash_of(names)), node_.host.entropy(),
+                hash_of(copies) | 1U};
+    const std::size_t first = replicas_.size();
+    for (auto& [settings, opened] : topics) {
+        group.decides = replicas_.size() + 1 == first + topics.size();
+        settings.group = group;
+        add_replica(now, std::move(settings), journal, std::move(opened));
+        for (std::size_t earlier = first; earlier + 1 != replicas_.size(); ++earlier) {
+            replicas_[earlier]->join(*replicas_.back());
+            replicas_.back()->join(*replicas_[earlier]);
+        }
+    }
 }
 
-const Replica* Replication::replica_of(std::string_view topic) const {
+Submitter& Replication::add_submitter(topics::Topic& log, Terms terms) {
+    return *submitters_.emplace_back(&all_submitters_.emplace_back(node_, log, std::move(terms)));
+}
+
+std::vector<const Submitter*> Replication::services() const {
+    std::vector<const Submitter*> found;
+    std::ranges::copy_if(submitters_, std::back_inserter(found),
+                         [](const Submitter* it) { return it->terms().is_service(); });
+    return found;
+}
+
+Replica* Replication::addressee_of(const Order& order) const {
+    Replica* const named = replica_of(order.topic);
+    if (order.kind == Order::Kind::repair || (named != nullptr && named->group().decides)) {
+        return named;
+    }
+    const std::string& group = named != nullptr ? named->group().name : order.topic;
+    const auto found = std::ranges::find_if(
+        replicas_, [&](const auto& it) { return it->group().name == group && it->group().decides; });
+    return found != replicas_.end() ? found->get() : nullptr;
+}
+
+Replica* Replication::replica_of(std::string_view topic) const {
     const auto found = std::ranges::find_if(replicas_, [topic](const auto& it) { return it->topic() == topic; });
     return found != replicas_.end() ? found->get() : nullptr;
 }
@@ -76,12 +119,12 @@ void Replication::take_mail(Time now) {
     has_mail_ = false;
     for (const std::unique_ptr<Replica>& replica : replicas_) {
         for (const StoreAnswer& answer : std::span(answers_.begin() + answers_taken_, answers_.end())) {
-            if (answer.topic == replica->topic()) {
+            if (answer.topic == replica->record_name()) {
                 replica->on_answer(now, answer);
             }
         }
         for (std::shared_ptr<Order>& order : orders_) {
-            if (order != nullptr && order->topic == replica->topic()) {
+            if (order != nullptr && addressee_of(*order) == replica.get()) {
                 replica->on_order(now, std::exchange(order, nullptr));
             }
         }
@@ -116,7 +159,7 @@ void Replication::serve(Time polled) {
         replica->serve(now);
     }
     for (Submitter* const submitter : submitters_) {
-        submitter->watch_leader(now);
+        submitter->serve(now);
     }
 }
 

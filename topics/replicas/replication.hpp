@@ -25,11 +25,16 @@ public:
 
     /// Under the lock. `journal` outlives this. The caller has checked the limit, and that the topic is new.
     void add_replica(Time now, ReplicaSettings settings, journaling::Journal& journal, OpenedCopy opened);
+    /// The same for the topics of a group, whose settings have the same replicas.
+    void add_group(Time now, const std::string& name, std::vector<std::pair<ReplicaSettings, OpenedCopy>> topics,
+                   journaling::Journal& journal);
     /// Under the lock, for a new topic of Role::submissions. The result lasts as long as this.
-    Submitter& add_submitter(topics::Topic& log);
+    Submitter& add_submitter(topics::Topic& log, Terms terms = {});
     /// Under the lock, and before that is released if a topic has been closed.
     void drop_closed_submitters();
-    [[nodiscard]] const Replica* replica_of(std::string_view topic) const;
+    [[nodiscard]] Replica* replica_of(std::string_view topic) const;
+    /// The submitters of results whose topics are not closed.
+    [[nodiscard]] std::vector<const Submitter*> services() const;
     /// One whose topic is not closed yet.
     [[nodiscard]] Submitter* submitter_of(std::string_view topic) const { return submitter_with(hash_of(topic)); }
     /// Any thread, under the lock.
@@ -63,6 +68,8 @@ public:
 
 private:
     [[nodiscard]] Submitter* submitter_with(std::uint64_t key) const;
+    /// The replica that carries it out, or nullptr.
+    [[nodiscard]] Replica* addressee_of(const Order& order) const;
     void take_mail(Time now);
 
     Context node_;

@@ -56,7 +56,8 @@ void Denials::on_rules(const Permissions& before) {
     // Between two streams a feed has no offer, but it still reads a shared log.
     for (Feed& feed : feeds_.all()) {
         const bool is_between = !feed.offer.is_valid && feed.state != Feed::State::closed;
-        if (const Denial denial = is_between ? node_.guard.judge(feed.peer, self, feed.name) : Denial::none;
+        if (const Denial denial =
+                is_between ? node_.guard.judge(feed.peer, self, feed.name, feed.is_replicated) : Denial::none;
             denial != Denial::none) {
             suspend(feed);
             report_denied(feed, denial, feed.subscription, self);
@@ -72,7 +73,7 @@ void Denials::deny_pattern(PeerIndex peer, std::uint64_t subscription) {
 }
 
 bool Denials::decline(Feed& feed, TopicId topic, std::uint64_t subscription) {
-    const Denial by_rules = node_.guard.judge(feed.peer, node_.self(), feed.name);
+    const Denial by_rules = node_.guard.judge(feed.peer, node_.self(), feed.name, feed.is_replicated);
     const bool is_replicated = by_rules == Denial::none && is_namesake(feed);
     const Denial denial = is_replicated ? Denial::publisher : by_rules;
     if (denial == Denial::none ||
@@ -135,7 +136,8 @@ void Denials::report_denied(Feed& feed, Denial denial, std::uint64_t subscriptio
 void Denials::check_invariants() const {
     for (const Feed& feed : feeds_.all()) {
         BOWLINE_CHECK(feed.state != Feed::State::open ||
-                      (!is_namesake(feed) && node_.guard.judge(feed.peer, node_.self(), feed.name) == Denial::none));
+                      (!is_namesake(feed) &&
+                       node_.guard.judge(feed.peer, node_.self(), feed.name, feed.is_replicated) == Denial::none));
     }
 }
 

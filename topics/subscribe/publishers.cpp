@@ -53,7 +53,7 @@ bool Publishers::must_postpone(PeerIndex peer, const Frame& offer) const {
 /// Answers an offer.
 void Publishers::consider(PeerIndex peer, TopicId topic) {
     const Offer& offer = feeds_.source(peer).offers[topic];
-    if (offer.is_replicated && node_.guard.judge(peer, node_.self(), offer.name) != Denial::publisher) {
+    if (offer.is_replicated && node_.guard.judge(peer, node_.self(), offer.name, true) != Denial::publisher) {
         denials_.know_as_replicated(offer.name);
     }
     const std::uint64_t subscription = subscriptions_.reader_of(offer.name);
@@ -112,9 +112,9 @@ void Publishers::on_rules(const Permissions& before) {
     denials_.on_rules(before);
     for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
         for (TopicId topic = 0; topic < feeds_.source(peer).offers.size(); ++topic) {
-            const std::string_view name = feeds_.source(peer).offers[topic].name;
-            if (!name.empty() &&
-                node_.guard.judge(before, peer, node_.self(), name) != node_.guard.judge(peer, node_.self(), name)) {
+            const Offer& offer = feeds_.source(peer).offers[topic];
+            if (!offer.name.empty() && node_.guard.judge(before, peer, node_.self(), offer.name, offer.is_replicated) !=
+                                           node_.guard.judge(peer, node_.self(), offer.name, offer.is_replicated)) {
                 consider(peer, topic);
             }
         }

@@ -56,7 +56,7 @@ bool ReplicaChoice::choose(Feed& feed) {
     }
     const auto merit_of = [&](PeerIndex peer, TopicId topic) {
         const Offer& offer = feeds_.source(peer).offers[topic];
-        return std::tuple(node_.guard.judge(peer, node_.self(), feed.name) == Denial::none, offer.epoch,
+        return std::tuple(node_.guard.judge(peer, node_.self(), feed.name, true) == Denial::none, offer.epoch,
                           feeds_.source(peer).is_up, peer == node_.self(), offer.leader_epoch,
                           feeds_.feed_of(peer, topic) == &feed);
     };

@@ -39,6 +39,11 @@ TEST(ReplicaKeys, SayWhatIsWrong) {
         {host + "replicas = ['orders.*=r1,r2']", "the topic's name"},
         {host + "replicas = ['orders=r1,r2', 'orders=r2,r3']", "listed twice"},
         {host + "replicas = ['orders=r1,r2']\nin_sync_min = 3", "has only 2 replicas"},
+        {host + "replicas = ['a=r1,r2']\nreplica_groups = ['desk=a']", "two or more topics"},
+        {host + "replicas = ['a=r1,r2']\nreplica_groups = ['desk=a,b']", "'b' is not a replicated topic"},
+        {host + "replicas = ['a=r1,r2', 'b=r1,r3']\nreplica_groups = ['desk=a,b']", "have different replicas"},
+        {host + "replicas = ['a=r1,r2', 'b=r1,r2']\nreplica_groups = ['x=a,b', 'y=b,a']", "'b' is there twice"},
+        {host + "replicas = ['a=r1,r2', 'b=r1,r2', 'c=r1,r2']\nreplica_groups = ['c=a,b']", "give the group another"},
         {"device = 'host'\nreplicas = ['orders=r1,r2']", "set 'journal'"},
         {"device = 'udp'\njournal = 'j'\nreplicas = ['orders=r1,r2']", "etcd decides who leads"}};
     for (const auto& [keys, words] : faults) {

@@ -67,7 +67,8 @@ TEST_F(NodeWithRules, AnOpenWithoutAnOfferIsRefusedAndNeverEarnsTheName) {
     node.associate(1);
     node.poll();
     EXPECT_EQ(answer_to({.kind = Kind::hello}), Kinds{});
-    EXPECT_FALSE(node.manager.publishing().offers.may_subscribe(0, "own"));
+    auto& publishing = node.manager.publishing();
+    EXPECT_FALSE(publishing.offers.may_subscribe(0, *publishing.table.find("own")));
 }
 
 TEST_F(NodeWithRules, TheAnswerToAPatternDoesNotShowWhetherATopicExists) {

@@ -139,7 +139,7 @@ private:
         Context& context = manager_.replication()->context();
         for (const PeerIndex peer : {kB, kC, kGateway}) {
             BOWLINE_CHECK(shared_state_.open_mailbox(peer) != nullptr);
-            context.outbox.set_hello(peer, protocol::topics::kHelloReplicas);
+            context.outbox.set_hello(peer, protocol::topics::kHelloReplicas | protocol::topics::kHelloOrderFlow);
             context.is_up[peer] = true;
         }
         return context;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <vector>
 
 #include "topics/replicas/leader/in_sync_set.hpp"
 
@@ -20,6 +21,17 @@ public:
     [[nodiscard]] std::uint64_t round() const { return round_; }
     [[nodiscard]] bool is_confirmed(std::uint64_t round) const {
         return has_committed_inherited_ && confirmed_round_ >= round;
+    }
+    /// Whether a message that is put in order now would have to wait for a replica that is gone, or that has been
+    /// silent for two heartbeats.
+    [[nodiscard]] bool is_stalled() const {
+        const auto is_silent = [this](const Member& member) {
+            const Other* const other = set_.present(member);
+            return other != nullptr ? other->heard_at + self_.interval() * 2 < self_.now()
+                                    : member.name != self_.name();
+        };
+        const std::vector<Member>& in_sync = keeper_.record()->in_sync;
+        return in_sync.size() < set_.in_sync_min() || std::ranges::any_of(in_sync, is_silent);
     }
 
     void begin_at(std::uint64_t first) {

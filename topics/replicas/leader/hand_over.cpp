@@ -8,12 +8,15 @@
 namespace bowline::topics::replicas {
 
 const Other* HandOver::best_successor(bool needs_submitters) const {
+    const auto merit_of = [](const Other& it) {
+        return std::pair(!it.status->has(Status::kIsLowPriority), it.status->log_end);
+    };
     const Other* best = nullptr;
     for (const Member& member : keeper_.record()->in_sync) {
         const Other* const other = set_.present(member);
         if (other != nullptr && set_.is_available(*other) && other->status->log_end > self_.commit() &&
             (!needs_submitters || other->status->has(Status::kHasSubmitters)) &&
-            (best == nullptr || other->status->log_end > best->status->log_end)) {
+            (best == nullptr || merit_of(*other) > merit_of(*best))) {
             best = other;
         }
     }
@@ -63,6 +66,11 @@ void HandOver::serve(bool has_submitters) {
         ask(*best, "its disk takes no messages");
     } else if (now >= reached_at_ + self_.patience()) {
         ask(*reachable, "no submitter reaches this node");
+    } else if (set_.is_low_priority() && !best->status->has(Status::kIsLowPriority) &&
+               best->status->epoch == self_.epoch() && best->status->has(Status::kIsInEpoch) &&
+               (!has_submitters || best->status->has(Status::kHasSubmitters)) &&
+               !protocol::mutated(protocol::Mutant::r45_low_stays)) {
+        ask(*best, "its own priority is low");
     }
 }
 

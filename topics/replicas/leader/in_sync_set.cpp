@@ -8,6 +8,16 @@
 namespace bowline::topics::replicas {
 
 bool InSyncSet::is_failing(const Member& member) const {
+    return group_.any(
+        [&](const InSyncSet& it) { return (&it == this || it.self_.leads()) && it.is_failing_here(member); });
+}
+
+bool InSyncSet::has_caught_up(const Member& member) const {
+    const Status* const ack = std::ranges::count(joining_, member) != 0 ? ack_of(member) : nullptr;
+    return ack != nullptr && ack->number >= self_.commit();
+}
+
+bool InSyncSet::is_failing_here(const Member& member) const {
     const Other* const other = set_.named(member.name);
     if (other == nullptr || protocol::mutated(protocol::Mutant::r34_never_evicts)) {
         return false;
@@ -44,7 +54,10 @@ void InSyncSet::serve(std::uint64_t round, bool is_heartbeat) {
         if (joins) {
             joining_.push_back(member);
         }
-        if (joins && ack->number >= self_.commit()) {
+        if (joins && group_.all([&](const InSyncSet& it) {
+                return it.has_caught_up(member) ||
+                       (&it != this && protocol::mutated(protocol::Mutant::r45_joins_by_one_topic));
+            })) {
             added.push_back(member);
         }
         if (is_heartbeat) {
@@ -79,7 +92,7 @@ void InSyncSet::ask_for_swap(const std::vector<Member>& added) {
     }
     for (const Member& member : added) {
         if (std::ranges::count(asked_, member) == 0) {
-            asked_.push_back(member);
+            group_.each([&](InSyncSet& it) { it.asked_.push_back(member); });
             self_.inform(fmt::format("replica '{}' has caught up, and joins the in-sync set", member.name));
         }
     }

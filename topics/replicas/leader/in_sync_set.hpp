@@ -9,11 +9,13 @@
 
 namespace bowline::topics::replicas {
 
-/// A leader's changes to the in-sync set: who joins it, and who is evicted (R34).
+/// A leader's changes to the in-sync set: who joins it, and who is evicted (R34). The topics of a group have one
+/// set, so a follower joins when it has caught up in all, and is evicted when it fails in any (R45).
 class InSyncSet {
 public:
     InSyncSet(const LocalReplica& self, ReplicaSet& set, RecordKeeper& keeper)
         : self_(self), set_(set), keeper_(keeper) {}
+    void join(InSyncSet& other) { group_.add(other); }
 
     /// To be added, by swaps whose outcome is not known.
     [[nodiscard]] const std::vector<Member>& asked() const { return asked_; }
@@ -55,11 +57,14 @@ private:
                    ? &*other.status
                    : nullptr;
     }
+    [[nodiscard]] bool is_failing_here(const Member& member) const;
+    [[nodiscard]] bool has_caught_up(const Member& member) const;
     void ask_for_swap(const std::vector<Member>& added);
 
     const LocalReplica& self_;
     ReplicaSet& set_;
     RecordKeeper& keeper_;
+    GroupParts<InSyncSet> group_{*this};
     Time leading_since_;
     std::vector<Member> asked_;
     std::vector<Member> joining_;

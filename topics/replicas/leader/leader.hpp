@@ -18,8 +18,12 @@ public:
           set_(set),
           in_sync_(self, set, keeper),
           commit_(self, set, keeper, in_sync_),
-          submissions_(self, commit_, std::move(own)),
+          submissions_(self, set, commit_, std::move(own)),
           hand_over_(self, set, keeper, repair) {}
+    void join(Leader& other) {
+        group_.add(other);
+        in_sync_.join(other.in_sync_);
+    }
 
     [[nodiscard]] std::uint64_t round() const { return commit_.round(); }
     [[nodiscard]] InSyncSet& in_sync() { return in_sync_; }
@@ -64,6 +68,7 @@ private:
     Commit commit_;
     Submissions submissions_;
     HandOver hand_over_;
+    GroupParts<Leader> group_{*this};
     std::map<PeerIndex, Cursor> cursors_;
     Time review_at_;             ///< never while all is committed
     bool is_announced_ = false;  ///< to the application

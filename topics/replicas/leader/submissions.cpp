@@ -4,6 +4,9 @@
 #include <array>
 #include <cstring>
 #include <string_view>
+#include <vector>
+
+#include "protocol/printable.hpp"
 
 namespace bowline::topics::replicas {
 
@@ -15,12 +18,23 @@ std::uint64_t Submissions::submitters_up() const {
         std::ranges::count_if(clients_, [this](const auto& entry) { return node_.is_up[entry.first]; }));
 }
 
+bool Submissions::on_join(PeerIndex peer, const Frame& frame) {
+    Terms terms{Duration::ns(static_cast<std::int64_t>(topics::word_in(frame.bytes, 1))),
+                std::string(name_in(frame, 2))};
+    clients_.erase(peer);
+    if (terms.expire_after < Duration() ||
+        (terms.is_service() &&
+         (terms.expires() || terms.service.size() > kServiceNameMax || !protocol::is_printable(terms.service)))) {
+        return false;
+    }
+    clients_.try_emplace(peer, topics::word_in(frame.bytes, 0), std::move(terms), node_.memory);
+    return true;
+}
+
 bool Submissions::on_frame(PeerIndex peer, const Frame& frame) {
     const std::uint64_t word = topics::word_in(frame.bytes, 0);
     if (frame.kind == FrameKind::submitter_join) {
-        clients_.erase(peer);
-        clients_.try_emplace(peer, word, node_.memory);
-        return true;
+        return on_join(peer, frame);
     }
     const auto found = clients_.find(peer);
     if (found == clients_.end()) {
@@ -37,7 +51,9 @@ bool Submissions::on_frame(PeerIndex peer, const Frame& frame) {
         }
         client.phase = Client::Phase::reading;
         client.log = frame.topic;
-        client.told = first - 1;
+        client.first = first;
+        client.end = topics::word_in(frame.bytes, 2);
+        client.told = client.terms.is_service() ? 0 : first - 1;
         client.told_at = 0;
         client.reader.expect(first);
     }
@@ -56,6 +72,7 @@ std::optional<bool> Submissions::on_records(PeerIndex peer, const Frame& frame) 
 
 void Submissions::end_leading() {
     for (auto& [peer, client] : clients_) {
+        client.last_result.reset();
         if (std::exchange(client.phase, Client::Phase::joined) != Client::Phase::joined &&
             !protocol::mutated(protocol::Mutant::r39_deposed_untold)) {
             self_.send(peer, FrameKind::resigned, {client.run});
@@ -66,35 +83,66 @@ void Submissions::end_leading() {
 void Submissions::serve() {
     const bool has_rules = node_.guard.rules().has_rules();
     for (auto& [peer, client] : clients_) {
-        const bool is_denied =
-            has_rules && !node_.guard.rules().may_publish(node_.name_of(peer), self_.settings().topic);
-        if (is_denied && client.phase != Client::Phase::denied) {
-            client.phase = Client::Phase::denied;
-            self_.send(peer, FrameKind::submitter_denied, {client.run});
-        } else if (!is_denied) {
+        if (has_rules && !node_.guard.rules().may_submit(node_.name_of(peer), self_.settings().topic)) {
+            deny(peer, client, nullptr);
+        } else if (const Other* const old = client.is_plain ? nullptr : set_.old_replica()) {
+            deny(peer, client, old);
+        } else {
             serve_client(peer, client);
         }
     }
+}
+
+[[gnu::noinline]] void Submissions::deny(PeerIndex peer, Client& client, const Other* old) {
+    if (std::exchange(client.phase, Client::Phase::denied) != Client::Phase::denied) {
+        std::vector<std::uint64_t> words{client.run};
+        add_name(words, old != nullptr ? old->name : "");
+        node_.send(peer, FrameKind::submitter_denied, self_.key(), self_.epoch(), words);
+    }
+}
+
+[[gnu::noinline]] void Submissions::begin_waiting(Client& client) {
+    client.phase = Client::Phase::waiting;
+    client.round = commit_.begin_round();
+    client.mark = protocol::mutated(protocol::Mutant::r38_resumes_from_commit) ? 0 : log_.next() - 1;
+    node_.serve_by(Time());  // it may be the only in-sync replica
+    if (client.terms.is_service()) {
+        const auto instance = std::ranges::find_if(clients_, [&](const auto& it) {
+            return it.second.last_result != nullptr && it.second.service == client.service &&
+                   !protocol::mutated(protocol::Mutant::r43_only_committed_count);
+        });
+        client.last_result =
+            instance != clients_.end() ? instance->second.last_result : std::make_shared<std::uint64_t>();
+    }
+}
+
+[[gnu::noinline]] void Submissions::resume(PeerIndex peer, Client& client) {
+    const Summary::Latest latest = log_.summary().latest(name_of(peer, client));
+    if (client.terms.is_service()) {
+        *client.last_result = std::max(*client.last_result, latest.number);
+    }
+    // If the oldest message that was still good has expired on its way, the next such message would do so too.
+    const std::int64_t life_ns = client.terms.expire_after.ns();
+    const std::int64_t margin_ns = 2 * std::min(std::exchange(client.late_ns, 0), life_ns / 4);
+    const std::int64_t expired_ns = client.terms.expires() ? node_.host.wall_ns() - life_ns + margin_ns : 0;
+    client.phase = Client::Phase::resumed;
+    client.serial = self_.next_serial();
+    self_.send(peer, FrameKind::resume,
+               {client.run, client.serial, latest.run, latest.number, log_.summary().has_forgotten() ? 1U : 0U,
+                static_cast<std::uint64_t>(std::max<std::int64_t>(expired_ns, 0))});
 }
 
 /// A submitter is told where to go on only when all that the log had at its arrival is committed, and the followers
 /// have confirmed since then that this node still leads. So the answer is final.
 void Submissions::serve_client(PeerIndex peer, Client& client) {
     if (client.phase == Client::Phase::joined || client.phase == Client::Phase::denied) {
-        client.phase = Client::Phase::waiting;
-        client.round = commit_.begin_round();
-        client.mark = protocol::mutated(protocol::Mutant::r38_resumes_from_commit) ? 0 : log_.next() - 1;
-        node_.serve_by(Time());  // it may be the only in-sync replica
+        begin_waiting(client);
     }
     const Summary& summary = log_.summary();
-    const bool is_confirmed =
-        commit_.is_confirmed(client.round) || protocol::mutated(protocol::Mutant::r38_resumes_from_commit);
-    if (client.phase == Client::Phase::waiting && is_confirmed && summary.number() >= client.mark && log_.has_room()) {
-        const Summary::Latest latest = summary.latest(node_.name_of(peer));
-        client.phase = Client::Phase::resumed;
-        client.serial = self_.next_serial();
-        self_.send(peer, FrameKind::resume,
-                   {client.run, client.serial, latest.run, latest.number, summary.has_forgotten() ? 1U : 0U});
+    if (client.phase == Client::Phase::waiting &&
+        (commit_.is_confirmed(client.round) || protocol::mutated(protocol::Mutant::r38_resumes_from_commit)) &&
+        summary.number() >= client.mark && log_.has_room()) {
+        resume(peer, client);
     }
     if (client.phase != Client::Phase::reading) {
         return;
@@ -107,8 +155,8 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
     if (client.told_at == summary.number()) {
         return;
     }
-    if (const Summary::Latest latest = summary.latest(node_.name_of(peer));
-        latest.run == client.run && latest.number > client.told) {
+    if (const Summary::Latest latest = summary.latest(name_of(peer, client));
+        (latest.run == client.run || client.terms.is_service()) && latest.number > client.told) {
         if (self_.is_blocked(peer, client.blocked_since)) {  // only the last one would count
             return;
         }
@@ -118,33 +166,66 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
     client.told_at = summary.number();
 }
 
-/// If the journal is too far behind, the rest is dropped, and the submitter is resumed later.
-[[gnu::flatten]] bool Submissions::append(PeerIndex peer, Client& client, RecordReader& reader, std::size_t bytes_max) {
-    if (!reader.has_next()) {
+bool Submissions::stops_at(Client& client, const RecordReader& reader, std::int64_t now_ns) {
+    if (reader.number() == client.end && !protocol::mutated(protocol::Mutant::r42_passes_withdrawn)) {
         return true;
     }
-    const std::string_view name = node_.name_of(peer);
+    if (!client.terms.expires() || protocol::mutated(protocol::Mutant::r42_orders_expired)) {
+        return false;
+    }
+    const std::int64_t expired_ns = now_ns - client.terms.expire_after.ns();
+    const std::int64_t sent_ns = std::max<std::int64_t>(*protocol::topics::stamp_of(reader.record()), 0);
+    client.late_ns = sent_ns <= expired_ns && reader.number() == client.first ? expired_ns - sent_ns + 1 : 0;
+    return sent_ns <= expired_ns;
+}
+
+/// If the journal is too far behind, or the client's terms say so, the rest is dropped, and the submitter is resumed
+/// later. So a leader never leaves out a message on its own, and only the submitter has to know which are missing.
+template <bool kHasTerms>
+[[gnu::flatten]] bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reader,
+                                              std::size_t bytes_max) {
+    const std::string_view name = kHasTerms ? name_of(peer, client) : node_.name_of(peer);
+    const std::int64_t now_ns = node_.host.wall_ns();
     const std::uint32_t submission_bytes = Submission::bytes_for(name.size());
     std::array<std::byte, RecordWord::kStampBytes + Submission::kBytesMax> trailer{};
     std::byte* const submission = &trailer[RecordWord::kStampBytes];
-    protocol::wire::store_le64(trailer.data(), static_cast<std::uint64_t>(node_.host.wall_ns()));
+    protocol::wire::store_le64(trailer.data(), static_cast<std::uint64_t>(now_ns));
     protocol::wire::store_le64(submission + 8, client.run);
     std::memcpy(submission + Submission::kNameOffset, name.data(), name.size());
-    topics::Topic* const stage = self_.is_leading_log() ? &log_.stage() : nullptr;
+    const bool holds_back = kHasTerms && client.terms.expires() && commit_.is_stalled() &&
+                            !protocol::mutated(protocol::Mutant::r42_orders_stalled);
+    topics::Topic* const stage = self_.is_leading_log() && !holds_back ? &log_.stage() : nullptr;
+    std::uint64_t* const last_result = kHasTerms ? client.last_result.get() : nullptr;
     const std::size_t message_max =
         std::min(kMessageMax, self_.settings().history_bytes / dataplane::topics::kSegments - 128);
     bool is_sound = true;
     for (std::size_t bytes = 0; bytes < bytes_max && reader.has_next();) {
         const std::byte* const record = reader.record();
         const RecordWord given = record != nullptr ? protocol::topics::word_of(record) : RecordWord();
-        if (record == nullptr || given.length() > message_max) [[unlikely]] {
+        if (last_result != nullptr && record == nullptr) {  // another instance has overtaken this one
+            client.phase = Client::Phase::joined;
+            break;
+        }
+        const bool lacks_stamp = kHasTerms && !client.is_plain && !given.is_stamped();
+        const std::uint64_t number = last_result != nullptr && !lacks_stamp
+                                         ? static_cast<std::uint64_t>(*protocol::topics::stamp_of(record))
+                                         : reader.number();
+        if (record == nullptr || given.length() > message_max || lacks_stamp ||
+            (kHasTerms && number >= protocol::topics::kNumberLimit / 2)) [[unlikely]] {
             client.phase = Client::Phase::resumed;  // and no start has this serial, so nothing more is read
             client.serial = self_.next_serial();
             is_sound = false;
             break;
         }
+        if (last_result != nullptr && number <= *last_result) {  // R43
+            reader.pop(given.size());
+            bytes += given.size();
+            continue;
+        }
         const RecordWord word = RecordWord::of_submission(given.length(), given.is_keyed(), submission_bytes);
-        std::byte* const to = stage != nullptr ? node_.publishing.writer.reserve(*stage, word) : nullptr;
+        std::byte* const to = stage != nullptr && !(kHasTerms && stops_at(client, reader, now_ns))
+                                  ? node_.publishing.writer.reserve(*stage, word)
+                                  : nullptr;
         if (to == nullptr) [[unlikely]] {
             client.phase = Client::Phase::joined;
             break;
@@ -153,8 +234,11 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
         protocol::wire::store_le32(to + word.size() - 4, 0);  // the padding
         std::memcpy(to + RecordWord::kBytes, record + RecordWord::kBytes, trailer_at - RecordWord::kBytes);
         std::memcpy(to + trailer_at, trailer.data(), word.trailer_bytes());
-        protocol::wire::store_le64(to + trailer_at + RecordWord::kStampBytes, reader.number());
+        protocol::wire::store_le64(to + trailer_at + RecordWord::kStampBytes, number);
         node_.publishing.writer.commit_record(*stage, word, std::nullopt);
+        if (last_result != nullptr) {
+            *last_result = number;
+        }
         reader.pop(given.size());
         bytes += word.size();
     }

@@ -4,8 +4,11 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <memory_resource>
 #include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include "topics/replicas/leader/commit.hpp"
@@ -20,8 +23,8 @@ public:
     /// The node's own submitter to this topic, or nullptr.
     using FindSubmitter = std::function<Submitter*()>;
 
-    Submissions(LocalReplica& self, Commit& commit, FindSubmitter own)
-        : self_(self), commit_(commit), own_submitter_(std::move(own)) {}
+    Submissions(LocalReplica& self, const ReplicaSet& set, Commit& commit, FindSubmitter own)
+        : self_(self), set_(set), commit_(commit), own_submitter_(std::move(own)) {}
 
     [[nodiscard]] std::uint64_t submitters_up() const;
 
@@ -41,9 +44,16 @@ private:
     struct Client {
         enum class Phase : std::uint8_t { joined, waiting, resumed, reading, denied };
 
-        Client(std::uint64_t its_run, std::pmr::memory_resource* memory) : run(its_run), reader(memory) {}
+        Client(std::uint64_t its_run, Terms its_terms, std::pmr::memory_resource* memory)
+            : run(its_run),
+              terms(std::move(its_terms)),
+              service(terms.is_service() ? std::string(kServicePrefix) + terms.service : ""),
+              reader(memory) {}
 
         const std::uint64_t run;
+        const Terms terms;
+        const std::string service;  ///< the name under which it submits, unless that is its node's
+        const bool is_plain = terms.is_plain();
         Phase phase = Phase::joined;
         std::uint64_t round = 0;  ///< it is told where to go on once this round is confirmed,
         std::uint64_t mark = 0;   ///< and this number is committed
@@ -53,13 +63,35 @@ private:
         Time blocked_since = Time::never();
         protocol::topics::TopicId log = 0;
         RecordReader reader;
+        std::uint64_t first = 0;   ///< as it has said in its last start
+        std::uint64_t end = 0;     ///< likewise: not 0 if it has withdrawn that message
+        std::int64_t late_ns = 0;  ///< by how much the message `first` had expired
+        /// The service's last result in the log. Its instances share this from before their `mark` is taken.
+        std::shared_ptr<std::uint64_t> last_result;
     };
 
+    [[nodiscard]] std::string_view name_of(PeerIndex peer, const Client& client) const {
+        return client.service.empty() ? node_.name_of(peer) : client.service;
+    }
+    bool on_join(PeerIndex peer, const Frame& frame);
+    /// `old`: the replica that cannot keep the client's terms; nullptr if the rules forbid it.
+    void deny(PeerIndex peer, Client& client, const Other* old);
     void serve_client(PeerIndex peer, Client& client);
+    void begin_waiting(Client& client);
+    void resume(PeerIndex peer, Client& client);
     /// Returns false if a record is not what a submitter sends.
-    bool append(PeerIndex peer, Client& client, RecordReader& reader, std::size_t bytes_max);
+    bool append(PeerIndex peer, Client& client, RecordReader& reader, std::size_t bytes_max) {
+        return !reader.has_next() ||
+               (client.is_plain && client.end == 0 ? append_run<false>(peer, client, reader, bytes_max)
+                                                   : append_run<true>(peer, client, reader, bytes_max));
+    }
+    template <bool kHasTerms>
+    bool append_run(PeerIndex peer, Client& client, RecordReader& reader, std::size_t bytes_max);
+    /// Whether the submitter has to be resumed instead of that message being put in order at `now_ns` (R42).
+    [[nodiscard]] static bool stops_at(Client& client, const RecordReader& reader, std::int64_t now_ns);
 
     LocalReplica& self_;
+    const ReplicaSet& set_;
     Commit& commit_;
     Context& node_ = self_.node();
     ReplicaLog& log_ = self_.log();

@@ -21,7 +21,7 @@ ReplicaLog::ReplicaLog(Context& node, const ReplicaSettings& settings, journalin
       settings_(settings),
       files_{node, journal, opened.writer},
       path_(files_.writer.lock()->path()),
-      keeper_(files_, opened, settings.store_state_every),
+      keeper_(files_, opened, settings.store_state_every, settings.retains_since_snapshot),
       summary_(std::move(opened.summary)),
       epochs_(epochs_in(files_.writer.lock()->epochs())),
       next_(files_.writer.lock()->end()),
@@ -171,7 +171,8 @@ void ReplicaLog::serve(Time now) {
     }
     // A restart derives the summary again from there. But on a full disk, only retention can make room to store it.
     const bool is_stuck = keeper_.fault() != nullptr && keeper_.fault()->kind == journal::Fault::Kind::full;
-    stage_->journal->keep_from = (is_stuck && !must_store_summary_ ? summary_.number() : keeper_.durable_number()) + 1;
+    stage_->journal->keep_from = std::min(
+        (is_stuck && !must_store_summary_ ? summary_.number() : keeper_.durable_number()) + 1, keeper_.retained_from());
     shown_.restore_keys();
 }
 
@@ -200,7 +201,7 @@ Topic* ReplicaLog::add_topic(Time now, topics::TopicSettings settings, std::uint
 
 void ReplicaLog::open_stage(Time now) {
     auto link = std::make_unique<JournalLink>(node_.agenda.journal_bells(), Epochs(), next_, false);
-    link->keep_from = keeper_.durable_number() + 1;
+    link->keep_from = std::min(keeper_.durable_number() + 1, keeper_.retained_from());
     link->requests.awaits_each_sync = settings_.is_synced;
     stage_ = add_topic(
         now,

@@ -23,6 +23,8 @@ public:
     void serve(Time now);
     /// Call at each heartbeat.
     void store_commit_point() { keeper_.store(durable_commit_point(), false); }
+    /// With ReplicaSettings::retains_since_snapshot, retention keeps this message and the later ones.
+    void retain_from(std::uint64_t number) { keeper_.retain_from(number); }
     /// Any thread.
     void finish_deferred_work() { keeper_.finish_deferred_work(); }
     /// Stores the state. Call just before the journal is closed.

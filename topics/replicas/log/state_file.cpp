@@ -11,6 +11,7 @@
 #include "journal/whole_file.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/random.hpp"
+#include "topics/replicas/snapshots/snapshot_file.hpp"
 
 namespace bowline::topics::replicas {
 
@@ -199,7 +200,11 @@ Outcome<void> store_commit_point(journal::Disk& disk, const journal::Writer& wri
 Outcome<std::uint64_t> first_unsummarized(journal::Disk& disk, const std::string& log) {
     const Outcome<StoredState> stored = load_state(disk, log);
     BOWLINE_TRY(stored);
-    return protocol::mutated(protocol::Mutant::r38_trims_before_start) ? UINT64_MAX : stored->summary.number() + 1;
+    const Outcome<std::uint64_t> needed = first_needed_in(disk, log);
+    BOWLINE_TRY(needed);
+    return protocol::mutated(protocol::Mutant::r38_trims_before_start)
+               ? UINT64_MAX
+               : std::min(stored->summary.number() + 1, *needed);
 }
 
 }  // namespace bowline::topics::replicas

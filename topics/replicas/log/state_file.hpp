@@ -43,7 +43,7 @@ journal::Outcome<std::uint64_t> store_state(journal::Disk& disk, journal::Writer
                                             journal::Bytes summary);
 /// Without a sync, so a power cut may leave an earlier one.
 journal::Outcome<void> store_commit_point(journal::Disk& disk, const journal::Writer& writer, CommitPoint point);
-/// The first message that the stored summary of the log at that path does not cover.
+/// The first message that the stored summary of the log at that path does not cover, or that a snapshot needs.
 journal::Outcome<std::uint64_t> first_unsummarized(journal::Disk& disk, const std::string& log);
 
 }  // namespace bowline::topics::replicas

@@ -24,7 +24,8 @@ std::uint64_t bytes_per_store(const journaling::JournalSettings& settings) {
 
 }  // namespace
 
-StateKeeper::StateKeeper(const ReplicaFiles& files, const OpenedCopy& opened, Duration every)
+StateKeeper::StateKeeper(const ReplicaFiles& files, const OpenedCopy& opened, Duration every,
+                         bool retains_since_snapshot)
     : files_(files),
       every_(store_period(every, files.journal.settings())),
       bytes_per_store_(bytes_per_store(files.journal.settings())),
@@ -32,7 +33,9 @@ StateKeeper::StateKeeper(const ReplicaFiles& files, const OpenedCopy& opened, Du
       touched_at_(opened.touched_at),
       is_established_(!opened.must_be_stored),
       posted_number_(opened.summary.number()),
-      durable_number_(posted_number_) {
+      durable_number_(posted_number_),
+      retained_from_(
+          retains_since_snapshot && !protocol::mutated(protocol::Mutant::r44_retention_ignores) ? 1 : UINT64_MAX) {
     constexpr std::size_t kUsualSummaryBytes = 16'384;  // some hundred submitters
     copied_summary_.bytes.resize(kUsualSummaryBytes);
 }

@@ -14,7 +14,8 @@ namespace bowline::topics::replicas {
 class StateKeeper {
 public:
     /// `every`: the longest time for which a changed summary is not stored. `files` outlives this.
-    StateKeeper(const ReplicaFiles& files, const OpenedCopy& opened, Duration every);
+    StateKeeper(const ReplicaFiles& files, const OpenedCopy& opened, Duration every,
+                bool retains_since_snapshot = false);
 
     [[nodiscard]] const CopyState& state() const { return state_; }
     /// Until then, the replica must not use its log.
@@ -23,6 +24,9 @@ public:
     [[nodiscard]] const journal::Fault* fault() const { return fault_ ? &*fault_ : nullptr; }
     /// The last message that a stored summary covers.
     [[nodiscard]] std::uint64_t durable_number() const { return durable_number_; }
+    /// The first message that retention has to keep for the sake of snapshots.
+    [[nodiscard]] std::uint64_t retained_from() const { return retained_from_; }
+    void retain_from(std::uint64_t number) { retained_from_ = retained_from_ != UINT64_MAX ? number : UINT64_MAX; }
     /// See OpenedCopy::touched_at.
     [[nodiscard]] bool is_touched() const { return touched_at_ != 0; }
 
@@ -67,6 +71,7 @@ private:
     std::optional<journal::Fault> fault_;
     std::uint64_t posted_number_;  ///< of the last summary that was given to the journal's thread
     std::uint64_t durable_number_;
+    std::uint64_t retained_from_;  ///< the highest number if snapshots do not count
     std::uint64_t unstored_bytes_ = 0;
     Time store_at_;
     Time retry_at_;

@@ -76,6 +76,12 @@ std::optional<std::string> Orders::hand_over(const Order& order, bool follows) {
         !keeper_.record()->is_in_sync(successor->member())) {
         return fmt::format("'{}' is down or not in sync; try again when it has caught up", successor->name);
     }
+    if (const Other* const best = leader_.hand_over().best_successor();
+        successor->status->has(Status::kIsLowPriority) &&
+        (!set_.is_low_priority() || (best != nullptr && !best->status->has(Status::kIsLowPriority)))) {
+        return fmt::format("'{}' has replica_priority = low, so it leads only while no other replica can",
+                           successor->name);
+    }
     leader_.hand_over().ask(*successor, "an operator wants that");
     ordered_epoch_ = self_.epoch();
     return std::nullopt;
@@ -95,7 +101,8 @@ std::optional<std::string> Orders::change_replicas(const Order& order) {
     if (set_.has(order.new_name)) {
         return fmt::format("'{}' is one of its replicas already", order.new_name);
     }
-    if (!order.new_name.empty() && !self_.may_be_replica(order.new_name)) {
+    if (!order.new_name.empty() &&
+        group_.any([&](const Orders& it) { return !it.self_.may_be_replica(order.new_name); })) {
         return fmt::format(
             "'{0}' may not publish it; add '{0}' to `publish` in its [[permission]] on every node, and reload",
             order.new_name);
@@ -135,17 +142,28 @@ std::optional<std::string> Orders::force(bool discards_better_copy) {
     if (ordered_epoch_ != 0 && self_.leads() && self_.epoch() >= ordered_epoch_) {
         return std::string();
     }
-    if (!set_.is_listed() || self_.log().has_failed() || !self_.is_permitted()) {
-        return trouble_.present();
+    std::optional<std::string> unfit;
+    std::uint64_t known = ordered_epoch_;
+    const Other* best = nullptr;
+    group_.each([&](const Orders& it) {
+        if (!it.set_.is_listed() || it.self_.log().has_failed() || !it.self_.is_permitted()) {
+            unfit = it.trouble_.present();
+        }
+        known = std::max(known, it.self_.epoch());
+        for (const Other& other : it.set_.others()) {
+            known = std::max(known, other.status ? other.status->epoch : 0);
+        }
+        best = best != nullptr ? best : it.set_.better_copy();
+    });
+    if (unfit) {
+        return unfit;
     }
-    std::uint64_t known = std::max(self_.epoch(), ordered_epoch_);
     const Other* const rival = self_.leads() ? set_.heard_leader() : nullptr;
     if (rival != nullptr && set_.ahead_in_commits() != nullptr && !discards_better_copy) {
         return fmt::format("'{}' has committed messages that this replica lacks, so force that one", rival->name);
     }
     bool has_leader = self_.leads() && !keeper_.lacks_record() && rival == nullptr;
     for (const Other& other : set_.others()) {
-        known = std::max(known, other.status ? other.status->epoch : 0);
         if (set_.says(other, Status::kLeads) && &other != rival) {
             return fmt::format("'{}' leads it; use hand-over, or force that node", other.name);
         }
@@ -160,8 +178,8 @@ std::optional<std::string> Orders::force(bool discards_better_copy) {
         self_.node().serve_by(heard_by);
         return std::nullopt;
     }
-    if (const Other* const best = set_.better_copy(); best != nullptr && !self_.leads() && !discards_better_copy &&
-                                                      !protocol::mutated(protocol::Mutant::r41_forces_worse)) {
+    if (best != nullptr && !self_.leads() && !discards_better_copy &&
+        !protocol::mutated(protocol::Mutant::r41_forces_worse)) {
         return fmt::format(
             "'{}' has a better copy, so force that replica; to discard what only that one has, add "
             "--discard-better-copy",

@@ -16,6 +16,8 @@ public:
     Orders(const LocalReplica& self, const ReplicaSet& set, RecordKeeper& keeper, Repair& repair, Leader& leader,
            Trouble& trouble)
         : self_(self), set_(set), keeper_(keeper), repair_(repair), leader_(leader), trouble_(trouble) {}
+    /// The replica that decides for a group carries out its orders.
+    void join(Orders& other) { group_.add(other); }
 
     void take(Time now, std::shared_ptr<Order> order);
     /// `follows`: this replica has a leader.
@@ -38,6 +40,7 @@ private:
     Repair& repair_;
     Leader& leader_;
     Trouble& trouble_;
+    GroupParts<Orders> group_{*this};
     std::shared_ptr<Order> order_;
     std::optional<std::string> outcome_;
     Time order_until_;

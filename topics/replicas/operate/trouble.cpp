@@ -72,11 +72,25 @@ std::string Trouble::present() const {
     if (keeper_.lacks_record() || !keeper_.record()) {
         return keeper_.lacks_record() ? without_record() : "";
     }
-    const std::string leading = with_leading();
-    return leading.empty() ? repair_.trouble() : leading;
+    if (std::string leading = with_leading(); !leading.empty()) {
+        return leading;
+    }
+    const std::string damage = repair_.trouble();
+    return damage.empty() ? snapshots_.trouble() : damage;
 }
 
 std::string Trouble::with_others() const {
+    const ReplicaSettings& settings = self_.settings();
+    const char* const new_setting = self_.is_in_group()               ? "replica_groups"
+                                    : settings.is_low_priority        ? "replica_priority"
+                                    : settings.retains_since_snapshot ? "journal_retain_since_snapshot"
+                                                                      : nullptr;
+    if (const Other* const old = new_setting != nullptr ? set_.old_replica() : nullptr) {
+        return fmt::format(
+            "the setting '{}' cannot be used, because replica '{}' runs Bowline 0.4.0; upgrade that "
+            "node, or remove the setting",
+            new_setting, old->name);
+    }
     for (const Other& other : set_.others()) {
         if (!other.is_permitted) {
             return fmt::format(
@@ -92,7 +106,8 @@ std::string Trouble::with_others() const {
         }
         if (set_.is_heard(other) && other.status->settings != set_.settings_hash()) {
             return fmt::format(
-                "'{}' and this node disagree about 'replicas', 'in_sync_min' or 'replicas_in_memory'; give all "
+                "'{}' and this node disagree about 'replicas', 'replica_groups', 'in_sync_min' or "
+                "'replicas_in_memory'; give all "
                 "replicas the same values",
                 other.name);
         }

@@ -5,6 +5,7 @@
 #include "topics/replicas/follower/follower.hpp"
 #include "topics/replicas/record/record_keeper.hpp"
 #include "topics/replicas/repair/repair.hpp"
+#include "topics/replicas/snapshots/snapshots.hpp"
 
 namespace bowline::topics::replicas {
 
@@ -12,8 +13,8 @@ namespace bowline::topics::replicas {
 class Trouble {
 public:
     Trouble(const LocalReplica& self, const ReplicaSet& set, const RecordKeeper& keeper, const Follower& follower,
-            const Repair& repair)
-        : self_(self), set_(set), keeper_(keeper), follower_(follower), repair_(repair) {}
+            const Repair& repair, const Snapshots& snapshots)
+        : self_(self), set_(set), keeper_(keeper), follower_(follower), repair_(repair), snapshots_(snapshots) {}
 
     /// Empty if there is none.
     [[nodiscard]] std::string present() const;
@@ -40,6 +41,7 @@ private:
     const RecordKeeper& keeper_;
     const Follower& follower_;
     const Repair& repair_;
+    const Snapshots& snapshots_;
     bool is_troubled_ = false;  ///< at the last heartbeat
     Time since_;
     std::string reported_;

@@ -8,14 +8,18 @@
 namespace bowline::topics::replicas {
 
 void Candidate::serve(Time leader_heard_at) {
-    if (!keeper_.may_ask() || !set_.is_listed() || self_.is_stopping() || self_.log().has_failed() ||
-        !self_.is_permitted()) {
+    leader_heard_at_ = leader_heard_at;
+    const auto is_unfit = [](const Candidate& it) {
+        return !it.set_.is_listed() || it.self_.is_stopping() || it.self_.log().has_failed() ||
+               !it.self_.is_permitted();
+    };
+    if (!keeper_.may_ask() || group_.any(is_unfit)) {
         return;
     }
     if (keeper_.lacks_record()) {
         try_create();
-    } else if (keeper_.record() && !self_.leads()) {
-        try_claim(*keeper_.record(), leader_heard_at + self_.failover_after());
+    } else if (keeper_.record() && group_.any([](const Candidate& it) { return !it.self_.leads(); })) {
+        try_claim(*keeper_.record());
     }
 }
 
@@ -31,39 +35,59 @@ bool Candidate::is_eligible(const Record& record) const {
              !(self_.log().is_touched() && std::ranges::any_of(record.in_sync, is_missing))));
 }
 
-void Candidate::try_claim(const Record& record, Time due) {
-    const Time now = self_.now();
-    if (!is_asked_ && now < due) {
-        outranked_since_ = Time::never();
-        return self_.node().serve_by(due);
-    }
-    if (!is_eligible(record)) {
-        return;
-    }
+Time Candidate::find_turn(const Record& record, Time due) {
     const auto rank = std::pair(self_.log().epoch(), self_.log().next());
-    std::size_t heard = 1;
     std::int64_t turn = 0;  // so that the replicas seldom try at once
-    bool has_leader = false;
     bool is_outranked = false;
+    bool yields = false;
+    for (const Other& other : set_.others()) {
+        if (set_.is_available(other) && other.is_in_sync(record)) {
+            const bool is_normal = !other.status->has(Status::kIsLowPriority);
+            turn += other.name < self_.name() && other.status->rank() == rank && (is_normal || set_.is_low_priority())
+                        ? 1
+                        : 0;
+            is_outranked = is_outranked || other.status->rank() > rank;
+            yields =
+                yields || (is_normal && set_.is_low_priority() && !protocol::mutated(protocol::Mutant::r45_low_claims));
+        }
+    }
+    // What that one has more may be committed, if this one's disk has gone back in time unnoticed (R41).
+    outranked_since_ = is_outranked || yields ? earlier(outranked_since_, self_.now()) : Time::never();
+    const bool defers =
+        is_outranked && !self_.has_caught_up() && !protocol::mutated(protocol::Mutant::r41_shorter_claims);
+    return (yields || defers ? outranked_since_ + self_.patience() * (yields ? 2 : 1) : due) + self_.interval() * turn;
+}
+
+bool Candidate::seems_cut_off() const {
+    std::size_t heard = 1;
+    bool has_leader = false;
     for (const Other& other : set_.others()) {
         heard += set_.is_heard(other) && other.is_permitted ? 1U : 0U;
         has_leader = has_leader || (other.is_permitted && set_.says(other, Status::kLeads | Status::kHearsLeader));
-        if (set_.is_available(other) && other.is_in_sync(record)) {
-            turn += other.name < self_.name() && other.status->rank() == rank ? 1 : 0;
-            is_outranked = is_outranked || other.status->rank() > rank;
-        }
     }
-    if (!is_asked_) {
-        // What that one has more may be committed, if this one's disk has gone back in time unnoticed (R41).
-        outranked_since_ = is_outranked ? earlier(outranked_since_, now) : Time::never();
-        const bool defers =
-            is_outranked && !self_.has_caught_up() && !protocol::mutated(protocol::Mutant::r41_shorter_claims);
-        if (const Time own = (defers ? outranked_since_ + self_.patience() : due) + self_.interval() * turn;
-            now < own) {
+    return has_leader || heard < set_.in_sync_min();
+}
+
+void Candidate::try_claim(const Record& record) {
+    const bool is_asked = group_.any(&Candidate::is_asked_);
+    Time due = Time::never();
+    group_.each([&](const Candidate& it) {
+        due = it.self_.leads() ? due : earlier(due, it.leader_heard_at_ + self_.failover_after());
+    });
+    if (!is_asked && self_.now() < due) {
+        group_.each([](Candidate& it) { it.outranked_since_ = Time::never(); });
+        return self_.node().serve_by(due);
+    }
+    if (!group_.all([&](const Candidate& it) { return it.is_eligible(record); })) {
+        return;
+    }
+    if (!is_asked) {
+        Time own;
+        group_.each([&](Candidate& it) { own = std::max(own, it.find_turn(record, due)); });
+        if (self_.now() < own) {
             return self_.node().serve_by(own);
         }
-        // Otherwise it is more likely that this replica is cut off, than that the leader is dead (R40).
-        if ((has_leader || heard < set_.in_sync_min()) && !protocol::mutated(protocol::Mutant::r40_deaf_claims)) {
+        if (group_.all(&Candidate::seems_cut_off) && !protocol::mutated(protocol::Mutant::r40_deaf_claims)) {
             return;
         }
     }
@@ -80,31 +104,53 @@ void Candidate::try_claim(const Record& record, Time due) {
     keeper_.ask(std::move(wanted));
 }
 
+bool Candidate::may_create() const {
+    const std::tuple own(self_.log().epoch(), self_.leads(), self_.log().next());
+    return self_.log().is_ready() && std::ranges::all_of(set_.others(), [&](const Other& other) {
+               if (!set_.says(other, Status::kLacksRecord) || other.status->settings != set_.settings_hash()) {
+                   return false;
+               }
+               const Status& status = *other.status;
+               return std::tuple(status.log_epoch, status.has(Status::kLeads), status.log_end) <= own &&
+                      !(status.has(Status::kLeads) && status.epoch >= self_.epoch());
+           });
+}
+
+bool Candidate::has_log_of(const std::string& other) const {
+    const Status& status = *set_.named(other)->status;
+    return status.rank() == std::pair(self_.log().epoch(), self_.log().next()) &&
+           status.has(Status::kLeads) == self_.leads();
+}
+
+bool Candidate::are_logs_new() const {
+    return self_.log().epoch() == 0 &&
+           std::ranges::all_of(set_.others(), [](const Other& it) { return it.status->log_epoch == 0; });
+}
+
+bool Candidate::are_logs_whole() const {
+    return set_.was_in_sync() &&
+           std::ranges::all_of(set_.others(), [](const Other& it) { return it.status->has(Status::kWasInSync); });
+}
+
 /// Without a record, only all replicas together know which of them has every committed message. That is a leader, or
 /// else the one whose log is furthest, provided that none has lost anything.
 void Candidate::try_create() {
-    const ReplicaLog& log = self_.log();
-    const std::tuple own(log.epoch(), self_.leads(), log.next());
-    bool are_new = log.epoch() == 0;
-    bool are_whole = set_.was_in_sync();
-    std::uint64_t epoch = self_.epoch();
-    for (const Other& other : set_.others()) {
-        if (!set_.says(other, Status::kLacksRecord) || other.status->settings != set_.settings_hash()) {
-            return;
-        }
-        const Status& status = *other.status;
-        const std::tuple rank(status.log_epoch, status.has(Status::kLeads), status.log_end);
-        if (rank > own || (rank == own && other.name < self_.name()) ||
-            (status.has(Status::kLeads) && status.epoch >= self_.epoch())) {
-            return;
-        }
-        are_new = are_new && status.log_epoch == 0;
-        are_whole = are_whole && status.has(Status::kWasInSync);
-        epoch = std::max(epoch, status.epoch);
-    }
-    if (!log.is_ready() || (!are_new && !are_whole)) {
+    const auto comes_first = [this](const Other& other) {
+        return std::tuple(other.status->has(Status::kIsLowPriority), other.name) <
+                   std::tuple(set_.is_low_priority(), self_.name()) &&
+               group_.all([&](const Candidate& it) { return it.has_log_of(other.name); });
+    };
+    if (!group_.all(&Candidate::may_create) || std::ranges::any_of(set_.others(), comes_first) ||
+        !group_.all([](const Candidate& it) { return it.are_logs_new() || it.are_logs_whole(); })) {
         return;
     }
+    std::uint64_t epoch = 0;
+    group_.each([&](const Candidate& it) {
+        epoch = std::max(epoch, it.self_.epoch());
+        std::ranges::for_each(it.set_.others(),
+                              [&](const Other& other) { epoch = std::max(epoch, other.status->epoch); });
+    });
+    const bool are_new = group_.all(&Candidate::are_logs_new);
     Record wanted = keeper_.make_own(are_new ? begin_history(epoch, self_.node().host.wall_ns()) : epoch + 1);
     if (are_new) {
         std::ranges::for_each(set_.others(), [&](const Other& other) { wanted.in_sync.push_back(other.member()); });

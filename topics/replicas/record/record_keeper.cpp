@@ -11,7 +11,7 @@ bool RecordKeeper::names_other_leader(const Record& record) const {
 }
 
 bool RecordKeeper::is_outdated(const Record& record) const {
-    const auto knows_later = [&](const Other& other) {
+    const auto tells_of_later = [&](const Other& other) {
         if (!set_.says(other, Status::kLacksRecord)) {
             return false;
         }
@@ -20,7 +20,16 @@ bool RecordKeeper::is_outdated(const Record& record) const {
         return std::pair(status.epoch, status.version) > std::pair(record.epoch, record.version) &&
                (history_of(status.epoch) == history || history_of(status.log_epoch) == history);
     };
-    return names_other_leader(record) || std::ranges::any_of(set_.others(), knows_later);
+    return names_other_leader(record) || std::ranges::any_of(set_.others(), tells_of_later);
+}
+
+bool RecordKeeper::knows_later(const Record& record) const {
+    return record.epoch < epoch_when_asked_ || (record_ && record.is_before(*record_)) || is_outdated(record);
+}
+
+void RecordKeeper::begin_asking() {
+    is_asking_ = true;
+    group_.each([](RecordKeeper& it) { it.epoch_when_asked_ = it.self_.epoch(); });
 }
 
 Record RecordKeeper::make_own(std::uint64_t epoch) const {
@@ -32,9 +41,8 @@ void RecordKeeper::ask(Record wanted) {
         wanted.epoch == record_->epoch && wanted.replicas == record_->replicas) {
         record_->in_sync = wanted.in_sync;
     }
-    is_asking_ = true;
-    epoch_when_asked_ = self_.epoch();
-    self_.node().host.ask_store({.topic = self_.settings().topic, .wanted = std::move(wanted), .revision = revision_});
+    begin_asking();
+    self_.node().host.ask_store({.topic = self_.record_name(), .wanted = std::move(wanted), .revision = revision_});
 }
 
 RecordKeeper::News RecordKeeper::on_answer(Time now, const StoreAnswer& answer) {
@@ -52,8 +60,8 @@ RecordKeeper::News RecordKeeper::on_answer(Time now, const StoreAnswer& answer) 
     if (answer.record && names_other_leader(*answer.record)) {
         epoch_won_twice_ = answer.record->epoch;
     }
-    lacks_record_ = !answer.record || answer.record->epoch < epoch_when_asked_ ||
-                    (record_ && answer.record->is_before(*record_)) || is_outdated(*answer.record);
+    lacks_record_ =
+        !answer.record || group_.any([&](const RecordKeeper& it) { return it.knows_later(*answer.record); });
     if (lacks_record_) {
         return News::no_record;
     }
@@ -79,11 +87,10 @@ void RecordKeeper::on_status(const Status& status) {
 void RecordKeeper::read_if_due() {
     // An answer can come before the other thread has noted that it has asked.
     if (may_ask() && read_at_ <= self_.now() && !reading_.is_pending()) {
-        is_asking_ = true;
-        epoch_when_asked_ = self_.epoch();
+        begin_asking();
         reading_.start(self_.node().host.defers_work);
     }
-    if (!is_asking_) {
+    if (!is_asking_ && self_.settings().group.decides) {
         self_.node().serve_by(read_at_);
     }
 }

@@ -5,18 +5,20 @@
 #include <string>
 
 #include "topics/replicas/deferred_work.hpp"
+#include "topics/replicas/group_parts.hpp"
 #include "topics/replicas/replica_set.hpp"
 
 namespace bowline::topics::replicas {
 
 /// Keeps the latest record that a replica has read. It reads the store from time to time, and asks it for swaps, one
-/// request at a time.
+/// request at a time. In a group, one topic's keeper does that, and all get the answers.
 class RecordKeeper {
 public:
     /// What an answer has brought, compared with the record before.
     enum class News : std::uint8_t { no_record, same_record, later_record };
 
     RecordKeeper(const LocalReplica& self, const ReplicaSet& set) : self_(self), set_(set) {}
+    void join(RecordKeeper& other) { group_.add(other); }
 
     [[nodiscard]] const std::optional<Record>& record() const { return record_; }
     /// The store has none, or an outdated one.
@@ -30,7 +32,9 @@ public:
     [[nodiscard]] bool is_store_empty() const { return revision_ == 0; }
     /// Of the last request; empty if that has been answered.
     [[nodiscard]] const std::string& error() const { return error_; }
-    [[nodiscard]] bool may_ask() const { return !is_asking_ && retry_at_ <= self_.now(); }
+    [[nodiscard]] bool may_ask() const {
+        return !is_asking_ && retry_at_ <= self_.now() && self_.settings().group.decides;
+    }
     /// Whether this process has won the record's epoch. Needs a record.
     [[nodiscard]] bool has_won() const {
         return record_->leader == self_.name() && record_->process == process_ && record_->is_in_sync(self_.member());
@@ -62,10 +66,14 @@ private:
     static constexpr unsigned kRoundBits = 40;
 
     [[nodiscard]] bool names_other_leader(const Record& record) const;
+    /// Whether this topic knows of a later one than the store has answered with.
+    [[nodiscard]] bool knows_later(const Record& record) const;
+    void begin_asking();
 
     const LocalReplica& self_;
     const ReplicaSet& set_;
-    const std::uint64_t process_ = self_.node().host.entropy();
+    const std::uint64_t process_ = self_.is_in_group() ? self_.settings().group.process : self_.node().host.entropy();
+    GroupParts<RecordKeeper> group_{*this};
     std::optional<Record> record_;
     std::uint64_t revision_ = 0;  ///< of what the store had at its last answer
     std::uint64_t epoch_when_asked_ = 0;
@@ -75,7 +83,7 @@ private:
     std::string error_;
     Time read_at_;
     Time retry_at_;
-    DeferredWork reading_{[this] { self_.node().host.ask_store({.topic = self_.settings().topic}); }};
+    DeferredWork reading_{[this] { self_.node().host.ask_store({.topic = self_.record_name()}); }};
 };
 
 }  // namespace bowline::topics::replicas

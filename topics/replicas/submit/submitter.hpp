@@ -3,13 +3,16 @@
 #include <atomic>
 #include <cstdint>
 #include <optional>
-#include <utility>
+#include <string>
+#include <string_view>
 #include <vector>
 
 #include "protocol/check.hpp"
 #include "topics/replicas/context.hpp"
 #include "topics/replicas/figures.hpp"
 #include "topics/replicas/log/record_reader.hpp"
+#include "topics/replicas/submit/backlog.hpp"
+#include "topics/replicas/submit/terms.hpp"
 #include "topics/subscribe/leader_watch.hpp"
 
 namespace bowline::topics::replicas {
@@ -18,7 +21,15 @@ namespace bowline::topics::replicas {
 /// each leader reads that from where its own log ends.
 class Submitter {
 public:
-    Submitter(Context& node, topics::Topic& log);
+    /// Messages that are not known to be committed, and are not sent again.
+    struct Report {
+        std::uint64_t first = 0;
+        std::uint64_t last = 0;
+        bool is_dropped = false;  ///< they are certain not to be in the topic
+    };
+
+    /// `log` has timestamps unless the terms are plain.
+    Submitter(Context& node, topics::Topic& log, Terms terms = {});
 
     [[nodiscard]] const topics::Topic& log() const { return log_; }
     [[nodiscard]] std::uint64_t key() const { return key_; }
@@ -28,8 +39,11 @@ public:
     [[nodiscard]] std::uint64_t first() const { return first_; }
     /// Whether the leader may have forgotten earlier runs. Valid once first() is not 0. Any thread.
     [[nodiscard]] bool is_first_uncertain() const { return is_first_uncertain_; }
-    /// The first and last number of each range that has been reported as uncertain, oldest report first.
-    [[nodiscard]] const std::vector<std::pair<std::uint64_t, std::uint64_t>>& reports() const { return reports_; }
+    [[nodiscard]] const Terms& terms() const { return terms_; }
+    /// Oldest report first.
+    [[nodiscard]] const std::vector<Report>& reports() const { return reports_; }
+    /// Whether it is of this run, committed and not reported.
+    [[nodiscard]] bool is_committed(std::uint64_t number) const;
     [[nodiscard]] const CommitTimes& commit_times() const { return commit_times_; }
     /// The one that it submits to, if that is up. Any thread.
     [[nodiscard]] std::optional<PeerIndex> leader() const;
@@ -39,7 +53,13 @@ public:
     /// That has read all, and wants to be served at the next message.
     void await_next() { node_.publishing.activity.retire(log_); }
 
-    void watch_leader(Time now);
+    /// These two return why they refuse, or an empty string.
+    [[nodiscard]] std::string withdraw(std::uint64_t first, std::uint64_t last);
+    [[nodiscard]] std::string set_cause(std::uint64_t cause);
+    /// For a service: the stamp of the message that is being added to its log.
+    [[nodiscard]] std::int64_t number_result();
+
+    void serve(Time now);
     void on_hello(PeerIndex peer) const;
     void on_new_stream(PeerIndex peer);
     /// The node has new rules.
@@ -58,6 +78,14 @@ public:
 
 private:
     bool on_resume(PeerIndex peer, const Frame& frame);
+    /// The same for a service, whose results in the leader's log end with `last`.
+    void resume_service(std::uint64_t last, bool may_be_forgotten);
+    /// Counts the results as committed that the topic has from any instance.
+    void pass_results();
+    /// Reports what has expired or is withdrawn, and has the leader read the rest.
+    void start(PeerIndex peer, const Frame& resume);
+    /// It cannot submit, because that replica does not know its terms.
+    void refuse_old_replica(std::string_view replica);
     /// Opens the private topic behind the last message of this node's earlier processes.
     void begin(std::uint64_t last, bool may_be_forgotten);
     /// Compares the leader's latest message under this node's name with what this process knows. Returns false if
@@ -76,16 +104,22 @@ private:
     std::atomic<std::uint64_t> committed_{0};
     std::atomic<std::uint64_t> first_{0};
     std::atomic<bool> is_first_uncertain_{false};
-    std::uint64_t logged_ = 0;  ///< the last number under its name that is known to be in the log
-    std::uint64_t before_ = 0;  ///< the same, among those of earlier runs
+    const Terms terms_;
+    /// What it knows of the messages under its name.
+    struct {
+        std::uint64_t last = 0;      ///< the last number that is in the log
+        std::uint64_t before = 0;    ///< the same, among those of earlier runs
+        bool was_forgotten = false;  ///< by its first leader
+    } logged_;
+    std::uint64_t last_result_ = 0;  ///< that a service has numbered, or the number before the first of its cause
     std::uint64_t epoch_ = 0;
     std::optional<PeerIndex> source_;
     std::atomic<std::int32_t> shown_source_{-1};
-    bool was_forgotten_ = false;  ///< by its first leader
     bool is_denied_ = false;
     bool has_given_up_ = false;
     RecordReader local_;
-    std::vector<std::pair<std::uint64_t, std::uint64_t>> reports_;
+    Backlog backlog_{log_};
+    std::vector<Report> reports_;
     CommitTimes commit_times_;
     topics::LeaderWatch watch_;
 };

@@ -16,7 +16,7 @@ TEST(Submissions, ResumesASubmitterOnlyAfterALaterRoundIsConfirmed) {
     it.self.set_leads(true);
     const InSyncSet in_sync(it.self, set, keeper);
     Commit commit(it.self, set, keeper, in_sync);
-    Submissions submissions(it.self, commit, [] { return nullptr; });
+    Submissions submissions(it.self, set, commit, [] { return nullptr; });
     commit.begin_at(1);
     EXPECT_TRUE(submissions.on_frame(LoneReplica::kGateway, it.frame(FrameKind::submitter_join, {77})));
     EXPECT_EQ(submissions.submitters_up(), 1U);
@@ -31,6 +31,26 @@ TEST(Submissions, ResumesASubmitterOnlyAfterALaterRoundIsConfirmed) {
     submissions.end_leading();
     EXPECT_EQ(it.take_sent().at(0).kind, FrameKind::resigned);
     submissions.check_invariants();
+}
+
+// Guards R42.
+TEST(Submissions, RefusesAnExpiryWhileAReplicaIsOfAnOlderVersion) {
+    LoneReplica it;
+    it.node.outbox.set_hello(LoneReplica::kC, protocol::topics::kHelloReplicas);
+    ReplicaSet set(it.self);
+    RecordKeeper keeper(it.self, set);
+    it.store(keeper, LoneReplica::record_of(keeper));
+    it.begin_epoch();
+    it.self.set_leads(true);
+    const InSyncSet in_sync(it.self, set, keeper);
+    Commit commit(it.self, set, keeper, in_sync);
+    Submissions submissions(it.self, set, commit, [] { return nullptr; });
+    EXPECT_FALSE(submissions.on_frame(LoneReplica::kGateway, it.frame(FrameKind::submitter_join, {77, 1000, 'x'})));
+    EXPECT_TRUE(submissions.on_frame(LoneReplica::kGateway, it.frame(FrameKind::submitter_join, {77, 1000})));
+    submissions.serve();
+    const LoneReplica::Sent refusal = it.take_sent().at(0);
+    EXPECT_EQ(refusal.kind, FrameKind::submitter_denied);
+    EXPECT_EQ(refusal.words, (LoneReplica::Words{77, 'c'}));
 }
 
 }  // namespace

@@ -19,7 +19,8 @@ TEST(Orders, AHandOverIsDoneOnceTheReplicaFollows) {
     Repair repair(it.node, it.self.settings(), it.self.log());
     const Follower follower(it.self, set);
     Leader leader(it.self, set, keeper, repair, [] { return nullptr; });
-    Trouble trouble(it.self, set, keeper, follower, repair);
+    const Snapshots snapshots(it.self, set);
+    Trouble trouble(it.self, set, keeper, follower, repair, snapshots);
     Orders orders(it.self, set, keeper, repair, leader, trouble);
     const auto hand_over = [&](const char* successor) {
         auto order = std::make_shared<Order>(Order::Kind::hand_over, "orders", "", successor);

@@ -13,7 +13,8 @@ TEST(Trouble, IsReportedOnlyOnceItHasLasted) {
     RecordKeeper keeper(it.self, set);
     const Repair repair(it.node, it.self.settings(), it.self.log());
     const Follower follower(it.self, set);
-    Trouble trouble(it.self, set, keeper, follower, repair);
+    const Snapshots snapshots(it.self, set);
+    Trouble trouble(it.self, set, keeper, follower, repair, snapshots);
     keeper.on_answer(it.now, {.topic = "orders", .error = "unreachable"});
     trouble.report();
     EXPECT_EQ(trouble.reported(), "");
@@ -31,7 +32,8 @@ TEST(Trouble, AFollowerWithoutARecordAdvisesToForceItsLeader) {
     RecordKeeper keeper(it.self, set);
     const Repair repair(it.node, it.self.settings(), it.self.log());
     const Follower follower(it.self, set);
-    const Trouble trouble(it.self, set, keeper, follower, repair);
+    const Snapshots snapshots(it.self, set);
+    const Trouble trouble(it.self, set, keeper, follower, repair, snapshots);
     it.pass({});
     keeper.on_answer(it.now, {.topic = "orders"});
     Status leading = LoneReplica::ack(0, Status::kLeads | Status::kLacksRecord);

@@ -42,5 +42,29 @@ TEST(Candidate, ClaimsAfterTheLeadersSilenceIfItHearsEnoughReplicas) {
     candidate.check_invariants();
 }
 
+// Guards R45.
+TEST(Candidate, ClaimsOnlyIfEveryTopicOfItsGroupAllowsIt) {
+    LoneReplica it;
+    LoneReplica second;
+    ReplicaSet set(it.self);
+    ReplicaSet second_set(second.self);
+    RecordKeeper keeper(it.self, set);
+    RecordKeeper second_keeper(second.self, second_set);
+    Candidate candidate(it.self, set, keeper);
+    Candidate second_candidate(second.self, second_set, second_keeper);
+    candidate.join(second_candidate);
+    it.store(keeper, LoneReplica::record_of(keeper));
+    it.begin_epoch();
+    second.begin_epoch();
+    candidate.set_asked(true);
+    second_set.on_status(second.now, LoneReplica::kC, LoneReplica::ack(1),
+                         CommitPoint{kEpochsPerHistory, 1, LoneReplica::kEpoch});
+    candidate.serve(it.now);
+    EXPECT_TRUE(it.requests.empty());
+    second.append(1);
+    candidate.serve(it.now);
+    EXPECT_EQ(it.requests.size(), 1U);
+}
+
 }  // namespace
 }  // namespace bowline::topics::replicas::test

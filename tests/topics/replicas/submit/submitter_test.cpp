@@ -1,6 +1,8 @@
 #include "topics/replicas/submit/submitter.hpp"
 
 #include <cstdint>
+#include <optional>
+#include <string>
 
 #include <gtest/gtest.h>
 
@@ -15,10 +17,41 @@ TEST(Submitter, GoesOnBehindTheLastMessageOfItsName) {
     const std::uint64_t run = it.take_sent().at(0).words.at(0);
     EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(FrameKind::resume, {run, 3, run + 2, 40, 0})));
     EXPECT_EQ(submitter.first(), 41U);
-    EXPECT_EQ(it.take_sent().at(0).words, (LoneReplica::Words{3, 41}));
+    EXPECT_EQ(it.take_sent().at(0).words, (LoneReplica::Words{3, 41, 0}));
     EXPECT_FALSE(submitter.on_frame(LoneReplica::kB, it.frame(FrameKind::committed, {run, 41})));
     EXPECT_EQ(submitter.committed(), 40U);
     submitter.check_invariants();
+}
+
+// Guards R42.
+TEST(Submitter, DropsWhatIsWithdrawnOnlyOnceALeaderLacksIt) {
+    LoneReplica it;
+    Topic& log = it.add_submissions();
+    Submitter submitter(it.node, log);
+    const std::uint64_t run = it.take_sent().at(0).words.at(0);
+    EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(FrameKind::resume, {run, 1, 0, 0, 0})));
+    for (int sent = 0; sent != 6; ++sent) {
+        ASSERT_EQ(it.node.publishing.writer.make_room(log, 8, std::nullopt), Refusal::none);
+        it.node.publishing.writer.commit(log, 8, std::nullopt);
+    }
+    EXPECT_EQ(submitter.withdraw(1, 3) + submitter.withdraw(5, 5), "");
+    EXPECT_EQ(it.take_sent().back().kind, FrameKind::submitter_join);
+    EXPECT_TRUE(submitter.reports().empty());
+    EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(FrameKind::resume, {run, 2, run, 1, 0})));
+    EXPECT_EQ(it.take_sent().at(0).words, (LoneReplica::Words{2, 4, 5}));
+    EXPECT_TRUE(submitter.is_committed(1));
+    EXPECT_FALSE(submitter.is_committed(2) || submitter.is_committed(3) || submitter.is_committed(4));
+}
+
+// Guards R42, R43.
+TEST(Submitter, GivesALeaderOfAnOlderVersionNothingThatHasTerms) {
+    LoneReplica it;
+    it.node.outbox.set_hello(LoneReplica::kB, protocol::topics::kHelloReplicas);
+    Submitter submitter(it.node, it.add_submissions(), {.service = "matcher"});
+    const std::uint64_t run = it.take_sent().at(0).words.at(0);
+    EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(FrameKind::resume, {run, 1, 0, 0, 0})));
+    EXPECT_TRUE(it.take_sent().empty());
+    EXPECT_NE(it.logged.find("replica 'b' runs Bowline 0.4.0"), std::string::npos) << it.logged;
 }
 
 }  // namespace

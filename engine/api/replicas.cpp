@@ -1,0 +1,114 @@
+// The calls that only replicated topics have: withdrawing, causes and snapshots.
+#include <algorithm>
+#include <new>
+#include <string>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "bowline/topic.hpp"
+#include "engine/api/use_topics.hpp"
+#include "engine/errors.hpp"
+#include "engine/state.hpp"
+#include "engine/topics/topics.hpp"
+#include "os/memory_limit.hpp"
+#include "topics/replicas/replication.hpp"
+
+namespace bowline {
+namespace {
+
+/// `call` returns the submitter's refusal, or an empty string.
+template <typename Call>
+Result<void> with_submitter(detail::PublisherState* state, const char* verb, Call call) try {
+    BOWLINE_TRY(detail::check_running_topic(state));
+    const std::string refusal =
+        state->submitter != nullptr ? call(*state->submitter) : "it was published without the option submit";
+    if (!refusal.empty()) {
+        return Error{Error::Kind::misuse,
+                     fmt::format("cannot {} {}: {}", verb, detail::in_quotes(state->topic.name), refusal)};
+    }
+    return {};
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+Result<topics::replicas::Replica*> own_replica(detail::EngineState* engine, std::string_view topic) {
+    BOWLINE_TRY(detail::check_running_handle(engine));
+    engine::Topics* const topics = engine->topics.get();
+    const topics::replicas::Replication* const replication =
+        topics != nullptr ? topics->manager().replication() : nullptr;
+    topics::replicas::Replica* const replica = replication != nullptr ? replication->replica_of(topic) : nullptr;
+    if (replica == nullptr) {
+        return Error{Error::Kind::misuse,
+                     fmt::format("only a replica of {} has its snapshots: list '{}' for it in the setting 'replicas'",
+                                 detail::in_quotes(topic), engine->config.name)};
+    }
+    return replica;
+}
+
+/// A new replica's subscription may read another replica, and be ahead of its own.
+bool has_reached(const topics::replicas::Replica& replica, const topics::Feed* feed, const TopicPosition& position) {
+    const topics::replicas::Epochs& histories = replica.log().summary().histories();
+    return (feed != nullptr && feed->epoch == position.epoch && position.next <= feed->next) ||
+           (std::ranges::count(histories, position.epoch, &topics::replicas::Epoch::epoch) != 0 &&
+            position.next - 1 <= replica.commit());
+}
+
+}  // namespace
+
+Result<void> Publisher::withdraw(std::uint64_t first, std::uint64_t last) {
+    BOWLINE_TRY(
+        with_submitter(state_, "withdraw from", [&](auto& submitter) { return submitter.withdraw(first, last); }));
+    detail::wake_for_topics(state_->engine);
+    return {};
+}
+
+Result<void> Publisher::set_cause(std::uint64_t cause) {
+    return with_submitter(state_, "set a cause in", [cause](auto& submitter) { return submitter.set_cause(cause); });
+}
+
+bool Publisher::is_committed(std::uint64_t number) const {
+    return state_ != nullptr && state_->submitter != nullptr && state_->engine.owner.is_caller() &&
+           state_->submitter->is_committed(number);
+}
+
+Result<void> Engine::save_snapshot(const TopicPosition& position, std::span<const std::byte> state) try {
+    const Result<topics::replicas::Replica*> replica = own_replica(state_.get(), position.topic);
+    BOWLINE_TRY(replica);
+    topics::TopicManager& manager = state_->topics.get()->manager();
+    const std::string refusal =
+        position.next < 2 ||
+                !has_reached(**replica, manager.subscribing().feeds.find_replicated(position.topic), position)
+            ? fmt::format(
+                  "this node has not read message {} in epoch {:016x}; give the epoch of the last message that "
+                  "the state includes, and its number plus 1",
+                  std::max<std::uint64_t>(position.next, 1) - 1, position.epoch)
+            : (*replica)->snapshots().save({position.next - 1, position.epoch}, state,
+                                           manager.replication()->services());
+    if (!refusal.empty()) {
+        return Error{Error::Kind::misuse,
+                     "cannot save a snapshot of " + detail::in_quotes(position.topic) + ": " + refusal};
+    }
+    detail::wake_for_topics(*state_);
+    return {};
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+Result<std::optional<Snapshot>> Engine::load_snapshot(std::string_view topic) try {
+    const Result<topics::replicas::Replica*> replica = own_replica(state_.get(), topic);
+    BOWLINE_TRY(replica);
+    std::optional<topics::replicas::Snapshots::Loaded> loaded = (*replica)->snapshots().load();
+    if (!loaded) {
+        if (state_->topics.get()->manager().deadline() == protocol::Time()) {
+            detail::wake_for_topics(*state_);
+        }
+        return std::optional<Snapshot>();
+    }
+    return std::optional(Snapshot{{state_->config.name, std::string(topic), loaded->id.history, loaded->id.number + 1},
+                                  std::move(loaded->state)});
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+}  // namespace bowline

@@ -1,0 +1,176 @@
+#include "topics/replicas/snapshots/snapshot_exchange.hpp"
+
+#include <algorithm>
+#include <iterator>
+#include <string>
+#include <utility>
+
+#include "topics/replicas/words.hpp"
+
+namespace bowline::topics::replicas {
+namespace {
+
+constexpr std::size_t kPieceHeaderBytes = 16;
+
+/// The file's size, the piece's size, and the piece.
+journal::Outcome<std::vector<std::byte>> read_snapshot_piece(journal::Disk& disk, const std::string& path,
+                                                             std::uint64_t offset, std::uint64_t bytes_max) {
+    const auto file = disk.open(path, journal::Disk::Mode::read);
+    BOWLINE_TRY(file);
+    const journal::Outcome<std::uint64_t> size = (*file)->size();
+    BOWLINE_TRY(size);
+    const std::uint64_t length = std::min(bytes_max, *size - std::min(*size, offset));
+    WordWriter out;
+    out.add(*size);
+    out.add(length);
+    out.bytes.resize(kPieceHeaderBytes + length);
+    if (length != 0) {
+        BOWLINE_TRY((*file)->read(offset, std::span(out.bytes).subspan(kPieceHeaderBytes), {}));
+    }
+    return std::move(out.bytes);
+}
+
+}  // namespace
+
+bool SnapshotExchange::can_ask(const Other& other) const {
+    return set_.is_listed() && set_.is_partner(other) && self_.node().outbox.knows_order_flow(*other.peer);
+}
+
+bool SnapshotExchange::has_heard_all() const {
+    return set_.find([this](const Other& it) { return can_ask(it) && !holders_.contains(*it.peer); }) == nullptr;
+}
+
+SnapshotExchange::Offer SnapshotExchange::newest(const std::function<bool(SnapshotId)>& is_wanted) const {
+    Offer newest;
+    for (const auto& [peer, holder] : holders_) {
+        const Other* const other = set_.at(peer);
+        for (const SnapshotId id : holder.kept) {
+            if (other != nullptr && can_ask(*other) && id > newest.id && !holder.distrusted_until.contains(id) &&
+                is_wanted(id)) {
+                newest = {peer, id};
+            }
+        }
+    }
+    return newest;
+}
+
+void SnapshotExchange::tell(std::span<const SnapshotId> kept) const {
+    std::array<std::uint64_t, 2 * kSnapshotsKept> words{};
+    for (std::size_t index = 0; index != std::min(kept.size(), kSnapshotsKept); ++index) {
+        words[2 * index] = kept[index].number;
+        words[2 * index + 1] = kept[index].history;
+    }
+    for (const Other& other : set_.others()) {
+        if (can_ask(other) && self_.node().outbox.backlog(*other.peer) == 0) {  // each heartbeat repeats it
+            self_.node().send(*other.peer, FrameKind::snapshot_list, self_.key(), self_.epoch(), words);
+        }
+    }
+}
+
+void SnapshotExchange::fetch(Offer offer) {
+    fetch_.emplace(Fetch{.file = {offer}});
+    ask_for_piece();
+}
+
+void SnapshotExchange::ask_for_piece() {
+    const auto& [offer, content] = fetch_->file;
+    fetch_->serial = self_.next_serial();
+    fetch_->answer_by = self_.now() + self_.settings().repair_wait / 4;
+    self_.send(offer.peer, FrameKind::snapshot_request,
+               {fetch_->serial, offer.id.number, offer.id.history, content.size()});
+}
+
+std::optional<SnapshotExchange::Fetched> SnapshotExchange::take_fetched() {
+    return fetch_ && fetch_->is_whole ? std::optional(std::move(std::exchange(fetch_, std::nullopt)->file))
+                                      : std::nullopt;
+}
+
+void SnapshotExchange::distrust(Offer offer) {
+    if (const auto holder = holders_.find(offer.peer); holder != holders_.end()) {
+        holder->second.distrusted_until[offer.id] = self_.now() + self_.settings().repair_wait;
+    }
+}
+
+bool SnapshotExchange::on_frame(PeerIndex peer, const Frame& frame) {
+    const auto word = [&frame](std::size_t index) { return topics::word_in(frame.bytes, index); };
+    if (frame.kind == FrameKind::snapshot_piece) {
+        return on_piece(peer, frame);
+    }
+    if (frame.kind == FrameKind::snapshot_list) {
+        if (std::max(word(0), word(2)) >= protocol::topics::kNumberLimit - 1) {
+            return false;
+        }
+        holders_[peer].kept = {SnapshotId{word(0), word(1)}, SnapshotId{word(2), word(3)}};
+        return true;
+    }
+    Request& request = requests_[peer];
+    request.serial = word(0);
+    request.answer.start(self_.log().files(), [id = SnapshotId{word(1), word(2)}, offset = word(3),
+                                               bytes = std::min(self_.settings().history_bytes / 64U, 32'768U)](
+                                                  journal::Disk& disk, journal::Writer& writer) {
+        return read_snapshot_piece(disk, snapshot_path(writer.path(), id), offset, bytes);
+    });
+    return true;
+}
+
+bool SnapshotExchange::on_piece(PeerIndex peer, const Frame& frame) {
+    if (!fetch_ || fetch_->is_whole || fetch_->file.offer.peer != peer ||
+        topics::word_in(frame.bytes, 0) != fetch_->serial) {
+        return true;
+    }
+    const std::optional<std::vector<std::byte>> answer = fetch_->answer.take(frame);
+    if (!answer) {
+        return true;
+    }
+    const std::uint64_t size = topics::word_in(*answer, 0);
+    const std::uint64_t length = topics::word_in(*answer, 1);
+    const bool is_sound = answer->size() >= kPieceHeaderBytes && length <= answer->size() - kPieceHeaderBytes;
+    if (!is_sound || length == 0 || size > kSnapshotHeaderBytes + kSnapshotStateMax) {
+        distrust(fetch_->file.offer);
+        fetch_.reset();
+        return is_sound;
+    }
+    const journal::Bytes piece = std::span(*answer).subspan(kPieceHeaderBytes, length);
+    std::vector<std::byte>& content = fetch_->file.content;
+    content.reserve(size);
+    content.insert(content.end(), piece.begin(), piece.end());
+    fetch_->is_whole = content.size() >= size;
+    if (!fetch_->is_whole) {
+        ask_for_piece();
+    }
+    return true;
+}
+
+void SnapshotExchange::forget(PeerIndex peer) {
+    holders_.erase(peer);
+    requests_.erase(peer);
+    if (fetch_ && fetch_->file.offer.peer == peer) {
+        fetch_.reset();
+    }
+}
+
+void SnapshotExchange::serve() {
+    for (auto next = requests_.begin(); next != requests_.end();) {
+        std::optional<journal::Outcome<std::vector<std::byte>>> answer = next->second.answer.take();
+        if (answer) {
+            self_.node().send_in_pieces(next->first, FrameKind::snapshot_piece, self_.key(), self_.epoch(),
+                                        next->second.serial,
+                                        *answer ? *std::move(*answer) : std::vector<std::byte>(kPieceHeaderBytes));
+        }
+        next = answer ? requests_.erase(next) : std::next(next);
+    }
+    for (auto& [peer, holder] : holders_) {
+        std::erase_if(holder.distrusted_until, [this](const auto& entry) { return entry.second <= self_.now(); });
+    }
+    if (fetch_ && !fetch_->is_whole) {
+        const Other* const other = set_.at(fetch_->file.offer.peer);
+        if (fetch_->answer_by <= self_.now()) {
+            distrust(fetch_->file.offer);
+            fetch_.reset();
+        } else if (other == nullptr || !can_ask(*other)) {
+            fetch_.reset();
+        }
+    }
+}
+
+}  // namespace bowline::topics::replicas

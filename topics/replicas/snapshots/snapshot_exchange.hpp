@@ -1,0 +1,80 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <optional>
+#include <span>
+#include <vector>
+
+#include "topics/replicas/replica_set.hpp"
+#include "topics/replicas/snapshots/snapshot_file.hpp"
+
+namespace bowline::topics::replicas {
+
+/// Tells the other replicas which snapshots this one has, sends them the files, and fetches theirs (R44).
+class SnapshotExchange {
+public:
+    /// A snapshot that another replica has.
+    struct Offer {
+        PeerIndex peer = 0;
+        SnapshotId id = {};
+    };
+    struct Fetched {
+        Offer offer;
+        std::vector<std::byte> content = {};  ///< not checked yet
+    };
+
+    SnapshotExchange(LocalReplica& self, const ReplicaSet& set) : self_(self), set_(set) {}
+
+    /// Whether every replica that can be asked has told what it has.
+    [[nodiscard]] bool has_heard_all() const;
+    /// The newest that is wanted. Its number is 0 if there is none.
+    [[nodiscard]] Offer newest(const std::function<bool(SnapshotId)>& is_wanted) const;
+    /// Until take_fetched() has returned it, or the fetch has failed.
+    [[nodiscard]] bool is_fetching() const { return fetch_.has_value(); }
+    [[nodiscard]] bool is_busy() const { return is_fetching() || !requests_.empty(); }
+
+    void tell(std::span<const SnapshotId> kept) const;
+    void fetch(Offer offer);
+    [[nodiscard]] std::optional<Fetched> take_fetched();
+    /// That replica's file is damaged, or it does not send it. It is not asked for again soon.
+    void distrust(Offer offer);
+    /// False if it is malformed.
+    bool on_frame(PeerIndex peer, const Frame& frame);
+    void forget(PeerIndex peer);
+    void serve();
+
+private:
+    /// What another replica has told.
+    struct Holder {
+        std::array<SnapshotId, kSnapshotsKept> kept = {};
+        std::map<SnapshotId, Time> distrusted_until = {};
+    };
+    struct Fetch {
+        Fetched file;
+        std::uint64_t serial = 0;
+        Time answer_by = {};
+        Pieces answer = {};
+        bool is_whole = false;
+    };
+    /// Another replica's.
+    struct Request {
+        std::uint64_t serial = 0;
+        FileJob<std::vector<std::byte>> answer;
+    };
+
+    [[nodiscard]] bool can_ask(const Other& other) const;
+    void ask_for_piece();
+    bool on_piece(PeerIndex peer, const Frame& frame);
+
+    LocalReplica& self_;
+    const ReplicaSet& set_;
+    std::map<PeerIndex, Holder> holders_;
+    std::optional<Fetch> fetch_;
+    std::map<PeerIndex, Request> requests_;
+};
+
+}  // namespace bowline::topics::replicas

@@ -1,0 +1,47 @@
+#pragma once
+
+#include <compare>
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "journal/disk.hpp"
+
+/// The files of a replica's snapshots (docs/reference/JOURNAL_FORMAT.md). `log` is the path of its journal log. Pure.
+/// Thread: any one.
+namespace bowline::topics::replicas {
+
+/// The message after which a snapshot was taken. The greater one is the newer.
+struct SnapshotId {
+    std::uint64_t number = 0;  ///< 0: no snapshot
+    std::uint64_t history = 0;
+
+    bool operator==(const SnapshotId&) const = default;
+    std::strong_ordering operator<=>(const SnapshotId&) const = default;
+};
+
+inline constexpr std::size_t kSnapshotHeaderBytes = 48;
+inline constexpr std::size_t kSnapshotStateMax = std::size_t{1} << 30U;
+/// So that there is one before a damaged one.
+inline constexpr std::size_t kSnapshotsKept = 2;
+
+/// A file's content, which still has to be sealed.
+[[nodiscard]] std::vector<std::byte> make_snapshot(SnapshotId id, journal::Bytes state);
+void seal_snapshot(std::span<std::byte> content);
+[[nodiscard]] bool is_sound_snapshot(journal::Bytes content, SnapshotId id);
+
+[[nodiscard]] std::string snapshot_path(const std::string& log, SnapshotId id);
+/// The newest first.
+journal::Outcome<std::vector<SnapshotId>> list_snapshots(journal::Disk& disk, const std::string& log);
+/// The first message that retention has to keep, so that each of the `kept` can be used. Until there are two, the
+/// topic's beginning stands in for the one before.
+[[nodiscard]] std::uint64_t first_needed(std::span<const SnapshotId> kept);
+
+/// Notes in the folder whether retention has to respect the snapshots, for the time in which no replica has it open.
+journal::Outcome<void> mark_retention(journal::Disk& disk, const std::string& log, bool respects_snapshots);
+/// first_needed() by that note and the files. Without the note, no message is needed.
+journal::Outcome<std::uint64_t> first_needed_in(journal::Disk& disk, const std::string& log);
+
+}  // namespace bowline::topics::replicas

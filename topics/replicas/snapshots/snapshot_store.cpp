@@ -1,0 +1,135 @@
+#include "topics/replicas/snapshots/snapshot_store.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <span>
+#include <utility>
+
+#include "protocol/mutant.hpp"
+
+namespace bowline::topics::replicas {
+
+struct SnapshotStore::Progress {
+    static constexpr std::size_t kBytesPerStep = std::size_t{512} << 10U;
+
+    journal::Outcome<bool> step(journal::Disk& disk, const std::string& log) {
+        if (task.kind == Task::Kind::list) {
+            return list(disk, log);
+        }
+        if (task.kind == Task::Kind::remove) {
+            const journal::Outcome<void> removed = disk.remove(snapshot_path(log, task.id));
+            return removed || removed.is(journal::Fault::Kind::absent) ? journal::Outcome<bool>(true) : removed.fault();
+        }
+        if (task.kind == Task::Kind::read) {
+            return read(disk, log);
+        }
+        journal::Outcome<bool> written = write(disk, log);
+        if (!written) {
+            file.reset();
+            static_cast<void>(disk.remove(draft_in(log)));  // the journal may need the room
+        }
+        return written;
+    }
+
+    /// All drafts have one name, so crashes leave at most one.
+    static std::string draft_in(const std::string& log) { return log + "/snapshot.new"; }
+
+    journal::Outcome<bool> list(journal::Disk& disk, const std::string& log) {
+        auto ids = list_snapshots(disk, log);
+        BOWLINE_TRY(ids);
+        listed = *std::move(ids);
+        const journal::Outcome<void> marked = mark_retention(disk, log, is_respected);
+        return marked || marked.may_pass() ? journal::Outcome<bool>(true) : marked.fault();
+    }
+
+    journal::Outcome<bool> write(journal::Disk& disk, const std::string& log) {
+        if (file == nullptr) {
+            if (task.kind == Task::Kind::save) {
+                seal_snapshot(task.content);
+            } else if (task.is_damaged = !is_sound_snapshot(task.content, task.id); task.is_damaged) {
+                return true;
+            }
+            auto opened = disk.open(draft_in(log), journal::Disk::Mode::create);
+            BOWLINE_TRY(opened);
+            file = *std::move(opened);
+        }
+        const journal::Bytes piece = next_piece();
+        BOWLINE_TRY(file->write(done, {&piece, 1}));
+        BOWLINE_TRY(file->sync());
+        if (done += piece.size(); done != task.content.size()) {
+            return false;
+        }
+        file.reset();
+        BOWLINE_TRY(disk.rename(draft_in(log), snapshot_path(log, task.id)));
+        BOWLINE_TRY(disk.sync_folder(log));
+        return true;
+    }
+
+    journal::Outcome<bool> read(journal::Disk& disk, const std::string& log) {
+        if (file == nullptr) {
+            auto opened = disk.open(snapshot_path(log, task.id), journal::Disk::Mode::read);
+            BOWLINE_TRY(opened);
+            file = *std::move(opened);
+            const journal::Outcome<std::uint64_t> size = file->size();
+            BOWLINE_TRY(size);
+            task.content.resize(std::min(*size, kSnapshotHeaderBytes + kSnapshotStateMax));
+        }
+        const std::span<std::byte> piece = next_piece();
+        BOWLINE_TRY(file->read(done, piece, {}));
+        if (done += piece.size(); done != task.content.size()) {
+            return false;
+        }
+        file.reset();
+        task.is_damaged =
+            !is_sound_snapshot(task.content, task.id) && !protocol::mutated(protocol::Mutant::r44_damage_unnoticed);
+        return true;
+    }
+
+    std::span<std::byte> next_piece() {
+        return std::span(task.content).subspan(done, std::min(kBytesPerStep, task.content.size() - done));
+    }
+
+    Task task;
+    bool is_respected = false;
+    std::unique_ptr<journal::File> file;
+    std::size_t done = 0;
+    std::vector<SnapshotId> listed;
+};
+
+void SnapshotStore::begin(Task task) {
+    if (task.kind == Task::Kind::remove) {
+        std::erase(kept_, task.id);
+    }
+    progress_ = std::make_shared<Progress>();
+    progress_->task = std::move(task);
+    progress_->is_respected = is_respected_;
+    static_cast<void>(serve());
+}
+
+std::optional<SnapshotStore::Task> SnapshotStore::serve() {
+    const std::optional<journal::Outcome<bool>> is_done = step_.take();
+    if (!is_done || (*is_done && !**is_done)) {
+        if (!is_idle() && !step_.is_running()) {
+            step_.start(files_, [progress = progress_](journal::Disk& disk, journal::Writer& writer) {
+                return progress->step(disk, writer.path());
+            });
+        }
+        return std::nullopt;
+    }
+    const std::shared_ptr<Progress> ended = std::exchange(progress_, nullptr);
+    Task task = std::move(ended->task);
+    if (!*is_done) {
+        task.fault = is_done->fault().message;
+        task.is_damaged = task.kind == Task::Kind::read &&
+                          (is_done->is(journal::Fault::Kind::absent) || is_done->is(journal::Fault::Kind::unreadable));
+    } else if (task.kind == Task::Kind::list) {
+        kept_ = std::move(ended->listed);
+        is_listed_ = true;
+    } else if ((task.kind == Task::Kind::save || task.kind == Task::Kind::copy) && !task.is_damaged &&
+               std::ranges::count(kept_, task.id) == 0) {
+        kept_.insert(std::ranges::upper_bound(kept_, task.id, std::greater()), task.id);
+    }
+    return task;
+}
+
+}  // namespace bowline::topics::replicas

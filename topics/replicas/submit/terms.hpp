@@ -1,0 +1,29 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "protocol/time.hpp"
+
+namespace bowline::topics::replicas {
+
+/// A service's results are submitted under this and its name. No node's name has a space.
+inline constexpr std::string_view kServicePrefix = "service ";
+inline constexpr std::size_t kServiceNameMax = 63 - kServicePrefix.size();
+/// A result's number is its cause times this, plus its place among the results of that cause, counted from 1.
+inline constexpr std::uint64_t kNumbersPerCause = 1'000'000;
+inline constexpr std::uint64_t kCauseMax = 4'000'000'000'000;
+
+/// What a submitter asks of its leaders. It has at most one of the two. With either, each of its records has a stamp.
+struct Terms {
+    [[nodiscard]] bool expires() const { return expire_after != protocol::Duration(); }
+    [[nodiscard]] bool is_service() const { return !service.empty(); }
+    [[nodiscard]] bool is_plain() const { return !expires() && !is_service(); }
+
+    protocol::Duration expire_after = {};  ///< the stamp is the time of the send (R42)
+    std::string service = {};              ///< the stamp is the result's number (R43)
+};
+
+}  // namespace bowline::topics::replicas
