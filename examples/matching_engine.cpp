@@ -1,78 +1,81 @@
 // A matching engine with a hot standby. In three terminals:
 //
-//     matching_engine primary
-//     matching_engine standby
-//     matching_engine trader
+//     matching_engine engine primary
+//     matching_engine engine standby
+//     matching_engine gateway east
 //
-// Traders submit to the replicated topic `orders`. Both engines are replicas of it, and match its committed orders in
-// the same order, so they print the same numbered trades. Kill either one: the other goes on, and no order is lost or
-// matched twice. An engine that is started again rebuilds its book from the first order.
+// Gateways submit to the replicated topic `orders`, and read their execution reports from `reports`. Both engines are
+// replicas of the two topics. Both match every order and send every report, and the topic takes each report once. Kill
+// either engine: the other goes on, and one that is started again continues from the newest snapshot.
+//
+// A third argument names a configuration file, which replaces the settings in main().
 #include <algorithm>
 #include <chrono>
-#include <cinttypes>
 #include <csignal>
 #include <cstdint>
-#include <cstdio>
-#include <cstdlib>
-#include <cstring>
 #include <deque>
+#include <iostream>
 #include <map>
+#include <optional>
+#include <random>
+#include <set>
 #include <span>
+#include <sstream>
 #include <string>
-#include <string_view>
+#include <utility>
 
 #include "bowline/bowline.hpp"
 
 namespace {
 
-struct Order {
-    std::uint32_t is_buy;
-    std::uint32_t price;
-    std::uint32_t quantity;
-};
+using namespace std::chrono_literals;
+using Kind = bowline::Event::Kind;
 
 volatile std::sig_atomic_t interrupted = 0;
 
-/// Matches by price, and then by time. It reads no clock, so its state depends only on the orders.
-class MatchingEngine {
+/// A gateway submits the first three fields as text, such as `buy 30 99`.
+struct Order {
+    std::string side;
+    std::int64_t quantity = 0;
+    std::int64_t price = 0;
+    std::string gateway;
+    std::uint64_t number = 0;  ///< the gateway's own
+};
+
+/// Matches by price, and then by time. It reads no clock, so its state and its reports depend only on the orders.
+class Book {
 public:
-    void on_message(const bowline::Message& message) {
-        if (Order order{}; message.bytes().size() == sizeof order) {
-            std::memcpy(&order, message.bytes().data(), sizeof order);  // it may be unaligned, so no cast
-            match(order, message.submitter());
-        }
-        last_order_ = message.number();
-    }
-    // A real engine would open and close its sessions to the outside here. The old leader may not know yet that it has
-    // been replaced, so whoever gets trades from both drops repeats by the trade's number.
-    void on_event(const bowline::Event& event) {
-        if (event.kind == bowline::Event::Kind::leadership_gained) {
-            std::fprintf(stderr, "leading from order %" PRIu64 " on\n", event.first);
-        } else if (event.kind == bowline::Event::Kind::leadership_lost) {
-            std::fprintf(stderr, "standing by\n");
-        } else if (event.kind == bowline::Event::Kind::topic_gap || event.kind == bowline::Event::Kind::topic_rewound) {
-            is_book_wrong_ = true;  // after retention, or after an operator has forced a leader
+    explicit Book(const std::string& saved) {
+        std::istringstream in(saved);
+        for (Order it; in >> it.side >> it.quantity >> it.price >> it.gateway >> it.number;) {
+            rest(it);
         }
     }
-    [[nodiscard]] bool is_book_wrong() const { return is_book_wrong_; }
-    [[nodiscard]] std::uint64_t last_order() const { return last_order_; }
 
-private:
-    struct Resting {
-        std::string trader;
-        std::uint32_t quantity;
-    };
-    /// The key is the price of an ask, or the negative price of a bid. So the best level comes first.
-    using Side = std::map<std::int64_t, std::deque<Resting>>;
+    [[nodiscard]] std::string save() const {
+        std::ostringstream out;
+        for (const Side* const side : {&bids_, &asks_}) {
+            for (const auto& [key, level] : *side) {
+                for (const Order& it : level) {
+                    out << it.side << ' ' << it.quantity << ' ' << it.price << ' ' << it.gateway << ' ' << it.number
+                        << '\n';
+                }
+            }
+        }
+        return out.str();
+    }
 
-    void match(Order order, std::string_view trader) {
-        const std::int64_t limit = order.is_buy != 0 ? order.price : -std::int64_t{order.price};
-        Side& other = order.is_buy != 0 ? asks_ : bids_;
-        while (order.quantity != 0 && !other.empty() && other.begin()->first <= limit) {
-            auto& [key, level] = *other.begin();
-            const std::uint32_t quantity = std::min(order.quantity, level.front().quantity);
-            std::printf("trade %" PRIu64 ": %" PRIu32 " at %" PRId64 ", %s and %s\n", ++trades_, quantity,
-                        std::abs(key), level.front().trader.c_str(), std::string(trader).c_str());
+    /// Calls `report(order, text)` for both orders of each trade, and last for the new order.
+    template <typename Report>
+    void match(Order order, const Report& report) {
+        Side& other = order.side == "buy" ? asks_ : bids_;
+        while (order.quantity != 0 && !other.empty() && other.begin()->first <= -key_of(order)) {
+            std::deque<Order>& level = other.begin()->second;
+            const std::int64_t quantity = std::min(order.quantity, level.front().quantity);
+            const std::string fill =
+                "filled " + std::to_string(quantity) + " at " + std::to_string(level.front().price);
+            report(level.front(), fill);
+            report(order, fill);
             order.quantity -= quantity;
             level.front().quantity -= quantity;
             if (level.front().quantity == 0) {
@@ -82,89 +85,179 @@ private:
                 other.erase(other.begin());
             }
         }
+        report(order, "accepted, " + std::to_string(order.quantity) + " left");
         if (order.quantity != 0) {
-            (order.is_buy != 0 ? bids_ : asks_)[-limit].push_back({std::string(trader), order.quantity});
+            rest(order);
         }
     }
 
+private:
+    /// The key is the price of an ask, or the negative price of a bid. So the best level comes first.
+    using Side = std::map<std::int64_t, std::deque<Order>>;
+
+    static std::int64_t key_of(const Order& order) { return order.side == "buy" ? -order.price : order.price; }
+    void rest(const Order& order) { (order.side == "buy" ? bids_ : asks_)[key_of(order)].push_back(order); }
+
     Side bids_;
     Side asks_;
-    std::uint64_t trades_ = 0;
-    std::uint64_t last_order_ = 0;
-    bool is_book_wrong_ = false;
+};
+
+class MatchingEngine {
+public:
+    MatchingEngine(bowline::Engine& engine, bowline::Publisher reports, const std::string& saved)
+        : engine_(engine), reports_(reports), book_(saved) {}
+
+    void on_message(const bowline::Message& message) {
+        constexpr std::uint64_t kSnapshotEvery = 500;
+        if (!failure_.empty() || !reports_.set_cause(message.number())) {
+            return;
+        }
+        Order order{.side = {}, .gateway = std::string(message.submitter()), .number = message.submission_number()};
+        std::istringstream in{std::string(message.text())};
+        if (in >> order.side >> order.quantity >> order.price && order.quantity > 0 && order.price > 0) {
+            book_.match(order, [this](const Order& it, const std::string& text) { report(it, text); });
+        } else {
+            report(order, "refused");
+        }
+        if (message.number() % kSnapshotEvery == 0 && failure_.empty()) {
+            const std::string state = book_.save();
+            const bowline::TopicPosition position{
+                .topic = "orders", .epoch = message.epoch(), .next = message.number() + 1};
+            if (const auto saved = engine_.save_snapshot(position, std::as_bytes(std::span(state))); !saved) {
+                std::cerr << saved.error().message << '\n';
+            }
+        }
+    }
+    void on_event(const bowline::Event& event) {
+        if (event.kind == Kind::topic_gap || event.kind == Kind::topic_rewound) {
+            failure_ = "this engine has missed orders, or an operator has forced a leader; start it again";
+        }
+    }
+    [[nodiscard]] const std::string& failure() const { return failure_; }
+
+private:
+    /// After a refusal it must send no later report, or the topic would never take this one.
+    void report(const Order& order, const std::string& text) {
+        const std::string line = std::to_string(order.number) + ' ' + text;
+        if (failure_.empty() && !reports_.send_keyed(bowline::symbol_key(order.gateway), line).accepted()) {
+            failure_ = "too many reports are not committed; start this engine again";
+        }
+    }
+
+    bowline::Engine& engine_;
+    bowline::Publisher reports_;
+    Book book_;
+    std::string failure_;
 };
 
 int fail(const std::string& why) {
-    std::fprintf(stderr, "matching_engine: %s\n", why.c_str());
+    std::cerr << "matching_engine: " << why << '\n';
     return 1;
 }
 
 int run_engine(bowline::Engine& engine) {
-    if (const auto subscribed = engine.subscribe("orders", {.from = bowline::From::first}); !subscribed) {
+    const auto reports = engine.publish("reports", {.submit = true, .service = "matcher"});
+    if (!reports) {
+        return fail(reports.error().message);
+    }
+    std::optional<bowline::Snapshot> snapshot;
+    while (!snapshot) {
+        if (interrupted != 0 || !engine.wait()) {
+            return 0;
+        }
+        engine.poll([](const bowline::Message& /*message*/) {});
+        auto loaded = engine.load_snapshot("orders");
+        if (!loaded) {
+            return fail(loaded.error().message);
+        }
+        snapshot = *std::move(loaded);
+    }
+    if (const auto subscribed = engine.subscribe("orders", {.positions = {snapshot->position}}); !subscribed) {
         return fail(subscribed.error().message);
     }
-    MatchingEngine matching;
-    while (interrupted == 0 && !matching.is_book_wrong() && engine.wait()) {
+    std::cerr << "matching from order " << snapshot->position.next << " on\n";
+    std::string saved(snapshot->state.size(), ' ');
+    std::ranges::copy(snapshot->state, std::as_writable_bytes(std::span(saved)).begin());
+    MatchingEngine matching(engine, *reports, saved);
+    while (interrupted == 0 && matching.failure().empty() && engine.wait()) {
         engine.poll(matching);
-        std::fflush(stdout);
     }
-    engine.stop(matching, std::chrono::seconds(20));  // a leader hands over, and the last replica waits for subscribers
-    std::fprintf(stderr, "matched up to order %" PRIu64 "\n", matching.last_order());
-    return matching.is_book_wrong() ? fail("some orders are gone, so the book cannot be rebuilt") : 0;
+    engine.stop(matching, 20s);  // a leader hands over, and the last replica waits for subscribers
+    return matching.failure().empty() ? 0 : fail(matching.failure());
 }
 
-/// Order N is the same in every run. So a trader that was killed goes on with the first one that is not in the topic.
-int run_trader(bowline::Engine& engine) {
-    constexpr std::uint64_t kOrders = 20'000;
-    constexpr std::uint64_t kOpenMax = 16;
-    auto orders = engine.publish("orders", {.submit = true});
-    if (!orders) {
-        return fail(orders.error().message);
+/// Sends an order every millisecond until it is interrupted, and then waits for the outcome of the open ones.
+int run_gateway(bowline::Engine& engine, const std::string& name) {
+    auto orders = engine.publish("orders", {.submit = true, .expire_after = 50ms});
+    const auto reports = engine.subscribe("reports", {.keys = {{bowline::symbol_key(name)}}});
+    if (!orders || !reports) {
+        return fail(orders ? reports.error().message : orders.error().message);
     }
-    const auto ignore = [](const bowline::Message& /*message*/) {};
-    std::uint64_t uncertain = 0;
-    const auto on_event = [&](const bowline::Event& event) {
-        if (event.kind == bowline::Event::Kind::submissions_uncertain) {
-            std::fprintf(stderr, "orders %" PRIu64 " to %" PRIu64 " may be missing\n", event.first, event.last);
-            uncertain += event.last - event.first + 1;
+    std::set<std::uint64_t> open;
+    bool reads_reports = false;
+    const auto on_report = [&](const bowline::Message& report) {
+        std::cout << "report " << report.text() << '\n';
+        if (report.text().find("filled") == std::string::npos) {
+            open.erase(std::stoull(std::string(report.text())));
         }
     };
-    while (interrupted == 0 && orders->submitter_status().committed < kOrders && engine.wait()) {
-        engine.poll(ignore, on_event);
-        const std::uint64_t last = std::min(orders->submitter_status().committed + kOpenMax, kOrders);
-        for (std::uint64_t number = orders->status().sent + 1; number <= last; ++number) {
-            const auto mix = static_cast<std::uint32_t>(number * 0x9E37'79B9'7F4A'7C15U >> 32U);
-            const Order order{.is_buy = mix % 2, .price = 95 + mix / 2 % 11, .quantity = 1 + mix / 32 % 100};
-            if (!orders->send(std::as_bytes(std::span(&order, 1))).accepted()) {
-                break;  // no leader has been found yet
+    const auto on_event = [&](const bowline::Event& event) {
+        reads_reports = reads_reports || event.kind == Kind::topic_started;
+        if (event.kind == Kind::submissions_dropped || event.kind == Kind::submissions_uncertain) {
+            std::cout << (event.kind == Kind::submissions_dropped ? "expired " : "uncertain ") << event.first << ' '
+                      << event.last << '\n';
+            open.erase(open.lower_bound(event.first), open.upper_bound(event.last));
+        } else if (event.kind == Kind::topic_gap) {
+            std::cout << "missed reports\n";
+        }
+    };
+    std::mt19937 random(std::random_device{}());
+    auto due = std::chrono::steady_clock::now();
+    while (interrupted == 0 || (!open.empty() && std::chrono::steady_clock::now() < due + 60s)) {
+        static_cast<void>(engine.wait_for(1ms));
+        engine.poll(on_report, on_event);
+        if (const auto now = std::chrono::steady_clock::now(); interrupted == 0 && reads_reports && now >= due) {
+            due = now + 1ms;
+            const std::string order = (random() % 2 == 0 ? "buy " : "sell ") + std::to_string(1 + random() % 100) +
+                                      ' ' + std::to_string(95 + random() % 11);
+            if (const bowline::SendResult sent = orders->send(order); sent.accepted()) {
+                open.insert(sent.number);
+                std::cout << "sent " << sent.number << ' ' << order << " at "
+                          << std::chrono::system_clock::now().time_since_epoch().count() << '\n';
             }
         }
+        std::cout.flush();
     }
-    engine.stop(ignore, on_event);
-    const std::uint64_t passed = orders->submitter_status().committed;  // which includes the uncertain orders
-    const std::uint64_t committed = passed - std::min(passed, uncertain);
-    std::printf("%" PRIu64 " orders committed\n", committed);
-    return committed >= kOrders ? 0 : 1;
+    engine.stop(on_report, on_event);
+    return open.empty() ? 0 : fail("some orders have had no report");
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
-    const std::string name = argc > 1 ? argv[1] : "";
-    const bool is_engine = name == "primary" || name == "standby";
-    if (!is_engine && !name.starts_with("trader")) {
-        std::fprintf(stderr, "usage: matching_engine primary|standby|trader[N] [host:GROUP]\n");
+    const std::string role = argc > 2 ? argv[1] : "";
+    if (role != "engine" && role != "gateway") {
+        std::cerr
+            << "usage: matching_engine engine primary|standby [FILE]\n       matching_engine gateway NAME [FILE]\n";
         return 2;
     }
     std::signal(SIGINT, [](int) { interrupted = 1; });
     std::signal(SIGTERM, [](int) { interrupted = 1; });
-
-    auto engine = bowline::Engine::start({.name = name,
-                                          .device = argc > 2 ? argv[2] : "host",
-                                          .journal = is_engine ? name + ".journal" : "",
-                                          .replicas = {"orders=primary,standby"}});
+    const std::string name = argv[2];
+    auto config = argc > 3 ? bowline::Config::load(argv[3])
+                           : bowline::Config{.device = "host",
+                                             .journal = role == "engine" ? name + ".journal" : "",
+                                             .journal_retain_bytes = std::int64_t{256} << 20U,
+                                             .replicas = {"orders=primary,standby", "reports=primary,standby"},
+                                             .replica_groups = {"exchange=orders,reports"},
+                                             .journal_retain_since_snapshot = {"orders"}};
+    if (!config) {
+        return fail(config.error().message);
+    }
+    config->name = name;
+    auto engine = bowline::Engine::start(*config);
     if (!engine) {
         return fail(engine.error().message);
     }
-    return is_engine ? run_engine(*engine) : run_trader(*engine);
+    return role == "engine" ? run_engine(*engine) : run_gateway(*engine, name);
 }

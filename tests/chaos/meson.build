@@ -26,6 +26,13 @@ test('chaos-journal', files('journal.sh'),
   env: ['BOWLINE=' + bowline.full_path(), 'BOWLINE_LIBRARY=' + shared_lib.full_path()],
   depends: [bowline, shared_lib])
 
+test('chaos-exchange', files('exchange.sh'),
+  suite: 'chaos',
+  is_parallel: false,
+  timeout: 900,
+  env: ['BOWLINE=' + bowline.full_path(), 'EXAMPLES=' + meson.project_build_root() / 'examples'],
+  depends: [bowline, examples])
+
 test('chaos-replicas', files('replicas.sh'),
   suite: 'chaos',
   is_parallel: false,

@@ -72,24 +72,10 @@ done
 "$BOWLINE" journal verify "$work/r4" >"$work/verify.out"
 ! says verify 'not part of the journal' || fail "verify does not know a replica's files"
 
-step "the example: the standby takes over, and both engines make the same trades"
-engine() {
-    start "$1" env --chdir "$work" "$examples/matching_engine" "$1" "host:$work/exchange"
-}
-engine primary
-engine standby
-start trader "$examples/matching_engine" trader "host:$work/exchange"
-wait_for 60 "trades" lines_in "$work/standby.out" 1000
-kill_hard primary
-finish_ok trader 120
-engine primary
-wait_for 60 "the standby to lead" says standby '^leading from order'
-for name in primary standby; do
-    wait_for 60 "all trades of $name" lines_in "$work/$name.out" 16092
-    kill -TERM "${pids[$name]}"
-    finish_ok "$name" 30
-done
-same_file "$work/primary.out" "$work/standby.out"
+step "the example: through kills and a replaced machine, the gateways get each report once"
+mkdir "$work/exchange"
+BOWLINE=$BOWLINE python3 -B "$(dirname "$0")/../../chaos/exchange.py" "$work/exchange" "$examples/matching_engine" \
+    --on-host --kills 2 --partitions 1
 
 end_of_quick_part "$@"
 failover=250ms

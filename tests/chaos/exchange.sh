@@ -1,0 +1,12 @@
+#!/usr/bin/env bash
+# Runs exchange.py with the example matching_engine and the given options: docs/internals/CHAOS.md. BOWLINE chooses the
+# command, and EXAMPLES the folder of the examples.
+chaos=$(dirname "$0")
+# shellcheck source=tests/e2e/helpers/lib.sh
+source "$chaos/../e2e/helpers/lib.sh"
+need_bowline
+need_root "network namespaces"
+need_command ip nft etcd
+unshare --net true || leave_out "needs namespaces, which this kernel or container refuses"
+
+BOWLINE=$BOWLINE python3 -B "$chaos/exchange.py" "$work" "${EXAMPLES:?}/matching_engine" "$@"
