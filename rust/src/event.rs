@@ -76,6 +76,8 @@ library_enum! {
         /// The exchange has begun a new session, or its numbers have restarted, in this node's ingest for the topic.
         /// `first` is the first of the new numbers, and `last` the last of the old ones.
         IngestRestarted = 31,
+        /// This node's submissions `first` to `last` have expired or were withdrawn, and are not in the topic.
+        SubmissionsDropped = 32,
     }
 }
 

@@ -122,6 +122,8 @@ public enum EventKind {
      * {@code first} is the first of the new numbers, and {@code last} the last of the old ones.
      */
     INGEST_RESTARTED,
+    /** This node's submissions {@code first} to {@code last} have expired or were withdrawn. */
+    SUBMISSIONS_DROPPED,
     /** A kind that is newer than this jar. */
     UNKNOWN
 }
