@@ -23,14 +23,8 @@ std::string plan_failures(std::uint64_t seed) {
     return plan.text("", "", "20s");
 }
 
-std::string plan_order_flow(std::uint64_t seed) {
-    ReplicaPlanner plan(seed);
-    plan.order_flow = {.is_group = plan.random.below(3) != 0,
-                       .low_priority = plan.any<std::string>({"", "A", plan.replicas.back()})};
-    plan.begin_all();
-    for (std::uint64_t faults = 1 + plan.random.below(7); faults != 0; --faults) {
-        plan.disturb(plan.any_time());
-    }
+/// Withdrawals, and damage to a snapshot.
+void disturb_order_flow(ReplicaPlanner& plan) {
     for (std::uint64_t left = plan.random.below(12); left != 0; --left) {
         const std::uint64_t time = plan.any_time();
         const char* const node = plan.any({"S", "T"});
@@ -40,6 +34,18 @@ std::string plan_order_flow(std::uint64_t seed) {
     if (const std::uint64_t time = plan.any_time(); plan.random.below(2) == 0) {
         plan.act(time, plan.any_replica(), "damage_snapshot");
     }
+}
+
+std::string any_of_low_priority(ReplicaPlanner& plan) { return plan.any<std::string>({"", "A", plan.replicas.back()}); }
+
+std::string plan_order_flow(std::uint64_t seed) {
+    ReplicaPlanner plan(seed);
+    plan.order_flow = {.is_group = plan.random.below(3) != 0, .low_priority = any_of_low_priority(plan)};
+    plan.begin_all();
+    for (std::uint64_t faults = 1 + plan.random.below(7); faults != 0; --faults) {
+        plan.disturb(plan.any_time());
+    }
+    disturb_order_flow(plan);
     return plan.text("", plan.any({"", "set journal_segment_bytes=2KiB journal_retain_bytes=8KiB\n"}), "5s");
 }
 
@@ -47,10 +53,17 @@ std::string plan_order_flow(std::uint64_t seed) {
 /// one *theme*. Two themes together could lose every in-sync copy, and only a forced leader would then end the wait.
 class OperatorPlanner {
 public:
-    explicit OperatorPlanner(std::uint64_t seed) : plan_(seed) {}
+    explicit OperatorPlanner(std::uint64_t seed) : plan_(seed) {
+        if (seed >= kFirstOperatedGroupSeed) {
+            plan_.order_flow = {.is_group = true, .low_priority = any_of_low_priority(plan_)};
+        }
+    }
 
     std::string make() {
         choose_theme();
+        if (plan_.order_flow) {  // after a forced leader, a service needs an operator too
+            plan_.order_flow->has_service = theme_ != Theme::force;
+        }
         plan_.begin_all(theme_ == Theme::lists ? std::vector<std::string>{"R"} : std::vector<std::string>());
         for (std::uint64_t faults = theme_ == Theme::snapshot ? 0 : plan_.random.below(5); faults != 0; --faults) {
             plan_.disturb(plan_.any_time());
@@ -59,6 +72,9 @@ public:
             disturb(plan_.any_time());
         }
         play_theme();
+        if (plan_.order_flow) {
+            disturb_order_flow(plan_);
+        }
         plan_.act(ReplicaPlanner::kFaultsEnd, "V", "read");  // from the files, as far as the replicas have restarted
         const std::string retention = fmt::format("set journal_segment_bytes=2KiB journal_retain_bytes={}\n",
                                                   plan_.any({"8KiB", "32KiB", "128KiB"}));
@@ -277,9 +293,10 @@ private:
 }  // namespace
 
 Scenario make_replica_scenario(std::uint64_t seed) {
-    ParsedScenario parsed = parse_scenario(seed < kFirstOperatorSeed     ? plan_failures(seed)
-                                           : seed >= kFirstOrderFlowSeed ? plan_order_flow(seed)
-                                                                         : OperatorPlanner(seed).make());
+    const bool has_operator = seed < kFirstOrderFlowSeed || seed >= kFirstOperatedGroupSeed;
+    ParsedScenario parsed = parse_scenario(seed < kFirstOperatorSeed ? plan_failures(seed)
+                                           : has_operator            ? OperatorPlanner(seed).make()
+                                                                     : plan_order_flow(seed));
     BOWLINE_CHECK(!parsed.error);
     return std::move(parsed.scenario);
 }

@@ -12,6 +12,8 @@ inline constexpr std::uint64_t kFirstReplicaSeed = 1'000'001;
 inline constexpr std::uint64_t kFirstOperatorSeed = 2'000'001;
 /// The last tenth of those has expiry, withdrawals, a service with snapshots, a group and priorities instead.
 inline constexpr std::uint64_t kFirstOrderFlowSeed = 2'900'001;
+/// The second half of that tenth has both.
+inline constexpr std::uint64_t kFirstOperatedGroupSeed = 2'950'001;
 [[nodiscard]] constexpr bool is_replica_seed(std::uint64_t seed) {
     return seed >= kFirstReplicaSeed && seed < kFirstOperatorSeed + 1'000'000;
 }

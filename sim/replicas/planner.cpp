@@ -70,8 +70,11 @@ void ReplicaPlanner::begin(std::uint64_t time, const std::string& node) {
     if (order_flow && (node == "U" || (is_replica && !order_flow->is_group))) {
         at(time, fmt::format("replicas {} reports {}", node, is_replica ? keep : "read"));
     }
-    if (order_flow && node < "C") {
+    if (order_flow && order_flow->has_service && node < "C") {
         act(time, node, fmt::format("serve results=reports snapshot_every={}", any({5, 20, 50})));
+    }
+    if (order_flow && !order_flow->has_service && node == "T") {
+        at(time, "replicas T reports submit 60 every=1500us");
     }
     if (order_flow && node != "T" && node != "U" && (node == "S" || random.below(5) == 0)) {
         act(time, node, fmt::format("submit 5 expire_after={}", any({"300us", "2ms", "10ms", "30ms"})));

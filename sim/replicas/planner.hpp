@@ -55,6 +55,7 @@ public:
     struct OrderFlow {
         bool is_group = false;
         std::string low_priority = {};  ///< a replica, or none
+        bool has_service = true;
     };
     std::optional<OrderFlow> order_flow;
 
