@@ -1,14 +1,15 @@
 // A matching engine with a hot standby. In three terminals:
 //
-//     matching_engine engine primary
-//     matching_engine engine standby
-//     matching_engine gateway east
+//     matching_engine primary
+//     matching_engine standby
+//     matching_engine trader
 //
 // Gateways submit to the replicated topic `orders`, and read their execution reports from `reports`. Both engines are
 // replicas of the two topics. Both match every order and send every report, and the topic takes each report once. Kill
 // either engine: the other goes on, and one that is started again continues from the newest snapshot.
 //
-// A third argument names a configuration file, which replaces the settings in main().
+// A second argument names another host group, or a configuration file that replaces the settings in main(). A node
+// with a journal is an engine, and any other is a gateway.
 #include <algorithm>
 #include <chrono>
 #include <csignal>
@@ -30,6 +31,8 @@ namespace {
 
 using namespace std::chrono_literals;
 using Kind = bowline::Event::Kind;
+
+constexpr const char* kService = "matcher";
 
 volatile std::sig_atomic_t interrupted = 0;
 
@@ -129,8 +132,10 @@ public:
         }
     }
     void on_event(const bowline::Event& event) {
-        if (event.kind == Kind::topic_gap || event.kind == Kind::topic_rewound) {
-            failure_ = "this engine has missed orders, or an operator has forced a leader; start it again";
+        if (event.kind == Kind::topic_gap) {
+            failure_ = "this engine has missed orders; start it again";
+        } else if (event.kind == Kind::topic_rewound) {
+            failure_ = "a forced leader uses the numbers of orders again; give all engines another kService";
         }
     }
     [[nodiscard]] const std::string& failure() const { return failure_; }
@@ -156,7 +161,7 @@ int fail(const std::string& why) {
 }
 
 int run_engine(bowline::Engine& engine) {
-    const auto reports = engine.publish("reports", {.submit = true, .service = "matcher"});
+    const auto reports = engine.publish("reports", {.submit = true, .service = kService});
     if (!reports) {
         return fail(reports.error().message);
     }
@@ -235,22 +240,22 @@ int run_gateway(bowline::Engine& engine, const std::string& name) {
 }  // namespace
 
 int main(int argc, char** argv) {
-    const std::string role = argc > 2 ? argv[1] : "";
-    if (role != "engine" && role != "gateway") {
-        std::cerr
-            << "usage: matching_engine engine primary|standby [FILE]\n       matching_engine gateway NAME [FILE]\n";
+    if (argc < 2 || argv[1][0] == '-') {
+        std::cerr << "usage: matching_engine primary|standby|GATEWAY [host:GROUP|FILE.toml]\n";
         return 2;
     }
     std::signal(SIGINT, [](int) { interrupted = 1; });
     std::signal(SIGTERM, [](int) { interrupted = 1; });
-    const std::string name = argv[2];
-    auto config = argc > 3 ? bowline::Config::load(argv[3])
-                           : bowline::Config{.device = "host",
-                                             .journal = role == "engine" ? name + ".journal" : "",
-                                             .journal_retain_bytes = std::int64_t{256} << 20U,
-                                             .replicas = {"orders=primary,standby", "reports=primary,standby"},
-                                             .replica_groups = {"exchange=orders,reports"},
-                                             .journal_retain_since_snapshot = {"orders"}};
+    const std::string name = argv[1];
+    const std::string where = argc > 2 ? argv[2] : "host";
+    auto config = where.ends_with(".toml")
+                      ? bowline::Config::load(where)
+                      : bowline::Config{.device = where,
+                                        .journal = name == "primary" || name == "standby" ? name + ".journal" : "",
+                                        .journal_retain_bytes = std::int64_t{256} << 20U,
+                                        .replicas = {"orders=primary,standby", "reports=primary,standby"},
+                                        .replica_groups = {"exchange=orders,reports"},
+                                        .journal_retain_since_snapshot = {"orders"}};
     if (!config) {
         return fail(config.error().message);
     }
@@ -259,5 +264,5 @@ int main(int argc, char** argv) {
     if (!engine) {
         return fail(engine.error().message);
     }
-    return role == "engine" ? run_engine(*engine) : run_gateway(*engine, name);
+    return config->journal.empty() ? run_gateway(*engine, name) : run_engine(*engine);
 }

@@ -73,7 +73,7 @@ class Exchange:
             self.run(name, os.environ["BOWLINE"], "sub", "orders", "--from", "first", "--journal",
                      self.folder / "recording", "--config", file)
         else:
-            self.run(name, self.program, "gateway" if name in GATEWAYS else "engine", name, file)
+            self.run(name, self.program, name, file)
 
     def ctl(self, name: str, *command: str) -> subprocess.CompletedProcess[str]:
         answer: subprocess.CompletedProcess[str] = bowline("ctl", "--socket", self.folder / f"{name}.sock", *command)
