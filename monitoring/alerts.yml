@@ -219,6 +219,15 @@ groups:
           summary: "{{ $labels.instance }} reaches no leader of {{ $labels.topic }}."
           runbook: docs/operate/MONITORING.md#bowlineleaderunreachable
 
+      - alert: BowlineSubmissionsDropped
+        expr: increase(bowline_submitter_dropped_messages_total[2m]) > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Submissions of {{ $labels.instance }} to {{ $labels.topic }} keep being dropped."
+          runbook: docs/operate/MONITORING.md#bowlinesubmissionsdropped
+
       - alert: BowlineReplicaOutOfSync
         expr: bowline_replica_in_sync == 0 and ignoring (replica) bowline_replica_leads == 1
         for: 1m

@@ -93,10 +93,10 @@ void Senders::follow_topic(OpenSender& sender, bool is_final) {
     }
     const topics::replicas::Submitter* const submitter = sender.topic->submitter;
     if (submitter != nullptr) {
-        for (; sender.reports_passed < submitter->reports().size(); ++sender.reports_passed) {
-            const auto [first, last, is_dropped] = submitter->reports()[sender.reports_passed];
-            sender.queue->on_undelivered(first, last, is_dropped ? Certainty::undelivered : Certainty::uncertain);
-        }
+        submitter->reports().visit_new(sender.reports_passed, [&](const auto& it) {
+            sender.queue->on_undelivered(it.first, it.last,
+                                         it.is_dropped ? Certainty::undelivered : Certainty::uncertain);
+        });
         safe = submitter->committed();
     }
     if (const std::uint64_t first = std::max(safe, sender.reported) + 1; is_final && first <= sent) {

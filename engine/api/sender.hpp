@@ -41,9 +41,9 @@ private:
         PublisherState* topic;  ///< nullptr for a peer
         std::shared_ptr<SenderQueue> queue;
         bool blocked = false;
-        std::uint64_t rooms = 0;         ///< see engine::Topics::rooms(); as of its last try
-        std::uint64_t reported = 0;      ///< the last number in its topic that a failed journal has left uncertain
-        std::size_t reports_passed = 0;  ///< of its topic's Submitter
+        std::uint64_t rooms = 0;           ///< see engine::Topics::rooms(); as of its last try
+        std::uint64_t reported = 0;        ///< the last number in its topic that a failed journal has left uncertain
+        std::uint64_t reports_passed = 0;  ///< of its topic's Submitter
     };
 
     static bool feed_peer(OpenSender& sender);

@@ -326,7 +326,8 @@ Json replicas_answer(const TopicsReport& report) {
         submitting.push_back({{"name", it.topic},
                               {"leader", text_or_null(it.leader)},
                               {"submitted", it.submitted},
-                              {"committed", it.committed}});
+                              {"committed", it.committed},
+                              {"dropped", it.dropped}});
     }
     return {
         {"ok", true}, {"node", report.node}, {"topics", std::move(replicas)}, {"submitting", std::move(submitting)}};

@@ -207,6 +207,9 @@ constexpr std::array kReplicaMetrics = {
                   [](const ReplicaFigures& r) { return number(r.leader_changes); }},
     ReplicaMetric{"bowline_replica_committed_message", "The number of the last message that is known to be committed.",
                   MetricType::Gauge, [](const ReplicaFigures& r) { return number(r.committed); }},
+    ReplicaMetric{"bowline_replica_snapshot_message",
+                  "The number of the last message that the newest snapshot covers, or 0.", MetricType::Gauge,
+                  [](const ReplicaFigures& r) { return number(r.snapshot); }},
     ReplicaMetric{"bowline_replica_store_up", "Whether the record store has answered the last request.",
                   MetricType::Gauge, [](const ReplicaFigures& r) { return r.has_store ? 1.0 : 0.0; }},
     ReplicaMetric{"bowline_replica_error", "Whether `bowline ctl replicas` shows an error for the topic.",
@@ -225,6 +228,8 @@ constexpr std::array kSubmitterMetrics = {
                     MetricType::Gauge, [](const SubmitterFigures& s) { return s.leader.empty() ? 0.0 : 1.0; }},
     SubmitterMetric{"bowline_submitter_uncommitted_messages", "Submissions that are accepted and not yet committed.",
                     MetricType::Gauge, [](const SubmitterFigures& s) { return number(s.submitted - s.committed); }},
+    SubmitterMetric{"bowline_submitter_dropped_messages_total", "Submissions that have expired or were withdrawn.",
+                    MetricType::Counter, [](const SubmitterFigures& s) { return number(s.dropped); }},
 };
 
 constexpr std::array kReplicatedFeedMetrics = {

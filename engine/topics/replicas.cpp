@@ -79,7 +79,7 @@ Result<void> Topics::start_replicas(detail::EngineState& engine) {
             return Error{
                 Error::Kind::configuration,
                 fmt::format(
-                    "this node is a replica of '{}', but may not publish it; add '{}' to `publish` in the first "
+                    "this node is a replica of '{}', but may not publish it; add '{}' to `replicate` in the first "
                     "[[permission]] that matches it",
                     list.topic, config.name)};
         }

@@ -212,7 +212,12 @@ void ReplicaEnd::order(const std::string& topic, const ReplicaDeed& deed) {
     const auto kind = static_cast<Kind>(static_cast<int>(deed.kind) - static_cast<int>(ReplicaDeed::Kind::hand_over));
     const bool has_old = kind == Kind::remove || kind == Kind::replace;
     const bool has_new = kind != Kind::remove && !deed.nodes.empty();
-    world_.oracles[topic].was_forced = world_.oracles[topic].was_forced || kind == Kind::force;
+    if (kind == Kind::force) {
+        const std::string record = world_.record_names.try_emplace(topic, topic).first->second;
+        for (const auto& [name, its_record] : world_.record_names) {  // the topics of its group
+            world_.oracles[name].was_forced = world_.oracles[name].was_forced || its_record == record;
+        }
+    }
     replication().order(std::make_shared<replicas::Order>(deed.is_insisting ? Kind::force_worse : kind, topic,
                                                           has_old ? parts_.world.names[deed.nodes.front()] : "",
                                                           has_new ? parts_.world.names[deed.nodes.back()] : ""));
@@ -256,12 +261,12 @@ void ReplicaEnd::on_dropped(const std::string& topic, NumberRange range) {
 }
 
 void ReplicaEnd::check() {
-    for (auto& [topic, it] : submitting_) {  // a leader on this node may commit later ones before the event comes
-        for (; it.reports_seen != it.submitter->reports().size(); ++it.reports_seen) {
-            if (const auto [first, last, is_dropped] = it.submitter->reports()[it.reports_seen]; is_dropped) {
-                world_.oracles[topic].on_reported(name(), {first, last});
+    for (auto& entry : submitting_) {  // a leader on this node may commit later ones before the event comes
+        entry.second.submitter->reports().visit_new(entry.second.reports_seen, [&](const auto& it) {
+            if (it.is_dropped) {
+                world_.oracles[entry.first].on_reported(name(), {it.first, it.last});
             }
-        }
+        });
     }
     for (auto& [topic, watching] : watching_) {
         check_replica(topic, watching);

@@ -78,7 +78,7 @@ private:
         std::vector<Job> jobs;
         bool is_held = false;
         std::uint64_t checked = 0;  ///< as committed
-        std::size_t reports_seen = 0;
+        std::uint64_t reports_seen = 0;
         std::map<std::uint64_t, std::int64_t> droppable_ns;  ///< from when each message may be dropped
     };
     struct Reading {

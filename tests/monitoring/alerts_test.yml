@@ -405,6 +405,21 @@ tests:
               summary: "r1 hears no leader of orders."
               runbook: docs/operate/MONITORING.md#bowlinereplicanoleader
 
+  - name: BowlineSubmissionsDropped
+    interval: 15s
+    input_series:
+      - series: 'bowline_submitter_dropped_messages_total{job="bowline",instance="gateway",topic="orders"}'
+        values: 0+3x40
+    alert_rule_test:
+      - {eval_time: 4m, alertname: BowlineSubmissionsDropped, exp_alerts: []}
+      - eval_time: 6m
+        alertname: BowlineSubmissionsDropped
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bowline, instance: gateway, topic: orders}
+            exp_annotations:
+              summary: "Submissions of gateway to orders keep being dropped."
+              runbook: docs/operate/MONITORING.md#bowlinesubmissionsdropped
+
   - name: BowlineLeaderUnreachable
     interval: 15s
     input_series:

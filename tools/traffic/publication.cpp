@@ -46,6 +46,8 @@ PublishOptions enlarged_for(const TopicNeeds& needs, PublishOptions settings) {
     return settings;
 }
 
+constexpr std::uint64_t kSubmissionReportsNamed = 5;  // in the final error
+
 /// A submitter has no subscribers and no journal.
 PublishOptions for_submitting(const PublishOptions& own, Duration expire_after) {
     return {.history_bytes = own.history_bytes,
@@ -312,10 +314,12 @@ void Publication::on_event(const Event& event) {
             denied_ = event.topic();
         } else if (event.kind == Kind::submissions_uncertain || event.kind == Kind::submissions_dropped) {
             topic.tell_of_report(event);
-            not_submitted_ += fmt::format(
-                "{}messages {} to {} {} '{}'", not_submitted_.empty() ? "" : "; ", event.first, event.last,
-                event.kind == Kind::submissions_dropped ? "have expired, and are not in" : "may be missing from",
-                event.topic());
+            if (++submission_reports_ <= kSubmissionReportsNamed) {
+                not_submitted_ += fmt::format(
+                    "{}messages {} to {} {} '{}'", not_submitted_.empty() ? "" : "; ", event.first, event.last,
+                    event.kind == Kind::submissions_dropped ? "have expired, and are not in" : "may be missing from",
+                    event.topic());
+            }
         } else if (event.kind == Kind::leader_down || event.kind == Kind::leader_up) {
             topic.tell_of_leader(event);
         }
@@ -452,6 +456,9 @@ Result<void> Publication::stop(const Result<void>& outcome) {
         session.engine.stop(*this, options_->submit && !outcome ? std::chrono::seconds(1) : linger_of(session.config));
     }
     std::string failures = not_submitted_;
+    if (submission_reports_ > kSubmissionReportsNamed) {
+        failures += fmt::format("; the lines above have all {} such ranges", submission_reports_);
+    }
     for (PublishedTopic& topic : topics_) {
         topic.tell_left_out();
         if (const std::string failure = topic.journal_failure(); !failure.empty()) {

@@ -112,7 +112,8 @@ private:
     unsigned sent_since_turn_ = 0;
     bool is_stopping_ = false;
     std::string not_submitted_;  // why some submissions may be missing
-    std::string denied_;         // a topic to which the leader does not let this node submit
+    std::uint64_t submission_reports_ = 0;
+    std::string denied_;  // a topic to which the leader does not let this node submit
 };
 
 }  // namespace bowline::tools

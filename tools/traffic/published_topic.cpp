@@ -7,6 +7,7 @@
 
 #include "tools/output/json_object.hpp"
 #include "tools/output/standard_error.hpp"
+#include "tools/session/peer_watch.hpp"
 #include "tools/support/text.hpp"
 
 namespace bowline::tools {
@@ -29,11 +30,9 @@ void PublishedTopic::tell_of_leader(const Event& event) const {
 }
 
 void PublishedTopic::tell_of_report(const Event& event) const {
-    if (settings_.json) {
-        say("{}\n",
-            JsonObject{{"event", event.name()}, {"topic", event.topic()}, {"first", event.first}, {"last", event.last}}
-                .as_event());
-    }
+    const JsonObject line = {
+        {"event", event.name()}, {"topic", event.topic()}, {"first", event.first}, {"last", event.last}};
+    say("{}\n", settings_.json ? line.as_event() : describe(event));
 }
 
 void PublishedTopic::tell_of_no_leader() const {

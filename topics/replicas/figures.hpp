@@ -47,6 +47,7 @@ struct SubmitterFigures {
     std::uint64_t submitted = 0;
     std::uint64_t committed = 0;
     CommitTimes commit_times = {};
+    std::uint64_t dropped = 0;
 };
 
 struct Figures {

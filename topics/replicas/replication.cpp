@@ -87,7 +87,7 @@ Figures Replication::figures() const {
         const std::uint64_t committed = submitter->committed();
         figures.submitters.push_back({submitter->log().name, std::string(leader ? node_.name_of(*leader) : ""),
                                       submitter->log().writer.view().next_number() - 1, committed,
-                                      submitter->commit_times()});
+                                      submitter->commit_times(), submitter->reports().dropped()});
     }
     return figures;
 }

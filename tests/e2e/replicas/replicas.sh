@@ -61,14 +61,20 @@ end_subscriber audit
 accounts_for "$work/orders" audit
 [[ $(count_events audit topic_started) == 1 && $(figure audit gaps) == 0 ]] || fail "the subscriber has seen more than a pause"
 
+step "an order that expires is reported by its number, and is not in the topic"
+echo stale | (on_group gateway pub orders --lines --submit --expire-after 1ns) 2>"$work/refusal" && fail "it was committed"
+grep -q "messages 8001 to 8001 have expired, and are not in 'orders'" "$work/refusal" || fail "pub says: $(cat "$work/refusal")"
+
 step "another node goes on from that position file, and the files of a replica are sound"
-echo 8001 | (on_group gateway pub orders --lines --submit)
+echo 8001 | (on_group gateway pub orders --lines --submit --expire-after 1min)
 [[ $(on_group other sub orders --lines --count 1 --position-file "$work/audit.place" 2>"$work/other.err") == 8001 ]] ||
     fail "another node does not go on at 8001"
 ! says other gap || fail "another node reports a gap"
 for name in r1 r2 r4; do
     kill_hard "$name"
 done
+[[ $("$BOWLINE" journal cat "$work/r4" orders --lines --submitters --from 8001) == "'gateway' 8001 8001" ]] ||
+    fail "the journal does not show the submitter"
 "$BOWLINE" journal verify "$work/r4" >"$work/verify.out"
 ! says verify 'not part of the journal' || fail "verify does not know a replica's files"
 

@@ -11,7 +11,8 @@ enter_own_network "$@"
 
 build_release f7edc58a -Ddpdk=disabled -Dmetrics=disabled
 declare -A command_of=([old]=$OLD_BOWLINE [new]=$BOWLINE)
-declare -A port_of=([r1]=7001 [r2]=7002 [r3]=7003 [old-gateway]=7004 [new-gateway]=7005 [old-audit]=7006 [new-audit]=7007)
+declare -A port_of=([r1]=7001 [r2]=7002 [r3]=7003 [old-gateway]=7004 [new-gateway]=7005 [old-audit]=7006 [new-audit]=7007
+    [hasty]=7008)
 etcd_url=http://127.0.0.1:2379
 
 # node old|new NAME SUBCOMMAND ARGUMENTS…
@@ -21,10 +22,10 @@ node() {
         network=(--device udp --address "127.0.0.1:${port_of[$2]}" -o views=etcd -o "etcd=$etcd_url" -o cluster=desk)
     exec "${command_of[$1]}" "${@:3}" --name "$2" "${network[@]}" -o suspect_after=1min -o give_up=5min
 }
-# replica old|new NAME: no pause of a busy machine causes a failover, so the test knows which version leads.
+# replica old|new NAME OPTIONS…: no pause of a busy machine causes a failover, so the test knows which version leads.
 replica() {
     start "$2" node "$1" "$2" node --json -o "control_socket=$work/$2.sock" -o "journal=$work/$store/$2" \
-        -o replicas=orders=r1,r2,r3 -o failover_after=1min
+        -o replicas=orders=r1,r2,r3 -o failover_after=1min "${@:3}"
     await_node "$2"
 }
 # shows REPLICA REGEX: whether its answer to `replicas` matches.
@@ -68,11 +69,17 @@ await_new_orders() {
         done
     done
 }
-# upgrade NAME
+# upgrade NAME OPTIONS…
 upgrade() {
     stop "$1"
-    replica new "$1"
+    replica new "$@"
     await_new_orders
+}
+refuses_expiry() {
+    echo order | (node new hasty pub orders --lines --submit --expire-after 1min) 2>"$work/refusal" &&
+        fail "the replicas have taken an order that can expire"
+    grep -q "expire_after cannot be used, because replica 'r.' runs Bowline 0.4.0" "$work/refusal" ||
+        fail "pub says: $(cat "$work/refusal")"
 }
 # hand_over FROM TO
 hand_over() {
@@ -101,12 +108,16 @@ for store in host etcd; do
 
     step "$store: a new replica follows an old leader, leads old followers, and hands over to one of them"
     upgrade r3
+    refuses_expiry
     hand_over r1 r3
+    refuses_expiry
     hand_over r3 r2
 
     step "$store: the old leader is upgraded, and then the last old replica"
-    upgrade r2
+    upgrade r2 -o replica_priority=low
+    wait_for 60 "the refusal" shows r2 "'replica_priority' cannot be used, because replica 'r1' runs Bowline 0.4.0"
     upgrade r1
+    wait_for 60 "the setting to be taken" shows r2 '"leader":"r[13]".*"error":null'
 
     step "$store: both subscribers have every order once, and in one order"
     : >"$work/enough"
@@ -136,3 +147,17 @@ for store in host etcd; do
         kill_hard "$name"
     done
 done
+
+step "a group does not begin while one of its replicas is old, and begins after the upgrade"
+store=host
+rm -r "$work"/{group,host}
+both=(-o "replicas=orders=r1,r2,r3,reports=r1,r2,r3")
+replica old r1 "${both[@]}"
+for name in r2 r3; do
+    replica new "$name" "${both[@]}" -o replica_groups=desk=orders,reports
+done
+wait_for 60 "the refusal" shows r2 "'replica_groups' cannot be used, because replica 'r1' runs Bowline 0.4.0"
+! shows r2 '"leader":"r' || fail "the group has a leader"
+stop r1
+replica new r1 "${both[@]}" -o replica_groups=desk=orders,reports
+await_in_sync

@@ -33,7 +33,7 @@ protected:
         topic = *c->engine.publish("orders", {.submit = true});
         ASSERT_TRUE(c->engine.subscribe("orders", {.from = From::first}));
     }
-    [[nodiscard]] Config replica(const std::string& name) const {
+    [[nodiscard]] virtual Config replica(const std::string& name) const {
         Config config = config_of(name);
         config.journal = disk.path() + "/" + name;
         config.replicas = {"orders=a,b"};
@@ -112,16 +112,23 @@ TEST_P(ReplicatedTopics, NoCommitWaitsForAThreadThatReadsTheFigures) {
     EXPECT_EQ(topics_of(*a).replication_figures().replicas.at(0).committed, 1010U);
 }
 
-TEST_P(ReplicatedTopics, InMemoryModeTheFiguresShowWhatIsNotOnDisk) {
-    stop(b);
-    stop(a);
-    for (const std::string name : {"a", "b"}) {
-        Config config = replica(name);
+class ReplicatedTopicsInMemory : public ReplicatedTopics {
+protected:
+    [[nodiscard]] Config replica(const std::string& name) const override {
+        Config config = ReplicatedTopics::replica(name);
         config.replicas_in_memory = {"orders"};
         config.set_journal_write_delay(std::chrono::hours(1));
         config.set_journal_sync_delay(std::chrono::hours(1));
-        (name == "a" ? a : b).emplace(config);
+        return config;
     }
+};
+
+INSTANTIATE_TEST_SUITE_P(Ways, ReplicatedTopicsInMemory,
+                         testing::Values(std::tuple(Config::Mode::inline_, TopicWay::shared_log),
+                                         std::tuple(Config::Mode::dedicated, TopicWay::host_stream)),
+                         name_of_way);
+
+TEST_P(ReplicatedTopicsInMemory, TheFiguresShowWhatIsNotOnDisk) {
     const auto journal = [&] { return engine::admin_of(a->engine).topics().journals.at(0); };
     // The first round is due at once, and storing the replica's state also writes its log.
     do {
@@ -207,12 +214,39 @@ TEST_P(ReplicatedTopics, AMessageThatWaitsKeepsTheArrivalTimeOfItsPacket) {
     EXPECT_LE(arrival, shares_logs() ? Clock::now() : received);
 }
 
+// Guards R42.
+TEST_P(ReplicatedTopics, AnotherThreadLearnsWhichOfItsMessagesHaveExpired) {
+    ASSERT_TRUE(topic.close());
+    ASSERT_TRUE(until([&] { return c->has_heard("topic_closed c:orders"); }));
+    topic = *c->engine.publish("orders", {.submit = true, .expire_after = std::chrono::nanoseconds(1)});
+    Sender sender = *topic.open_sender();
+    std::thread([&] {
+        for (std::uint64_t number = 1; number <= 100; ++number) {
+            EXPECT_TRUE(sender.send(numbered(number, 16)).accepted());
+        }
+    }).join();
+    std::uint64_t next = 1;
+    ASSERT_TRUE(until([&] {
+        if (const std::optional<Sender::Report> report = sender.take_report()) {
+            EXPECT_EQ(std::exchange(next, report->last + 1), report->first);
+            EXPECT_EQ(report->certainty, Certainty::undelivered);
+        }
+        return next == 101 && c->has_heard("submissions_dropped c:orders");
+    }));
+    EXPECT_FALSE(topic.is_committed(1) || topic.is_committed(100));
+    EXPECT_EQ(topics_of(*a).replication_figures().replicas.at(0).last, 0U);
+    EXPECT_EQ(topics_of(*c).replication_figures().submitters.at(0).dropped, 100U);
+}
+
 TEST_P(ReplicatedTopics, WrongUsesAreExplained) {
     using testing::HasSubstr;
     EXPECT_THAT(a->engine.publish("orders").error().message, HasSubstr("set the option submit"));
     EXPECT_THAT(c->engine.publish("orders", {.submit = true}).error().message, HasSubstr("publishes it already"));
     EXPECT_THAT(c->engine.publish("x", {.hold_for_all = true, .submit = true}).error().message,
                 HasSubstr("cannot be combined"));
+    EXPECT_THAT(c->engine.publish("x", {.submit = true, .service = "a b"}).error().message, HasSubstr("without space"));
+    EXPECT_THAT(topic.set_cause(1).error().message, HasSubstr("set the option service"));
+    EXPECT_THAT(c->engine.load_snapshot("orders").error().message, HasSubstr("only a replica"));
 }
 
 }  // namespace

@@ -104,7 +104,7 @@ std::optional<std::string> Orders::change_replicas(const Order& order) {
     if (!order.new_name.empty() &&
         group_.any([&](const Orders& it) { return !it.self_.may_be_replica(order.new_name); })) {
         return fmt::format(
-            "'{0}' may not publish it; add '{0}' to `publish` in its [[permission]] on every node, and reload",
+            "'{0}' may not publish it; add '{0}' to `replicate` in its [[permission]] on every node, and reload",
             order.new_name);
     }
     Record wanted = *keeper_.record();

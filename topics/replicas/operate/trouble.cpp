@@ -58,7 +58,7 @@ std::string Trouble::present() const {
     }
     if (!self_.is_permitted()) {
         return fmt::format(
-            "this node may not publish it, so it neither leads nor follows; add '{}' to `publish` in its "
+            "this node may not publish it, so it neither leads nor follows; add '{}' to `replicate` in its "
             "[[permission]] and reload, or remove this replica",
             self_.name());
     }
@@ -94,13 +94,14 @@ std::string Trouble::with_others() const {
     for (const Other& other : set_.others()) {
         if (!other.is_permitted) {
             return fmt::format(
-                "the replica '{0}' may not publish it, so it gets no messages; add '{0}' to `publish` in its "
+                "the replica '{0}' may not publish it, so it gets no messages; add '{0}' to `replicate` in its "
                 "[[permission]] and reload, or remove that replica",
                 other.name);
         }
         if (set_.says(other, Status::kExcludes)) {
             return fmt::format(
-                "the rules of '{}' do not let this node publish it; add '{}' to `publish` in its [[permission]] there "
+                "the rules of '{}' do not let this node publish it; add '{}' to `replicate` in its [[permission]] "
+                "there "
                 "and reload, or remove this replica",
                 other.name, self_.name());
         }

@@ -40,7 +40,7 @@ std::string Snapshots::save(SnapshotId id, journal::Bytes state, const std::vect
     }
     Saved saved{{.kind = Task::Kind::save, .id = id, .content = make_snapshot(id, state)}, {}};
     for (const Submitter* const service : services) {
-        saved.results.push_back({service, service->log().writer.next_number() - 1, service->reports().size()});
+        saved.results.push_back({service, service->log().writer.next_number() - 1, service->reports().count()});
     }
     saved_.resize(std::min<std::size_t>(saved_.size(), 1));
     saved_.push_back(std::move(saved));
@@ -104,7 +104,7 @@ void Snapshots::store_next() {
     const auto is_committed = [](const Results& it) {
         return it.submitter->committed() >= it.sent || protocol::mutated(protocol::Mutant::r44_before_results);
     };
-    const auto is_reported = [](const Results& it) { return it.submitter->reports().size() != it.reports; };
+    const auto is_reported = [](const Results& it) { return it.submitter->reports().count() != it.reports; };
     const std::vector<SnapshotId>& kept = store_.kept();
     while (store_.is_idle() && !saved_.empty() && std::ranges::all_of(saved_.front().results, is_committed)) {
         Saved saved = std::move(saved_.front());

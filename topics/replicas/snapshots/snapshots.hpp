@@ -48,7 +48,7 @@ private:
     struct Results {
         const Submitter* submitter;
         std::uint64_t sent;
-        std::size_t reports;
+        std::uint64_t reports;
     };
     struct Saved {
         Task task;

@@ -34,9 +34,7 @@ std::optional<PeerIndex> Submitter::leader() const {
 }
 
 bool Submitter::is_committed(std::uint64_t number) const {
-    return first_ != 0 && first_ <= number && number <= committed_ &&
-           std::ranges::none_of(reports_,
-                                [number](const Report& it) { return it.first <= number && number <= it.last; });
+    return first_ != 0 && first_ <= number && number <= committed_ && !reports_.may_include(number);
 }
 
 /// Only a leader's `resume` tells which messages it lacks, so the submitter joins again (R42).
@@ -278,15 +276,16 @@ void Submitter::start(PeerIndex peer, const Frame& resume) {
     const std::uint64_t from = committed_ + 1;
     const Backlog::Wanted wanted = backlog_.wanted(from, terms_.expires() ? word_in(resume.bytes, 5) : 0);
     if (wanted.first != from) {
-        reports_.push_back({from, wanted.first - 1, true});
+        reports_.add({from, wanted.first - 1, true});
         log_.gate.time_next_send();
         node_.tell(Item::Kind::dropped, log_.label, from, wanted.first - 1);
         advance(wanted.first - 1);
     }
-    if (wanted.has_expired) {
+    if (wanted.has_expired && reports_.may_warn(node_.clock.now())) {
         node_.warn(log_.name,
-                   fmt::format("this node's submissions {} to {} have expired before a leader could take them", from,
-                               wanted.first - 1));
+                   fmt::format("this node's submissions {} to {} have expired before a leader could take them; if the "
+                               "topic has had a leader meanwhile, compare the two machines' clocks",
+                               from, wanted.first - 1));
     }
     const dataplane::topics::Reading reading{.first = wanted.first};
     node_.send(peer, FrameKind::submitter_start, key_, epoch_, {word_in(resume.bytes, 1), wanted.first, wanted.end},
@@ -366,7 +365,7 @@ void Submitter::advance(std::uint64_t number) {
 
 void Submitter::report(std::uint64_t first, std::uint64_t last, const char* why) {
     if (first <= last) {
-        reports_.push_back({first, last});
+        reports_.add({first, last});
         log_.gate.time_next_send();  // the message that is being timed may never be committed
         node_.tell(Item::Kind::unsubmitted, log_.label, first, last);
         node_.warn(log_.name,

@@ -5,13 +5,13 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "protocol/check.hpp"
 #include "topics/replicas/context.hpp"
 #include "topics/replicas/figures.hpp"
 #include "topics/replicas/log/record_reader.hpp"
 #include "topics/replicas/submit/backlog.hpp"
+#include "topics/replicas/submit/reports.hpp"
 #include "topics/replicas/submit/terms.hpp"
 #include "topics/subscribe/leader_watch.hpp"
 
@@ -21,13 +21,6 @@ namespace bowline::topics::replicas {
 /// each leader reads that from where its own log ends.
 class Submitter {
 public:
-    /// Messages that are not known to be committed, and are not sent again.
-    struct Report {
-        std::uint64_t first = 0;
-        std::uint64_t last = 0;
-        bool is_dropped = false;  ///< they are certain not to be in the topic
-    };
-
     /// `log` has timestamps unless the terms are plain.
     Submitter(Context& node, topics::Topic& log, Terms terms = {});
 
@@ -40,8 +33,7 @@ public:
     /// Whether the leader may have forgotten earlier runs. Valid once first() is not 0. Any thread.
     [[nodiscard]] bool is_first_uncertain() const { return is_first_uncertain_; }
     [[nodiscard]] const Terms& terms() const { return terms_; }
-    /// Oldest report first.
-    [[nodiscard]] const std::vector<Report>& reports() const { return reports_; }
+    [[nodiscard]] const Reports& reports() const { return reports_; }
     /// Whether it is of this run, committed and not reported.
     [[nodiscard]] bool is_committed(std::uint64_t number) const;
     [[nodiscard]] const CommitTimes& commit_times() const { return commit_times_; }
@@ -119,7 +111,7 @@ private:
     bool has_given_up_ = false;
     RecordReader local_;
     Backlog backlog_{log_};
-    std::vector<Report> reports_;
+    Reports reports_;
     CommitTimes commit_times_;
     topics::LeaderWatch watch_;
 };

@@ -1,0 +1,69 @@
+#pragma once
+
+#include <algorithm>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "protocol/time.hpp"
+
+namespace bowline::topics::replicas {
+
+/// The latest ranges of messages that a submitter has reported, and does not send again.
+class Reports {
+public:
+    struct Report {
+        std::uint64_t first = 0;
+        std::uint64_t last = 0;
+        bool is_dropped = false;  ///< they are certain not to be in the topic
+    };
+    /// Far more than one poll adds, since each needs an answer of the leader.
+    static constexpr std::size_t kKept = 4096;
+
+    /// How many there have ever been.
+    [[nodiscard]] std::uint64_t count() const { return count_; }
+    /// How many messages have ever been dropped. Any thread.
+    [[nodiscard]] std::uint64_t dropped() const { return dropped_; }
+    /// Also true for every number up to the end of a report that is no longer kept.
+    [[nodiscard]] bool may_include(std::uint64_t number) const {
+        return number <= forgotten_ || (number <= highest_ && std::ranges::any_of(kept_, [=](const Report& it) {
+                                            return it.first <= number && number <= it.last;
+                                        }));
+    }
+    /// Visits those that `seen` has not counted yet, oldest first, and counts them.
+    template <typename Visit>
+    void visit_new(std::uint64_t& seen, const Visit& visit) const {
+        for (seen = std::max<std::uint64_t>(seen, count_ - kept_.size()); seen != count_; ++seen) {
+            visit(kept_[seen % kKept]);
+        }
+    }
+
+    void add(Report report) {
+        if (kept_.size() == kKept) {
+            forgotten_ = std::max(forgotten_, kept_[count_ % kKept].last);
+            kept_[count_ % kKept] = report;
+        } else {
+            kept_.push_back(report);
+        }
+        highest_ = std::max(highest_, report.last);
+        ++count_;
+        dropped_ += report.is_dropped ? report.last - report.first + 1 : 0;
+    }
+    /// True at most once a second. With a wrong clock, every message would otherwise cause a line in the log.
+    [[nodiscard]] bool may_warn(protocol::Time now) {
+        const bool may = next_warning_ <= now;
+        next_warning_ = may ? now + protocol::Duration::ms(1000) : next_warning_;
+        return may;
+    }
+
+private:
+    std::vector<Report> kept_;
+    std::uint64_t count_ = 0;
+    std::uint64_t forgotten_ = 0;
+    std::uint64_t highest_ = 0;
+    std::atomic<std::uint64_t> dropped_{0};
+    protocol::Time next_warning_;
+};
+
+}  // namespace bowline::topics::replicas
