@@ -452,21 +452,27 @@ const char* ReplicaEnd::owed() const {
             return "its submissions";
         }
     }
+    const auto is_unlisted = [this](const std::string& topic) {
+        return record_of(topic) != nullptr && std::ranges::count(record_of(topic)->replicas, name()) == 0;
+    };
+    const auto lacks_snapshots = [&](const std::string& topic) {
+        return serving_.contains(topic) && is_unlisted(topic);
+    };
     for (const auto& [topic, reading] : reading_) {
         const ReplicaOracle& oracle = world_.oracles[topic];
-        if (reading.history != oracle.history() || reading.next <= oracle.committed()) {
+        if ((reading.history != oracle.history() || reading.next <= oracle.committed()) && !lacks_snapshots(topic)) {
             return "the committed messages";
         }
     }
     for (const auto& [topic, service] : serving_) {
-        if (!service.is_done(reading_.at(topic).next)) {
+        if (!service.is_done(reading_.at(topic).next) && !lacks_snapshots(topic)) {
             return "its results";
         }
     }
     for (const auto& [topic, watching] : watching_) {
         const replicas::Record* const record = record_of(topic);
         const replicas::Replica& replica = *replication().replica_of(topic);
-        if (record != nullptr && std::ranges::count(record->replicas, name()) == 0) {
+        if (is_unlisted(topic)) {
             continue;
         }
         const TopicEnd* const leader =
