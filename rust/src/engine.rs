@@ -8,7 +8,10 @@ use crate::convert::{self, c_string, create, nanoseconds, CStrings};
 use crate::error::{check, Error, ErrorKind, Result};
 use crate::node::Node;
 use crate::poll::{with_handler, Item};
-use crate::{sys, Config, Peer, PublishOptions, Publisher, SubscribeOptions, Subscription, SubscriptionId, Waker};
+use crate::{
+    snapshot, sys, Config, Peer, Position, PublishOptions, Publisher, Snapshot, SubscribeOptions, Subscription,
+    SubscriptionId, Waker,
+};
 
 /// A running node. It belongs to the thread that has started it, and so do its handles.
 ///
@@ -69,6 +72,18 @@ impl Engine {
     /// A new handle of a subscription, unless that has been cancelled.
     pub fn subscription(&self, id: SubscriptionId) -> Option<Subscription> {
         self.node.subscriptions.borrow().contains_key(&id).then(|| Subscription::new(&self.node, id))
+    }
+
+    /// Hands this node's replica the program's state after all messages before `position`, whose `publisher` is
+    /// ignored. The call copies the state and does not wait for the disk, so a handler may make it.
+    pub fn save_snapshot(&self, position: &Position, state: impl AsRef<[u8]>) -> Result<()> {
+        snapshot::save(&self.node, position, state.as_ref())
+    }
+
+    /// The newest undamaged snapshot of a replicated topic. Until this node's replica has caught up and has that, the
+    /// call returns `None`: poll, and call it again.
+    pub fn load_snapshot(&self, topic: &str) -> Result<Option<Snapshot>> {
+        snapshot::load(&self.node, topic)
     }
 
     /// Runs the engine once, and passes up to 256 messages and events to `handler`, in order. Returns their number.

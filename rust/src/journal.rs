@@ -8,7 +8,7 @@ use std::{mem, ptr};
 
 use crate::convert::{self, c_string, create, nanoseconds, system_time, unix_ns, OnEach};
 use crate::error::{check, Error, ErrorKind, Result};
-use crate::sys;
+use crate::{sys, Submission};
 
 library_enum! {
     /// The state of a journal log.
@@ -112,6 +112,8 @@ pub struct JournalMessage<'a> {
     pub time: SystemTime,
     /// When it was sent, if its topic has timestamps.
     pub send_time: Option<SystemTime>,
+    /// Who has submitted it, if its topic is replicated.
+    pub submission: Option<Submission>,
 }
 
 /// What a reader finds. It borrows from the reader until the next call.
@@ -159,6 +161,8 @@ unsafe fn read_entry<'a>(
     check(call(&mut raw))?;
     // SAFETY: the caller promises it.
     let (bytes, file) = unsafe { (convert::bytes(raw.data, raw.length), convert::os_text(raw.file).map(Path::new)) };
+    // SAFETY: likewise.
+    let submitter = unsafe { convert::bytes(raw.submitter.cast(), raw.submitter_length) };
     let entry = match raw.kind {
         0 => return Ok(None),
         1 => Entry::Message(JournalMessage {
@@ -168,6 +172,7 @@ unsafe fn read_entry<'a>(
             key: (raw.has_key != 0).then_some(raw.key),
             time: system_time(raw.time_ns),
             send_time: (raw.has_send_time != 0).then(|| system_time(raw.send_time_ns)),
+            submission: Submission::named(submitter, raw.submission_number),
         }),
         2 => Entry::Gap { numbers: raw.number..=raw.last, cause: GapCause::from_raw(raw.cause), file },
         3 => Entry::Rewound { numbers: raw.number..=raw.last },

@@ -47,6 +47,7 @@ mod peer;
 mod poll;
 mod publisher;
 mod sender;
+mod snapshot;
 mod subscription;
 mod sys;
 mod waker;
@@ -68,6 +69,7 @@ pub use peer::{Peer, PeerStatus};
 pub use poll::Item;
 pub use publisher::{Publisher, PublisherStatus, SubmitterStatus, SubscriberStatus};
 pub use sender::{Report, Sender};
+pub use snapshot::Snapshot;
 pub use subscription::{Position, Subscription, SubscriptionId, SubscriptionStatus};
 pub use waker::Waker;
 

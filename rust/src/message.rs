@@ -22,7 +22,14 @@ pub struct Submission {
 }
 
 impl Submission {
-    /// The name of the submitting node.
+    /// Nothing if the name is empty.
+    pub(crate) fn named(submitter: &[u8], number: u64) -> Option<Self> {
+        let mut name = [0; 64];
+        name[..63].iter_mut().zip(submitter).for_each(|(to, from)| *to = *from);
+        (!submitter.is_empty()).then_some(Self { name, number })
+    }
+
+    /// The name of the submitting node, or `service`, a space and the name of a service.
     pub fn submitter(&self) -> &str {
         // SAFETY: the library has ended the name with a NUL.
         unsafe { convert::name(self.name.as_ptr().cast()) }

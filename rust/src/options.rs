@@ -45,6 +45,8 @@ pub struct PublishOptions {
     timestamps: bool,
     restore_latest: bool,
     submit: bool,
+    expire_after: Duration,
+    service: Option<String>,
 }
 
 impl PublishOptions {
@@ -56,6 +58,13 @@ impl PublishOptions {
     /// The subscribers that apply back-pressure instead of missing messages.
     pub fn hold_for<T: Into<String>>(mut self, nodes: impl IntoIterator<Item = T>) -> Self {
         self.hold_for = nodes.into_iter().map(Into::into).collect();
+        self
+    }
+
+    /// With `submit`: the messages are the results of this service, and the topic takes each only once, from whichever
+    /// instance is first. See [`Publisher::set_cause`](crate::Publisher::set_cause).
+    pub fn service(mut self, name: impl Into<String>) -> Self {
+        self.service = Some(name.into());
         self
     }
 
@@ -80,11 +89,14 @@ impl PublishOptions {
         restore_latest: bool,
         /// Whether to submit to the replicated topic of that name, instead of publishing one's own.
         submit: bool,
+        /// With `submit`: no leader puts a message in order later than this after it was sent. The default is no limit.
+        expire_after: Duration,
     }
 
     /// The struct's pointers are valid during `call`.
     pub(crate) fn with_raw<T>(&self, call: impl FnOnce(&sys::bowline_publish_options) -> Result<T>) -> Result<T> {
         let hold_for = CStrings::new("a name in hold_for", &self.hold_for)?;
+        let service = CStrings::new("the service", &self.service)?;
         call(&sys::bowline_publish_options {
             size: mem::size_of::<sys::bowline_publish_options>(),
             history_bytes: self.history_bytes,
@@ -101,6 +113,8 @@ impl PublishOptions {
             restore_latest: self.restore_latest.into(),
             submit: self.submit.into(),
             reserved_2: 0,
+            expire_after_ns: nanoseconds(self.expire_after),
+            service: service.pointers.first().copied().unwrap_or(ptr::null()),
         })
     }
 }

@@ -1,3 +1,4 @@
+use std::ops::RangeInclusive;
 use std::rc::Rc;
 use std::{fmt, mem, ptr};
 
@@ -39,7 +40,7 @@ pub struct PublisherStatus {
 pub struct SubmitterStatus<'a> {
     /// The number of this process's first message, or 0 until the submitter is ready.
     pub first: u64,
-    /// All messages up to this one are committed, or have been reported as uncertain.
+    /// All messages up to this one are committed, or have been reported.
     pub committed: u64,
     /// The leader's name, if one is up.
     pub leader: Option<&'a str>,
@@ -214,6 +215,28 @@ impl Publisher {
             leader,
             is_first_uncertain: raw.is_first_uncertain != 0,
         })
+    }
+
+    /// Whether this process has submitted that message, and knows it to be committed. It also works after the stop.
+    pub fn is_committed(&self, number: u64) -> bool {
+        // SAFETY: the handle is valid.
+        unsafe { sys::bowline_publisher_is_committed(self.raw, number) != 0 }
+    }
+
+    /// Withdraws submitted messages, unless a leader has already put them in order. Each is later either committed, or
+    /// reported by [`EventKind::SubmissionsDropped`](crate::EventKind::SubmissionsDropped).
+    pub fn withdraw(&self, numbers: RangeInclusive<u64>) -> Result<()> {
+        self.node.check_no_claim()?;
+        // SAFETY: the handle is valid.
+        check(unsafe { sys::bowline_publisher_withdraw(self.raw, *numbers.start(), *numbers.end()) })
+    }
+
+    /// With [`PublishOptions::service`], says that the following messages are the results of `cause`, which is usually
+    /// the number of the message that is being handled. Causes never decrease.
+    pub fn set_cause(&self, cause: u64) -> Result<()> {
+        self.node.check_no_claim()?;
+        // SAFETY: the handle is valid.
+        check(unsafe { sys::bowline_publisher_set_cause(self.raw, cause) })
     }
 
     /// Why the journal is not accepting messages, unless it works.

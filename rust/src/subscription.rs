@@ -31,6 +31,16 @@ pub struct Position {
     pub next: u64,
 }
 
+impl Position {
+    /// # Safety
+    /// The struct's pointers are C strings.
+    pub(crate) unsafe fn from_raw(raw: &sys::bowline_topic_position) -> Self {
+        // SAFETY: the caller promises it.
+        let (publisher, topic) = unsafe { (convert::name(raw.publisher), convert::name(raw.topic)) };
+        Self { publisher: publisher.to_owned(), topic: topic.to_owned(), epoch: raw.epoch, next: raw.next }
+    }
+}
+
 /// The structs' pointers are valid during `call`.
 pub(crate) fn with_raw_positions<T>(
     positions: &[Position],
@@ -108,13 +118,10 @@ impl Subscription {
         let raw = self.raw()?;
         // SAFETY: the strings are copied during the callback.
         unsafe {
-            let copy = |it: &sys::bowline_topic_position| Position {
-                publisher: convert::name(it.publisher).to_owned(),
-                topic: convert::name(it.topic).to_owned(),
-                epoch: it.epoch,
-                next: it.next,
-            };
-            convert::list(|on_each, context| sys::bowline_subscription_positions(raw, on_each, context), copy)
+            convert::list(
+                |on_each, context| sys::bowline_subscription_positions(raw, on_each, context),
+                |it| Position::from_raw(it),
+            )
         }
     }
 

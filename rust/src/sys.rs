@@ -92,6 +92,8 @@ pub struct bowline_publish_options {
     pub restore_latest: u32,
     pub submit: u32,
     pub reserved_2: u32,
+    pub expire_after_ns: i64,
+    pub service: *const c_char,
 }
 
 #[repr(C)]
@@ -133,6 +135,14 @@ pub struct bowline_topic_position {
     pub topic: *const c_char,
     pub epoch: u64,
     pub next: u64,
+}
+
+#[repr(C)]
+pub struct bowline_snapshot {
+    pub size: usize,
+    pub position: bowline_topic_position,
+    pub state: *const c_void,
+    pub length: usize,
 }
 
 #[repr(C)]
@@ -203,6 +213,9 @@ pub struct bowline_journal_entry {
     pub send_time_ns: i64,
     pub has_send_time: u32,
     pub log_index: u32,
+    pub submitter: *const c_char,
+    pub submitter_length: usize,
+    pub submission_number: u64,
 }
 
 extern "C" {
@@ -325,6 +338,21 @@ extern "C" {
     pub fn bowline_publisher_transmit(publisher: *mut bowline_publisher) -> u32;
     pub fn bowline_publisher_request_sync(publisher: *mut bowline_publisher) -> u32;
     pub fn bowline_publisher_close(publisher: *mut bowline_publisher) -> u32;
+    pub fn bowline_publisher_withdraw(publisher: *mut bowline_publisher, first: u64, last: u64) -> u32;
+    pub fn bowline_publisher_set_cause(publisher: *mut bowline_publisher, cause: u64) -> u32;
+    pub fn bowline_publisher_is_committed(publisher: *const bowline_publisher, number: u64) -> c_int;
+    pub fn bowline_engine_save_snapshot(
+        engine: *mut bowline_engine,
+        position: *const bowline_topic_position,
+        state: *const c_void,
+        length: usize,
+    ) -> u32;
+    pub fn bowline_engine_load_snapshot(
+        engine: *mut bowline_engine,
+        topic: *const c_char,
+        on_snapshot: unsafe extern "C" fn(*mut c_void, *const bowline_snapshot),
+        context: *mut c_void,
+    ) -> u32;
     pub fn bowline_publisher_get_submitter_status(
         publisher: *const bowline_publisher,
         status: *mut bowline_submitter_status,

@@ -70,7 +70,7 @@ def expect(command: list[str], folder: pathlib.Path, expected: list[str]) -> Non
 
 def check_behaviour(program: str, name: str, mode: str, expected: list[str]) -> None:
     with new_folder(mode) as folder, contextlib.ExitStack() as replicas:
-        for replica in ("r1", "r2") if name == "replicated_topic" else ():
+        for replica in {"replicated_topic": ["r1", "r2"], "order_flow": ["r1"]}.get(name, []):
             command = [os.environ["BOWLINE"], "node", "--config", f"{replica}.toml"]
             replicas.enter_context(in_background(command, folder))
         expect([program, name], folder, expected)

@@ -9,6 +9,7 @@ import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import java.util.Optional;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
@@ -29,6 +30,7 @@ import bowline.Peer;
 import bowline.PublishOptions;
 import bowline.Publisher;
 import bowline.Sender;
+import bowline.Snapshot;
 import bowline.SubscribeOptions;
 import bowline.Subscription;
 import bowline.TopicPosition;
@@ -51,6 +53,7 @@ final class Behaviours {
             case "positions" -> positions(node("a"), node("b"));
             case "journal_reader" -> journalReader();
             case "replicated_topic" -> replicatedTopic(node("a"), node("b"));
+            case "order_flow" -> orderFlow(node("a"), node("r2"));
             case "ask" -> ask(new ArrayDeque<>(Files.readAllLines(Path.of("questions"))));
             case "answer" -> answer();
             default -> throw new IllegalArgumentException("Java lacks the behaviour " + words[0]);
@@ -268,6 +271,41 @@ final class Behaviours {
         b.engine.subscribe("orders", new SubscribeOptions().fromFirst());
         Node.until(() -> b.messages.size() == 2, a, b);
         b.messages.forEach(it -> say(it.number(), it.text(), it.submitter(), it.submissionNumber()));
+    }
+
+    private static Snapshot loadBeyond(Node node, long next) {
+        for (;; node.poll(node, 256)) {
+            final Optional<Snapshot> loaded = node.engine.loadSnapshot("orders");
+            if (loaded.isPresent() && loaded.get().position().next() > next) {
+                return loaded.get();
+            }
+        }
+    }
+
+    private static void orderFlow(Node a, Node r2) {
+        final Snapshot first = loadBeyond(r2, 0);
+        say("snapshot", first.position().next(), first.state().length);
+        final Publisher orders =
+            a.engine.publish("orders", new PublishOptions().submit(true).expireAfter(Duration.ofNanos(1)));
+        Node.until(() -> a.has(EventKind.SUBMITTER_READY), a, r2);
+        final long stale = orders.send("stale".getBytes());
+        orders.withdraw(stale, stale);
+        Node.until(() -> a.has(EventKind.SUBMISSIONS_DROPPED), a, r2);
+        a.events(EventKind.SUBMISSIONS_DROPPED)
+            .forEach(it -> say("dropped", it.first(), it.last(), orders.isCommitted(stale)));
+        final Publisher results = r2.engine.publish("orders", new PublishOptions().submit(true).service("matcher"));
+        results.setCause(7);
+        results.send("fill".getBytes());
+        r2.engine.subscribe("orders", new SubscribeOptions().positions(List.of(first.position())));
+        Node.until(() -> results.isCommitted(1) && !r2.messages.isEmpty(), a, r2);
+        r2.engine.saveSnapshot(new TopicPosition("", "orders", first.position().epoch(), 2), "book".getBytes());
+        final Snapshot second = loadBeyond(r2, 1);
+        say("snapshot", second.position().next(), new String(second.state(), UTF_8));
+        try (JournalReader reader = JournalReader.open(Path.of("r2"), "orders")) {
+            for (JournalEntry it = reader.next(); it.kind() != JournalEntry.Kind.END; it = reader.next()) {
+                say(it.text(), it.submitter(), it.submissionNumber());
+            }
+        }
     }
 
     private static void ask(Deque<String> questions) {

@@ -7,6 +7,7 @@
 #include "bowline/bowline.h"
 #include "bowline/items.h"
 #include "bowline/journal.h"
+#include "bowline/topic.h"
 
 static void say(const char* type, const char* name, size_t value) { printf("%s %s %zu\n", type, name, value); }
 
@@ -19,6 +20,7 @@ static void say_names(const char* type, const char* (*name_of)(uint32_t)) {
 }
 
 #define MESSAGE(name, field) say("Message", name, offsetof(bowline_message, field))
+#define SAVED(name, field) say("Snapshot", name, offsetof(bowline_snapshot, field))
 #define STORED(name, field) say("JournalEntry", name, offsetof(bowline_journal_entry, field))
 
 int main(void) {
@@ -26,7 +28,9 @@ int main(void) {
     STORED("KIND", kind), STORED("CAUSE", cause), STORED("NUMBER", number), STORED("LAST", last);
     STORED("EPOCH", epoch), STORED("TIME", time_ns), STORED("DATA", data), STORED("LENGTH", length);
     STORED("FILE", file), STORED("KEY", key), STORED("HAS_KEY", has_key), STORED("SEND_TIME", send_time_ns);
-    STORED("LOG_INDEX", log_index);
+    STORED("LOG_INDEX", log_index), STORED("SUBMITTER", submitter), STORED("SUBMITTER_LENGTH", submitter_length);
+    STORED("SUBMISSION_NUMBER", submission_number);
+    SAVED("POSITION", position), SAVED("STATE", state), SAVED("LENGTH", length);
     say("Dispatcher", "ITEM_BYTES", sizeof(bowline_item)), say("Dispatcher", "CONTENT", offsetof(bowline_item, as));
     say("Peer", "HANDLED", offsetof(bowline_peer_status, handled));
 

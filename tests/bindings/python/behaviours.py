@@ -247,6 +247,30 @@ def replicated_topic() -> None:
         say(it.number, it.data, it.submitter, it.submission_number)
 
 
+def order_flow() -> None:
+    a, r2 = Node("a"), Node("r2")
+    first = r2.engine.load_snapshot("orders")
+    say("snapshot", first.position.next, len(first.state))
+    orders = a.engine.publish("orders", submit=True, expire_after=1e-9)
+    until(lambda: a.events(EventKind.SUBMITTER_READY), a, r2)
+    orders.withdraw(orders.send(b"stale"))
+    until(lambda: a.events(EventKind.SUBMISSIONS_DROPPED), a, r2)
+    for event in a.events(EventKind.SUBMISSIONS_DROPPED):
+        say("dropped", event.first, event.last, orders.is_committed(1))
+    results = r2.engine.publish("orders", submit=True, service="matcher")
+    results.set_cause(7)
+    results.send(b"fill")
+    r2.engine.subscribe("orders", positions=[first.position])
+    until(lambda: results.is_committed(1) and r2.messages, a, r2)
+    r2.engine.save_snapshot(first.position._replace(next=2), b"book")
+    while (second := r2.engine.load_snapshot("orders")).position.next == 1:
+        r2.poll()
+    say("snapshot", second.position.next, second.state)
+    with bowline.JournalReader("r2", "orders") as reader:
+        for it in reader:
+            say(it.data, it.submitter, it.submission_number)
+
+
 def ask() -> None:
     questions = collections.deque(pathlib.Path("questions").read_bytes().splitlines())
     unanswered = len(questions)

@@ -72,6 +72,15 @@ static jlong end_callbacks(struct Callback* callback, bowline_status status) {
                                        : end_callbacks(&callback, function(P(handle), on_##name, &callback)); \
     }
 
+static void on_snapshot(void* callback, const bowline_snapshot* snapshot) { call_back(callback, snapshot); }
+
+METHOD(engineLoadSnapshot, jlong engine, jlong topic, jobject consumer) {
+    struct Callback callback = begin_callbacks(env, consumer);
+    return callback.accept == NULL
+               ? BOWLINE_NO_MEMORY
+               : end_callbacks(&callback, bowline_engine_load_snapshot(P(engine), P(topic), on_snapshot, &callback));
+}
+
 /* A stop passes each message and event as a bowline_item, like a poll. */
 static void on_message(void* callback, const bowline_message* message) {
     call_back(callback, &(bowline_item){.is_event = 0, .as.message = *message});
@@ -172,6 +181,8 @@ METHOD(engineStopRequested, jlong engine) RETURN(bowline_engine_stop_requested(P
 METHOD(engineDescribe, jlong engine) RETURN(bowline_engine_describe(P(engine)))
 METHOD(enginePeerAt, jlong engine, jlong index) RETURN(bowline_engine_peer_at(P(engine), U(index)))
 METHOD(engineReload, jlong engine, jlong config) RETURN(bowline_engine_reload(P(engine), P(config), NULL, NULL))
+METHOD(engineSaveSnapshot, jlong engine, jlong position, jlong state, jlong length)
+    RETURN(bowline_engine_save_snapshot(P(engine), P(position), P(state), U(length)))
 METHOD(engineDetach, jlong engine) RETURN(bowline_engine_detach(P(engine)))
 METHOD(engineAttach, jlong engine) RETURN(bowline_engine_attach(P(engine)))
 METHOD(engineDestroy, jlong engine) RETURN(bowline_engine_destroy(P(engine)))
@@ -197,6 +208,10 @@ METHOD(publisherClose, jlong topic) RETURN(bowline_publisher_close(P(topic)))
 METHOD(publisherEpoch, jlong topic) RETURN(bowline_publisher_epoch(P(topic)))
 METHOD(publisherMessageMax, jlong topic) RETURN(bowline_publisher_message_max(P(topic)))
 METHOD(publisherStatus, jlong topic, jlong status) RETURN(bowline_publisher_get_status(P(topic), P(status)))
+METHOD(publisherWithdraw, jlong topic, jlong first, jlong last)
+    RETURN(bowline_publisher_withdraw(P(topic), U(first), U(last)))
+METHOD(publisherSetCause, jlong topic, jlong cause) RETURN(bowline_publisher_set_cause(P(topic), U(cause)))
+METHOD(publisherIsCommitted, jlong topic, jlong number) RETURN(bowline_publisher_is_committed(P(topic), U(number)))
 METHOD(submitterStatus, jlong topic, jlong status) RETURN(bowline_publisher_get_submitter_status(P(topic), P(status)))
 METHOD(publisherJournalError, jlong topic, jlong buffer, jlong capacity, jlong length)
     RETURN(bowline_publisher_journal_error(P(topic), P(buffer), U(capacity), P(length)))

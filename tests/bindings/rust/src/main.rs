@@ -45,7 +45,11 @@ impl Seen {
             }),
             Item::Event(it) => self.events.push(SeenEvent {
                 kind: it.kind(),
-                numbers: if it.kind() == EventKind::Undelivered { it.numbers().collect() } else { Vec::new() },
+                numbers: if matches!(it.kind(), EventKind::Undelivered | EventKind::SubmissionsDropped) {
+                    it.numbers().collect()
+                } else {
+                    Vec::new()
+                },
                 certainty: it.certainty(),
                 down: it.down(),
             }),
@@ -354,6 +358,44 @@ fn replicated_topic() -> Result<()> {
     Ok(())
 }
 
+fn load_beyond(node: &mut Node, next: u64) -> Result<Snapshot> {
+    loop {
+        match node.engine.load_snapshot("orders")? {
+            Some(snapshot) if snapshot.position.next > next => return Ok(snapshot),
+            _ => node.poll(256)?,
+        };
+    }
+}
+
+fn order_flow() -> Result<()> {
+    let (mut a, mut r2) = (Node::start("a")?, Node::start("r2")?);
+    let first = load_beyond(&mut r2, 0)?;
+    println!("snapshot {} {}", first.position.next, first.state.len());
+    let submit = PublishOptions::new().submit(true);
+    let orders = a.engine.publish_with("orders", &submit.clone().expire_after(Duration::from_nanos(1)))?;
+    until!(a.seen.has(EventKind::SubmitterReady), a, r2);
+    let stale = orders.send("stale")?;
+    orders.withdraw(stale..=stale)?;
+    until!(a.seen.has(EventKind::SubmissionsDropped), a, r2);
+    for it in a.seen.events(EventKind::SubmissionsDropped) {
+        println!("dropped {} {} {}", it.numbers[0], it.numbers[it.numbers.len() - 1], orders.is_committed(stale));
+    }
+    let results = r2.engine.publish_with("orders", &submit.service("matcher"))?;
+    results.set_cause(7)?;
+    results.send("fill")?;
+    r2.engine.subscribe_with("orders", &SubscribeOptions::new().positions(vec![first.position.clone()]))?;
+    until!(results.is_committed(1) && !r2.seen.messages.is_empty(), a, r2);
+    r2.engine.save_snapshot(&Position { next: 2, ..first.position }, "book")?;
+    let second = load_beyond(&mut r2, 1)?;
+    println!("snapshot {} {}", second.position.next, text(&second.state));
+    let mut reader = JournalReader::open("r2", "orders", None)?;
+    while let Some(Entry::Message(it)) = reader.read()? {
+        let submission = it.submission.unwrap();
+        println!("{} {} {}", text(it.bytes), submission.submitter(), submission.number());
+    }
+    Ok(())
+}
+
 fn ask() -> Result<()> {
     let file = fs::read_to_string("questions").unwrap();
     let mut questions: VecDeque<_> = file.lines().collect();
@@ -412,6 +454,6 @@ fn main() -> Result<()> {
     run_named!(
         &*env::args().nth(1).unwrap_or_default(),
         messages claims rejections errors handler_throws stop_with_backlog reports use_after_close
-        sender_on_another_thread topics keys positions journal_reader replicated_topic ask answer
+        sender_on_another_thread topics keys positions journal_reader replicated_topic order_flow ask answer
     )
 }

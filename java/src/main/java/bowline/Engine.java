@@ -7,6 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.function.LongUnaryOperator;
 
 /**
@@ -206,6 +207,31 @@ public final class Engine implements AutoCloseable {
         try (Arena arguments = new Arena()) {
             final long result = Native.engineSubscribe(handle, arguments.text(pattern), options.toStruct(arguments));
             return new Subscription(this, Native.result(result));
+        }
+    }
+
+    /**
+     * Hands this node's replica the program's state after all messages before the position, whose publisher is ignored.
+     * The call copies the state and does not wait for the disk, so a handler may make it.
+     */
+    public void saveSnapshot(TopicPosition position, byte[] state) {
+        enter();
+        try (Arena arguments = new Arena()) {
+            final long at = TopicPosition.toStructs(List.of(position), arguments);
+            Native.check(Native.engineSaveSnapshot(handle, at, arguments.bytes(state), state.length));
+        }
+    }
+
+    /**
+     * Returns the newest undamaged snapshot of a replicated topic. Until this node's replica has caught up and has
+     * that, the result is empty: poll, and call this again.
+     */
+    public Optional<Snapshot> loadSnapshot(String topic) {
+        enter();
+        try (Arena arguments = new Arena()) {
+            final long name = arguments.text(topic);
+            final List<Snapshot> one = Struct.list(it -> Native.engineLoadSnapshot(handle, name, it), Snapshot::read);
+            return one.stream().findAny();
         }
     }
 

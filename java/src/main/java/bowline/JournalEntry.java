@@ -1,9 +1,11 @@
 package bowline;
 
+import java.nio.charset.StandardCharsets;
+
 /** What a journal reader has found. It is valid until the next call on that reader. Only a message has bytes. */
 public final class JournalEntry extends Payload {
     // The size of a bowline_journal_entry, and the offsets of its fields.
-    static final int STRUCT_BYTES = 104;
+    static final int STRUCT_BYTES = 128;
     private static final int KIND = 8;
     private static final int CAUSE = 12;
     private static final int NUMBER = 16;
@@ -17,6 +19,9 @@ public final class JournalEntry extends Payload {
     private static final int HAS_KEY = 80;
     private static final int SEND_TIME = 88;
     private static final int LOG_INDEX = 100;
+    private static final int SUBMITTER = 104;
+    private static final int SUBMITTER_LENGTH = 112;
+    private static final int SUBMISSION_NUMBER = 120;
     private static final Kind[] KINDS = Kind.values();
 
     /** The type of an entry. */
@@ -115,6 +120,17 @@ public final class JournalEntry extends Payload {
     /** Returns the message key, or 0 if there is none. */
     public long key() {
         return fields().getLong(KEY);
+    }
+
+    /** Returns who has submitted the message of a replicated topic, or null. */
+    public String submitter() {
+        final byte[] name = Memory.getBytes(fields().getLong(SUBMITTER), (int) fields().getLong(SUBMITTER_LENGTH));
+        return name.length == 0 ? null : new String(name, StandardCharsets.UTF_8);
+    }
+
+    /** Returns the number that the submitter has given the message, or 0. */
+    public long submissionNumber() {
+        return fields().getLong(SUBMISSION_NUMBER);
     }
 
     /** Returns why the messages of a gap cannot be read. */

@@ -54,8 +54,15 @@ final class Memory {
         while (window.get(offset + length) != 0) {
             ++length;
         }
+        return new String(getBytes(address, length), StandardCharsets.UTF_8);
+    }
+
+    /** The address is not used if the length is 0. */
+    static byte[] getBytes(long address, int length) {
         final byte[] bytes = new byte[length];
-        window.get(offset, bytes);
-        return new String(bytes, StandardCharsets.UTF_8);
+        if (length != 0) {
+            windowOf(address).get(offsetOf(address), bytes);
+        }
+        return bytes;
     }
 }

@@ -90,6 +90,8 @@ final class Native {
     static native long engineDescribe(long engine);
     static native long enginePeerAt(long engine, long index);
     static native long engineReload(long engine, long config);
+    static native long engineSaveSnapshot(long engine, long position, long state, long length);
+    static native long engineLoadSnapshot(long engine, long topic, LongConsumer each);
     static native long engineDetach(long engine);
     static native long engineAttach(long engine);
     static native long engineDestroy(long engine);
@@ -111,6 +113,9 @@ final class Native {
     static native long publisherEpoch(long topic);
     static native long publisherMessageMax(long topic);
     static native long publisherStatus(long topic, long status);
+    static native long publisherWithdraw(long topic, long first, long last);
+    static native long publisherSetCause(long topic, long cause);
+    static native long publisherIsCommitted(long topic, long number);
     static native long submitterStatus(long topic, long status);
     static native long publisherJournalError(long topic, long buffer, long capacity, long length);
     static native long senderTakeReport(long sender, long first, long last, long certainty);

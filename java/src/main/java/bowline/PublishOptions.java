@@ -2,10 +2,11 @@ package bowline;
 
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 
 /** The options of a topic. The library checks them when the topic is opened. A number that is 0 selects the default. */
 public final class PublishOptions {
-    private static final int STRUCT_BYTES = 80;
+    private static final int STRUCT_BYTES = 96;
 
     private int historyBytes;
     private List<String> holdFor = List.of();
@@ -18,6 +19,8 @@ public final class PublishOptions {
     private boolean timestamps;
     private boolean restoreLatest;
     private boolean submit;
+    private long expireAfterNanos;
+    private String service = "";
 
     /** Begins with the defaults. */
     public PublishOptions() {
@@ -89,12 +92,28 @@ public final class PublishOptions {
         return this;
     }
 
+    /** With submit: no leader puts a message in order later than this after it was sent. The default is no limit. */
+    public PublishOptions expireAfter(Duration limit) {
+        expireAfterNanos = Times.nanos(limit);
+        return this;
+    }
+
+    /**
+     * With submit: the messages are the results of this service, and the topic takes each only once, from whichever
+     * instance is first. See {@link Publisher#setCause(long)}.
+     */
+    public PublishOptions service(String name) {
+        service = Objects.requireNonNull(name);
+        return this;
+    }
+
     long toStruct(Arena arena) {
         final long address = arena.struct(STRUCT_BYTES);
         final long names = arena.longs(holdFor.stream().mapToLong(arena::text).toArray());
         Struct.sized(address).putLong(historyBytes).putLong(names).putLong(holdFor.size()).putLong(holdLimitNanos)
             .putFlag(holdForAll).putInt(keysMax).putInt(keyedMessageMax).putInt(subscribersMax).putFlag(deliverSynced)
-            .putInt(0).putFlag(timestamps).putFlag(restoreLatest).putFlag(submit);
+            .putInt(0).putFlag(timestamps).putFlag(restoreLatest).putFlag(submit).putInt(0)
+            .putLong(expireAfterNanos).putLong(arena.text(service));
         return address;
     }
 }

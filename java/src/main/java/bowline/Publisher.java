@@ -108,6 +108,30 @@ public final class Publisher extends Outlet implements AutoCloseable {
         return SubmitterStatus.read(status);
     }
 
+    /** Returns whether this process has submitted that message, and knows it to be committed. */
+    public boolean isCommitted(long number) {
+        engine.owner.check();
+        return Native.publisherIsCommitted(handle, number) != 0;
+    }
+
+    /**
+     * Withdraws the submitted messages from first to last, unless a leader has already put them in order. Each is later
+     * either committed, or reported by {@link EventKind#SUBMISSIONS_DROPPED}.
+     */
+    public void withdraw(long first, long last) {
+        engine.enter();
+        Native.check(Native.publisherWithdraw(handle, first, last));
+    }
+
+    /**
+     * With {@link PublishOptions#service(String)}, says that the following messages are the results of the cause, which
+     * is usually the number of the message that is being handled. Causes never decrease.
+     */
+    public void setCause(long cause) {
+        engine.enter();
+        Native.check(Native.publisherSetCause(handle, cause));
+    }
+
     /** Returns why the journal is not accepting messages, if that is so. */
     public Optional<String> journalError() {
         engine.owner.check();
