@@ -252,7 +252,8 @@ public final class PeerProgram implements Link.Receiver {
         do {
             compilerMs = getReport();
             messages = pass.applyAsLong(ns);
-            isWarm = isSteady && (getReport() - compilerMs) * 1_000_000 <= compilerNsMax;
+            final long compilerNs = (getReport() - compilerMs) * 1_000_000;
+            isWarm = isSteady && compilerNs <= compilerNsMax;
         } while (!isWarm && System.nanoTime() - began < WARM_UP_NS_MAX);
         return messages;
     }
