@@ -155,6 +155,35 @@ final class Tests {
         refused(Status.WRONG_STATE, uses);
     }
 
+    void testAMessageBelongsToTheEnginesCurrentOwner() {
+        a.sendBacklog(b, 3);
+        final List<Message> kept = new ArrayList<>();
+        while (kept.isEmpty()) {
+            b.poll(kept::add, 1);
+        }
+        b.engine.detach();
+        final CompletableFuture<String> read = new CompletableFuture<>();
+        final CompletableFuture<Void> tried = new CompletableFuture<>();
+        final CompletableFuture<Void> other = CompletableFuture.runAsync(() -> {
+            b.engine.attach();
+            while (!read.isDone()) {
+                b.engine.poll(message -> {
+                    read.complete(message.text());
+                    tried.join();
+                });
+            }
+            b.engine.detach();
+        }, task -> new Thread(task).start());
+        try {
+            expect(CompletableFuture.anyOf(read, other).join(), "3");
+            refused(Status.WRONG_STATE, kept.get(0)::text);
+        } finally {
+            tried.complete(null);
+        }
+        other.join();
+        b.engine.attach();
+    }
+
     void testAClaimEndsAtTheNextCall() {
         final Peer peer = a.connect(b);
         final Publisher topic = a.engine.publish("md");

@@ -81,20 +81,31 @@ METHOD(engineLoadSnapshot, jlong engine, jlong topic, jobject consumer) {
                : end_callbacks(&callback, bowline_engine_load_snapshot(P(engine), P(topic), on_snapshot, &callback));
 }
 
-/* A stop passes each message and event as a bowline_item, like a poll. */
-static void on_message(void* callback, const bowline_message* message) {
-    call_back(callback, &(bowline_item){.is_event = 0, .as.message = *message});
+/* A stop stores each message and event in `item`, where Java also finds those of a poll. */
+struct Stop {
+    struct Callback callback;
+    bowline_item* item;
+};
+
+static void pass_item(struct Stop* stop, bowline_item item) {
+    *stop->item = item;
+    call_back(&stop->callback, stop->item);
 }
 
-static void on_event(void* callback, const bowline_event* event) {
-    call_back(callback, &(bowline_item){.is_event = 1, .as.event = *event});
+static void on_message(void* stop, const bowline_message* message) {
+    pass_item(stop, (bowline_item){.is_event = 0, .as.message = *message});
 }
 
-METHOD(stop, jlong engine, jlong linger, jobject consumer) {
-    struct Callback callback = begin_callbacks(env, consumer);
-    const bowline_handler handler = {sizeof handler, &callback, on_message, on_event};
-    return callback.accept == NULL ? BOWLINE_NO_MEMORY
-                                   : end_callbacks(&callback, bowline_engine_stop(P(engine), &handler, linger));
+static void on_event(void* stop, const bowline_event* event) {
+    pass_item(stop, (bowline_item){.is_event = 1, .as.event = *event});
+}
+
+METHOD(stop, jlong engine, jlong linger, jlong item, jobject consumer) {
+    struct Stop stop = {begin_callbacks(env, consumer), P(item)};
+    const bowline_handler handler = {sizeof handler, &stop, on_message, on_event};
+    return stop.callback.accept == NULL
+               ? BOWLINE_NO_MEMORY
+               : end_callbacks(&stop.callback, bowline_engine_stop(P(engine), &handler, linger));
 }
 
 /* ---- calls whose last argument receives a result: they return it, or the negated status ---- */

@@ -2,18 +2,14 @@ package bowline;
 
 import java.nio.ByteBuffer;
 
-/** Reads the fields of a C struct by their offsets, and can be moved to another struct without allocating. */
+/** Reads the fields of a C struct by their offsets. */
 final class Cursor {
-    private ByteBuffer window;
-    private long base;
-    private int begin;
+    private final ByteBuffer window;
+    private final int begin;
 
-    void moveTo(long address) {
-        if (Memory.baseOf(address) != base) {
-            window = Memory.windowOf(address);
-            base = Memory.baseOf(address);
-        }
-        begin = (int) (address - base);
+    Cursor(long address) {
+        window = Memory.windowOf(address);
+        begin = Memory.offsetOf(address);
     }
 
     long getLong(int offset) {

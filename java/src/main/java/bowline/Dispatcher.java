@@ -2,6 +2,8 @@ package bowline;
 
 import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.LongBuffer;
 
 /** Hands the items of a poll or a stop to a handler. A poll loops over them in Java, as bowline/items.h describes. */
 final class Dispatcher {
@@ -15,20 +17,21 @@ final class Dispatcher {
 
     private final Engine engine;
     private final long handle;
-    private final long items;
+    private final long address;
+    private final LongBuffer items;  // cheaper to read than a ByteBuffer
     private final ByteBuffer overdueHint;
-    private final Cursor item = new Cursor();
     private final Message message;
     private boolean isInHandler;
     private boolean isBroken;
 
-    /** `items` is the address of ITEMS_BYTES bytes. */
-    Dispatcher(Engine engine, long handle, long items) {
+    /** `address` is that of ITEMS_BYTES bytes. */
+    Dispatcher(Engine engine, long handle, long address) {
         this.engine = engine;
         this.handle = handle;
-        this.items = items;
+        this.address = address;
+        items = Native.window(address, ITEMS_BYTES).order(ByteOrder.nativeOrder()).asLongBuffer();
         overdueHint = Native.window(Native.engineOverdueHint(handle), 1);
-        message = new Message(engine);
+        message = new Message(engine, items, address);
     }
 
     boolean isInHandler() {
@@ -40,7 +43,7 @@ final class Dispatcher {
     }
 
     int poll(Handler handler, int limit) {
-        final long count = Native.result(Native.engineBeginPoll(handle, items, Math.min(limit, ITEMS_MAX)));
+        final long count = Native.result(Native.engineBeginPoll(handle, address, Math.min(limit, ITEMS_MAX)));
         if (count == 0) {
             return 0;
         }
@@ -48,7 +51,7 @@ final class Dispatcher {
         isBroken = false;
         try {
             do {
-                deliver(handler, items + ITEM_BYTES * handled++);
+                deliver(handler, handled++);
             } while (handled < count && !isBroken && !isOverdue());
         } finally {
             Native.check(Native.engineEndPoll(handle, handled));
@@ -57,7 +60,7 @@ final class Dispatcher {
     }
 
     void stop(Handler handler, long lingerNanos) {
-        Native.check(Native.stop(handle, lingerNanos, address -> deliver(handler, address)));
+        Native.check(Native.stop(handle, lingerNanos, address, item -> deliver(handler, 0)));
     }
 
     private boolean isOverdue() {
@@ -65,15 +68,15 @@ final class Dispatcher {
         return overdueHint.get(0) != 0 && Native.enginePollIsOverdue(handle) != 0;
     }
 
-    private void deliver(Handler handler, long address) {
+    private void deliver(Handler handler, int index) {
         isInHandler = true;
         try {
-            item.moveTo(address);
-            if (item.getLong(0) == 0) {
-                message.moveTo(address + CONTENT);
+            final int word = index * (ITEM_BYTES / Long.BYTES);
+            if (items.get(word) == 0) {
+                message.moveTo(word + CONTENT / Long.BYTES);
                 handler.onMessage(message);
             } else {
-                handler.onEvent(eventAt(address + CONTENT));
+                handler.onEvent(eventAt(address + index * ITEM_BYTES + CONTENT));
             }
         } finally {
             isInHandler = false;
@@ -82,12 +85,12 @@ final class Dispatcher {
         }
     }
 
-    private Event eventAt(long address) {
-        final Struct in = Struct.sized(address);
+    private Event eventAt(long event) {
+        final Struct in = Struct.sized(event);
         final Peer peer = engine.peerAt(in.nextLong());
         final long first = in.nextLong();
         final long last = in.nextLong();
-        return new Event(Struct.constant(KINDS, in.nextInt()), peer, engine.topicAt(Native.eventTopic(address)), first,
+        return new Event(Struct.constant(KINDS, in.nextInt()), peer, engine.topicAt(Native.eventTopic(event)), first,
             last, in.nextFlag(), Struct.constant(DOWNS, in.nextInt()));
     }
 }

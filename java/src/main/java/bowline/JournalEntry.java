@@ -60,10 +60,10 @@ public final class JournalEntry extends Payload {
         UNKNOWN
     }
 
-    private final Cursor struct = new Cursor();
+    private final Cursor struct;
 
     JournalEntry(long address) {
-        struct.moveTo(address);
+        struct = new Cursor(address);
     }
 
     @Override

@@ -21,6 +21,11 @@ final class Memory {
         return Math.max(address & -STEP, Long.BYTES);
     }
 
+    /** Whether the window that begins at `base` covers any message at this address. */
+    static boolean covers(long base, long address) {
+        return ((address - base) & -STEP) == 0;
+    }
+
     static int offsetOf(long address) {
         return (int) (address - baseOf(address));
     }

@@ -1,5 +1,6 @@
 package bowline;
 
+import java.nio.LongBuffer;
 import java.util.function.LongBinaryOperator;
 
 /** A received message, whose bytes are still where they have arrived. It is valid until its handler returns. */
@@ -12,17 +13,23 @@ public final class Message extends Payload {
     private static final int NAME_BYTES = 64;
 
     private final Engine engine;
-    private final Cursor struct = new Cursor();
-    private long handle;
+    private final LongBuffer items;
+    private final long itemsAddress;
+    private int struct;  // the index in `items` at which the bowline_message begins
 
-    Message(Engine engine) {
+    Message(Engine engine, LongBuffer items, long itemsAddress) {
         this.engine = engine;
+        this.items = items;
+        this.itemsAddress = itemsAddress;
     }
 
-    void moveTo(long address) {
-        handle = address;
-        struct.moveTo(address);
-        open(struct.getLong(DATA), (int) struct.getLong(LENGTH));
+    void moveTo(int index) {
+        struct = index;
+        open(field(DATA), (int) field(LENGTH));
+    }
+
+    private long field(int offset) {
+        return items.get(struct + offset / Long.BYTES);
     }
 
     @Override
@@ -32,7 +39,7 @@ public final class Message extends Payload {
 
     private long handle() {
         check();
-        return handle;
+        return itemsAddress + (long) struct * Long.BYTES;
     }
 
     /** Makes a call that writes a number to its last argument. */
@@ -46,13 +53,13 @@ public final class Message extends Payload {
     /** Returns the sender, or the publisher of the topic. */
     public Peer peer() {
         check();
-        return engine.peerAt(struct.getLong(PEER));
+        return engine.peerAt(field(PEER));
     }
 
     /** Returns the number in the sender's stream or in the topic log, counted from 1. */
     public long number() {
         check();
-        return struct.getLong(NUMBER);
+        return field(NUMBER);
     }
 
     /** Returns the name of the topic, or null for a unicast message. */

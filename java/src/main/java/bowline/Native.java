@@ -65,7 +65,7 @@ final class Native {
     static native ByteBuffer window(long address, int length);
     static native long lastError();
     static native long version();
-    static native long stop(long engine, long linger, LongConsumer each);
+    static native long stop(long engine, long linger, long item, LongConsumer each);
     static native long allocate(long bytes);
     static native long free(long address);
     static native long addressOf(ByteBuffer buffer);

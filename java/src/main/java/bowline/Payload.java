@@ -1,5 +1,6 @@
 package bowline;
 
+import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -11,9 +12,10 @@ import java.util.Objects;
  * methods throw. An offset outside the message throws {@link IndexOutOfBoundsException}.
  */
 public abstract sealed class Payload permits Claim, JournalEntry, Message {
-    private Thread reader;  // null while the object is invalid
+    private boolean isOpen;
+    private Thread reader;  // written only when it changes: with G1, storing a reference can cost a memory fence
     private ByteBuffer window;
-    private long base;
+    private long base = Long.MIN_VALUE;  // of the window; at first, far from every address
     private int begin;
     private int length;
 
@@ -24,21 +26,31 @@ public abstract sealed class Payload permits Claim, JournalEntry, Message {
     abstract String lifetime();
 
     final void open(long address, int bytes) {
-        if (Memory.baseOf(address) != base) {
-            window = Memory.windowOf(address);
-            base = Memory.baseOf(address);
+        if (Memory.covers(base, address) && reader == Thread.currentThread()) {
+            begin = (int) (address - base);
+        } else {
+            moveFar(address);
         }
-        begin = bytes == 0 ? 0 : (int) (address - base);
         length = bytes;
+        isOpen = true;
+    }
+
+    private void moveFar(long address) {
+        window = Memory.windowOf(address);
+        base = Memory.baseOf(address);
+        begin = Math.max(Memory.offsetOf(address), 0);  // the address of no bytes may be NULL
         reader = Thread.currentThread();
+        VarHandle.releaseFence();  // the previous reader must not find the object open and still its own
     }
 
     final void invalidate() {
-        reader = null;
+        isOpen = false;
     }
 
     final boolean isValid() {
-        return reader == Thread.currentThread();
+        final boolean wasOpen = isOpen;
+        VarHandle.acquireFence();
+        return wasOpen && reader == Thread.currentThread();
     }
 
     final void check() {
