@@ -2,7 +2,7 @@ import java.util.Arrays;
 
 /**
  * The side of Java in compare_java.py. `ping` prints the median and the p99 of its round trips, in ns.
- * Usage: RoundTrip bowline|aeron ping|echo host:FOLDER COUNT
+ * Usage: RoundTrip send|sendNow|aeron ping|echo host:FOLDER COUNT
  */
 public final class RoundTrip {
     static final int MESSAGE_BYTES = 64;
@@ -24,7 +24,7 @@ public final class RoundTrip {
     public static void main(String[] words) {
         final boolean echoes = words[1].equals("echo");
         final End end = words[0].equals("aeron") ? new AeronEnd(echoes, words[2].substring("host:".length()))
-            : new BowlineEnd(echoes, words[2]);
+            : new BowlineEnd(echoes, words[2], words[0].equals("sendNow"));
         while (echoes) {
             echoMany(end);
         }

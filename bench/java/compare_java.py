@@ -35,7 +35,8 @@ def build(folder: pathlib.Path, terms: list[str]) -> dict[str, list[str]]:
     os.environ["BOWLINE_LIBRARY"] = str(folder / "engine/libbowline.so.1")
     subprocess.run([LIBRARY / "build-jni.sh", jdk, classes], check=True)
     java = [str(jdk / "bin/java"), *JVM, "-cp", f"{classes}:{listed.read_text()}"]
-    return {"C++": [str(folder / "bench/rust/round-trip")], "Java": [*java, "RoundTrip", "bowline"],
+    return {"C++": [str(folder / "bench/rust/round-trip")],
+            **{f"Java with {call}": [*java, "RoundTrip", call] for call in ("send", "sendNow")},
             **{f"Aeron, terms of {term}": [*java, f"-Dterm={term}", "RoundTrip", "aeron"] for term in terms}}
 
 
@@ -56,11 +57,14 @@ def spread(values: list[float], digits: int) -> str:
 
 
 def report(runs: dict[str, list[list[int]]]) -> None:
-    print("| figure | contestant | ns | Java's time divided by it |\n|---|---|---|---|")
+    others = [name for name in runs if not name.startswith("Java")]
+    print("| figure | contestant | ns |", *(f"divided by {name} |" for name in others))
+    print("|---" * (3 + len(others)) + "|")
     for at, what in enumerate(("p50", "p99")):
         for name, samples in runs.items():
-            ratios = [java[at] / other[at] for java, other in zip(runs["Java"], samples)]
-            print(f"| {what} | {name} | {spread([it[at] for it in samples], 0)} | {spread(ratios, 2)} |")
+            ratios = ([one[at] / two[at] for one, two in zip(samples, runs[other])] for other in others)
+            print(f"| {what} | {name} | {spread([it[at] for it in samples], 0)} |",
+                  *(f"{spread(it, 2)} |" for it in ratios))
 
 
 def main() -> None:

@@ -17,9 +17,9 @@ import bowline.Publisher;
 import bowline.Sender;
 import bowline.SubscribeOptions;
 
-/** Sends a million messages in every way and reads them. That may allocate nothing, and cause no collection. */
+/** Sends over a million messages in every way and reads them. That may allocate nothing, and cause no collection. */
 final class Flood implements Handler {
-    private static final int WAYS = 5;
+    private static final int WAYS = 6;
     private static final int ROUNDS = 200_000;
     private static final int WARM_UP_ROUNDS = 20_000;
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
@@ -91,6 +91,7 @@ final class Flood implements Handler {
             case 1 -> peer.send(direct) > 0;
             case 2 -> sender.send(array, Duration.ZERO) > 0;
             case 3 -> topic.sendKeyed(7, direct) > 0;
+            case 4 -> peer.sendNow(direct) > 0;
             default -> {
                 final Claim claim = peer.tryClaim(64);
                 yield claim != null && claim.putBytes(0, array, 0, 64).commit() > 0;

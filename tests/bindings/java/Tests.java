@@ -127,6 +127,7 @@ final class Tests {
             engine::members, engine::counters, engine::describe, engine::attach, engine::detach, engine::breakPoll,
             () -> engine.reload(new Config()), () -> peer.send(new byte[1]), () -> peer.send(ByteBuffer.allocate(1)),
             () -> peer.tryClaim(1), peer::transmit, peer::openSender, peer::status, peer::handled, peer::claimMax,
+            () -> peer.sendNow(new byte[1]), () -> peer.sendNow(ByteBuffer.allocate(1)),
             () -> peer.withdraw(1), () -> topic.sendKeyed(1, new byte[1]), () -> topic.tryClaimKeyed(1, 1),
             topic::epoch, topic::messageMax, topic::requestSync, topic::status, topic::submitterStatus,
             topic::journalError, topic::subscribers, subscription::positions, subscription::holdUntilStored,
@@ -222,6 +223,26 @@ final class Tests {
         Node.until(() -> peer.handled() == 5, a, b);
         expect(b.texts(), "one two wo heap");
         expect(direct.position(), 1);
+    }
+
+    void testSendNowNeedsNoPoll() {
+        final Peer peer = a.sendBacklog(b, 1);
+        expect(peer.sendNow("two".getBytes()), 2L);
+        expect(peer.sendNow("-three-".getBytes(), 1, 5), 3L);
+        expect(peer.sendNow(ByteBuffer.allocateDirect(5).put("-four".getBytes()).position(1)), 4L);
+        final Claim claim = peer.tryClaim(1);
+        refused(Status.TOO_LARGE, () -> peer.sendNow(new byte[(16 << 20) + 1]));
+        refused(Status.WRONG_STATE, claim::commit);
+        Node.until(() -> b.texts().equals("1 two three four"), b);
+
+        b.engine.peer("a").send("five".getBytes());
+        while (b.messages.size() == 4) {
+            b.poll(b, 256);
+            a.poll(message -> {
+                expect(peer.sendNow(message), 5L);
+                Node.until(() -> b.texts().endsWith("five"), b);
+            }, 256);
+        }
     }
 
     void testAHandlerMayReplyAndBreakButNotPollOrClose() {

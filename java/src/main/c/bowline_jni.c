@@ -133,6 +133,8 @@ METHOD(engineSubscribe, jlong engine, jlong pattern, jlong options)
     RESULT(bowline_subscription*, bowline_engine_subscribe, P(engine), P(pattern), P(options))
 
 METHOD(peerSend, jlong peer, jlong data, jlong length) RESULT(uint64_t, bowline_peer_send, P(peer), P(data), U(length))
+METHOD(peerSendNow, jlong peer, jlong data, jlong length)
+    RESULT(uint64_t, bowline_peer_send_now, P(peer), P(data), U(length))
 METHOD(peerTryClaim, jlong peer, jlong length) RESULT(void*, bowline_peer_try_claim, P(peer), U(length))
 METHOD(peerCommit, jlong peer) RESULT(uint64_t, bowline_peer_commit, P(peer))
 METHOD(peerWithdraw, jlong peer, jlong number) RESULT(int, bowline_peer_withdraw, P(peer), U(number))

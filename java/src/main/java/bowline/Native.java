@@ -44,6 +44,7 @@ final class Native {
     static native long enginePublish(long engine, long name, long options);
     static native long engineSubscribe(long engine, long pattern, long options);
     static native long peerSend(long peer, long data, long length);
+    static native long peerSendNow(long peer, long data, long length);
     static native long peerTryClaim(long peer, long length);
     static native long peerCommit(long peer);
     static native long peerWithdraw(long peer, long number);

@@ -1,5 +1,7 @@
 package bowline;
 
+import java.nio.ByteBuffer;
+
 /** Another node, or this one. Each message reaches it once and in order, or is reported by an event. */
 public final class Peer extends Outlet {
     private static final int STATUS_BYTES = 104;
@@ -37,6 +39,30 @@ public final class Peer extends Outlet {
     @Override
     long nativeOpenSender(int queueBytes) {
         return Native.peerOpenSender(handle, queueBytes);
+    }
+
+    /** Like {@link #send(byte[])} followed by {@link #transmit()}, in one native call. */
+    public long sendNow(byte[] bytes) {
+        return sendNow(bytes, 0, bytes.length);
+    }
+
+    /** Like {@link #send(byte[], int, int)} followed by {@link #transmit()}, in one native call. */
+    public long sendNow(byte[] bytes, int offset, int length) {
+        engine.enter();
+        return sent(Native.peerSendNow(handle, staging.addressOf(bytes, offset, length), length));
+    }
+
+    /** Like {@link #send(ByteBuffer)} followed by {@link #transmit()}, in one native call. */
+    public long sendNow(ByteBuffer buffer) {
+        engine.enter();
+        final int length = buffer.remaining();
+        return sent(Native.peerSendNow(handle, staging.addressOf(buffer, buffer.position(), length), length));
+    }
+
+    /** Like {@link #send(Payload)} followed by {@link #transmit()}, in one native call. */
+    public long sendNow(Payload payload) {
+        engine.enter();
+        return sent(Native.peerSendNow(handle, payload.address(), payload.length()));
     }
 
     /** Returns the largest length that {@link #tryClaim(int)} accepts now. */
