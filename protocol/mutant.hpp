@@ -375,6 +375,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     // R44: snapshots
     r44_before_results,     ///< a snapshot is stored while results of earlier messages are not committed
     r44_damage_unnoticed,   ///< a damaged snapshot is loaded
+    r44_loads_unusable,     ///< a replica whose log begins after its snapshot does not wait for a silent replica
     r44_only_own,           ///< a replica loads its own snapshot although another has a newer one
     r44_retention_ignores,  ///< retention removes messages that a snapshot needs
     // R45: groups and priorities

@@ -24,6 +24,8 @@ const char* to_string(SendStatus status) {
             return "too many keys";
         case SendStatus::journal_failed:
             return "journal failed";
+        case SendStatus::no_cause:
+            return "no cause";
     }
     return "unknown";
 }

@@ -77,12 +77,12 @@ Result<void> Engine::save_snapshot(const TopicPosition& position, std::span<cons
     BOWLINE_TRY(replica);
     topics::TopicManager& manager = state_->topics.get()->manager();
     const std::string refusal =
-        position.next < 2 ||
-                !has_reached(**replica, manager.subscribing().feeds.find_replicated(position.topic), position)
+        position.next < 2 ? "the state before the first message needs none; save it after a message"
+        : !has_reached(**replica, manager.subscribing().feeds.find_replicated(position.topic), position)
             ? fmt::format(
                   "this node has not read message {} in epoch {:016x}; give the epoch of the last message that "
                   "the state includes, and its number plus 1",
-                  std::max<std::uint64_t>(position.next, 1) - 1, position.epoch)
+                  position.next - 1, position.epoch)
             : (*replica)->snapshots().save({position.next - 1, position.epoch}, state,
                                            manager.replication()->services());
     if (!refusal.empty()) {

@@ -102,6 +102,9 @@ std::string fault_of(const PublishOptions& options) {
     if (refusal != topics::Refusal::held) {
         return refusal == topics::Refusal::too_large ? SendStatus::too_large : SendStatus::too_many_keys;
     }
+    if (state.topic.replica.is_withheld && state.submitter != nullptr && state.submitter->terms().is_service()) {
+        return SendStatus::no_cause;
+    }
     if (state.topics.manager().deadline() == protocol::Time()) {
         wake_for_topics(state.engine);  // to time the hold
     }

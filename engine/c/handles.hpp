@@ -241,6 +241,10 @@ inline bowline_status check_current(const bowline_message& message, const char* 
             return fail(BOWLINE_TOO_MANY_KEYS);
         case SendStatus::wrong_process:
             return fail(BOWLINE_WRONG_PROCESS, detail::kInheritedEngine);
+        case SendStatus::no_cause:
+            return fail(
+                BOWLINE_MISUSE,
+                "a service's result needs a cause: set one before the first, and a new one after 999,999 results");
         case SendStatus::accepted:
         case SendStatus::wrong_thread:
             break;

@@ -164,6 +164,16 @@ std::optional<std::string> check_replica_keys(const Config& config) {
             return fmt::format("key 'replica_groups': has '{}': {}", entry, *fault);
         }
     }
+    for (const std::string& pattern : config.journal_retain_since_snapshot) {
+        const auto is_matched = [&](const std::string& it) {
+            return protocol::topics::matches(pattern, parse_replica_list(it).topic);
+        };
+        if (std::ranges::none_of(config.replicas, is_matched)) {
+            return fmt::format(
+                "key 'journal_retain_since_snapshot': '{}' matches no topic in 'replicas'; correct it, or leave it out",
+                protocol::excerpt(pattern));
+        }
+    }
     for (const ReplicaList& list : own_replica_lists(config)) {
         if (config.journal.empty()) {
             return fmt::format(

@@ -227,10 +227,11 @@ public:
     /// copies `state` and does not wait for the disk, so a handler may make it. `position.publisher` is ignored.
     ///
     /// The replica stores the snapshot once the results that this node has sent so far are committed; see
-    /// PublishOptions::service. The other replicas then fetch it. Each keeps the newest two.
+    /// PublishOptions::service. The other replicas then fetch it. Each keeps the newest two, and the first
+    /// for each position. A topic has one series of snapshots, so only the instances of one program may save them.
     ///
-    /// Fails if this node is not a replica of the topic, if it has not read up to `position`, if `state` exceeds 1 GiB,
-    /// if a replica runs version 0.4.0, on the wrong thread, or if the engine is stopping.
+    /// Fails if this node is not a replica of the topic, if the message before `position` is not committed, if `state`
+    /// exceeds 1 GiB, if a replica runs version 0.4.0, on the wrong thread, or if the engine is stopping.
     Result<void> save_snapshot(const TopicPosition& position, std::span<const std::byte> state);
     /// Returns the newest undamaged snapshot of a replicated topic, from another replica if need be. Until the replica
     /// has caught up with a leader and has the snapshot, the call returns `std::nullopt`: poll, and call it again.

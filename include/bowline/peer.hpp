@@ -46,6 +46,7 @@ enum class SendStatus : std::uint8_t {
     wrong_process,   ///< called in a forked child, on the engine of its parent
     too_many_keys,   ///< the message key is new, and the topic already has `keys_max` message keys
     journal_failed,  ///< the topic's journal has failed, and the topic may not continue without it
+    no_cause,        ///< a service has not called Publisher::set_cause(), or the cause has 999,999 results
 };
 /// Returns the status as text, such as "back-pressured".
 const char* to_string(SendStatus status);

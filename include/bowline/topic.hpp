@@ -79,7 +79,7 @@ struct [[gnu::abi_tag("v3")]] PublishOptions {
     /// With `submit`: the messages are the *results* of the service with this name, which has up to 55 characters.
     /// Every instance of the service sends all results, and the topic takes each only once. See Publisher::set_cause().
     ///
-    /// Sends are accepted before the `submitter_ready` event. The numbers that they return, and those in
+    /// Sends need a cause, but not the `submitter_ready` event. The numbers that they return, and those in
     /// SubmitterStatus, count this process's results from 1. `expire_after` and Senders cannot be used.
     std::string service = {};
 };
@@ -318,7 +318,8 @@ public:
     [[nodiscard]] SubmitterStatus submitter_status() const;
     /// Whether this process has submitted that message, and knows it to be committed. Unlike
     /// SubmitterStatus::committed, this leaves out the messages that are reported, even before a poll has delivered
-    /// their event. You can also call this after the engine has stopped. False on the wrong thread.
+    /// their event. It remembers the latest 4,096 reports, and is false up to the end of an older one. You can also
+    /// call this after the engine has stopped. False on the wrong thread.
     [[nodiscard]] bool is_committed(std::uint64_t number) const;
     /// Explains why the journal is not accepting messages: what is wrong, where, and what to do. Returns an empty
     /// string while the journal works. Any thread.

@@ -349,7 +349,7 @@ void ReplicaEnd::on_feed_item(const std::string& topic, const topics::Item& item
                    : world_.copies.at(topic).on_gap(reading.history, {item.number, item.second}));
         reading.next = (item.is_message() ? item.number : item.second) + 1;
         if (const auto service = serving_.find(topic); service != serving_.end() && !item.is_message()) {
-            service->second.on_gap(item.second);
+            service->second.on_gap(item.second, oracle.was_damaged);
         }
     } else if (item.kind == Kind::rewound) {
         expect(topic, oracle.was_forced

@@ -64,6 +64,9 @@ bool SimService::send_results() {
 }
 
 std::string SimService::serve(Time local, std::uint64_t history, std::uint64_t end) {
+    if (has_stopped_) {
+        return {};
+    }
     if (std::string violation = next_ <= needed_ ? load(local) : ""; next_ <= needed_) {
         return violation;
     }
@@ -78,8 +81,8 @@ std::string SimService::serve(Time local, std::uint64_t history, std::uint64_t e
 }
 
 bool SimService::is_done(std::uint64_t end) const {
-    return next_ >= end && submitter_.is_drained() && parts_.oracle.has_results_up_to(end - 1) &&
-           parts_.source.snapshots().is_drained();
+    return has_stopped_ || (next_ >= end && submitter_.is_drained() && parts_.oracle.has_results_up_to(end - 1) &&
+                            parts_.source.snapshots().is_drained());
 }
 
 }  // namespace bowline::sim

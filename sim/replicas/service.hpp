@@ -29,11 +29,15 @@ public:
     [[nodiscard]] std::optional<topics::replicas::SnapshotId> take_start() {
         return std::exchange(start_, std::nullopt);
     }
-    /// It needs a snapshot that covers these messages.
-    void on_gap(std::uint64_t last) { needed_ = last; }
+    /// It needs a snapshot that covers these messages. There may never be one if they are lost to damage, so it then
+    /// stops.
+    void on_gap(std::uint64_t last, bool may_be_lost) {
+        needed_ = last;
+        has_stopped_ = has_stopped_ || may_be_lost;
+    }
     /// Its subscription has got up to `end`. Returns a violation, or an empty string.
     [[nodiscard]] std::string serve(Time local, std::uint64_t history, std::uint64_t end);
-    [[nodiscard]] Time deadline() const { return load_at_; }
+    [[nodiscard]] Time deadline() const { return has_stopped_ ? Time::never() : load_at_; }
     /// Whether it has sent the results of all messages before `end`, and they are committed.
     [[nodiscard]] bool is_done(std::uint64_t end) const;
 
@@ -48,6 +52,7 @@ private:
     std::uint64_t next_ = 0;    ///< the message that it is to handle; 0 until it has loaded a snapshot
     std::uint64_t sent_ = 0;    ///< results of that one
     std::uint64_t needed_ = 0;  ///< the last message of a gap
+    bool has_stopped_ = false;
     Time load_at_ = Time::never();
     std::optional<topics::replicas::SnapshotId> start_;
 };

@@ -68,6 +68,7 @@ class Replicas(Case):
                 position, state = engine.load_snapshot("orders", PATIENCE)
                 self.assertEqual((position.next, state), (1, b"") if causes[0] == 7 else (3, b"[7, 8]"))
                 results = engine.publish("orders", submit=True, service="matcher")
+                self.assertRaisesRegex(bowline.Error, "needs a cause", results.send, b"result of nothing")
                 for cause in causes:
                     results.set_cause(cause)
                     results.send(b"result of %d" % cause)
@@ -81,6 +82,27 @@ class Replicas(Case):
         with bowline.JournalReader(self.replica_keys("r1")["journal"], "orders") as reader:
             self.assertEqual([(it.submitter, it.submission_number) for it in reader],
                              [("service matcher", cause * 1_000_000 + 1) for cause in (7, 8, 9)])
+
+    def test_a_damaged_snapshot_is_found_and_removed(self):
+        self.replica("r1")
+        journal, socket = pathlib.Path(self.replica_keys("r2")["journal"]), f"{self.folder}/{self.mode}.sock"
+        verify = [os.environ["BOWLINE"], "journal", "verify", journal]
+        with self.node("r2", control_socket=socket, **self.replica_keys("r2")) as engine:
+            position, _ = engine.load_snapshot("orders", PATIENCE)
+            engine.publish("orders", submit=True).send(b"buy", timeout=PATIENCE)
+            engine.subscribe("orders", positions=[position])
+            poll_until(engine, messages_in)
+            engine.save_snapshot(position._replace(next=2), b"book")
+            poll_until(engine, lambda _: [*journal.glob("*/snapshot.0*")])
+            file, = journal.glob("*/snapshot.0*")
+            subprocess.run(verify, stdout=subprocess.DEVNULL, check=True)
+            file.write_bytes(file.read_bytes().replace(b"book", b"boot"))
+            verdict = subprocess.run(verify, capture_output=True, text=True)
+            self.assertEqual(verdict.returncode, 1)
+            self.assertIn(f"the snapshot {file} is damaged", verdict.stdout)
+            with subprocess.Popen([os.environ["BOWLINE"], "ctl", "--socket", socket, "repair", "orders"],
+                                  stdout=subprocess.DEVNULL) as repair:
+                poll_until(engine, lambda _: repair.poll() == 0 and not file.exists())
 
     def test_a_submitter_goes_on_where_its_last_process_has_ended(self):
         self.replica("r1"), self.replica("r2")

@@ -60,6 +60,8 @@ test('explore-order-flow', bowline, args: ['sim', '--seeds', '2900001..2900020']
   kwargs: explored)
 test('explore-more-order-flow', bowline, args: ['sim', '--seeds', '2900021..2900300'], env: 'MALLOC_PERTURB_=0',
   kwargs: explored + {'suite': ['explore', 'slow']})
+test('explore-operated-groups', bowline, args: ['sim', '--seeds', '2950001..2950010'], env: 'MALLOC_PERTURB_=0',
+  kwargs: explored)
 test('explore-exhaustive', bowline, args: ['sim', '--exhaustive', '--budget', 'small'], kwargs: explored)
 test('seeds', executable('seeds-tests', 'seeds_test.cpp', dependencies: [sim_dep, gtest], cpp_args: sim_args + isa_args,
   override_options: unoptimized, implicit_include_directories: false), suite: 'dpdk')

@@ -29,6 +29,7 @@
 #include "tools/journal/in_parallel.hpp"
 #include "tools/output/progress.hpp"
 #include "tools/process/stop_flag.hpp"
+#include "topics/replicas/snapshots/snapshot_file.hpp"
 
 namespace bowline::tools {
 
@@ -143,9 +144,18 @@ journal::Verdict verdict_on(const JournalLog& log, std::atomic<std::uint64_t>& b
         return unread;
     }
     journal::PosixDisk disk;
-    const journal::Outcome<journal::Verdict> verdict =
+    journal::Outcome<journal::Verdict> verdict =
         journal::verify(disk, log.path, [&](std::uint64_t bytes) { bytes_read += bytes; });
     unread.remarks = {verdict.fault().message};
+    if (verdict && log.publisher == journal::kReplicaPublisher) {
+        const auto damaged = topics::replicas::find_damaged_snapshots(disk, log.path);
+        if (!damaged) {
+            verdict->remarks.push_back(damaged.fault().message);
+        }
+        for (const std::string& path : damaged ? *damaged : std::vector<std::string>()) {
+            verdict->remarks.push_back("the snapshot " + path + " is damaged");
+        }
+    }
     return verdict ? *verdict : unread;
 }
 

@@ -193,6 +193,7 @@ std::string topic_rates_text(const Json& rates) {
 std::string replicas_text(const Json& answer) {
     Table topics({"TOPIC", "LEADER", "EPOCH", "LAST", "COMMITTED", "IN-SYNC-MIN", "SUBMITTERS"});
     Table replicas({"TOPIC", "REPLICA", "UP", "IN-SYNC", "LAST", "LAG", "COPY"});
+    Table order_flow({"TOPIC", "GROUP", "SNAPSHOT"});
     Table submitting({"SUBMITS-TO", "LEADER", "SUBMITTED", "COMMITTED"});
     std::string errors;
     for (const Json& topic : list(answer, "topics")) {
@@ -202,14 +203,21 @@ std::string replicas_text(const Json& answer) {
             replicas.add({cell(topic, "name"), cell(it, "name"), cell(it, "up"), cell(it, "in_sync"), cell(it, "last"),
                           cell(it, "lag"), cell(it, "best") == "yes" ? "best" : "-"});
         }
+        if (!topic.value("group", Json()).is_null() || topic.value("snapshot", Json(0)) != 0) {
+            order_flow.add({cell(topic, "name"), cell(topic, "group"), cell(topic, "snapshot")});
+        }
         if (topic.contains("error") && !topic["error"].is_null()) {
             errors += '\n' + cell(topic, "name") + ": " + cell(topic, "error") + '\n';
         }
     }
     for (const Json& it : list(answer, "submitting")) {
         submitting.add({cell(it, "name"), cell(it, "leader"), cell(it, "submitted"), cell(it, "committed")});
+        if (it.value("dropped", Json(0)) != 0) {
+            errors += '\n' + cell(it, "name") + ": " + cell(it, "dropped") +
+                      " of the submissions have expired or were withdrawn\n";
+        }
     }
-    const std::string text = spaced(topics) + spaced(replicas) + spaced(submitting) + errors;
+    const std::string text = spaced(topics) + spaced(replicas) + spaced(order_flow) + spaced(submitting) + errors;
     return text.empty() ? "this node is no replica, and submits to no topic\n" : text.substr(1);
 }
 

@@ -216,6 +216,7 @@ Result<bool> offer(Peer peer, std::span<const std::byte> bytes) {
         case SendStatus::wrong_process:
         case SendStatus::too_many_keys:
         case SendStatus::journal_failed:
+        case SendStatus::no_cause:
             break;
     }
     return system_error(

@@ -242,13 +242,15 @@ void print(const PublishedTopic& topic, const std::string& journal, bool json, s
                                  {"seconds", seconds},
                                  {"first", submitted.first},
                                  {"committed", submitted.committed},
-                                 {"first_uncertain", submitted.is_first_uncertain}};
+                                 {"first_uncertain", submitted.is_first_uncertain},
+                                 {"dropped", topic.dropped()}};
+        const std::string except = topic.dropped() != 0 ? fmt::format(", except {} that expired", topic.dropped()) : "";
         return say(
             "{}\n",
             json ? line.as_summary()
-                 : fmt::format("submitted {} in {} messages to '{}': {:.3f} s; committed up to this node's number {}",
+                 : fmt::format("submitted {} in {} messages to '{}': {:.3f} s; committed up to this node's number {}{}",
                                human_bytes(static_cast<double>(bytes)), topic.messages(), publisher.name(), seconds,
-                               submitted.committed));
+                               submitted.committed, except));
     }
     if (json) {
         JsonObject line = {

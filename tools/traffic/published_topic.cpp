@@ -29,7 +29,8 @@ void PublishedTopic::tell_of_leader(const Event& event) const {
     }
 }
 
-void PublishedTopic::tell_of_report(const Event& event) const {
+void PublishedTopic::tell_of_report(const Event& event) {
+    dropped_ += event.kind == Event::Kind::submissions_dropped ? event.last - event.first + 1 : 0;
     const JsonObject line = {
         {"event", event.name()}, {"topic", event.topic()}, {"first", event.first}, {"last", event.last}};
     say("{}\n", settings_.json ? line.as_event() : describe(event));

@@ -44,8 +44,9 @@ public:
     void tell_of_no_leader() const;
     /// `leader_down` and `leader_up`. For people, the engine has logged them.
     void tell_of_leader(const Event& event) const;
-    /// `submissions_uncertain` and `submissions_dropped`, likewise.
-    void tell_of_report(const Event& event) const;
+    /// `submissions_uncertain` and `submissions_dropped`.
+    void tell_of_report(const Event& event);
+    [[nodiscard]] std::uint64_t dropped() const { return dropped_; }
 
     void on_subscriber_event(const Event& event);
     /// `subscriber_denied` and `publication_denied`.
@@ -92,6 +93,7 @@ private:
     std::string failure_;
     std::string journal_error_;  // the latest, which the publisher forgets once there is room again
     bool has_journal_failed_ = false;
+    std::uint64_t dropped_ = 0;
     std::uint64_t left_out_ = 0;
     std::uint64_t first_left_out_ = 0;
     std::uint64_t last_left_out_ = 0;

@@ -27,7 +27,8 @@ void PermissionGuard::notify(PeerIndex peer, protocol::topics::PermissionNotice 
 }
 
 /// Names of topics and nodes are printable ASCII.
-void PermissionGuard::report(const Item& event, std::string_view topic, PeerIndex decider, bool is_replicated) {
+void PermissionGuard::report(const Item& event, std::string_view topic, PeerIndex decider, bool is_replicated,
+                             const char* list) {
     using Kind = Item::Kind;
     items_.push_back(event);
     ++denials_[index_of(event.kind)];
@@ -51,7 +52,7 @@ void PermissionGuard::report(const Item& event, std::string_view topic, PeerInde
               fmt::format("permission denied: {} may not {} '{}'. To allow it, add '{}' to `{}` in the [[permission]] "
                           "for that topic on {}",
                           called(denied), reads ? "subscribe to" : "publish", topic, name_of_(denied),
-                          reads ? "subscribe" : "publish", called(decider)));
+                          reads ? "subscribe" : list, called(decider)));
 }
 
 }  // namespace bowline::topics

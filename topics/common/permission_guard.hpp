@@ -57,7 +57,9 @@ public:
 
     /// Makes a refusal an event, a count and a line in the log. `decider`: the node whose rules have caused it.
     /// `is_replicated`: no rule has, but that node knows the name as that of a replicated topic (R39).
-    void report(const Item& event, std::string_view topic, PeerIndex decider, bool is_replicated = false);
+    /// `list`: the narrowest one of a rule that would let the node send.
+    void report(const Item& event, std::string_view topic, PeerIndex decider, bool is_replicated = false,
+                const char* list = "publish");
     /// How many events of that kind have been reported.
     [[nodiscard]] std::uint64_t denials(Item::Kind kind) const { return denials_[index_of(kind)]; }
 

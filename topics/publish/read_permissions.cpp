@@ -10,6 +10,11 @@
 #include "protocol/topics/names.hpp"
 
 namespace bowline::topics {
+namespace {
+
+const char* list_for(const Topic& topic) { return topic.is_replicated() ? "replicate" : "publish"; }
+
+}  // namespace
 
 void ReadPermissions::on_rules(Time now, const Permissions& before) {
     for (Topic* const topic : table_.topics()) {
@@ -49,7 +54,7 @@ void ReadPermissions::follow_rules(Time now, Topic& topic, const Permissions& be
     };
     if (allows_it(was) && !allows_it(is)) {
         node_.guard.report({.label = topic.label, .peer = self, .kind = Item::Kind::publication_denied}, topic.name,
-                           self);
+                           self, false, topic.settings.role == Role::submissions ? "submit" : list_for(topic));
     }
     // First, or a place that falls free would be offered to one that has just lost its permission.
     const std::set<PeerIndex> waiting(topic.peers.refused.begin(), topic.peers.refused.end());
@@ -113,7 +118,7 @@ bool ReadPermissions::on_permission(Time now, PeerIndex peer, const Frame& frame
             node_.guard.report({.label = topic.label,
                                 .peer = peer,
                                 .kind = is_own ? Item::Kind::publication_denied : Item::Kind::subscriber_denied},
-                               topic.name, peer, is_own && frame.a == 1);
+                               topic.name, peer, is_own && frame.a == 1, list_for(topic));
         }
         return true;
     }

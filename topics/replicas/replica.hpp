@@ -60,7 +60,12 @@ public:
         log_.finish_deferred_work();
         keeper_.finish_deferred_work();
     }
-    void on_order(Time now, std::shared_ptr<Order> order) { orders_.take(now, std::move(order)); }
+    void on_order(Time now, std::shared_ptr<Order> order) {
+        if (order->kind == Order::Kind::repair) {
+            snapshots_.check();
+        }
+        orders_.take(now, std::move(order));
+    }
 
     void begin_stop();
     /// Whether it has handed over or cannot, and offers all that it knows to be committed.

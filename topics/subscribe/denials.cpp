@@ -129,7 +129,7 @@ void Denials::report_denied(Feed& feed, Denial denial, std::uint64_t subscriptio
              .label = feed.label,
              .peer = feed.peer,
              .kind = denial == Denial::publisher ? Item::Kind::publisher_denied : Item::Kind::subscription_denied},
-            feed.name, decider, is_replicated);
+            feed.name, decider, is_replicated, feed.is_replicated ? "replicate" : "publish");
     }
 }
 

@@ -64,6 +64,7 @@ accounts_for "$work/orders" audit
 step "an order that expires is reported by its number, and is not in the topic"
 echo stale | (on_group gateway pub orders --lines --submit --expire-after 1ns) 2>"$work/refusal" && fail "it was committed"
 grep -q "messages 8001 to 8001 have expired, and are not in 'orders'" "$work/refusal" || fail "pub says: $(cat "$work/refusal")"
+grep -q "except 1 that expired" "$work/refusal" || fail "the summary counts it as committed: $(cat "$work/refusal")"
 
 step "another node goes on from that position file, and the files of a replica are sound"
 echo 8001 | (on_group gateway pub orders --lines --submit --expire-after 1min)

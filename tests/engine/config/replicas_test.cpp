@@ -44,6 +44,7 @@ TEST(ReplicaKeys, SayWhatIsWrong) {
         {host + "replicas = ['a=r1,r2', 'b=r1,r3']\nreplica_groups = ['desk=a,b']", "have different replicas"},
         {host + "replicas = ['a=r1,r2', 'b=r1,r2']\nreplica_groups = ['x=a,b', 'y=b,a']", "'b' is there twice"},
         {host + "replicas = ['a=r1,r2', 'b=r1,r2', 'c=r1,r2']\nreplica_groups = ['c=a,b']", "give the group another"},
+        {host + "replicas = ['orders=r1,r2']\njournal_retain_since_snapshot = ['ordres']", "matches no topic"},
         {"device = 'host'\nreplicas = ['orders=r1,r2']", "set 'journal'"},
         {"device = 'udp'\njournal = 'j'\nreplicas = ['orders=r1,r2']", "etcd decides who leads"}};
     for (const auto& [keys, words] : faults) {

@@ -42,7 +42,7 @@ void Orders::serve(bool follows) {
     }
     if (outcome) {
         if (outcome->empty() && order_->kind != Order::Kind::repair) {
-            trouble_.on_cured();  // the answer must not repeat what the order has cured
+            group_.each([](Orders& it) { it.trouble_.on_cured(); });  // the answer must not repeat what it has cured
         }
         outcome_ = std::move(outcome);
     } else {

@@ -158,6 +158,13 @@ std::string Trouble::with_leading() const {
             "this replica does not take over, because it lacks committed messages that '{}' has; if no other does, {}",
             ahead->name, advice_to_force());
     }
+    const auto goes_first = [this](const Other& it) {
+        return set_.is_available(it) && it.is_in_sync(*keeper_.record()) && !it.status->has(Status::kIsLowPriority);
+    };
+    if (const Other* const first = set_.is_low_priority() ? set_.find(goes_first) : nullptr) {
+        return fmt::format("it has no leader yet; this replica has a low priority, and waits for '{}' to take over",
+                           first->name);
+    }
     if (!absent.empty()) {
         return fmt::format(
             "no replica takes over, as when the owner or mode of its files has changed, and the in-sync copies of {} "

@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "topics/replicas/words.hpp"
 
 namespace bowline::topics::replicas {
@@ -45,13 +47,32 @@ SnapshotExchange::Offer SnapshotExchange::newest(const std::function<bool(Snapsh
     for (const auto& [peer, holder] : holders_) {
         const Other* const other = set_.at(peer);
         for (const SnapshotId id : holder.kept) {
-            if (other != nullptr && can_ask(*other) && id > newest.id && !holder.distrusted_until.contains(id) &&
+            if (other != nullptr && can_ask(*other) && id > newest.id && !holder.distrusted.contains(id) &&
                 is_wanted(id)) {
                 newest = {peer, id};
             }
         }
     }
     return newest;
+}
+
+const Other* SnapshotExchange::unanswering(const std::function<bool(SnapshotId)>& is_wanted) const {
+    return set_.find([&](const Other& other) {
+        const auto holder = set_.is_heard(other) ? holders_.find(*other.peer) : holders_.end();
+        if (holder == holders_.end()) {
+            return !set_.is_heard(other) || can_ask(other);
+        }
+        return std::ranges::any_of(holder->second.distrusted, [&](const auto& it) {
+            return !it.second.is_damaged && is_wanted(it.first) &&
+                   std::ranges::count(holder->second.kept, it.first) != 0;
+        });
+    });
+}
+
+bool SnapshotExchange::is_sending(SnapshotId id) const {
+    return std::ranges::any_of(holders_, [&](const auto& it) {
+        return it.second.requested == id && self_.now() < it.second.requested_at + answer_wait();
+    });
 }
 
 void SnapshotExchange::tell(std::span<const SnapshotId> kept) const {
@@ -68,6 +89,8 @@ void SnapshotExchange::tell(std::span<const SnapshotId> kept) const {
 }
 
 void SnapshotExchange::fetch(Offer offer) {
+    self_.inform(fmt::format("this replica fetches the snapshot after message {} from '{}'", offer.id.number,
+                             self_.node().name_of(offer.peer)));
     fetch_.emplace(Fetch{.file = {offer}});
     ask_for_piece();
 }
@@ -75,7 +98,7 @@ void SnapshotExchange::fetch(Offer offer) {
 void SnapshotExchange::ask_for_piece() {
     const auto& [offer, content] = fetch_->file;
     fetch_->serial = self_.next_serial();
-    fetch_->answer_by = self_.now() + self_.settings().repair_wait / 4;
+    fetch_->answer_by = self_.now() + answer_wait();
     self_.send(offer.peer, FrameKind::snapshot_request,
                {fetch_->serial, offer.id.number, offer.id.history, content.size()});
 }
@@ -85,10 +108,18 @@ std::optional<SnapshotExchange::Fetched> SnapshotExchange::take_fetched() {
                                       : std::nullopt;
 }
 
-void SnapshotExchange::distrust(Offer offer) {
+void SnapshotExchange::distrust(Offer offer, bool is_damaged) {
     if (const auto holder = holders_.find(offer.peer); holder != holders_.end()) {
-        holder->second.distrusted_until[offer.id] = self_.now() + self_.settings().repair_wait;
+        holder->second.distrusted[offer.id] = {
+            self_.now() + (is_damaged ? self_.settings().repair_wait : answer_wait()), is_damaged};
     }
+}
+
+void SnapshotExchange::give_up_fetch() {
+    const Offer offer = std::exchange(fetch_, std::nullopt)->file.offer;
+    self_.warn(fmt::format("'{}' has not sent the snapshot after message {}, so this replica asks again later",
+                           self_.node().name_of(offer.peer), offer.id.number));
+    distrust(offer, false);
 }
 
 bool SnapshotExchange::on_frame(PeerIndex peer, const Frame& frame) {
@@ -102,6 +133,10 @@ bool SnapshotExchange::on_frame(PeerIndex peer, const Frame& frame) {
         }
         holders_[peer].kept = {SnapshotId{word(0), word(1)}, SnapshotId{word(2), word(3)}};
         return true;
+    }
+    if (const auto holder = holders_.find(peer); holder != holders_.end()) {
+        holder->second.requested = {word(1), word(2)};
+        holder->second.requested_at = self_.now();
     }
     Request& request = requests_[peer];
     request.serial = word(0);
@@ -126,8 +161,7 @@ bool SnapshotExchange::on_piece(PeerIndex peer, const Frame& frame) {
     const std::uint64_t length = topics::word_in(*answer, 1);
     const bool is_sound = answer->size() >= kPieceHeaderBytes && length <= answer->size() - kPieceHeaderBytes;
     if (!is_sound || length == 0 || size > kSnapshotHeaderBytes + kSnapshotStateMax) {
-        distrust(fetch_->file.offer);
-        fetch_.reset();
+        give_up_fetch();
         return is_sound;
     }
     const journal::Bytes piece = std::span(*answer).subspan(kPieceHeaderBytes, length);
@@ -160,13 +194,12 @@ void SnapshotExchange::serve() {
         next = answer ? requests_.erase(next) : std::next(next);
     }
     for (auto& [peer, holder] : holders_) {
-        std::erase_if(holder.distrusted_until, [this](const auto& entry) { return entry.second <= self_.now(); });
+        std::erase_if(holder.distrusted, [this](const auto& entry) { return entry.second.until <= self_.now(); });
     }
     if (fetch_ && !fetch_->is_whole) {
         const Other* const other = set_.at(fetch_->file.offer.peer);
         if (fetch_->answer_by <= self_.now()) {
-            distrust(fetch_->file.offer);
-            fetch_.reset();
+            give_up_fetch();
         } else if (other == nullptr || !can_ask(*other)) {
             fetch_.reset();
         }

@@ -33,6 +33,10 @@ public:
     [[nodiscard]] bool has_heard_all() const;
     /// The newest that is wanted. Its number is 0 if there is none.
     [[nodiscard]] Offer newest(const std::function<bool(SnapshotId)>& is_wanted) const;
+    /// A replica that may have a wanted snapshot, but is silent or has not sent it. nullptr if there is none.
+    [[nodiscard]] const Other* unanswering(const std::function<bool(SnapshotId)>& is_wanted) const;
+    /// Whether another replica is fetching it.
+    [[nodiscard]] bool is_sending(SnapshotId id) const;
     /// Until take_fetched() has returned it, or the fetch has failed.
     [[nodiscard]] bool is_fetching() const { return fetch_.has_value(); }
     [[nodiscard]] bool is_busy() const { return is_fetching() || !requests_.empty(); }
@@ -41,17 +45,23 @@ public:
     void fetch(Offer offer);
     [[nodiscard]] std::optional<Fetched> take_fetched();
     /// That replica's file is damaged, or it does not send it. It is not asked for again soon.
-    void distrust(Offer offer);
+    void distrust(Offer offer, bool is_damaged);
     /// False if it is malformed.
     bool on_frame(PeerIndex peer, const Frame& frame);
     void forget(PeerIndex peer);
     void serve();
 
 private:
-    /// What another replica has told.
+    struct Distrust {
+        Time until;
+        bool is_damaged = false;
+    };
+    /// What another replica has told and asked.
     struct Holder {
         std::array<SnapshotId, kSnapshotsKept> kept = {};
-        std::map<SnapshotId, Time> distrusted_until = {};
+        std::map<SnapshotId, Distrust> distrusted = {};
+        SnapshotId requested = {};
+        Time requested_at = {};
     };
     struct Fetch {
         Fetched file;
@@ -67,7 +77,9 @@ private:
     };
 
     [[nodiscard]] bool can_ask(const Other& other) const;
+    [[nodiscard]] Duration answer_wait() const { return self_.settings().repair_wait / 4; }
     void ask_for_piece();
+    void give_up_fetch();
     bool on_piece(PeerIndex peer, const Frame& frame);
 
     LocalReplica& self_;

@@ -71,6 +71,21 @@ journal::Outcome<std::vector<SnapshotId>> list_snapshots(journal::Disk& disk, co
     return ids;
 }
 
+journal::Outcome<std::vector<std::string>> find_damaged_snapshots(journal::Disk& disk, const std::string& log) {
+    const journal::Outcome<std::vector<SnapshotId>> ids = list_snapshots(disk, log);
+    BOWLINE_TRY(ids);
+    std::vector<std::string> damaged;
+    for (const SnapshotId id : *ids) {
+        std::string path = snapshot_path(log, id);
+        const auto content = journal::read_whole(disk, path, kSnapshotHeaderBytes + kSnapshotStateMax);
+        BOWLINE_TRY(content);
+        if (!is_sound_snapshot(*content, id) && disk.examine(path)) {  // the replica may just have removed it
+            damaged.push_back(std::move(path));
+        }
+    }
+    return damaged;
+}
+
 std::uint64_t first_needed(std::span<const SnapshotId> kept) {
     return kept.size() >= kSnapshotsKept ? kept.back().number + 1 : 1;
 }

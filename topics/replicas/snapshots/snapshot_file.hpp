@@ -35,6 +35,8 @@ void seal_snapshot(std::span<std::byte> content);
 [[nodiscard]] std::string snapshot_path(const std::string& log, SnapshotId id);
 /// The newest first.
 journal::Outcome<std::vector<SnapshotId>> list_snapshots(journal::Disk& disk, const std::string& log);
+/// Reads each, and returns the paths of those that are damaged.
+journal::Outcome<std::vector<std::string>> find_damaged_snapshots(journal::Disk& disk, const std::string& log);
 /// The first message that retention has to keep, so that each of the `kept` can be used. Until there are two, the
 /// topic's beginning stands in for the one before.
 [[nodiscard]] std::uint64_t first_needed(std::span<const SnapshotId> kept);

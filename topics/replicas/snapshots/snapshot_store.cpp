@@ -5,6 +5,7 @@
 #include <span>
 #include <utility>
 
+#include "journal/reader.hpp"
 #include "protocol/mutant.hpp"
 
 namespace bowline::topics::replicas {
@@ -20,7 +21,10 @@ struct SnapshotStore::Progress {
             const journal::Outcome<void> removed = disk.remove(snapshot_path(log, task.id));
             return removed || removed.is(journal::Fault::Kind::absent) ? journal::Outcome<bool>(true) : removed.fault();
         }
-        if (task.kind == Task::Kind::read) {
+        if (task.kind == Task::Kind::probe) {
+            return probe(disk, log);
+        }
+        if (task.reads()) {
             return read(disk, log);
         }
         journal::Outcome<bool> written = write(disk, log);
@@ -40,6 +44,16 @@ struct SnapshotStore::Progress {
         listed = *std::move(ids);
         const journal::Outcome<void> marked = mark_retention(disk, log, is_respected);
         return marked || marked.may_pass() ? journal::Outcome<bool>(true) : marked.fault();
+    }
+
+    journal::Outcome<bool> probe(journal::Disk& disk, const std::string& log) {
+        const auto reader = journal::Reader::open(disk, log);
+        BOWLINE_TRY(reader);
+        (*reader)->seek(task.id.number + 1);
+        const journal::Outcome<journal::Item> item = (*reader)->next_growing(task.content);
+        BOWLINE_TRY(item);
+        task.meets_gap = item->kind == journal::Item::Kind::gap && !journal::is_harm(item->cause);
+        return true;
     }
 
     journal::Outcome<bool> write(journal::Disk& disk, const std::string& log) {
@@ -120,7 +134,7 @@ std::optional<SnapshotStore::Task> SnapshotStore::serve() {
     Task task = std::move(ended->task);
     if (!*is_done) {
         task.fault = is_done->fault().message;
-        task.is_damaged = task.kind == Task::Kind::read &&
+        task.is_damaged = task.reads() &&
                           (is_done->is(journal::Fault::Kind::absent) || is_done->is(journal::Fault::Kind::unreadable));
     } else if (task.kind == Task::Kind::list) {
         kept_ = std::move(ended->listed);

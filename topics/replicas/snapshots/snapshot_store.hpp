@@ -19,15 +19,20 @@ public:
     struct Task {
         enum class Kind : std::uint8_t {
             list,
-            save,  ///< seals `content`, and writes it
-            copy,  ///< checks `content`, which is another replica's, and writes it
-            read,  ///< into `content`, which it checks
+            save,   ///< seals `content`, and writes it
+            copy,   ///< checks `content`, which is another replica's, and writes it
+            read,   ///< into `content`, which it checks
+            check,  ///< the same, for its outcome alone
+            probe,  ///< looks for the message after it in the log
             remove,
         };
+        [[nodiscard]] bool reads() const { return kind == Kind::read || kind == Kind::check; }
+
         Kind kind = Kind::list;
         SnapshotId id = {};
         std::vector<std::byte> content = {};
-        bool is_damaged = false;  ///< after `copy` or `read`
+        bool is_damaged = false;  ///< after `copy`, `read` or `check`
+        bool meets_gap = false;   ///< after `probe`: retention has removed that message, here or on a leader
         std::string fault = {};   ///< why the disk has refused
     };
 

@@ -51,9 +51,16 @@ std::string Snapshots::save(SnapshotId id, journal::Bytes state, const std::vect
 std::optional<Snapshots::Loaded> Snapshots::load() {
     if (!loaded_ && !std::exchange(is_loading_, true)) {
         heard_by_ = Time::never();
+        has_copied_ = false;
+        probed_.reset();
         use();
     }
     return std::exchange(loaded_, std::nullopt);
+}
+
+void Snapshots::check() {
+    checked_ = {.number = UINT64_MAX};
+    use();
 }
 
 bool Snapshots::on_frame(PeerIndex peer, const Frame& frame) {
@@ -66,7 +73,7 @@ void Snapshots::on_ended(Task task) {
     if (task.is_damaged && task.kind == Task::Kind::copy) {
         self_.warn(fmt::format("the snapshot after message {} is damaged on '{}', so it is not used", task.id.number,
                                self_.node().name_of(copied_.peer)));
-        exchange_.distrust(copied_);
+        exchange_.distrust(copied_, true);
     } else if (task.is_damaged) {
         self_.warn(
             fmt::format("the snapshot after message {} is damaged, so this replica removes it, and takes another "
@@ -83,8 +90,11 @@ void Snapshots::on_ended(Task task) {
         loaded_ = {task.id, std::move(task.content)};
         is_loading_ = false;
         trouble_.clear();
+    } else if (task.kind == Task::Kind::probe) {
+        probed_ = {task.id, !task.meets_gap};
     } else if (task.kind != Task::Kind::remove) {
         trouble_.clear();
+        has_copied_ = has_copied_ || task.kind == Task::Kind::copy;
         if (writes) {
             self_.inform(fmt::format("this replica has stored the snapshot after message {}", task.id.number));
         }
@@ -93,9 +103,18 @@ void Snapshots::on_ended(Task task) {
 
 void Snapshots::remove_obsolete() {
     const std::vector<SnapshotId>& kept = store_.kept();
-    const auto invalid = std::ranges::find_if_not(kept, [this](SnapshotId id) { return is_valid(id); });
-    if (invalid != kept.end() || kept.size() > kSnapshotsKept) {
-        store_.begin({.kind = Task::Kind::remove, .id = invalid != kept.end() ? *invalid : kept.back()});
+    for (std::size_t index = kept.size(); index-- != 0;) {
+        if (!is_valid(kept[index]) || (index >= kSnapshotsKept && !exchange_.is_sending(kept[index]))) {
+            return store_.begin({.kind = Task::Kind::remove, .id = kept[index]});
+        }
+    }
+}
+
+void Snapshots::check_next() {
+    const auto next = std::ranges::find_if(store_.kept(), [this](SnapshotId id) { return id < checked_; });
+    checked_ = next != store_.kept().end() ? *next : SnapshotId();
+    if (checked_.number != 0) {
+        store_.begin({.kind = Task::Kind::check, .id = checked_});
     }
 }
 
@@ -140,12 +159,29 @@ bool Snapshots::fetch_newer() {
     return true;
 }
 
+/// It fetches only one that it can go on from, because the program elsewhere may save them faster than they arrive.
 void Snapshots::continue_loading(bool has_newer) {
+    const SnapshotId id = newest_valid();
     heard_by_ = earlier(heard_by_, self_.now() + self_.settings().repair_wait / 4);
-    if (has_newer || (!exchange_.has_heard_all() && self_.now() < heard_by_)) {
+    if ((has_newer && !has_copied_) || (!exchange_.has_heard_all() && self_.now() < heard_by_)) {
         return;
     }
-    if (const SnapshotId id = newest_valid(); id.number == 0) {
+    if (!probed_ || probed_->id != id) {
+        return store_.begin({.kind = Task::Kind::probe, .id = id});
+    }
+    const bool is_usable = probed_->is_usable;
+    if (has_newer && !is_usable) {
+        return;
+    }
+    const auto is_newer = [&](SnapshotId it) { return it > id && is_valid(it); };
+    if (const Other* const other = is_usable ? nullptr : exchange_.unanswering(is_newer);
+        other != nullptr && !protocol::mutated(protocol::Mutant::r44_loads_unusable)) {
+        trouble_ = fmt::format(
+            "the program waits for a snapshot, because retention has removed message {}, and replica '{}', which may "
+            "have a later snapshot, does not answer; start that replica, or remove it",
+            id.number + 1, other->name);
+    } else if (id.number == 0) {
+        trouble_.clear();
         loaded_ = {{.history = self_.log().summary().history()}};
         is_loading_ = false;
     } else {
@@ -184,6 +220,9 @@ void Snapshots::serve(bool is_heartbeat) {
     }
     if (const bool has_newer = store_.is_idle() && fetch_newer(); store_.is_idle() && is_loading_) {
         continue_loading(has_newer);
+    }
+    if (store_.is_idle()) {
+        check_next();
     }
 }
 

@@ -36,6 +36,9 @@ public:
     /// Nothing until it has found the newest. Without any, that has the number 0.
     [[nodiscard]] std::optional<Loaded> load();
 
+    /// Reads its files, and replaces those that are damaged.
+    void check();
+
     /// False if it is malformed.
     bool on_frame(PeerIndex peer, const Frame& frame);
     void forget(PeerIndex peer) { exchange_.forget(peer); }
@@ -50,6 +53,11 @@ private:
         std::uint64_t sent;
         std::uint64_t reports;
     };
+    /// Whether the log goes on after a snapshot, or after none.
+    struct Probed {
+        SnapshotId id;
+        bool is_usable;
+    };
     struct Saved {
         Task task;
         std::vector<Results> results;
@@ -60,9 +68,10 @@ private:
     [[nodiscard]] SnapshotId newest_valid() const;
     void use();
     void on_ended(Task task);
-    /// Each of these three begins a task if it has one, and needs an idle store.
+    /// Each of these four begins a task if it has one, and needs an idle store.
     void remove_obsolete();
     void store_next();
+    void check_next();
     void continue_loading(bool has_newer);
     /// Returns whether another replica has a newer snapshot that this one can get.
     bool fetch_newer();
@@ -78,6 +87,10 @@ private:
     Time behind_since_ = Time::never();  ///< another replica's newest
     Time retry_at_;                      ///< after the disk has refused
     bool is_loading_ = false;
+    bool has_copied_ = false;       ///< since it began to load
+    std::optional<Probed> probed_;  ///< likewise
+    /// check() has yet to read those that are older than this.
+    SnapshotId checked_ = {};
     Time heard_by_ = Time::never();  ///< loading waits no longer for what the others have
     std::optional<Loaded> loaded_;
     std::string trouble_;

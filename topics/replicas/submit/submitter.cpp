@@ -17,11 +17,7 @@ using topics::word_in;
 Submitter::Submitter(Context& node, topics::Topic& log, Terms terms)
     : node_(node), log_(log), key_(hash_of(log.name)), run_(node.host.entropy() | 1U), terms_(std::move(terms)) {
     log_.taken = &committed_;
-    if (terms_.is_service()) {  // whose numbers do not depend on earlier processes
-        log_.replica.is_withheld = false;
-    } else {
-        log_.writer.end_segment();  // so that a send finds it withheld
-    }
+    log_.writer.end_segment();  // so that a send finds it withheld
     for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
         on_hello(peer);
     }
@@ -68,7 +64,7 @@ std::string Submitter::set_cause(std::uint64_t cause) {
         return fmt::format("the cause is {}, but must be from {} to {}: causes never decrease", cause, before,
                            kCauseMax);
     }
-    if (cause != before) {
+    if (cause != before || last_result_ == 0) {
         last_result_ = cause * kNumbersPerCause;
         log_.replica.is_withheld = false;
     }
@@ -82,8 +78,6 @@ std::int64_t Submitter::number_result() {
     if (last_result_ % kNumbersPerCause == kNumbersPerCause - 1) [[unlikely]] {
         log_.replica.is_withheld = true;
         log_.writer.end_segment();
-        node_.warn(log_.name, fmt::format("cause {} has {} results, so sends are refused until the next set_cause()",
-                                          last_result_ / kNumbersPerCause, kNumbersPerCause - 1));
     }
     return static_cast<std::int64_t>(last_result_);
 }
@@ -138,7 +132,7 @@ void Submitter::on_rules() {
     if (!node_.guard.rules().may_submit(node_.name_of(node_.self()), log_.name) && !has_given_up_ &&
         !std::exchange(is_denied_, true)) {
         node_.guard.report({.label = log_.label, .peer = node_.self(), .kind = Item::Kind::publication_denied},
-                           log_.name, node_.self());
+                           log_.name, node_.self(), false, "submit");
     }
     for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
         if (peer != source_ && may_use(peer)) {  // it may have ignored that one's answer
@@ -185,7 +179,7 @@ bool Submitter::on_frame(PeerIndex peer, const Frame& frame) {
         set_source(std::nullopt);
         if (!std::exchange(is_denied_, true)) {
             node_.guard.report({.label = log_.label, .peer = peer, .kind = Item::Kind::publication_denied}, log_.name,
-                               peer);
+                               peer, false, "submit");
         }
         return true;
     }

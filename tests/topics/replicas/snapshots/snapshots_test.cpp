@@ -60,5 +60,31 @@ TEST(Snapshots, KeepsTheNewestTwoAndLoadsALargeOneWhole) {
     EXPECT_NE(snapshots.save({40, kEpochsPerHistory}, state, {}).find("'c' runs Bowline 0.4.0"), std::string::npos);
 }
 
+// Guards R44.
+TEST(Snapshots, OneThatIsBeingFetchedStaysAlthoughNewerOnesAreSaved) {
+    LoneReplica it;
+    const ReplicaSet set(it.self);
+    Snapshots snapshots(it.self, set);
+    it.begin_epoch();
+    const auto kept_after = [&](std::uint64_t number) {
+        EXPECT_EQ(snapshots.save({number, kEpochsPerHistory}, {}, {}), "");
+        for (int step = 0; step != 8; ++step) {
+            snapshots.serve(true);
+            it.settle();
+        }
+        const ReplicaFiles& files = it.self.log().files();
+        return list_snapshots(files.journal.disk(), files.writer.lock()->path())->size();
+    };
+    EXPECT_EQ(kept_after(10), 1U);
+    EXPECT_TRUE(snapshots.on_frame(LoneReplica::kB, it.frame(FrameKind::snapshot_list, {0, 0, 0, 0})));
+    EXPECT_TRUE(
+        snapshots.on_frame(LoneReplica::kB, it.frame(FrameKind::snapshot_request, {1, 10, kEpochsPerHistory, 0})));
+    EXPECT_EQ(kept_after(20), 2U);
+    EXPECT_EQ(kept_after(30), 3U);
+    EXPECT_EQ(kept_after(40), 3U);
+    it.pass(Duration::s(10));
+    EXPECT_EQ(kept_after(50), 2U);
+}
+
 }  // namespace
 }  // namespace bowline::topics::replicas::test
