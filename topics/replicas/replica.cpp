@@ -239,7 +239,7 @@ void Replica::send_statuses() {
                  flag(Status::kIsStopping, self_.is_stopping() || log_.has_failed() || !self_.is_permitted()) |
                  flag(Status::kHasNoSubscribers, acknowledges && !log_.shown().has_subscribers()) |
                  flag(Status::kIsLowPriority, set_.is_low_priority()) |
-                 flag(Status::kHasSubmitters, leader_.submissions().submitters_up() != 0),
+                 flag(Status::kHasSubmitters, leader_.submissions().has_submitters()),
         .copy = self_.member().copy,
         .version = keeper_.version(),
         .number = leads() ? commit() : (log_.is_ready() ? log_.stored() : 0),

@@ -120,7 +120,8 @@ bool ReplicaSet::puts_off_mark(Other& other) const {
     return self_.now() < other.mark_due;
 }
 
-void ReplicaSet::send(const Status& common, const std::string& successor, std::optional<PeerIndex> leader) {
+[[gnu::flatten]] void ReplicaSet::send(const Status& common, const std::string& successor,
+                                       std::optional<PeerIndex> leader) {
     for (Other& other : others_) {
         Status status = common;
         status.flags |=

@@ -14,7 +14,7 @@ namespace bowline::topics::replicas {
 /// Another replica.
 struct Other {
     [[nodiscard]] Member member() const { return {name, status ? status->copy : 0}; }
-    [[nodiscard]] bool is_in_sync(const Record& record) const {
+    [[nodiscard, gnu::always_inline]] bool is_in_sync(const Record& record) const {
         return status && record.is_in_sync(name, status->copy);
     }
 

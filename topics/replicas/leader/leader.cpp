@@ -43,7 +43,7 @@ void Leader::serve(bool is_heartbeat) {
     const bool reviews = is_heartbeat || review_at_ <= self_.now() || !self_.is_leading_log() || self_.is_stopping();
     if (reviews) {
         in_sync_.serve(commit_.round(), is_heartbeat);
-        hand_over_.serve(group_.any([](const Leader& it) { return it.submissions_.submitters_up() != 0; }));
+        hand_over_.serve(group_.any([](const Leader& it) { return it.submissions_.has_submitters(); }));
     }
     if (self_.commit() + 1 == log_.next()) {
         review_at_ = Time::never();

@@ -182,8 +182,7 @@ bool Submissions::stops_at(Client& client, const RecordReader& reader, std::int6
 /// If the journal is too far behind, or the client's terms say so, the rest is dropped, and the submitter is resumed
 /// later. So a leader never leaves out a message on its own, and only the submitter has to know which are missing.
 template <bool kHasTerms>
-[[gnu::flatten]] bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reader,
-                                              std::size_t bytes_max) {
+bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reader, std::size_t bytes_max) {
     const std::string_view name = kHasTerms ? name_of(peer, client) : node_.name_of(peer);
     const std::int64_t now_ns = node_.host.wall_ns();
     const std::uint32_t submission_bytes = Submission::bytes_for(name.size());

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -27,6 +28,9 @@ public:
         : self_(self), set_(set), commit_(commit), own_submitter_(std::move(own)) {}
 
     [[nodiscard]] std::uint64_t submitters_up() const;
+    [[nodiscard, gnu::always_inline]] bool has_submitters() const {
+        return std::ranges::any_of(clients_, [this](const auto& entry) { return node_.is_up[entry.first]; });
+    }
 
     /// A submitter's `join`, `leave` or `start`. False if it is malformed.
     bool on_frame(PeerIndex peer, const Frame& frame);
@@ -86,7 +90,7 @@ private:
                                                    : append_run<true>(peer, client, reader, bytes_max));
     }
     template <bool kHasTerms>
-    bool append_run(PeerIndex peer, Client& client, RecordReader& reader, std::size_t bytes_max);
+    [[gnu::flatten]] bool append_run(PeerIndex peer, Client& client, RecordReader& reader, std::size_t bytes_max);
     /// Whether the submitter has to be resumed instead of that message being put in order at `now_ns` (R42).
     [[nodiscard]] static bool stops_at(Client& client, const RecordReader& reader, std::int64_t now_ns);
 

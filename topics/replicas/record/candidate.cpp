@@ -9,6 +9,9 @@ namespace bowline::topics::replicas {
 
 void Candidate::serve(Time leader_heard_at) {
     leader_heard_at_ = leader_heard_at;
+    if (self_.leads() && !self_.is_in_group() && !keeper_.lacks_record()) {
+        return;
+    }
     const auto is_unfit = [](const Candidate& it) {
         return !it.set_.is_listed() || it.self_.is_stopping() || it.self_.log().has_failed() ||
                !it.self_.is_permitted();
