@@ -2,6 +2,7 @@
 // versions 0.1.0 (v1), 0.2.0 (v2), 0.3.0 (v3) and 0.4.0 (v4). Only the shared library has them. See "Compatibility" in
 // CONTRIBUTING.md.
 
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
