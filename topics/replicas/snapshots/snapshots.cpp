@@ -159,7 +159,7 @@ bool Snapshots::fetch_newer() {
     return true;
 }
 
-/// It fetches only one that it can go on from, because the program elsewhere may save them faster than they arrive.
+/// After one usable snapshot has arrived, it waits for no newer one: they may be saved faster than they are fetched.
 void Snapshots::continue_loading(bool has_newer) {
     const SnapshotId id = newest_valid();
     heard_by_ = earlier(heard_by_, self_.now() + self_.settings().repair_wait / 4);
