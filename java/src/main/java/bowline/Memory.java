@@ -1,5 +1,6 @@
 package bowline;
 
+import java.nio.Buffer;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
@@ -12,6 +13,12 @@ import java.nio.charset.StandardCharsets;
 final class Memory {
     private static final long STEP = 1L << 30;
     private static volatile Table<ByteBuffer> windows = new Table<>();
+
+    static {
+        // Each access to a buffer calls Buffer.scope(). JDK 17 inlines that only once the class of its result has been
+        // loaded, which otherwise happens by chance. Listing the methods loads the classes in their signatures.
+        Buffer.class.getDeclaredMethods();
+    }
 
     private Memory() {
     }
