@@ -199,6 +199,24 @@ final class Tests {
         Node.until(() -> peer.handled() == 1, a, b);
     }
 
+    void testAClaimEndsWithItsOwner() throws InterruptedException {
+        final Peer peer = a.connect(b);
+        a.engine.detach();
+        final CompletableFuture<Claim> left = new CompletableFuture<>();
+        final Thread thread = new Thread(() -> {
+            a.engine.attach();
+            left.complete(peer.tryClaim(8));
+        });
+        thread.start();
+        thread.join();
+        final Claim claim = left.getNow(null);
+        refused(Status.WRONG_STATE, () -> claim.putLong(0, 0), claim::commit);
+        a.engine.attach();
+        refused(Status.WRONG_STATE, () -> claim.putLong(0, 0), claim::commit);
+        expect(peer.send("first".getBytes()), 1L);
+        Node.until(() -> b.texts().equals("first"), a, b);
+    }
+
     void testEveryWayToWriteAndRead() {
         final Peer peer = a.connect(b);
         peer.tryClaim(25).putByte(0, (byte) 1).putShort(1, (short) 2).putInt(3, 3).putLong(7, -4).putDouble(15, 0.5)
@@ -487,6 +505,7 @@ final class Tests {
         expect(List.of(entry.text(), entry.epoch(), entry.cause()),
             List.of("md.y", log.epochs().get(0).epoch(), JournalEntry.Cause.NONE));
         onAnotherThread(() -> refused(Status.WRONG_THREAD, reader::next, reader::close));
+        onAnotherThread(() -> refused(Status.WRONG_STATE, entry::text, entry::number));
         reader.seek(Instant.MAX);
         refused(Status.WRONG_STATE, entry::text);
         expect(reader.next(Duration.ofMillis(1)).kind(), JournalEntry.Kind.END);

@@ -12,6 +12,7 @@ public final class Claim extends Payload implements AutoCloseable {
     private final Outlet outlet;
 
     Claim(Outlet outlet) {
+        super(outlet.engine.owner);
         this.outlet = outlet;
     }
 

@@ -18,7 +18,7 @@ public final class Engine implements AutoCloseable {
     private static final int POLL_LIMIT = 256;
     private static final int SCRATCH_BYTES = 128;
 
-    final Owner owner = new Owner();
+    final Owner owner = new Owner(Owner.platformThread());
     private final Arena arena = new Arena();
     private final long scratch = arena.allocate(SCRATCH_BYTES);
     private final long handle;
@@ -162,6 +162,7 @@ public final class Engine implements AutoCloseable {
     /** Makes this thread the owner of an engine that was detached, or whose owner has ended. */
     public void attach() {
         owner.attach(handle);
+        endClaim();  // an owner that has ended may have left one open
     }
 
     /** Returns the peer of this name, or this node itself. The result is always the same object. */

@@ -63,6 +63,7 @@ public final class JournalEntry extends Payload {
     private final Cursor struct;
 
     JournalEntry(long address) {
+        super(new Owner(Thread.currentThread()));
         struct = new Cursor(address);
     }
 

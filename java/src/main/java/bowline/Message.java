@@ -18,6 +18,7 @@ public final class Message extends Payload {
     private int struct;  // the index in `items` at which the bowline_message begins
 
     Message(Engine engine, LongBuffer items, long itemsAddress) {
+        super(engine.owner);
         this.engine = engine;
         this.items = items;
         this.itemsAddress = itemsAddress;

@@ -3,15 +3,19 @@ package bowline;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Knows which thread may use an engine. Every use of a native handle begins here, so no thread can reach one while
- * another frees it.
+ * Knows which thread may use an engine or a payload. Every use of a native handle begins here, so no thread can reach
+ * one while another frees it.
  */
 final class Owner {
-    private volatile Thread thread = platformThread();  // null while the engine is detached, and once it is closed
+    private volatile Thread thread;  // null while the engine is detached, and once it is closed
     private volatile boolean isClosed;
 
+    Owner(Thread thread) {
+        this.thread = thread;
+    }
+
     /** The library knows threads of the system, and a virtual thread moves between those. */
-    private static Thread platformThread() {
+    static Thread platformThread() {
         final Thread current = Thread.currentThread();
         if (current.getClass().getName().equals("java.lang.VirtualThread")) {
             throw new BowlineException(Status.WRONG_THREAD,

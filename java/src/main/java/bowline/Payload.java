@@ -1,6 +1,5 @@
 package bowline;
 
-import java.lang.invoke.VarHandle;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
@@ -12,21 +11,22 @@ import java.util.Objects;
  * methods throw. An offset outside the message throws {@link IndexOutOfBoundsException}.
  */
 public abstract sealed class Payload permits Claim, JournalEntry, Message {
+    private final Owner owner;  // only its thread uses the other fields
     private boolean isOpen;
-    private Thread reader;  // written only when it changes: with G1, storing a reference can cost a memory fence
     private ByteBuffer window;
     private long base = Long.MIN_VALUE;  // of the window; at first, far from every address
     private int begin;
     private int length;
 
-    Payload() {
+    Payload(Owner owner) {
+        this.owner = owner;
     }
 
     /** Says how long the object is valid. */
     abstract String lifetime();
 
     final void open(long address, int bytes) {
-        if (Memory.covers(base, address) && reader == Thread.currentThread()) {
+        if (Memory.covers(base, address)) {
             begin = (int) (address - base);
         } else {
             moveFar(address);
@@ -39,8 +39,6 @@ public abstract sealed class Payload permits Claim, JournalEntry, Message {
         window = Memory.windowOf(address);
         base = Memory.baseOf(address);
         begin = Math.max(Memory.offsetOf(address), 0);  // the address of no bytes may be NULL
-        reader = Thread.currentThread();
-        VarHandle.releaseFence();  // the previous reader must not find the object open and still its own
     }
 
     final void invalidate() {
@@ -48,9 +46,7 @@ public abstract sealed class Payload permits Claim, JournalEntry, Message {
     }
 
     final boolean isValid() {
-        final boolean wasOpen = isOpen;
-        VarHandle.acquireFence();
-        return wasOpen && reader == Thread.currentThread();
+        return owner.isCurrent() && isOpen;
     }
 
     final void check() {
