@@ -44,9 +44,11 @@ final class Dispatcher {
 
     int poll(Handler handler, int limit) {
         final long count = Native.result(Native.engineBeginPoll(handle, address, Math.min(limit, ITEMS_MAX)));
-        if (count == 0) {
-            return 0;
-        }
+        return count == 0 ? 0 : deliverAll(handler, (int) count);
+    }
+
+    /** Most polls are empty, so the JIT compiler takes the rest of poll() for cold, and would inline little there. */
+    private int deliverAll(Handler handler, int count) {
         int handled = 0;
         isBroken = false;
         try {
