@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <bit>
 #include <cstddef>
@@ -24,7 +25,8 @@ public:
         : words_((peers + 63) / 64),
           summaries_((words_ + 63) / 64),
           bells_(std::make_unique<Word[]>(words_)),
-          summary_(std::make_unique<Word[]>(summaries_)) {}
+          summary_(std::make_unique<Word[]>(std::max<std::size_t>(summaries_, 1))),
+          top_(words_ == 1 ? bells_.get() : summary_.get()) {}
 
     /// `kIsShared` may be false, here and in answer(), if one thread does both. That saves the locked instructions.
     template <bool kIsShared = true>
@@ -42,12 +44,7 @@ public:
     }
 
     /// Whether answer() may find a bell. Clears nothing.
-    [[nodiscard]] bool may_have_rung() const {
-        if (words_ == 1) [[likely]] {
-            return bells_[0].load() != 0;
-        }
-        return summaries_ > 1 || (words_ != 0 && summary_[0].load() != 0);
-    }
+    [[nodiscard]] bool may_have_rung() const { return summaries_ > 1 || top_->load() != 0; }
 
     /// True when only this peer's bell has rung. Clears nothing.
     [[nodiscard]] bool only(PeerIndex peer) const {
@@ -112,6 +109,7 @@ private:
     std::size_t summaries_;
     std::unique_ptr<Word[]> bells_;
     std::unique_ptr<Word[]> summary_;
+    Word* top_;  ///< the only word of bells, or else the first summary
 };
 
 }  // namespace bowline::dataplane

@@ -162,6 +162,7 @@ template <bool kHasTopics>
         return &owner.batch;
     }
     end_poll(poller);
+    topics.prefetch_awaited();
     return nullptr;
 }
 

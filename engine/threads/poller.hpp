@@ -75,8 +75,8 @@ private:
 /// The way of a message through one kind of Poller.
 template <auto kKind>
 struct PollPath {
-    [[gnu::hot]] static detail::Turn* begin_poll(Poller& poller, std::size_t limit);
-    [[gnu::hot]] static void end_poll(Poller& poller);
+    [[gnu::noinline, gnu::hot]] static detail::Turn* begin_poll(Poller& poller, std::size_t limit);
+    [[gnu::noinline, gnu::hot]] static void end_poll(Poller& poller);
     [[gnu::hot]] static SendResult offer(detail::PeerState& peer, std::span<const std::byte> bytes);
     static dataplane::Offer try_claim(detail::PeerState& peer, std::size_t size, std::byte*& at);
     static std::uint64_t commit_claim(detail::PeerState& peer, std::size_t size);

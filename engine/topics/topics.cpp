@@ -127,6 +127,7 @@ bool Topics::add_lone_message(detail::Batch& batch) {
     if (manager_.subscribing().shared_logs.is_empty() || was_starved_) {
         return false;
     }
+    prefetch_awaited();
     serve();
     now_ = poll_time();
     return manager_.collect_lone(now_, [&](const TopicItem& message) {

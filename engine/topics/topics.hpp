@@ -148,9 +148,12 @@ public:
 
     // — a poll: the peers' items are read, add_items(), the handler, take_back(), the peers' are ended, end_poll() —
 
+    /// A poll that finds nothing takes about as long as a record needs to cross between the cores, so it does this
+    /// several times.
+    void prefetch_awaited() const { manager_.subscribing().shared_logs.prefetch_awaited(); }
     /// Sends the packets of what was published since the last poll, so that they do not wait for the device to be read.
     void before_poll() {
-        manager_.subscribing().shared_logs.prefetch_awaited();
+        prefetch_awaited();
         if (sends_packets_ && has_published_) {
             poller_.choose([this](auto path) { decltype(path)::serve_topics_first(poller_); });
         }
