@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "engine/config/keys.hpp"
+#include "tools/manual/without_links.hpp"
 
 namespace bowline::tools {
 
@@ -67,7 +68,7 @@ std::string configuration_file() {
     std::string file = kBegin;
     for (const engine::Key& key : engine::config_keys()) {
         const std::string_view example = example_of(key.name);
-        file += "\n" + comment(std::string(key.help)) + comment("Must be " + engine::allowed_text(key) + ".");
+        file += "\n" + comment(without_links(key.help)) + comment("Must be " + engine::allowed_text(key) + ".");
         file += fmt::format("{}{} = {}\n", example.empty() ? "# " : "", key.name,
                             toml_value(key, example.empty() ? engine::default_text(key) : example));
     }

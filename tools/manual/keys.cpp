@@ -6,6 +6,7 @@
 #include "tools/cli/command.hpp"
 #include "tools/manual/configuration_file.hpp"
 #include "tools/manual/manual.hpp"
+#include "tools/manual/without_links.hpp"
 
 namespace bowline::tools {
 
@@ -32,7 +33,7 @@ Result<void> run(const KeysOptions& options) {
     for (const engine::Key& key : engine::config_keys()) {
         const std::string value = engine::default_text(key);
         fmt::print("{}{}\n    {}\n    must be {}\n", key.name, value.empty() ? "" : fmt::format(" = {}", value),
-                   key.help, engine::allowed_text(key));
+                   without_links(key.help), engine::allowed_text(key));
     }
     return {};
 }

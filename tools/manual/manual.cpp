@@ -8,6 +8,7 @@
 #include "engine/config/keys.hpp"
 #include "protocol/joined.hpp"
 #include "tools/manual/roff.hpp"
+#include "tools/manual/without_links.hpp"
 
 namespace bowline::tools {
 
@@ -177,7 +178,8 @@ std::string configuration_manual() {
     for (const engine::Key& key : engine::config_keys()) {
         const std::string usual = engine::default_text(key);
         page += fmt::format(".TP\n{}{}\n{}\n.br\nMust be {}.\n", roff_bold(key.name),
-                            usual.empty() ? "" : " = " + roff(usual), roff(key.help), roff(engine::allowed_text(key)));
+                            usual.empty() ? "" : " = " + roff(usual), roff(without_links(key.help)),
+                            roff(engine::allowed_text(key)));
     }
     return page + kConfigurationEnd;
 }

@@ -32,6 +32,13 @@ TEST(ConfigurationFile, HasEveryKeyWithItsDefault) {
     }
 }
 
+TEST(ConfigurationFile, HasOnlyTheTextOfALink) {
+    const std::string file = configuration_file();
+    EXPECT_NE(file.find("# The device to run on, such as `udp`"), std::string::npos);
+    EXPECT_NE(file.find("If the file has `[[node]]` tables, it"), std::string::npos);
+    EXPECT_EQ(file.find("]("), std::string::npos);
+}
+
 TEST(ConfigurationFile, TheExamplesAreConfigurations) {
     int files = 0;
     for (const auto& entry : std::filesystem::directory_iterator(BOWLINE_SOURCE_DIR "/examples/configuration")) {
