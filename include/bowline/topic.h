@@ -253,8 +253,8 @@ bowline_status bowline_publisher_subscribers(const bowline_publisher* publisher,
 /* ---- subscribing ---- */
 
 /**
- * Where a subscriber starts in a topic that existed before the subscription. A topic that is opened after the
- * subscription is always read from its beginning.
+ * Where a subscriber starts in a topic that existed before the subscription. In a topic that is opened later, even
+ * BOWLINE_FROM_NOW starts with the first message that is sent.
  */
 typedef enum bowline_from {
     /** At the next message to be published. */

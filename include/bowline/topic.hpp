@@ -84,8 +84,8 @@ struct [[gnu::abi_tag("v3")]] PublishOptions {
     std::string service = {};
 };
 
-/// Where a subscriber starts in a topic that existed before the subscription. A topic that is opened after the
-/// subscription is always read from its beginning.
+/// Where a subscriber starts in a topic that existed before the subscription. In a topic that is opened later, even
+/// `now` starts with the first message that is sent.
 enum class From : std::uint8_t {
     now,    ///< at the next message to be published
     first,  ///< at the oldest message that is still kept; with Behind::replay, this includes the journal
