@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/check.hpp"
+
 namespace bowline::topics {
 
 void Outbox::begin_generation(PeerIndex peer, std::uint32_t generation) {
@@ -125,6 +127,12 @@ void Outbox::pop_own() {
     if (found->second.empty()) {
         waiting_.erase(found);
     }
+}
+
+void Outbox::check_invariants() const {
+    BOWLINE_CHECK(std::ranges::none_of(waiting_, [](const auto& queue) { return queue.second.empty(); }));
+    BOWLINE_CHECK(
+        std::ranges::is_sorted(returning_, {}, [](const auto& it) { return std::pair(it.first, it.second.first); }));
 }
 
 }  // namespace bowline::topics

@@ -71,6 +71,7 @@ public:
     /// The next frame that the node has sent to itself. Needs has_own().
     [[nodiscard]] const TopicCommand& next_own() const { return waiting_.at(self()).front(); }
     void pop_own();
+    void check_invariants() const;
 
 private:
     /// Memory that the worker no longer uses once it has taken so many commands.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/topics/names.hpp"
 #include "protocol/wire/topic_list.hpp"
@@ -152,6 +153,13 @@ void ListAnswering::send_subscriber(PeerIndex peer, const Answer& answer, const 
          .blocks = subscriber.blocks,
          .replays = topic.journal != nullptr && topic.journal->is_replaying(reader)});
     node_.outbox.send(peer, frame.header, frame.bytes());
+}
+
+void ListAnswering::check_invariants() const {
+    BOWLINE_CHECK(queue_.size() == answers_.size() && (!is_stopping_ || answers_.empty()));
+    for (const auto& [peer, answer] : answers_) {
+        BOWLINE_CHECK(answer.place->second == peer);
+    }
 }
 
 }  // namespace bowline::topics

@@ -33,6 +33,7 @@ public:
     /// Answers nobody any more, so that no peer can delay the stop by asking.
     void begin_stop();
     void serve(protocol::Time now);
+    void check_invariants() const;
 
 private:
     using Queue = std::pmr::multimap<protocol::Time, PeerIndex>;

@@ -341,9 +341,11 @@ std::string_view TopicManager::name_of(Label label) const {
 void TopicManager::check_invariants() const {
     BOWLINE_CHECK(node_.first_item <= node_.items.size());
     node_.agenda.check_invariants();
+    node_.outbox.check_invariants();
     mailboxes_.check_invariants();
     publishing_.check_invariants();
     subscribing_.check_invariants();
+    router_.list_answering().check_invariants();
 }
 
 }  // namespace bowline::topics

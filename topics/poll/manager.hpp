@@ -27,8 +27,8 @@ struct Host;
 /// application has had them.
 ///
 /// A poll is collect(), the application's handlers, and confirm(). Thread: the application's; figures_of() on any.
-/// Pure: time, memory for logs and the way to neighbours come from outside. A poll never waits for figures_of(), and
-/// spreads its other work over several polls by a WorkBudget.
+/// Pure: time, memory for logs and the way to neighbours come from outside. A poll waits for figures_of() only if its
+/// handler subscribes, cancels or opens a topic. It spreads its other work over several polls by a WorkBudget.
 class TopicManager {
 public:
     /// A poll allocates only from `memory`. That and `neighbours` outlive this.

@@ -336,6 +336,7 @@ void Replica::check_invariants() const {
     leader_.check_invariants();
     trouble_.check_invariants();
     orders_.check_invariants();
+    snapshots_.check_invariants();
 }
 
 }  // namespace bowline::topics::replicas

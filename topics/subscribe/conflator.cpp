@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/topics/records.hpp"
 
@@ -116,6 +117,12 @@ Item Conflator::pop() {
         pass_.unkeyed_bytes -= protocol::topics::word_of(item.bytes).is_keyed() ? 0 : item.size + sizeof(Entry);
     }
     return item;
+}
+
+void Conflator::check_invariants() const {
+    BOWLINE_CHECK(taken_ <= pass_.entries.size());
+    BOWLINE_CHECK(taken_ != pass_.entries.size() || pass_.unkeyed_bytes == 0);
+    BOWLINE_CHECK(later_.unkeyed_bytes <= later_.bytes());
 }
 
 }  // namespace bowline::topics

@@ -37,6 +37,7 @@ public:
     /// Removes the oldest item. It must not be empty(). A record's bytes are valid until the next call of any function,
     /// and its `second` is the time of its push().
     Item pop();
+    void check_invariants() const;
 
 private:
     struct Entry {

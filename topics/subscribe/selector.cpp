@@ -234,8 +234,10 @@ void Selector::check_invariants() const {
     BOWLINE_CHECK(lists_exactly(passing_, feeds_.all(), [](const Feed& feed) {
         return feed.selection != nullptr && feed.selection->has_passed;
     }));
-    BOWLINE_CHECK(std::ranges::all_of(
-        conflating_, [](const Feed* feed) { return feed->selection != nullptr && feed->selection->conflator; }));
+    for (const Feed* const feed : conflating_) {
+        BOWLINE_CHECK(feed->selection != nullptr && feed->selection->conflator);
+        feed->selection->conflator->check_invariants();
+    }
     BOWLINE_CHECK(share_ >= kHandedOutMin && share_ <= kHandedOutMax);
 }
 

@@ -303,6 +303,7 @@ void ReplicaLog::show(Time now, std::uint64_t commit) {
 void ReplicaLog::check_invariants() const {
     BOWLINE_CHECK(change_ == nullptr || change_->is_posted == (stage_ == nullptr));
     BOWLINE_CHECK(shown_.last() < next());
+    summary_.check_invariants();
     keeper_.check_invariants();
     shown_.check_invariants();
 }

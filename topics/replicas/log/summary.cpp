@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "protocol/check.hpp"
+
 namespace bowline::topics::replicas {
 
 Summary::Latest Summary::latest(std::string_view submitter) const {
@@ -68,6 +70,12 @@ Summary Summary::read(WordReader& in) {
     }
     summary.may_have_keys_ = in.word_if_any() == 0;
     return summary;
+}
+
+void Summary::check_invariants() const {
+    BOWLINE_CHECK(submitters_.size() <= kSubmittersMax);
+    BOWLINE_CHECK(recent_ == nullptr ||
+                  std::ranges::any_of(submitters_, [this](const auto& entry) { return &entry.second == recent_; }));
 }
 
 }  // namespace bowline::topics::replicas

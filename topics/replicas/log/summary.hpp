@@ -66,6 +66,7 @@ public:
 
     void write(WordWriter& out) const;
     [[nodiscard]] static Summary read(WordReader& in);
+    void check_invariants() const;
 
 private:
     Latest& entry_of(std::string_view submitter);

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "journal/reader.hpp"
+#include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
 
 namespace bowline::topics::replicas {
@@ -144,6 +145,11 @@ std::optional<SnapshotStore::Task> SnapshotStore::serve() {
         kept_.insert(std::ranges::upper_bound(kept_, task.id, std::greater()), task.id);
     }
     return task;
+}
+
+void SnapshotStore::check_invariants() const {
+    BOWLINE_CHECK(std::ranges::adjacent_find(kept_, std::less_equal()) == kept_.end());
+    BOWLINE_CHECK(step_.is_running() == !is_idle());
 }
 
 }  // namespace bowline::topics::replicas

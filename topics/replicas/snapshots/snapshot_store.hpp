@@ -49,6 +49,7 @@ public:
     void begin(Task task);
     /// Returns the task once it has ended.
     std::optional<Task> serve();
+    void check_invariants() const;
 
 private:
     struct Progress;

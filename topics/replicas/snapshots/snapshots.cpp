@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
 
 namespace bowline::topics::replicas {
@@ -224,6 +225,11 @@ void Snapshots::serve(bool is_heartbeat) {
     if (store_.is_idle()) {
         check_next();
     }
+}
+
+void Snapshots::check_invariants() const {
+    BOWLINE_CHECK(saved_.size() <= 2 && (is_used_ || (saved_.empty() && store_.is_idle())));
+    store_.check_invariants();
 }
 
 }  // namespace bowline::topics::replicas

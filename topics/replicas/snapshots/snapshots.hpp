@@ -44,6 +44,7 @@ public:
     void forget(PeerIndex peer) { exchange_.forget(peer); }
     /// Needs is_used().
     void serve(bool is_heartbeat);
+    void check_invariants() const;
 
 private:
     using Task = SnapshotStore::Task;

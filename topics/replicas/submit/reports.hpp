@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <vector>
 
+#include "protocol/check.hpp"
 #include "protocol/time.hpp"
 
 namespace bowline::topics::replicas {
@@ -55,6 +56,9 @@ public:
         const bool may = next_warning_ <= now;
         next_warning_ = may ? now + protocol::Duration::ms(1000) : next_warning_;
         return may;
+    }
+    void check_invariants() const {
+        BOWLINE_CHECK(kept_.size() == std::min<std::uint64_t>(count_, kKept) && forgotten_ <= highest_);
     }
 
 private:

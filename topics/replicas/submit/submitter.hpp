@@ -66,6 +66,7 @@ public:
 
     void check_invariants() const {
         BOWLINE_CHECK(committed_ < log_.writer.next_number() && (!source_ || first_ != 0));
+        reports_.check_invariants();
     }
 
 private:
