@@ -162,8 +162,19 @@ template <bool kHasTopics>
         return &owner.batch;
     }
     end_poll(poller);
-    topics.prefetch_awaited();
+    topics.manager().subscribing().shared_logs.prefetch_awaited();
     return nullptr;
+}
+
+/// end_full_turn() for a poll that has had one message of a shared log, and nothing else. It saves fewer registers.
+[[gnu::flatten, gnu::noinline, gnu::hot]] bool end_lone_turn(EngineState& engine, engine::Topics& topics) {
+    Owner& owner = engine.owner;
+    if (!owner.is_caller() || !needs_only_topics(engine)) [[unlikely]] {
+        return end_full_turn<true>(engine, &topics);
+    }
+    topics.send_answers();
+    end_batch(owner.batch, topics, [&] { end_poll(*owner.poller); });
+    return false;
 }
 
 /// Ends a batch that was collected, of which the program has had the items before `next`.
@@ -199,7 +210,11 @@ bool is_overdue(const Turn* turn) {
 [[gnu::hot]] bool end_turn(EngineState* state) {
     if (!state->owner.polls_plainly()) [[unlikely]] {
         engine::Topics* const topics = state->topics.get();
-        return topics != nullptr ? end_full_turn<true>(*state, topics) : end_full_turn<false>(*state, nullptr);
+        if (topics == nullptr) {
+            return end_full_turn<false>(*state, nullptr);
+        }
+        return topics->manager().subscribing().shared_logs.has_lone() ? end_lone_turn(*state, *topics)
+                                                                      : end_full_turn<true>(*state, topics);
     }
     end_poll(*state->owner.poller);
     return false;

@@ -27,6 +27,48 @@ constexpr std::size_t kRecordsBytes = std::size_t{16} << 20U;
 
 void pause_briefly() { std::this_thread::sleep_for(std::chrono::microseconds(20)); }
 
+[[gnu::noinline]] Event event_of(TopicItem item, detail::PeerState& peer) {
+    static constexpr auto kKinds = std::to_array<std::pair<TopicItem::Kind, Event::Kind>>({
+        {TopicItem::Kind::started, Event::Kind::topic_started},
+        {TopicItem::Kind::refused, Event::Kind::topic_refused},
+        {TopicItem::Kind::joined, Event::Kind::subscriber_joined},
+        {TopicItem::Kind::left, Event::Kind::subscriber_left},
+        {TopicItem::Kind::hold_expired, Event::Kind::hold_expired},
+        {TopicItem::Kind::rewound, Event::Kind::topic_rewound},
+        {TopicItem::Kind::deferred, Event::Kind::topic_deferred},
+        {TopicItem::Kind::journal_full, Event::Kind::journal_full},
+        {TopicItem::Kind::journal_gap, Event::Kind::journal_gap},
+        {TopicItem::Kind::journal_failed, Event::Kind::journal_failed},
+        {TopicItem::Kind::subscription_denied, Event::Kind::subscription_denied},
+        {TopicItem::Kind::publisher_denied, Event::Kind::publisher_denied},
+        {TopicItem::Kind::subscriber_denied, Event::Kind::subscriber_denied},
+        {TopicItem::Kind::publication_denied, Event::Kind::publication_denied},
+        {TopicItem::Kind::ended, Event::Kind::topic_ended},
+        {TopicItem::Kind::closed, Event::Kind::topic_closed},
+        {TopicItem::Kind::keys_added, Event::Kind::topic_keys_added},
+        {TopicItem::Kind::leading, Event::Kind::leadership_gained},
+        {TopicItem::Kind::deposed, Event::Kind::leadership_lost},
+        {TopicItem::Kind::submitter_ready, Event::Kind::submitter_ready},
+        {TopicItem::Kind::unsubmitted, Event::Kind::submissions_uncertain},
+        {TopicItem::Kind::leader_down, Event::Kind::leader_down},
+        {TopicItem::Kind::leader_up, Event::Kind::leader_up},
+        {TopicItem::Kind::values_complete, Event::Kind::initial_values_complete},
+        {TopicItem::Kind::ingest_gap, Event::Kind::ingest_gap},
+        {TopicItem::Kind::ingest_restarted, Event::Kind::ingest_restarted},
+        {TopicItem::Kind::dropped, Event::Kind::submissions_dropped},
+    });
+    const auto* const known = std::ranges::find_if(kKinds, [&](const auto& kinds) { return kinds.first == item.kind; });
+    const bool is_ready = item.kind == TopicItem::Kind::submitter_ready;
+    const bool is_uncertain = item.kind == TopicItem::Kind::unsubmitted || (is_ready && item.second != 0) ||
+                              (item.kind == TopicItem::Kind::values_complete && item.size != 0);
+    return {.kind = known != kKinds.end() ? known->second : Event::Kind::topic_gap,
+            .peer = detail::Access::handle(peer),
+            .first = item.number,
+            .last = is_ready ? 0 : item.second,
+            .certainty = is_uncertain ? Certainty::uncertain : Certainty::undelivered,
+            .topic_id = item.label};
+}
+
 }  // namespace
 
 TopicsSlot::TopicsSlot() = default;
@@ -127,13 +169,12 @@ bool Topics::add_lone_message(detail::Batch& batch) {
     if (manager_.subscribing().shared_logs.is_empty() || was_starved_) {
         return false;
     }
-    prefetch_awaited();
+    manager_.subscribing().shared_logs.prefetch_awaited();
     serve();
     now_ = poll_time();
     return manager_.collect_lone(now_, [&](const TopicItem& message) {
         add_message(batch, peers_[message.peer], message, 0);
         added_ = 1;
-        has_served_ = true;
         batch.begin_handing_out();
     });
 }
@@ -168,55 +209,13 @@ void Topics::add_message(detail::Batch& batch, detail::PeerState& publisher, con
         } else if (item.kind == TopicItem::Kind::initial_value) {
             add_message(batch, peers[item.peer], item.first_message(), index);
         } else {
-            batch.add_event(event_of(item));
+            batch.add_event(event_of(item, peers[item.peer]));
         }
     });
     was_starved_ = room == 0;
     if (added_ != 0) {
         batch.begin_handing_out();
     }
-}
-
-[[gnu::noinline]] Event Topics::event_of(TopicItem item) const {
-    static constexpr auto kKinds = std::to_array<std::pair<TopicItem::Kind, Event::Kind>>({
-        {TopicItem::Kind::started, Event::Kind::topic_started},
-        {TopicItem::Kind::refused, Event::Kind::topic_refused},
-        {TopicItem::Kind::joined, Event::Kind::subscriber_joined},
-        {TopicItem::Kind::left, Event::Kind::subscriber_left},
-        {TopicItem::Kind::hold_expired, Event::Kind::hold_expired},
-        {TopicItem::Kind::rewound, Event::Kind::topic_rewound},
-        {TopicItem::Kind::deferred, Event::Kind::topic_deferred},
-        {TopicItem::Kind::journal_full, Event::Kind::journal_full},
-        {TopicItem::Kind::journal_gap, Event::Kind::journal_gap},
-        {TopicItem::Kind::journal_failed, Event::Kind::journal_failed},
-        {TopicItem::Kind::subscription_denied, Event::Kind::subscription_denied},
-        {TopicItem::Kind::publisher_denied, Event::Kind::publisher_denied},
-        {TopicItem::Kind::subscriber_denied, Event::Kind::subscriber_denied},
-        {TopicItem::Kind::publication_denied, Event::Kind::publication_denied},
-        {TopicItem::Kind::ended, Event::Kind::topic_ended},
-        {TopicItem::Kind::closed, Event::Kind::topic_closed},
-        {TopicItem::Kind::keys_added, Event::Kind::topic_keys_added},
-        {TopicItem::Kind::leading, Event::Kind::leadership_gained},
-        {TopicItem::Kind::deposed, Event::Kind::leadership_lost},
-        {TopicItem::Kind::submitter_ready, Event::Kind::submitter_ready},
-        {TopicItem::Kind::unsubmitted, Event::Kind::submissions_uncertain},
-        {TopicItem::Kind::leader_down, Event::Kind::leader_down},
-        {TopicItem::Kind::leader_up, Event::Kind::leader_up},
-        {TopicItem::Kind::values_complete, Event::Kind::initial_values_complete},
-        {TopicItem::Kind::ingest_gap, Event::Kind::ingest_gap},
-        {TopicItem::Kind::ingest_restarted, Event::Kind::ingest_restarted},
-        {TopicItem::Kind::dropped, Event::Kind::submissions_dropped},
-    });
-    const auto* const known = std::ranges::find_if(kKinds, [&](const auto& kinds) { return kinds.first == item.kind; });
-    const bool is_ready = item.kind == TopicItem::Kind::submitter_ready;
-    const bool is_uncertain = item.kind == TopicItem::Kind::unsubmitted || (is_ready && item.second != 0) ||
-                              (item.kind == TopicItem::Kind::values_complete && item.size != 0);
-    return {.kind = known != kKinds.end() ? known->second : Event::Kind::topic_gap,
-            .peer = detail::Access::handle(peers_[item.peer]),
-            .first = item.number,
-            .last = is_ready ? 0 : item.second,
-            .certainty = is_uncertain ? Certainty::uncertain : Certainty::undelivered,
-            .topic_id = item.label};
 }
 
 std::size_t Topics::take_back(detail::Batch& batch) {
@@ -228,10 +227,13 @@ std::size_t Topics::take_back(detail::Batch& batch) {
 }
 
 void Topics::end_poll(std::size_t had) {
-    const bool may_have_sent = manager_.confirm(now_, had);
-    if (std::exchange(has_served_, false) && !may_have_sent && !has_published_) {
-        return;
+    const bool has_served = manager_.subscribing().shared_logs.has_lone();  // right before it took that message
+    if (manager_.confirm(now_, had) || !has_served || has_published_) {
+        serve_after_handler();
     }
+}
+
+[[gnu::flatten, gnu::noinline]] void Topics::serve_after_handler() {
     if (manager_.publishing().subscribers.take_room()) [[unlikely]] {
         ++rooms_;
         alarm_.note_room();

@@ -148,12 +148,9 @@ public:
 
     // — a poll: the peers' items are read, add_items(), the handler, take_back(), the peers' are ended, end_poll() —
 
-    /// A poll that finds nothing takes about as long as a record needs to cross between the cores, so it does this
-    /// several times.
-    void prefetch_awaited() const { manager_.subscribing().shared_logs.prefetch_awaited(); }
     /// Sends the packets of what was published since the last poll, so that they do not wait for the device to be read.
     void before_poll() {
-        prefetch_awaited();
+        manager_.subscribing().shared_logs.prefetch_awaited();
         if (sends_packets_ && has_published_) {
             poller_.choose([this](auto path) { decltype(path)::serve_topics_first(poller_); });
         }
@@ -226,8 +223,8 @@ private:
     Result<topics::Topic*> publish_journaled(detail::EngineState& engine, Wanted wanted, Memories& memories);
     /// `run`: its index for TopicManager::collected().
     void add_message(detail::Batch& batch, detail::PeerState& publisher, const topics::Item& message, std::size_t run);
+    void serve_after_handler();
     void add_waiting_items(detail::Batch& batch, std::size_t limit);
-    [[nodiscard]] Event event_of(topics::Item item) const;
 
     const bool is_inline_;
     bool has_published_ = false;  ///< since the last serve()
@@ -235,9 +232,8 @@ private:
     bool was_starved_ = false;    ///< the peers filled the last poll while items waited here
     bool is_blocked_ = false;     ///< the device took no packet
     bool is_stopping_ = false;
-    bool has_served_ = false;  ///< in this poll, right before it took its only message
-    std::size_t added_ = 0;    ///< to the batch
-    protocol::Time now_;       ///< of the poll
+    std::size_t added_ = 0;  ///< to the batch
+    protocol::Time now_;     ///< of the poll
     Poller& poller_;
     std::span<detail::PeerState> peers_;
     Alarm& alarm_;

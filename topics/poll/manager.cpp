@@ -49,6 +49,7 @@ Topic& TopicManager::publish(Time now, std::string name, TopicSettings settings,
 }
 
 std::uint64_t TopicManager::subscribe(Time now, Interest interest) {
+    subscribing_.shared_logs.queue_lone();
     const std::lock_guard lock(node_.lock);
     return subscribing_.subscribe(now, std::move(interest));
 }
@@ -59,6 +60,7 @@ void TopicManager::know_as_replicated(std::string_view name) {
 }
 
 void TopicManager::cancel(std::uint64_t subscription) {
+    subscribing_.shared_logs.queue_lone();
     cancelled_.push_back(subscription);
     if (!is_collected_) {
         apply_cancels();
@@ -118,6 +120,7 @@ void TopicManager::set_permissions(Permissions rules) {
 }
 
 void TopicManager::apply_permissions(Time now) {
+    subscribing_.shared_logs.queue_lone();
     const std::lock_guard lock(node_.lock);
     take_permissions(now);
 }

@@ -85,7 +85,7 @@ public:
     template <typename Take>
     std::size_t collect(Time now, std::size_t limit, Take&& take) {
         if (limit != 0 && collect_lone(now, [&](const Item& message) { take(message, 0); })) {
-            return node_.items.size();
+            return subscribing_.shared_logs.has_lone() ? 1 : 0;
         }
         prepare(now);
         return hand_out(limit, take);
@@ -99,7 +99,9 @@ public:
             node_.outbox.has_own()) {
             return false;
         }
-        return subscribing_.shared_logs.take_lone({copies_.data(), kCopiesBytes}, node_.items,
+        // A message without a key is then aligned, so that no load of the handler spans two stores of the copy.
+        constexpr std::size_t kOffset = 16 - protocol::topics::RecordWord::kBytes;
+        return subscribing_.shared_logs.take_lone({&copies_[kOffset], kCopiesBytes - kOffset},
                                                   [&](const Item& message) {
                                                       is_collected_ = true;
                                                       take(message);
@@ -118,11 +120,19 @@ public:
     /// The same as a list, which is valid until confirm().
     [[nodiscard]] std::span<const Item> collect(Time now, std::size_t limit);
     /// The run or the event with that index, which is below `limit`.
-    [[nodiscard]] const Item& collected(std::size_t index) const { return node_.items[node_.first_item + index]; }
+    [[nodiscard]] const Item& collected(std::size_t index) const {
+        const SharedLogs& logs = subscribing_.shared_logs;
+        return logs.has_lone() ? logs.lone() : node_.items[node_.first_item + index];
+    }
     /// The application has had the first `count` of them. The others come again. Returns false if it has only moved a
     /// position, and so has left nothing to be sent.
     bool confirm(Time now, std::size_t count) {
         is_collected_ = false;
+        if (subscribing_.shared_logs.has_lone() && count != 0) {
+            Feed& feed = subscribing_.shared_logs.drop_lone();
+            return subscribing_.progress.advance(now, feed, feed.next - 1);
+        }
+        subscribing_.shared_logs.queue_lone();
         const Item* const run = count != 0 ? lone_run() : nullptr;
         if (run != nullptr && run->count == count && cancelled_.empty()) [[likely]] {
             const bool may_have_told =

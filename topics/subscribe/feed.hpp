@@ -189,7 +189,11 @@ struct Feed {
     std::size_t take_lone_from_log(std::span<std::byte> buffer, std::vector<Item>& items);
     /// Takes a `part` frame. A record that is complete is moved to `assembled`, where its item points.
     bool take_part(Frame frame, std::vector<Item>& items, std::pmr::vector<Bytes>& assembled);
-    void add_run(const std::byte* records, protocol::topics::RunSize run, std::vector<Item>& items);
+    void add_run(const std::byte* records, protocol::topics::RunSize run, std::vector<Item>& items) {
+        pass_run(records, run, items.emplace_back());  // in place: copying fields that were just stored would stall
+    }
+    /// Gives a run the next numbers, and describes it in `item`, which is new or was another run.
+    void pass_run(const std::byte* records, protocol::topics::RunSize run, Item& item);
     void skip_to(std::uint64_t number, std::vector<Item>& items);
     /// Call before it passes over numbers that the publisher has left out as superseded.
     void doubt_values();
@@ -234,8 +238,7 @@ struct Feed {
     FeedValues values;
 };
 
-inline void Feed::add_run(const std::byte* records, protocol::topics::RunSize run, std::vector<Item>& items) {
-    Item& item = items.emplace_back();  // in place: copying fields that were just stored would stall
+inline void Feed::pass_run(const std::byte* records, protocol::topics::RunSize run, Item& item) {
     item.bytes = records;
     item.number = std::exchange(next, next + run.count);
     item.size = static_cast<std::uint32_t>(run.bytes);

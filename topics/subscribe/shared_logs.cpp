@@ -54,6 +54,11 @@ void SharedLogs::share(Feed& feed, std::uint64_t snapshot_end) {
     }
 }
 
+[[gnu::noinline]] void SharedLogs::move_lone_to_items() {
+    lone_feed_ = nullptr;
+    node_.items.insert(node_.items.begin(), lone_);
+}
+
 [[gnu::noinline, gnu::cold]] void SharedLogs::read_activity(Watch& activity_ring) {
     activity_ring.news.take_news([&](TopicId topic) {
         if (Feed* const feed = feeds_.feed_of(activity_ring.peer, topic); feed != nullptr && feed->log.cursor) {
@@ -103,6 +108,7 @@ void SharedLogs::share(Feed& feed, std::uint64_t snapshot_end) {
 }
 
 void SharedLogs::check_invariants() const {
+    BOWLINE_CHECK(lone_feed_ == nullptr || (node_.first_item == 0 && lone_feed_->next == lone_.number + 1));
     BOWLINE_CHECK(lists_exactly(watched_, feeds_.all(), [](const Feed& feed) { return feed.log.is_watched; }));
     for (const Feed& feed : feeds_.all()) {
         BOWLINE_CHECK(!feed.log.cursor || std::ranges::count(watches_, feed.peer, &Watch::peer) == 1);

@@ -41,12 +41,24 @@ public:
     void take_turns(const std::span<std::byte>& buffer, Read&& read);
     [[nodiscard]] bool is_empty() const { return watches_.empty() && watched_.empty(); }
     /// Replaces has_news() and take_turns() if a few logs are active, and have at most one new record between them.
-    /// That is copied to `buffer`, added to `items`, and passed to `take` as a message. Otherwise it reads nothing, and
-    /// returns false.
+    /// That is copied to `buffer`, becomes lone(), and is passed to `take` as a message. Otherwise it reads nothing,
+    /// and returns false.
     template <typename Take>
-    [[nodiscard]] bool take_lone(std::span<std::byte> buffer, std::vector<Item>& items, Take&& take);
+    [[nodiscard]] bool take_lone(std::span<std::byte> buffer, Take&& take);
+    /// Whether take_lone() has read a run that is not among the node's items. Adding it there and removing it would
+    /// delay the handler and the end of the poll. drop_lone() or queue_lone() must follow.
+    [[nodiscard]] bool has_lone() const { return lone_feed_ != nullptr; }
+    [[nodiscard]] const Item& lone() const { return lone_; }
+    /// The application has had it. Returns its feed.
+    [[nodiscard]] Feed& drop_lone() { return *std::exchange(lone_feed_, nullptr); }
+    /// Makes it the first of the node's items, if there is one. Call before anything that may close a feed.
+    void queue_lone() {
+        if (has_lone()) [[unlikely]] {
+            move_lone_to_items();
+        }
+    }
     /// Starts to fetch the record that take_lone() has last waited for, so that it crosses between the cores while the
-    /// poll is busy with the peers.
+    /// poll is busy. One that finds nothing takes about as long as that, so it calls this several times.
     void prefetch_awaited() const { dataplane::prefetch_record(awaited_); }
     void check_invariants() const;
 
@@ -64,6 +76,10 @@ private:
                !feeds_.source(feed.peer).is_up;
     }
     void read_activity(Watch& activity_ring);
+    void move_lone_to_items();
+    template <typename Take>
+    bool take_record(Feed& feed, const std::byte* record, protocol::topics::RecordWord word,
+                     std::span<std::byte> buffer, Take& take);
 
     TopicContext& node_;
     Neighbours& neighbours_;
@@ -71,11 +87,12 @@ private:
     std::pmr::vector<Watch> watches_{node_.memory};
     std::pmr::vector<Feed*> watched_{node_.memory};  ///< their logs may have more
     const void* awaited_ = this;                     ///< always mapped, or a prefetch would be slow
+    Feed* lone_feed_ = nullptr;
+    Item lone_;
 };
 
 template <typename Take>
-[[gnu::always_inline]] inline bool SharedLogs::take_lone(std::span<std::byte> buffer, std::vector<Item>& items,
-                                                         Take&& take) {
+[[gnu::always_inline]] inline bool SharedLogs::take_lone(std::span<std::byte> buffer, Take&& take) {
     constexpr std::size_t kLogsMax = 16;  // if this fails, has_news() looks at all of them again
     if (watched_.size() - 1 >= kLogsMax) {
         return false;
@@ -109,12 +126,26 @@ template <typename Take>
     if (found == nullptr) {
         return true;
     }
-    if (!found->log.cursor->take_lone(record, word, buffer)) [[unlikely]] {
+    // The two calls do the same. The first is compiled for a short message without a key or a timestamp.
+    constexpr std::uint32_t kShortMask = 255;
+    constexpr std::uint32_t kPlain = protocol::topics::RecordWord::kPresent;
+    if ((word.value & ~kShortMask) == kPlain) [[likely]] {
+        return take_record(*found, record, {kPlain | (word.value & kShortMask)}, buffer, take);
+    }
+    return take_record(*found, record, word, buffer, take);
+}
+
+template <typename Take>
+[[gnu::always_inline]] inline bool SharedLogs::take_record(Feed& feed, const std::byte* record,
+                                                           protocol::topics::RecordWord word,
+                                                           std::span<std::byte> buffer, Take& take) {
+    if (!feed.log.cursor->take_lone(record, word, buffer)) [[unlikely]] {
         return false;
     }
-    const std::uint64_t number = found->next;
-    found->add_run(buffer.data(), {word.size(), 1}, items);
-    take(items.back().message_at(buffer.data(), word, number));
+    const std::uint64_t number = feed.next;
+    feed.pass_run(buffer.data(), {word.size(), 1}, lone_);
+    lone_feed_ = &feed;
+    take(lone_.message_at(buffer.data(), word, number));
     return true;
 }
 

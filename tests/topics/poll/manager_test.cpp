@@ -405,5 +405,75 @@ TEST_F(TopicManager, AsksForPacketsWhenASharedLogHoldsRubbish) {
     EXPECT_EQ(items[0].number, 2U);
 }
 
+/// It reads "md" from a shared log, and has just collected message 1 by itself.
+class LoneInSharedLog : public TopicManager {
+protected:
+    void SetUp() override {
+        TopicManager::SetUp();
+        writer.begin_segment();
+        writer.activate(activity_ring, 0);
+        node.shared = SharedLog{writer.view(), &activity_ring, nullptr};
+        node.associate(1);
+        node.poll();
+        node.receive({.kind = FrameKind::offer, .a = 7, .bytes = name_bytes("md")});
+        node.receive({.kind = FrameKind::start, .a = feed().opening.serial, .b = 1});
+        node.poll();
+        collect_lone(RecordWord::of(5, false));
+    }
+    void TearDown() override { node.manager.check_invariants(); }
+
+    const Feed& feed() { return node.manager.subscribing().feeds.all().at(0); }
+    void collect_lone(RecordWord word) {
+        const std::uint64_t number = writer.commit(word);
+        const std::span<const Item> items = node.manager.collect(node.now, 8);
+        ASSERT_EQ(items.size(), 1U);
+        ASSERT_TRUE(node.manager.subscribing().shared_logs.has_lone());
+        EXPECT_EQ(items[0].number, number);
+        EXPECT_EQ(items[0].size, word.length());
+        EXPECT_EQ(items[0].kind, word.is_keyed() ? Item::Kind::keyed_message : Item::Kind::message);
+        EXPECT_EQ(node.manager.collected(0).label, feed().label);
+        node.manager.check_invariants();
+    }
+
+    const dataplane::LargeBuffer memory{test::LoneManager::kShape.bytes()};
+    dataplane::topics::TopicWriter writer{memory.bytes(), test::LoneManager::kShape, 7};
+    dataplane::topics::ActivityRing activity_ring{};
+};
+
+TEST_F(LoneInSharedLog, CountsAsHandledOnlyOnceItIsConfirmed) {
+    std::uint64_t handled = 0;
+    for (const RecordWord word : {RecordWord::of(0, false), RecordWord::of(255, false), RecordWord::of(256, false),
+                                  RecordWord::of(3, true), RecordWord::of(3, false, true)}) {
+        EXPECT_EQ(feed().progress.handled, handled);
+        node.manager.confirm(node.now, 1);
+        EXPECT_EQ(feed().progress.handled, ++handled);
+        EXPECT_TRUE(node.poll().empty());
+        collect_lone(word);
+    }
+}
+
+TEST_F(LoneInSharedLog, ComesAgainIfItWasNotHandedOut) {
+    node.manager.confirm(node.now, 0);
+    EXPECT_EQ(feed().progress.handled, 0U);
+    const std::vector<Item> items = node.poll();
+    ASSERT_EQ(items.size(), 1U);
+    EXPECT_EQ(items[0].number, 1U);
+}
+
+TEST_F(LoneInSharedLog, IsHandledOnceIfItsHandlerSubscribes) {
+    node.manager.subscribe(node.now, {.pattern = "other", .positions = {}});
+    EXPECT_EQ(node.manager.collected(0).label, feed().label);
+    node.manager.confirm(node.now, 1);
+    EXPECT_EQ(feed().progress.handled, 1U);
+    EXPECT_TRUE(node.poll().empty());
+}
+
+TEST_F(LoneInSharedLog, KeepsItsFeedUntilItsHandlerHasEnded) {
+    node.manager.cancel(feed().subscription);
+    EXPECT_EQ(feed().state, Feed::State::open);
+    node.manager.confirm(node.now, 1);
+    EXPECT_TRUE(node.manager.subscribing().subscriptions.all().empty());
+}
+
 }  // namespace
 }  // namespace bowline::topics

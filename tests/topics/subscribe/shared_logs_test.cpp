@@ -24,7 +24,8 @@ TEST_F(SharedLogsTest, ReadsAnActiveLogUntilTheFeedIsClosed) {
     std::array<std::byte, 4096> buffer{};
     side.log_reader.read_all(buffer);
     log.commit(protocol::topics::RecordWord::of(8, false));
-    EXPECT_TRUE(side.shared_logs.take_lone(buffer, node.items, [](const Item& /*message*/) {}));
+    EXPECT_TRUE(side.shared_logs.take_lone(buffer, [](const Item& /*message*/) {}));
+    side.shared_logs.queue_lone();
     EXPECT_EQ(told(), (Kinds{Item::Kind::message, Item::Kind::message}));
     EXPECT_FALSE(side.shared_logs.has_news());
     side.opener.close(feed);
@@ -41,7 +42,7 @@ TEST_F(SharedLogsTest, TakesARecordByItselfOnlyIfNoOtherFollows) {
     side.log_reader.read_all(buffer);
     std::vector<std::pair<std::uint64_t, std::uint32_t>> taken;
     const auto take_lone = [&] {
-        return side.shared_logs.take_lone(buffer, node.items,
+        return side.shared_logs.take_lone(buffer,
                                           [&](const Item& item) { taken.emplace_back(item.number, item.size); });
     };
     EXPECT_TRUE(take_lone());
