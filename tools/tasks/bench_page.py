@@ -54,7 +54,8 @@ def setup(report: Json) -> str:
 
 def origin(part: Json, described: Optional[Json] = None) -> str:
     """When and where `part` was measured. It does not repeat a setup that the page has `described` already."""
-    where = "the same machine and build" if described and setup(described) == setup(part) else setup(part)
+    is_same = described and setup(described) == setup(part)
+    where = "the same machine and build as the first table" if is_same else setup(part)
     return f"on {part['when'].split()[0]} on {where}."
 
 
