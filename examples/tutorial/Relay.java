@@ -7,8 +7,12 @@ public final class Relay {
 
     public static void main(String[] words) {
         try (Engine engine = Engine.start(new Config().set("name", "relay").set("device", "host"))) {
-            engine.subscribe("prices", new SubscribeOptions().fromFirst());
             Publisher copies = engine.publish("copies", new PublishOptions().holdFor("screen"));
+            while (copies.subscribers().isEmpty()) {
+                engine.await();  // holdFor does not wait for a subscriber that has not joined
+                engine.poll(message -> {});
+            }
+            engine.subscribe("prices", new SubscribeOptions().fromFirst());
             Deque<byte[]> waiting = new ArrayDeque<>();
             Handler relay = price -> {
                 if (!waiting.isEmpty() || copies.send(price) < 0) waiting.add(price.toByteArray());
