@@ -7,6 +7,10 @@ use bowline::{Config, Engine, ErrorKind, EventKind, Item, PublishOptions, Start,
 
 fn feed(engine: &Engine, prices: &str) -> Result<(), Box<dyn Error>> {
     let topic = engine.publish_with("prices.acme", &PublishOptions::new().hold_for(["screen"]))?;
+    while topic.subscribers()?.is_empty() {
+        engine.wait()?; // `hold_for` does not wait for a subscriber that has not joined
+        engine.poll(|_| {})?;
+    }
     for price in prices.lines() {
         while let Err(error) = topic.send(price) {
             if error.kind() != ErrorKind::BackPressured {
