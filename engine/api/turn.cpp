@@ -167,7 +167,7 @@ template <bool kHasTopics>
 }
 
 /// end_full_turn() for a poll that has had one message of a shared log, and nothing else. It saves fewer registers.
-[[gnu::flatten, gnu::noinline, gnu::hot]] bool end_lone_turn(EngineState& engine, engine::Topics& topics) {
+[[gnu::flatten, gnu::noinline]] bool end_lone_turn(EngineState& engine, engine::Topics& topics) {
     Owner& owner = engine.owner;
     if (!owner.is_caller() || !needs_only_topics(engine)) [[unlikely]] {
         return end_full_turn<true>(engine, &topics);
