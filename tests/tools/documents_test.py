@@ -15,7 +15,7 @@ CONSOLE = re.compile(r"^```console.*?\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 TOML = re.compile(r"^```toml.*?\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 FENCE = re.compile(r"^```.*?^```$", re.MULTILINE | re.DOTALL)
 SPAN = re.compile(r"`([^`]+)`")
-CALL = re.compile(r"(?<!cargo add)(?:^|[\s/])bowline(?= )([^|<>&;#`]*)")
+CALL = re.compile(r"(?<!cargo add)(?<!cargo doc -p)(?:^|[\s/])bowline(?= )([^|<>&;#`]*)")
 ENVIRONMENT = re.compile(r"^(?:[A-Z_]+=[\w/.-]* +)+")  # a variable's value, such as /run/bowline, is not a command
 OF_OTHER_BUILDS = {"--mutant"}  # -Dmutants=true
 SETTING = re.compile(r'^([a-z_]+) = (?:"[^"]*"|[\d.]+)$')
