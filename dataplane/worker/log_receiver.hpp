@@ -221,18 +221,18 @@ private:
             log_sender_.break_log(peer);
             return false;
         }
+        if constexpr (P::kTraits.has_logs) {
+            if (port_.inspects_received()) [[unlikely]] {
+                stamp_copy(slot.packet);  // before the sender can see that the record has arrived
+                show_admitted(peer, slot);
+            }
+        }
         log.in.pass(word);
         ++log.in_rcv_nxt;
         if (!mutated(protocol::Mutant::log_admits_unsaid)) {
             log.our_cursor->admit(log.in_conn_id, log.in_rcv_nxt);
         }
         count_admitted(core_);
-        if constexpr (P::kTraits.has_logs) {
-            if (port_.inspects_received()) [[unlikely]] {
-                stamp_copy(slot.packet);
-                show_admitted(peer, slot);
-            }
-        }
         const std::uint64_t position = peer.receive.window().next_position();
         peer.receive.take_record();
         core_.delivery.mark_ready(peer, &peer.ring.append(position, slot));
