@@ -468,6 +468,21 @@ TEST_F(LoneInSharedLog, IsHandledOnceIfItsHandlerSubscribes) {
     EXPECT_TRUE(node.poll().empty());
 }
 
+TEST_F(LoneInSharedLog, IsTheLastIfItsHandlerForbidsItsPublisher) {
+    node.manager.set_permissions(Permissions({{"md", {}, {"self"}}}));
+    node.manager.apply_permissions(node.now);
+    EXPECT_FALSE(node.manager.subscribing().shared_logs.has_lone());
+    EXPECT_EQ(node.manager.collected(0).first_message().size, 5U);
+    writer.commit(RecordWord::of(6, false));
+    node.manager.confirm(node.now, 1);
+    EXPECT_EQ(feed().progress.handled, 1U);
+    const std::vector<Item> items = node.poll();
+    ASSERT_EQ(items.size(), 1U);
+    EXPECT_EQ(items[0].kind, Item::Kind::publisher_denied);
+    EXPECT_EQ(items[0].number, 2U);
+    EXPECT_FALSE(feed().log.shared);
+}
+
 TEST_F(LoneInSharedLog, KeepsItsFeedUntilItsHandlerHasEnded) {
     node.manager.cancel(feed().subscription);
     EXPECT_EQ(feed().state, Feed::State::open);
