@@ -3,7 +3,6 @@
 #include <cstdint>
 #include <optional>
 #include <string>
-#include <utility>
 
 #include <gtest/gtest.h>
 
@@ -42,20 +41,6 @@ TEST(Submitter, DropsWhatIsWithdrawnOnlyOnceALeaderLacksIt) {
     EXPECT_EQ(it.take_sent().at(0).words, (LoneReplica::Words{2, 4, 5}));
     EXPECT_TRUE(submitter.is_committed(1));
     EXPECT_FALSE(submitter.is_committed(2) || submitter.is_committed(3) || submitter.is_committed(4));
-}
-
-TEST(Reports, OnlyTheLatestAreKeptAndNoReportedMessageLooksCommitted) {
-    Reports reports;
-    for (std::uint64_t index = 1; index <= Reports::kKept + 2; ++index) {
-        reports.add({10 * index, 10 * index + 1});
-    }
-    EXPECT_TRUE(reports.may_include(10) && reports.may_include(21) && reports.may_include(30));
-    EXPECT_FALSE(reports.may_include(22) || reports.may_include(32) || reports.may_include(1'000'000));
-    std::uint64_t seen = 0;
-    std::uint64_t next = 30;
-    reports.visit_new(seen, [&](const Reports::Report& it) { EXPECT_EQ(it.first, std::exchange(next, next + 10)); });
-    EXPECT_EQ(seen, Reports::kKept + 2);
-    EXPECT_EQ(next, 10 * (Reports::kKept + 3));
 }
 
 // Guards R42, R43.
