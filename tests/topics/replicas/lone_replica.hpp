@@ -38,6 +38,15 @@ public:
         Words words;
     };
 
+    /// With limits for retention. Until retire(), that removes nothing which the summary does not cover.
+    explicit LoneReplica(std::uint64_t retain_bytes = 0, Duration retain_age = {})
+        : journal_(*journal::Folder::open(disk, "/journal"),
+                   {.publisher = "a",
+                    .patterns = {},
+                    .retain_bytes = retain_bytes,
+                    .retain_age_ns = static_cast<std::uint64_t>(retain_age.ns())},
+                   [](auto&&...) {}) {}
+
     Answer share(PeerIndex /*peer*/, protocol::topics::TopicId /*topic*/, std::uint64_t /*epoch*/) override {
         return {};
     }
@@ -67,13 +76,56 @@ public:
         self.log().change({{kEpoch, 1}});
         settle();
     }
-    void append(std::size_t messages) {
-        const auto word = protocol::topics::RecordWord::of(8, false, true);
+    /// `length`: at least 8.
+    void append(std::size_t messages, std::size_t length = 8, std::optional<std::uint64_t> key = {}) {
+        const auto word = protocol::topics::RecordWord::of(length, key.has_value(), true);
         for (; messages != 0; --messages) {
-            BOWLINE_CHECK(node.publishing.writer.reserve(self.log().stage(), word) != nullptr);
+            std::byte* const record = node.publishing.writer.reserve(self.log().stage(), word);
+            BOWLINE_CHECK(record != nullptr);
+            protocol::wire::store_le64(record + protocol::topics::RecordWord::kBytes, key.value_or(0));
+            protocol::wire::store_le64(record + word.message_offset(), kMark + self.log().next());
             node.publishing.writer.commit_record(self.log().stage(), word, std::nullopt);
         }
     }
+    /// Begins kEpoch with the messages 1 to 9, in three batches of three.
+    void write_three_batches() {
+        begin_epoch();
+        for (int batch = 0; batch != 3; ++batch) {
+            append(3);
+            settle();
+        }
+    }
+    /// Appends 300 messages without keys, after which the earlier ones are only in the files.
+    void flood() {
+        for (int round = 0; round != 6; ++round) {
+            append(50, 1000);
+            settle();
+        }
+        BOWLINE_CHECK(self.log().stage().writer.view().oldest_number() > self.log().next() - 300);
+    }
+    /// Has retention remove what it can. Returns the oldest number that is left.
+    std::uint64_t retire() {
+        BOWLINE_CHECK(static_cast<bool>(files().writer.lock()->retain(1)));
+        settle();
+        return self.log().stage().journal->oldest;
+    }
+    /// Flips a bit of that message in the files, which costs its whole batch.
+    void damage(std::uint64_t number) {
+        std::array<std::byte, 8> mark{};
+        protocol::wire::store_le64(mark.data(), kMark + number);
+        for (const std::string& file : disk.files()) {
+            const std::vector<std::byte>& bytes = disk.content(file);
+            if (const auto at = std::search(bytes.begin(), bytes.end(), mark.begin(), mark.end()); at != bytes.end()) {
+                return disk.flip_bit(file, 8 * static_cast<std::uint64_t>(at - bytes.begin()));
+            }
+        }
+        BOWLINE_CHECK(false);
+    }
+    [[nodiscard]] const ReplicaFiles& files() const { return self.log().files(); }
+    /// Of the log's folder.
+    [[nodiscard]] std::string path() const { return files().writer.lock()->path(); }
+    /// Of settle(), only the jobs. Returns whether there were any.
+    bool run_jobs() { return journal_.run_jobs(); }
 
     /// In which this process leads, and all are in sync.
     [[nodiscard]] static Record record_of(const RecordKeeper& keeper) {
@@ -102,6 +154,25 @@ public:
                 .b = kEpoch,
                 .bytes = std::as_bytes(std::span(words_.emplace_back(std::move(words))))};
     }
+    /// What Context::send_in_pieces() sends, as one piece.
+    Frame whole(FrameKind kind, std::uint64_t serial, std::vector<std::byte> bytes) {
+        bytes.resize((bytes.size() + 7) / 8 * 8);
+        Words words{serial, bytes.size()};
+        for (std::size_t at = 0; at != bytes.size(); at += 8) {
+            words.push_back(protocol::wire::load_le64(&bytes[at]));
+        }
+        return frame(kind, std::move(words));
+    }
+    /// What the node has sent in pieces since the last take_sent(). All must be for that peer, and have that serial.
+    std::vector<std::byte> take_whole(PeerIndex peer, FrameKind kind, std::uint64_t serial) {
+        Pieces pieces;
+        std::optional<std::vector<std::byte>> bytes;
+        for (const Sent& sent : take_sent()) {
+            BOWLINE_CHECK(!bytes && sent.peer == peer && sent.kind == kind && sent.words.at(0) == serial);
+            bytes = pieces.take(frame(kind, sent.words));
+        }
+        return bytes.value_or(std::vector<std::byte>());
+    }
     /// Since the last call.
     std::vector<Sent> take_sent() {
         std::vector<Sent> all;
@@ -123,7 +194,12 @@ public:
         return manager_.publish(now, "orders", settings, memories_.emplace_back(settings.shape.bytes()).bytes(), 0);
     }
 
+    sim::SimDisk disk{1};
+
 private:
+    /// A message begins with this plus its number.
+    static constexpr std::uint64_t kMark = 0x4B52'414D'0000'0000;
+
     Context& begin_replication() {
         manager_.begin_replication(
             {.allocate =
@@ -147,14 +223,12 @@ private:
 
     std::deque<Words> words_;
     std::deque<dataplane::LargeBuffer> memories_;
-    sim::SimDisk disk_{1};
     dataplane::topics::ActivityRing activity_ring_{};
     dataplane::topics::SharedState shared_state_{dataplane::Spread(1, 3), 1400, activity_ring_};
     topics::TopicManager manager_{shared_state_, *this, [](PeerIndex peer) {
                                       return std::array<std::string_view, 4>{"b", "c", "gateway", "a"}[peer];
                                   }};
-    journaling::Journal journal_{
-        *journal::Folder::open(disk_, "/journal"), {.publisher = "a", .patterns = {}}, [](auto&&...) {}};
+    journaling::Journal journal_;
 
 public:
     Time now = Time() + Duration::s(10);
