@@ -1,0 +1,127 @@
+#include "topics/replicas/snapshots/snapshot_store.hpp"
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "../lone_replica.hpp"
+
+namespace bowline::topics::replicas::test {
+namespace {
+
+class SnapshotStoreTest : public testing::Test {
+public:
+    using Task = SnapshotStore::Task;
+    using Kind = Task::Kind;
+
+    void SetUp() override { it.write_three_batches(); }
+
+    static SnapshotId id_of(std::uint64_t number) { return {number, kEpochsPerHistory}; }
+    static std::vector<std::byte> draft_of(std::uint64_t number, std::size_t bytes = 20) {
+        return make_snapshot(id_of(number), std::vector<std::byte>(bytes, std::byte{5}));
+    }
+    /// Returns the task once it has ended.
+    Task run(Kind kind, std::uint64_t number = 0, std::vector<std::byte> content = {}) {
+        store.begin({.kind = kind, .id = id_of(number), .content = std::move(content)});
+        EXPECT_FALSE(store.serve() || store.is_idle());
+        std::optional<Task> ended;
+        for (steps = 0; !ended && it.run_jobs(); ++steps) {
+            ended = store.serve();
+            store.check_invariants();
+        }
+        EXPECT_TRUE(ended && store.is_idle());
+        return ended.value_or(Task());
+    }
+    [[nodiscard]] LoneReplica::Words kept() const {
+        LoneReplica::Words numbers;
+        for (const SnapshotId id : store.kept()) {
+            numbers.push_back(id.number);
+        }
+        return numbers;
+    }
+    [[nodiscard]] std::string path_of(std::uint64_t number) const { return snapshot_path(it.path(), id_of(number)); }
+
+    LoneReplica it{100'000};
+    SnapshotStore store{it.files(), true};
+    int steps = 0;
+};
+
+TEST_F(SnapshotStoreTest, KeepsEachOnceWithTheNewestFirstAsAListingFindsThem) {
+    for (const std::uint64_t number : {20U, 10U, 30U, 20U}) {
+        EXPECT_EQ(run(Kind::save, number, draft_of(number)).fault, "");
+    }
+    EXPECT_EQ(kept(), (LoneReplica::Words{30, 20, 10}));
+    EXPECT_EQ(run(Kind::remove, 20).fault, "");
+    EXPECT_EQ(run(Kind::remove, 20).fault, "");
+    EXPECT_EQ(kept(), (LoneReplica::Words{30, 10}));
+    it.disk.put(path_of(5), {});
+    EXPECT_FALSE(store.is_listed());
+    EXPECT_EQ(*first_needed_in(it.disk, it.path()), UINT64_MAX);
+    run(Kind::list);
+    EXPECT_TRUE(store.is_listed());
+    EXPECT_EQ(kept(), (LoneReplica::Words{30, 10, 5}));
+    EXPECT_EQ(*first_needed_in(it.disk, it.path()), 6U);
+}
+
+TEST_F(SnapshotStoreTest, ALargeOneTakesSeveralStepsAndOutlastsAPowerCut) {
+    const Task saved = run(Kind::save, 10, draft_of(10, 512U << 10U));
+    EXPECT_EQ(steps, 2);
+    it.disk.crash(sim::SimDisk::Crash::power_cut);
+    const Task read = run(Kind::read, 10);
+    EXPECT_EQ(steps, 2);
+    EXPECT_FALSE(read.is_damaged);
+    EXPECT_TRUE(read.content == saved.content);
+}
+
+TEST_F(SnapshotStoreTest, CopiesOnlyASoundFileOfThatSnapshot) {
+    std::vector<std::byte> content = draft_of(10);
+    EXPECT_TRUE(run(Kind::copy, 10, content).is_damaged);
+    seal_snapshot(content);
+    EXPECT_TRUE(run(Kind::copy, 11, content).is_damaged);
+    EXPECT_TRUE(store.kept().empty() && list_snapshots(it.disk, it.path())->empty());
+    EXPECT_FALSE(run(Kind::copy, 10, content).is_damaged);
+    ASSERT_EQ(kept(), LoneReplica::Words{10});
+    EXPECT_TRUE(it.disk.content(path_of(10)) == content);
+}
+
+TEST_F(SnapshotStoreTest, AFileThatIsChangedUnreadableOrGoneIsDamagedButNotOneOnABusyDisk) {
+    run(Kind::save, 10, draft_of(10));
+    it.disk.refuse_after(0, journal::Fault::Kind::busy);
+    const Task refused = run(Kind::check, 10);
+    EXPECT_FALSE(refused.is_damaged || refused.fault.empty());
+    it.disk.stop_refusing();
+    it.disk.break_block(path_of(10), 0);
+    EXPECT_TRUE(run(Kind::check, 10).is_damaged);
+    it.disk.repair_blocks(path_of(10));
+    EXPECT_FALSE(run(Kind::check, 10).is_damaged);
+    it.disk.flip_bit(path_of(10), 8 * kSnapshotHeaderBytes);
+    EXPECT_TRUE(run(Kind::check, 10).is_damaged);
+    EXPECT_TRUE(run(Kind::read, 11).is_damaged);
+}
+
+TEST_F(SnapshotStoreTest, ASaveThatFindsNoRoomLeavesNothingBehind) {
+    const std::vector<std::string> before = it.disk.files();
+    it.disk.set_capacity(it.disk.used() + 100);
+    const Task task = run(Kind::save, 10, draft_of(10, 1000));
+    EXPECT_FALSE(task.fault.empty() || task.is_damaged);
+    EXPECT_TRUE(store.kept().empty());
+    EXPECT_TRUE(it.disk.files() == before);
+}
+
+TEST_F(SnapshotStoreTest, AProbeMeetsAGapAfterRetentionButNotAtDamageOrAtTheEnd) {
+    it.damage(5);
+    EXPECT_FALSE(run(Kind::probe, 4).meets_gap || run(Kind::probe, 9).meets_gap);
+    it.flood();
+    const std::uint64_t oldest = it.retire();
+    ASSERT_GT(oldest, 2U);
+    EXPECT_TRUE(run(Kind::probe, oldest - 2).meets_gap);
+    EXPECT_FALSE(run(Kind::probe, oldest - 1).meets_gap);
+}
+
+}  // namespace
+}  // namespace bowline::topics::replicas::test
