@@ -10,6 +10,8 @@ import sys
 
 import answers
 
+OF_TEST_BUILDS = {"--mutant"}  # the answers of 0.4.0 were recorded from a build with -Dmutants=true
+
 
 def missing(old, new, where):
     """What a program that reads the shape `old` would miss in `new`. Null and empty lists say nothing of a type."""
@@ -27,7 +29,8 @@ def faults_of(release, found):
     expected = json.loads(release.read_text())
     yield from missing(expected["shapes"], found["shapes"], release.parent.name)
     for what, names in expected["names"].items():
-        yield from (f"{what}: no {name}" for name in names if name not in found["names"].get(what, []))
+        offered = [name for name in names if name not in OF_TEST_BUILDS]
+        yield from (f"{what}: no {name}" for name in offered if name not in found["names"].get(what, []))
     for what, value in expected["exact"].items():
         if found["exact"].get(what) != value:
             yield f"{what} was {value!r} and is {found['exact'].get(what)!r}"
