@@ -5,6 +5,7 @@
 namespace bowline::topics {
 namespace {
 
+// Guards R37.
 TEST(Holes, AReplayWaitsAtAHoleWhichIsReportedOnce) {
     Holes holes;
     EXPECT_FALSE(holes.has_found());
@@ -21,6 +22,7 @@ TEST(Holes, AReplayWaitsAtAHoleWhichIsReportedOnce) {
     EXPECT_TRUE(holes.take_found().empty());
 }
 
+// Guards R37.
 TEST(Holes, AReplayPassesOnlyWhatIsBothMissingAndGivenUp) {
     Holes holes;
     holes.set_given_up({{10, 20}, {30, 40}});

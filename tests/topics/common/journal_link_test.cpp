@@ -45,6 +45,7 @@ TEST_F(JournalLinkTest, HurriesOnceForEachHigherNumberThatIsNotSynced) {
     EXPECT_EQ(hurries, 2);
 }
 
+// Guards R20.
 TEST_F(JournalLinkTest, AProgramWaitsOnlyIfItFindsOneMessageUnsyncedTwice) {
     link.on_synced_read(11);
     link.synced = 11;

@@ -24,6 +24,7 @@ public:
     PermissionGuard& guard = node.guard;
 };
 
+// Guards R29.
 TEST_F(PermissionGuardTest, BlamesThePublisherBeforeTheSubscriber) {
     EXPECT_EQ(guard.judge(kRemote, kSelf, "md", false), Denial::none);
     const Permissions before = guard.replace_rules(Permissions({{"md", {"self"}, {"self"}, {}, {"peer"}}}));
@@ -35,6 +36,7 @@ TEST_F(PermissionGuardTest, BlamesThePublisherBeforeTheSubscriber) {
     EXPECT_EQ(guard.judge(before, kRemote, kRemote, "md", false), Denial::none);
 }
 
+// Guards R29.
 TEST_F(PermissionGuardTest, NotifiesOnlyAPeerThatKnowsTheFrame) {
     guard.set_known_to(kRemote, true);
     guard.notify(kSelf, PermissionNotice::withdrawn);

@@ -468,6 +468,7 @@ TEST_F(LoneInSharedLog, IsHandledOnceIfItsHandlerSubscribes) {
     EXPECT_TRUE(node.poll().empty());
 }
 
+// Guards R29.
 TEST_F(LoneInSharedLog, IsTheLastIfItsHandlerForbidsItsPublisher) {
     node.manager.set_permissions(Permissions({{"md", {}, {"self"}}}));
     node.manager.apply_permissions(node.now);

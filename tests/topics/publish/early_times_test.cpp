@@ -19,6 +19,7 @@ public:
     EarlyTimes times{std::pmr::new_delete_resource()};
 };
 
+// Guards R15.
 TEST_F(EarlyTimesTest, GivesNoMessageThatMayBeOlderThanTheAge) {
     times.reserve();
     mark(-5, 1);

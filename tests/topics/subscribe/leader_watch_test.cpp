@@ -24,6 +24,7 @@ public:
     LeaderWatch watch;
 };
 
+// Guards R39.
 TEST_F(LeaderWatchTest, TellsOnceThatThereIsNoLeaderAndOnceThatThereIsOne) {
     EXPECT_FALSE(watch.has_leader());
     EXPECT_EQ(after({}, std::nullopt), Kinds{});
@@ -42,6 +43,7 @@ TEST_F(LeaderWatchTest, TellsOnceThatThereIsNoLeaderAndOnceThatThereIsOne) {
     EXPECT_TRUE(watch.has_leader() && !watch.has_told_of_none());
 }
 
+// Guards R39.
 TEST_F(LeaderWatchTest, EachFailoverHasTheShorterPatienceAnew) {
     sink = nullptr;
     EXPECT_EQ(after({}, kRemote), Kinds{});

@@ -47,6 +47,7 @@ public:
     LogScan scan;
 };
 
+// Guards R31.
 TEST_F(LogScanTest, FindsTheNewestOfEachKeyInTheFilesAndInTheStage) {
     it.append(2, 8, 5);
     it.append(1, 8, 6);
@@ -60,6 +61,7 @@ TEST_F(LogScanTest, FindsTheNewestOfEachKeyInTheFilesAndInTheStage) {
     EXPECT_FALSE(it.self.log().stage().journal->is_replaying(it.node.self() + 1));
 }
 
+// Guards R31.
 TEST_F(LogScanTest, LeavesAKeyThatHasHadANewerMessageMeanwhile) {
     it.append(2, 8, 5);
     begin();
@@ -97,6 +99,7 @@ TEST_F(LogScanTest, ReadsLittleAtATimeAndGoesOnInTheNextStageUpToATruncation) {
     EXPECT_FALSE(scan.has_gap());
 }
 
+// Guards R31.
 TEST_F(LogScanTest, HasAGapAfterRetention) {
     it.append(1, 8, 5);
     it.flood();
@@ -109,6 +112,7 @@ TEST_F(LogScanTest, HasAGapAfterRetention) {
     EXPECT_EQ(newest_of(6), 302U);
 }
 
+// Guards R37.
 TEST_F(LogScanTest, WaitsAtAHoleAndHasAGapOnceThatIsGivenUp) {
     it.self.log().change({{LoneReplica::kEpoch + 1, 4}});
     it.settle();

@@ -42,6 +42,7 @@ public:
     Summary summary;
 };
 
+// Guards R38.
 TEST_F(StateKeeperTest, StoresAChangedSummaryOnceInAPeriodAndCountsItOnlyThen) {
     open();
     EXPECT_TRUE(stores_after({}));
@@ -59,6 +60,7 @@ TEST_F(StateKeeperTest, StoresAChangedSummaryOnceInAPeriodAndCountsItOnlyThen) {
     EXPECT_FALSE(stores_after(kEvery * 2));
 }
 
+// Guards R38.
 TEST_F(StateKeeperTest, StoresWithinHalfOfEachLimitOfRetention) {
     open({}, 1'000'000, Duration::s(10));
     EXPECT_TRUE(stores_after({}));
@@ -101,6 +103,7 @@ TEST_F(StateKeeperTest, StoresAtOnceOnlyIfTheStateChanges) {
     EXPECT_EQ(keeper->state().anchor, 77U);
 }
 
+// Guards R38.
 TEST_F(StateKeeperTest, ASummaryThatCoversLessHoldsRetentionBeforeItIsStored) {
     open();
     summary.skip_to(10);
@@ -113,6 +116,7 @@ TEST_F(StateKeeperTest, ASummaryThatCoversLessHoldsRetentionBeforeItIsStored) {
     EXPECT_EQ(on_disk(), 3U);
 }
 
+// Guards R41.
 TEST_F(StateKeeperTest, StoresEachNewCommitPointOnceUnlessThatFails) {
     open();
     EXPECT_FALSE(stores_point(0));
@@ -151,6 +155,7 @@ TEST_F(StateKeeperTest, DeferredWorkStoresTheSummaryAsItWasWhenItBecameDue) {
     EXPECT_TRUE(static_cast<bool>(it->disk.examine(it->path() + "/replica.commit")));
 }
 
+// Guards R44.
 TEST_F(StateKeeperTest, SnapshotsHoldRetentionOnlyIfThatIsAskedFor) {
     open();
     keeper->retain_from(7);

@@ -39,6 +39,7 @@ public:
     int steps = 0;
 };
 
+// Guards R37.
 TEST_F(LogCheckTest, FindsDamageThatTheStageHidesButNothingFromItsEndOn) {
     EXPECT_EQ(holes_below(100), "");
     it.damage(5);

@@ -73,6 +73,7 @@ TEST_F(RepairServerTest, AnAnswerEndsWithTheRangeTheLogOrTheBatchThatFillsIt) {
     EXPECT_EQ(answer_to(10, 20), "lacks 10");
 }
 
+// Guards R41.
 TEST_F(RepairServerTest, GivesNoMessageOfAnotherEpoch) {
     it.self.log().change({{LoneReplica::kEpoch + 1, 9}});
     it.settle();
@@ -83,6 +84,7 @@ TEST_F(RepairServerTest, GivesNoMessageOfAnotherEpoch) {
     EXPECT_EQ(answer_to(9, 11, LoneReplica::kEpoch + 1), "messages 2");
 }
 
+// Guards R37.
 TEST_F(RepairServerTest, SaysWhyItLacksTheFirstMessages) {
     it.damage(5);
     EXPECT_EQ(answer_to(2, 10), "messages 2");
@@ -106,6 +108,7 @@ TEST_F(RepairServerTest, AnswersOnlyTheLatestRequestOfAPeerThatIsNotForgotten) {
     EXPECT_EQ(answer(), "none");
 }
 
+// Guards R37.
 TEST_F(RepairServerTest, ABusyDiskIsNoReasonToSayThatItLacksMessages) {
     it.disk.refuse_after(0, journal::Fault::Kind::busy);
     EXPECT_EQ(answer_to(1, 3), "none");

@@ -68,6 +68,7 @@ public:
     std::uint64_t serial = 0;
 };
 
+// Guards R41.
 TEST_F(RepairTest, ACheckAsksOneReplicaAfterTheOtherUntilTheFilesAreWhole) {
     EXPECT_FALSE(repair.has_work());
     repair.check();
@@ -84,6 +85,7 @@ TEST_F(RepairTest, ACheckAsksOneReplicaAfterTheOtherUntilTheFilesAreWhole) {
     EXPECT_EQ(it.self.log().last(), 9U);
 }
 
+// Guards R37.
 TEST_F(RepairTest, GivesUpOnlyWhatAllLackAndAsksForThatAgainLater) {
     EXPECT_EQ(first_asks(), "b 4..7");
     EXPECT_EQ(asks_after(LoneReplica::kB, Kind::damaged, 2), "c 4..6");
@@ -98,6 +100,7 @@ TEST_F(RepairTest, GivesUpOnlyWhatAllLackAndAsksForThatAgainLater) {
     EXPECT_EQ(meet(), 4U);
 }
 
+// Guards R37.
 TEST_F(RepairTest, WaitsForAReplicaThatIsAwayButNotForEver) {
     sources[0].peer.reset();
     EXPECT_EQ(first_asks(), "c 4..7");
@@ -151,6 +154,7 @@ TEST_F(RepairTest, TellsOfAFullDiskAndFetchesTheMessagesAgain) {
     EXPECT_FALSE(repair.has_work());
 }
 
+// Guards R41.
 TEST_F(RepairTest, ATruncationVoidsTheHolesAndARequestStaysWithinAnEpochAndTheLog) {
     EXPECT_EQ(first_asks(), "b 4..7");
     it.self.log().change({{LoneReplica::kEpoch + 1, 8}});

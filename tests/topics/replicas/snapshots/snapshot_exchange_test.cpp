@@ -67,6 +67,7 @@ public:
     SnapshotExchange exchange{it.self, set};
 };
 
+// Guards R44.
 TEST_F(SnapshotExchangeTest, OffersTheNewestThatIsWantedOfAReplicaThatIsHeard) {
     EXPECT_TRUE(list(LoneReplica::kB, 30, 10));
     EXPECT_FALSE(list(LoneReplica::kC, 20, protocol::topics::kNumberLimit - 1));
@@ -125,6 +126,7 @@ TEST_F(SnapshotExchangeTest, APieceThatIsEmptyCutShortOrOfTooLargeAFileEndsTheFe
     EXPECT_FALSE(exchange.is_fetching());
 }
 
+// Guards R44.
 TEST_F(SnapshotExchangeTest, ASnapshotThatIsNotSentIsAwaitedAndADamagedOneIsShunnedForLonger) {
     fetch();
     pass(wait / 4 - Duration::ns(1));

@@ -68,6 +68,7 @@ TEST_F(SnapshotStoreTest, KeepsEachOnceWithTheNewestFirstAsAListingFindsThem) {
     EXPECT_EQ(*first_needed_in(it.disk, it.path()), 6U);
 }
 
+// Guards R44.
 TEST_F(SnapshotStoreTest, ALargeOneTakesSeveralStepsAndOutlastsAPowerCut) {
     const Task saved = run(Kind::save, 10, draft_of(10, 512U << 10U));
     EXPECT_EQ(steps, 2);
@@ -78,6 +79,7 @@ TEST_F(SnapshotStoreTest, ALargeOneTakesSeveralStepsAndOutlastsAPowerCut) {
     EXPECT_TRUE(read.content == saved.content);
 }
 
+// Guards R44.
 TEST_F(SnapshotStoreTest, CopiesOnlyASoundFileOfThatSnapshot) {
     std::vector<std::byte> content = draft_of(10);
     EXPECT_TRUE(run(Kind::copy, 10, content).is_damaged);
@@ -89,6 +91,7 @@ TEST_F(SnapshotStoreTest, CopiesOnlyASoundFileOfThatSnapshot) {
     EXPECT_TRUE(it.disk.content(path_of(10)) == content);
 }
 
+// Guards R44.
 TEST_F(SnapshotStoreTest, AFileThatIsChangedUnreadableOrGoneIsDamagedButNotOneOnABusyDisk) {
     run(Kind::save, 10, draft_of(10));
     it.disk.refuse_after(0, journal::Fault::Kind::busy);
@@ -113,6 +116,7 @@ TEST_F(SnapshotStoreTest, ASaveThatFindsNoRoomLeavesNothingBehind) {
     EXPECT_TRUE(it.disk.files() == before);
 }
 
+// Guards R44.
 TEST_F(SnapshotStoreTest, AProbeMeetsAGapAfterRetentionButNotAtDamageOrAtTheEnd) {
     it.damage(5);
     EXPECT_FALSE(run(Kind::probe, 4).meets_gap || run(Kind::probe, 9).meets_gap);

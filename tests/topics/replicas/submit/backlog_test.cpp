@@ -37,6 +37,7 @@ public:
     Backlog backlog{log};
 };
 
+// Guards R43.
 TEST_F(BacklogTest, FindsTheFirstHigherStampFromAnyNumber) {
     EXPECT_EQ(backlog.first_above(1, 50), 1U);
     submit(9);
@@ -55,6 +56,7 @@ TEST_F(BacklogTest, GoesOnFromTheEndOfASegmentThatHasBeenUsedAgain) {
     EXPECT_EQ(backlog.first_above(2, 500), 51U);
 }
 
+// Guards R42.
 TEST_F(BacklogTest, ALeaderGetsWhatLiesBetweenTheWithdrawnRanges) {
     EXPECT_TRUE(backlog.withdraw(3, 6));
     EXPECT_FALSE(backlog.withdraw(3, 4) || backlog.withdraw(4, 5) || backlog.withdraw(7, 8));
@@ -64,6 +66,7 @@ TEST_F(BacklogTest, ALeaderGetsWhatLiesBetweenTheWithdrawnRanges) {
     EXPECT_EQ(wanted(15), "15..");
 }
 
+// Guards R42.
 TEST_F(BacklogTest, PassesExpiredAndWithdrawnMessagesInTurn) {
     submit(9);
     backlog.withdraw(1, 2);
