@@ -67,7 +67,10 @@ unicast() {
     done
     restart_switch "$1" "${4:-}"
     end_lines
-    finish_ok b 60
+    # a has its confirmation, so b has written everything. b may wait on, because the switch drops what is left in the
+    # ring of a port that closes, such as a's last ack and its farewell.
+    kill -KILL "${pids[b]}" 2>/dev/null || true
+    finish b 60
     same_file "$work/sent" "$work/b.out"
     kill_hard switch
 }
