@@ -19,6 +19,7 @@
 #include "protocol/multicast/packets.hpp"
 #include "protocol/printable.hpp"
 #include "topics/list/list_asking.hpp"
+#include "topics/poll/figures.hpp"
 
 namespace bowline::fuzz {
 namespace {
