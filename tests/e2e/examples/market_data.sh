@@ -67,7 +67,7 @@ while read -r name line; do
     grep -Eaq -- "$line" "$work/$name".{out,err} || fail "$name does not say $line, but: $(tail -n 4 "$work/$name.out")"
 done <"$work/expected"
 
-if [[ -z ${EXAMPLES_OF_A_RELEASE:-} ]]; then # that of 0.4.0 has no `live`
+if [[ -z ${EXAMPLES_OF_A_RELEASE:-} ]]; then # that of 0.4.0 has no `live`, and needs the lengths
     step "the same day, live on two lines that lose datagrams"
     sed 's/^wait = .*/wait = "1s"/' "$source_root/examples/market_data/live.toml" >"$work/live.toml"
     start feed "$program" live "$work/live.toml" 1 "$group"
@@ -79,10 +79,9 @@ if [[ -z ${EXAMPLES_OF_A_RELEASE:-} ]]; then # that of 0.4.0 has no `live`
     while read -r name line; do
         [[ $name != @(feed|strategy) ]] || grep -Eaq -- "$line" "$work/$name.out" || fail "$name does not say $line when live"
     done <"$work/expected"
-fi
 
-step "lengths of 0, as RITCH writes them"
-python3 -S - "$work/again" >"$work/zeros" <<'END'
+    step "lengths of 0, as RITCH writes them"
+    python3 -S - "$work/again" >"$work/zeros" <<'END'
 import sys
 data, at = bytearray(open(sys.argv[1], "rb").read()), 0
 while at < len(data):
@@ -90,11 +89,12 @@ while at < len(data):
     at += 2 + size
 sys.stdout.buffer.write(data)
 END
-for name in again zeros; do
-    start "$name" "$program" feed "$work/$name" 0 0 "$group"
-    finish_ok "$name" 60
-done
-same_file "$work/again.out" "$work/zeros.out"
+    for name in again zeros; do
+        start "$name" "$program" feed "$work/$name" 0 0 "$group"
+        finish_ok "$name" 60
+    done
+    same_file "$work/again.out" "$work/zeros.out"
+fi
 
 step "files that are not a day of ITCH 5.0"
 # refuses REGEX COMMAND…
