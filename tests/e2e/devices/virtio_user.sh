@@ -71,6 +71,7 @@ unicast() {
     # ring of a port that closes, such as a's last ack and its farewell.
     kill -KILL "${pids[b]}" 2>/dev/null || true
     finish b 60
+    ((status == 0 || status == 128 + 9)) || fail "b ended with status $status"
     same_file "$work/sent" "$work/b.out"
     kill_hard switch
 }
