@@ -178,7 +178,7 @@ class Installing(Machine):
     def test_debian_13_gets_dpdks_tools_without_their_service(self):
         self.new_machine(DEBIAN_13)
         self.words("ensure_deps test")
-        self.assertIn("dpkg/dpdk", self.files())
+        self.assertLessEqual({"dpkg/dpdk", "dpkg/dpdk-dev"}, set(self.files()))
         self.assertNotIn("etc/dpdk-enabled", self.files())
 
     def test_administrators_etcd_stays_enabled(self):

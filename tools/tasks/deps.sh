@@ -89,8 +89,8 @@ deps_of() {
     local entries version
     entries=$(deps_entries "$@") || return
     version=$(clang_version)
-    # Debian 13 has moved dpdk-telemetry.py.
-    [[ $(deps_system) != debian-13 ]] || entries=${entries/$'\n'dpdk-dev/$'\n'dpdk}
+    # Debian 13 has moved dpdk-telemetry.py out of dpdk-dev, which still has dpdk-testpmd.
+    [[ $(deps_system) != debian-13 ]] || entries=${entries/$'\n'dpdk-dev/$'\n'dpdk-dev$'\n'dpdk}
     printf '%s\n' "${entries//-N/${version:+-$version}}" | awk '!seen[$0]++'
 }
 
