@@ -13,6 +13,7 @@
 #include "dataplane/udp/group_routes.hpp"
 #include "dataplane/udp/routing_table.hpp"
 #include "dataplane/udp/socket_address.hpp"
+#include "protocol/check.hpp"
 
 namespace bowline::dataplane::udp {
 namespace {

@@ -18,6 +18,7 @@
 #include "protocol/printable.hpp"
 #include "protocol/settings_text.hpp"
 #include "protocol/topics/names.hpp"
+#include "protocol/wire/ethernet.hpp"
 
 namespace bowline::engine {
 
