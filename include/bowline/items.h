@@ -52,7 +52,8 @@ bowline_status bowline_engine_end_poll(bowline_engine* engine, size_t handled);
 int bowline_engine_poll_is_overdue(bowline_engine* engine);
 /**
  * Returns the address of a byte that saves most calls of bowline_engine_poll_is_overdue(): while the byte is 0, that
- * function returns 0. Other threads write the byte, so read it anew each time. It lives as long as the engine.
+ * function returns 0. Other threads write the byte, so read it atomically each time, for example with
+ * `__atomic_load_n(hint, __ATOMIC_RELAXED)`. It lives as long as the engine.
  */
 const volatile uint8_t* bowline_engine_overdue_hint(const bowline_engine* engine);
 

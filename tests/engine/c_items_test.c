@@ -144,7 +144,7 @@ static void test_a_break_makes_the_poll_overdue(const char* mode) {
     send_backlog(2);
     begin(1);
     CHECK_OK(bowline_engine_break_poll(b));
-    CHECK(*bowline_engine_overdue_hint(b) != 0 && bowline_engine_poll_is_overdue(b));
+    CHECK(__atomic_load_n(bowline_engine_overdue_hint(b), __ATOMIC_RELAXED) != 0 && bowline_engine_poll_is_overdue(b));
     CHECK_OK(bowline_engine_end_poll(b, 1));
     CHECK(!bowline_engine_poll_is_overdue(b) && bowline_engine_break_poll(b) == BOWLINE_WRONG_STATE);
     finish();
