@@ -1,6 +1,7 @@
 #!/bin/bash
 # shellcheck shell=bash
 # The guest's first process: runs the case on each pair of cards, and powers off.
+echo "@booted;"
 export PATH=/bin
 mkdir -p /proc /sys /dev /run /tmp /var/run
 chmod 1777 /tmp

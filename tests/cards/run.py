@@ -17,6 +17,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import threading
 
 import guest_image
 
@@ -32,6 +33,7 @@ MODELS = {
     "virtio-without-iommu": "virtio-net-pci,disable-legacy=on",
 }
 SECONDS_MAX = 1100
+BOOT_SECONDS_MAX = 120
 
 
 class Monitor:
@@ -69,7 +71,7 @@ def hardware(cards, each):
 
 
 def run_guest(work, bowline, case, cards, iommu, each):
-    """Shows the console, and returns the cards on which the case has passed."""
+    """Shows the console, and returns the cards on which the case has passed, or None if the kernel did not boot."""
     options, devices = hardware(cards, each)
     addresses = list(devices)
     driver = "vfio-pci" if iommu else "uio_pci_generic"
@@ -85,18 +87,25 @@ def run_guest(work, bowline, case, cards, iommu, each):
         "-append", "console=ttyS0 quiet panic=-1 mitigations=off cryptomgr.notests no_timer_check tsc=reliable "
                    "init_on_alloc=0 intel_iommu=on hugepages=512",
         *(["-device", "intel-iommu,intremap=on"] if iommu else []), *options]
-    passed = []
+    passed = None
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, errors="replace",
                           pass_fds=[theirs.fileno()]) as qemu:
+        boot_limit = threading.Timer(BOOT_SECONDS_MAX, qemu.terminate)
         try:
+            boot_limit.start()
             theirs.close()
             monitor = Monitor(ours, devices)
             for line in qemu.stdout:
                 print(line, end="", flush=True)
                 if request := re.search(r"@host (\w+) (\S+);", line):
                     print(monitor.serve(*request.groups()), file=qemu.stdin, flush=True)
-                passed += re.findall(r"@passed (\S+);", line)
+                elif "@booted;" in line:
+                    boot_limit.cancel()
+                    passed = []
+                elif card := re.search(r"@passed (\S+);", line):
+                    passed.append(card[1])
         finally:
+            boot_limit.cancel()
             qemu.terminate()
     return passed
 
@@ -123,10 +132,15 @@ def main():
         print("left out: this QEMU has none of the case's cards")
         return 77
     guest_image.fill_cache()
-    with tempfile.TemporaryDirectory(prefix="bowline-cards.") as work:
-        passed = run_guest(pathlib.Path(work), options.bowline, case, cards, settings.get("iommu") != "no",
-                           3 if settings.get("spare") == "yes" else 2)
-    if failed := [card for card in cards if card not in passed]:
+    # Under QEMU 7.2 a kernel with two CPUs can hang before its first process. Nothing of ours has run then.
+    for _ in range(2):
+        with tempfile.TemporaryDirectory(prefix="bowline-cards.") as work:
+            passed = run_guest(pathlib.Path(work), options.bowline, case, cards, settings.get("iommu") != "no",
+                               3 if settings.get("spare") == "yes" else 2)
+        if passed is not None:
+            break
+        print("The guest's kernel did not boot.", flush=True)
+    if failed := [card for card in cards if card not in (passed or [])]:
         print(f"FAILED: on {', '.join(failed)}")
     return 1 if failed else 0
 
