@@ -98,7 +98,8 @@ struct LogRecord {
     std::uint64_t epoch;
     std::uint64_t first;
     std::uint64_t last = first - 1;
-    std::uint64_t shown = last;  ///< the last that subscribers can have
+    std::uint64_t shown = last;                       ///< the last that subscribers can have
+    std::optional<std::uint64_t> shown_at_stop = {};  ///< `shown` when its node began to stop
     bool is_stopping = false;
     bool is_closed = false;   ///< `topic` is then nullptr once it has been freed
     bool is_end_owed = true;  ///< its process has not ended

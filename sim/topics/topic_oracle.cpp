@@ -215,7 +215,10 @@ void TopicOracle::on_stored(NodeId node, const topics::Position& position) {
 
 void TopicOracle::on_stop(NodeId node) {
     for (LogRecord& log : logs_) {
-        log.is_stopping = log.is_stopping || log.node == node;
+        if (log.node == node) {
+            log.is_stopping = true;
+            log.shown_at_stop = log.shown_at_stop.value_or(log.shown);
+        }
     }
 }
 
@@ -443,7 +446,8 @@ std::string TopicOracle::check_gap(NodeId node, const LogRecord& log, const Read
     if (std::string wrong = reading.wants_replay ? check_missing(log, gap) : ""; !wrong.empty()) {
         return wrong;
     }
-    if (log.topic == nullptr || (log.is_stopping && gap.last == log.shown)) {
+    // A topic that delivers only synced messages can show more of them after its node has said where it ends.
+    if (log.topic == nullptr || (log.is_stopping && gap.last >= log.shown_at_stop.value_or(log.shown))) {
         return {};  // what a dead publisher leaves is not owed
     }
     if (const auto hold = log.holds.find(node); hold != log.holds.end() && gap.last >= hold->second.from) {
