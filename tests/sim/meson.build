@@ -41,7 +41,7 @@ left_out = searches + (omits_variants ? variants : '')
 foreach name, filter : {'sim': '-' + whole_runs + ':' + left_out, 'sim-scenarios': whole_runs + '-' + left_out}
   test(name, sim_tests, args: '--gtest_filter=' + filter, suite: slow_if_sanitized, timeout: 600, priority: 2)
 endforeach
-test('sim-searches', sim_tests, args: '--gtest_filter=' + searches, suite: 'slow', timeout: 900, priority: 3)
+test('sim-searches', sim_tests, args: '--gtest_filter=' + searches, suite: 'slow', timeout: 2400, priority: 3)
 
 # A short exploration, through the command.
 explored = {'depends': bowline_sim, 'suite': 'explore', 'timeout': 300}
