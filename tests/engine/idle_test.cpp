@@ -59,6 +59,9 @@ TEST(IdleSleep, GivesTheCoreAwayAndCountsNoStalls) {
     const auto new_turns = [&] { return engine_counter(*engine, "turns") - turns; };
     EXPECT_LT(new_stalls(), new_turns() / 2);
     if (tests::checks_timing()) {
+        // The worker may still have been spinning when these were read first.
+        turns = engine_counter(*engine, "turns");
+        stalls = engine_counter(*engine, "turn_stalls");
         const double cpu = cpu_seconds();
         std::this_thread::sleep_for(milliseconds(1000));
         EXPECT_LT(cpu_seconds() - cpu, 0.25) << "of a second";
