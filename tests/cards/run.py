@@ -132,7 +132,7 @@ def main():
         print("left out: this QEMU has none of the case's cards")
         return 77
     guest_image.fill_cache()
-    # Under QEMU 7.2 a kernel with two CPUs can hang before its first process. Nothing of ours has run then.
+    # The emulated kernel can hang before its first process. Nothing of ours has run then.
     for _ in range(2):
         with tempfile.TemporaryDirectory(prefix="bowline-cards.") as work:
             passed = run_guest(pathlib.Path(work), options.bowline, case, cards, settings.get("iommu") != "no",
