@@ -38,7 +38,7 @@ struct JournalSettings {
 };
 
 /// A node's journal: for each topic that it keeps, a log in the folder, an Appender and a Replayer. Three threads use
-/// it, and none waits for another. Pure: disk, time and entropy come from outside.
+/// it. Only post() and the running of its jobs share a lock. Pure: disk, time and entropy come from outside.
 class Journal {
 public:
     /// A topic's files, between open() and publish().
