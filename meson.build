@@ -21,7 +21,8 @@ add_project_arguments(cpp.get_supported_arguments('-fno-tree-slp-vectorize'), la
 # __FILE__ without the checkout's place, so that the same sources give the same objects in any folder.
 add_project_arguments('-fmacro-prefix-map=' + meson.global_build_root() + '/=', language: 'cpp')
 if get_option('dchecks') or get_option('debug') and get_option('optimization') == '0'
-  add_project_arguments('-DBOWLINE_DCHECKS', language: 'cpp')
+  # The second has the standard library check its bounds. Only meson 1.4 and later would ask for that by itself.
+  add_project_arguments('-DBOWLINE_DCHECKS', '-D_GLIBCXX_ASSERTIONS=1', language: 'cpp')
 else
   # From version 1.4 on, meson would turn on the standard library's bounds checks, also on the hot path.
   add_project_arguments('-U_GLIBCXX_ASSERTIONS', language: 'cpp')

@@ -54,7 +54,8 @@ public:
     /// Copies `count` whole records that fit, and publishes them at once. Their keys get no slots.
     void append(std::span<const std::byte> records, std::uint64_t count) {
         std::byte* const first = at_;
-        std::memcpy(first + RecordWord::kBytes, &records[RecordWord::kBytes], records.size() - RecordWord::kBytes);
+        const std::span<const std::byte> rest = records.subspan(RecordWord::kBytes);
+        std::memcpy(first + RecordWord::kBytes, rest.data(), rest.size());
         at_ += records.size();
         next_number_ += count;
         word_at(at_).store(0, std::memory_order_relaxed);
