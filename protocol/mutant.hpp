@@ -358,6 +358,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     // R40: liveness
     r40_deaf_claims,        ///< TigerBeetle 476: a replica that hears nobody replaces a healthy leader
     r40_unreachable_stays,  ///< TigerBeetle 3528: a leader that no submitter reaches stays
+    r40_service_counts,     ///< such a leader stays because its own service reaches it
     // R41: committed messages are kept
     r41_repair_truncates,     ///< a repair begins by deleting all that follows the damage
     r41_truncates_committed,  ///< a follower deletes committed messages that its leader lacks
@@ -370,14 +371,25 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r42_orders_stalled,    ///< a leader that can commit nothing goes on putting expiring messages in order
     r42_drops_at_once,     ///< a submitter reports a withdrawn message without asking the leader
     r42_passes_withdrawn,  ///< a leader reads on beyond the number at which the submitter wants it to stop
+    r42_orders_on_full_disk,  ///< a leader takes expiring messages although a disk that it needs takes none
+    r42_resends_withdrawn,    ///< the stream retransmits a message that has been withdrawn since
+    r42_round_for_each_range,  ///< each withdrawn range holds the later messages back for one commit
     // R43: results
     r43_only_committed_count,  ///< a leader takes a result again while its first copy is not committed
+    r43_cause_without_epoch,   ///< after a forced leader, the results of new messages count as repeats
+    r43_cause_by_history,      ///< after a forced leader, the results of old messages count as new
+    r43_hole_untold,           ///< a service goes on in silence behind results that the topic has lost
     // R44: snapshots
     r44_before_results,     ///< a snapshot is stored while results of earlier messages are not committed
     r44_damage_unnoticed,   ///< a damaged snapshot is loaded
     r44_loads_unusable,     ///< a replica whose log begins after its snapshot does not wait for a silent replica
     r44_only_own,           ///< a replica loads its own snapshot although another has a newer one
     r44_retention_ignores,  ///< retention removes messages that a snapshot needs
+    r44_valid_by_commit_point,  ///< a forced leader gives up the snapshots beyond its stored commit point
+    r44_joins_without,          ///< a follower counts as in sync before it has a snapshot that its log continues
+    r44_forced_without,         ///< such a replica lets itself be forced
+    r44_loads_past_results,     ///< a snapshot is loaded although the topic has lost results that came before it
+    r44_removes_newest,         ///< a replica removes a snapshot that no newer one has replaced
     // R45: groups and priorities
     r45_joins_by_one_topic,  ///< a follower joins a group's in-sync set when it has caught up in one topic
     r45_copy_of_one_topic,   ///< a group's copy keeps its id although one of its topics may have lost messages

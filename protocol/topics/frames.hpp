@@ -74,6 +74,11 @@ enum class FrameKind : std::uint8_t {
     snapshot_list = 45,
     snapshot_request = 46,
     snapshot_piece = 47,
+    // Only a peer whose hello has kHelloCauseEpochs knows these.
+    submitter_skip = 48,
+    submitter_stop = 49,
+    results_differ = 50,
+    recalled = 51,  ///< a retransmission has this in place of `records` or `part` that the sender has taken back
 };
 
 /// What a `permission` frame says.
@@ -137,6 +142,8 @@ inline constexpr std::uint8_t kOfferReplicated = 2;  ///< other nodes offer the 
 inline constexpr std::uint8_t kHelloAnswersAsk = 16;
 /// A flag of `hello`: the node knows a submitter's terms, snapshots, groups of topics and priorities.
 inline constexpr std::uint8_t kHelloOrderFlow = 32;
+/// A flag of `hello`: the node knows the epochs of causes, and the frames from `submitter_skip` on.
+inline constexpr std::uint8_t kHelloCauseEpochs = 64;
 
 /// An extended `open` from now has two more words: the least age that the topic can have had when the subscription was
 /// made, as an i64, and the subscription's age. Both are in ns.

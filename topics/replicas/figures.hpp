@@ -48,6 +48,8 @@ struct SubmitterFigures {
     std::uint64_t committed = 0;
     CommitTimes commit_times = {};
     std::uint64_t dropped = 0;
+    std::uint64_t results_missing = 0;  ///< how often its service has been told so
+    std::uint64_t results_differ = 0;   ///< likewise
 };
 
 struct Figures {
