@@ -26,9 +26,9 @@ class Failure(Exception):
     pass
 
 
-def read_behaviours() -> dict[str, list[str]]:
+def read_behaviours(folder: pathlib.Path = HERE) -> dict[str, list[str]]:
     """The lines that each must print."""
-    _, *parts = re.split(r"^\[(\w+)\]$", (HERE / "behaviours.txt").read_text(), flags=re.MULTILINE)
+    _, *parts = re.split(r"^\[(\w+)\]$", (folder / "behaviours.txt").read_text(), flags=re.MULTILINE)
     found = {name: re.findall(r"^> (.*)$", text, re.MULTILINE) for name, text in zip(parts[::2], parts[1::2])}
     assert found and all(found.values()) and 2 * len(found) == len(parts), "each entry needs its own name, and lines"
     return found
