@@ -302,6 +302,30 @@ def replicas(bowline, shapes, names):
             shapes["node " + kind] = group.event("r1", kind)
 
 
+def order_flow(bowline, shapes, names, exact):
+    """A replica group, expiry, and an ingest."""
+    with Group(bowline) as group:
+        metrics = f"127.0.0.1:{free_port()}"
+        capture = shutil.copy(RELEASES / "0.5.0/programs/gap.pcap", group.path("gap.pcap"))
+        for name, address in ("r1", metrics), ("r2", "none"):
+            group.start(name, f"node -o journal={group.path(name)} -o replicas=t=r1,r2,u=r1,r2 -o replica_groups=g=t,u "
+                              f"-o failover_after=1min -o metrics={address}",
+                        "-o", f"ingest=x format=custom number=0:2:big lines=233.1.1.1:5000 capture={capture}")
+        shapes["node ingest_gap"] = group.event("r1", "ingest_gap")
+        shapes["ctl ingests"] = objects(group.ctl("r1", "--json ingests"))[0]
+        run(group.command("a", "pub t --lines --submit --expire-after 1min"), "one\n")
+        hasty = group.start("b", "pub t --lines --submit --expire-after 1ns")
+        print("two", file=hasty.stdin, flush=True)
+        shapes["pub submissions_dropped"] = group.event("b", "submissions_dropped")
+        shapes["ctl replicas of a group"] = objects(group.ctl("r1", "--json replicas"))[0]
+        until("the metrics of snapshots", lambda: "bowline_replica_snapshot_message gauge" in metrics_at(metrics))
+        names["metrics of groups and ingests"] = metrics_at(metrics)
+        for order in "repair t", "hand-over g r2":
+            shapes["ctl " + order] = objects(group.ctl("r1", "--json " + order))[0]
+        output = run([bowline, "journal", "cat", group.path("r1"), "t", "--lines", "--submitters"])
+        exact["journal cat --submitters"] = output.splitlines()[0]
+
+
 def options_of(bowline, words=()):
     """Yields every subcommand with its options."""
     page = run([bowline, *words, "--help"])
@@ -322,6 +346,7 @@ def collect(bowline, other):
     topics(bowline, shapes, names, exact)
     symbols(bowline, shapes, exact)
     replicas(bowline, shapes, names)
+    order_flow(bowline, shapes, names, exact)
     for line in ("version", "devices", "doctor --name a --device null --address 10.0.0.1/24"):
         done = subprocess.run([bowline, *line.split(), "--json"], capture_output=True, timeout=60, check=False)
         shapes[line] = json.loads(done.stdout)

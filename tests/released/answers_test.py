@@ -10,7 +10,7 @@ import sys
 
 import answers
 
-OF_TEST_BUILDS = {"--mutant"}  # the answers of 0.4.0 were recorded from a build with -Dmutants=true
+OF_TEST_BUILDS = {"--mutant"}  # the answers since 0.4.0 were recorded from a build with -Dmutants=true
 
 
 def missing(old, new, where):

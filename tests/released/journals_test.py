@@ -1,7 +1,8 @@
 """The journals and position files that released versions wrote are read, served and continued by this one.
 
 RELEASE/journals/ has the journals, and RELEASE/journals.json what that release has read in each. RELEASE/positions/NAME
-is the position file of a `bowline sub` that has read a part of the journal NAME into NAME.out.
+is the position file of a `bowline sub` that has read a part of the journal NAME into NAME.out. An ingest has written
+the journal `ingested`, from RELEASE/programs/gap.pcap.
 BOWLINE names the command.
 """
 
@@ -11,6 +12,7 @@ import pathlib
 import shutil
 import subprocess
 import tempfile
+import time
 import unittest
 
 import bowline
@@ -105,6 +107,21 @@ class Journals(unittest.TestCase):
                 self.assertEqual(without_time(copied), without_time(messages_of(source)))
                 self.assertEqual(bowline.list_journal(recording)[0].epochs, bowline.list_journal(source)[0].epochs)
                 self.assertEqual(len(bowline.list_journal(recording)), 1)
+
+    def test_an_ingest_continues_its_journal(self):
+        copies = [(directory, it["messages"]) for directory, name, it in self.copies() if name == "ingested"]
+        self.assertTrue(copies)
+        for directory, old in copies:
+            journal, deadline = directory / "journals/ingested", time.monotonic() + PATIENCE
+            capture = shutil.copy(RELEASES / "0.5.0/programs/gap.pcap", directory)
+            ingest = f"orders format=custom number=0:2:big lines=233.1.1.1:5000 history=256KiB capture={capture}"
+            with bowline.Engine(name="gateway", device=f"host:{directory}/group", journal=journal, ingest=[ingest],
+                                **SETTINGS) as engine:
+                while len(found := messages_of(journal)) < 2 * len(old):
+                    self.assertLess(time.monotonic(), deadline)
+                    engine.poll(0.01)
+            self.assertEqual(found[:len(old)], old)
+            self.assertEqual([it[:3] for it in found[len(old):]], [[it[0] + len(old), *it[1:3]] for it in old])
 
 
 if __name__ == "__main__":

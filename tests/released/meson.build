@@ -23,7 +23,7 @@ environment = ['BOWLINE=' + bowline.full_path(), 'BOWLINE_LIBRARY=' + shared_lib
 todays_package = 'PYTHONPATH=' + meson.project_source_root() / 'python'
 
 # The quick tests take the programs of the newest release alone.
-newest = '0.4.0'
+newest = '0.5.0'
 slow = {'suite': 'old-releases'}
 
 # A release in `changed_examples` keeps only those, and shares the others with the release before it.
@@ -35,10 +35,16 @@ changed_examples = {
     'matching_engine': ['matching_engine.cpp'],
     'order_gateway': ['order_gateway.cpp'],
   },
+  '0.5.0': {
+    'market_data': ['market_data/exchange.cpp', 'market_data/feed.cpp', 'market_data/generate.cpp', 'market_data/main.cpp',
+      'market_data/screen.cpp', 'market_data/strategy.cpp'],
+    'matching_engine': ['matching_engine.cpp'],
+  },
 }
 all_examples = {'hello-c': ['hello.c'], 'hello': ['hello.cpp'], 'market_data': ['market_data.cpp'],
   'order_gateway': ['order_gateway.cpp'], 'poll_loop': ['poll_loop.cpp'], 'request_reply': ['request_reply.cpp']}
-example_scripts = {'0.3.0': ['market_data_released.sh'], '0.4.0': ['market_data.sh', 'matching_engine_released.sh']}
+example_scripts = {'0.3.0': ['market_data_released.sh'], '0.4.0': ['market_data.sh', 'matching_engine_released.sh'],
+  '0.5.0': ['market_data.sh', 'matching_service_released.sh']}
 
 foreach version, programs : {
   '0.1.0': {'cpp': 'whole_api.cpp', 'c': 'c_api_test.c'},
@@ -46,6 +52,8 @@ foreach version, programs : {
   '0.3.0': {'cpp': 'whole_api.cpp', 'c': 'c_api_test.c', 'c-topics': 'c_topic_test.c', 'c-journal': 'c_journal_test.c'},
   '0.4.0': {'cpp': 'whole_api.cpp', 'c': 'c_api_test.c', 'c-topics': 'c_topic_test.c', 'c-journal': 'c_journal_test.c',
     'c-replicas': 'c_replica_test.c', 'c-rest': 'whole_api.c'},
+  '0.5.0': {'cpp': 'whole_api.cpp', 'c-topics': 'c_topic_test.c', 'c-replicas': 'c_replica_test.c',
+    'c-entries': 'c_entries_test.c', 'c-items': 'c_items_test.c', 'c-threads': 'c_threads_test.c'},
 }
   prefix = 'released-' + version
   age = version == newest ? {} : slow
@@ -74,7 +82,7 @@ foreach version, programs : {
   is_before_topics = version.version_compare('<0.3.0')
   test(prefix + '-examples', files('examples.sh'),
     args: [meson.current_build_dir() / version + '-', 'examples.sh', example_scripts.get(version, [])],
-    env: environment + (is_before_topics ? ['WITH_ADDRESSES=1'] : []),
+    env: environment + ('EXAMPLES_OF_A_RELEASE=' + version) + (is_before_topics ? ['WITH_ADDRESSES=1'] : []),
     depends: released_examples + bowline, kwargs: released + slow + {'is_parallel': false})
   if is_before_topics
     test(prefix + '-ctypes', python, args: [files(version / 'programs/hello.py'), '--self-test'],
@@ -84,20 +92,29 @@ foreach version, programs : {
 endforeach
 
 # From 0.3.0 on, a release's C++ program uses only what that release added. Those of the earlier ones use the rest of
-# its headers.
+# its headers, and so do the C programs that it has not changed.
 if soversion == '1'
-  foreach name, versions : {
-    '0.3.0-cpp-rest': ['0.3.0', '0.2.0'], '0.4.0-cpp-rest': ['0.4.0', '0.2.0'], '0.4.0-cpp-topics': ['0.4.0', '0.3.0'],
+  foreach name, source : {
+    '0.3.0-cpp-rest': '0.2.0/programs/whole_api.cpp',
+    '0.4.0-cpp-rest': '0.2.0/programs/whole_api.cpp',
+    '0.4.0-cpp-topics': '0.3.0/programs/whole_api.cpp',
+    '0.5.0-cpp-rest': '0.2.0/programs/whole_api.cpp',
+    '0.5.0-cpp-topics': '0.3.0/programs/whole_api.cpp',
+    '0.5.0-cpp-symbols': '0.4.0/programs/whole_api.cpp',
+    '0.5.0-c': '0.4.0/programs/c_api_test.c',
+    '0.5.0-c-journal': '0.4.0/programs/c_journal_test.c',
+    '0.5.0-c-rest': '0.4.0/programs/whole_api.c',
   }
+    headers = include_directories(name.split('-')[0] / 'include')
     name = 'released-' + name + '-abi'
-    test(name, executable(name, versions[1] / 'programs/whole_api.cpp',
-      include_directories: include_directories(versions[0] / 'include'), kwargs: as_a_user), kwargs: released + slow)
+    test(name, executable(name, source, include_directories: headers, kwargs: as_a_user), kwargs: released + slow)
   endforeach
 endif
 
 # The same for Python: with today's package, and with the release's own.
 foreach version, local_peer : {
   '0.2.0': '0.2.0/programs/neighbour.py', '0.3.0': 'local_peer_test.py', '0.4.0': '0.4.0/programs/local_peer.py',
+  '0.5.0': '0.4.0/programs/local_peer.py',
 }
   prefix = 'released-' + version
   age = version == newest ? {} : slow
@@ -109,8 +126,21 @@ foreach version, local_peer : {
   test(prefix + '-shared-memory', python, args: files(local_peer),
     env: environment + released_package, kwargs: with_library + age)
 endforeach
-test('released-0.4.0-python-rest-abi', python, args: files('0.3.0/programs/whole_api.py'),
-  env: environment + ('PYTHONPATH=' + meson.current_source_dir() / '0.4.0/python'), kwargs: with_library + slow)
+foreach name, earlier : {'0.4.0-python-rest': '0.3.0', '0.5.0-python-rest': '0.3.0', '0.5.0-python-symbols': '0.4.0'}
+  released_package = 'PYTHONPATH=' + meson.current_source_dir() / name.split('-')[0] / 'python'
+  test('released-' + name + '-abi', python, args: files(earlier / 'programs/whole_api.py'),
+    env: environment + released_package, kwargs: with_library + slow)
+endforeach
+
+# And for Rust and Java. tests/bindings/ has the successors of these programs, and runs those on today's bindings.
+foreach version : ['0.5.0']
+  foreach language : ['rust', 'java']
+    foreach kind : ['api', 'abi']
+      test('-'.join('released', version, language, kind), python, args: [files('bindings_test.py'), version, language, kind],
+        env: environment, kwargs: with_library + (version == newest and kind == 'abi' ? {'suite': 'bindings'} : slow))
+    endforeach
+  endforeach
+endforeach
 
 # Each of these takes the data of all releases in one run.
 test('released-answers', python, args: [files('answers_test.py'), bowline], depends: whole_command,

@@ -115,7 +115,14 @@ std::string name_of_kind(topics::FrameKind kind) {
                                                             {resume, "resume"},
                                                             {submitter_start, "submitter_start"},
                                                             {committed, "committed"},
-                                                            {submitter_denied, "submitter_denied"}};
+                                                            {submitter_denied, "submitter_denied"},
+                                                            {age, "age"},
+                                                            {resigned, "resigned"},
+                                                            {repair_request, "repair_request"},
+                                                            {repair, "repair"},
+                                                            {snapshot_list, "snapshot_list"},
+                                                            {snapshot_request, "snapshot_request"},
+                                                            {snapshot_piece, "snapshot_piece"}};
     return names.at(kind);
 }
 
@@ -126,6 +133,8 @@ std::string flags_of(const topics::Frame& frame) {
         {hello, topics::kHelloLists, "+lists"},
         {hello, topics::kHelloSymbols, "+symbols"},
         {hello, topics::kHelloReplicas, "+replicas"},
+        {hello, topics::kHelloAnswersAsk, "+answers_ask"},
+        {hello, topics::kHelloOrderFlow, "+order_flow"},
         {offer, topics::kOfferJournaled, "+journaled"},
         {offer, topics::kOfferReplicated, "+replicated"},
         {start, topics::kStartPrompt, "+prompt"},
@@ -139,6 +148,7 @@ std::string flags_of(const topics::Frame& frame) {
         {open, topics::kOpenMulticast, "+multicast"},
         {open, topics::kOpenEpochList, "+epoch_list"},
         {open, topics::kOpenExtended, "+extended"},
+        {open, topics::kOpenMayRepeat, "+may_repeat"},
         {records, topics::kPassedFiltered, "+filtered"},
         {records, topics::kPassedSuperseded, "+superseded"},
         {part, topics::kPassedFiltered, "+filtered"},
@@ -245,7 +255,11 @@ std::string listed_subscriber_of(const topics::Frame& frame) {
 std::string replica_status_of(const topics::Frame& frame) {
     using bowline::topics::replicas::Status;
     const Status status = Status::of(frame);
-    EXPECT_TRUE(std::ranges::equal(view_of(bowline::topics::FrameWords(status.words()).bytes()), frame.bytes));
+    const auto point = Status::commit_point_in(frame);
+    const auto again =
+        point ? bowline::topics::FrameWords(status.words_with(*point)) : bowline::topics::FrameWords(status.words());
+    // A later version may append words.
+    EXPECT_TRUE(std::ranges::equal(view_of(again.bytes().substr(0, frame.bytes.size())), frame.bytes));
     const std::vector<std::pair<std::uint64_t, const char*>> flags = {{Status::kLeads, " leads"},
                                                                       {Status::kIsInEpoch, " in_epoch"},
                                                                       {Status::kHearsLeader, " hears_leader"},
@@ -253,7 +267,10 @@ std::string replica_status_of(const topics::Frame& frame) {
                                                                       {Status::kWasInSync, " was_in_sync"},
                                                                       {Status::kIsStopping, " stopping"},
                                                                       {Status::kTakeOver, " take_over"},
-                                                                      {Status::kHasSubmitters, " has_submitters"}};
+                                                                      {Status::kHasSubmitters, " has_submitters"},
+                                                                      {Status::kRepairs, " repairs"},
+                                                                      {Status::kHasNoSubscribers, " no_subscribers"},
+                                                                      {Status::kIsLowPriority, " low_priority"}};
     std::ostringstream out;
     for (const auto& [flag, name] : flags) {
         out << (status.has(flag) ? name : "");
@@ -262,6 +279,9 @@ std::string replica_status_of(const topics::Frame& frame) {
         << " copy=" << status.copy << " version=" << status.version << " number=" << status.number
         << " round=" << status.round << " settings=" << status.settings << " log=" << status.log_epoch << '/'
         << status.log_end;
+    if (point) {
+        out << " commit_point=" << point->history << '/' << point->number << '/' << point->epoch;
+    }
     return out.str();
 }
 
@@ -427,7 +447,7 @@ TEST_P(ReleasedPackets, MeanWhatTheyMeant) {
     EXPECT_GE(packets, 50U);
 }
 
-INSTANTIATE_TEST_SUITE_P(Releases, ReleasedPackets, testing::Values("0.1.0", "0.2.0", "0.3.0", "0.4.0"));
+INSTANTIATE_TEST_SUITE_P(Releases, ReleasedPackets, testing::Values("0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"));
 
 // Each line has a prefix, a topic, and the multicast group to which the release has sent that topic.
 TEST(ReleasedMulticastGroups, AreThoseOfToday) {

@@ -1,7 +1,7 @@
 """The permissions of released versions allow and refuse what they did.
 
 RELEASE/permissions.json names files in RELEASE/configuration. For each, it says which of some topics that release has
-let each of some nodes publish and read.
+let each of some nodes publish and read, and from 0.5.0 on submit to.
 """
 
 import json
@@ -16,7 +16,7 @@ RELEASES = pathlib.Path(__file__).parent
 PATIENCE = 60  # seconds
 
 
-def rights_of(name, file, topics):
+def rights_of(name, file, topics, action="publish"):
     """Asks a node of that name, which has only the rules of the file."""
     text = file.read_text().partition("[[permission]]")
     rules = bowline.Config.parse(text[1] + text[2].partition("[[node]]")[0])
@@ -29,15 +29,15 @@ def rights_of(name, file, topics):
         while "last" not in denied:
             assert time.monotonic() < deadline, f"{name} may read a topic that no rule matches"
             denied += [it.topic for it in engine.poll(0.01) if it.kind is bowline.EventKind.SUBSCRIPTION_DENIED]
-        rights = {"publish": [topic for topic in topics if may_publish(engine, topic)],
+        rights = {action: [topic for topic in topics if may_publish(engine, topic, action == "submit")],
                   "subscribe": [topic for topic in topics if topic not in denied]}
         engine.stop(0)
     return rights
 
 
-def may_publish(engine, topic):
+def may_publish(engine, topic, submit):
     try:
-        engine.publish(topic, history_bytes=65536)
+        engine.publish(topic, history_bytes=65536, submit=submit)
     except bowline.Error:
         return False
     return True
@@ -51,7 +51,9 @@ class Permissions(unittest.TestCase):
             for file, expected in json.loads(listing.read_text()).items():
                 for name, rights in expected["nodes"].items():
                     with self.subTest(release=listing.parent.name, file=file, node=name):
-                        found = rights_of(name, listing.parent / "configuration" / file, expected["topics"])
+                        found, path = {}, listing.parent / "configuration" / file
+                        for action in rights.keys() - {"subscribe"}:
+                            found |= rights_of(name, path, expected["topics"], action)
                         self.assertEqual(found, rights)
 
 

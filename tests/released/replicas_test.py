@@ -4,6 +4,11 @@ RELEASE/replicas/STORE/ has the journals of the replicas r1, r2 and r3, their re
 file of a subscriber. RELEASE/replicas.json says where the record was, at which message the position is, and what a
 subscriber of that release has read. In each set, r3 lacks the last messages and is not in sync. The others have
 stopped cleanly in the set `host`, and were killed in the set `etcd`.
+
+RELEASE/services/STORE/ has the same for the replica group `desk`, with the snapshots of the service in
+tests/e2e/helpers/ledger.py. Retention has removed the first orders. Some orders after the newest snapshot have their
+results, and the last ones do not. RELEASE/services.json has the orders and the results.
+
 BOWLINE names the command.
 """
 
@@ -22,7 +27,8 @@ import unittest
 import bowline
 from answers import answer_to, await_listener, free_port, let_idle_nodes_sleep_longer
 
-sys.path.append(str(pathlib.Path(__file__).resolve().parents[1] / "e2e" / "etcd"))
+sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / "e2e" / it) for it in ("etcd", "helpers")]
+import ledger  # noqa: E402
 import servers  # noqa: E402
 
 RELEASES = pathlib.Path(__file__).parent
@@ -30,6 +36,8 @@ PATIENCE = 60  # seconds
 REPLICAS = "r1", "r2", "r3"
 SETTINGS = {"control_socket": "none", "suspect_after": "60s", "give_up": "120s", "journal_segment_bytes": "64KiB",
             "idle_sleep": "200us", "peers_max": 8, "log_level": "error"}
+GROUP = {"replicas": "orders=r1,r2,r3,reports=r1,r2,r3", "replica_groups": "desk=orders,reports",
+         "journal_retain_since_snapshot": "orders"}
 
 
 def crc32c(data):
@@ -47,6 +55,9 @@ def disguise_copy(path):
     docs/reference/JOURNAL_FORMAT.md has the layout."""
     state = bytearray(path.read_bytes())
     struct.pack_into("<Q", state, 40, path.with_name("replica.anchor").stat().st_ctime_ns)
+    if path.with_name("replica.commit").exists():  # from 0.5.0 on, the file ends with the time of its own creation
+        created = subprocess.check_output(["stat", "--format=%.9W", path], text=True)
+        struct.pack_into("<Q", state, len(state) - 8, int("".join(filter(str.isdigit, created))))
     struct.pack_into("<Q", state, 8, crc32c(state[16:]))
     path.write_bytes(state)
 
@@ -54,6 +65,10 @@ def disguise_copy(path):
 def fields_of(it):
     return [it.number, it.data.decode().rstrip("."), len(it.data), it.epoch, it.key, it.send_time_ns, it.submitter,
             it.submission_number]
+
+
+def result_of(it):
+    return [it.data.decode(), it.submitter, it.submission_number]
 
 
 def take(engine, is_wanted, count):
@@ -67,12 +82,12 @@ def take(engine, is_wanted, count):
 class Replicas:
     """A subclass has the name of its `store`, restore_record() and network_of()."""
 
-    def sets(self):
+    def sets(self, kind="replicas"):
         """Copies the set of each release to `directory`, restores its record, and gives its description."""
-        listings = sorted(RELEASES.glob("*/replicas.json"))
+        listings = sorted(RELEASES.glob(f"*/{kind}.json"))
         self.assertTrue(listings)
         for listing in listings:
-            kept = listing.parent / "replicas" / self.store
+            kept = listing.parent / kind / self.store
             expected = json.loads(listing.read_text())[self.store]
             with contextlib.ExitStack() as self.stack:
                 self.directory = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
@@ -88,14 +103,19 @@ class Replicas:
     def engine(self, name):
         return bowline.Engine(name=name, **self.network_of(name), **SETTINGS)
 
-    def start(self, *names):
+    def start(self, *names, serves=False, **changes):
+        """Returns the last process. A service's output can be read."""
         for name in names:
             socket = self.directory / f"{name}.sock"
-            process = self.stack.enter_context(subprocess.Popen(
-                self.command(name, "node", journal=self.directory / name, replicas="orders=" + ",".join(REPLICAS),
-                             control_socket=socket), stdout=subprocess.DEVNULL))
+            keys = {"journal": self.directory / name, "replicas": "orders=r1,r2,r3", "control_socket": socket}
+            command = self.command(name, "node", **(keys | changes))
+            if serves:
+                command[:2] = sys.executable, ledger.__file__, "service"
+            process = self.stack.enter_context(
+                subprocess.Popen(command, stdout=subprocess.PIPE if serves else subprocess.DEVNULL, text=True))
             self.stack.callback(process.kill)
             await_listener(socket)
+        return process
 
     def state(self, name="r1"):
         def topics():
@@ -161,6 +181,34 @@ class Replicas:
                 self.start(*REPLICAS)
                 servers.wait_for("a leader", has_leader, PATIENCE)
                 self.check_that_it_goes_on(expected)
+
+    def test_a_service_goes_on_from_its_snapshot_and_repeats_no_result(self):
+        with contextlib.closing(self.sets("services")) as sets:
+            for expected in sets:
+                for path in self.directory.glob("r?/*/replica"):
+                    disguise_copy(path)
+                for name in REPLICAS:
+                    subprocess.run([os.environ["BOWLINE"], "journal", "verify", self.directory / name], check=True,
+                                   stdout=subprocess.DEVNULL)
+                with bowline.JournalReader(self.directory / "r1", "reports") as reader:
+                    self.assertEqual([*map(result_of, reader)], expected["results"])
+
+                services = [self.start(name, serves=True, **GROUP) for name in ("r1", "r2")]
+                servers.wait_for("a leader", lambda: self.state()["leader"], PATIENCE)  # by the kept record
+                self.start("r3", **GROUP)
+                for service in services:
+                    self.assertEqual(service.stdout.readline(), f"loaded {expected['snapshot']}\n")
+                with self.engine("gateway") as engine:
+                    number = engine.publish("orders", submit=True).send(b"new", timeout=PATIENCE)
+                    orders = [("gateway", it) for it in (*expected["orders"], number)]
+                    engine.subscribe("reports", start="first")
+                    messages = take(engine, lambda it: isinstance(it, bowline.TopicMessage), 2 * len(orders))
+                found = [*map(result_of, messages)]
+                self.assertEqual(number, expected["orders"][-1] + 1)
+                self.assertEqual(found[:len(expected["results"])], expected["results"])
+                self.assertEqual(ledger.orders_in([text for text, *_ in found]), orders)
+                self.assertEqual(found[-1][1:], ["service ledger", len(orders) * 1_000_000 + 2])
+                servers.wait_for("r3", lambda: all(it["in_sync"] for it in self.state()["replicas"]), PATIENCE)
 
 
 class InHostGroup(Replicas, unittest.TestCase):

@@ -67,7 +67,7 @@ while read -r name line; do
     grep -Eaq -- "$line" "$work/$name".{out,err} || fail "$name does not say $line, but: $(tail -n 4 "$work/$name.out")"
 done <"$work/expected"
 
-if [[ -z ${EXAMPLES_OF_A_RELEASE:-} ]]; then # that of 0.4.0 has no `live`, and needs the lengths
+if [[ ${EXAMPLES_OF_A_RELEASE:-} != 0.4.0 ]]; then # that one has no `live`, and needs the lengths
     step "the same day, live on two lines that lose datagrams"
     sed 's/^wait = .*/wait = "1s"/' "$source_root/examples/market_data/live.toml" >"$work/live.toml"
     start feed "$program" live "$work/live.toml" 1 "$group"

@@ -1,0 +1,265 @@
+/*
+ * The native methods of bowline.Native. Each calls one function of the C API, with addresses and numbers as jlong.
+ * Java checks the handles before it calls, and reads the structs and strings itself.
+ */
+#include <jni.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <stdlib.h>
+
+#include "bowline/bowline.h"
+#include "bowline/items.h"
+#include "bowline/journal.h"
+#include "bowline/topic.h"
+
+#define P(address) ((void*)(intptr_t)(address))
+#define U(number) ((uint64_t)(number))
+#define METHOD(name, ...) JNIEXPORT jlong JNICALL Java_bowline_Native_##name(JNIEnv* env, jclass type, __VA_ARGS__)
+#define RETURN(call) \
+    { return (jlong)(call); }
+#define VOID(call) \
+    { return (call), 0; }
+
+/* ---- methods that do not fit METHOD ---- */
+
+/* NOLINTBEGIN(readability-identifier-naming): JNI chooses the names */
+JNIEXPORT jobject JNICALL Java_bowline_Native_window(JNIEnv* env, jclass type, jlong address, jint length) {
+    return (*env)->NewDirectByteBuffer(env, P(address), length);
+}
+
+JNIEXPORT jlong JNICALL Java_bowline_Native_lastError(JNIEnv* env, jclass type) { return (jlong)bowline_last_error(); }
+
+JNIEXPORT jlong JNICALL Java_bowline_Native_version(JNIEnv* env, jclass type) { return (jlong)bowline_version(); }
+/* NOLINTEND(readability-identifier-naming) */
+
+/* ---- callbacks, each of which passes the address of its struct to a LongConsumer ---- */
+
+struct Callback {
+    JNIEnv* env;
+    jobject consumer;
+    jmethodID accept;
+    jthrowable thrown; /* the first exception, which does not end the library's call */
+};
+
+static struct Callback begin_callbacks(JNIEnv* env, jobject consumer) {
+    jmethodID accept = (*env)->GetMethodID(env, (*env)->GetObjectClass(env, consumer), "accept", "(J)V");
+    return (struct Callback){.env = env, .consumer = consumer, .accept = accept};
+}
+
+static void call_back(struct Callback* callback, const void* argument) {
+    JNIEnv* const env = callback->env;
+    (*env)->CallVoidMethod(env, callback->consumer, callback->accept, (jlong)argument);
+    if ((*env)->ExceptionCheck(env)) {
+        if (callback->thrown == NULL) {
+            callback->thrown = (*env)->ExceptionOccurred(env);
+        }
+        (*env)->ExceptionClear(env);
+    }
+}
+
+static jlong end_callbacks(struct Callback* callback, bowline_status status) {
+    if (callback->thrown != NULL) {
+        (*callback->env)->Throw(callback->env, callback->thrown);
+    }
+    return status;
+}
+
+#define LISTING(name, function, Item)                                                                         \
+    static void on_##name(void* context, const Item* item) { call_back(context, item); }                      \
+    METHOD(name, jlong handle, jobject consumer) {                                                            \
+        struct Callback callback = begin_callbacks(env, consumer);                                            \
+        return callback.accept == NULL ? BOWLINE_NO_MEMORY                                                    \
+                                       : end_callbacks(&callback, function(P(handle), on_##name, &callback)); \
+    }
+
+static void on_snapshot(void* callback, const bowline_snapshot* snapshot) { call_back(callback, snapshot); }
+
+METHOD(engineLoadSnapshot, jlong engine, jlong topic, jobject consumer) {
+    struct Callback callback = begin_callbacks(env, consumer);
+    return callback.accept == NULL
+               ? BOWLINE_NO_MEMORY
+               : end_callbacks(&callback, bowline_engine_load_snapshot(P(engine), P(topic), on_snapshot, &callback));
+}
+
+/* A stop stores each message and event in `item`, where Java also finds those of a poll. */
+struct Stop {
+    struct Callback callback;
+    bowline_item* item;
+};
+
+static void pass_item(struct Stop* stop, bowline_item item) {
+    *stop->item = item;
+    call_back(&stop->callback, stop->item);
+}
+
+static void on_message(void* stop, const bowline_message* message) {
+    pass_item(stop, (bowline_item){.is_event = 0, .as.message = *message});
+}
+
+static void on_event(void* stop, const bowline_event* event) {
+    pass_item(stop, (bowline_item){.is_event = 1, .as.event = *event});
+}
+
+METHOD(stop, jlong engine, jlong linger, jlong item, jobject consumer) {
+    struct Stop stop = {begin_callbacks(env, consumer), P(item)};
+    const bowline_handler handler = {sizeof handler, &stop, on_message, on_event};
+    return stop.callback.accept == NULL
+               ? BOWLINE_NO_MEMORY
+               : end_callbacks(&stop.callback, bowline_engine_stop(P(engine), &handler, linger));
+}
+
+/* ---- calls whose last argument receives a result: they return it, or the negated status ---- */
+
+#define RESULT(Type, function, ...)                                   \
+    {                                                                 \
+        Type result = 0;                                              \
+        const bowline_status status = function(__VA_ARGS__, &result); \
+        return status == BOWLINE_OK ? (jlong)result : -(jlong)status; \
+    }
+
+/* clang-format off */
+METHOD(configLoad, jlong path) RESULT(bowline_config*, bowline_config_load, P(path))
+METHOD(configParse, jlong text, jlong source) RESULT(bowline_config*, bowline_config_parse, P(text), P(source))
+METHOD(engineStart, jlong config) RESULT(bowline_engine*, bowline_engine_start, P(config))
+METHOD(engineBeginPoll, jlong engine, jlong items, jlong limit)
+    RESULT(size_t, bowline_engine_begin_poll, P(engine), P(items), U(limit))
+METHOD(engineWait, jlong engine, jlong timeout) RESULT(int, bowline_engine_wait, P(engine), timeout)
+METHOD(enginePeer, jlong engine, jlong name) RESULT(bowline_peer*, bowline_engine_peer, P(engine), P(name))
+METHOD(engineOpenWaker, jlong engine) RESULT(bowline_waker*, bowline_engine_open_waker, P(engine))
+METHOD(engineCounters, jlong engine) RESULT(bowline_counters*, bowline_engine_counters, P(engine))
+METHOD(enginePublish, jlong engine, jlong name, jlong options)
+    RESULT(bowline_publisher*, bowline_engine_publish, P(engine), P(name), P(options))
+METHOD(engineSubscribe, jlong engine, jlong pattern, jlong options)
+    RESULT(bowline_subscription*, bowline_engine_subscribe, P(engine), P(pattern), P(options))
+
+METHOD(peerSend, jlong peer, jlong data, jlong length) RESULT(uint64_t, bowline_peer_send, P(peer), P(data), U(length))
+METHOD(peerSendNow, jlong peer, jlong data, jlong length)
+    RESULT(uint64_t, bowline_peer_send_now, P(peer), P(data), U(length))
+METHOD(peerTryClaim, jlong peer, jlong length) RESULT(void*, bowline_peer_try_claim, P(peer), U(length))
+METHOD(peerCommit, jlong peer) RESULT(uint64_t, bowline_peer_commit, P(peer))
+METHOD(peerWithdraw, jlong peer, jlong number) RESULT(int, bowline_peer_withdraw, P(peer), U(number))
+METHOD(peerOpenSender, jlong peer, jlong bytes) RESULT(bowline_sender*, bowline_peer_open_sender, P(peer), U(bytes))
+
+METHOD(publisherSend, jlong topic, jlong data, jlong length)
+    RESULT(uint64_t, bowline_publisher_send, P(topic), P(data), U(length))
+METHOD(publisherSendKeyed, jlong topic, jlong key, jlong data, jlong length)
+    RESULT(uint64_t, bowline_publisher_send_keyed, P(topic), U(key), P(data), U(length))
+METHOD(publisherTryClaim, jlong topic, jlong length) RESULT(void*, bowline_publisher_try_claim, P(topic), U(length))
+METHOD(publisherTryClaimKeyed, jlong topic, jlong key, jlong length)
+    RESULT(void*, bowline_publisher_try_claim_keyed, P(topic), U(key), U(length))
+METHOD(publisherCommit, jlong topic) RESULT(uint64_t, bowline_publisher_commit, P(topic))
+METHOD(publisherOpenSender, jlong topic, jlong bytes)
+    RESULT(bowline_sender*, bowline_publisher_open_sender, P(topic), U(bytes))
+
+METHOD(senderSend, jlong sender, jlong data, jlong length, jlong timeout)
+    RESULT(uint64_t, bowline_sender_send_within, P(sender), P(data), U(length), timeout)
+METHOD(senderSendKeyed, jlong sender, jlong key, jlong data, jlong length, jlong timeout)
+    RESULT(uint64_t, bowline_sender_send_keyed_within, P(sender), U(key), P(data), U(length), timeout)
+
+METHOD(subscriptionAddKeys, jlong subscription, jlong keys, jlong count)
+    RESULT(uint64_t, bowline_subscription_add_keys, P(subscription), P(keys), U(count))
+
+METHOD(readerOpen, jlong folder, jlong topic, jlong publisher)
+    RESULT(bowline_journal_reader*, bowline_journal_reader_open, P(folder), P(topic), P(publisher))
+METHOD(readerOpenLog, jlong path) RESULT(bowline_journal_reader*, bowline_journal_reader_open_log, P(path))
+METHOD(mergedOpen, jlong folder, jlong pattern, jlong keys, jlong count)
+    RESULT(bowline_merged_reader*, bowline_merged_reader_open, P(folder), P(pattern), P(keys), U(count))
+
+/* ---- calls that return what the C function returns ---- */
+
+METHOD(allocate, jlong bytes) RETURN(calloc(1, U(bytes)))
+METHOD(free, jlong address) VOID(free(P(address)))
+METHOD(addressOf, jobject buffer) RETURN((*env)->GetDirectBufferAddress(env, buffer))
+METHOD(statusText, jlong status) RETURN(bowline_status_text((bowline_status)status))
+METHOD(symbolKey, jlong symbol, jlong length) RETURN(bowline_symbol_key(P(symbol), U(length)))
+
+METHOD(configSet, jlong config, jlong key, jlong value) RETURN(bowline_config_set(P(config), P(key), P(value)))
+METHOD(configValidate, jlong config) RETURN(bowline_config_validate(P(config)))
+METHOD(configDestroy, jlong config) VOID(bowline_config_destroy(P(config)))
+
+METHOD(messageTopic, jlong message) RETURN(bowline_message_topic(P(message)))
+METHOD(messageSubscription, jlong message) RETURN(bowline_message_subscription(P(message)))
+METHOD(messageEpoch, jlong message) RETURN(bowline_message_epoch(P(message)))
+METHOD(messageKey, jlong message, jlong key) RETURN(bowline_message_key(P(message), P(key)))
+METHOD(messageIsInitialValue, jlong message) RETURN(bowline_message_is_initial_value(P(message)))
+METHOD(messageSendTime, jlong message, jlong time) RETURN(bowline_message_send_time(P(message), P(time)))
+METHOD(messageArrivalTime, jlong message, jlong time) RETURN(bowline_message_arrival_time(P(message), P(time)))
+METHOD(messageSubmitter, jlong message, jlong name) RETURN(bowline_message_submitter(P(message), P(name)))
+METHOD(eventTopic, jlong event) RETURN(bowline_event_topic(P(event)))
+
+METHOD(engineEndPoll, jlong engine, jlong handled) RETURN(bowline_engine_end_poll(P(engine), U(handled)))
+METHOD(enginePollIsOverdue, jlong engine) RETURN(bowline_engine_poll_is_overdue(P(engine)))
+METHOD(engineOverdueHint, jlong engine) RETURN(bowline_engine_overdue_hint(P(engine)))
+METHOD(engineStopRequested, jlong engine) RETURN(bowline_engine_stop_requested(P(engine)))
+METHOD(engineDescribe, jlong engine) RETURN(bowline_engine_describe(P(engine)))
+METHOD(enginePeerAt, jlong engine, jlong index) RETURN(bowline_engine_peer_at(P(engine), U(index)))
+METHOD(engineReload, jlong engine, jlong config) RETURN(bowline_engine_reload(P(engine), P(config), NULL, NULL))
+METHOD(engineSaveSnapshot, jlong engine, jlong position, jlong state, jlong length)
+    RETURN(bowline_engine_save_snapshot(P(engine), P(position), P(state), U(length)))
+METHOD(engineDetach, jlong engine) RETURN(bowline_engine_detach(P(engine)))
+METHOD(engineAttach, jlong engine) RETURN(bowline_engine_attach(P(engine)))
+METHOD(engineDestroy, jlong engine) RETURN(bowline_engine_destroy(P(engine)))
+
+METHOD(wakerWake, jlong waker) VOID(bowline_waker_wake(P(waker)))
+METHOD(wakerRequestStop, jlong waker) VOID(bowline_waker_request_stop(P(waker)))
+METHOD(wakerClose, jlong waker) VOID(bowline_waker_close(P(waker)))
+
+METHOD(countersName, jlong counters, jlong index) RETURN(bowline_counters_name(P(counters), U(index)))
+METHOD(countersValue, jlong counters, jlong index) RETURN(bowline_counters_value(P(counters), U(index)))
+METHOD(countersFree, jlong counters) VOID(bowline_counters_free(P(counters)))
+
+METHOD(peerName, jlong peer) RETURN(bowline_peer_name(P(peer)))
+METHOD(peerTransmit, jlong peer) RETURN(bowline_peer_transmit(P(peer)))
+METHOD(peerAbandon, jlong peer) RETURN(bowline_peer_abandon(P(peer)))
+METHOD(peerClaimMax, jlong peer) RETURN(bowline_peer_claim_max(P(peer)))
+METHOD(peerStatus, jlong peer, jlong status) RETURN(bowline_peer_get_status(P(peer), P(status)))
+
+METHOD(publisherTransmit, jlong topic) RETURN(bowline_publisher_transmit(P(topic)))
+METHOD(publisherAbandon, jlong topic) RETURN(bowline_publisher_abandon(P(topic)))
+METHOD(publisherRequestSync, jlong topic) RETURN(bowline_publisher_request_sync(P(topic)))
+METHOD(publisherClose, jlong topic) RETURN(bowline_publisher_close(P(topic)))
+METHOD(publisherEpoch, jlong topic) RETURN(bowline_publisher_epoch(P(topic)))
+METHOD(publisherMessageMax, jlong topic) RETURN(bowline_publisher_message_max(P(topic)))
+METHOD(publisherStatus, jlong topic, jlong status) RETURN(bowline_publisher_get_status(P(topic), P(status)))
+METHOD(publisherWithdraw, jlong topic, jlong first, jlong last)
+    RETURN(bowline_publisher_withdraw(P(topic), U(first), U(last)))
+METHOD(publisherSetCause, jlong topic, jlong cause) RETURN(bowline_publisher_set_cause(P(topic), U(cause)))
+METHOD(publisherIsCommitted, jlong topic, jlong number) RETURN(bowline_publisher_is_committed(P(topic), U(number)))
+METHOD(submitterStatus, jlong topic, jlong status) RETURN(bowline_publisher_get_submitter_status(P(topic), P(status)))
+METHOD(publisherJournalError, jlong topic, jlong buffer, jlong capacity, jlong length)
+    RETURN(bowline_publisher_journal_error(P(topic), P(buffer), U(capacity), P(length)))
+
+METHOD(senderTakeReport, jlong sender, jlong first, jlong last, jlong certainty)
+    RETURN(bowline_sender_take_report(P(sender), P(first), P(last), P(certainty)))
+METHOD(senderAcknowledged, jlong sender) RETURN(bowline_sender_acknowledged(P(sender)))
+METHOD(senderHandled, jlong sender) RETURN(bowline_sender_handled(P(sender)))
+METHOD(senderClose, jlong sender) VOID(bowline_sender_close(P(sender)))
+
+METHOD(subscriptionId, jlong subscription) RETURN(bowline_subscription_id(P(subscription)))
+METHOD(subscriptionCancel, jlong subscription) RETURN(bowline_subscription_cancel(P(subscription)))
+METHOD(subscriptionHoldUntilStored, jlong subscription) RETURN(bowline_subscription_hold_until_stored(P(subscription)))
+METHOD(subscriptionReportInitialValues, jlong subscription)
+    RETURN(bowline_subscription_report_initial_values(P(subscription)))
+METHOD(subscriptionMarkStored, jlong subscription, jlong positions, jlong count)
+    RETURN(bowline_subscription_mark_stored(P(subscription), P(positions), U(count)))
+METHOD(subscriptionRemoveKeys, jlong subscription, jlong keys, jlong count)
+    RETURN(bowline_subscription_remove_keys(P(subscription), P(keys), U(count)))
+METHOD(subscriptionStatus, jlong subscription, jlong status)
+    RETURN(bowline_subscription_get_status(P(subscription), P(status)))
+
+METHOD(readerNext, jlong reader, jlong timeout, jlong entry)
+    RETURN(bowline_journal_reader_next(P(reader), timeout, P(entry)))
+METHOD(readerSeek, jlong reader, jlong number) RETURN(bowline_journal_reader_seek(P(reader), U(number)))
+METHOD(readerSeekTime, jlong reader, jlong time) RETURN(bowline_journal_reader_seek_time(P(reader), time))
+METHOD(readerClose, jlong reader) VOID(bowline_journal_reader_close(P(reader)))
+METHOD(mergedNext, jlong reader, jlong entry) RETURN(bowline_merged_reader_next(P(reader), P(entry)))
+METHOD(mergedSeekTime, jlong reader, jlong time) RETURN(bowline_merged_reader_seek_time(P(reader), time))
+METHOD(mergedClose, jlong reader) VOID(bowline_merged_reader_close(P(reader)))
+
+LISTING(engineMembers, bowline_engine_members, bowline_member_status)
+LISTING(publisherSubscribers, bowline_publisher_subscribers, bowline_subscriber_status)
+LISTING(subscriptionPositions, bowline_subscription_positions, bowline_topic_position)
+LISTING(journalList, bowline_journal_list, bowline_journal_log)
+LISTING(readerLog, bowline_journal_reader_log, bowline_journal_log)
+LISTING(mergedLogs, bowline_merged_reader_logs, bowline_journal_log)
+    /* clang-format on */

@@ -1,0 +1,22 @@
+package bowline;
+
+import java.nio.charset.StandardCharsets;
+
+/** The library's functions that need no engine. Any thread may call them. */
+public final class Bowline {
+    private Bowline() {
+    }
+
+    /** Returns the version of the native library. */
+    public static String version() {
+        return Memory.getText(Native.version());
+    }
+
+    /** Returns the message key for a symbol. It is the same in every language, and in the command. */
+    public static long symbolKey(String symbol) {
+        final byte[] bytes = symbol.getBytes(StandardCharsets.UTF_8);
+        try (Arena arena = new Arena()) {
+            return Native.symbolKey(arena.bytes(bytes), bytes.length);
+        }
+    }
+}

@@ -1,0 +1,19 @@
+package bowline;
+
+/** A call has failed. The message is the library's own text, which says what is wrong, where, and what to do. */
+public final class BowlineException extends RuntimeException {
+    private static final long serialVersionUID = 1;
+
+    /** The kind of failure. */
+    private final Status status;
+
+    BowlineException(Status status, String message) {
+        super(message);
+        this.status = status;
+    }
+
+    /** Returns the kind of failure. */
+    public Status status() {
+        return status;
+    }
+}

@@ -1,0 +1,60 @@
+package bowline;
+
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.LongUnaryOperator;
+
+/** The settings of a node. The library reads and checks them when they are used, or in {@link #validate()}. */
+public final class Config {
+    private final Path file;
+    private final List<Map.Entry<String, String>> settings = new ArrayList<>();
+
+    /** Begins with the default settings. */
+    public Config() {
+        file = null;
+    }
+
+    /** Begins with the settings in a TOML file. */
+    public Config(Path file) {
+        this.file = Objects.requireNonNull(file);
+    }
+
+    /**
+     * Changes one setting, as {@code -o KEY=VALUE} does. Write durations as {@code "10us"} and sizes as
+     * {@code "64KiB"}. The setting {@code peer} adds a peer, and takes {@code NAME=ADDRESS}.
+     */
+    public Config set(String key, String value) {
+        settings.add(Map.entry(key, value));
+        return this;
+    }
+
+    /** Like {@link #set(String, String)}, for a number. */
+    public Config set(String key, long value) {
+        return set(key, Long.toString(value));
+    }
+
+    /** Throws if the file or a setting is wrong. */
+    public void validate() {
+        use(config -> Native.check(Native.configValidate(config)));
+    }
+
+    /** Calls the function with a bowline_config that lives for that call. */
+    long use(LongUnaryOperator function) {
+        try (Arena arena = new Arena()) {
+            final long config = Native.result(file != null ? Native.configLoad(arena.text(file.toString()))
+                : Native.configParse(arena.text(""), arena.text("the configuration")));
+            try {
+                for (final Map.Entry<String, String> setting : settings) {
+                    final long key = arena.text(setting.getKey());
+                    Native.check(Native.configSet(config, key, arena.text(setting.getValue())));
+                }
+                return function.applyAsLong(config);
+            } finally {
+                Native.configDestroy(config);
+            }
+        }
+    }
+}

@@ -1,0 +1,12 @@
+package bowline;
+
+/** Gets the messages and events of a poll, in order. It may send, but may not poll, wait, stop or close the engine. */
+@FunctionalInterface
+public interface Handler {
+    /** Called for each message. */
+    void onMessage(Message message);
+
+    /** Called for each event. Unless you override it, all events are discarded, including reports of lost messages. */
+    default void onEvent(Event event) {
+    }
+}

@@ -1,0 +1,169 @@
+package bowline;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import java.util.Optional;
+
+/** A topic of this node, or its way to submit to a replicated topic. */
+public final class Publisher extends Outlet implements AutoCloseable {
+    private static final int STATUS_BYTES = 48;
+    private static final int SUBMITTER_STATUS_BYTES = 48;
+
+    Publisher(Engine engine, long handle, String topic) {
+        super(engine, handle, topic);
+    }
+
+    @Override
+    long nativeSend(long address, int length) {
+        return Native.publisherSend(handle, address, length);
+    }
+
+    @Override
+    long nativeTryClaim(int length) {
+        return Native.publisherTryClaim(handle, length);
+    }
+
+    @Override
+    long nativeCommit() {
+        return Native.publisherCommit(handle);
+    }
+
+    @Override
+    long nativeAbandon() {
+        return Native.publisherAbandon(handle);
+    }
+
+    @Override
+    long nativeTransmit() {
+        return Native.publisherTransmit(handle);
+    }
+
+    @Override
+    long nativeOpenSender(int queueBytes) {
+        return Native.publisherOpenSender(handle, queueBytes);
+    }
+
+    /** Like {@link #send(byte[])}, with a message key. */
+    public long sendKeyed(long key, byte[] bytes) {
+        return sendKeyed(key, bytes, 0, bytes.length);
+    }
+
+    /** Like {@link #send(byte[], int, int)}, with a message key. */
+    public long sendKeyed(long key, byte[] bytes, int offset, int length) {
+        engine.enter();
+        return sent(Native.publisherSendKeyed(handle, key, staging.addressOf(bytes, offset, length), length));
+    }
+
+    /** Like {@link #send(ByteBuffer)}, with a message key. */
+    public long sendKeyed(long key, ByteBuffer buffer) {
+        engine.enter();
+        final int length = buffer.remaining();
+        final long address = staging.addressOf(buffer, buffer.position(), length);
+        return sent(Native.publisherSendKeyed(handle, key, address, length));
+    }
+
+    /** Like {@link #send(Payload)}, with a message key. */
+    public long sendKeyed(long key, Payload payload) {
+        engine.enter();
+        return sent(Native.publisherSendKeyed(handle, key, payload.address(), payload.length()));
+    }
+
+    /** Like {@link #tryClaim(int)}, with a message key. */
+    public Claim tryClaimKeyed(long key, int length) {
+        enterToClaim(length);
+        return claimed(Native.publisherTryClaimKeyed(handle, key, length), length);
+    }
+
+    /** Returns the epoch, which distinguishes this topic log from earlier ones of the same name. */
+    public long epoch() {
+        engine.owner.check();
+        return Native.publisherEpoch(handle);
+    }
+
+    /** Returns the largest size of a message without a key. */
+    public int messageMax() {
+        engine.owner.check();
+        return (int) Native.publisherMessageMax(handle);
+    }
+
+    /** Asks the journal to sync all messages so far. {@link #status()} tells when that is done. */
+    public void requestSync() {
+        engine.owner.check();
+        Native.check(Native.publisherRequestSync(handle));
+    }
+
+    /** Returns which messages the topic has, and which of them are on disk. It also works after the stop. */
+    public PublisherStatus status() {
+        engine.owner.check();
+        final long status = engine.scratch(STATUS_BYTES);
+        Native.check(Native.publisherStatus(handle, status));
+        return PublisherStatus.read(status);
+    }
+
+    /** Returns how far this node has got with submitting to a replicated topic. It also works after the stop. */
+    public SubmitterStatus submitterStatus() {
+        engine.owner.check();
+        final long status = engine.scratch(SUBMITTER_STATUS_BYTES);
+        Native.check(Native.submitterStatus(handle, status));
+        return SubmitterStatus.read(status);
+    }
+
+    /** Returns whether this process has submitted that message, and knows it to be committed. */
+    public boolean isCommitted(long number) {
+        engine.owner.check();
+        return Native.publisherIsCommitted(handle, number) != 0;
+    }
+
+    /**
+     * Withdraws the submitted messages from first to last, unless a leader has already put them in order. Each is later
+     * either committed, or reported by {@link EventKind#SUBMISSIONS_DROPPED}.
+     */
+    public void withdraw(long first, long last) {
+        engine.enter();
+        Native.check(Native.publisherWithdraw(handle, first, last));
+    }
+
+    /**
+     * With {@link PublishOptions#service(String)}, says that the following messages are the results of the cause, which
+     * is usually the number of the message that is being handled. Causes never decrease.
+     */
+    public void setCause(long cause) {
+        engine.enter();
+        Native.check(Native.publisherSetCause(handle, cause));
+    }
+
+    /** Returns why the journal is not accepting messages, if that is so. */
+    public Optional<String> journalError() {
+        engine.owner.check();
+        try (Arena arena = new Arena()) {
+            final long length = arena.allocate(Long.BYTES);
+            for (;;) {
+                final long capacity = Memory.getLong(length) + 1;
+                final long text = arena.allocate(capacity);
+                final long status = Native.publisherJournalError(handle, text, capacity, length);
+                if (Status.of(status) != Status.TOO_LARGE) {
+                    Native.check(status);
+                    return Optional.of(Memory.getText(text)).filter(it -> !it.isEmpty());
+                }
+            }
+        }
+    }
+
+    /** Returns the subscribers as of the last poll. */
+    public List<SubscriberStatus> subscribers() {
+        engine.owner.check();
+        return Struct.list(each -> Native.publisherSubscribers(handle, each), at -> SubscriberStatus.read(engine, at));
+    }
+
+    /**
+     * Ends the topic without waiting. Keep polling until {@link EventKind#TOPIC_CLOSED}, or stop the engine. The call
+     * does nothing if the topic or the engine has ended already.
+     */
+    @Override
+    public void close() {
+        if (!engine.owner.isClosed()) {
+            engine.enter();
+            Native.checkUnlessClosed(Native.publisherClose(handle));
+        }
+    }
+}

@@ -1,0 +1,526 @@
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.lang.reflect.Method;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.LongStream;
+
+import bowline.Bowline;
+import bowline.BowlineException;
+import bowline.Claim;
+import bowline.Config;
+import bowline.Engine;
+import bowline.Event;
+import bowline.EventKind;
+import bowline.Handler;
+import bowline.JournalEntry;
+import bowline.JournalLog;
+import bowline.JournalReader;
+import bowline.MergedJournalReader;
+import bowline.Message;
+import bowline.Outlet;
+import bowline.Peer;
+import bowline.PublishOptions;
+import bowline.Publisher;
+import bowline.PublisherStatus;
+import bowline.Sender;
+import bowline.Status;
+import bowline.SubscribeOptions;
+import bowline.SubscriberStatus;
+import bowline.Subscription;
+import bowline.SubscriptionStatus;
+import bowline.TopicPosition;
+
+/** What only Java has. Each method whose name begins with "test" gets two new nodes, once in each mode. */
+final class Tests {
+    private final Path folder = newFolder();
+    private final Path journal = folder.resolve("journal");
+    private final Node a;
+    private final Node b;
+
+    private Tests(String mode) {
+        a = new Node(config(folder, "a").set("mode", mode).set("journal", journal.toString()));
+        b = new Node(config(folder, "b").set("mode", mode).set("arrival_times", "on"));
+    }
+
+    public static void main(String[] words) throws Exception {
+        int passed = 0;
+        for (final Method method : Tests.class.getDeclaredMethods()) {
+            for (final String mode : method.getName().startsWith("test") ? List.of("inline", "dedicated")
+                : List.<String>of()) {
+                System.out.println(method.getName() + " " + mode);
+                final Tests tests = new Tests(mode);
+                method.invoke(tests);
+                tests.a.engine.close();
+                tests.b.engine.close();
+                ++passed;
+            }
+        }
+        expect(passed > 0, true);
+    }
+
+    static Path newFolder() {
+        try {
+            return Files.createTempDirectory(Path.of("").toAbsolutePath(), "t");
+        } catch (IOException error) {
+            throw new UncheckedIOException(error);
+        }
+    }
+
+    static Config config(Path folder, String name) {
+        return new Config().set("name", name).set("device", "host:" + folder.resolve("host")).set("peers_max", 4)
+            .set("suspect_after", "60s").set("give_up", "120s").set("idle_sleep", "200us")
+            .set("control_socket", "none").set("log_level", "error");
+    }
+
+    static void expect(Object found, Object wanted) {
+        if (!Objects.equals(found, wanted)) {
+            throw new AssertionError("expected " + wanted + ", found " + found);
+        }
+    }
+
+    private static <T extends Throwable> T thrown(Class<T> type, Runnable call) {
+        try {
+            call.run();
+        } catch (RuntimeException | Error error) {
+            return type.cast(error);
+        }
+        throw new AssertionError("expected a " + type.getName());
+    }
+
+    private static void refused(Status status, Runnable... calls) {
+        for (final Runnable call : calls) {
+            expect(thrown(BowlineException.class, call).status(), status);
+        }
+    }
+
+    private static void onAnotherThread(Runnable work) {
+        CompletableFuture.runAsync(work, task -> new Thread(task).start()).join();
+    }
+
+    /** Stops without waiting for b, which this thread cannot poll meanwhile. */
+    private void stopA() {
+        a.engine.stop(a, Duration.ZERO);
+    }
+
+    void testEverythingThrowsAfterTheClose() {
+        final Engine engine = a.engine;
+        final Peer peer = a.connect(b);
+        final Publisher topic = engine.publish("md");
+        final Subscription subscription = engine.subscribe("md");
+        final Sender sender = peer.openSender();
+        final Claim claim = topic.tryClaim(8);
+        engine.close();
+        refused(Status.CLOSED, () -> engine.poll(a), engine::await, () -> engine.stop(a), engine::stopRequested,
+            engine::peers, () -> engine.peer("b"), () -> engine.publish("x"), () -> engine.subscribe("x"),
+            engine::members, engine::counters, engine::describe, engine::attach, engine::detach, engine::breakPoll,
+            () -> engine.reload(new Config()), () -> peer.send(new byte[1]), () -> peer.send(ByteBuffer.allocate(1)),
+            () -> peer.tryClaim(1), peer::transmit, peer::openSender, peer::status, peer::handled, peer::claimMax,
+            () -> peer.sendNow(new byte[1]), () -> peer.sendNow(ByteBuffer.allocate(1)),
+            () -> peer.withdraw(1), () -> topic.sendKeyed(1, new byte[1]), () -> topic.tryClaimKeyed(1, 1),
+            topic::epoch, topic::messageMax, topic::requestSync, topic::status, topic::submitterStatus,
+            topic::journalError, topic::subscribers, subscription::positions, subscription::holdUntilStored,
+            () -> subscription.markStored(List.of()), subscription::addKeys, subscription::removeKeys,
+            subscription::reportInitialValues, subscription::status, () -> sender.send(new byte[1], Duration.ZERO));
+        refused(Status.WRONG_STATE, () -> claim.putLong(0, 1), claim::commit, claim::address);
+        List.<Runnable>of(claim::close, topic::close, subscription::close, sender::close, sender::close, engine::wake,
+            engine::requestStop).forEach(Runnable::run);
+        refused(Status.CLOSED, sender::handled, sender::acknowledged, sender::takeReport);
+    }
+
+    void testAKeptMessageThrows() {
+        a.sendBacklog(b, 2);
+        final List<Message> kept = new ArrayList<>();
+        b.engine.poll(message -> {
+            kept.add(message);
+            onAnotherThread(() -> refused(Status.WRONG_STATE, message::text));
+            thrown(IndexOutOfBoundsException.class, () -> message.getShort(0));
+            thrown(IndexOutOfBoundsException.class, () -> message.getByte(-1));
+        });
+        final Message it = kept.get(0);
+        final Runnable[] uses = {it::text, it::number, it::peer, it::topic, it::address, () -> it.getByte(0)};
+        refused(Status.WRONG_STATE, uses);
+        refused(Status.WRONG_STATE, () -> b.engine.peer("a").send(it));
+        b.close();
+        refused(Status.WRONG_STATE, uses);
+    }
+
+    void testAMessageBelongsToTheEnginesCurrentOwner() {
+        a.sendBacklog(b, 3);
+        final List<Message> kept = new ArrayList<>();
+        while (kept.isEmpty()) {
+            b.poll(kept::add, 1);
+        }
+        b.engine.detach();
+        final CompletableFuture<String> read = new CompletableFuture<>();
+        final CompletableFuture<Void> tried = new CompletableFuture<>();
+        final CompletableFuture<Void> other = CompletableFuture.runAsync(() -> {
+            b.engine.attach();
+            while (!read.isDone()) {
+                b.engine.poll(message -> {
+                    read.complete(message.text());
+                    tried.join();
+                });
+            }
+            b.engine.detach();
+        }, task -> new Thread(task).start());
+        try {
+            expect(CompletableFuture.anyOf(read, other).join(), "3");
+            refused(Status.WRONG_STATE, kept.get(0)::text);
+        } finally {
+            tried.complete(null);
+        }
+        other.join();
+        b.engine.attach();
+    }
+
+    void testAClaimEndsAtTheNextCall() {
+        final Peer peer = a.connect(b);
+        final Publisher topic = a.engine.publish("md");
+        for (final Runnable call : List.<Runnable>of(() -> a.engine.poll(a), peer::transmit, () -> topic.tryClaim(1))) {
+            final Claim claim = peer.tryClaim(8);
+            thrown(IndexOutOfBoundsException.class, () -> claim.putLong(1, 0));
+            call.run();
+            refused(Status.WRONG_STATE, () -> claim.putLong(0, 0), claim::commit);
+        }
+        refused(Status.INVALID_ARGUMENT, () -> peer.tryClaim(-1));
+        expect(peer.tryClaim(0).commit(), 1L);
+        Node.until(() -> peer.handled() == 1, a, b);
+    }
+
+    void testAClaimEndsWithItsOwner() throws InterruptedException {
+        final Peer peer = a.connect(b);
+        a.engine.detach();
+        final CompletableFuture<Claim> left = new CompletableFuture<>();
+        final Thread thread = new Thread(() -> {
+            a.engine.attach();
+            left.complete(peer.tryClaim(8));
+        });
+        thread.start();
+        thread.join();
+        final Claim claim = left.getNow(null);
+        refused(Status.WRONG_STATE, () -> claim.putLong(0, 0), claim::commit);
+        a.engine.attach();
+        refused(Status.WRONG_STATE, () -> claim.putLong(0, 0), claim::commit);
+        expect(peer.send("first".getBytes()), 1L);
+        Node.until(() -> b.texts().equals("first"), a, b);
+    }
+
+    void testEveryWayToWriteAndRead() {
+        final Peer peer = a.connect(b);
+        peer.tryClaim(25).putByte(0, (byte) 1).putShort(1, (short) 2).putInt(3, 3).putLong(7, -4).putDouble(15, 0.5)
+            .putBytes(23, ByteBuffer.wrap("-ok".getBytes()), 1, 2).commit();
+        final ByteBuffer tail = ByteBuffer.allocate(2);
+        while (tail.get(0) == 0) {
+            a.poll(a, 256);
+            b.poll(it -> {
+                expect(List.of(it.getByte(0), it.getShort(1), it.getInt(3), it.getLong(7), it.getDouble(15)),
+                    List.of((byte) 1, (short) 2, 3, -4L, 0.5));
+                expect(it.getByte(3), (byte) 3);  // little-endian
+                it.getBytes(23, tail, 0, 2);
+            }, 256);
+        }
+        expect(new String(tail.array()), "ok");
+        final ByteBuffer direct = ByteBuffer.allocateDirect(4).put("-two".getBytes()).position(1);
+        peer.send("-one-".getBytes(), 1, 3);
+        peer.send(direct);
+        peer.send(direct.slice().position(1).asReadOnlyBuffer());
+        peer.send(ByteBuffer.wrap("-heap".getBytes()).position(1).asReadOnlyBuffer());
+        thrown(IndexOutOfBoundsException.class, () -> peer.send(new byte[2], 1, 2));
+        Node.until(() -> peer.handled() == 5, a, b);
+        expect(b.texts(), "one two wo heap");
+        expect(direct.position(), 1);
+    }
+
+    void testSendNowNeedsNoPoll() {
+        final Peer peer = a.sendBacklog(b, 1);
+        expect(peer.sendNow("two".getBytes()), 2L);
+        expect(peer.sendNow("-three-".getBytes(), 1, 5), 3L);
+        expect(peer.sendNow(ByteBuffer.allocateDirect(5).put("-four".getBytes()).position(1)), 4L);
+        final Claim claim = peer.tryClaim(1);
+        refused(Status.TOO_LARGE, () -> peer.sendNow(new byte[(16 << 20) + 1]));
+        refused(Status.WRONG_STATE, claim::commit);
+        Node.until(() -> b.texts().equals("1 two three four"), b);
+
+        b.engine.peer("a").send("five".getBytes());
+        while (b.messages.size() == 4) {
+            b.poll(b, 256);
+            a.poll(message -> {
+                expect(peer.sendNow(message), 5L);
+                Node.until(() -> b.texts().endsWith("five"), b);
+            }, 256);
+        }
+    }
+
+    void testAHandlerMayReplyAndBreakButNotPollOrClose() {
+        a.connect(b);
+        // The view with a may come after a is up, and the poll below would count that event.
+        Node.until(() -> b.events(EventKind.VIEW_CHANGED).stream().anyMatch(it -> it.first() > 1), a, b);
+        a.sendBacklog(b, 4);
+        final Engine engine = b.engine;
+        expect(engine.poll(message -> {
+            refused(Status.WRONG_STATE, () -> engine.poll(b), engine::await, () -> engine.stop(b), engine::close,
+                engine::detach);
+            message.peer().send(message);
+            engine.breakPoll();
+        }), 1);
+        Node.until(() -> a.texts().equals("2"), a);  // b has transmitted the reply without another poll
+        Node.until(() -> b.texts().equals("1 3 4"), b);
+        refused(Status.WRONG_STATE, engine::breakPoll);
+    }
+
+    void testASlowHandlerEndsThePollOfAnInlineEngine() {
+        final Path group = newFolder();
+        try (Node sender = new Node(config(group, "a").set("heartbeat", "20ms"));
+             Node slow = new Node(config(group, "b").set("heartbeat", "20ms"))) {
+            final Peer peer = sender.sendBacklog(slow, 1000);
+            final int count = slow.engine.poll(message -> {
+                slow.onMessage(message);
+                LockSupport.parkNanos(Duration.ofMillis(20).toNanos());
+            }, Integer.MAX_VALUE);
+            expect(count > 0 && count < 999, true);
+            Node.until(() -> peer.handled() == 1000, sender, slow);
+            expect(slow.messages.stream().map(Node.Copy::number).toList(),
+                LongStream.rangeClosed(1, 1000).boxed().toList());
+        }
+    }
+
+    void testAHandlerThatThrowsInAStopGetsTheRest() {
+        final Peer peer = a.sendBacklog(b, 5);
+        expect(thrown(AssertionError.class, () -> b.engine.stop(message -> {
+            b.onMessage(message);
+            throw new AssertionError(message.text());
+        })).getMessage(), "2");
+        expect(b.texts(), "1 2 3 4 5");
+        Node.until(() -> peer.handled() == 5, a);
+        expect(a.has(EventKind.UNDELIVERED), false);
+    }
+
+    void testAHandlerThatThrowsAtAnEventLosesNothing() {
+        final Peer peer = a.engine.peer("b");
+        peer.send("first".getBytes());
+        thrown(StackOverflowError.class, () -> {
+            for (;;) {
+                a.poll(a, 256);
+                b.poll(new Handler() {
+                    @Override
+                    public void onMessage(Message message) {
+                        b.onMessage(message);
+                    }
+
+                    @Override
+                    public void onEvent(Event event) {
+                        throw new StackOverflowError();
+                    }
+                }, 256);
+            }
+        });
+        Node.until(() -> peer.handled() == 1, a, b);
+        expect(b.texts(), "first");
+    }
+
+    void testAHandlerMayCancelAndThrow() {
+        final Publisher one = a.engine.publish("one");
+        final Publisher two = a.engine.publish("two");
+        final Subscription first = b.engine.subscribe("one", new SubscribeOptions().fromFirst());
+        final Subscription second = b.engine.subscribe("two", new SubscribeOptions().fromFirst());
+        Node.until(() -> b.events(EventKind.TOPIC_STARTED).size() == 2, a, b);
+        for (int i = 0; i < 3; ++i) {
+            one.send(new byte[0]);
+            two.send(Integer.toString(i).getBytes());
+        }
+        while (b.messages.size() < 3) {
+            a.poll(a, 256);
+            try {
+                b.poll(message -> {
+                    if (message.subscriptionId() == second.id()) {
+                        b.onMessage(message);
+                    }
+                    first.close();
+                    throw new ArithmeticException();
+                }, 256);
+            } catch (ArithmeticException expected) {
+                refused(Status.CLOSED, first::positions);
+            }
+        }
+        expect(b.texts(), "0 1 2");
+    }
+
+    void testOtherThreadsMayWakeAndTakeOver() throws InterruptedException {
+        final Engine engine = a.engine;
+        final Peer peer = a.connect(b);
+        onAnotherThread(() -> refused(Status.WRONG_THREAD, () -> engine.poll(a), () -> peer.send(new byte[1]),
+            engine::close, engine::attach));
+        engine.detach();
+        refused(Status.WRONG_THREAD, peer::status);
+        final CompletableFuture<Long> sent = new CompletableFuture<>();
+        final Thread thread = new Thread(() -> {
+            engine.attach();
+            sent.complete(peer.send("moved".getBytes()));
+            while (!engine.stopRequested()) {
+                engine.await();
+                engine.poll(a);
+            }
+        });
+        thread.start();
+        expect(sent.join(), 1L);
+        Node.until(() -> b.texts().equals("moved"), b);
+        engine.requestStop();
+        thread.join();
+        engine.attach();  // its owner has ended without detaching it
+        onAnotherThread(engine::wake);
+        expect(engine.await(Duration.ofMinutes(1)), true);
+        Node.until(() -> peer.handled() == 1, a, b);
+    }
+
+    void testAVirtualThreadCannotOwnAnEngine() throws Exception {
+        if (Runtime.version().feature() >= 21) {
+            final Object threads = Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
+            ((ExecutorService) threads).submit(() -> refused(Status.WRONG_THREAD, () -> Engine.start(new Config())))
+                .get();
+        }
+    }
+
+    void testBadInputKeepsTheLibrarysText() {
+        final Path missing = folder.resolve("missing.toml");
+        expect(thrown(BowlineException.class, () -> Engine.start(new Config(missing))).getMessage()
+            .contains(missing.toString()), true);
+        refused(Status.INVALID_ARGUMENT, () -> a.engine.peer("b\0c"), () -> a.engine.poll(a, -1));
+        refused(Status.MISUSE, () -> a.engine.publish("a b"), () -> a.engine.subscribe(">.x"),
+            () -> a.engine.publish("md", new PublishOptions().historyBytes(-1)),
+            () -> a.engine.publish("md", new PublishOptions().keysMax(-1)), () -> a.engine.subscribe("x").addKeys(1));
+        refused(Status.CONFIGURATION, () -> JournalReader.open(missing, "md"), () -> JournalLog.list(missing));
+        thrown(NullPointerException.class, () -> a.engine.poll(null));
+        a.engine.await(Duration.ofSeconds(Long.MIN_VALUE));
+        expect(Bowline.symbolKey("42"), 42L);
+    }
+
+    void testReportsAndStatuses() {
+        final Peer peer = a.connect(b);
+        expect(a.engine.peers(), List.of(peer));
+        expect(a.engine.members().stream().anyMatch(it -> it.name().equals("b") && it.answers()), true);
+        expect(a.engine.counters().isEmpty() || a.engine.describe().isEmpty() || Bowline.version().isEmpty(), false);
+        final Peer absent = a.engine.peer("absent");
+        expect(absent.withdraw(absent.send(new byte[1])), true);
+        Node.until(() -> a.has(EventKind.UNDELIVERED), a);
+        expect(a.events(EventKind.UNDELIVERED).get(0).peer(), absent);
+        try (Sender sender = absent.openSender()) {
+            expect(sender.takeReport(), Optional.empty());
+            expect(sender.send(ByteBuffer.allocate(1), Duration.ZERO), 1L);
+            b.close();
+            Node.until(() -> a.has(EventKind.PEER_DOWN), a);
+            expect(peer.send(new byte[1]), Outlet.EXCLUDED);
+            expect(peer.tryClaim(1), null);
+            stopA();
+            expect(sender.takeReport(), Optional.of(new Sender.Report(1, 1, false)));
+        }
+    }
+
+    void testAnIngestReportsTheGapOfTheExchange() {
+        final String ingest = "x format=custom number=0:2:big lines=233.1.1.1:5000 capture=gap.pcap"; // has 1, 2 and 5
+        try (Node feed = new Node(config(folder, "feed").set("ingest", ingest))) {
+            Node.until(() -> feed.has(EventKind.INGEST_GAP), feed);
+            final Event gap = feed.events(EventKind.INGEST_GAP).get(0);
+            expect(List.of(gap.topic(), gap.first(), gap.last()), List.of("x", 3L, 4L));
+        }
+    }
+
+    void testTheOptionsOfTopicsArrive() {
+        final long began = System.currentTimeMillis() * 1_000_000;
+        final Publisher topic = a.engine.publish("md", new PublishOptions().historyBytes(1 << 16).holdFor("b")
+            .holdLimit(Duration.ofMinutes(1)).keysMax(2).keyedMessageMax(8).subscribersMax(1).deliverSynced(true)
+            .timestamps(true).restoreLatest(true));
+        final Subscription subscription = b.engine.subscribe("md",
+            new SubscribeOptions().fromTime(Instant.EPOCH).keys(-1, 5).initialValues(true));
+        subscription.holdUntilStored();
+        subscription.reportInitialValues();
+        subscription.removeKeys(5);
+        Node.until(() -> b.has(EventKind.INITIAL_VALUES_COMPLETE), a, b);
+        expect(topic.messageMax() < 1 << 16, true);
+        topic.sendKeyed(5, new byte[1]);
+        try (Sender sender = topic.openSender()) {
+            sender.sendKeyed(-1, "mine".getBytes(), Duration.ZERO);
+        }
+        Node.until(() -> !b.messages.isEmpty(), a, b);
+        refused(Status.TOO_LARGE, () -> topic.sendKeyed(5, new byte[9]));
+        refused(Status.TOO_MANY_KEYS, () -> topic.sendKeyed(6, ByteBuffer.allocate(1)));
+        final Node.Copy got = b.messages.get(0);
+        expect(List.of(got.text(), got.key(), got.subscriptionId(), got.sendTime() >= began),
+            List.of("mine", "18446744073709551615", subscription.id(), true));
+        expect(got.arrivalTime() >= got.sendTime(), true);
+        expect(subscription.status(), new SubscriptionStatus(1, 1, 0));
+        expect(topic.status(), new PublisherStatus(1, 2, 2, 2, true, false));
+        expect(topic.journalError(), Optional.empty());
+        final SubscriberStatus subscriber = topic.subscribers().get(0);
+        expect(List.of(subscriber.peer().name(), subscriber.handled(), subscriber.holds()), List.of("b", 0L, true));
+        expect(subscription.positions(), List.of(new TopicPosition("a", "md", topic.epoch(), 3)));
+        subscription.markStored(subscription.positions());
+        Node.until(() -> topic.subscribers().get(0).handled() == 2, a, b);
+        stopA();
+    }
+
+    /** A subscriber from now may also get what was sent just before (R15), so the log overwrites the two. */
+    void testConflationKeepsTheNewestOfAKey() {
+        final Publisher topic = b.engine.publish("md", new PublishOptions().historyBytes(1 << 16));
+        List.of("old", "new").forEach(text -> topic.sendKeyed(1, text.getBytes()));
+        for (int i = 0; i < 1024; ++i) {
+            expect(topic.send(new byte[256]) > 0, true);
+        }
+        expect(topic.status().oldest() > 2, true);
+        refused(Status.MISUSE, () -> a.engine.subscribe("other").reportInitialValues());
+        a.engine.subscribe("x", new SubscribeOptions().conflateAfter(Duration.ofMillis(1))).reportInitialValues();
+        a.engine.subscribe("md", new SubscribeOptions().fromFirst().whenBehind(SubscribeOptions.Behind.LATEST));
+        Node.until(() -> !a.messages.isEmpty(), a, b);
+        topic.sendKeyed(2, "last".getBytes());
+        Node.until(() -> a.texts().endsWith("last"), a, b);
+        expect(a.messages.stream().filter(it -> !it.key().equals("none")).map(Node.Copy::text).toList(),
+            List.of("new", "last"));
+        b.engine.stop(b, Duration.ZERO);
+    }
+
+    void testJournalReaders() {
+        for (final String name : List.of("md.x", "md.y")) {
+            final Publisher topic = a.engine.publish(name, new PublishOptions().timestamps(true));
+            topic.sendKeyed(1, name.getBytes());
+            topic.sendKeyed(2, new byte[0]);
+        }
+        stopA();
+        final JournalLog log = JournalLog.list(journal).get(1);
+        expect(List.of(log.topic(), log.synced(), log.state(), log.epochs().get(0).first(), log.error() == null),
+            List.of("md.y", 2L, JournalLog.State.CLOSED, 1L, true));
+        final JournalReader reader = JournalReader.open(log);
+        expect(reader.log(), log);
+        final JournalEntry entry = reader.next();
+        expect(List.of(entry.text(), entry.epoch(), entry.cause()),
+            List.of("md.y", log.epochs().get(0).epoch(), JournalEntry.Cause.NONE));
+        onAnotherThread(() -> refused(Status.WRONG_THREAD, reader::next, reader::close));
+        onAnotherThread(() -> refused(Status.WRONG_STATE, entry::text, entry::number));
+        reader.seek(Instant.MAX);
+        refused(Status.WRONG_STATE, entry::text);
+        expect(reader.next(Duration.ofMillis(1)).kind(), JournalEntry.Kind.END);
+        reader.close();
+        reader.close();
+        refused(Status.WRONG_STATE, entry::number, entry::file);
+        refused(Status.CLOSED, reader::next, reader::log, () -> reader.seek(1));
+        try (MergedJournalReader merged = MergedJournalReader.open(journal, "md.*", new long[] {1})) {
+            final List<JournalLog> logs = merged.logs();
+            merged.seek(Instant.EPOCH);
+            for (final String name : List.of("md.x", "md.y")) {
+                final JournalEntry next = merged.next();
+                expect(List.of(next.text(), logs.get(next.logIndex()).topic()), List.of(name, name));
+            }
+            expect(merged.next().kind(), JournalEntry.Kind.END);
+        }
+    }
+}

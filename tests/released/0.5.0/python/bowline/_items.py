@@ -1,0 +1,319 @@
+"""What an engine hands to the program, and how a parcel becomes that."""
+
+from __future__ import annotations
+
+import enum
+from collections import deque
+from collections.abc import Mapping
+from io import BytesIO
+from itertools import compress, count, repeat
+from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
+
+from ._calls import HEADER_BYTES, REQUEST_MARK, id_in
+from ._inbox import KEYED, UNKEYED, Parcel, has_only_messages, kinds_of
+from ._library import (BATCH_ITEM, DETAIL_WORDS, FIRST_FRAGMENT, INITIAL_VALUE, JOURNAL_FAILED, LAST_KIND,
+                       LATER_FRAGMENT, MESSAGE, PUBLICATION_DENIED, TOPIC_STARTED, Data)
+
+if TYPE_CHECKING:
+    from ._peer import Peer
+
+
+class EventKind(enum.Enum):
+    PEER_UP = 0
+    PEER_DOWN = 1
+    UNDELIVERED = 2
+    GAP = 3
+    VIEW_CHANGED = 4
+    TOPIC_STARTED = 5  # reading of the peer's log begins with message `first`; `last` is its epoch
+    TOPIC_GAP = 6  # its messages `first` to `last` are skipped
+    TOPIC_REFUSED = 7  # it has `subscribers_max` subscribers; it starts when one has left
+    SUBSCRIBER_JOINED = 8  # the peer reads this node's topic from message `first`
+    SUBSCRIBER_LEFT = 9  # it has cancelled or is down, and had handled all up to `last`
+    HOLD_EXPIRED = 10  # it has blocked the topic for `hold_limit`, and had handled all up to `last`
+    TOPIC_REWOUND = 11  # a crash or a restore has taken back messages `first` to `last`; their numbers come again
+    TOPIC_DEFERRED = 12  # it has stopped; messages `first` to `last` come from its journal when it is back
+    JOURNAL_FULL = 13  # the disk has no room for message `first` of this node's topic
+    JOURNAL_GAP = 14  # messages `first` to `last` of this node's topic are left out of the journal
+    JOURNAL_FAILED = 15  # none of them from `first` on is synced; see Publisher.journal_error()
+    SUBSCRIPTION_DENIED = 16  # this node may not read the peer's topic, from message `first` on; 0: it had not started
+    PUBLISHER_DENIED = 17  # the peer may not publish the topic, so this node does not read it from that peer
+    SUBSCRIBER_DENIED = 18  # the peer wants to read this node's topic, and may not
+    PUBLICATION_DENIED = 19  # the rules of the peer, which may be this node, do not let this node publish the topic
+    TOPIC_ENDED = 20  # the peer has closed its topic, whose last message was `last`; nothing more of it comes
+    TOPIC_CLOSED = 21  # this node's topic is closed after message `last`, and its name and memory are free
+    TOPIC_KEYS_ADDED = 22  # the keys of the add_keys() that returned `last` are delivered from message `first` on
+    LEADERSHIP_GAINED = 23  # this node leads the replicated topic, in epoch `last`; all before `first` are committed
+    LEADERSHIP_LOST = 24  # it has stopped leading the replicated topic, which it led in epoch `last`
+    SUBMITTER_READY = 25  # it can submit, from the number `first` on; `uncertain` if the topic may have forgotten it
+    SUBMISSIONS_UNCERTAIN = 26  # its submissions `first` to `last` may be missing, and are not submitted again
+    LEADER_DOWN = 27  # this node reads the replicated topic or submits to it, and has reached no leader for a second
+    LEADER_UP = 28  # the replicated topic has a leader again, which is the peer
+    INITIAL_VALUES_COMPLETE = 29  # those of add_keys() call `last`, or 0 at the start; `uncertain`: some may be missing
+    INGEST_GAP = 30  # no line of this node's ingest has brought the exchange's numbers `first` to `last`
+    INGEST_RESTARTED = 31  # the exchange's numbers begin anew with `first`, after `last`
+    SUBMISSIONS_DROPPED = 32  # its submissions `first` to `last` have expired or were withdrawn, and are not in it
+    UNKNOWN = -1  # from a library that is newer than this package
+
+    @classmethod
+    def _missing_(cls, value: object) -> EventKind:
+        return cls.UNKNOWN
+
+
+class Down(enum.Enum):
+    NONE = 0
+    STOPPED = 1
+    SILENT = 2
+    RESTARTED = 3
+    GAVE_UP = 4
+    EXCLUDED = 5
+
+
+class Message(NamedTuple):
+    peer: Peer
+    number: int
+    data: bytes
+
+    @property
+    def topic(self) -> str | None:
+        """None unless this is a TopicMessage."""
+        return None
+
+    @property
+    def arrival_time_ns(self) -> int | None:
+        """When it arrived, as time.time_ns() would have said. None without the setting `arrival_times`."""
+        return None
+
+
+_DETAILS = "is_initial_value", "send_time_ns", "arrival_time_ns", "submitter", "submission_number"
+
+
+class _Detailed:
+    """What only some messages have. It is no element of the tuple, and comparisons ignore it."""
+
+    arrival_time_ns: int | None = None
+
+    def _details(self) -> dict[str, Any]:
+        return {name: value for name in _DETAILS if (value := getattr(self, name, None))}
+
+    def __repr__(self) -> str:
+        return super().__repr__()[:-1] + "".join(f", {name}={it!r}" for name, it in self._details().items()) + ")"
+
+    def _asdict(self: Any) -> dict[str, Any]:
+        return {**super()._asdict(), **self._details()}  # type: ignore[misc]
+
+    def _replace(self: Any, /, **fields: Any) -> Any:
+        details = {**self._details(), **{name: fields.pop(name) for name in _DETAILS if name in fields}}
+        changed = super()._replace(**fields)  # type: ignore[misc]
+        vars(changed).update(details)
+        return changed
+
+
+class TimedMessage(_Detailed, Message):
+    """A plain Message has no room for its arrival time."""
+
+
+class Fragment(_Detailed, Message):
+    """A part of a long message, after Peer.deliver_fragments(). It has arrived only once `remaining` is 0."""
+
+    is_first = True
+    remaining = 0
+
+
+class Event(NamedTuple):
+    """`first` to `last` are the messages of UNDELIVERED and GAP. `uncertain` ones may have been delivered."""
+
+    peer: Peer
+    kind: EventKind
+    first: int
+    last: int
+    uncertain: bool
+    down: Down
+
+    @property
+    def restarted(self) -> bool:
+        """Whether this is a PEER_UP of another process than the peer's previous one."""
+        return self.kind is EventKind.PEER_UP and self.last != 0
+
+    @property
+    def topic(self) -> str | None:
+        """None unless this is a TopicEvent."""
+        return None
+
+
+_Self = TypeVar("_Self")
+
+
+class _OfTopic:
+    """What a topic adds is no element of the tuple, whose length programs rely on. It counts all the same."""
+
+    _added: tuple[str, ...] = ()
+
+    def _additions(self) -> dict[str, Any]:
+        return {name: getattr(self, name) for name in self._added}
+
+    def __eq__(self, other: object) -> bool:
+        return isinstance(other, _OfTopic) and super().__eq__(other) and self._additions() == other._additions()
+
+    def __ne__(self, other: object) -> bool:
+        return not self == other
+
+    def __hash__(self) -> int:
+        return hash((super().__hash__(), *self._additions().values()))
+
+    def __repr__(self) -> str:
+        return super().__repr__()[:-1] + "".join(f", {name}={it!r}" for name, it in self._additions().items()) + ")"
+
+    def _asdict(self: Any) -> dict[str, Any]:
+        return {**dict(zip(self._fields, self)), **self._additions()}
+
+    def _replace(self: _Self, /, **fields: Any) -> _Self:
+        return type(self)(**{**_OfTopic._asdict(self), **fields})
+
+
+class TopicMessage(_Detailed, _OfTopic, Message):  # type: ignore[misc]
+    """`peer` is the publisher, and `number` counts in its log of that `epoch`. `key` is None if it has none.
+
+    `send_time_ns` is the publisher's time.time_ns() at the send, or None unless the topic has `timestamps`. A message
+    that `is_initial_value` is the newest of its key from before this node began to read that key, so its number may be
+    lower than that of the previous message.
+
+    In a replicated topic, `peer` is this node. `submitter` names the node that has submitted the message,
+    `submission_number` is the number that its send() has returned, and `send_time_ns` is the leader's.
+    """
+
+    _added = "topic", "epoch", "key"
+    topic: str = ""
+    epoch: int = 0
+    key: int | None = None
+    send_time_ns: int | None = None
+    is_initial_value = False
+    submitter: str | None = None
+    submission_number: int | None = None
+
+    def __new__(cls, peer: Peer, number: int, data: bytes, topic: str = "", epoch: int = 0,
+                key: int | None = None) -> TopicMessage:
+        message: TopicMessage = _new_tuple(cls, (peer, number, data))
+        message.topic, message.epoch, message.key = topic, epoch, key
+        return message
+
+
+class TopicEvent(_OfTopic, Event):  # type: ignore[misc]
+    """Of a kind from TOPIC_STARTED on. `peer` is the publisher, or the subscriber of this node's topic."""
+
+    _added = ("topic",)
+    topic: str = ""
+
+    def __new__(cls, peer: Peer, kind: EventKind, first: int, last: int, uncertain: bool = False,
+                down: Down = Down.NONE, topic: str = "") -> TopicEvent:
+        event: TopicEvent = _new_tuple(cls, (peer, kind, first, last, uncertain, down))
+        event.topic = topic
+        return event
+
+
+class Request(NamedTuple):
+    """A message whose sender waits for a reply."""
+
+    peer: Peer
+    id: int
+    data: bytes
+
+    @property
+    def arrival_time_ns(self) -> int | None:
+        """As in a Message."""
+        return None
+
+    @staticmethod
+    def of(item: Message | Event) -> Request | None:
+        """Recognises a request in a list from poll() or stop(). A loop over the engine does that itself."""
+        if type(item) is Message and (number := id_in(item.data, REQUEST_MARK)) is not None:
+            return Request(item.peer, number, item.data[HEADER_BYTES:])
+        if type(item) is TimedMessage and (number := id_in(item.data, REQUEST_MARK)) is not None:
+            request = TimedRequest(item.peer, number, item.data[HEADER_BYTES:])
+            request.arrival_time_ns = item.arrival_time_ns
+            return request
+        return None
+
+    def reply(self, data: Data) -> None:
+        """At once or later. If there is no room, the engine keeps the reply until there is, up to 64 MiB a peer."""
+        self.peer._answer(self.id, data)
+
+
+class TimedRequest(_Detailed, Request):
+    """A plain Request has no room for its arrival time."""
+
+
+Item = Message | Request | Event
+
+_new_tuple: Any = tuple.__new__  # Message() runs bytecode
+_FEW = 6  # items, for which a loop is quicker than setting up the columns
+
+
+def _in_columns(kind: type[Message], parcel: Parcel, peers: Mapping[int, Peer]) -> list[Any]:
+    """Column by column, so that no bytecode runs for each message."""
+    words, halves = memoryview(parcel[0]).cast("Q"), memoryview(parcel[0]).cast("I")
+    rows = zip(map(peers.__getitem__, words[0::5].tolist()), words[1::5].tolist(),
+               map(BytesIO(parcel[1]).read, halves[6::10].tolist()))
+    return [*map(_new_tuple, repeat(kind), rows)]
+
+
+def _of_topics(parcel: Parcel, peers: Mapping[int, Peer], topics: Mapping[int, str]) -> list[Any]:
+    messages, kinds = _in_columns(TopicMessage, parcel, peers), kinds_of(parcel[0])
+    words, halves = memoryview(parcel[0]).cast("Q"), memoryview(parcel[0]).cast("i")
+    deque(map(setattr, messages, repeat("topic"), map(topics.__getitem__, halves[7::10].tolist())), 0)
+    deque(map(setattr, messages, repeat("epoch"), words[4::5].tolist()), 0)
+    if KEYED in kinds:
+        has_key = kinds.replace(bytes([UNKEYED]), b"\0")
+        deque(map(setattr, compress(messages, has_key), repeat("key"), compress(words[2::5].tolist(), has_key)), 0)
+    return messages
+
+
+def _add_details(items: list[Any], details: bytes, names: Mapping[int, str]) -> None:
+    words = memoryview(details).cast("q")
+    sent, arrived, flags, numbers = (words[column::DETAIL_WORDS].tolist() for column in range(4))
+    for position in compress(count(), arrived):
+        if type(items[position]) is Message:
+            items[position] = _new_tuple(TimedMessage, items[position])
+    for name, times in ("send_time_ns", sent), ("arrival_time_ns", arrived):
+        deque(map(setattr, compress(items, times), repeat(name), filter(None, times)), 0)
+    if any(flags):
+        for message in compress(items, map(INITIAL_VALUE.__and__, flags)):
+            message.is_initial_value = True
+    if any(numbers):
+        submitters = map(names.__getitem__, compress(words[4::DETAIL_WORDS].tolist(), numbers))
+        deque(map(setattr, compress(items, numbers), repeat("submitter"), submitters), 0)
+        deque(map(setattr, compress(items, numbers), repeat("submission_number"), filter(None, numbers)), 0)
+
+
+def unpack(parcel: Parcel, peers: Mapping[int, Peer], topics: Mapping[int, str]) -> list[Any]:
+    """One item for each position."""
+    packed, payloads, positions, details = parcel
+    if details:
+        detailed = unpack((packed, payloads, positions, b""), peers, topics)
+        _add_details(detailed, details, topics)
+        return detailed
+    if len(packed) > _FEW * BATCH_ITEM.size:
+        if has_only_messages(packed):
+            return _in_columns(Message, parcel, peers)
+        if not kinds_of(packed).strip(bytes([UNKEYED, KEYED])):
+            return _of_topics(parcel, peers, topics)
+    read = BytesIO(payloads).read
+    items: list[Message | Event] = []
+    for handle, first, last, length, kind, certainty, down in BATCH_ITEM.iter_unpack(packed):
+        if kind == MESSAGE:
+            items.append(_new_tuple(Message, (peers[handle], first, read(length))))
+        elif kind < LATER_FRAGMENT:
+            items.append(TopicMessage(peers[handle], first, read(length), topics[kind], down << 32 | certainty,
+                                      last if kind & 0xff == KEYED else None))
+        elif TOPIC_STARTED <= kind <= JOURNAL_FAILED:
+            items.append(TopicEvent(peers[handle], EventKind(kind), first, last, topic=topics[down] if down else ""))
+        elif JOURNAL_FAILED < kind <= PUBLICATION_DENIED:
+            items.append(TopicEvent(peers[handle], EventKind(kind), first, 0, topic=topics[last]))
+        elif PUBLICATION_DENIED < kind <= LAST_KIND:
+            items.append(TopicEvent(peers[handle], EventKind(kind), first, last, bool(down), topic=topics[certainty]))
+        elif kind < 0:
+            fragment = Fragment(peers[handle], first, read(length))
+            fragment.is_first, fragment.remaining = kind == FIRST_FRAGMENT, last
+            items.append(fragment)
+        else:
+            items.append(Event(peers[handle], EventKind(kind), first, last, bool(certainty), Down(down)))
+    return items

@@ -1,0 +1,100 @@
+"""What a peer and a topic have in common: many messages are sent to both in the same ways."""
+
+from __future__ import annotations
+
+import abc
+import array
+from collections.abc import Callable, Collection, Iterable, Iterator
+from ctypes import byref, c_size_t, c_uint64
+from itertools import islice
+
+from . import _waiting
+from ._deadline import Deadline
+from ._lane import Lane
+from ._library import Data, as_bytes, check
+from ._node import Node
+from ._source import Sources
+
+_CHUNK = 512  # messages that send_all() copies for one call
+
+
+class Shared:
+    """What an Engine, its peers and topics have in common. Only they refer to it, and the engine ends when it goes."""
+
+    def __init__(self) -> None:
+        self.node = Node()
+        self.sources = Sources()
+
+
+class Outlet:
+    def __init__(self, shared: Shared, handle: int, name: str) -> None:
+        self._shared = shared
+        self._node = shared.node
+        self._handle = handle
+        self.name = name
+
+    def send_many(self, messages: Iterable[Data]) -> range:
+        """Sends messages until one is refused, and returns their numbers. Raises as send() if the first is refused.
+
+        What is not sent stays in an iterator. The one message that was drawn from it and refused goes first when that
+        iterator is passed again.
+        """
+        send, send_batch = self._senders()
+        if not isinstance(messages, (list, tuple)) and not _is_collection(messages):
+            return self._shared.sources.send(send, self._node.enter_peer(self._handle), messages)
+        payloads: Collection[Data] = messages  # type: ignore[assignment]
+        if {*map(type, payloads)} != {bytes}:
+            payloads = list(map(as_bytes, payloads))
+        lengths, accepted, last = array.array("Q", [*map(len, payloads)]), c_size_t(), c_uint64()
+        status = send_batch(
+            self._node.enter_peer(self._handle), b"".join(payloads), *lengths.buffer_info(), byref(accepted),
+            byref(last))
+        if accepted.value == 0:
+            check(status)
+        return range(last.value + 1 - accepted.value, last.value + 1)
+
+    def send_all(self, messages: Iterable[Data], timeout: float | None = None) -> int:
+        """Like send_many(), but waits for room until all are sent. Returns the number of the last one, or 0.
+
+        If it raises, `status().sent` tells how far it got.
+        """
+        deadline, last, send = Deadline(timeout), 0, _Rest(self, messages).send
+        while numbers := _waiting.with_room(self._lane(), send, deadline):
+            last = numbers[-1]
+        return last
+
+    async def send_all_async(self, messages: Iterable[Data], timeout: float | None = None) -> int:
+        """The same, while other tasks run. Their messages may come in between."""
+        deadline, last, send = Deadline(timeout), 0, _Rest(self, messages).send
+        while numbers := await self._lane().drive().with_room(self._handle, send, deadline):
+            last = numbers[-1]
+        return last
+
+    def _lane(self) -> Lane:
+        return self._node.groups.get(self._handle, self._node)
+
+    @abc.abstractmethod
+    def _senders(self) -> tuple[Callable[..., int], Callable[..., int]]:
+        """The library's functions for one message and for a batch."""
+
+
+def _is_collection(messages: Iterable[Data]) -> bool:
+    return isinstance(messages, Collection) and not isinstance(messages, Iterator)
+
+
+class _Rest:
+    """What send_all() has yet to send."""
+
+    def __init__(self, outlet: Outlet, messages: Iterable[Data]) -> None:
+        self._outlet, self._iterator = outlet, iter(messages)
+        # Drawing ahead from the caller's iterator would lose those messages if the sending ends early.
+        self._chunk: list[Data] | None = [] if _is_collection(messages) else None
+
+    def send(self) -> range:
+        """Empty at the end."""
+        if self._chunk is None:
+            return self._outlet.send_many(self._iterator)
+        self._chunk = self._chunk or [*islice(self._iterator, _CHUNK)]
+        numbers = self._outlet.send_many(self._chunk) if self._chunk else range(0)
+        del self._chunk[:len(numbers)]
+        return numbers

@@ -1,0 +1,64 @@
+"""A program's state, which the replicas of a topic keep for it."""
+
+from __future__ import annotations
+
+import ctypes
+from ctypes import byref, c_size_t, c_void_p
+from typing import NamedTuple
+
+from . import _waiting
+from ._deadline import Deadline
+from ._gather import gather
+from ._library import Data, as_bytes, as_unsigned, c_string, check
+from ._node import Node
+from ._positions import PositionStruct, TopicPosition
+
+
+class Snapshot(NamedTuple):
+    position: TopicPosition  # subscribe with this in `positions`. Its `next` is 1 if there is no snapshot
+    state: bytes  # as it was saved; empty if there is no snapshot
+
+
+class SnapshotStruct(ctypes.Structure):
+    _fields_ = [("size", c_size_t), ("position", PositionStruct), ("state", c_void_p), ("length", c_size_t)]
+
+    def snapshot(self) -> Snapshot:
+        at = self.position
+        return Snapshot(TopicPosition(at.publisher.decode(), at.topic.decode(), at.epoch, at.next),
+                        ctypes.string_at(self.state, self.length) if self.length else b"")
+
+
+def save(node: Node, position: TopicPosition, state: Data) -> None:
+    _, topic, epoch, following = position
+    at = PositionStruct(None, c_string(topic), as_unsigned("epoch", epoch), as_unsigned("next", following))
+    content = as_bytes(state)
+    check(node.library.bowline_engine_save_snapshot(node.enter(), byref(at), content, len(content)))
+
+
+class Loading:
+    """One search for a topic's newest snapshot."""
+
+    def __init__(self, node: Node, topic: str) -> None:
+        self._node, self._topic = node, topic
+        self._found: list[Snapshot] = []
+
+    def wait(self, timeout: float | None) -> Snapshot:
+        _waiting.until(self._node, self._has_found, Deadline(timeout))
+        return self._outcome()
+
+    async def wait_async(self, timeout: float | None) -> Snapshot:
+        await _waiting.until_async(self._node, self._has_found, Deadline(timeout))
+        return self._outcome()
+
+    def _has_found(self) -> bool:
+        def load(engine: c_void_p, callback: object, context: object) -> int:
+            return int(self._node.library.bowline_engine_load_snapshot(
+                engine, c_string(self._topic), callback, context))
+
+        self._found = gather(load, self._node.enter(), SnapshotStruct, SnapshotStruct.snapshot)
+        return bool(self._found)
+
+    def _outcome(self) -> Snapshot:
+        if not self._found:
+            raise TimeoutError(f"the replica of {self._topic!r} has not caught up and loaded a snapshot in time")
+        return self._found[0]
