@@ -97,6 +97,7 @@ e2e_folders = {
     'replicas_released': 1800,
     'replicas_stopping': 200,
     'replicas_upgrade': 1800,
+    'replicas_upgrade_service': 1800,
     'replicas_users': 200,
   },
   'security': {
@@ -145,7 +146,7 @@ e2e_slow = ['clang', 'goodput_under_loss', 'multicast', 'multicast_switch', 'obs
   'observe_topics', 'tutorial', 'udp_loopback', 'udp_network']
 e2e_other_suite = {'install': 'packages', 'packages': 'packages', 'udp_released': 'old-releases',
   'symbols_released': 'old-releases', 'replicas_released': 'old-releases', 'replicas_upgrade': 'old-releases',
-  'desk_manifests': 'manifests'}
+  'replicas_upgrade_service': 'old-releases', 'desk_manifests': 'manifests'}
 # These scripts try many variants of one feature. They are slow, and the quick tests run them with these arguments.
 e2e_quick_part = {
   'bond': ['stream', 'a', 'b', 'af_xdp'],

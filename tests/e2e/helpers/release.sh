@@ -4,7 +4,7 @@
 history() { git -c safe.directory="$source_root" -C "$source_root" "$@"; }
 
 # build_release COMMIT [OPTIONS…]: exports the path of its command as OLD_BOWLINE. The options are meson's. Nothing is
-# built if OLD_BOWLINE already names a command of that commit.
+# built if OLD_BOWLINE already names a command of that commit. With $with_library, ../engine/ beside it has the library.
 build_release() {
     if [[ -n ${OLD_BOWLINE:-} && $("$OLD_BOWLINE" version) == *"commit $1"* ]]; then
         return
@@ -24,7 +24,7 @@ build_release() {
         cd "$work/source" &&
             configure_quickly ../build -Doptimization=0 "-Dcpp_args=-g0 '-fmacro-prefix-map=$work/='" \
                 -Dtests=false -Dbench_peers=disabled "${@:2}" &&
-            cd .. && compile build -j "$cores" tools/bowline
+            cd .. && compile build -j "$cores" tools/bowline ${with_library:+engine/libbowline.so.1.0.0}
     ) >"$work/build.err" 2>&1 || fail "it does not build"
     export OLD_BOWLINE=$work/build/tools/bowline
 }

@@ -10,34 +10,13 @@ need_command curl etcd
 enter_own_network "$@"
 
 build_release f7edc58a -Ddpdk=disabled -Dmetrics=disabled
-declare -A command_of=([old]=$OLD_BOWLINE [new]=$BOWLINE)
-declare -A port_of=([r1]=7001 [r2]=7002 [r3]=7003 [old-gateway]=7004 [new-gateway]=7005 [old-audit]=7006 [new-audit]=7007
-    [hasty]=7008)
-etcd_url=http://127.0.0.1:2379
+source "$source_root/tests/e2e/helpers/upgrade.sh"
 
-# node old|new NAME SUBCOMMAND ARGUMENTS…
-node() {
-    local network=(--device "host:$work/group")
-    [[ $store == host ]] ||
-        network=(--device udp --address "127.0.0.1:${port_of[$2]}" -o views=etcd -o "etcd=$etcd_url" -o cluster=desk)
-    exec "${command_of[$1]}" "${@:3}" --name "$2" "${network[@]}" -o suspect_after=1min -o give_up=5min
-}
 # replica old|new NAME OPTIONS…: no pause of a busy machine causes a failover, so the test knows which version leads.
 replica() {
     start "$2" node "$1" "$2" node --json -o "control_socket=$work/$2.sock" -o "journal=$work/$store/$2" \
         -o replicas=orders=r1,r2,r3 -o failover_after=1min "${@:3}"
     await_node "$2"
-}
-# shows REPLICA REGEX: whether its answer to `replicas` matches.
-shows() {
-    [[ $("$BOWLINE" ctl --socket "$work/$1.sock" replicas --json) =~ $2 ]]
-}
-# As the manual says, the next replica is restarted only once all are in sync.
-await_in_sync() {
-    local name
-    for name in r1 r2 r3; do
-        wait_for 120 "$name to see all in sync" shows "$name" '"leader":"r.*("up":true,"in_sync":true.*){3}'
-    done
 }
 
 # Prints numbered orders, 500 a second, until the file `enough` exists. It keeps a copy in NAME.sent.
@@ -60,7 +39,7 @@ has_order() {
 # Waits until both subscribers have an order of each submitter that is made after this call.
 await_new_orders() {
     local gateway audit number
-    await_in_sync
+    await_in_sync 1
     for gateway in {old,new}-gateway; do
         wait_for 60 "$gateway to begin" test -s "$work/$gateway.sent"
         number=$(($(wc -l <"$work/$gateway.sent") + 20))
@@ -91,9 +70,7 @@ hand_over() {
 for store in host etcd; do
     step "$store: three old replicas, and a submitter and a subscriber of each version"
     rm -f "$work"/{enough,*.in,*.sent,*.place}
-    [[ $store == host ]] || start etcd etcd --data-dir "$work/etcd-data" --listen-client-urls "$etcd_url" \
-        --advertise-client-urls "$etcd_url" --listen-peer-urls http://127.0.0.1:2380 --unsafe-no-fsync
-    [[ $store == host ]] || wait_for 60 "etcd" curl --noproxy '*' -sf -o /dev/null "$etcd_url/health"
+    start_store
     for name in r1 r2 r3; do
         replica old "$name"
     done
@@ -160,4 +137,4 @@ wait_for 60 "the refusal" shows r2 "'replica_groups' cannot be used, because rep
 ! shows r2 '"leader":"r' || fail "the group has a leader"
 stop r1
 replica new r1 "${both[@]}" -o replica_groups=desk=orders,reports
-await_in_sync
+await_in_sync 2
