@@ -1,14 +1,18 @@
 #!/usr/bin/env bash
-# The stage `debian` of `./run test`: builds the tree on the other Debian release (13 on 12, and 12 on 13) and runs its
-# device tests there. The release lives in build-debian/, which debootstrap makes once, and shares this machine's kernel.
+# The stage `debian` of `./run test`, on the other Debian release (13 on 12, and 12 on 13), which shares this machine's
+# kernel. build-debian/ has three root directories:
 #
-#   other_debian.sh can | enter COMMAND… | the arguments of stage.sh
+#   bare      what debootstrap has made, once
+#   readme    a new copy of that in each run, in which the README's commands run as they are typed
+#   devices   a copy that is kept, for the release build and its device tests
+#
+#   other_debian.sh can | bootstrap | readme REPORTS | enter ROOT COMMAND… | the arguments of stage.sh
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tools/tasks/deps.sh
 
-readonly root=$PWD/build-debian
-readonly inner_reports=$root/bowline/build-results
+readonly roots=$PWD/build-debian
+readonly inner_reports=$roots/devices/bowline/build-results
 readonly compiler_cache=${XDG_CACHE_HOME:-$HOME/.cache}/bowline/debian-ccache
 
 # Prints why not.
@@ -26,10 +30,11 @@ can() {
 }
 
 bootstrap() {
-    local release=trixie
+    local release=trixie root=$roots/bare
     [[ $(deps_system) != debian-13 ]] || release=bookworm
     [[ ! -e $root/bootstrapped ]] || return 0
-    rm -rf --one-file-system "$root"
+    rm -rf --one-file-system "$roots"
+    mkdir "$roots"
     # In namespaces, so that an interrupted run leaves nothing mounted.
     unshare --mount --pid --fork --kill-child --mount-proc debootstrap --variant=minbase "$release" "$root"
     # The folder can be made again, so there is no need to wait for the disk, or for manual pages to be indexed.
@@ -38,8 +43,15 @@ bootstrap() {
     touch "$root/bootstrapped"
 }
 
+# prepare ROOT: makes it if need be, and copies the tree into it.
 # Keeps the build folders, and the files' times so that only what has changed is compiled.
-copy_tree() {
+prepare() {
+    local root=$roots/$1
+    bootstrap
+    if [[ ! -d $root/bowline ]]; then
+        rm -rf --one-file-system "$root"
+        cp --archive "$roots/bare" "$root"
+    fi
     mkdir -p "$root/bowline"
     find "$root/bowline" -mindepth 1 -maxdepth 1 ! -name 'build*' -exec rm -r {} +
     # Status 1: a folder has changed meanwhile, as it does when another stage makes its build folder.
@@ -50,6 +62,7 @@ copy_tree() {
 # Changes the root of a mount namespace, not only of the process: the kernel refuses some namespaces after a chroot.
 # The shell stays as process 1, which signals do not reach and which reaps orphans.
 enter() {
+    local root=$roots/$1
     mkdir -p "$compiler_cache" "$root/ccache"
     # shellcheck disable=SC2016 # expanded by the inner shell
     unshare --mount --pid --fork --kill-child bash -ec '
@@ -61,33 +74,53 @@ enter() {
         mount -t tmpfs tmpfs run
         mount --bind "$1" ccache
         cat /etc/resolv.conf >etc/resolv.conf || true
+        cat /etc/hosts >etc/hosts || true
         pivot_root . mnt
         hash -r
         export PATH=/usr/sbin:/usr/bin HOME=/root LC_ALL=C.UTF-8 CCACHE_DIR=/ccache
         umount --lazy /mnt
         unset TMPDIR XDG_RUNTIME_DIR XDG_CACHE_HOME CC CXX PKG_CONFIG_PATH LD_LIBRARY_PATH PYTHONPATH
         cd /bowline
-        "${@:2}" || exit' "$root" "$compiler_cache" "$@"
+        "${@:2}" || exit' "$root" "$compiler_cache" "${@:2}"
+}
+
+# readme REPORTS: the commands install their own packages. Each is one test in the log that test_report.py reads.
+readme() {
+    local task status
+    mkdir -p "$1"
+    rm -rf --one-file-system "$roots/readme"
+    prepare readme
+    for task in demo test; do
+        status=0
+        enter readme ./run "$task" </dev/null 2>&1 | tee "$1/run-$task.txt" || status=$?
+        python3 - "./run $task" "$status" "$1/run-$task.txt" >>"$1/meson.json" <<'END'
+import json, pathlib, sys
+name, status, output = sys.argv[1:]
+print(json.dumps({"name": name, "command": name.split(), "result": "OK" if status == "0" else "FAIL",
+                  "returncode": int(status), "stdout": pathlib.Path(output).read_text(errors="replace")}))
+END
+        printf 'On the bare system, ./run %s has ended with status %d.\n' "$task" "$status"
+    done
 }
 
 build() {
-    bootstrap
-    copy_tree
+    prepare devices
     rm -rf "$inner_reports"
-    enter bash -ec 'source tools/tasks/deps.sh; ensure_deps build demo test check'
-    enter tools/tasks/stage.sh build build "${@:2}"
+    enter devices bash -ec 'source tools/tasks/deps.sh; ensure_deps build demo test check'
+    enter devices tools/tasks/stage.sh build build "${@:2}"
 }
 
 run() {
     mkdir -p "$inner_reports"
-    enter tools/tasks/stage.sh run build build-results "${@:3}"
+    enter devices tools/tasks/stage.sh run build build-results "${@:3}"
     cp -r "$inner_reports/." "$2"
+    [[ $* != *"--cores own" ]] || readme "$2" # it needs the machine to itself
 }
 
 case ${1:-} in
-    can | build | run | enter) "$@" ;;
+    can | bootstrap | readme | build | run | enter) "$@" ;;
     *)
-        echo "usage: other_debian.sh can | enter COMMAND… | the arguments of stage.sh" >&2
+        echo "usage: other_debian.sh can | bootstrap | readme REPORTS | enter ROOT COMMAND… | the arguments of stage.sh" >&2
         exit 2
         ;;
 esac
