@@ -66,13 +66,6 @@ test('explore-exhaustive', bowline, args: ['sim', '--exhaustive', '--budget', 's
 test('seeds', executable('seeds-tests', 'seeds_test.cpp', dependencies: [sim_dep, gtest], cpp_args: sim_args + isa_args,
   override_options: unoptimized, implicit_include_directories: false), suite: 'dpdk')
 
-# Each kind of seed has its own range: see sim/replicas/plan.hpp.
-foreach kind, range_and_count : {
-  'streams': ['3000001', '999999999999', '5000'],
-  'replicas': ['1001001', '2000000', '500'],
-  'operators': ['2000301', '2900000', '500'],
-  'order-flow': ['2900301', '3000000', '500'],
-}
-  test('new-seeds-' + kind, files('new_seeds.sh'), args: [bowline, range_and_count], env: 'MALLOC_PERTURB_=0',
-    depends: bowline_sim, suite: 'new-seeds', is_parallel: false, verbose: true, timeout: 900)
-endforeach
+test('seed-ranges', python, args: [files('new_seeds.py'), '--list'], suite: 'explore')
+test('new-seeds', python, args: [files('new_seeds.py'), bowline], env: 'MALLOC_PERTURB_=0', depends: bowline_sim,
+  suite: 'new-seeds', is_parallel: false, verbose: true, timeout: 3600)
