@@ -183,7 +183,7 @@ Outcome<Shape> Segment::read_records(const Probe& batch, std::span<std::byte> in
         if (!is_ahead(offset, into.size())) {
             return Shape::cut_short;
         }
-        std::memcpy(into.data(), &ahead_[offset - ahead_offset_], into.size());
+        std::memcpy(into.data(), ahead_.data() + (offset - ahead_offset_), into.size());
     } else {
         // The next header comes with the same call.
         constexpr std::size_t kBehind = kBatchTrailer.size() + kBatchHeaderBytes;

@@ -54,7 +54,8 @@ public:
     }
     [[nodiscard]] bool seal_and_open() {
         const std::span<const std::byte> clear(plain_.data(), clear_);
-        cipher_.encrypt(key_, nonce_.data(), clear, {&plain_[clear_], bytes_ - clear_}, sealed_.data(), tag_.data());
+        cipher_.encrypt(key_, nonce_.data(), clear, {plain_.data() + clear_, bytes_ - clear_}, sealed_.data(),
+                        tag_.data());
         return cipher_.decrypt(key_, nonce_.data(), clear, {sealed_.data(), bytes_ - clear_}, opened_.data(),
                                tag_.data());
     }

@@ -18,7 +18,7 @@ namespace {
 std::string run_directory_name(std::string name) {
     std::ranges::replace_if(
         name, [](unsigned char c) { return std::isalnum(c) == 0 && c != '-' && c != '_' && c != '.'; }, '_');
-    return name.front() == '.' ? "_" + name : name;
+    return name.starts_with('.') ? "_" + name : name;
 }
 
 }  // namespace

@@ -135,7 +135,7 @@ struct Neighbour {
             if (!speaks_for_another(*packet)) {
                 Bytes frame(wire::HeaderTemplate::kWriteBytes);
                 frame.insert(frame.end(), packet->begin(), packet->end());
-                std::byte* const payload = &frame[wire::HeaderTemplate::kWriteBytes];
+                std::byte* const payload = frame.data() + wire::HeaderTemplate::kWriteBytes;
                 std::byte* const begin =
                     ours.headers.size() != 0 ? ours.headers.write(payload, packet->size()) : payload;
                 frames.emplace_back(begin, payload + packet->size());

@@ -11,7 +11,7 @@ from pathlib import Path
 from source_graph import HEADERS, INCLUDE, SourceGraph, rings
 
 # The build folder has mutants and no other switch. These flags show the other side of each #if.
-OTHER_SWITCHES = ["-UBOWLINE_MUTANTS", "-DBOWLINE_DCHECKS", "-DBOWLINE_ASAN"]
+OTHER_SWITCHES = ["-UBOWLINE_MUTANTS", "-DBOWLINE_DCHECKS", "-D_GLIBCXX_ASSERTIONS=1", "-DBOWLINE_ASAN"]
 SWITCHED = re.compile(r"^\s*#\s*(if|elif).*\bBOWLINE_(MUTANTS|DCHECKS|ASAN)\b", re.MULTILINE)
 
 # The batch of the engine's units that each instantiate the worker.

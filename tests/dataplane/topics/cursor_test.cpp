@@ -100,6 +100,20 @@ struct NumberReader {
     std::vector<std::byte> pieces = {};
 };
 
+TEST(TopicCursor, GivesAnAppendedRecordThatIsOnlyItsWord) {
+    NumberedLog log;
+    NumberReader reader{TopicCursor(log.writer.view(), 0, {})};
+    const RecordWord word = RecordWord::of(0, false);
+    std::vector<std::byte> record(word.size());
+    ASSERT_EQ(record.size(), RecordWord::kBytes);
+    protocol::wire::store_le32(record.data(), word.value);
+    log.add(1);
+    log.writer.append(record, 1);
+    log.add(1);
+    reader.read_all();
+    EXPECT_EQ(reader.numbers, (std::vector<std::uint64_t>{1, 2, 3}));
+}
+
 // Guards R15.
 TEST(TopicCursor, GivesEverySizeWholeInPacketsOfAnySize) {
     for (const std::size_t capacity : {TopicCursor::kRoomMin, std::size_t{221}, std::size_t{9000}}) {

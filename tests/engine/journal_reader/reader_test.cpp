@@ -51,7 +51,7 @@ void write_batch(journal::Writer& writer, std::uint64_t first, std::uint64_t cou
         if (word.is_keyed()) {
             protocol::wire::store_le64(&records[at + 4], *key_of(number));
         }
-        std::ranges::copy(std::as_bytes(std::span(text)), &records[at + word.message_offset()]);
+        std::ranges::copy(std::as_bytes(std::span(text)), records.data() + at + word.message_offset());
     }
     writer.append(first, count, records, first * 1'000'000'000);
     ASSERT_TRUE(writer.write());

@@ -38,7 +38,7 @@ std::vector<std::byte> offers(protocol::topics::TopicId count) {
         const std::string name = "t" + std::to_string(100 + topic);
         const std::size_t at = frames.size();
         frames.resize(at + protocol::topics::kFrameHeaderBytes + name.size());
-        std::ranges::copy(std::as_bytes(std::span(name)), &frames[at + protocol::topics::kFrameHeaderBytes]);
+        std::ranges::copy(std::as_bytes(std::span(name)), frames.data() + at + protocol::topics::kFrameHeaderBytes);
         frames.resize(
             at + protocol::topics::encode_frame_header(
                      {.kind = protocol::topics::FrameKind::offer, .topic = topic, .a = 7}, name.size(), &frames[at]));
