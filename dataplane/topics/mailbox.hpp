@@ -2,7 +2,6 @@
 
 #include <array>
 #include <atomic>
-#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -12,6 +11,7 @@
 #include "dataplane/receive_ring.hpp"
 #include "dataplane/spsc_ring.hpp"
 #include "dataplane/topics/cursor.hpp"
+#include "dataplane/topics/topic_flags.hpp"
 #include "protocol/topics/frames.hpp"
 #include "protocol/topics/names.hpp"
 
@@ -102,20 +102,20 @@ public:
 
     /// A barred topic's cursor is halted as soon as the worker looks at any command, however many come before the
     /// `halt`. That `halt` must follow.
-    void set_barred(TopicId topic, bool is_barred) {
-        const std::uint64_t bit = std::uint64_t{1} << (topic % 64U);
-        is_barred ? barred_[topic / 64U].fetch_or(bit) : barred_[topic / 64U].fetch_and(~bit);
-    }
+    void set_barred(TopicId topic, bool is_barred) { is_barred ? barred_.raise(topic) : barred_.lower(topic); }
+    /// See Outbox::recall(). The caller rings the worker.
+    void recall(TopicId topic) { recalled_.raise(topic); }
 
     // — the worker —
 
     template <typename Visit>
     void for_each_barred(Visit&& visit) const {
-        for (std::size_t word = 0; word < barred_.size(); ++word) {
-            for (std::uint64_t bits = barred_[word].load(); bits != 0; bits &= bits - 1) {
-                visit(static_cast<TopicId>(64 * word + static_cast<std::size_t>(std::countr_zero(bits))));
-            }
-        }
+        barred_.for_each(visit);
+    }
+    [[nodiscard]] bool has_recalls() const { return recalled_.may_have_any(); }
+    template <typename Visit>
+    void take_recalls(Visit&& visit) {
+        recalled_.take_each(visit);
     }
     void set_end(std::uint64_t incarnation, TopicId topic, std::uint64_t number) {
         if (ends_of_ != incarnation) {
@@ -156,7 +156,8 @@ private:
     std::atomic<std::uint64_t> incarnation_{0};
     std::atomic<std::uint64_t> ends_of_{0};  ///< an incarnation
     std::atomic<std::uint32_t> state_{0};
-    std::array<std::atomic<std::uint64_t>, protocol::topics::kTopicsMax / 64> barred_{};
+    TopicFlags barred_;
+    TopicFlags recalled_;
 };
 
 }  // namespace bowline::dataplane::topics

@@ -59,6 +59,28 @@ protocol::SendCounters TopicStream::sent_in_all() const {
     return sum;
 }
 
+[[gnu::noinline]] void TopicStream::take_recalls() {
+    mailbox.take_recalls([this](TopicId topic) {
+        if (is_made[topic] && !protocol::mutated(protocol::Mutant::r42_resends_withdrawn)) {
+            recalled_before = reader(topic).recalled_before = next_packet();
+        }
+    });
+}
+
+[[gnu::noinline]] void TopicStream::erase_recalled(std::uint64_t packet, std::span<std::byte> frames) {
+    using protocol::topics::FrameKind;
+    std::span<const std::byte> rest = frames;
+    while (const std::optional<protocol::topics::Frame> frame = protocol::topics::take_frame(rest)) {
+        if ((frame->kind == FrameKind::records || frame->kind == FrameKind::part) && is_made[frame->topic] &&
+            packet < reader(frame->topic).recalled_before) {
+            std::memset(frames.data() + protocol::topics::kFrameHeaderBytes, 0, frame->bytes.size());
+            protocol::topics::encode_frame_header({.kind = FrameKind::recalled, .topic = frame->topic},
+                                                  frame->bytes.size(), frames.data());
+        }
+        frames = frames.last(rest.size());
+    }
+}
+
 TopicScheduler::TopicScheduler(SharedState& shared_state, std::uint16_t worker, const protocol::Settings& settings)
     : resources(shared_state.spread.peers(), Time()),
       shared_state_(shared_state),
@@ -138,13 +160,14 @@ void TopicScheduler::restart(Time now, TopicStream& stream, const Peer& peer) {
     for (TopicId topic = 0; stream.is_made.any() && topic < kTopicsMax; ++topic) {
         if (stream.is_made[topic]) {
             halt_reader(stream.reader(topic));
+            stream.reader(topic).recalled_before = 0;
         }
     }
     stream.sent_before = stream.sent_in_all();
     stream.send = protocol::SendStream(settings_, 0, stream.storage);
     stream.association = association_of(peer);
     stream.has_heard = stream.is_unwanted = stream.has_timestamp = false;
-    stream.last_command = stream.newest_timestamp = 0;
+    stream.recalled_before = stream.last_command = stream.newest_timestamp = 0;
     if (stream.association.local_tag == 0) {
         return;
     }
@@ -228,6 +251,7 @@ std::size_t TopicScheduler::write_farewell(PeerIndex peer, TopicId& next, std::b
             adopt(peer);
         }
         TopicStream& stream = *entries_[peer].stream;
+        stream.notice_recalls();
         for (; stream.first_starved != nullptr; stream.first_starved = stream.first_starved->next_starved) {
             stream.first_starved->is_starved = false;
             stream.queue(*stream.first_starved);
@@ -327,7 +351,14 @@ void TopicScheduler::check_invariants() const {
 [[gnu::flatten]] void TopicScheduler::fill(Time now, TopicStream& stream) {
     std::byte* const packet = stream.open.begin;
     const std::size_t capacity = stream.frames_bytes_max;
-    std::size_t bytes = stream.mailbox.commands.has_any() ? run_commands(stream, {packet, capacity}) : 0;
+    std::size_t bytes = 0;
+    if (stream.mailbox.commands.has_any()) {
+        bytes = run_commands(stream, {packet, capacity});
+        if (stream.mailbox.commands.has_any()) {  // no record may overtake a frame that did not fit (R42)
+            stream.open.at = packet + bytes;
+            return;
+        }
+    }
     // Each waiting cursor gets at most one go. One that has more is then the last.
     for (const PeerReader* const last = stream.last_waiting;
          stream.first_waiting != nullptr && capacity - bytes >= TopicCursor::kRoomMin;) {
@@ -386,6 +417,7 @@ void TopicScheduler::check_invariants() const {
     if (stream.mailbox.wants_room.exchange(false, std::memory_order_acq_rel)) {
         ring(stream.index);
     }
+    stream.notice_recalls();  // or one that came before a `run` would take the new cursor's records too
     stream.mailbox.for_each_barred([&](TopicId id) {  // R29
         if (stream.is_made[id]) {
             halt_reader(stream.reader(id));

@@ -5,6 +5,7 @@
 #include <bitset>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <type_traits>
 #include <utility>
 
@@ -52,7 +53,8 @@ struct PeerReader {
     bool is_linked;                  ///< in its topic's list: it is running, and has not given way
     bool is_starved;                 ///< in its stream's list of those that wait for the journal
     bool is_running;
-    bool is_waiting;  ///< in its stream's queue, running or not
+    bool is_waiting;                    ///< in its stream's queue, running or not
+    std::uint64_t recalled_before = 0;  ///< its records in the packets before this one are not to be sent
 };
 
 /// The kind of Stream that carries topics. It never gives up, has no connections, and says nothing of the application:
@@ -105,6 +107,15 @@ struct alignas(kCacheLine) TopicStream : Stream<TopicKind> {
     [[nodiscard]] bool has_association_of(const Peer& peer) const;
     /// The sum over all generations.
     [[nodiscard]] protocol::SendCounters sent_in_all() const;
+    /// Applies the application's latest recalls to all that has been packed (R42). No open packet may have records.
+    void notice_recalls() {
+        if (mailbox.has_recalls()) [[unlikely]] {
+            take_recalls();
+        }
+    }
+    void take_recalls();
+    /// Turns the packet's recalled frames into FrameKind::recalled. Nobody else may hold its buffer.
+    void erase_recalled(std::uint64_t packet, std::span<std::byte> frames);
     /// Ends the turn of a stream that does not flow. Nobody waits for its commands.
     void rest() {
         dirty = false;
@@ -121,8 +132,9 @@ struct alignas(kCacheLine) TopicStream : Stream<TopicKind> {
     TopicStream* next_busy = nullptr;
     protocol::wire::PlainAck deferred_ack;  ///< present only while the stream is enlisted
     protocol::Time deferred_at;
-    std::uint64_t last_command = 0;    ///< the packet with the latest command's frame
-    std::uint64_t waited_in_turn = 0;  ///< the worker's turn in which its timer last waited for a backlog
+    std::uint64_t last_command = 0;     ///< the packet with the latest command's frame
+    std::uint64_t waited_in_turn = 0;   ///< the worker's turn in which its timer last waited for a backlog
+    std::uint64_t recalled_before = 0;  ///< the highest of its readers'
     std::bitset<protocol::topics::kTopicsMax> is_made;  ///< its reader, whose page is left alone until then
     const protocol::SendStream::Storage storage;
     protocol::SendCounters sent_before;  ///< in earlier generations

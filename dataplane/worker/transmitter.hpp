@@ -171,6 +171,12 @@ public:
             port_.free(packet);
             packet = copy;
         }
+        if constexpr (S::kIsTopics) {
+            stream.notice_recalls();
+            if (seqno.value() < stream.recalled_before) [[unlikely]] {
+                stream.erase_recalled(seqno.value(), {port_.payload(packet), sent.payload_bytes});
+            }
+        }
         std::byte* bowline = nullptr;
         const wire::Header header = write_data_header(now, stream, seqno, packet, bowline);
         if (mutated(protocol::Mutant::r11_nonce_reused) && sent.transmissions > 0 && envelopes_.is_on() &&

@@ -72,6 +72,13 @@ void Outbox::set_barred(PeerIndex peer, protocol::topics::TopicId topic, bool is
     }
 }
 
+void Outbox::recall(PeerIndex peer, protocol::topics::TopicId topic) {
+    if (peer != self()) {
+        shared_state_.mailbox(peer)->recall(topic);
+        shared_state_.ring_worker(peer);
+    }
+}
+
 void Outbox::cast(PeerIndex peer, protocol::topics::TopicId topic, bool holds) {
     give(peer,
          {.kind = TopicCommand::Kind::cast, .frame = {.topic = topic, .a = holds ? 1U : 0U}, .log = {}, .reading = {}});

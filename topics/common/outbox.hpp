@@ -42,6 +42,7 @@ public:
         return has_said(peer, protocol::topics::kHelloOrderFlow);
     }
 
+    /// Unless there is a backlog() afterwards, no packet that the worker begins from now on has records ahead of this.
     void send(PeerIndex peer, const protocol::topics::Frame& frame, std::string_view name = {});
     /// `serial`: see Topic::serial(). `memory` is what `reading` points to. It is kept until the cursor has ended.
     void run(PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t serial,
@@ -54,6 +55,11 @@ public:
     void halt(PeerIndex peer, protocol::topics::TopicId topic);
     /// See Mailbox::set_barred().
     void set_barred(PeerIndex peer, protocol::topics::TopicId topic, bool is_barred);
+    /// Takes back the topic's `records` and `part` frames that the worker has packed for the peer by the time that it
+    /// notices: each later transmission has FrameKind::recalled in their place. A copy that has been queued for the
+    /// device may still arrive, and the cursor goes on. The worker notices in its next turn, and in any case before it
+    /// retransmits, or packs records behind a later command. Does nothing for the node itself.
+    void recall(PeerIndex peer, protocol::topics::TopicId topic);
     /// nullptr without multicast.
     [[nodiscard]] dataplane::multicast::MulticastContext* multicast_context() const {
         return shared_state_.multicast_context.get();
