@@ -101,6 +101,7 @@ public:
         }
         return has_sent;
     }
+    [[nodiscard]] dataplane::TestPort& port() { return port_; }
     /// Of the first peer.
     [[nodiscard]] dataplane::ConnectionSnapshot figures() const {
         dataplane::WorkerSnapshot snapshot(1);
