@@ -26,11 +26,14 @@ local WHOLE, FIRST_FRAGMENT, MIDDLE, LAST = 0, 1, 2, 3
 local close_reasons = { [1] = "idle", [2] = "orderly stop", [3] = "excluded" }
 local topic_kinds = {
     "hello", "offer", "start", "refuse", "records", "part", "ask", "open", "progress", "close", "epochs",
-    [15] = "age", [16] = "source", [17] = "cast", [18] = "uncast",
+    [12] = "permission", [13] = "end", [14] = "end_ack", [15] = "age", [16] = "source", [17] = "cast", [18] = "uncast",
     [20] = "list", [21] = "list_topic", [22] = "list_figures", [23] = "list_subscriber", [24] = "list_end",
+    [25] = "keys", [26] = "value_request", [27] = "keys_applied", [28] = "value", [29] = "values_end",
     [30] = "lead", [32] = "replica_status", [33] = "follow", [34] = "replica_state", [35] = "replica_start",
     [36] = "submitter_join", [37] = "submitter_leave", [38] = "resume", [39] = "submitter_start", [40] = "committed",
     [41] = "submitter_denied", [42] = "resigned", [43] = "repair_request", [44] = "repair",
+    [45] = "snapshot_list", [46] = "snapshot_request", [47] = "snapshot_piece",
+    [48] = "submitter_skip", [49] = "submitter_stop", [50] = "results_differ", [51] = "recalled",
 }
 local T_OFFER, T_START, T_OPEN, T_CLOSE = 2, 3, 8, 10 -- a subscriber sends the kinds from T_OPEN to T_CLOSE
 
@@ -160,6 +163,8 @@ local f = {
     topic_key = ProtoField.uint64("bowline.topic.key", "Key", base.DEC),
     topic_data = ProtoField.bytes("bowline.topic.data", "Bytes"),
     topic_lists = ProtoField.bool("bowline.topic.flags.lists", "Answers a request for its topics", 8, nil, 2),
+    topic_order_flow = ProtoField.bool("bowline.topic.flags.order_flow", "Knows order flow", 8, nil, 32),
+    topic_cause_epochs = ProtoField.bool("bowline.topic.flags.cause_epochs", "Knows the epochs of causes", 8, nil, 64),
     list_serial = ProtoField.uint64("bowline.topic.list.serial", "Serial of the request", base.DEC),
     list_pattern = ProtoField.string("bowline.topic.list.pattern", "Pattern"),
     list_sent = ProtoField.uint64("bowline.topic.list.sent", "Last message", base.DEC),
@@ -978,7 +983,7 @@ end
 local topic_bodies = {
     offer = add_offer, start = add_start, records = add_records, part = add_part,
     open = add_open, progress = add_progress, close = add_progress, epochs = add_epochs,
-    source = add_source, cast = add_cast, uncast = function() end,
+    source = add_source, cast = add_cast, uncast = function() end, recalled = function() end,
     refuse = function(item, frame) item:add_le(f.topic_serial, frame.a) end,
     ask = function(item, frame) item:add_le(f.topic_end, frame.a) end,
 }
@@ -1029,7 +1034,7 @@ function topic_bodies.list_end(item, frame)
 end
 
 local topic_flags = {
-    [1] = { f.topic_lists }, -- hello
+    [1] = { f.topic_lists, f.topic_order_flow, f.topic_cause_epochs }, -- hello
     [22] = { f.list_replicated, f.list_leads }, -- list_figures
     [23] = { f.list_up, f.list_holds, f.list_blocks, f.list_replays }, -- list_subscriber
     [T_OFFER] = { f.topic_journaled },

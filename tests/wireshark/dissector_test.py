@@ -154,6 +154,15 @@ class DissectorTest(unittest.TestCase):
         shown = self.shown(frames, "topic.flags.epoch_list", "topic.epochs_before", "topic.first", "malformed.kind")
         self.assertEqual(shown, [["1"], ["7", "1,50"], ["9", "bad_topic_frame"], ["9", "0", "bad_topic_frame"]])
 
+    def test_the_frames_of_order_flow(self):
+        frame = packets.topic_frame
+        contents = frame(packets.T_HELLO, flags=64), frame(48) + frame(49) + frame(50) + frame(51, 3, 0, 0, bytes(20))
+        frames = [packets.ethernet(1, 2, packets.header(packets.TOPIC_DATA, packets.F_ACK, seqno=seqno, window=1) + it)
+                  for seqno, it in enumerate(contents)]
+        shown = self.shown(frames, "_ws.col.Info", "topic.flags.cause_epochs", "malformed.kind")
+        self.assertEqual([[info.partition("win=1 ")[2], *rest] for info, *rest in shown],
+                         [["hello", "1"], ["submitter_skip, submitter_stop, results_differ, recalled #3"]])
+
     def test_a_list_of_topics(self):
         frame = packets.topic_frame
         contents = (frame(packets.T_HELLO, flags=2),
