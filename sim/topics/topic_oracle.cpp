@@ -447,7 +447,9 @@ std::string TopicOracle::check_gap(NodeId node, const LogRecord& log, const Read
         return wrong;
     }
     // A topic that delivers only synced messages can show more of them after its node has said where it ends.
-    if (log.topic == nullptr || (log.is_stopping && gap.last >= log.shown_at_stop.value_or(log.shown))) {
+    const bool shows_late = log.journal && log.journal->delivers_synced;
+    const std::uint64_t end_told = shows_late ? log.shown_at_stop.value_or(log.shown) : log.shown;
+    if (log.topic == nullptr || (log.is_stopping && gap.last >= end_told)) {
         return {};  // what a dead publisher leaves is not owed
     }
     if (const auto hold = log.holds.find(node); hold != log.holds.end() && gap.last >= hold->second.from) {
