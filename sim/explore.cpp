@@ -115,6 +115,7 @@ ExploreTotals explore(const ExploreOptions& options, const std::function<void(co
                                   totals.accepted += result.run.accepted;
                                   totals.delivered += result.run.delivered;
                                   totals.reported += result.run.reported;
+                                  totals.topic_accepted += result.run.topic_accepted;
                                   totals.topic_messages += result.run.topic_messages;
                                   totals.topic_gaps += result.run.topic_gaps;
                                   totals.replayed += result.run.replayed;

@@ -34,6 +34,7 @@ struct ExploreTotals {
     std::uint64_t delivered = 0;
     std::uint64_t reported = 0;
     std::uint64_t events = 0;
+    std::uint64_t topic_accepted = 0;
     std::uint64_t topic_messages = 0;
     std::uint64_t topic_gaps = 0;
     std::uint64_t replayed = 0;

@@ -120,7 +120,8 @@ ScenarioResult Runner::run() {
     result_.accepted = simulation_.oracle().accepted();
     result_.delivered = simulation_.oracle().delivered();
     result_.reported = simulation_.oracle().reported();
-    result_.topic_messages = simulation_.topics().oracle.delivered();
+    result_.topic_accepted = simulation_.topics().accepted;
+    result_.topic_messages = simulation_.topics().oracle.delivered() + simulation_.topics().replicated_delivered;
     result_.topic_gaps = simulation_.topics().oracle.gaps();
     result_.replayed = simulation_.topics().oracle.replayed();
     result_.rewinds = simulation_.topics().oracle.rewinds();

@@ -19,6 +19,7 @@ struct ScenarioResult {
     std::uint64_t accepted = 0;  ///< messages accepted on all nodes
     std::uint64_t delivered = 0;
     std::uint64_t reported = 0;        ///< messages reported undelivered or uncertain
+    std::uint64_t topic_accepted = 0;  ///< messages published or submitted
     std::uint64_t topic_messages = 0;  ///< handed to subscribers
     std::uint64_t topic_gaps = 0;
     std::uint64_t replayed = 0;  ///< of those messages, from a journal

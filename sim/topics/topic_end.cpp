@@ -345,6 +345,7 @@ void TopicEnd::publish(Time local, Job& job) {
             {.incarnation = job.own.id, .number = topic.writer.next_number()},
             {topic.writer.message_of(protocol::topics::RecordWord::of(deed.size, key.has_value())), deed.size});
         const auto stamp = static_cast<std::int64_t>(time_of_day(world_.clock.now()));
+        ++world_.accepted;
         world_.oracle.on_publish(job.own.id, manager_.publishing().writer.commit(topic, deed.size, key, stamp),
                                  deed.size, key);
         ++job.done;

@@ -53,6 +53,8 @@ struct TopicWorld {
     /// What each node has stored, by publisher and name.
     std::vector<std::map<std::pair<std::string, std::string>, topics::Position>> positions;
     std::shared_ptr<ReplicaWorld> replicas;  ///< once a node uses a replicated topic
+    std::uint64_t accepted = 0;              ///< messages published or submitted
+    std::uint64_t replicated_delivered = 0;  ///< messages of replicated topics, handed to subscribers
     /// Hears each event that an application is handed: node, peer, the topic's name.
     std::function<void(NodeId, NodeId, std::string_view, const topics::Item&)> listener;
 };

@@ -163,7 +163,8 @@ Result<void> explore(const SimOptions& options, const SeedRange& range) {
     fmt::print(
         "{} seeds in {:.1f} s: {} messages accepted, {} delivered, {} reported as undelivered; {} seeds broke the "
         "contract\n",
-        totals.seeds, took.count(), totals.accepted, totals.delivered, totals.reported, totals.failed);
+        totals.seeds, took.count(), totals.accepted + totals.topic_accepted, totals.delivered + totals.topic_messages,
+        totals.reported, totals.failed);
     if (!first_failed) {
         return stop_requested() ? interrupted() : Result<void>();
     }
