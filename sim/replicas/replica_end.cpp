@@ -347,6 +347,7 @@ void ReplicaEnd::on_feed_item(const std::string& topic, const topics::Item& item
                          item.bytes -
                              protocol::topics::RecordWord::of(0, item.kind == Kind::keyed_message).message_offset())
                    : world_.copies.at(topic).on_gap(reading.history, {item.number, item.second}));
+        parts_.world.replicated_delivered += item.is_message() ? 1U : 0U;
         reading.next = (item.is_message() ? item.number : item.second) + 1;
         if (const auto service = serving_.find(topic); service != serving_.end() && !item.is_message()) {
             service->second.on_gap(item.second, oracle.was_damaged);
@@ -419,6 +420,7 @@ void ReplicaEnd::submit(Time local, bool has_room) {
                              {it.log->writer.message_of(protocol::topics::RecordWord::of(deed.size, key.has_value())),
                               deed.size});
                 parts_.manager.publishing().writer.commit(*it.log, deed.size, key, now_ns);
+                ++parts_.world.accepted;
             }
         }
         std::erase_if(it.jobs, [this](const Job& job) { return job.deed.count == 0 || is_stopping_; });

@@ -107,6 +107,13 @@ TEST(Explore, BeginsNoSeedOnceStopped) {
     EXPECT_EQ(totals.seeds, 10U);
 }
 
+TEST(Explore, CountsTheMessagesOfReplicatedTopics) {
+    const ExploreTotals totals =
+        explore({.first = kFirstReplicaSeed, .last = kFirstReplicaSeed + 1, .jobs = 1}, [](const SeedResult&) {});
+    EXPECT_GT(totals.topic_accepted, 0U);
+    EXPECT_GT(totals.topic_messages, 0U);
+}
+
 void expect_contract_kept(std::uint64_t first, std::uint64_t seeds) {
     const ExploreTotals totals =
         explore({.first = first, .last = first + seeds - 1, .jobs = std::thread::hardware_concurrency()},
