@@ -121,6 +121,10 @@ KindNames names_of_kind(Event::Kind kind) {
             return {"IngestRestarted", "ingest_restarted"};
         case Event::Kind::submissions_dropped:
             return {"SubmissionsDropped", "submissions_dropped"};
+        case Event::Kind::results_missing:
+            return {"ResultsMissing", "results_missing"};
+        case Event::Kind::results_differ:
+            return {"ResultsDiffer", "results_differ"};
     }
     return {"unknown", "unknown"};
 }

@@ -327,7 +327,9 @@ Json replicas_answer(const TopicsReport& report) {
                               {"leader", text_or_null(it.leader)},
                               {"submitted", it.submitted},
                               {"committed", it.committed},
-                              {"dropped", it.dropped}});
+                              {"dropped", it.dropped},
+                              {"results_missing", it.results_missing},
+                              {"results_differ", it.results_differ}});
     }
     return {
         {"ok", true}, {"node", report.node}, {"topics", std::move(replicas)}, {"submitting", std::move(submitting)}};

@@ -230,6 +230,11 @@ constexpr std::array kSubmitterMetrics = {
                     MetricType::Gauge, [](const SubmitterFigures& s) { return number(s.submitted - s.committed); }},
     SubmitterMetric{"bowline_submitter_dropped_messages_total", "Submissions that have expired or were withdrawn.",
                     MetricType::Counter, [](const SubmitterFigures& s) { return number(s.dropped); }},
+    SubmitterMetric{"bowline_submitter_results_missing_total", "Reports that the topic may lack a service's results.",
+                    MetricType::Counter, [](const SubmitterFigures& s) { return number(s.results_missing); }},
+    SubmitterMetric{"bowline_submitter_results_differ_total",
+                    "Reports that a service's instances disagree on a result.", MetricType::Counter,
+                    [](const SubmitterFigures& s) { return number(s.results_differ); }},
 };
 
 constexpr std::array kReplicatedFeedMetrics = {

@@ -56,6 +56,8 @@ void pause_briefly() { std::this_thread::sleep_for(std::chrono::microseconds(20)
         {TopicItem::Kind::ingest_gap, Event::Kind::ingest_gap},
         {TopicItem::Kind::ingest_restarted, Event::Kind::ingest_restarted},
         {TopicItem::Kind::dropped, Event::Kind::submissions_dropped},
+        {TopicItem::Kind::results_missing, Event::Kind::results_missing},
+        {TopicItem::Kind::results_differ, Event::Kind::results_differ},
     });
     const auto* const known = std::ranges::find_if(kKinds, [&](const auto& kinds) { return kinds.first == item.kind; });
     const bool is_ready = item.kind == TopicItem::Kind::submitter_ready;

@@ -265,7 +265,17 @@ typedef enum bowline_event_kind {
      * The messages `first` to `last` that this node has submitted to the topic have expired or were withdrawn. They are
      * not in the topic, and never will be.
      */
-    BOWLINE_EVENT_SUBMISSIONS_DROPPED = 32
+    BOWLINE_EVENT_SUBMISSIONS_DROPPED = 32,
+    /**
+     * The topic may lack results of this node's service for the causes `first` to `last`, and this instance will not
+     * send them. That can happen after a leader has been forced.
+     */
+    BOWLINE_EVENT_RESULTS_MISSING = 33,
+    /**
+     * Two instances of this node's service have sent different results for the cause `first`. The topic keeps the
+     * result that came first.
+     */
+    BOWLINE_EVENT_RESULTS_DIFFER = 34
 } bowline_event_kind;
 
 /** What the sender knows about a message that was reported to it as possibly lost. */

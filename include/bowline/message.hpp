@@ -212,6 +212,12 @@ struct Event {
         /// The messages `first` to `last` that this node has submitted to topic() have expired or were withdrawn. They
         /// are not in the topic, and never will be. See PublishOptions::expire_after and Publisher::withdraw().
         submissions_dropped,
+        /// topic() may lack results of this node's service for the causes `first` to `last`, and this instance will
+        /// not send them. That can happen after a leader has been forced.
+        results_missing,
+        /// Two instances of this node's service have sent different results for the cause `first`. topic() keeps the
+        /// result that came first.
+        results_differ,
     };
     /// Why a peer is down.
     enum class Down : std::uint8_t {

@@ -21,7 +21,7 @@
 static char folder[] = "/tmp/bowline-c-replica-XXXXXX";
 static bowline_engine* engines[2];
 static bowline_held_message* held;
-static bowline_event events[BOWLINE_EVENT_SUBMISSIONS_DROPPED + 1]; /* the latest of each kind */
+static bowline_event events[BOWLINE_EVENT_RESULTS_DIFFER + 1]; /* the latest of each kind */
 
 static void on_message(void* context, const bowline_message* message) {
     char submitter[64] = "?";

@@ -216,6 +216,12 @@ std::string replicas_text(const Json& answer) {
             errors += '\n' + cell(it, "name") + ": " + cell(it, "dropped") +
                       " of the submissions have expired or were withdrawn\n";
         }
+        if (it.value("results_missing", Json(0)) != 0) {
+            errors += '\n' + cell(it, "name") + ": results of this node's service may be missing\n";
+        }
+        if (it.value("results_differ", Json(0)) != 0) {
+            errors += '\n' + cell(it, "name") + ": instances of this node's service have sent different results\n";
+        }
     }
     const std::string text = spaced(topics) + spaced(replicas) + spaced(order_flow) + spaced(submitting) + errors;
     return text.empty() ? "this node is no replica, and submits to no topic\n" : text.substr(1);

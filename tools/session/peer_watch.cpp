@@ -91,6 +91,10 @@ std::string describe(const Event& event) {
         case Event::Kind::submissions_dropped:
             return fmt::format("submissions {}..{} to '{}' have expired or were withdrawn", event.first, event.last,
                                topic);
+        case Event::Kind::results_missing:
+            return fmt::format("'{}' may lack the results of causes {}..{}", topic, event.first, event.last);
+        case Event::Kind::results_differ:
+            return fmt::format("two instances have sent different results of cause {} to '{}'", event.first, topic);
         case Event::Kind::leader_down:
             return fmt::format("'{}' has no leader", topic);
         case Event::Kind::leader_up:
