@@ -287,7 +287,7 @@ Result<void> check_fits_v4(const Config& config, const char* release) {
     }
     if (std::ranges::any_of(config.permissions,
                             [](const auto& it) { return !it.submit.empty() || !it.replicate.empty(); })) {
-        return lacking(release, "permissions 'submit' and 'replicate'");
+        return lacking(release, "permissions 'submit', 'replicate' and 'services'");
     }
     return {};
 }

@@ -318,13 +318,18 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
         return failure(topics.error().kind, topics.error().message);
     }
     const topics::Publishing& publishing = (*topics)->manager().publishing();
-    if (const protocol::topics::Permissions& rules = (*topics)->manager().context().guard.rules();
-        !(options.submit ? rules.may_submit(state_->config.name, name)
+    const protocol::topics::Permissions& rules = (*topics)->manager().context().guard.rules();
+    if (!(options.submit ? rules.may_submit(state_->config.name, name)
                          : rules.may_publish(state_->config.name, name))) {
         return failure(Error::Kind::configuration,
                        "permission denied; add '" + state_->config.name + "' to `" +
                            (options.submit ? "submit" : "publish") +
                            "` in the first [[permission]] that matches it, or add such a rule");
+    }
+    if (!options.service.empty() && !rules.may_serve(state_->config.name, name, options.service)) {
+        return failure(Error::Kind::configuration, "permission denied; add '" + options.service + "@" +
+                                                       state_->config.name +
+                                                       "' to `services` in the first [[permission]] that matches it");
     }
     const topics::replicas::Replication* const replication = (*topics)->manager().replication();
     const auto lists_it = [name](std::string_view entry) { return entry.substr(0, entry.find('=')) == name; };

@@ -9,6 +9,7 @@
 #include "engine/config/address.hpp"
 #include "engine/config/device.hpp"
 #include "engine/config/origin.hpp"
+#include "engine/config/permissions.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::engine {
@@ -126,8 +127,12 @@ std::vector<std::string> warnings_about_rules(const Config& config) {
         names.push_back(peer.name);
     }
     std::ranges::sort(names);
-    std::set<std::string_view> entries;
-    for (const TopicPermission& rule : config.permissions) {
+    std::set<std::string> entries;
+    for (const TopicPermission& setting : config.permissions) {
+        const protocol::topics::PermissionRule rule = rule_of(setting);
+        for (const std::string& entry : rule.services.value_or(std::vector<std::string>())) {
+            entries.insert(entry.substr(entry.find('@') + 1));
+        }
         for (const std::vector<std::string>* const nodes :
              {&rule.publish, &rule.subscribe, &rule.submit, &rule.replicate}) {
             entries.insert(nodes->begin(), nodes->end());

@@ -18,17 +18,37 @@ namespace bowline::engine {
 
 namespace {
 
+using protocol::topics::PermissionRule;
 using RuleFault = std::optional<std::string>;
 
 /// A rule must have the first three.
-constexpr std::array<std::string_view, 5> kRuleKeys = {"topics", "publish", "subscribe", "submit", "replicate"};
+constexpr std::array<std::string_view, 6> kRuleKeys = {"topics", "publish",   "subscribe",
+                                                       "submit", "replicate", "services"};
 
-/// nullptr if the key is not that of a list.
-std::vector<std::string>* list_in(TopicPermission& rule, std::string_view key) {
+// TopicPermission has a released layout, so its `submit` also holds the services. No node's name has a space.
+constexpr std::string_view kServiceEntry = "service ";
+constexpr std::string_view kNoServiceEntry = "service none";
+
+TopicPermission setting_of(const PermissionRule& rule) {
+    TopicPermission setting{rule.topics, rule.publish, rule.subscribe, rule.submit, rule.replicate};
+    if (rule.services) {
+        for (const std::string& entry : *rule.services) {
+            setting.submit.push_back(std::string(kServiceEntry) + entry);
+        }
+        if (rule.services->empty()) {
+            setting.submit.emplace_back(kNoServiceEntry);
+        }
+    }
+    return setting;
+}
+
+/// nullptr if the key is not that of a list. Asking for `services` gives the rule that list.
+std::vector<std::string>* list_in(PermissionRule& rule, std::string_view key) {
     return key == "publish"     ? &rule.publish
            : key == "subscribe" ? &rule.subscribe
            : key == "submit"    ? &rule.submit
            : key == "replicate" ? &rule.replicate
+           : key == "services"  ? &rule.services.emplace()
                                 : nullptr;
 }
 
@@ -45,8 +65,13 @@ RuleFault fault_of_node(std::string_view entry) {
     return fault != nullptr ? "'" + protocol::excerpt(entry) + "' " + fault : RuleFault();
 }
 
+RuleFault fault_of_service(std::string_view entry) {
+    const char* const fault = protocol::topics::fault_of_service_pattern(entry);
+    return fault != nullptr ? "'" + protocol::excerpt(entry) + "' " + fault : RuleFault();
+}
+
 /// Why a well-formed rule cannot follow the `earlier` ones.
-RuleFault fault_of_order(std::span<const TopicPermission> earlier, const TopicPermission& rule) {
+RuleFault fault_of_order(std::span<const TopicPermission> earlier, const PermissionRule& rule) {
     if (earlier.size() >= protocol::topics::kPermissionRulesMax) {
         return "there are more than " + std::to_string(protocol::topics::kPermissionRulesMax) +
                " rules: let one pattern cover several topics";
@@ -60,12 +85,15 @@ RuleFault fault_of_order(std::span<const TopicPermission> earlier, const TopicPe
            "' matches all its topics: " + (wider->topics == rule.topics ? "merge the two" : "put it before that rule");
 }
 
-RuleFault fault_of_rule(std::span<const TopicPermission> earlier, const TopicPermission& rule) {
+RuleFault fault_of_rule(std::span<const TopicPermission> earlier, const PermissionRule& rule) {
     RuleFault fault = fault_of_topics(rule.topics);
     for (const std::vector<std::string>* const list : {&rule.publish, &rule.subscribe, &rule.submit, &rule.replicate}) {
         for (auto entry = list->begin(); entry != list->end() && !fault; ++entry) {
             fault = fault_of_node(*entry);
         }
+    }
+    for (std::size_t i = 0; rule.services && i < rule.services->size() && !fault; ++i) {
+        fault = fault_of_service((*rule.services)[i]);
     }
     return fault ? fault : fault_of_order(earlier, rule);
 }
@@ -97,8 +125,8 @@ public:
                                                                 std::to_string(at.begin.column) + ": " + message)};
     }
 
-    [[nodiscard]] Result<TopicPermission> read(const toml::table& table) const {
-        TopicPermission rule;
+    [[nodiscard]] Result<PermissionRule> read(const toml::table& table) const {
+        PermissionRule rule;
         std::set<std::string> seen;
         for (const auto& [key, node] : table) {
             const std::string name = protocol::lower_case(key.str());
@@ -133,8 +161,8 @@ private:
         }
         const auto meant = closest(key, kRuleKeys);
         return meant ? "unknown key; did you mean '" + std::string(*meant) + "'?"
-                     : "unknown key; a rule has 'topics', 'publish' and 'subscribe', and may have 'submit' and "
-                       "'replicate'";
+                     : "unknown key; a rule has 'topics', 'publish' and 'subscribe', and may have 'submit', "
+                       "'replicate' and 'services'";
     }
 
     Result<void> read_pattern(const toml::node& node, std::string& pattern) const {
@@ -147,12 +175,15 @@ private:
     }
 
     Result<void> read_nodes(const std::string& key, const toml::node& node, std::vector<std::string>& nodes) const {
-        constexpr const char* kShape = R"(must be a list of names in quotes, such as ["risk", "strategy-*"])";
+        const bool has_services = key == "services";
+        const auto fault_of_entry = has_services ? fault_of_service : fault_of_node;
+        const char* const shape = has_services ? R"(must be a list such as ["matcher@r1", "matcher@r2"])"
+                                               : R"(must be a list of names in quotes, such as ["risk", "strategy-*"])";
         if (!node.is_array()) {
-            return key_error(node.source(), key, kShape);
+            return key_error(node.source(), key, shape);
         }
         for (const toml::node& element : *node.as_array()) {
-            if (const RuleFault fault = element.is_string() ? fault_of_node(element.as_string()->get()) : kShape) {
+            if (const RuleFault fault = element.is_string() ? fault_of_entry(element.as_string()->get()) : shape) {
                 return key_error(element.source(), key, *fault);
             }
             nodes.push_back(element.as_string()->get());
@@ -173,12 +204,12 @@ Result<void> read_permission_tables(const toml::node& node, const std::string& s
         return reader.error(node.source(), "key 'permission': write each rule as [[permission]], with double brackets");
     }
     for (const toml::node& element : *node.as_array()) {
-        Result<TopicPermission> rule = reader.read(*element.as_table());
+        Result<PermissionRule> rule = reader.read(*element.as_table());
         BOWLINE_TRY(rule);
         if (const RuleFault fault = fault_of_order(rules, *rule)) {
             return reader.error(element.source(), "[[permission]]: " + *fault);
         }
-        rules.push_back(*std::move(rule));
+        rules.push_back(setting_of(*rule));
     }
     return {};
 }
@@ -187,7 +218,8 @@ std::optional<std::string> append_permission(std::vector<TopicPermission>& rules
     const std::string malformed =
         "must be a pattern and two lists of nodes, such as 'orders publish=gateway subscribe=risk,strategy-*', not '" +
         protocol::excerpt(text) + "'";
-    TopicPermission rule{.topics = std::string(take_rule_word(text))};
+    PermissionRule rule;
+    rule.topics = take_rule_word(text);
     std::set<std::string> seen;
     for (std::string_view word = take_rule_word(text); !word.empty(); word = take_rule_word(text)) {
         const std::size_t equals = word.find('=');
@@ -199,21 +231,24 @@ std::optional<std::string> append_permission(std::vector<TopicPermission>& rules
     }
     RuleFault fault = seen.contains("publish") && seen.contains("subscribe") ? fault_of_rule(rules, rule) : malformed;
     if (!fault) {
-        rules.push_back(std::move(rule));
+        rules.push_back(setting_of(rule));
     }
     return fault;
 }
 
 std::string permission_text(const TopicPermission& rule) {
+    const PermissionRule lists = rule_of(rule);
     return rule.topics + " publish=" + protocol::joined(rule.publish, ",") +
            " subscribe=" + protocol::joined(rule.subscribe, ",") +
-           (rule.submit.empty() ? "" : " submit=" + protocol::joined(rule.submit, ",")) +
-           (rule.replicate.empty() ? "" : " replicate=" + protocol::joined(rule.replicate, ","));
+           (lists.submit.empty() ? "" : " submit=" + protocol::joined(lists.submit, ",")) +
+           (rule.replicate.empty() ? "" : " replicate=" + protocol::joined(rule.replicate, ",")) +
+           (lists.services ? " services=" + protocol::joined(*lists.services, ",") : "");
 }
 
 std::optional<std::string> check_permissions(const Config& config) {
     for (std::size_t i = 0; i < config.permissions.size(); ++i) {
-        if (const RuleFault fault = fault_of_rule(std::span(config.permissions).first(i), config.permissions[i])) {
+        if (const RuleFault fault =
+                fault_of_rule(std::span(config.permissions).first(i), rule_of(config.permissions[i]))) {
             return "permission " + std::to_string(i + 1) + ": " + *fault;
         }
     }
@@ -256,11 +291,27 @@ bool keep_permissions(const std::vector<TopicPermission>& loaded, const std::vec
     return false;
 }
 
+PermissionRule rule_of(const TopicPermission& setting) {
+    PermissionRule rule{setting.topics, setting.publish, setting.subscribe, {}, setting.replicate};
+    std::vector<std::string> services;
+    for (const std::string& entry : setting.submit) {
+        if (!entry.starts_with(kServiceEntry)) {
+            rule.submit.push_back(entry);
+        } else if (entry != kNoServiceEntry) {
+            services.push_back(entry.substr(kServiceEntry.size()));
+        }
+    }
+    if (rule.submit.size() != setting.submit.size()) {
+        rule.services = std::move(services);
+    }
+    return rule;
+}
+
 protocol::topics::Permissions permissions_of(const std::vector<TopicPermission>& rules) {
     std::vector<protocol::topics::PermissionRule> converted;
     converted.reserve(rules.size());
     for (const TopicPermission& rule : rules) {
-        converted.push_back({rule.topics, rule.publish, rule.subscribe, rule.submit, rule.replicate});
+        converted.push_back(rule_of(rule));
     }
     return protocol::topics::Permissions(std::move(converted));
 }

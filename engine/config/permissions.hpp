@@ -31,4 +31,7 @@ bool keep_permissions(const std::vector<TopicPermission>& loaded, const std::vec
 /// The rules must be valid.
 [[nodiscard]] protocol::topics::Permissions permissions_of(const std::vector<TopicPermission>& rules);
 
+/// Separates the services from the nodes in `submit`.
+[[nodiscard]] protocol::topics::PermissionRule rule_of(const TopicPermission& setting);
+
 }  // namespace bowline::engine

@@ -28,6 +28,9 @@ struct PeerConfig {
 
 /// A rule that says which nodes may publish and read some topics. In the lists, `*` stands for every node, and a name
 /// that ends in `*` for every node whose name begins like it.
+///
+/// The rule's list `services` is kept in `submit`, after the nodes. Write `service matcher@r1` there for its entry
+/// `matcher@r1`, and `service none` for an empty list.
 struct [[gnu::abi_tag("v2")]] TopicPermission {
     std::string topics = {};                  ///< a topic's name, or a pattern such as `orders.>`
     std::vector<std::string> publish = {};    ///< the nodes that may publish these topics; empty: none

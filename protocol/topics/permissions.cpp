@@ -7,6 +7,13 @@
 #include "protocol/wire/control_body.hpp"
 
 namespace bowline::protocol::topics {
+namespace {
+
+bool is_named_by(std::string_view entry, std::string_view name) {
+    return entry.ends_with('*') ? name.starts_with(entry.substr(0, entry.size() - 1)) : entry == name;
+}
+
+}  // namespace
 
 const char* fault_of_node_pattern(std::string_view entry) {
     const std::string_view name = entry.ends_with('*') ? entry.substr(0, entry.size() - 1) : entry;
@@ -17,11 +24,18 @@ const char* fault_of_node_pattern(std::string_view entry) {
                                                     : nullptr;
 }
 
+const char* fault_of_service_pattern(std::string_view entry) {
+    const std::size_t at = entry.find('@');
+    if (at == std::string_view::npos || fault_of_node_pattern(entry.substr(0, at)) != nullptr ||
+        fault_of_node_pattern(entry.substr(at + 1)) != nullptr) {
+        return "is not SERVICE@NODE, such as matcher@r1: each part is a name, a prefix and *, or only *";
+    }
+    return nullptr;
+}
+
 bool Permissions::allows(std::vector<std::string> PermissionRule::*list, std::string_view node,
                          std::string_view topics) const {
-    const auto is_node = [node](std::string_view entry) {
-        return entry.ends_with('*') ? node.starts_with(entry.substr(0, entry.size() - 1)) : entry == node;
-    };
+    const auto is_node = [node](std::string_view entry) { return is_named_by(entry, node); };
     for (const PermissionRule& rule : rules_) {
         if (overlaps(rule.topics, topics) && std::ranges::any_of(rule.*list, is_node)) {
             return true;
@@ -31,6 +45,21 @@ bool Permissions::allows(std::vector<std::string> PermissionRule::*list, std::st
         }
     }
     return rules_.empty() || mutated(Mutant::r29_unmatched_is_open);
+}
+
+bool Permissions::may_serve(std::string_view node, std::string_view topic, std::string_view service) const {
+    const auto rule =
+        std::ranges::find_if(rules_, [topic](const PermissionRule& it) { return matches(it.topics, topic); });
+    if (rule == rules_.end()) {
+        return rules_.empty();
+    }
+    const auto is_node = [node](std::string_view entry) { return is_named_by(entry, node); };
+    const auto is_instance = [&](std::string_view entry) {
+        const std::size_t at = entry.find('@');
+        return is_named_by(entry.substr(0, at), service) && is_node(entry.substr(at + 1));
+    };
+    return (std::ranges::any_of(rule->publish, is_node) || std::ranges::any_of(rule->submit, is_node)) &&
+           (!rule->services || std::ranges::any_of(*rule->services, is_instance));
 }
 
 bool Permissions::is_public(std::string_view topic) const {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -18,12 +19,16 @@ struct PermissionRule {
     std::vector<std::string> subscribe;
     std::vector<std::string> submit = {};
     std::vector<std::string> replicate = {};
+    /// Entries `SERVICE@NODE`, in which each part may end in `*`. Without the list, a submitter may be any service.
+    std::optional<std::vector<std::string>> services = {};
 
     bool operator==(const PermissionRule&) const = default;
 };
 
 /// What is wrong with an entry of such a list, as the end of a sentence; nullptr if nothing is.
 [[nodiscard]] const char* fault_of_node_pattern(std::string_view entry);
+/// The same for an entry of `services`.
+[[nodiscard]] const char* fault_of_service_pattern(std::string_view entry);
 
 /// An ordered list of rules. The first rule that matches a topic decides, and a topic that none matches is closed to
 /// all nodes. An empty list allows everything.
@@ -47,6 +52,8 @@ public:
     [[nodiscard]] bool may_replicate(std::string_view node, std::string_view topics) const {
         return may_publish(node, topics) || allows(&PermissionRule::replicate, node, topics);
     }
+    /// Whether the node may submit to the topic, and do so under the name of that service.
+    [[nodiscard]] bool may_serve(std::string_view node, std::string_view topic, std::string_view service) const;
     /// Whether subscribers may get the topic from that node.
     [[nodiscard]] bool may_offer(std::string_view node, std::string_view topics, bool is_replicated) const {
         return is_replicated ? may_replicate(node, topics) : may_publish(node, topics);

@@ -153,7 +153,8 @@ std::vector<std::string> parse_node_list(LineReader& in, std::string_view key) {
     std::vector<std::string> nodes;
     for (std::size_t at = 0; list != "-" && at <= list.size(); at += nodes.back().size() + 1) {
         const std::string& entry = nodes.emplace_back(list.substr(at, list.find(',', at) - at));
-        if (const char* const fault = protocol::topics::fault_of_node_pattern(entry)) {
+        if (const char* const fault = key == "services" ? protocol::topics::fault_of_service_pattern(entry)
+                                                        : protocol::topics::fault_of_node_pattern(entry)) {
             in.fail(fmt::format("'{}' {}", protocol::printable(entry), fault));
         }
     }
@@ -177,6 +178,9 @@ TopicDeed parse_rules(LineReader& in) {
             if (!in.done() && in.peek(1) == "=" && in.peek(0) == key) {
                 *nodes = parse_node_list(in, key);
             }
+        }
+        if (!in.done() && in.peek(1) == "=" && in.peek(0) == "services") {
+            deed.rules.back().services = parse_node_list(in, "services");
         }
     }
     return deed;
@@ -241,6 +245,7 @@ std::string format(const TopicDeed& deed, const std::vector<std::string>& nodes)
                             format_node_list(rule.publish), format_node_list(rule.subscribe));
         add(!rule.submit.empty(), "submit=" + format_node_list(rule.submit));
         add(!rule.replicate.empty(), "replicate=" + format_node_list(rule.replicate));
+        text += rule.services ? " services=" + format_node_list(*rule.services) : "";
     }
     add(deed.history_bytes != usual.history_bytes, "history=" + protocol::format_size(deed.history_bytes));
     add(deed.hold_for_all, "hold_for=*");
