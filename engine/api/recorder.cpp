@@ -20,6 +20,7 @@
 #include "os/memory_limit.hpp"
 #include "os/wall_clock.hpp"
 #include "protocol/printable.hpp"
+#include "protocol/topics/records.hpp"
 
 namespace bowline {
 
@@ -157,10 +158,12 @@ void JournalRecorder::on_message(const Message& message) {
         if (const std::string_view topic = message.topic(); !topic.empty() && !message.is_initial_value()) {
             using protocol::topics::Submission;
             const auto sent = message.send_time();
-            state_->recorder.on_message(
-                {message.peer().name(), topic}, message.number(), message.key(), message.bytes(),
-                sent ? std::optional(sent->time_since_epoch().count()) : std::nullopt,
-                sent ? Submission{.number = message.submission_number(), .name = message.submitter()} : Submission());
+            const std::optional<std::uint64_t> key = message.key();
+            const Submission submission =
+                sent ? protocol::topics::submission_behind(message.bytes().data(), key.has_value()) : Submission();
+            state_->recorder.on_message({message.peer().name(), topic}, message.number(), key, message.bytes(),
+                                        sent ? std::optional(sent->time_since_epoch().count()) : std::nullopt,
+                                        submission);
         }
         return Result<void>();
     }));

@@ -41,8 +41,7 @@ protocol::topics::Submission submission_around(const JournalEntry& entry) {
     if (entry.kind != JournalEntry::Kind::message || !entry.send_time) {
         return {};
     }
-    const std::size_t offset = protocol::topics::RecordWord::of(0, entry.key.has_value()).message_offset();
-    return protocol::topics::submission_of(entry.bytes.data() - offset).value_or(protocol::topics::Submission());
+    return protocol::topics::submission_behind(entry.bytes.data(), entry.key.has_value());
 }
 
 }  // namespace
@@ -50,6 +49,11 @@ protocol::topics::Submission submission_around(const JournalEntry& entry) {
 std::string_view JournalEntry::submitter() const {
     const std::string_view name = submission_around(*this).name;
     return protocol::is_printable(name) ? name : std::string_view();
+}
+
+std::string_view JournalEntry::submitter_node() const {
+    const std::string_view node = submission_around(*this).node;
+    return protocol::is_printable(node) ? node : std::string_view();
 }
 
 std::uint64_t JournalEntry::submission_number() const { return submission_around(*this).number; }

@@ -58,7 +58,11 @@ void LogCopy::add(std::uint64_t number, std::optional<std::uint64_t> key, std::s
     if (!submission.name.empty()) {
         std::byte* const to = record + word.message_offset() + message.size() + RecordWord::kStampBytes;
         protocol::wire::store_le64(to, submission.number);
-        std::ranges::copy(std::as_bytes(std::span(submission.name)), to + protocol::topics::Submission::kNameOffset);
+        std::byte* const name = to + protocol::topics::Submission::kNameOffset;
+        std::ranges::copy(std::as_bytes(std::span(submission.name)), name);
+        if (!submission.node.empty()) {
+            std::ranges::copy(std::as_bytes(std::span(submission.node)), name + submission.name.size() + 1);
+        }
     }
 }
 

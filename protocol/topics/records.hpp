@@ -32,22 +32,25 @@ struct RunSize {
 }
 
 /// Who has submitted a message of a replicated topic. In a record: number u64, run u64, and the name, padded with
-/// zeros.
+/// zeros. In a service's result, one zero and the node follow the name.
 struct Submission {
     static constexpr std::size_t kNameOffset = 16;
     static constexpr std::uint32_t kBytesMax = 96;
 
-    /// `name_bytes` is at most 63.
+    /// `name_bytes` is at most 80. It includes the node, and the zero before that.
     [[nodiscard]] static constexpr std::uint32_t bytes_for(std::size_t name_bytes) {
         return static_cast<std::uint32_t>((kNameOffset + name_bytes + 31) / 32 * 32);
     }
 
     /// In a record; 0 without a name.
-    [[nodiscard]] constexpr std::uint32_t bytes() const { return name.empty() ? 0 : bytes_for(name.size()); }
+    [[nodiscard]] constexpr std::uint32_t bytes() const {
+        return name.empty() ? 0 : bytes_for(name.size() + (node.empty() ? 0 : 1 + node.size()));
+    }
 
-    std::uint64_t number = 0;  ///< the submitter's own
-    std::uint64_t run = 0;     ///< tells the submitter's processes apart
-    std::string_view name;     ///< in the record
+    std::uint64_t number = 0;    ///< the submitter's own
+    std::uint64_t run = 0;       ///< tells the submitter's processes apart
+    std::string_view name;       ///< in the record
+    std::string_view node = {};  ///< that has sent a service's result, cut to fit; otherwise empty
 };
 /// Where a record has that, or nullptr.
 [[nodiscard]] inline const std::byte* submission_in(const std::byte* record) {
@@ -62,7 +65,15 @@ struct Submission {
     }
     const std::string_view padded(static_cast<const char*>(static_cast<const void*>(at + Submission::kNameOffset)),
                                   word_of(record).submission_bytes() - Submission::kNameOffset);
-    return Submission{wire::load_le64(at), wire::load_le64(at + 8), padded.substr(0, padded.find('\0'))};
+    Submission found{wire::load_le64(at), wire::load_le64(at + 8), padded.substr(0, padded.find('\0'))};
+    if (const std::size_t from = found.name.size() + 1; from < padded.size() && padded[from] != '\0') {
+        found.node = padded.substr(from, padded.find('\0', from) - from);
+    }
+    return found;
+}
+/// The same from the address of a message that is still in its record. Without a submission, the name is empty.
+[[nodiscard]] inline Submission submission_behind(const std::byte* message, bool is_keyed) {
+    return submission_of(message - RecordWord::of(0, is_keyed).message_offset()).value_or(Submission());
 }
 
 /// Measures the whole, well-formed records with which `bytes` begins. It reads nothing behind record `count_max`.

@@ -159,7 +159,8 @@ private:
         }
         if (options_.submitters) {
             const std::string_view name = message.submitter();
-            batch_ += fmt::format("'{}' {} ", name, message.submission_number());
+            const std::string_view node = message.submitter_node();
+            batch_ += fmt::format("'{}{}{}' {} ", name, node.empty() ? "" : "@", node, message.submission_number());
         }
         batch_ += message.text();
         if (options_.lines) {
