@@ -48,7 +48,7 @@ public:
     virtual Outcome<FileStatus> examine() = 0;
     /// An offset from which on there are only zeros. It need not be the least.
     virtual Outcome<std::uint64_t> zeros_from() = 0;
-    /// After sync(): has later reads come from the disk itself.
+    /// Has later reads come from the disk itself, except those of bytes that are not synced. Needs no right to write.
     virtual void drop_cache() = 0;
 };
 

@@ -217,7 +217,37 @@ bool Verdict::is_sound() const {
     return remarks.empty() && std::none_of(gaps.begin(), gaps.end(), [](const Gap& gap) { return is_harm(gap.cause); });
 }
 
+Outcome<std::vector<std::string>> list_log_files(Disk& disk, const std::string& path) {
+    const auto names = disk.list(path);
+    BOWLINE_TRY(names);
+    std::vector<std::string> files = {head_path(path, 0), head_path(path, 1), mark_path(path)};
+    for (const std::string& name : *names) {
+        if (segment_in_name(name) || patch_in_name(name)) {
+            files.push_back(entry_path(path, name));
+        }
+    }
+    return files;
+}
+
+Outcome<std::uint64_t> drop_cache_of(Disk& disk, const std::string& path) {
+    const auto file = disk.open(path, Disk::Mode::read);
+    if (file.may_pass()) {
+        return file.fault();
+    }
+    if (!file) {
+        return std::uint64_t{0};
+    }
+    (*file)->drop_cache();
+    const auto size = (*file)->size();
+    return size ? *size : std::uint64_t{0};
+}
+
 Outcome<Verdict> verify(Disk& disk, const std::string& path, const std::function<void(std::uint64_t bytes)>& on_batch) {
+    const auto files = list_log_files(disk, path);
+    BOWLINE_TRY(files);
+    for (const std::string& file : *files) {
+        BOWLINE_TRY(drop_cache_of(disk, file));
+    }
     const auto info = describe(disk, path);
     BOWLINE_TRY(info);
     const auto reader = Reader::open(disk, path);

@@ -63,7 +63,14 @@ struct Verdict {
     [[nodiscard]] bool is_sound() const;
 };
 
-/// Reads all that the log at `path` held when the call began. `on_batch` gets the size of each batch's records.
+/// The paths of the files that a reader of the log at `path` uses: its heads, mark, segments and patches.
+[[nodiscard]] Outcome<std::vector<std::string>> list_log_files(Disk& disk, const std::string& path);
+/// Calls File::drop_cache(), and returns the file's size. Only a fault that may pass is returned: the others are left
+/// to whoever reads the file.
+[[nodiscard]] Outcome<std::uint64_t> drop_cache_of(Disk& disk, const std::string& path);
+
+/// Reads all that the log at `path` held when the call began, from the disk itself. `on_batch` gets the size of each
+/// batch's records.
 [[nodiscard]] Outcome<Verdict> verify(Disk& disk, const std::string& path,
                                       const std::function<void(std::uint64_t bytes)>& on_batch = {});
 

@@ -77,6 +77,8 @@ Result<LogSelection> select_logs(const JournalVerifyOptions& options) {
     }
     BOWLINE_TRY(engine::journal_reader::check_path(options.folder));
     journal::PosixDisk disk;
+    static_cast<void>(
+        journal::drop_cache_of(disk, journal::inventory_path(options.folder)));  // the read reports a fault
     const auto inventory = journal::read_inventory(disk, options.folder);  // first, since a writer may be adding logs
     const Result<std::vector<JournalLog>> logs = list_journal(options.folder);
     BOWLINE_TRY(logs);

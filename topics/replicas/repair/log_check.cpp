@@ -5,15 +5,37 @@
 #include <utility>
 #include <vector>
 
+#include "journal/listing.hpp"
 #include "journal/reader.hpp"
 
 namespace bowline::topics::replicas {
 
 struct LogCheck::Progress {
+    /// The page cache would hide damage on the disk. Freeing it takes time too, so each call does only a few files.
+    /// Returns whether all are done.
+    journal::Outcome<bool> drop_caches(journal::Disk& disk, const std::string& log) {
+        constexpr std::uint64_t kDroppedPerStep = std::uint64_t{4} << 20U;
+        constexpr std::uint64_t kFilesPerStep = 64;
+        if (!cached) {
+            auto files = journal::list_log_files(disk, log);
+            BOWLINE_TRY(files);
+            cached = *std::move(files);
+        }
+        for (std::uint64_t bytes = 0; bytes < kDroppedPerStep && !cached->empty(); cached->pop_back()) {
+            const auto size = journal::drop_cache_of(disk, cached->back());
+            BOWLINE_TRY(size);
+            bytes += std::max(*size, kDroppedPerStep / kFilesPerStep);
+        }
+        return cached->empty();
+    }
+
     /// Commits wait meanwhile, so it reads little.
     journal::Outcome<bool> read(journal::Disk& disk, const std::string& log) {
         constexpr std::size_t kBytesPerStep = std::size_t{256} << 10U;
         if (reader == nullptr) {
+            if (auto is_dropped = drop_caches(disk, log); !is_dropped || !*is_dropped) {
+                return is_dropped;
+            }
             auto opened = journal::Reader::open(disk, log);
             BOWLINE_TRY(opened);
             reader = *std::move(opened);
@@ -34,6 +56,7 @@ struct LogCheck::Progress {
     }
 
     std::uint64_t end = 0;
+    std::optional<std::vector<std::string>> cached;  ///< the files that drop_caches() has yet to do
     std::unique_ptr<journal::Reader> reader;
     std::vector<std::byte> buffer;
     std::vector<topics::Holes::Found> found;
