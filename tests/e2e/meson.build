@@ -94,6 +94,7 @@ e2e_folders = {
     'replicas_files': 400,
     'replicas_orders': 400,
     'replicas_page': 200,
+    'replicas_page_cache': 200,
     'replicas_released': 1800,
     'replicas_stopping': 200,
     'replicas_upgrade': 1800,
