@@ -98,7 +98,8 @@ Result<void> Engine::save_snapshot(const TopicPosition& position, std::span<cons
 Result<std::optional<Snapshot>> Engine::load_snapshot(std::string_view topic) try {
     const Result<topics::replicas::Replica*> replica = own_replica(state_.get(), topic);
     BOWLINE_TRY(replica);
-    std::optional<topics::replicas::Snapshots::Loaded> loaded = (*replica)->snapshots().load();
+    std::optional<topics::replicas::Snapshots::Loaded> loaded =
+        (*replica)->snapshots().load(state_->topics.get()->manager().replication()->services());
     if (!loaded) {
         if (state_->topics.get()->manager().deadline() == protocol::Time()) {
             detail::wake_for_topics(*state_);

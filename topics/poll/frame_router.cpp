@@ -11,7 +11,8 @@ namespace {
 constexpr Frame kHello{.kind = FrameKind::hello,
                        .flags = protocol::topics::kHelloPermissions | protocol::topics::kHelloLists |
                                 protocol::topics::kHelloSymbols | protocol::topics::kHelloReplicas |
-                                protocol::topics::kHelloAnswersAsk | protocol::topics::kHelloOrderFlow};
+                                protocol::topics::kHelloAnswersAsk | protocol::topics::kHelloOrderFlow |
+                                protocol::topics::kHelloCauseEpochs};
 
 }  // namespace
 

@@ -10,7 +10,7 @@ namespace bowline::topics {
 
 /// Such a frame changes nothing that needs the figures' lock.
 [[nodiscard]] constexpr bool is_of_replication(FrameKind kind) {
-    return kind >= FrameKind::replica_status && kind <= FrameKind::snapshot_piece;
+    return kind >= FrameKind::replica_status && kind <= FrameKind::recalled;
 }
 
 namespace replicas {

@@ -98,7 +98,7 @@ void TopicManager::begin_replication(replicas::Host host) {
     publishing_.opens.set_wall_clock(host.wall_ns);
     replication_ = std::make_unique<replicas::Replication>(replicas::Context{
         std::move(host), node_.outbox, publishing_, node_.guard, node_.items, node_.name_of, node_.clock, node_.agenda,
-        node_.lock, node_.memory, std::vector<bool>(node_.self() + 1U, true)});
+        node_.lock, node_.memory, std::vector<bool>(node_.self() + 1U, true), subscribing_.feeds});
     router_.set_replication(*replication_);
     for (PeerIndex peer = 0; peer < node_.self(); ++peer) {
         replication_->on_liveness(peer, mailboxes_.is_up(peer));

@@ -14,6 +14,7 @@
 #include "topics/publish/publishing.hpp"
 #include "topics/replicas/frames.hpp"
 #include "topics/replicas/record.hpp"
+#include "topics/subscribe/feed_table.hpp"
 
 namespace bowline::topics::replicas {
 
@@ -67,9 +68,15 @@ struct Host {
     bool defers_work = false;
 };
 
+class LocalReplica;
+
 /// The node, as its replicas and submitters see it.
 struct Context {
     [[nodiscard]] PeerIndex self() const { return outbox.self(); }
+    /// Whether it runs a later version than 0.5.0.
+    [[nodiscard]] bool knows_cause_epochs(PeerIndex peer) const {
+        return outbox.has_said(peer, protocol::topics::kHelloCauseEpochs);
+    }
     /// `topic`: the hash of its name. `log`: the number of the sender's private topic, where the frame has one.
     void send(PeerIndex peer, FrameKind kind, std::uint64_t topic, std::uint64_t epoch,
               std::span<const std::uint64_t> words, protocol::topics::TopicId log = 0) const {
@@ -115,6 +122,8 @@ struct Context {
     topics::FiguresLock& lock;
     std::pmr::memory_resource* memory;  ///< see TopicContext
     std::vector<bool> is_up;            ///< by peer
+    const topics::FeedTable& feeds;
+    std::vector<const LocalReplica*> replicas = {};
 };
 
 }  // namespace bowline::topics::replicas

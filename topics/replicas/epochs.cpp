@@ -45,6 +45,12 @@ bool contains(const Epochs& epochs, std::uint64_t end, const CommitPoint& point)
             (point.number < epochs.front().first || epoch_at(epochs, point.number).epoch == point.epoch));
 }
 
+bool survives(const Epochs& histories, std::uint64_t history, std::uint64_t number) {
+    const auto last = std::find_if(histories.rbegin(), histories.rend(),
+                                   [&](const Epoch& it) { return it.epoch == history || it.first <= number; });
+    return last != histories.rend() && last->epoch == history;
+}
+
 std::uint64_t first_difference(const Epochs& own, std::uint64_t end, const Epochs& leaders) {
     for (std::size_t index = own.size(); index-- != 0; end = own[index].first) {
         const auto same = std::ranges::lower_bound(leaders, own[index].epoch, {}, &Epoch::epoch);

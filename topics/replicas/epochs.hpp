@@ -30,6 +30,9 @@ struct CommitPoint {
 /// Whether a log that ends before `end` has that message.
 [[nodiscard]] bool contains(const Epochs& epochs, std::uint64_t end, const CommitPoint& point);
 
+/// Whether the messages of that history up to `number` are part of the last of the `histories`.
+[[nodiscard]] bool survives(const Epochs& histories, std::uint64_t history, std::uint64_t number);
+
 /// Makes `next` the last epoch. Those that it replaces go.
 void add_epoch(Epochs& epochs, Epoch next);
 /// Of a journal, whose list also has the epochs that have been replaced.

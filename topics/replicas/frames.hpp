@@ -41,6 +41,11 @@ struct Status {
     static constexpr std::uint64_t kRepairs = 512;   ///< it answers `repair_request`
     static constexpr std::uint64_t kHasNoSubscribers = 1024;  ///< so a follower can wait for a new commit mark
     static constexpr std::uint64_t kIsLowPriority = 2048;
+    static constexpr std::uint64_t kCannotStore = 4096;  ///< its disk takes no messages, so it acknowledges none
+    static constexpr std::uint64_t kHasGateways = 8192;  ///< see Submissions::has_gateways(); in any topic of its group
+    static constexpr std::uint64_t kUsesSnapshots = 16'384;
+    static constexpr std::uint64_t kRetainsSinceSnapshot = 32'768;
+    static constexpr std::uint64_t kLacksSnapshot = 65'536;  ///< see StartingPoints::is_lacking()
     static constexpr std::size_t kWords = 8;
 
     std::uint64_t epoch = 0;  ///< the latest that the sender knows

@@ -2,8 +2,10 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
@@ -14,9 +16,16 @@ namespace bowline::topics::replicas {
 /// What a replica is in any role: its name, its log, its epoch, its commit mark and its time.
 class LocalReplica {
 public:
+    /// As of the last heartbeat.
+    struct Standing {
+        bool takes_part = true;                          ///< it is listed and permitted, and its files work
+        std::optional<std::uint64_t> leaders_last = {};  ///< the last message of a leader that is at work
+    };
+
     LocalReplica(Context& node, ReplicaSettings settings, journaling::Journal& journal, OpenedCopy opened, Time now)
         : node_(node),
           settings_(std::move(settings)),
+          had_snapshots_(opened.has_snapshots),
           log_(node, settings_, journal, std::move(opened)),
           started_at_(now) {}
 
@@ -54,7 +63,21 @@ public:
                                                       : protocol::Mutant::r29_replica_unchecked);
     }
 
+    [[nodiscard]] const Standing& standing() const { return standing_; }
+    /// When it was opened.
+    [[nodiscard]] bool had_snapshots() const { return had_snapshots_; }
+    /// What the services had sent before the snapshot that the program has loaded; nothing if it has loaded none.
+    [[nodiscard]] const std::optional<std::vector<SentResult>>& loaded_results() const { return loaded_results_; }
+
+    void set_standing(const Standing& standing) { standing_ = standing; }
+    void on_loaded(std::vector<SentResult> results) { loaded_results_ = std::move(results); }
+    /// The next change of the log keeps all of its messages aside. The replica must not be in sync.
+    void give_up_log() {
+        commit_ = 0;
+        log_.give_up(epoch_);
+    }
     void enter_epoch(std::uint64_t epoch) {
+        log_.require(epoch > epoch_, "it would enter an epoch that is not later than its own");
         commit_ = history_of(epoch) == history_of(epoch_) ? commit_ : 0;
         epoch_ = epoch;
         epoch_leader_.clear();
@@ -114,6 +137,7 @@ private:
     Context& node_;
     const ReplicaSettings settings_;
     const std::uint64_t key_ = hash_of(settings_.topic);
+    const bool had_snapshots_;
     ReplicaLog log_;
     const Member member_{std::string(node_.name_of(node_.self())), is_in_group() ? settings_.group.copy : log_.copy()};
     const Time started_at_;
@@ -126,6 +150,8 @@ private:
     bool is_permitted_ = may_be_replica(name());
     bool is_stopping_ = false;
     bool has_caught_up_ = false;
+    Standing standing_;
+    std::optional<std::vector<SentResult>> loaded_results_;
 };
 
 }  // namespace bowline::topics::replicas

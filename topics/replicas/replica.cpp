@@ -9,6 +9,7 @@
 namespace bowline::topics::replicas {
 
 void Replica::join(Replica& other) {
+    set_.join(other.set_);
     keeper_.join(other.keeper_);
     candidate_.join(other.candidate_);
     leader_.join(other.leader_);
@@ -55,7 +56,7 @@ bool Replica::on_frame(Time now, PeerIndex peer, const Frame& frame) {
         shared_figures_.mark_stale();
     }
     if (frame.kind == FrameKind::submitter_join || frame.kind == FrameKind::submitter_leave ||
-        frame.kind == FrameKind::submitter_start) {
+        frame.kind == FrameKind::submitter_start || frame.kind >= FrameKind::submitter_skip) {
         return leader_.submissions().on_frame(peer, frame);
     }
     const Other* const other = set_.at(peer);
@@ -91,10 +92,14 @@ bool Replica::on_status(Time now, const Other& other, const Frame& frame) {
     if (!set_.is_heard(other) || !status.has_state_of(*other.status) ||
         (leads() && !other.is_in_sync(*keeper_.record()))) [[unlikely]] {
         leader_.review_soon();
+        if (status.has(Status::kUsesSnapshots) && !snapshots_.is_used()) {
+            snapshots_.use();
+        }
         shared_figures_.mark_stale();
     }
     if (set_.on_status(now, *other.peer, status, Status::commit_point_in(frame))) [[unlikely]] {
         repair_.try_again();
+        snapshots_.on_new_partner();
     }
     keeper_.on_status(status);
     const bool is_current =
@@ -174,7 +179,7 @@ void Replica::serve(Time now) {
     const bool is_heartbeat = heartbeat_at_ <= now;
     if (is_heartbeat) {
         heartbeat_at_ = now + self_.interval();
-        set_.on_heartbeat();
+        on_heartbeat();
     }
     log_.serve(now);
     if (repair_.has_work()) [[unlikely]] {
@@ -213,6 +218,25 @@ void Replica::serve(Time now) {
     self_.node().serve_by(heartbeat_at_);
 }
 
+[[gnu::noinline]] void Replica::on_heartbeat() {
+    set_.on_heartbeat();
+    slow_flags_ = Status::kRepairs | snapshots_.flags() | (leader_.has_gateways() ? Status::kHasGateways : 0);
+    LocalReplica::Standing standing{.takes_part = set_.is_listed() && self_.is_permitted() && !log_.has_failed() &&
+                                                  !log_.cannot_store()};
+    if (const Other* const leader = set_.heard_leader(); leader != nullptr || leader_.is_at_work()) {
+        standing.leaders_last = std::max(log_.next(), leader != nullptr ? leader->status->log_end : 0) - 1;
+    }
+    self_.set_standing(standing);
+}
+
+/// Commits wait for a member, so one that loses its snapshots goes on acknowledging while it fetches another.
+[[gnu::noinline]] bool Replica::awaits_snapshot() const {
+    const bool is_member = keeper_.record() && keeper_.version() >= set_.at(*follower_.leader())->status->version &&
+                           keeper_.record()->is_in_sync(self_.member());
+    return !is_member && snapshots_.starting_points().is_awaited() &&
+           !protocol::mutated(protocol::Mutant::r44_joins_without);
+}
+
 void Replica::serve_repair() {
     std::vector<Repair::Source> sources;
     for (const Other& other : set_.others()) {
@@ -229,10 +253,10 @@ void Replica::send_statuses() {
         return;
     }
     const auto flag = [](std::uint64_t value, bool is_set) { return is_set ? value : 0; };
-    const bool acknowledges = follower_.is_following_log();
+    const bool acknowledges = follower_.is_following_log() && !(snapshots_.is_used() && awaits_snapshot());
     const Status status{
         .epoch = epoch(),
-        .flags = Status::kRepairs | flag(Status::kLeads, leads()) |
+        .flags = slow_flags_ | flag(Status::kCannotStore, log_.cannot_store()) | flag(Status::kLeads, leads()) |
                  flag(Status::kIsInEpoch, acknowledges || self_.is_leading_log()) |
                  flag(Status::kHearsLeader, follower_.hears_leader()) |
                  flag(Status::kLacksRecord, keeper_.lacks_record()) | flag(Status::kWasInSync, set_.was_in_sync()) |

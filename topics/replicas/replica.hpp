@@ -35,6 +35,8 @@ public:
     [[nodiscard]] const std::string& record_name() const { return self_.record_name(); }
     [[nodiscard]] const Member& member() const { return self_.member(); }
     [[nodiscard]] Snapshots& snapshots() { return snapshots_; }
+    [[nodiscard]] const Snapshots& snapshots() const { return snapshots_; }
+    [[nodiscard]] const LocalReplica& local() const { return self_; }
     [[nodiscard]] const ReplicaLog& log() const { return log_; }
     [[nodiscard]] bool leads() const { return self_.leads(); }
     [[nodiscard]] std::uint64_t epoch() const { return self_.epoch(); }
@@ -78,6 +80,9 @@ private:
     bool on_status(Time now, const Other& other, const Frame& frame);
     void enter_epoch(Time now, std::uint64_t epoch);
     void serve_repair();
+    void on_heartbeat();
+    /// Whether a follower keeps its acknowledgements back, so that it does not join the in-sync set yet (R44).
+    [[nodiscard]] bool awaits_snapshot() const;
     void send_statuses();
     void share_figures();
     void describe(ReplicaFigures& figures) const;
@@ -91,13 +96,17 @@ private:
     ReplicaSet set_{self_};
     RecordKeeper keeper_{self_, set_};
     Candidate candidate_{self_, set_, keeper_};
-    Follower follower_{self_, set_};
-    Leader leader_;
     Snapshots snapshots_{self_, set_};
+    Follower follower_{self_, set_, [this](const Other& leader, std::uint64_t agreed) {
+                           return snapshots_.starting_points().needs_whole_log(leader, agreed, keeper_);
+                       }};
+    Leader leader_;
     Trouble trouble_{self_, set_, keeper_, follower_, repair_, snapshots_};
     Orders orders_{self_, set_, keeper_, repair_, leader_, trouble_};
     SharedFigures shared_figures_;
     Time heartbeat_at_;
+    std::uint64_t slow_flags_ =
+        Status::kRepairs | snapshots_.flags();  ///< of its status, which change only at a heartbeat
     std::uint64_t leader_changes_ = 0;
     bool has_told_of_stop_ = false;
 };

@@ -33,12 +33,23 @@ const Other* ReplicaSet::ahead_in_commits() const {
 }
 
 const Other* ReplicaSet::better_copy() const {
+    const auto rank_in = [](const ReplicaSet& set, const Other* replica) {
+        const Other* const other = replica != nullptr ? set.named(replica->name) : nullptr;
+        return replica == nullptr                  ? std::pair(set.self_.log().epoch(), set.self_.log().next())
+               : other != nullptr && other->status ? other->status->rank()
+                                                   : Status().rank();
+    };
     const Other* best = nullptr;
-    auto rank = std::pair(self_.log().epoch(), self_.log().next());
     for (const Other& other : others_) {
-        if (is_available(other) && other.status->rank() > rank) {
+        const ReplicaSet* deciding = nullptr;
+        group_.each([&](const ReplicaSet& it) {
+            if (rank_in(it, &other) != rank_in(it, best) &&
+                (deciding == nullptr || it.self_.settings().topic < deciding->self_.settings().topic)) {
+                deciding = &it;
+            }
+        });
+        if (is_available(other) && deciding != nullptr && rank_in(*deciding, &other) > rank_in(*deciding, best)) {
             best = &other;
-            rank = other.status->rank();
         }
     }
     return best;

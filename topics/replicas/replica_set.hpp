@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "topics/replicas/group_parts.hpp"
 #include "topics/replicas/local_replica.hpp"
 
 namespace bowline::topics::replicas {
@@ -35,6 +36,8 @@ struct Other {
 class ReplicaSet {
 public:
     explicit ReplicaSet(const LocalReplica& self) : self_(self) { list(self.settings().replicas); }
+
+    void join(ReplicaSet& other) { group_.add(other); }
 
     /// The record's, or the setting's until there is a record.
     [[nodiscard]] const std::vector<std::string>& names() const { return names_; }
@@ -94,7 +97,8 @@ public:
     [[nodiscard]] const Other* heard_leader() const;
     /// One that knows a message to be committed which this one lacks (R41).
     [[nodiscard]] const Other* ahead_in_commits() const;
-    /// The one with the best copy, if that is better than this one's.
+    /// The one with the best copy, if that is better than this one's. In a group, the first topic by name in which two
+    /// copies differ decides, so that one is the best of all.
     [[nodiscard]] const Other* better_copy() const;
 
     /// Takes another list, and returns those that are not on it.
@@ -125,6 +129,7 @@ private:
     bool puts_off_mark(Other& other) const;
 
     const LocalReplica& self_;
+    GroupParts<ReplicaSet> group_{*this};
     std::vector<std::string> names_;
     std::vector<Other> others_;
     std::uint64_t hash_ = 0;

@@ -17,6 +17,7 @@ void Replication::add_replica(Time now, ReplicaSettings settings, journaling::Jo
     }
     const auto own = [this, key = hash_of(settings.topic)] { return submitter_with(key); };
     replicas_.push_back(std::make_unique<Replica>(node_, std::move(settings), journal, std::move(opened), own, now));
+    node_.replicas.push_back(&replicas_.back()->local());
     node_.serve_by(Time());
 }
 
@@ -88,6 +89,10 @@ Figures Replication::figures() const {
         figures.submitters.push_back({submitter->log().name, std::string(leader ? node_.name_of(*leader) : ""),
                                       submitter->log().writer.view().next_number() - 1, committed,
                                       submitter->commit_times(), submitter->reports().dropped()});
+        if (const Service* const service = submitter->service()) {
+            figures.submitters.back().results_missing = service->times_missing();
+            figures.submitters.back().results_differ = service->times_differing();
+        }
     }
     return figures;
 }
@@ -192,9 +197,14 @@ bool Replication::on_frame(Time polled, PeerIndex peer, const Frame& frame) {
         return true;
     }
     if (frame.kind == FrameKind::resume || frame.kind == FrameKind::committed ||
-        frame.kind == FrameKind::submitter_denied || frame.kind == FrameKind::resigned) {
+        frame.kind == FrameKind::submitter_denied || frame.kind == FrameKind::resigned ||
+        frame.kind == FrameKind::results_differ) {
         Submitter* const submitter = submitter_with(frame.a);
         return submitter == nullptr || submitter->on_frame(peer, frame);
+    }
+    if (frame.kind == FrameKind::recalled) [[unlikely]] {  // it names only the sender's private topic
+        node_.serve_by(Time());
+        return std::ranges::all_of(replicas_, [&](const auto& it) { return it->on_frame(polled, peer, frame); });
     }
     const auto found = std::ranges::find_if(replicas_, [&](const auto& it) { return it->key() == frame.a; });
     if (found == replicas_.end()) {

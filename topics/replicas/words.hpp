@@ -46,7 +46,7 @@ public:
         const std::span<const std::byte> bytes = take(8);
         return bytes.empty() ? 0 : protocol::wire::load_le64(bytes.data());
     }
-    /// One that version 0.4.0 does not write, and that is then 0.
+    /// One that an earlier version does not write, and that is then 0.
     [[nodiscard]] std::uint64_t word_if_any() { return rest_.size() >= 8 ? word() : 0; }
     [[nodiscard]] std::uint64_t number() {
         const std::uint64_t value = word();

@@ -90,6 +90,7 @@ struct FeedCounts {
     std::atomic<std::uint64_t> missed{0};  ///< in gaps
     std::atomic<std::uint64_t> filtered{0};
     std::atomic<std::uint64_t> conflated{0};
+    std::atomic<std::uint64_t> rewinds{0};  ///< how often messages that it has had were taken back
 };
 
 /// The last offer for a feed, and what came of it. Acceptor and Denials change it.

@@ -156,6 +156,7 @@ void Opener::start(Feed& feed, const Frame& frame) {
             feed.progress.known_next = feed.next;
         }
         node_.items.push_back(feed.event(Item::Kind::rewound, frame.b, feed.progress.known_next - 1));
+        ++feed.counts.rewinds;
         // The application undoes those messages, so it needs them again if their publisher returns.
         feed.opening.epochs.forget_place(feed.progress.known_epoch);
         feed.next = 0;

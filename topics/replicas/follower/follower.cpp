@@ -84,6 +84,11 @@ bool Follower::match_leader() {
     if (following.is_refused) {
         return false;
     }
+    const std::optional<bool> begins_anew =
+        needs_whole_log_ ? needs_whole_log_(*set_.at(following.leader), agreed) : false;
+    if (!begins_anew) {
+        return false;
+    }
     if (protocol::mutated(protocol::Mutant::r38_table_not_sent)) {
         following.summary.emplace().begin_history(history_of(self_.epoch()), 1, 1);
     }
@@ -93,6 +98,11 @@ bool Follower::match_leader() {
     following.goal = agreed == log_.next() ? std::max(agreed, gap_end) : agreed;
     if (protocol::mutated(protocol::Mutant::r36_no_truncation)) {
         following.goal = log_.next();
+    }
+    if (*begins_anew) {
+        self_.warn("no snapshot leads up to this replica's log, so it fetches the leader's from its beginning");
+        self_.give_up_log();
+        following.goal = 1;
     }
     following.phase = Phase::idle;
     return true;
@@ -116,6 +126,7 @@ bool Follower::on_frame(const Frame& frame) {
             WordReader in(*state);
             following.epochs = in.epochs();
             following.summary = Summary::read(in);
+            following.summary->read_results(in);
             if (!in.is_sound() || following.epochs.empty() || following.epochs.back().epoch != self_.epoch() ||
                 !std::ranges::is_sorted(following.epochs, {}, &Epoch::first) ||
                 following.summary->history() != history_of(self_.epoch())) {

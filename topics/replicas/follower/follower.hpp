@@ -1,7 +1,9 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
+#include <utility>
 
 #include "topics/replicas/replica_set.hpp"
 
@@ -10,7 +12,11 @@ namespace bowline::topics::replicas {
 /// Makes a replica's log agree with the leader's, and keeps it so (R36).
 class Follower {
 public:
-    Follower(LocalReplica& self, const ReplicaSet& set) : self_(self), set_(set) {}
+    /// See StartingPoints::needs_whole_log().
+    using NeedsWholeLog = std::function<std::optional<bool>(const Other& leader, std::uint64_t agreed)>;
+
+    Follower(LocalReplica& self, const ReplicaSet& set, NeedsWholeLog needs_whole_log = {})
+        : self_(self), set_(set), needs_whole_log_(std::move(needs_whole_log)) {}
 
     /// The one that it follows.
     [[nodiscard]] std::optional<PeerIndex> leader() const {
@@ -75,6 +81,7 @@ private:
 
     LocalReplica& self_;
     const ReplicaSet& set_;
+    const NeedsWholeLog needs_whole_log_;
     Context& node_ = self_.node();
     ReplicaLog& log_ = self_.log();
     std::optional<Following> following_;

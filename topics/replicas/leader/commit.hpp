@@ -22,20 +22,33 @@ public:
     [[nodiscard]] bool is_confirmed(std::uint64_t round) const {
         return has_committed_inherited_ && confirmed_round_ >= round;
     }
-    /// Whether a message that is put in order now would have to wait for a replica that is gone, or that has been
-    /// silent for two heartbeats.
-    [[nodiscard]] bool is_stalled() const {
-        const auto is_silent = [this](const Member& member) {
+    /// Whether a message that is put in order now cannot be expected to be committed within `life` (R42). It would wait
+    /// for a replica that is gone, has been silent for two heartbeats or cannot store it, or an earlier message has
+    /// been waiting for that long.
+    [[nodiscard]] bool is_stalled(Duration life) const {
+        const bool minds_disks = !protocol::mutated(protocol::Mutant::r42_orders_on_full_disk);
+        const auto is_stuck = [&](const Member& member) {
             const Other* const other = set_.present(member);
-            return other != nullptr ? other->heard_at + self_.interval() * 2 < self_.now()
-                                    : member.name != self_.name();
+            return other != nullptr ? other->heard_at + self_.interval() * 2 < self_.now() ||
+                                          (minds_disks && other->status->has(Status::kCannotStore))
+                                    : member.name != self_.name() || (minds_disks && self_.log().cannot_store());
         };
         const std::vector<Member>& in_sync = keeper_.record()->in_sync;
-        return in_sync.size() < set_.in_sync_min() || std::ranges::any_of(in_sync, is_silent);
+        return in_sync.size() < set_.in_sync_min() || std::ranges::any_of(in_sync, is_stuck) ||
+               (minds_disks && awaited_ > self_.commit() &&
+                self_.node().clock.now(self_.now()) - awaited_since_ > std::max(life, self_.slack()));
+    }
+    /// Times the commit of the last message, unless it is timing an earlier one.
+    void time_last() {
+        if (awaited_ <= self_.commit()) {
+            awaited_ = self_.log().last();
+            awaited_since_ = self_.now();
+        }
     }
 
     void begin_at(std::uint64_t first) {
         first_ = first;
+        awaited_ = 0;
         confirmed_round_ = 0;
         has_committed_inherited_ = false;
     }
@@ -78,6 +91,8 @@ private:
     std::uint64_t first_ = 0;
     std::uint64_t round_ = keeper_.first_round();
     std::uint64_t confirmed_round_ = 0;
+    std::uint64_t awaited_ = 0;
+    Time awaited_since_;
     bool has_committed_inherited_ = false;
 };
 

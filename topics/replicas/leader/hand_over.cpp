@@ -7,7 +7,7 @@
 
 namespace bowline::topics::replicas {
 
-const Other* HandOver::best_successor(bool needs_submitters) const {
+const Other* HandOver::best_successor(std::uint64_t flags) const {
     const auto merit_of = [](const Other& it) {
         return std::pair(!it.status->has(Status::kIsLowPriority), it.status->log_end);
     };
@@ -15,8 +15,7 @@ const Other* HandOver::best_successor(bool needs_submitters) const {
     for (const Member& member : keeper_.record()->in_sync) {
         const Other* const other = set_.present(member);
         if (other != nullptr && set_.is_available(*other) && other->status->log_end > self_.commit() &&
-            (!needs_submitters || other->status->has(Status::kHasSubmitters)) &&
-            (best == nullptr || merit_of(*other) > merit_of(*best))) {
+            (flags == 0 || other->status->has(flags)) && (best == nullptr || merit_of(*other) > merit_of(*best))) {
             best = other;
         }
     }
@@ -35,13 +34,14 @@ void HandOver::ask(const Other& successor, const char* why) {
     self_.inform(fmt::format("this node asks '{}' to take over, because {}", successor.name, why));
 }
 
-void HandOver::serve(bool has_submitters) {
+void HandOver::serve(std::uint64_t reached_by) {
     const Time now = self_.now();
     const ReplicaLog& log = self_.log();
     if (self_.is_leading_log() && (std::exchange(stored_, log.stored()) != stored_ || stored_ + 1 == log.next())) {
         advanced_at_ = now;
     }
-    const Other* const reachable = has_submitters ? nullptr : best_successor(true);
+    const std::uint64_t lacking = (Status::kHasSubmitters | Status::kHasGateways) & ~reached_by;
+    const Other* const reachable = lacking != 0 ? best_successor(lacking) : nullptr;
     if (reachable == nullptr || protocol::mutated(protocol::Mutant::r40_unreachable_stays)) {
         reached_at_ = now;
     }
@@ -55,6 +55,10 @@ void HandOver::serve(bool has_submitters) {
     const auto objects = [this](const Other& other) {
         return set_.says(other, Status::kExcludes) && set_.is_available(other) && other.is_in_sync(*keeper_.record());
     };
+    const auto is_reached_too = [&](const Other& other) {
+        const std::uint64_t untold = self_.node().knows_cause_epochs(*other.peer) ? 0 : Status::kHasGateways;
+        return (reached_by & ~(other.status->flags | untold)) == 0;
+    };
     if (self_.is_stopping()) {
         ask(*best, "it is stopping");
     } else if (const Other* const objector = set_.find(objects)) {
@@ -67,8 +71,7 @@ void HandOver::serve(bool has_submitters) {
     } else if (now >= reached_at_ + self_.patience()) {
         ask(*reachable, "no submitter reaches this node");
     } else if (set_.is_low_priority() && !best->status->has(Status::kIsLowPriority) &&
-               best->status->epoch == self_.epoch() && best->status->has(Status::kIsInEpoch) &&
-               (!has_submitters || best->status->has(Status::kHasSubmitters)) &&
+               best->status->epoch == self_.epoch() && best->status->has(Status::kIsInEpoch) && is_reached_too(*best) &&
                !protocol::mutated(protocol::Mutant::r45_low_stays)) {
         ask(*best, "its own priority is low");
     }

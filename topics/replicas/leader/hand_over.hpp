@@ -16,11 +16,13 @@ public:
 
     /// The one that is being asked, or an empty string.
     [[nodiscard]] const std::string& successor() const { return successor_; }
-    [[nodiscard]] const Other* best_successor(bool needs_submitters = false) const;
+    /// `flags`: not 0 if its status must have one of those.
+    [[nodiscard]] const Other* best_successor(std::uint64_t flags = 0) const;
 
     void begin_leading(Time now);
     void end_leading() { successor_.clear(); }
-    void serve(bool has_submitters);
+    /// `reached_by`: Status::kHasSubmitters and kHasGateways, as far as they hold for this node.
+    void serve(std::uint64_t reached_by);
     void ask(const Other& successor, const char* why);
     void excuse(Duration pause) {
         self_.excuse(reached_at_, pause);

@@ -14,6 +14,10 @@ void Leader::begin(Time now) {
 }
 
 void Leader::begin_epoch() {
+    if (!log_.require(self_.epoch() > log_.stored_epoch(), "it would lead an epoch that its log has had before") ||
+        !log_.require(self_.commit() < log_.next(), "it would lead without a committed message")) {
+        return;
+    }
     if (log_.summary().history() != history_of(self_.epoch())) {
         log_.begin_history(self_.epoch());
     }
@@ -43,7 +47,8 @@ void Leader::serve(bool is_heartbeat) {
     const bool reviews = is_heartbeat || review_at_ <= self_.now() || !self_.is_leading_log() || self_.is_stopping();
     if (reviews) {
         in_sync_.serve(commit_.round(), is_heartbeat);
-        hand_over_.serve(group_.any([](const Leader& it) { return it.submissions_.has_submitters(); }));
+        const bool has_submitters = group_.any([](const Leader& it) { return it.submissions_.has_submitters(); });
+        hand_over_.serve((has_submitters ? Status::kHasSubmitters : 0) | (has_gateways() ? Status::kHasGateways : 0));
     }
     if (self_.commit() + 1 == log_.next()) {
         review_at_ = Time::never();
@@ -82,6 +87,7 @@ bool Leader::on_follow(PeerIndex peer, const Frame& frame) {
         WordWriter state;
         state.add(log_.epochs());
         log_.summary().write(state);
+        log_.summary().write_results(state);
         node_.send_in_pieces(peer, FrameKind::replica_state, self_.key(), self_.epoch(), serial,
                              std::move(state.bytes));
     } else if (first != kFollowNothing && first <= log_.next()) {

@@ -26,6 +26,14 @@ public:
     }
 
     [[nodiscard]] std::uint64_t round() const { return commit_.round(); }
+    /// Whether it leads, and can commit.
+    [[nodiscard]] bool is_at_work() const {
+        return self_.is_leading_log() && !commit_.is_stalled(self_.failover_after());
+    }
+    /// In any topic of its group.
+    [[nodiscard]] bool has_gateways() const {
+        return group_.any([](const Leader& it) { return it.submissions_.has_gateways(); });
+    }
     [[nodiscard]] InSyncSet& in_sync() { return in_sync_; }
     [[nodiscard]] Submissions& submissions() { return submissions_; }
     [[nodiscard]] const Submissions& submissions() const { return submissions_; }

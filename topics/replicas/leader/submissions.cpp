@@ -18,6 +18,14 @@ std::uint64_t Submissions::submitters_up() const {
         std::ranges::count_if(clients_, [this](const auto& entry) { return node_.is_up[entry.first]; }));
 }
 
+bool Submissions::has_gateways() const {
+    return std::ranges::any_of(clients_, [this](const auto& entry) {
+        const auto& [peer, client] = entry;
+        return node_.is_up[peer] && ((client.service.empty() && peer != node_.self() && set_.at(peer) == nullptr) ||
+                                     protocol::mutated(protocol::Mutant::r40_service_counts));
+    });
+}
+
 bool Submissions::on_join(PeerIndex peer, const Frame& frame) {
     Terms terms{Duration::ns(static_cast<std::int64_t>(topics::word_in(frame.bytes, 1))),
                 std::string(name_in(frame, 2))};
@@ -43,20 +51,48 @@ bool Submissions::on_frame(PeerIndex peer, const Frame& frame) {
     Client& client = found->second;
     if (frame.kind == FrameKind::submitter_leave && word == client.run) {
         clients_.erase(found);
-    } else if (frame.kind == FrameKind::submitter_start && client.phase == Client::Phase::resumed &&
-               word == client.serial) {
-        const std::uint64_t first = topics::word_in(frame.bytes, 1);
-        if (first == 0 || first >= protocol::topics::kNumberLimit) {
+    } else if (client.phase == Client::Phase::resumed && word == client.serial) {
+        return frame.kind == FrameKind::submitter_skip
+                   ? on_skip(client, frame)
+                   : frame.kind != FrameKind::submitter_start || on_start(client, frame);
+    } else if (client.phase != Client::Phase::reading) {
+        return true;
+    } else if (frame.kind == FrameKind::submitter_stop && word == client.serial) {
+        client.end = topics::word_in(frame.bytes, 1);
+        client.phase = client.end <= client.reader.taken_end() ? Client::Phase::joined : client.phase;
+    } else if (frame.kind == FrameKind::recalled && frame.topic == client.log) {
+        client.phase = Client::Phase::joined;
+    }
+    return true;
+}
+
+bool Submissions::on_skip(Client& client, const Frame& frame) {
+    for (std::size_t index = 1; 8 * (index + 2) <= frame.bytes.size(); index += 2) {
+        if (client.skipped.size() == kSkippedRangesMax) {
+            client.phase = Client::Phase::joined;
             return false;
         }
-        client.phase = Client::Phase::reading;
-        client.log = frame.topic;
-        client.first = first;
-        client.end = topics::word_in(frame.bytes, 2);
-        client.told = client.terms.is_service() ? 0 : first - 1;
-        client.told_at = 0;
-        client.reader.expect(first);
+        client.skipped.emplace_back(topics::word_in(frame.bytes, index), topics::word_in(frame.bytes, index + 1));
     }
+    return true;
+}
+
+bool Submissions::on_start(Client& client, const Frame& frame) {
+    const std::uint64_t first = topics::word_in(frame.bytes, 1);
+    const std::uint64_t epoch = topics::word_in(frame.bytes, 3);
+    if (first == 0 || std::max(first, epoch) >= protocol::topics::kNumberLimit) {
+        return false;
+    }
+    client.phase = Client::Phase::reading;
+    client.log = frame.topic;
+    client.first = first;
+    client.end = topics::word_in(frame.bytes, 2);
+    client.epoch = client.terms.is_service() ? epoch : 0;
+    client.known_epoch = std::max(client.known_epoch, epoch);
+    client.told = client.terms.is_service() ? 0 : first - 1;
+    client.told_at = 0;
+    client.reader.expect(first);
+    std::reverse(client.skipped.begin(), client.skipped.end());
     return true;
 }
 
@@ -72,7 +108,7 @@ std::optional<bool> Submissions::on_records(PeerIndex peer, const Frame& frame) 
 
 void Submissions::end_leading() {
     for (auto& [peer, client] : clients_) {
-        client.last_result.reset();
+        client.results.reset();
         if (std::exchange(client.phase, Client::Phase::joined) != Client::Phase::joined &&
             !protocol::mutated(protocol::Mutant::r39_deposed_untold)) {
             self_.send(peer, FrameKind::resigned, {client.run});
@@ -83,7 +119,8 @@ void Submissions::end_leading() {
 void Submissions::serve() {
     const bool has_rules = node_.guard.rules().has_rules();
     for (auto& [peer, client] : clients_) {
-        if (has_rules && !node_.guard.rules().may_submit(node_.name_of(peer), self_.settings().topic)) {
+        if (has_rules &&
+            !client.terms.are_permitted(node_.guard.rules(), node_.name_of(peer), self_.settings().topic)) {
             deny(peer, client, nullptr);
         } else if (const Other* const old = client.is_plain ? nullptr : set_.old_replica()) {
             deny(peer, client, old);
@@ -108,28 +145,40 @@ void Submissions::serve() {
     node_.serve_by(Time());  // it may be the only in-sync replica
     if (client.terms.is_service()) {
         const auto instance = std::ranges::find_if(clients_, [&](const auto& it) {
-            return it.second.last_result != nullptr && it.second.service == client.service &&
+            return it.second.results != nullptr && it.second.service == client.service &&
                    !protocol::mutated(protocol::Mutant::r43_only_committed_count);
         });
-        client.last_result =
-            instance != clients_.end() ? instance->second.last_result : std::make_shared<std::uint64_t>();
+        client.results = instance != clients_.end() ? instance->second.results : std::make_shared<TakenResults>();
     }
+}
+
+[[gnu::noinline]] void Submissions::answer(PeerIndex peer, const Client& client, FrameKind kind,
+                                           std::initializer_list<std::uint64_t> words) const {
+    std::array<std::uint64_t, topics::FrameWords::kMost> all{};
+    auto* end = std::ranges::copy(words, all.data()).out;
+    if (client.terms.is_service()) {
+        end = std::ranges::copy(log_.summary().results_of(client.service).words(), end).out;
+    }
+    node_.send(peer, kind, self_.key(), self_.epoch(), std::span(all.data(), end));
 }
 
 [[gnu::noinline]] void Submissions::resume(PeerIndex peer, Client& client) {
     const Summary::Latest latest = log_.summary().latest(name_of(peer, client));
     if (client.terms.is_service()) {
-        *client.last_result = std::max(*client.last_result, latest.number);
+        const LastResults committed = log_.summary().results_of(client.service);
+        client.results->begin(committed);
+        client.known_epoch = committed.highest_epoch();
     }
+    client.skipped.clear();
     // If the oldest message that was still good has expired on its way, the next such message would do so too.
     const std::int64_t life_ns = client.terms.expire_after.ns();
     const std::int64_t margin_ns = 2 * std::min(std::exchange(client.late_ns, 0), life_ns / 4);
     const std::int64_t expired_ns = client.terms.expires() ? node_.host.wall_ns() - life_ns + margin_ns : 0;
     client.phase = Client::Phase::resumed;
     client.serial = self_.next_serial();
-    self_.send(peer, FrameKind::resume,
-               {client.run, client.serial, latest.run, latest.number, log_.summary().has_forgotten() ? 1U : 0U,
-                static_cast<std::uint64_t>(std::max<std::int64_t>(expired_ns, 0))});
+    answer(peer, client, FrameKind::resume,
+           {client.run, client.serial, latest.run, latest.number, log_.summary().has_forgotten() ? 1U : 0U,
+            static_cast<std::uint64_t>(std::max<std::int64_t>(expired_ns, 0))});
 }
 
 /// A submitter is told where to go on only when all that the log had at its arrival is committed, and the followers
@@ -138,10 +187,13 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
     if (client.phase == Client::Phase::joined || client.phase == Client::Phase::denied) {
         begin_waiting(client);
     }
+    if (!client.is_plain) {
+        commit_.time_last();
+    }
     const Summary& summary = log_.summary();
     if (client.phase == Client::Phase::waiting &&
         (commit_.is_confirmed(client.round) || protocol::mutated(protocol::Mutant::r38_resumes_from_commit)) &&
-        summary.number() >= client.mark && log_.has_room()) {
+        summary.number() >= client.mark && log_.has_room() && !holds_back(client)) {
         resume(peer, client);
     }
     if (client.phase != Client::Phase::reading) {
@@ -156,87 +208,130 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
         return;
     }
     if (const Summary::Latest latest = summary.latest(name_of(peer, client));
-        (latest.run == client.run || client.terms.is_service()) && latest.number > client.told) {
+        client.terms.is_service() ? latest.at > client.told : latest.run == client.run && latest.number > client.told) {
         if (self_.is_blocked(peer, client.blocked_since)) {  // only the last one would count
             return;
         }
-        client.told = latest.number;
-        self_.send(peer, FrameKind::committed, {client.run, client.told});
+        if (client.terms.is_service()) {
+            client.told = latest.at;
+            answer(peer, client, FrameKind::committed, {client.run, latest.number});
+        } else {
+            client.told = latest.number;
+            self_.send(peer, FrameKind::committed, {client.run, client.told});
+        }
     }
     client.told_at = summary.number();
 }
 
-bool Submissions::stops_at(Client& client, const RecordReader& reader, std::int64_t now_ns) {
-    if (reader.number() == client.end && !protocol::mutated(protocol::Mutant::r42_passes_withdrawn)) {
-        return true;
+bool Submissions::holds_back(const Client& client) const {
+    return client.terms.expires() && commit_.is_stalled(client.terms.expire_after) &&
+           !protocol::mutated(protocol::Mutant::r42_orders_stalled);
+}
+
+/// Only an instance can tell whether a later epoch's results make its own obsolete, so it is resumed to hear of those.
+Submissions::Step Submissions::step_for_result(Client& client, const std::byte* record) {
+    const ResultId id{client.epoch, static_cast<std::uint64_t>(*protocol::topics::stamp_of(record))};
+    if (id.number >= kStampOfOtherEpoch) {
+        return id.number < protocol::topics::kNumberLimit ? Step::resume : Step::refuse;
+    }
+    const LastResults& last = client.results->last();
+    if (id.number > last.new_above(id.epoch)) {
+        return id.epoch == 0 || last.highest_epoch() <= client.known_epoch ? Step::take : Step::resume;
+    }
+    if (client.results->compare_from <= self_.now() && client.results->differs(id, record)) {
+        client.results->compare_from = self_.now() + Duration::s(1);
+        for (const auto& [peer, instance] : clients_) {
+            if (instance.results == client.results && instance.phase != Client::Phase::denied) {
+                self_.send(peer, FrameKind::results_differ, {instance.run, id.number});
+            }
+        }
+    }
+    return Step::pass_over;
+}
+
+Submissions::Step Submissions::step_for(Client& client, const RecordReader& reader, std::int64_t now_ns) {
+    if (reader.record() == nullptr) {  // the submitter has counted messages as decided that the leader had yet to read
+        return client.terms.is_service() || !client.skipped.empty() ? Step::resume : Step::refuse;
+    }
+    if (!client.is_plain && !protocol::topics::word_of(reader.record()).is_stamped()) {
+        return Step::refuse;
+    }
+    if (!protocol::mutated(protocol::Mutant::r42_passes_withdrawn)) {
+        if (reader.number() == client.end) {
+            return Step::resume;
+        }
+        if (!client.skipped.empty() && client.skipped.back().first <= reader.number()) {
+            if (client.skipped.back().second <= reader.number()) {
+                client.skipped.pop_back();
+            }
+            return Step::pass_over;
+        }
+    }
+    if (client.terms.is_service()) {
+        return step_for_result(client, reader.record());
     }
     if (!client.terms.expires() || protocol::mutated(protocol::Mutant::r42_orders_expired)) {
-        return false;
+        return Step::take;
     }
     const std::int64_t expired_ns = now_ns - client.terms.expire_after.ns();
     const std::int64_t sent_ns = std::max<std::int64_t>(*protocol::topics::stamp_of(reader.record()), 0);
     client.late_ns = sent_ns <= expired_ns && reader.number() == client.first ? expired_ns - sent_ns + 1 : 0;
-    return sent_ns <= expired_ns;
+    return sent_ns <= expired_ns ? Step::resume : Step::take;
 }
 
 /// If the journal is too far behind, or the client's terms say so, the rest is dropped, and the submitter is resumed
 /// later. So a leader never leaves out a message on its own, and only the submitter has to know which are missing.
 template <bool kHasTerms>
 bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reader, std::size_t bytes_max) {
-    const std::string_view name = kHasTerms ? name_of(peer, client) : node_.name_of(peer);
+    TakenResults* const results = kHasTerms ? client.results.get() : nullptr;
+    const std::size_t node_at = results != nullptr ? client.service.size() + 1 : 0;
+    const std::string_view node =
+        node_.name_of(peer).substr(0, Submission::kBytesMax - Submission::kNameOffset - node_at);
     const std::int64_t now_ns = node_.host.wall_ns();
-    const std::uint32_t submission_bytes = Submission::bytes_for(name.size());
+    const std::uint32_t submission_bytes = Submission::bytes_for(node_at + node.size());
     std::array<std::byte, RecordWord::kStampBytes + Submission::kBytesMax> trailer{};
     std::byte* const submission = &trailer[RecordWord::kStampBytes];
     protocol::wire::store_le64(trailer.data(), static_cast<std::uint64_t>(now_ns));
-    protocol::wire::store_le64(submission + 8, client.run);
-    std::memcpy(submission + Submission::kNameOffset, name.data(), name.size());
-    const bool holds_back = kHasTerms && client.terms.expires() && commit_.is_stalled() &&
-                            !protocol::mutated(protocol::Mutant::r42_orders_stalled);
-    topics::Topic* const stage = self_.is_leading_log() && !holds_back ? &log_.stage() : nullptr;
-    std::uint64_t* const last_result = kHasTerms ? client.last_result.get() : nullptr;
+    protocol::wire::store_le64(
+        submission + 8, kHasTerms && client.epoch != 0 ? run_for_epoch(client.service, client.epoch) : client.run);
+    std::memcpy(submission + Submission::kNameOffset, client.service.c_str(), node_at);
+    std::memcpy(submission + Submission::kNameOffset + node_at, node.data(), node.size());
+    topics::Topic* const stage = self_.is_leading_log() && !(kHasTerms && holds_back(client)) ? &log_.stage() : nullptr;
     const std::size_t message_max =
         std::min(kMessageMax, self_.settings().history_bytes / dataplane::topics::kSegments - 128);
     bool is_sound = true;
     for (std::size_t bytes = 0; bytes < bytes_max && reader.has_next();) {
         const std::byte* const record = reader.record();
         const RecordWord given = record != nullptr ? protocol::topics::word_of(record) : RecordWord();
-        if (last_result != nullptr && record == nullptr) {  // another instance has overtaken this one
-            client.phase = Client::Phase::joined;
-            break;
-        }
-        const bool lacks_stamp = kHasTerms && !client.is_plain && !given.is_stamped();
-        const std::uint64_t number = last_result != nullptr && !lacks_stamp
-                                         ? static_cast<std::uint64_t>(*protocol::topics::stamp_of(record))
-                                         : reader.number();
-        if (record == nullptr || given.length() > message_max || lacks_stamp ||
-            (kHasTerms && number >= protocol::topics::kNumberLimit / 2)) [[unlikely]] {
+        const Step step = kHasTerms ? step_for(client, reader, now_ns) : record != nullptr ? Step::take : Step::refuse;
+        if (step == Step::refuse || given.length() > message_max) [[unlikely]] {
             client.phase = Client::Phase::resumed;  // and no start has this serial, so nothing more is read
             client.serial = self_.next_serial();
             is_sound = false;
             break;
         }
-        if (last_result != nullptr && number <= *last_result) {  // R43
+        if (step == Step::pass_over) {
             reader.pop(given.size());
             bytes += given.size();
             continue;
         }
         const RecordWord word = RecordWord::of_submission(given.length(), given.is_keyed(), submission_bytes);
-        std::byte* const to = stage != nullptr && !(kHasTerms && stops_at(client, reader, now_ns))
-                                  ? node_.publishing.writer.reserve(*stage, word)
-                                  : nullptr;
+        std::byte* const to =
+            stage != nullptr && step == Step::take ? node_.publishing.writer.reserve(*stage, word) : nullptr;
         if (to == nullptr) [[unlikely]] {
             client.phase = Client::Phase::joined;
             break;
         }
+        const std::uint64_t number =
+            results != nullptr ? static_cast<std::uint64_t>(*protocol::topics::stamp_of(record)) : reader.number();
         const std::size_t trailer_at = word.message_offset() + given.length();
         protocol::wire::store_le32(to + word.size() - 4, 0);  // the padding
         std::memcpy(to + RecordWord::kBytes, record + RecordWord::kBytes, trailer_at - RecordWord::kBytes);
         std::memcpy(to + trailer_at, trailer.data(), word.trailer_bytes());
         protocol::wire::store_le64(to + trailer_at + RecordWord::kStampBytes, number);
         node_.publishing.writer.commit_record(*stage, word, std::nullopt);
-        if (last_result != nullptr) {
-            *last_result = number;
+        if (results != nullptr) {
+            results->add({client.epoch, number}, record);
         }
         reader.pop(given.size());
         bytes += word.size();

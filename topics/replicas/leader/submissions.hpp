@@ -13,6 +13,7 @@
 #include <utility>
 
 #include "topics/replicas/leader/commit.hpp"
+#include "topics/replicas/services/taken_results.hpp"
 #include "topics/replicas/submit/submitter.hpp"
 
 namespace bowline::topics::replicas {
@@ -32,7 +33,10 @@ public:
         return std::ranges::any_of(clients_, [this](const auto& entry) { return node_.is_up[entry.first]; });
     }
 
-    /// A submitter's `join`, `leave` or `start`. False if it is malformed.
+    /// Whether one of them is neither a service nor on a replica. Those others would reach any leader that can commit.
+    [[nodiscard]] bool has_gateways() const;
+
+    /// A submitter's `join`, `leave`, `start`, `skip` or `stop`, or `recalled`. False if it is malformed.
     bool on_frame(PeerIndex peer, const Frame& frame);
     /// Nothing if they are not a submitter's, and otherwise whether they are well-formed.
     std::optional<bool> on_records(PeerIndex peer, const Frame& frame);
@@ -44,6 +48,8 @@ public:
     void check_invariants() const;
 
 private:
+    enum class Step : std::uint8_t { take, pass_over, resume, refuse };
+
     /// A submitter that has joined.
     struct Client {
         enum class Phase : std::uint8_t { joined, waiting, resumed, reading, denied };
@@ -52,7 +58,8 @@ private:
             : run(its_run),
               terms(std::move(its_terms)),
               service(terms.is_service() ? std::string(kServicePrefix) + terms.service : ""),
-              reader(memory) {}
+              reader(memory),
+              skipped(memory) {}
 
         const std::uint64_t run;
         const Terms terms;
@@ -62,22 +69,31 @@ private:
         std::uint64_t round = 0;  ///< it is told where to go on once this round is confirmed,
         std::uint64_t mark = 0;   ///< and this number is committed
         std::uint64_t serial = 0;
-        std::uint64_t told = 0;     ///< as committed
+        std::uint64_t told = 0;     ///< as committed. For a service, the number of its last result in the topic
         std::uint64_t told_at = 0;  ///< the summary's number when there was nothing more to tell
         Time blocked_since = Time::never();
         protocol::topics::TopicId log = 0;
         RecordReader reader;
         std::uint64_t first = 0;   ///< as it has said in its last start
-        std::uint64_t end = 0;     ///< likewise: not 0 if it has withdrawn that message
+        std::uint64_t end = 0;     ///< likewise, or lowered since: not 0 if the leader is to stop there
         std::int64_t late_ns = 0;  ///< by how much the message `first` had expired
-        /// The service's last result in the log. Its instances share this from before their `mark` is taken.
-        std::shared_ptr<std::uint64_t> last_result;
+        /// The first and last numbers of the withdrawn ranges that it has named for that start, the lowest last.
+        std::pmr::vector<std::pair<std::uint64_t, std::uint64_t>> skipped;
+
+        // — for a service —
+        std::shared_ptr<TakenResults> results;  ///< its instances share this from before their `mark` is taken
+        std::uint64_t epoch = 0;                ///< of the causes since its last start
+        std::uint64_t known_epoch = 0;          ///< the highest of which it knew at that start
     };
 
     [[nodiscard]] std::string_view name_of(PeerIndex peer, const Client& client) const {
         return client.service.empty() ? node_.name_of(peer) : client.service;
     }
     bool on_join(PeerIndex peer, const Frame& frame);
+    static bool on_skip(Client& client, const Frame& frame);
+    static bool on_start(Client& client, const Frame& frame);
+    /// Sends `words`, followed by a service's committed results.
+    void answer(PeerIndex peer, const Client& client, FrameKind kind, std::initializer_list<std::uint64_t> words) const;
     /// `old`: the replica that cannot keep the client's terms; nullptr if the rules forbid it.
     void deny(PeerIndex peer, Client& client, const Other* old);
     void serve_client(PeerIndex peer, Client& client);
@@ -85,14 +101,16 @@ private:
     void resume(PeerIndex peer, Client& client);
     /// Returns false if a record is not what a submitter sends.
     bool append(PeerIndex peer, Client& client, RecordReader& reader, std::size_t bytes_max) {
-        return !reader.has_next() ||
-               (client.is_plain && client.end == 0 ? append_run<false>(peer, client, reader, bytes_max)
-                                                   : append_run<true>(peer, client, reader, bytes_max));
+        return !reader.has_next() || (client.is_plain && client.end == 0 && client.skipped.empty()
+                                          ? append_run<false>(peer, client, reader, bytes_max)
+                                          : append_run<true>(peer, client, reader, bytes_max));
     }
     template <bool kHasTerms>
     [[gnu::flatten]] bool append_run(PeerIndex peer, Client& client, RecordReader& reader, std::size_t bytes_max);
-    /// Whether the submitter has to be resumed instead of that message being put in order at `now_ns` (R42).
-    [[nodiscard]] static bool stops_at(Client& client, const RecordReader& reader, std::int64_t now_ns);
+    /// What a client's terms say about its next message at `now_ns` (R42, R43).
+    [[nodiscard]] Step step_for(Client& client, const RecordReader& reader, std::int64_t now_ns);
+    [[nodiscard]] Step step_for_result(Client& client, const std::byte* record);
+    [[nodiscard]] bool holds_back(const Client& client) const;
 
     LocalReplica& self_;
     const ReplicaSet& set_;

@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "topics/common/holes.hpp"
@@ -18,6 +19,7 @@ struct ReplicaFiles {
     journaling::Journal& journal;
     std::weak_ptr<journal::Writer> writer;
     std::shared_ptr<topics::Holes> holes = std::make_shared<topics::Holes>();  ///< that replays have found
+    std::string path = writer.lock()->path();
 };
 
 /// Work on a replica's files. The journal's writing thread tries it once, and a later poll takes the outcome.

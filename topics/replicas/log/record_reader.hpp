@@ -48,6 +48,8 @@ public:
                                                                   : feed_.take_part(frame, items_, assembled_);
     }
 
+    /// The number after the last record that it has taken.
+    [[nodiscard]] std::uint64_t taken_end() const { return feed_.next; }
     /// Whether there is a record or a gap. The five that follow need that, and that its log has not been written since.
     [[nodiscard]] bool has_next() {
         return first_ != items_.size() || (cursor_ && (in_place_ = cursor_->peek()) != nullptr) || refill();

@@ -16,16 +16,33 @@ using protocol::topics::RecordWord;
 using topics::JournalLink;
 using topics::Topic;
 
+namespace {
+
+CommitPoint point_at(const ReplicaLog& log, std::uint64_t number) {
+    return number != 0 && !log.epochs().empty()
+               ? CommitPoint{log.summary().history(), number, epoch_at(log.epochs(), number).epoch}
+               : CommitPoint();
+}
+
+/// Whether the epochs of a log still rise after those steps.
+bool keeps_rising(const Epochs& epochs, const Epochs& steps) {
+    const auto [epoch, first] = steps.front();
+    return std::ranges::is_sorted(steps, {}, &Epoch::epoch) && std::ranges::is_sorted(steps, {}, &Epoch::first) &&
+           (epochs.empty() || first <= epochs.front().first || epoch >= epoch_at(epochs, first - 1).epoch);
+}
+
+}  // namespace
+
 ReplicaLog::ReplicaLog(Context& node, const ReplicaSettings& settings, journaling::Journal& journal, OpenedCopy opened)
     : node_(node),
       settings_(settings),
       files_{node, journal, opened.writer},
-      path_(files_.writer.lock()->path()),
       keeper_(files_, opened, settings.store_state_every, settings.retains_since_snapshot),
       summary_(std::move(opened.summary)),
       epochs_(epochs_in(files_.writer.lock()->epochs())),
       next_(files_.writer.lock()->end()),
-      committed_number_(opened.committed) {
+      committed_number_(opened.committed),
+      whole_from_(opened.whole_from) {
     for (const journal::Epoch& epoch : files_.writer.lock()->epochs()) {
         stored_epoch_ = std::max(stored_epoch_, epoch.id != journaling::kNoLeaderYet ? epoch.id : 0);
     }
@@ -45,25 +62,40 @@ std::string ReplicaLog::trouble() const {
         return keeper_.fault()->message;
     }
     if (jobs_->is_blocked) {
-        return "its disk is full or busy, so it cannot begin the leader's epoch; make room in " + path_;
+        return "its disk is full or busy, so it cannot begin the leader's epoch; make room in " + files_.path;
     }
     return stage_ != nullptr && stage_->journal->state != JournalLink::State::writing ? stage_->journal->error() : "";
 }
 
+// — checks —
+
+bool ReplicaLog::require(bool holds, const char* otherwise) {
+    if (!holds && !has_failed()) {
+        failure_ = fmt::format(
+            "{} {} (epoch {:016x}, last message {}, committed {}); that is a bug in Bowline, so keep a copy of {} for "
+            "a report, and restart this node",
+            kFailedCheck, otherwise, epoch(), last(), committed_number_, protocol::printable(files_.path));
+        node_.host.log(protocol::LogLevel::error,
+                       fmt::format("topic '{}': this replica stores no messages: {}", settings_.topic, failure_));
+        if (stage_ != nullptr && change_ == nullptr) {
+            stage_->journal->keep_from = 0;
+        }
+        shown_.close();
+    }
+    return holds;
+}
+
 // — what is committed —
 
-CommitPoint ReplicaLog::point_at(std::uint64_t number) const {
-    return number != 0 && !epochs_.empty() ? CommitPoint{summary_.history(), number, epoch_at(epochs_, number).epoch}
-                                           : CommitPoint();
-}
+CommitPoint ReplicaLog::commit_point() const { return point_at(*this, committed_number_); }
 
 CommitPoint ReplicaLog::durable_commit_point() const {
     const bool is_known = is_ready() && !must_store_summary_;
-    return point_at(is_known ? std::min(committed_number_, stage_->journal->synced.load()) : 0);
+    return point_at(*this, is_known ? std::min(committed_number_, stage_->journal->synced.load()) : 0);
 }
 
 void ReplicaLog::learn(const CommitPoint& point) {
-    if (point.history == summary_.history() && contains(epochs_, next(), point)) {
+    if (aside_for_ == 0 && point.history == summary_.history() && contains(epochs_, next(), point)) {
         committed_number_ = std::max(committed_number_, point.number);
     }
 }
@@ -83,7 +115,14 @@ void ReplicaLog::post(Change change) {
                 change.aside_for = 0;
             }
             for (; !change.steps.empty(); change.steps.erase(change.steps.begin())) {
+                if (change.whole_from != 0 && change.steps.front().first > writer.end()) {  // before the gap is made
+                    BOWLINE_TRY(store_whole_from(disk, writer, change.whole_from));
+                    change.whole_from = 0;
+                }
                 BOWLINE_TRY(writer.begin_epoch(change.steps.front().epoch, change.steps.front().first));
+            }
+            if (change.whole_from != 0) {
+                BOWLINE_TRY(store_whole_from(disk, writer, change.whole_from));
             }
             if (change.store) {
                 BOWLINE_TRY(change.store(disk, writer));
@@ -130,6 +169,11 @@ void ReplicaLog::notice_failure() {
 
 void ReplicaLog::continue_change() {
     if (!change_->is_posted && stage_->phase == Topic::Phase::closed) {
+        const std::uint64_t first = change_->steps.front().first;
+        const std::uint64_t last = change_->steps.back().first;
+        const std::uint64_t before = whole_from_;
+        whole_from_ = last > first ? last : std::min(before, first);
+        change_->whole_from = whole_from_ != before ? whole_from_ : 0;
         stage_ = nullptr;
         post(*change_);
         change_->is_posted = true;
@@ -208,13 +252,19 @@ void ReplicaLog::open_stage(Time now) {
         {.shape = {.history_bytes = 4 * settings_.history_bytes}, .hold_for = {}, .role = topics::Role::replica_log},
         journaling::kNoLeaderYet, *link);
     if (stage_ != nullptr) {
-        files_.journal.attach(std::move(link), path_, stage_->writer.view(), files_.writer.lock(),
+        files_.journal.attach(std::move(link), files_.path, stage_->writer.view(), files_.writer.lock(),
                               stage_->writer.view());
         shown_.attach(*stage_);
     }
 }
 
 void ReplicaLog::change(Epochs steps) {
+    if (!require(steps.front().first > committed_number_, "it would remove a committed message") ||
+        !require(aside_for_ != 0 || keeps_rising(epochs_, steps),
+                 "an older epoch would follow a newer one in its log")) {
+        return;
+    }
+    whole_from_ = whole_from();
     const std::uint64_t first = steps.front().first;
     const bool leaves_gap = steps.back().first > next();
     shown_.detach(first);
@@ -223,12 +273,13 @@ void ReplicaLog::change(Epochs steps) {
     }
     truncations_ += first < next() ? 1U : 0U;
     change_ = std::make_unique<Change>(Change{.steps = std::move(steps)});
-    if (std::exchange(has_new_history_, false) && first < next()) {
-        change_->aside_for = summary_.history();
+    if (const std::uint64_t aside_for = std::exchange(aside_for_, 0); aside_for != 0 && first < next()) {
+        change_->aside_for = aside_for;
+        keeper_.retain_from(1);  // until it is known which snapshots are left
         node_.warn(settings_.topic,
-                   fmt::format("the forced leader lacks this replica's messages {} to {}, so they are "
-                               "moved to the journal {}",
-                               first, next() - 1, protocol::printable(discarded_journal(path_, summary_.history()))));
+                   fmt::format("{} this replica's messages {} to {}, so they are moved to the journal {}",
+                               must_store_summary_ ? "the forced leader lacks" : "no snapshot leads up to", first,
+                               next() - 1, protocol::printable(discarded_journal(files_.path, aside_for))));
     }
     if (std::exchange(must_store_summary_, false) || leaves_gap) {
         change_->store = keeper_.make_store(summary_);
@@ -236,11 +287,16 @@ void ReplicaLog::change(Epochs steps) {
     node_.publishing.table.close(*stage_);
 }
 
+void ReplicaLog::give_up(std::uint64_t aside_for) {
+    shown_.on_new_history();
+    committed_number_ = 0;
+    aside_for_ = aside_for;
+}
+
 void ReplicaLog::adopt(Summary summary) {
     if (summary.history() != summary_.history()) {
-        shown_.on_new_history();
-        committed_number_ = 0;
-        must_store_summary_ = has_new_history_ = true;
+        give_up(summary.history());
+        must_store_summary_ = true;
     } else if (summary.number() <= summary_.number()) {
         return;
     }
@@ -285,7 +341,7 @@ void ReplicaLog::open_shown(Time now, std::uint64_t commit) {
                    .role = topics::Role::replicated},
                   summary_.history(), *link);
     if (topic != nullptr) {
-        files_.journal.attach(std::move(link), path_, topic->writer.view());
+        files_.journal.attach(std::move(link), files_.path, topic->writer.view());
         shown_.open(*topic, *stage_, commit);
     }
 }

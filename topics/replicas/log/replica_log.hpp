@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -9,6 +10,9 @@
 #include "topics/replicas/log/shown_topic.hpp"
 
 namespace bowline::topics::replicas {
+
+/// How ReplicaLog::trouble() begins after a check has failed.
+inline constexpr const char* kFailedCheck = "it has stopped itself, because";
 
 /// A replica's messages. All of them go to a private topic, the *stage*, which the journal writes and followers read.
 /// The committed ones are copied from there to the *shown* topic, which subscribers read.
@@ -43,6 +47,17 @@ public:
     /// It is not in the middle of a change, and its files work.
     [[nodiscard]] bool is_ready() const { return stage_ != nullptr && change_ == nullptr && !has_failed(); }
     [[nodiscard]] bool has_failed() const { return !failure_.empty(); }
+    /// Whether its disk keeps it from acknowledging another message.
+    [[nodiscard]] bool cannot_store() const {
+        return is_ready() && stage_->journal->state != topics::JournalLink::State::writing && settings_.is_synced;
+    }
+    /// From this message on, retention has removed none, neither here nor on a leader before it was sent.
+    [[nodiscard]] std::uint64_t whole_from() const {
+        return std::max(whole_from_, is_ready() ? stage_->journal->oldest.load() : 0);
+    }
+    /// A check before a step that cannot be undone, in every build. If it fails, so does the log, and its files stay as
+    /// they are. `otherwise`: what would then be wrong. Returns `holds`.
+    bool require(bool holds, const char* otherwise);
     /// Why it takes no messages, or an empty string.
     [[nodiscard]] std::string trouble() const;
     [[nodiscard]] const Summary& summary() const { return summary_; }
@@ -55,7 +70,7 @@ public:
     void clear_touched() { keeper_.clear_touched(); }
     /// The last of its messages that it knows to be committed, in the summary's history. That outlasts a restart.
     [[nodiscard]] std::uint64_t committed() const { return committed_number_; }
-    [[nodiscard]] CommitPoint commit_point() const { return point_at(committed_number_); }
+    [[nodiscard]] CommitPoint commit_point() const;
     [[nodiscard]] const ReplicaFiles& files() const { return files_; }
     [[nodiscard]] topics::Holes& holes() const { return *files_.holes; }
     /// How often a change has removed messages.
@@ -74,6 +89,8 @@ public:
     void learn(const CommitPoint& point);
     /// Takes a leader's, if that is further or of another history.
     void adopt(Summary summary);
+    /// See LocalReplica::give_up_log(). `aside_for`: an epoch or a history, which names the journal that gets them.
+    void give_up(std::uint64_t aside_for);
     /// For a leader whose epoch is of another history than the summary.
     void begin_history(std::uint64_t epoch);
     [[nodiscard]] topics::Topic& stage() const { return *stage_; }
@@ -92,8 +109,9 @@ private:
     /// What the journal's thread does between two stages.
     struct Change {
         Epochs steps;
-        std::uint64_t aside_for = 0;  ///< not 0: what the first step truncates is kept aside for that history
+        std::uint64_t aside_for = 0;  ///< not 0: what the first step truncates is kept aside under that name
         FileJob<std::uint64_t>::Work store = {};  ///< after the steps
+        std::uint64_t whole_from = 0;             ///< not 0: that has to be stored
         bool is_posted = false;
     };
     /// Shared with the jobs.
@@ -107,7 +125,6 @@ private:
     void post(Change change);
     void continue_change();
     void notice_failure();
-    [[nodiscard]] CommitPoint point_at(std::uint64_t number) const;
     [[nodiscard]] CommitPoint durable_commit_point() const;
     /// nullptr if there is no memory, or while another thread is reading the table of topics.
     topics::Topic* add_topic(Time now, topics::TopicSettings settings, std::uint64_t epoch, topics::JournalLink& link);
@@ -117,7 +134,6 @@ private:
     Context& node_;
     const ReplicaSettings& settings_;
     const ReplicaFiles files_;
-    const std::string path_;
     StateKeeper keeper_;
     Summary summary_;
     Epochs epochs_;
@@ -127,13 +143,14 @@ private:
     ShownTopic shown_{node_, settings_, summary_, keeper_};
     topics::Label label_ = 0;
     std::uint64_t committed_number_;
+    std::uint64_t whole_from_;  ///< apart from retention in the present stage
     std::unique_ptr<Change> change_;
     const std::shared_ptr<Jobs> jobs_ = std::make_shared<Jobs>();
     std::uint64_t truncations_ = 0;
     std::string failure_;
     bool lacks_memory_ = false;
     bool must_store_summary_ = false;  ///< with the next change, and not before
-    bool has_new_history_ = false;     ///< likewise
+    std::uint64_t aside_for_ = 0;      ///< of the next change
 };
 
 }  // namespace bowline::topics::replicas

@@ -8,6 +8,7 @@
 
 #include "journal/format.hpp"
 #include "journal/paths.hpp"
+#include "journal/reader.hpp"
 #include "journal/whole_file.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/random.hpp"
@@ -22,12 +23,14 @@ using journal::Outcome;
 
 constexpr std::uint64_t kStateMagic = 0x4C50'4552'4A4C'5742;   // "BWLJREPL"
 constexpr std::uint64_t kCommitMagic = 0x544D'4D43'4A4C'5742;  // "BWLJCMMT"
+constexpr std::uint64_t kGapMagic = 0x5350'4147'4A4C'5742;     // "BWLJGAPS"
 constexpr std::uint64_t kStateVersion = 1;
 constexpr std::size_t kCheckedFrom = 16;
 constexpr std::uint64_t kStateBytesMax = std::uint64_t{16} << 20U;
 
 std::string state_path(const std::string& log) { return log + "/replica"; }
 std::string anchor_path(const std::string& log) { return log + "/replica.anchor"; }
+std::string gap_path(const std::string& log) { return log + "/replica.gap"; }
 std::string commit_path(const std::string& log) { return log + "/replica.commit"; }
 
 WordWriter begin_file(std::uint64_t magic, std::initializer_list<std::uint64_t> words) {
@@ -73,6 +76,7 @@ Outcome<StoredState> load_state(journal::Disk& disk, const std::string& log) {
     WordReader in(*bytes);
     StoredState stored{
         {in.word(), in.word(), in.word(), in.word() != 0, in.word()}, Summary::read(in), in.word_if_any()};
+    stored.summary.read_results(in);
     return in.is_sound() ? std::move(stored) : StoredState();
 }
 
@@ -107,6 +111,45 @@ const char* loss_of(journal::Disk& disk, const journal::Writer& writer, const St
     }
     copy.touched_at = anchor != stored.state.anchor ? anchor : 0;
     return "";
+}
+
+/// A snapshot proves that its messages were committed, also if a power cut has left an earlier commit point (R44).
+/// Version 0.5.0 did not note its gaps, so this also looks where a program would begin to read.
+Outcome<void> consider_snapshots(journal::Disk& disk, const journal::Writer& writer, std::uint64_t end,
+                                 OpenedCopy& copy) {
+    const Epochs epochs = epochs_in(writer.epochs());
+    if (epochs.empty()) {
+        return {};
+    }
+    const auto gap = load_file(disk, gap_path(writer.path()), kGapMagic);
+    BOWLINE_TRY(gap);
+    const Outcome<std::vector<SnapshotId>> ids = list_snapshots(disk, writer.path());
+    BOWLINE_TRY(ids);
+    copy.has_snapshots = !ids->empty();
+    copy.whole_from = std::max(writer.figures().first, WordReader(*gap).number());
+    std::vector<std::uint64_t> starts{writer.figures().first};
+    for (const SnapshotId id : *ids) {
+        const Outcome<SnapshotNote> note = load_snapshot_note(disk, writer.path(), id);
+        if (note && id.number < end && survives(copy.summary.histories(), id.history, id.number) &&
+            (note->epoch == 0 || contains(epochs, end, {id.history, id.number, note->epoch})) &&
+            !protocol::mutated(protocol::Mutant::r44_valid_by_commit_point)) {
+            copy.committed = std::max(copy.committed, id.number);
+        }
+        starts.push_back(id.number + 1);
+    }
+    const auto reader = journal::Reader::open(disk, writer.path());
+    BOWLINE_TRY(reader);
+    std::vector<std::byte> buffer;
+    for (const std::uint64_t start : starts) {
+        (*reader)->seek(std::max(start, copy.whole_from));
+        for (auto item = (*reader)->next_growing(buffer);
+             item && item->kind == journal::Item::Kind::gap && !journal::is_harm(item->cause);
+             item = (*reader)->next_growing(buffer)) {
+            copy.whole_from = item->first + item->count;
+        }
+    }
+    copy.whole_from = std::min(copy.whole_from, end);
+    return {};
 }
 
 /// Needs no room, so the old id is gone even if the new one cannot be stored.
@@ -149,6 +192,7 @@ Outcome<OpenedCopy> open_copy(journaling::Journal& journal, const std::string& t
     if (copy.loss.empty()) {
         copy.committed = std::max(copy.committed, std::min(copy.summary.number(), end - 1));
     }
+    BOWLINE_TRY(consider_snapshots(disk, writer, end, copy));
     if (copy.state.copy == 0 || !copy.loss.empty()) {
         BOWLINE_TRY(remove_anchor(disk, writer.path()));
         copy.state = {.log = writer.id(), .copy = protocol::Random(~entropy).next() | 1U};
@@ -158,9 +202,9 @@ Outcome<OpenedCopy> open_copy(journaling::Journal& journal, const std::string& t
     if (const std::optional<journal::Gap>& gap = writer.recovery().gap) {  // the leader has those messages
         BOWLINE_TRY(writer.begin_epoch(journal::epoch_of(writer.epochs(), gap->first).id, gap->first));
     }
-    WordWriter summary;
-    copy.summary.write(summary);
-    if (const Outcome<std::uint64_t> anchor = store_state(disk, writer, copy.state, summary.bytes); anchor.may_pass()) {
+    SummaryBytes summary;
+    summary.assign(copy.summary);
+    if (const Outcome<std::uint64_t> anchor = store_state(disk, writer, copy.state, summary); anchor.may_pass()) {
         copy.must_be_stored = has_changed;
     } else {
         BOWLINE_TRY(anchor);
@@ -170,7 +214,7 @@ Outcome<OpenedCopy> open_copy(journaling::Journal& journal, const std::string& t
 }
 
 Outcome<std::uint64_t> store_state(journal::Disk& disk, journal::Writer& writer, CopyState state,
-                                   journal::Bytes summary) {
+                                   const SummaryBytes& summary) {
     const std::string path = state_path(writer.path());
     if (state.anchor == 0) {
         BOWLINE_TRY(writer.write());  // which makes a new log
@@ -180,8 +224,10 @@ Outcome<std::uint64_t> store_state(journal::Disk& disk, journal::Writer& writer,
     BOWLINE_TRY(disk.open(path + ".new", journal::Disk::Mode::create));
     WordWriter out = begin_file(
         kStateMagic, {state.log, state.copy, state.anchor, std::uint64_t{state.is_synced}, state.in_sync_among});
-    out.bytes.insert(out.bytes.end(), summary.begin(), summary.end());
+    const auto results = summary.out.bytes.begin() + static_cast<std::ptrdiff_t>(summary.results_at);
+    out.bytes.insert(out.bytes.end(), summary.out.bytes.begin(), results);
     out.add(disk.created_ns(path + ".new"));
+    out.bytes.insert(out.bytes.end(), results, summary.out.bytes.end());
     BOWLINE_TRY(journal::replace_file(disk, path, end_file(out)));
     return state.anchor;
 }
@@ -195,6 +241,11 @@ Outcome<void> store_commit_point(journal::Disk& disk, const journal::Writer& wri
     WordWriter out = begin_file(kCommitMagic, {writer.id(), point.history, point.number, point.epoch});
     const journal::Bytes bytes = end_file(out);
     return (*file)->write(0, {&bytes, 1});
+}
+
+Outcome<void> store_whole_from(journal::Disk& disk, const journal::Writer& writer, std::uint64_t number) {
+    WordWriter out = begin_file(kGapMagic, {number});
+    return journal::replace_file(disk, gap_path(writer.path()), end_file(out));
 }
 
 Outcome<std::uint64_t> first_unsummarized(journal::Disk& disk, const std::string& log) {

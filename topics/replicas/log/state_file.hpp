@@ -31,6 +31,22 @@ struct OpenedCopy {
     /// Not 0: the anchor has changed at that time, as by a new owner. The folder does not seem to have been restored.
     std::uint64_t touched_at = 0;
     bool must_be_stored = false;  ///< the disk is full, and the stored state must not count any more
+    bool has_snapshots = false;
+    std::uint64_t whole_from = 1;  ///< see ReplicaLog::whole_from()
+};
+
+/// A Summary as it is stored.
+struct SummaryBytes {
+    /// It keeps its memory.
+    void assign(const Summary& summary) {
+        out.bytes.clear();
+        summary.write(out);
+        results_at = out.bytes.size();
+        summary.write_results(out);
+    }
+
+    WordWriter out;
+    std::size_t results_at = 0;
 };
 
 /// Recovers the log, and gives the copy a new id if it may have lost messages (R37). Waits for the disk. Thread: any
@@ -40,9 +56,11 @@ journal::Outcome<OpenedCopy> open_copy(journaling::Journal& journal, const std::
 
 /// Atomically and durably. It first makes the log and the anchor, if they are yet to be made. Returns the anchor.
 journal::Outcome<std::uint64_t> store_state(journal::Disk& disk, journal::Writer& writer, CopyState state,
-                                            journal::Bytes summary);
+                                            const SummaryBytes& summary);
 /// Without a sync, so a power cut may leave an earlier one.
 journal::Outcome<void> store_commit_point(journal::Disk& disk, const journal::Writer& writer, CommitPoint point);
+/// Durably notes that the log may lack messages before that one.
+journal::Outcome<void> store_whole_from(journal::Disk& disk, const journal::Writer& writer, std::uint64_t number);
 /// The first message that the stored summary of the log at that path does not cover, or that a snapshot needs.
 journal::Outcome<std::uint64_t> first_unsummarized(journal::Disk& disk, const std::string& log);
 

@@ -37,7 +37,7 @@ StateKeeper::StateKeeper(const ReplicaFiles& files, const OpenedCopy& opened, Du
       retained_from_(
           retains_since_snapshot && !protocol::mutated(protocol::Mutant::r44_retention_ignores) ? 1 : UINT64_MAX) {
     constexpr std::size_t kUsualSummaryBytes = 16'384;  // some hundred submitters
-    copied_summary_.bytes.resize(kUsualSummaryBytes);
+    copied_summary_.out.bytes.resize(kUsualSummaryBytes);
 }
 
 void StateKeeper::clear_touched() {
@@ -92,12 +92,11 @@ void StateKeeper::copy_state(const Summary& summary) {
     durable_number_ = std::min(durable_number_, posted_number_);
     unstored_bytes_ = 0;
     copied_state_ = state_;
-    copied_summary_.bytes.clear();
-    summary.write(copied_summary_);
+    copied_summary_.assign(summary);
 }
 
 FileJob<std::uint64_t>::Work StateKeeper::store_copy() const {
-    return [state = copied_state_, bytes = copied_summary_.bytes](journal::Disk& disk, journal::Writer& writer) {
+    return [state = copied_state_, bytes = copied_summary_](journal::Disk& disk, journal::Writer& writer) {
         return store_state(disk, writer, state, bytes);
     };
 }

@@ -79,7 +79,7 @@ private:
     FileJob<std::uint64_t> state_job_;
     FileJob<void> point_job_;
     CopyState copied_state_;
-    WordWriter copied_summary_;
+    SummaryBytes copied_summary_;
     DeferredWork state_posting_{[this] { state_job_.start(files_, store_copy()); }};
     DeferredWork point_posting_{[this] { post_point(); }};
 };

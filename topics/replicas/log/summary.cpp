@@ -11,22 +11,45 @@ Summary::Latest Summary::latest(std::string_view submitter) const {
     return found != submitters_.end() ? found->second : Latest();
 }
 
-Summary::Latest& Summary::entry_of(std::string_view submitter) {
-    if (const auto found = submitters_.find(submitter); found != submitters_.end()) {
-        return found->second;
+LastResults Summary::results_of(std::string_view service) const {
+    const auto earlier = earlier_results_.find(service);
+    LastResults results = earlier != earlier_results_.end() ? earlier->second : LastResults();
+    if (const Latest last = latest(service); last.number != 0) {
+        results.add({epoch_in_run(service, last.run), last.number});
     }
-    if (submitters_.size() == kSubmittersMax) {
-        submitters_.erase(std::ranges::min_element(submitters_, {}, [](const auto& entry) { return entry.second.at; }));
+    return results;
+}
+
+[[gnu::noinline]] Summary::Latest& Summary::entry_of(std::string_view submitter, std::uint64_t run) {
+    auto found = submitters_.find(submitter);
+    const bool is_new = found == submitters_.end();
+    if (is_new && submitters_.size() == kSubmittersMax) {
+        const auto oldest = std::ranges::min_element(submitters_, {}, [](const auto& it) { return it.second.at; });
+        earlier_results_.erase(oldest->first);
+        submitters_.erase(oldest);
         has_forgotten_ = true;
     }
-    return submitters_[std::string(submitter)];
+    found = is_new ? submitters_.try_emplace(std::string(submitter)).first : found;
+    if (found->second.run != run && submitter.starts_with(kServicePrefix)) {
+        LastResults results = results_of(submitter);
+        if (const ResultId first{.epoch = epoch_in_run(submitter, run)}; is_new && has_forgotten_ && first.is_exact()) {
+            results.forget_up_to(first.epoch - 1);
+        }
+        earlier_results_[found->first] = results;
+    }
+    return found->second;
+}
+
+void Summary::forget_submitters() {
+    submitters_.clear();
+    earlier_results_.clear();
+    recent_ = nullptr;
 }
 
 void Summary::skip_to(std::uint64_t end) {
     if (end > number_ + 1) {
         number_ = end - 1;
-        submitters_.clear();
-        recent_ = nullptr;
+        forget_submitters();
         has_forgotten_ = true;
     }
 }
@@ -35,8 +58,7 @@ void Summary::begin_history(std::uint64_t history, std::uint64_t first, std::uin
     constexpr std::size_t kHistoriesMax = 1024;
     if (number_ >= end) {  // it has come from a leader whose messages this log lacks, so it is derived again
         number_ = 0;
-        submitters_.clear();
-        recent_ = nullptr;
+        forget_submitters();
     }
     if (histories_.size() == kHistoriesMax) {
         histories_.erase(histories_.begin());
@@ -72,7 +94,26 @@ Summary Summary::read(WordReader& in) {
     return summary;
 }
 
+void Summary::write_results(WordWriter& out) const {
+    out.add(earlier_results_.size());
+    for (const auto& [name, results] : earlier_results_) {
+        out.add(name);
+        for (const std::uint64_t word : results.words()) {
+            out.add(word);
+        }
+    }
+}
+
+void Summary::read_results(WordReader& in) {
+    for (std::uint64_t left = in.word_if_any(); left != 0 && in.is_sound(); --left) {
+        const std::string name = in.name();
+        in.require(submitters_.contains(name));
+        earlier_results_[name] = LastResults::read([&in] { return in.number(); });
+    }
+}
+
 void Summary::check_invariants() const {
+    BOWLINE_CHECK(earlier_results_.size() <= submitters_.size());
     BOWLINE_CHECK(submitters_.size() <= kSubmittersMax);
     BOWLINE_CHECK(recent_ == nullptr ||
                   std::ranges::any_of(submitters_, [this](const auto& entry) { return &entry.second == recent_; }));

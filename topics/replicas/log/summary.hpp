@@ -9,6 +9,7 @@
 
 #include "protocol/topics/records.hpp"
 #include "topics/replicas/epochs.hpp"
+#include "topics/replicas/services/last_results.hpp"
 #include "topics/replicas/words.hpp"
 
 namespace bowline::topics::replicas {
@@ -40,6 +41,8 @@ public:
     void clear_may_have_keys() { may_have_keys_ = false; }
     /// Zeros for a name that it does not know.
     [[nodiscard]] Latest latest(std::string_view submitter) const;
+    /// `service`: its name as a submitter.
+    [[nodiscard]] LastResults results_of(std::string_view service) const;
     [[nodiscard]] const Epochs& histories() const { return histories_; }
     /// 0: none yet.
     [[nodiscard]] std::uint64_t history() const { return histories_.empty() ? 0 : histories_.back().epoch; }
@@ -54,7 +57,7 @@ public:
         if (const std::byte* const submission = protocol::topics::submission_in(record)) {
             const std::uint64_t run = protocol::wire::load_le64(submission + 8);
             if (recent_ == nullptr || recent_->run != run) [[unlikely]] {
-                recent_ = &entry_of(protocol::topics::submission_of(record)->name);
+                recent_ = &entry_of(protocol::topics::submission_of(record)->name, run);
             }
             *recent_ = {run, protocol::wire::load_le64(submission), number};
         }
@@ -66,16 +69,23 @@ public:
 
     void write(WordWriter& out) const;
     [[nodiscard]] static Summary read(WordReader& in);
+    /// The same for the part that version 0.5.0 lacks, and that therefore comes last in a file or a frame.
+    void write_results(WordWriter& out) const;
+    void read_results(WordReader& in);
     void check_invariants() const;
 
 private:
-    Latest& entry_of(std::string_view submitter);
+    /// For the next message of that run.
+    Latest& entry_of(std::string_view submitter, std::uint64_t run);
+    void forget_submitters();
 
     std::uint64_t number_ = 0;
     bool has_forgotten_ = false;
     bool may_have_keys_ = false;
     Epochs histories_;
     std::map<std::string, Latest, std::less<>> submitters_;
+    /// Of the services among those, apart from the results of their latest run.
+    std::map<std::string, LastResults, std::less<>> earlier_results_;
     Latest* recent_ = nullptr;
 };
 

@@ -144,7 +144,7 @@ std::optional<std::string> Orders::force(bool discards_better_copy) {
     }
     std::optional<std::string> unfit;
     std::uint64_t known = ordered_epoch_;
-    const Other* best = nullptr;
+    const Other* const best = set_.better_copy();
     group_.each([&](const Orders& it) {
         if (!it.set_.is_listed() || it.self_.log().has_failed() || !it.self_.is_permitted()) {
             unfit = it.trouble_.present();
@@ -153,7 +153,6 @@ std::optional<std::string> Orders::force(bool discards_better_copy) {
         for (const Other& other : it.set_.others()) {
             known = std::max(known, other.status ? other.status->epoch : 0);
         }
-        best = best != nullptr ? best : it.set_.better_copy();
     });
     if (unfit) {
         return unfit;
@@ -184,6 +183,11 @@ std::optional<std::string> Orders::force(bool discards_better_copy) {
             "'{}' has a better copy, so force that replica; to discard what only that one has, add "
             "--discard-better-copy",
             best->name);
+    }
+    std::optional<std::string> loss;
+    if (!self_.leads() && !discards_better_copy && !protocol::mutated(protocol::Mutant::r44_forced_without) &&
+        group_.any([&](const Orders& it) { return (loss = it.trouble_.with_forcing()) != ""; })) {
+        return loss;
     }
     if (keeper_.may_ask()) {
         const Record wanted = keeper_.make_own(begin_history(known, self_.node().host.wall_ns()));

@@ -13,8 +13,26 @@ std::string Trouble::advice_to_force() const {
                            leader->name);
     }
     const Other* const best = self_.leads() ? nullptr : set_.better_copy();
-    return fmt::format("run `bowline ctl force-leader {}` on '{}', which has the best copy of those that are up",
-                       self_.settings().topic, best != nullptr ? best->name : self_.name());
+    const bool lacks_snapshot = best != nullptr ? best->status->has(Status::kLacksSnapshot)
+                                                : !self_.leads() && snapshots_.starting_points().is_lacking();
+    return fmt::format("run `bowline ctl force-leader {}{}` on '{}', which has the best copy of those that are up{}",
+                       self_.settings().topic, lacks_snapshot ? " --discard-better-copy" : "",
+                       best != nullptr ? best->name : self_.name(),
+                       lacks_snapshot ? ", but no snapshot from which a program could start" : "");
+}
+
+std::optional<std::string> Trouble::with_forcing() const {
+    const StartingPoints& points = snapshots_.starting_points();
+    if (!self_.settings().retains_since_snapshot || points.has_any()) {
+        return std::string();
+    }
+    if (points.is_awaited()) {
+        return std::nullopt;
+    }
+    return fmt::format(
+        "no program could start on this replica, because it lacks message {} of '{}' and has no later snapshot; "
+        "start a replica that has one, or to go on without the program's state, add --discard-better-copy",
+        self_.log().whole_from() - 1, self_.settings().topic);
 }
 
 std::string Trouble::without_record() const {
@@ -75,8 +93,24 @@ std::string Trouble::present() const {
     if (std::string leading = with_leading(); !leading.empty()) {
         return leading;
     }
+    if (std::string retention = with_retention(); !retention.empty()) {
+        return retention;
+    }
     const std::string damage = repair_.trouble();
     return damage.empty() ? snapshots_.trouble() : damage;
+}
+
+std::string Trouble::with_retention() const {
+    const Other* const other = set_.find([this](const Other& it) {
+        return set_.is_heard(it) && self_.node().knows_cause_epochs(*it.peer) &&
+               it.status->has(Status::kRetainsSinceSnapshot) != self_.settings().retains_since_snapshot;
+    });
+    return other == nullptr
+               ? ""
+               : fmt::format(
+                     "'{}' and this node disagree about 'journal_retain_since_snapshot', so one of them may remove "
+                     "messages that a snapshot needs; give all replicas the same value",
+                     other->name);
 }
 
 std::string Trouble::with_others() const {
@@ -149,8 +183,9 @@ std::string Trouble::with_leading() const {
     if (self_.leads() || set_.count_heard() < set_.in_sync_min()) {
         return fmt::format(
             "nothing is committed, because {} replicas must be up and in sync, but only {} can be counted; start the "
-            "others, or replace one",
-            set_.in_sync_min(), counted);
+            "others, or {}",
+            set_.in_sync_min(), counted,
+            self_.leads() ? "replace one" : "start a new replica with an empty journal under the name of a lost one");
     }
     if (const Other* const ahead = set_.ahead_in_commits();
         ahead != nullptr && keeper_.record()->is_in_sync(self_.member())) {
@@ -174,14 +209,15 @@ std::string Trouble::with_leading() const {
     return "this replica hears no leader; check the network between the replicas";
 }
 
-/// Most trouble passes by itself, as at a start or a failover. So it is reported only once it has lasted.
+/// Most trouble passes by itself, as at a start or a failover. So it is reported only once it has lasted,
+/// unless messages may be removed meanwhile.
 void Trouble::report() {
     std::string trouble = self_.is_stopping() ? "" : present();
     if (std::exchange(is_troubled_, !trouble.empty()) == trouble.empty()) {
         since_ = self_.now();
     }
     const bool has_lasted = self_.now() >= since_ + std::max(Duration::s(1), self_.failover_after() * 2);
-    if (trouble != reported_ && (!is_troubled_ || has_lasted)) {
+    if (trouble != reported_ && (!is_troubled_ || has_lasted || trouble == with_retention())) {
         reported_ = std::move(trouble);
         since_ = self_.now();
         is_troubled_ ? self_.warn(reported_) : self_.inform("replication works again");

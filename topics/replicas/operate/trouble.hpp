@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 
 #include "topics/replicas/follower/follower.hpp"
@@ -18,6 +19,9 @@ public:
 
     /// Empty if there is none.
     [[nodiscard]] std::string present() const;
+    /// Why forcing this replica would lose the program's state; empty if it would not, and nothing if it is about to
+    /// get a snapshot.
+    [[nodiscard]] std::optional<std::string> with_forcing() const;
     /// What has lasted, and has been logged.
     [[nodiscard]] const std::string& reported() const { return reported_; }
 
@@ -33,6 +37,7 @@ public:
 private:
     [[nodiscard]] std::string without_record() const;
     [[nodiscard]] std::string with_others() const;
+    [[nodiscard]] std::string with_retention() const;
     [[nodiscard]] std::string with_leading() const;
     [[nodiscard]] std::string advice_to_force() const;
 

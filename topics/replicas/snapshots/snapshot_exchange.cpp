@@ -14,10 +14,10 @@ namespace {
 
 constexpr std::size_t kPieceHeaderBytes = 16;
 
-/// The file's size, the piece's size, and the piece.
-journal::Outcome<std::vector<std::byte>> read_snapshot_piece(journal::Disk& disk, const std::string& path,
+/// The file's size, the piece's size, and the piece. The note follows the last one.
+journal::Outcome<std::vector<std::byte>> read_snapshot_piece(journal::Disk& disk, const std::string& log, SnapshotId id,
                                                              std::uint64_t offset, std::uint64_t bytes_max) {
-    const auto file = disk.open(path, journal::Disk::Mode::read);
+    const auto file = disk.open(snapshot_path(log, id), journal::Disk::Mode::read);
     BOWLINE_TRY(file);
     const journal::Outcome<std::uint64_t> size = (*file)->size();
     BOWLINE_TRY(size);
@@ -28,6 +28,13 @@ journal::Outcome<std::vector<std::byte>> read_snapshot_piece(journal::Disk& disk
     out.bytes.resize(kPieceHeaderBytes + length);
     if (length != 0) {
         BOWLINE_TRY((*file)->read(offset, std::span(out.bytes).subspan(kPieceHeaderBytes), {}));
+    }
+    if (length != 0 && offset + length == *size) {
+        const journal::Outcome<SnapshotNote> note = load_snapshot_note(disk, log, id);
+        BOWLINE_TRY(note);
+        if (note->epoch != 0) {
+            note->write(out);
+        }
     }
     return std::move(out.bytes);
 }
@@ -40,6 +47,30 @@ bool SnapshotExchange::can_ask(const Other& other) const {
 
 bool SnapshotExchange::has_heard_all() const {
     return set_.find([this](const Other& it) { return can_ask(it) && !holders_.contains(*it.peer); }) == nullptr;
+}
+
+std::optional<std::uint64_t> SnapshotExchange::newest_of(const Other& other) const {
+    if (const auto holder = holders_.find(*other.peer); holder != holders_.end()) {
+        return holder->second.kept.front().number;
+    }
+    const bool has_none = self_.node().knows_cause_epochs(*other.peer)
+                              ? !other.status->has(Status::kUsesSnapshots)
+                              : !self_.node().outbox.knows_order_flow(*other.peer);
+    return has_none ? std::optional<std::uint64_t>(0) : std::nullopt;
+}
+
+bool SnapshotExchange::may_get(const std::function<bool(SnapshotId)>& is_wanted) const {
+    for (const auto& [peer, holder] : holders_) {
+        const Other* const other = set_.at(peer);
+        for (const SnapshotId id : holder.kept) {
+            const auto distrust = holder.distrusted.find(id);
+            if (other != nullptr && can_ask(*other) && id.number != 0 && is_wanted(id) &&
+                (distrust == holder.distrusted.end() || !distrust->second.is_damaged)) {
+                return true;
+            }
+        }
+    }
+    return false;
 }
 
 SnapshotExchange::Offer SnapshotExchange::newest(const std::function<bool(SnapshotId)>& is_wanted) const {
@@ -76,10 +107,11 @@ bool SnapshotExchange::is_sending(SnapshotId id) const {
 }
 
 void SnapshotExchange::tell(std::span<const SnapshotId> kept) const {
-    std::array<std::uint64_t, 2 * kSnapshotsKept> words{};
+    std::array<std::uint64_t, 3 * kSnapshotsKept> words{};
     for (std::size_t index = 0; index != std::min(kept.size(), kSnapshotsKept); ++index) {
         words[2 * index] = kept[index].number;
         words[2 * index + 1] = kept[index].history;
+        words[2 * kSnapshotsKept + index] = kept[index].epoch;
     }
     for (const Other& other : set_.others()) {
         if (can_ask(other) && self_.node().outbox.backlog(*other.peer) == 0) {  // each heartbeat repeats it
@@ -96,7 +128,7 @@ void SnapshotExchange::fetch(Offer offer) {
 }
 
 void SnapshotExchange::ask_for_piece() {
-    const auto& [offer, content] = fetch_->file;
+    const auto& [offer, content, results] = fetch_->file;
     fetch_->serial = self_.next_serial();
     fetch_->answer_by = self_.now() + answer_wait();
     self_.send(offer.peer, FrameKind::snapshot_request,
@@ -131,7 +163,7 @@ bool SnapshotExchange::on_frame(PeerIndex peer, const Frame& frame) {
         if (std::max(word(0), word(2)) >= protocol::topics::kNumberLimit - 1) {
             return false;
         }
-        holders_[peer].kept = {SnapshotId{word(0), word(1)}, SnapshotId{word(2), word(3)}};
+        holders_[peer].kept = {SnapshotId{word(0), word(1), word(4)}, SnapshotId{word(2), word(3), word(5)}};
         return true;
     }
     if (const auto holder = holders_.find(peer); holder != holders_.end()) {
@@ -143,7 +175,7 @@ bool SnapshotExchange::on_frame(PeerIndex peer, const Frame& frame) {
     request.answer.start(self_.log().files(), [id = SnapshotId{word(1), word(2)}, offset = word(3),
                                                bytes = std::min(self_.settings().history_bytes / 64U, 32'768U)](
                                                   journal::Disk& disk, journal::Writer& writer) {
-        return read_snapshot_piece(disk, snapshot_path(writer.path(), id), offset, bytes);
+        return read_snapshot_piece(disk, writer.path(), id, offset, bytes);
     });
     return true;
 }
@@ -169,7 +201,10 @@ bool SnapshotExchange::on_piece(PeerIndex peer, const Frame& frame) {
     content.reserve(size);
     content.insert(content.end(), piece.begin(), piece.end());
     fetch_->is_whole = content.size() >= size;
-    if (!fetch_->is_whole) {
+    if (fetch_->is_whole) {
+        WordReader note(std::span(*answer).subspan(kPieceHeaderBytes + length));
+        fetch_->file.results = SnapshotNote::read(note).results;
+    } else {
         ask_for_piece();
     }
     return true;
@@ -183,10 +218,12 @@ void SnapshotExchange::forget(PeerIndex peer) {
     }
 }
 
-void SnapshotExchange::serve() {
+bool SnapshotExchange::serve() {
+    bool has_met_error = false;
     for (auto next = requests_.begin(); next != requests_.end();) {
         std::optional<journal::Outcome<std::vector<std::byte>>> answer = next->second.answer.take();
         if (answer) {
+            has_met_error = has_met_error || answer->is(journal::Fault::Kind::unreadable);
             self_.node().send_in_pieces(next->first, FrameKind::snapshot_piece, self_.key(), self_.epoch(),
                                         next->second.serial,
                                         *answer ? *std::move(*answer) : std::vector<std::byte>(kPieceHeaderBytes));
@@ -204,6 +241,7 @@ void SnapshotExchange::serve() {
             fetch_.reset();
         }
     }
+    return has_met_error;
 }
 
 }  // namespace bowline::topics::replicas

@@ -25,12 +25,17 @@ public:
     struct Fetched {
         Offer offer;
         std::vector<std::byte> content = {};  ///< not checked yet
+        std::vector<SentResult> results = {};
     };
 
     SnapshotExchange(LocalReplica& self, const ReplicaSet& set) : self_(self), set_(set) {}
 
     /// Whether every replica that can be asked has told what it has.
     [[nodiscard]] bool has_heard_all() const;
+    /// The number of that replica's newest; 0 if it has none, and nothing if it has not told.
+    [[nodiscard]] std::optional<std::uint64_t> newest_of(const Other& other) const;
+    /// Whether a replica that can be asked has a wanted one that is not known to be damaged.
+    [[nodiscard]] bool may_get(const std::function<bool(SnapshotId)>& is_wanted) const;
     /// The newest that is wanted. Its number is 0 if there is none.
     [[nodiscard]] Offer newest(const std::function<bool(SnapshotId)>& is_wanted) const;
     /// A replica that may have a wanted snapshot, but is silent or has not sent it. nullptr if there is none.
@@ -43,13 +48,18 @@ public:
 
     void tell(std::span<const SnapshotId> kept) const;
     void fetch(Offer offer);
+    /// The one that take_fetched() would return.
+    [[nodiscard]] std::optional<SnapshotId> fetched() const {
+        return fetch_ && fetch_->is_whole ? std::optional(fetch_->file.offer.id) : std::nullopt;
+    }
     [[nodiscard]] std::optional<Fetched> take_fetched();
     /// That replica's file is damaged, or it does not send it. It is not asked for again soon.
     void distrust(Offer offer, bool is_damaged);
     /// False if it is malformed.
     bool on_frame(PeerIndex peer, const Frame& frame);
     void forget(PeerIndex peer);
-    void serve();
+    /// Returns whether a file that another replica wants could not be read.
+    bool serve();
 
 private:
     struct Distrust {

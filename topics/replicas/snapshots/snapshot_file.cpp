@@ -16,10 +16,16 @@ namespace bowline::topics::replicas {
 namespace {
 
 constexpr std::uint64_t kSnapshotMagic = 0x5041'4E53'4A4C'5742;  // "BWLJSNAP"
+constexpr std::uint64_t kNoteMagic = 0x4554'4F4E'4A4C'5742;      // "BWLJNOTE"
+constexpr std::uint64_t kNoteBytesMax = 65'536;
 constexpr std::uint64_t kSnapshotVersion = 1;
 constexpr std::size_t kSnapshotCheckedFrom = 16;
 
 std::string retention_note_path(const std::string& log) { return log + "/snapshot.retain"; }
+
+std::string note_path(const std::string& log, SnapshotId id) {
+    return fmt::format("{}/note.{:016x}.{:016x}", log, id.history, id.number);
+}
 
 /// 0 unless the name has such digits there.
 std::uint64_t sixteen_digits_at(std::string_view name, std::size_t at) {
@@ -57,6 +63,74 @@ std::string snapshot_path(const std::string& log, SnapshotId id) {
     return fmt::format("{}/snapshot.{:016x}.{:016x}", log, id.history, id.number);
 }
 
+void SnapshotNote::write(WordWriter& out) const {
+    out.add(epoch);
+    out.add(results.size());
+    for (const SentResult& it : results) {
+        out.add(it.service);
+        out.add(it.id.epoch);
+        out.add(it.id.number);
+        out.add(it.history);
+    }
+}
+
+SnapshotNote SnapshotNote::read(WordReader& in) {
+    SnapshotNote note{.epoch = in.number()};
+    for (std::uint64_t left = in.word(); left != 0 && in.is_sound(); --left) {
+        note.results.push_back({in.word(), {in.number(), in.number()}, in.number()});
+    }
+    return in.is_sound() ? note : SnapshotNote();
+}
+
+journal::Outcome<SnapshotNote> load_snapshot_note(journal::Disk& disk, const std::string& log, SnapshotId id) {
+    const auto bytes = journal::read_whole(disk, note_path(log, id), kNoteBytesMax);
+    BOWLINE_TRY(bytes);
+    if (const auto status = disk.examine(note_path(log, id));
+        bytes->empty() && status && status->bytes - 1 < kNoteBytesMax) {
+        return journal::fault_at(journal::Fault::Kind::unreadable, note_path(log, id), "cannot be read");
+    }
+    WordReader in(*bytes);
+    in.require(bytes->size() > kSnapshotCheckedFrom && in.word() == kNoteMagic &&
+               in.word() == journal::crc32c(std::span(*bytes).subspan(kSnapshotCheckedFrom)) &&
+               in.word() == kSnapshotVersion && in.word() == id.history && in.word() == id.number);
+    return SnapshotNote::read(in);
+}
+
+journal::Outcome<void> store_snapshot_note(journal::Disk& disk, const std::string& log, SnapshotId id,
+                                           const SnapshotNote& note) {
+    WordWriter out;
+    for (const std::uint64_t word : {kNoteMagic, std::uint64_t{0}, kSnapshotVersion, id.history, id.number}) {
+        out.add(word);
+    }
+    note.write(out);
+    seal_snapshot(out.bytes);
+    const std::string draft = log + "/note.new";
+    BOWLINE_TRY(journal::write_whole(disk, draft, out.bytes));
+    BOWLINE_TRY(disk.rename(draft, note_path(log, id)));
+    return disk.sync_folder(log);
+}
+
+journal::Outcome<void> remove_snapshot(journal::Disk& disk, const std::string& log, SnapshotId id) {
+    for (const std::string& path : {snapshot_path(log, id), note_path(log, id)}) {
+        if (const journal::Outcome<void> removed = disk.remove(path); !removed.is(journal::Fault::Kind::absent)) {
+            BOWLINE_TRY(removed);
+        }
+    }
+    return {};
+}
+
+std::string path_aside(const std::string& path) { return std::string(path).insert(path.rfind('/') + 1, "discarded."); }
+
+journal::Outcome<void> set_snapshot_aside(journal::Disk& disk, const std::string& log, SnapshotId id) {
+    for (const std::string& path : {snapshot_path(log, id), note_path(log, id)}) {
+        if (const journal::Outcome<void> moved = disk.rename(path, path_aside(path));
+            !moved.is(journal::Fault::Kind::absent)) {
+            BOWLINE_TRY(moved);
+        }
+    }
+    return disk.sync_folder(log);
+}
+
 journal::Outcome<std::vector<SnapshotId>> list_snapshots(journal::Disk& disk, const std::string& log) {
     const journal::Outcome<std::vector<std::string>> names = disk.list(log);
     BOWLINE_TRY(names);
@@ -77,6 +151,9 @@ journal::Outcome<std::vector<std::string>> find_damaged_snapshots(journal::Disk&
     std::vector<std::string> damaged;
     for (const SnapshotId id : *ids) {
         std::string path = snapshot_path(log, id);
+        if (const auto file = disk.open(path, journal::Disk::Mode::read)) {
+            (*file)->drop_cache();
+        }
         const auto content = journal::read_whole(disk, path, kSnapshotHeaderBytes + kSnapshotStateMax);
         BOWLINE_TRY(content);
         if (!is_sound_snapshot(*content, id) && disk.examine(path)) {  // the replica may just have removed it

@@ -8,6 +8,8 @@
 #include <vector>
 
 #include "journal/disk.hpp"
+#include "topics/replicas/services/last_results.hpp"
+#include "topics/replicas/words.hpp"
 
 /// The files of a replica's snapshots (docs/reference/JOURNAL_FORMAT.md). `log` is the path of its journal log. Pure.
 /// Thread: any one.
@@ -18,8 +20,22 @@ struct SnapshotId {
     std::uint64_t number = 0;  ///< 0: no snapshot
     std::uint64_t history = 0;
 
-    bool operator==(const SnapshotId&) const = default;
-    std::strong_ordering operator<=>(const SnapshotId&) const = default;
+    std::uint64_t epoch = 0;  ///< of that message, which follows from the other two; 0: not known
+
+    bool operator==(const SnapshotId& other) const { return number == other.number && history == other.history; }
+    std::strong_ordering operator<=>(const SnapshotId& other) const {
+        return number != other.number ? number <=> other.number : history <=> other.history;
+    }
+};
+
+/// What version 0.5.0 does not know of a snapshot, and is therefore kept in a file beside it.
+struct SnapshotNote {
+    void write(WordWriter& out) const;
+    /// An empty one if there is none.
+    [[nodiscard]] static SnapshotNote read(WordReader& in);
+
+    std::uint64_t epoch = 0;  ///< see SnapshotId
+    std::vector<SentResult> results = {};
 };
 
 inline constexpr std::size_t kSnapshotHeaderBytes = 48;
@@ -33,9 +49,19 @@ void seal_snapshot(std::span<std::byte> content);
 [[nodiscard]] bool is_sound_snapshot(journal::Bytes content, SnapshotId id);
 
 [[nodiscard]] std::string snapshot_path(const std::string& log, SnapshotId id);
-/// The newest first.
+/// An empty one if its file is missing or damaged.
+journal::Outcome<SnapshotNote> load_snapshot_note(journal::Disk& disk, const std::string& log, SnapshotId id);
+/// Durably. Call before the snapshot gets its name.
+journal::Outcome<void> store_snapshot_note(journal::Disk& disk, const std::string& log, SnapshotId id,
+                                           const SnapshotNote& note);
+/// With its note. That it is gone already is no fault.
+journal::Outcome<void> remove_snapshot(journal::Disk& disk, const std::string& log, SnapshotId id);
+/// Likewise, but the files stay under names that no replica reads.
+journal::Outcome<void> set_snapshot_aside(journal::Disk& disk, const std::string& log, SnapshotId id);
+[[nodiscard]] std::string path_aside(const std::string& path);
+/// The newest first, without their epochs.
 journal::Outcome<std::vector<SnapshotId>> list_snapshots(journal::Disk& disk, const std::string& log);
-/// Reads each, and returns the paths of those that are damaged.
+/// Reads each from the disk itself, and returns the paths of those that are damaged.
 journal::Outcome<std::vector<std::string>> find_damaged_snapshots(journal::Disk& disk, const std::string& log);
 /// The first message that retention has to keep, so that each of the `kept` can be used. Until there are two, the
 /// topic's beginning stands in for the one before.

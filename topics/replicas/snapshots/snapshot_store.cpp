@@ -5,7 +5,6 @@
 #include <span>
 #include <utility>
 
-#include "journal/reader.hpp"
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
 
@@ -18,12 +17,9 @@ struct SnapshotStore::Progress {
         if (task.kind == Task::Kind::list) {
             return list(disk, log);
         }
-        if (task.kind == Task::Kind::remove) {
-            const journal::Outcome<void> removed = disk.remove(snapshot_path(log, task.id));
-            return removed || removed.is(journal::Fault::Kind::absent) ? journal::Outcome<bool>(true) : removed.fault();
-        }
-        if (task.kind == Task::Kind::probe) {
-            return probe(disk, log);
+        if (task.kind == Task::Kind::remove || task.kind == Task::Kind::set_aside) {
+            BOWLINE_TRY((task.kind == Task::Kind::remove ? remove_snapshot : set_snapshot_aside)(disk, log, task.id));
+            return true;
         }
         if (task.reads()) {
             return read(disk, log);
@@ -42,19 +38,15 @@ struct SnapshotStore::Progress {
     journal::Outcome<bool> list(journal::Disk& disk, const std::string& log) {
         auto ids = list_snapshots(disk, log);
         BOWLINE_TRY(ids);
-        listed = *std::move(ids);
+        for (const SnapshotId id : *ids) {
+            journal::Outcome<SnapshotNote> note = load_snapshot_note(disk, log, id);
+            if (!note.is(journal::Fault::Kind::unreadable)) {
+                BOWLINE_TRY(note);
+            }
+            listed.emplace(id, note ? std::optional(*std::move(note)) : std::nullopt);
+        }
         const journal::Outcome<void> marked = mark_retention(disk, log, is_respected);
         return marked || marked.may_pass() ? journal::Outcome<bool>(true) : marked.fault();
-    }
-
-    journal::Outcome<bool> probe(journal::Disk& disk, const std::string& log) {
-        const auto reader = journal::Reader::open(disk, log);
-        BOWLINE_TRY(reader);
-        (*reader)->seek(task.id.number + 1);
-        const journal::Outcome<journal::Item> item = (*reader)->next_growing(task.content);
-        BOWLINE_TRY(item);
-        task.meets_gap = item->kind == journal::Item::Kind::gap && !journal::is_harm(item->cause);
-        return true;
     }
 
     journal::Outcome<bool> write(journal::Disk& disk, const std::string& log) {
@@ -75,6 +67,7 @@ struct SnapshotStore::Progress {
             return false;
         }
         file.reset();
+        BOWLINE_TRY(store_snapshot_note(disk, log, task.id, {task.id.epoch, task.results}));
         BOWLINE_TRY(disk.rename(draft_in(log), snapshot_path(log, task.id)));
         BOWLINE_TRY(disk.sync_folder(log));
         return true;
@@ -82,9 +75,16 @@ struct SnapshotStore::Progress {
 
     journal::Outcome<bool> read(journal::Disk& disk, const std::string& log) {
         if (file == nullptr) {
+            journal::Outcome<SnapshotNote> note = load_snapshot_note(disk, log, task.id);
+            BOWLINE_TRY(note);
+            task.id.epoch = std::max(task.id.epoch, note->epoch);
+            task.results = std::move(note->results);
             auto opened = disk.open(snapshot_path(log, task.id), journal::Disk::Mode::read);
             BOWLINE_TRY(opened);
             file = *std::move(opened);
+            if (task.kind == Task::Kind::check) {
+                file->drop_cache();
+            }
             const journal::Outcome<std::uint64_t> size = file->size();
             BOWLINE_TRY(size);
             task.content.resize(std::min(*size, kSnapshotHeaderBytes + kSnapshotStateMax));
@@ -108,11 +108,20 @@ struct SnapshotStore::Progress {
     bool is_respected = false;
     std::unique_ptr<journal::File> file;
     std::size_t done = 0;
-    std::vector<SnapshotId> listed;
+    std::map<SnapshotId, std::optional<SnapshotNote>> listed;  ///< nothing: the note cannot be read
 };
 
+void SnapshotStore::add(SnapshotId id, std::vector<SentResult> results) {
+    std::erase(kept_, id);
+    kept_.insert(std::ranges::upper_bound(kept_, id, std::greater()), id);
+    results_[id] = std::move(results);
+    unreadable_.erase(id);
+}
+
 void SnapshotStore::begin(Task task) {
-    if (task.kind == Task::Kind::remove) {
+    if (task.kind == Task::Kind::remove || task.kind == Task::Kind::set_aside) {
+        results_.erase(task.id);
+        unreadable_.erase(task.id);
         std::erase(kept_, task.id);
     }
     progress_ = std::make_shared<Progress>();
@@ -135,20 +144,27 @@ std::optional<SnapshotStore::Task> SnapshotStore::serve() {
     Task task = std::move(ended->task);
     if (!*is_done) {
         task.fault = is_done->fault().message;
-        task.is_damaged = task.reads() &&
-                          (is_done->is(journal::Fault::Kind::absent) || is_done->is(journal::Fault::Kind::unreadable));
+        task.is_damaged = task.reads() && is_done->is(journal::Fault::Kind::absent);
+        if (task.reads() && is_done->is(journal::Fault::Kind::unreadable)) {
+            unreadable_.insert(task.id);
+        }
     } else if (task.kind == Task::Kind::list) {
-        kept_ = std::move(ended->listed);
+        for (const auto& [id, note] : ended->listed) {
+            add({id.number, id.history, note ? note->epoch : 0}, note.value_or(SnapshotNote()).results);
+            if (!note) {
+                unreadable_.insert(id);
+            }
+        }
         is_listed_ = true;
-    } else if ((task.kind == Task::Kind::save || task.kind == Task::Kind::copy) && !task.is_damaged &&
-               std::ranges::count(kept_, task.id) == 0) {
-        kept_.insert(std::ranges::upper_bound(kept_, task.id, std::greater()), task.id);
+    } else if ((task.reads() || task.writes()) && !task.is_damaged) {
+        add(task.id, task.results);
     }
     return task;
 }
 
 void SnapshotStore::check_invariants() const {
     BOWLINE_CHECK(std::ranges::adjacent_find(kept_, std::less_equal()) == kept_.end());
+    BOWLINE_CHECK(results_.size() == kept_.size() && unreadable_.size() <= kept_.size());
     BOWLINE_CHECK(step_.is_running() == !is_idle());
 }
 

@@ -2,8 +2,10 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -22,18 +24,19 @@ public:
             save,   ///< seals `content`, and writes it
             copy,   ///< checks `content`, which is another replica's, and writes it
             read,   ///< into `content`, which it checks
-            check,  ///< the same, for its outcome alone
-            probe,  ///< looks for the message after it in the log
+            check,  ///< the same from the disk itself, for its outcome alone
+            set_aside,
             remove,
         };
+        [[nodiscard]] bool writes() const { return kind == Kind::save || kind == Kind::copy; }
         [[nodiscard]] bool reads() const { return kind == Kind::read || kind == Kind::check; }
 
         Kind kind = Kind::list;
         SnapshotId id = {};
         std::vector<std::byte> content = {};
-        bool is_damaged = false;  ///< after `copy`, `read` or `check`
-        bool meets_gap = false;   ///< after `probe`: retention has removed that message, here or on a leader
-        std::string fault = {};   ///< why the disk has refused
+        std::vector<SentResult> results = {};  ///< for its note
+        bool is_damaged = false;               ///< after `copy`, `read` or `check`
+        std::string fault = {};                ///< why the disk has refused
     };
 
     /// `files` outlives this.
@@ -43,6 +46,10 @@ public:
     [[nodiscard]] bool is_listed() const { return is_listed_; }
     /// The newest first.
     [[nodiscard]] const std::vector<SnapshotId>& kept() const { return kept_; }
+    /// Of one of those.
+    [[nodiscard]] const std::vector<SentResult>& results_before(SnapshotId id) const { return results_.at(id); }
+    /// Those whose last read has met an I/O error. That may pass, so they stay.
+    [[nodiscard]] const std::set<SnapshotId>& unreadable() const { return unreadable_; }
     [[nodiscard]] bool is_idle() const { return progress_ == nullptr; }
 
     /// Needs is_idle().
@@ -54,10 +61,14 @@ public:
 private:
     struct Progress;
 
+    void add(SnapshotId id, std::vector<SentResult> results);
+
     const ReplicaFiles& files_;
     const bool is_respected_;
     bool is_listed_ = false;
     std::vector<SnapshotId> kept_;
+    std::map<SnapshotId, std::vector<SentResult>> results_;
+    std::set<SnapshotId> unreadable_;
     std::shared_ptr<Progress> progress_;  ///< the job's while that runs
     FileJob<bool> step_;                  ///< whether it was the last
 };

@@ -1,25 +1,39 @@
 #include "topics/replicas/snapshots/snapshots.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include <fmt/format.h>
 
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
+#include "protocol/printable.hpp"
 
 namespace bowline::topics::replicas {
 
-bool Snapshots::is_valid(SnapshotId id) const {
-    const Epochs& histories = self_.log().summary().histories();
-    const auto own = std::ranges::find(histories, id.history, &Epoch::epoch);
-    return id.number != 0 && own != histories.end() &&
-           std::all_of(own + 1, histories.end(), [id](const Epoch& later) { return id.number < later.first; });
+std::uint64_t Snapshots::flags() const {
+    return (is_used_ ? Status::kUsesSnapshots : 0) |
+           (self_.settings().retains_since_snapshot ? Status::kRetainsSinceSnapshot : 0) |
+           (points_.is_lacking() ? Status::kLacksSnapshot : 0);
 }
 
-SnapshotId Snapshots::newest_valid() const {
-    const auto found = std::ranges::find_if(store_.kept(), [this](SnapshotId id) { return is_valid(id); });
-    return found != store_.kept().end() ? *found : SnapshotId();
+std::string Snapshots::trouble() const {
+    if (!store_.unreadable().empty()) {
+        return fmt::format(
+            "this replica cannot read the snapshot {}, and keeps trying; repair the disk, or move that file away",
+            protocol::printable(snapshot_path(self_.log().files().path, *store_.unreadable().rbegin())));
+    }
+    if (!trouble_.empty() || !loader_.trouble().empty()) {
+        return trouble_.empty() ? loader_.trouble() : trouble_;
+    }
+    if (points_.is_lacking() && !points_.is_awaited()) {
+        return fmt::format(
+            "no program can start on this replica, because it lacks message {} and has no later snapshot; "
+            "start a replica that has one, or have the running program save one",
+            self_.log().whole_from() - 1);
+    }
+    return {};
 }
 
 bool Snapshots::is_drained() const {
@@ -41,7 +55,8 @@ std::string Snapshots::save(SnapshotId id, journal::Bytes state, const std::vect
     }
     Saved saved{{.kind = Task::Kind::save, .id = id, .content = make_snapshot(id, state)}, {}};
     for (const Submitter* const service : services) {
-        saved.results.push_back({service, service->log().writer.next_number() - 1, service->reports().count()});
+        saved.results.push_back({service, service->log().writer.next_number() - 1, service->reports().count(),
+                                 service->service()->last_sent()});
     }
     saved_.resize(std::min<std::size_t>(saved_.size(), 1));
     saved_.push_back(std::move(saved));
@@ -49,14 +64,11 @@ std::string Snapshots::save(SnapshotId id, journal::Bytes state, const std::vect
     return {};
 }
 
-std::optional<Snapshots::Loaded> Snapshots::load() {
-    if (!loaded_ && !std::exchange(is_loading_, true)) {
-        heard_by_ = Time::never();
-        has_copied_ = false;
-        probed_.reset();
+std::optional<Snapshots::Loaded> Snapshots::load(std::vector<const Submitter*> services) {
+    if (!loader_.is_loading()) {
         use();
     }
-    return std::exchange(loaded_, std::nullopt);
+    return loader_.load(std::move(services));
 }
 
 void Snapshots::check() {
@@ -70,48 +82,73 @@ bool Snapshots::on_frame(PeerIndex peer, const Frame& frame) {
 }
 
 void Snapshots::on_ended(Task task) {
-    const bool writes = task.kind == Task::Kind::save || task.kind == Task::Kind::copy;
     if (task.is_damaged && task.kind == Task::Kind::copy) {
         self_.warn(fmt::format("the snapshot after message {} is damaged on '{}', so it is not used", task.id.number,
                                self_.node().name_of(copied_.peer)));
         exchange_.distrust(copied_, true);
     } else if (task.is_damaged) {
         self_.warn(
-            fmt::format("the snapshot after message {} is damaged, so this replica removes it, and takes another "
+            fmt::format("the snapshot after message {} is damaged, so this replica sets it aside, and takes another "
                         "replica's or the one before",
                         task.id.number));
-        store_.begin({.kind = Task::Kind::remove, .id = task.id});
+        store_.begin({.kind = Task::Kind::set_aside, .id = task.id});
+    } else if (task.reads() && store_.unreadable().contains(task.id)) {
+        reread_at_ = self_.now() + self_.patience();
     } else if (!task.fault.empty()) {
-        trouble_ =
-            fmt::format("this replica cannot {} a snapshot: {}", writes ? "store" : "read or remove", task.fault);
+        trouble_ = fmt::format("this replica cannot {} a snapshot: {}", task.writes() ? "store" : "read or remove",
+                               task.fault);
         retry_at_ = self_.now() + self_.patience();
-    } else if (task.kind == Task::Kind::read) {
-        const std::size_t header = std::min(kSnapshotHeaderBytes, task.content.size());
-        task.content.erase(task.content.begin(), task.content.begin() + static_cast<std::ptrdiff_t>(header));
-        loaded_ = {task.id, std::move(task.content)};
-        is_loading_ = false;
+    } else if (task.kind != Task::Kind::remove && task.kind != Task::Kind::set_aside) {
         trouble_.clear();
-    } else if (task.kind == Task::Kind::probe) {
-        probed_ = {task.id, !task.meets_gap};
-    } else if (task.kind != Task::Kind::remove) {
-        trouble_.clear();
-        has_copied_ = has_copied_ || task.kind == Task::Kind::copy;
-        if (writes) {
+        if (task.kind == Task::Kind::read) {
+            loader_.on_read(task.id, std::move(task.content));
+        } else if (task.kind == Task::Kind::copy) {
+            loader_.on_copied();
+        }
+        if (task.writes()) {
             self_.inform(fmt::format("this replica has stored the snapshot after message {}", task.id.number));
         }
     }
 }
 
+void Snapshots::tell() const {
+    const SnapshotId newest = points_.newest();
+    exchange_.tell(std::array{newest, points_.newest(newest.number)});
+}
+
+void Snapshots::set_invalid_aside() {
+    const auto invalid = std::ranges::find_if(
+        store_.kept(), [this](SnapshotId id) { return !points_.is_valid(id) && !store_.unreadable().contains(id); });
+    if (invalid != store_.kept().end()) {
+        self_.warn(fmt::format(
+            "the forced leader lacks messages of the snapshot after message {}, so that is moved to {}",
+            invalid->number, protocol::printable(path_aside(snapshot_path(self_.log().files().path, *invalid)))));
+        store_.begin({.kind = Task::Kind::set_aside, .id = *invalid});
+    }
+}
+
 void Snapshots::remove_obsolete() {
-    const std::vector<SnapshotId>& kept = store_.kept();
-    for (std::size_t index = kept.size(); index-- != 0;) {
-        if (!is_valid(kept[index]) || (index >= kSnapshotsKept && !exchange_.is_sending(kept[index]))) {
-            return store_.begin({.kind = Task::Kind::remove, .id = kept[index]});
-        }
+    const SnapshotId newest = points_.newest(self_.log().next());
+    const SnapshotId second = points_.newest(newest.number);
+    const auto obsolete =
+        std::ranges::find_if(store_.kept(), [&](SnapshotId id) { return id < second && !exchange_.is_sending(id); });
+    if (obsolete == store_.kept().end()) {
+        return;
+    }
+    const SnapshotId id = protocol::mutated(protocol::Mutant::r44_removes_newest) ? newest : *obsolete;
+    const auto replaces_it = [&](SnapshotId it) {
+        return it > id && it.number < self_.log().next() && points_.is_usable(it);
+    };
+    if (self_.log().require(std::cmp_greater_equal(std::ranges::count_if(store_.kept(), replaces_it), kSnapshotsKept),
+                            "it would remove a snapshot that two newer ones have not replaced")) {
+        store_.begin({.kind = Task::Kind::remove, .id = id});
     }
 }
 
 void Snapshots::check_next() {
+    if (checked_.number == 0 && !store_.unreadable().empty() && reread_at_ <= self_.now()) {
+        checked_ = {.number = store_.unreadable().rbegin()->number + 1};
+    }
     const auto next = std::ranges::find_if(store_.kept(), [this](SnapshotId id) { return id < checked_; });
     checked_ = next != store_.kept().end() ? *next : SnapshotId();
     if (checked_.number != 0) {
@@ -119,110 +156,128 @@ void Snapshots::check_next() {
     }
 }
 
-/// An instance that starts from a snapshot sends no results for the messages before it. So those must be committed.
-void Snapshots::store_next() {
+/// Otherwise a power cut could leave a log that ends before both snapshots.
+bool Snapshots::is_backed(SnapshotId id) const {
+    if (!points_.is_reached(id)) {
+        return false;
+    }
+    topics::JournalLink& journal = *self_.log().stage().journal;
+    journal.request_sync(id.number);
+    return journal.synced >= id.number;
+}
+
+/// An instance that starts from a snapshot sends no results for the messages before it. So those must be committed, and
+/// the next instance must be able to tell if a forced leader lacks them.
+std::optional<std::vector<SentResult>> Snapshots::results_before(const Saved& saved) const {
     const auto is_committed = [](const Results& it) {
         return it.submitter->committed() >= it.sent || protocol::mutated(protocol::Mutant::r44_before_results);
     };
-    const auto is_reported = [](const Results& it) { return it.submitter->reports().count() != it.reports; };
-    const std::vector<SnapshotId>& kept = store_.kept();
-    while (store_.is_idle() && !saved_.empty() && std::ranges::all_of(saved_.front().results, is_committed)) {
-        Saved saved = std::move(saved_.front());
-        saved_.erase(saved_.begin());
-        const SnapshotId id = saved.task.id;
-        if (is_valid(id) && std::ranges::none_of(saved.results, is_reported) && std::ranges::count(kept, id) == 0 &&
-            (kept.size() < kSnapshotsKept || id > kept.back())) {
-            store_.begin(std::move(saved.task));
+    if (!std::ranges::all_of(saved.results, is_committed)) {
+        return std::nullopt;
+    }
+    std::vector<SentResult> sent = self_.loaded_results().value_or(std::vector<SentResult>());
+    for (const Results& it : saved.results) {
+        const Service& service = *it.submitter->service();
+        if (it.last_result != 0 && (service.input().name().empty() || service.input().replica() == &self_)) {
+            std::erase_if(sent, [&](const SentResult& before) { return before.service == service.key(); });
+            sent.push_back(
+                {service.key(), {service.epoch_of(it.last_result).value_or(0), it.last_result}, service.history()});
         }
     }
-    if (!store_.is_idle()) {
-        return;
-    }
-    if (std::optional<SnapshotExchange::Fetched> fetched = exchange_.take_fetched()) {
-        copied_ = fetched->offer;
-        store_.begin({.kind = Task::Kind::copy, .id = copied_.id, .content = std::move(fetched->content)});
+    return sent;
+}
+
+void Snapshots::store_saved() {
+    const auto is_reported = [](const Results& it) { return it.submitter->reports().count() != it.reports; };
+    for (; store_.is_idle() && !saved_.empty(); saved_.erase(saved_.begin())) {
+        Task& task = saved_.front().task;
+        if (!points_.is_valid(task.id) || std::ranges::any_of(saved_.front().results, is_reported) ||
+            points_.newest(task.id.number + 1).number == task.id.number || task.id < points_.newest(newest())) {
+            continue;
+        }
+        std::optional<std::vector<SentResult>> results =
+            is_backed(task.id) ? results_before(saved_.front()) : std::nullopt;
+        if (!results) {
+            return;
+        }
+        task.id.epoch = epoch_at(self_.log().epochs(), task.id.number).epoch;
+        task.results = *std::move(results);
+        store_.begin(std::move(task));
     }
 }
 
-/// The program on this node may be about to save the same snapshot, so only one that is loading makes it hurry.
+void Snapshots::store_fetched() {
+    const std::optional<SnapshotId> id = exchange_.fetched();
+    if (id && !points_.is_within_reach(*id)) {
+        static_cast<void>(exchange_.take_fetched());
+    } else if (id && is_backed(*id)) {
+        auto [offer, content, results] = *exchange_.take_fetched();
+        copied_ = offer;
+        offer.id.epoch = id->epoch != 0 ? id->epoch : epoch_at(self_.log().epochs(), id->number).epoch;
+        store_.begin(
+            {.kind = Task::Kind::copy, .id = offer.id, .content = std::move(content), .results = std::move(results)});
+    }
+}
+
+/// The program on this node may be about to save the same snapshot, so it hurries only if it needs one.
 bool Snapshots::fetch_newer() {
-    const SnapshotId own = newest_valid();
-    const SnapshotExchange::Offer offer = exchange_.newest([this](SnapshotId id) { return is_valid(id); });
-    if (offer.id.number <= own.number || self_.now() < retry_at_ || self_.is_stopping() ||
+    const SnapshotExchange::Offer offer =
+        exchange_.newest([this](SnapshotId id) { return points_.is_within_reach(id); });
+    if (offer.id.number <= newest() || self_.now() < retry_at_ || self_.is_stopping() ||
         protocol::mutated(protocol::Mutant::r44_only_own)) {
         behind_since_ = Time::never();
         return false;
     }
     behind_since_ = earlier(behind_since_, self_.now());
-    if (!exchange_.is_fetching() && (is_loading_ || behind_since_ + self_.failover_after() <= self_.now())) {
+    if (!exchange_.is_fetching() &&
+        (loader_.is_loading() || !points_.has_any() || behind_since_ + self_.failover_after() <= self_.now())) {
         exchange_.fetch(offer);
     }
     return true;
 }
 
-/// After one usable snapshot has arrived, it waits for no newer one: they may be saved faster than they are fetched.
-void Snapshots::continue_loading(bool has_newer) {
-    const SnapshotId id = newest_valid();
-    heard_by_ = earlier(heard_by_, self_.now() + self_.settings().repair_wait / 4);
-    if ((has_newer && !has_copied_) || (!exchange_.has_heard_all() && self_.now() < heard_by_)) {
-        return;
-    }
-    if (!probed_ || probed_->id != id) {
-        return store_.begin({.kind = Task::Kind::probe, .id = id});
-    }
-    const bool is_usable = probed_->is_usable;
-    if (has_newer && !is_usable) {
-        return;
-    }
-    const auto is_newer = [&](SnapshotId it) { return it > id && is_valid(it); };
-    if (const Other* const other = is_usable ? nullptr : exchange_.unanswering(is_newer);
-        other != nullptr && !protocol::mutated(protocol::Mutant::r44_loads_unusable)) {
-        trouble_ = fmt::format(
-            "the program waits for a snapshot, because retention has removed message {}, and replica '{}', which may "
-            "have a later snapshot, does not answer; start that replica, or remove it",
-            id.number + 1, other->name);
-    } else if (id.number == 0) {
-        trouble_.clear();
-        loaded_ = {{.history = self_.log().summary().history()}};
-        is_loading_ = false;
-    } else {
-        store_.begin({.kind = Task::Kind::read, .id = id});
-    }
-}
-
 void Snapshots::serve(bool is_heartbeat) {
     if (!std::exchange(has_news_, false) && !is_heartbeat && store_.is_idle() && saved_.empty() &&
-        !exchange_.is_busy()) {
+        !exchange_.is_busy() && !loader_.is_loading()) {
         return;
     }
-    exchange_.serve();
+    if (exchange_.serve()) {
+        check();
+    }
     std::optional<Task> ended = store_.serve();
     const bool has_ended = ended.has_value();
-    const bool has_failed = ended && !ended->fault.empty();
+    has_failed_ = (ended && !ended->fault.empty()) || (has_failed_ && !is_heartbeat);
     if (ended) {
         on_ended(*std::move(ended));
     }
-    if (store_.is_listed() && (has_ended || is_heartbeat)) {
-        exchange_.tell(store_.kept());
+    if (store_.is_listed() && (std::exchange(owes_list_, false) || has_ended || is_heartbeat)) {
+        tell();
     }
-    if (has_failed || !self_.log().is_ready() || !store_.is_idle()) {
+    const auto may_begin = [this] { return self_.log().is_ready() && store_.is_idle(); };
+    if (has_failed_ || !may_begin()) {
         return;
     }
     if (!store_.is_listed()) {
         return store_.begin({.kind = Task::Kind::list});
     }
-    if (!self_.has_caught_up() || !self_.is_log_in_epoch()) {  // so it may not know the topic's histories
-        return;
+    const bool knows_histories = self_.has_caught_up() && self_.is_log_in_epoch();
+    if (knows_histories) {
+        set_invalid_aside();
     }
-    remove_obsolete();
-    if (store_.is_idle()) {
+    if (knows_histories && may_begin()) {
+        remove_obsolete();
+    }
+    if (knows_histories && may_begin()) {
         self_.log().retain_from(first_needed(store_.kept()));
-        store_next();
+        store_saved();
     }
-    if (const bool has_newer = store_.is_idle() && fetch_newer(); store_.is_idle() && is_loading_) {
-        continue_loading(has_newer);
+    if (may_begin()) {
+        store_fetched();
     }
-    if (store_.is_idle()) {
+    if (const bool has_newer = may_begin() && fetch_newer(); knows_histories && may_begin() && loader_.is_loading()) {
+        loader_.serve(has_newer);
+    }
+    if (may_begin()) {
         check_next();
     }
 }

@@ -4,10 +4,13 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <iterator>
+#include <map>
 #include <vector>
 
 #include "protocol/check.hpp"
 #include "protocol/time.hpp"
+#include "topics/replicas/submit/terms.hpp"
 
 namespace bowline::topics::replicas {
 
@@ -19,8 +22,8 @@ public:
         std::uint64_t last = 0;
         bool is_dropped = false;  ///< they are certain not to be in the topic
     };
-    /// Far more than one poll adds, since each needs an answer of the leader.
-    static constexpr std::size_t kKept = 4096;
+    /// More than one poll adds.
+    static constexpr std::size_t kKept = 2 * kSkippedRangesMax;
 
     /// How many there have ever been.
     [[nodiscard]] std::uint64_t count() const { return count_; }
@@ -28,9 +31,8 @@ public:
     [[nodiscard]] std::uint64_t dropped() const { return dropped_; }
     /// Also true for every number up to the end of a report that is no longer kept.
     [[nodiscard]] bool may_include(std::uint64_t number) const {
-        return number <= forgotten_ || (number <= highest_ && std::ranges::any_of(kept_, [=](const Report& it) {
-                                            return it.first <= number && number <= it.last;
-                                        }));
+        const auto later = covered_.upper_bound(number);
+        return number <= forgotten_ || (later != covered_.begin() && number <= std::prev(later)->second);
     }
     /// Visits those that `seen` has not counted yet, oldest first, and counts them.
     template <typename Visit>
@@ -47,7 +49,7 @@ public:
         } else {
             kept_.push_back(report);
         }
-        highest_ = std::max(highest_, report.last);
+        cover(report.first, report.last);
         ++count_;
         dropped_ += report.is_dropped ? report.last - report.first + 1 : 0;
     }
@@ -58,14 +60,26 @@ public:
         return may;
     }
     void check_invariants() const {
-        BOWLINE_CHECK(kept_.size() == std::min<std::uint64_t>(count_, kKept) && forgotten_ <= highest_);
+        BOWLINE_CHECK(kept_.size() == std::min<std::uint64_t>(count_, kKept) && covered_.size() <= kept_.size());
     }
 
 private:
+    void cover(std::uint64_t first, std::uint64_t last) {
+        for (auto later = covered_.upper_bound(last); later != covered_.begin() && std::prev(later)->second >= first;
+             covered_.erase(std::prev(later))) {
+            first = std::min(first, std::prev(later)->first);
+            last = std::max(last, std::prev(later)->second);
+        }
+        covered_.emplace(first, last);
+        while (!covered_.empty() && covered_.begin()->second <= forgotten_) {
+            covered_.erase(covered_.begin());
+        }
+    }
+
     std::vector<Report> kept_;
     std::uint64_t count_ = 0;
     std::uint64_t forgotten_ = 0;
-    std::uint64_t highest_ = 0;
+    std::map<std::uint64_t, std::uint64_t> covered_;  ///< the first and last numbers of the kept ones, without overlaps
     std::atomic<std::uint64_t> dropped_{0};
     protocol::Time next_warning_;
 };

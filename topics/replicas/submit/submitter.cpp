@@ -1,6 +1,8 @@
 #include "topics/replicas/submit/submitter.hpp"
 
 #include <algorithm>
+#include <array>
+#include <span>
 #include <utility>
 #include <vector>
 
@@ -33,7 +35,7 @@ bool Submitter::is_committed(std::uint64_t number) const {
     return first_ != 0 && first_ <= number && number <= committed_ && !reports_.may_include(number);
 }
 
-/// Only a leader's `resume` tells which messages it lacks, so the submitter joins again (R42).
+/// Only a leader's `resume` tells which messages it lacks, so the leader has to stop before these (R42).
 std::string Submitter::withdraw(std::uint64_t first, std::uint64_t last) {
     if (terms_.is_service()) {
         return "another instance of the service would send the same results";
@@ -42,55 +44,109 @@ std::string Submitter::withdraw(std::uint64_t first, std::uint64_t last) {
         return fmt::format("this process has not sent messages {} to {}; give numbers that send() has returned", first,
                            last);
     }
-    if (source_ && !node_.outbox.knows_order_flow(*source_)) {
-        return fmt::format("its leader '{}' runs Bowline 0.4.0; upgrade that node", node_.name_of(*source_));
+    if (source_ && !node_.outbox.knows_order_flow(source_->peer)) {
+        return fmt::format("its leader '{}' runs Bowline 0.4.0; upgrade that node", node_.name_of(source_->peer));
     }
     if (protocol::mutated(protocol::Mutant::r42_drops_at_once) && last > committed_) {
         node_.tell(Item::Kind::dropped, log_.label, std::max(first, committed_ + 1), last);
-    } else if (last > committed_ && backlog_.withdraw(first, last) && source_) {
-        node_.outbox.halt(*source_, log_.id);
-        local_.expect(1);
-        on_hello(*source_);
+    } else if (last > committed_) {
+        backlog_.withdraw(first, last);
+        if (!source_ || (source_->end != 0 && source_->end <= first)) {
+            return {};
+        }
+        const PeerIndex peer = source_->peer;
+        const bool can_stop = peer != node_.self() && node_.knows_cause_epochs(peer);
+        if (can_stop) {  // so the earlier messages go on
+            source_->end = first;
+            node_.send(peer, FrameKind::submitter_stop, key_, epoch_, {source_->serial, first});
+        }
+        if (!can_stop || node_.outbox.backlog(peer) != 0) {
+            join_again();
+        } else {
+            node_.outbox.recall(peer, log_.id);
+        }
     }
     return {};
+}
+
+void Submitter::join_again() {
+    source_->end = 1;
+    node_.outbox.set_barred(source_->peer, log_.id, true);
+    node_.outbox.halt(source_->peer, log_.id);
+    node_.outbox.recall(source_->peer, log_.id);
+    local_.expect(1);
+    on_hello(source_->peer);
+}
+
+std::string Submitter::set_input(std::string_view topic) {
+    return service_ != nullptr ? service_->set_input(topic) : "only a service has an input; set the option service";
 }
 
 std::string Submitter::set_cause(std::uint64_t cause) {
-    const std::uint64_t before = last_result_ / kNumbersPerCause;
-    if (!terms_.is_service()) {
-        return "only a service's results have causes; set the option service";
-    }
-    if (cause < before || cause > kCauseMax) {
-        return fmt::format("the cause is {}, but must be from {} to {}: causes never decrease", cause, before,
-                           kCauseMax);
-    }
-    if (cause != before || last_result_ == 0) {
-        last_result_ = cause * kNumbersPerCause;
-        log_.replica.is_withheld = false;
-    }
-    return {};
+    return service_ != nullptr ? service_->set_cause(cause)
+                               : "only a service's results have causes; set the option service";
 }
 
+/// A frame could be overtaken by the record, since the worker may be reading the log. So the record itself stops the
+/// leader where the epoch changes.
 std::int64_t Submitter::number_result() {
-    if (++last_result_ <= logged_.last) {
-        node_.serve_by(Time());  // no leader is going to tell of it again
+    const bool has_started = source_ && source_->has_started;
+    if (service_->may_have_taken()) {  // those must not fill the log, and no leader is going to tell of them again
+        advance(last_with(Verdict::taken));
     }
-    if (last_result_ % kNumbersPerCause == kNumbersPerCause - 1) [[unlikely]] {
-        log_.replica.is_withheld = true;
-        log_.writer.end_segment();
+    std::uint64_t stamp = service_->number_result();
+    if (has_started && source_->end == 0 && node_.knows_cause_epochs(source_->peer) &&
+        service_->epoch_of(stamp) != source_->epoch) [[unlikely]] {
+        source_->end = log_.writer.next_number();
+        stamp = backlog_.mark(stamp);
     }
-    return static_cast<std::int64_t>(last_result_);
+    if (!has_started || service_->may_have_taken()) {
+        node_.serve_by(Time());
+    }
+    return static_cast<std::int64_t>(stamp);
 }
 
-void Submitter::pass_results() {
-    if (!has_given_up_ && !is_drained()) {
-        advance(backlog_.first_above(committed_ + 1, logged_.last) - 1);
+std::uint64_t Submitter::last_with(Verdict verdict) {
+    const auto has_it = [&](std::uint64_t result) { return service_->decide(result) == verdict; };
+    return is_drained() ? committed_.load() : backlog_.pass_while(committed_ + 1, has_it) - 1;
+}
+
+[[gnu::noinline]] void Submitter::serve_service() {
+    if (has_given_up_) {
+        return;
+    }
+    if (service_->find_missing()) {
+        report(1, committed_, nullptr);
+    }
+    if (service_->input().is_rewound()) {
+        node_.warn(log_.name,
+                   fmt::format("'{}' has been rewound, so this instance of the service '{}' ends; start it again",
+                               service_->input().name(), terms_.service));
+        return give_up();
+    }
+    Verdict next = Verdict::taken;
+    while (next == Verdict::taken || next == Verdict::doubtful) {
+        const std::uint64_t last = last_with(next);
+        if (next == Verdict::doubtful) {
+            report(committed_ + 1, last, nullptr);
+            service_->report_doubtful();
+        }
+        advance(last);
+        next = is_drained() ? Verdict::unknown : service_->decide(backlog_.stamp());
+    }
+    if (next == Verdict::wanted && source_ && !source_->has_started) {
+        source_->epoch = *service_->epoch_of(backlog_.stamp());
+        const std::uint64_t end = backlog_.pass_while(committed_ + 1, [this](std::uint64_t result) {
+            return service_->epoch_of(result) == source_->epoch || !node_.knows_cause_epochs(source_->peer);
+        });
+        backlog_.unmark();
+        start(end != log_.writer.next_number() ? end : 0);
     }
 }
 
 void Submitter::serve(Time now) {
-    if (terms_.is_service()) [[unlikely]] {
-        pass_results();
+    if (service_ != nullptr) [[unlikely]] {
+        serve_service();
     }
     if (!is_denied_ && !has_given_up_) {  // otherwise it has been told why nothing is committed
         watch_.update(now, leader(), {log_.name, log_.label, node_.self(), node_.items, node_.host.log, node_.name_of});
@@ -113,7 +169,7 @@ void Submitter::on_hello(PeerIndex peer) const {
 }
 
 void Submitter::on_new_stream(PeerIndex peer) {
-    if (source_ == peer) {
+    if (is_source(peer)) {
         set_source(std::nullopt);
     }
 }
@@ -121,40 +177,54 @@ void Submitter::on_new_stream(PeerIndex peer) {
 bool Submitter::may_use(PeerIndex peer) const {
     const protocol::topics::Permissions& rules = node_.guard.rules();
     return rules.may_replicate(node_.name_of(peer), log_.name) &&
-           rules.may_submit(node_.name_of(node_.self()), log_.name);
+           terms_.are_permitted(rules, node_.name_of(node_.self()), log_.name);
+}
+
+void Submitter::report_denial(PeerIndex decider) {
+    node_.guard.report({.label = log_.label, .peer = decider, .kind = Item::Kind::publication_denied}, log_.name,
+                       decider, false, "submit");
+    if (terms_.is_service()) {
+        node_.warn(log_.name, fmt::format("if that [[permission]] has a list `services`, that also needs '{}@{}'",
+                                          terms_.service, node_.name_of(node_.self())));
+    }
 }
 
 void Submitter::on_rules() {
-    if (source_ && !may_use(*source_)) {
-        node_.outbox.set_barred(*source_, log_.id, true);
+    if (source_ && !may_use(source_->peer)) {
+        node_.outbox.set_barred(source_->peer, log_.id, true);
         set_source(std::nullopt);
     }
-    if (!node_.guard.rules().may_submit(node_.name_of(node_.self()), log_.name) && !has_given_up_ &&
+    if (!terms_.are_permitted(node_.guard.rules(), node_.name_of(node_.self()), log_.name) && !has_given_up_ &&
         !std::exchange(is_denied_, true)) {
-        node_.guard.report({.label = log_.label, .peer = node_.self(), .kind = Item::Kind::publication_denied},
-                           log_.name, node_.self(), false, "submit");
+        report_denial(node_.self());
     }
     for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
-        if (peer != source_ && may_use(peer)) {  // it may have ignored that one's answer
+        if (!is_source(peer) && may_use(peer)) {  // it may have ignored that one's answer
             on_hello(peer);
         }
     }
 }
 
 void Submitter::on_liveness(PeerIndex peer, bool is_up) {
-    if (source_ == peer) {
+    if (is_source(peer)) {
+        if (!is_up && terms_.expires()) {  // the stream would send expired messages when the leader is back
+            join_again();
+        }
         shown_source_ = is_up ? std::int32_t{peer} : -1;
         node_.serve_by(Time());
     }
 }
 
-void Submitter::set_source(std::optional<PeerIndex> peer) {
+void Submitter::set_source(std::optional<Source> source) {
     if (source_) {
-        node_.outbox.halt(*source_, log_.id);
+        node_.outbox.halt(source_->peer, log_.id);
+    }
+    if (source_ && (!source || source->peer != source_->peer) && node_.knows_cause_epochs(source_->peer)) {
+        node_.outbox.recall(source_->peer, log_.id);
     }
     local_.expect(1);
-    source_ = peer;
-    shown_source_ = peer ? std::int32_t{*peer} : -1;
+    source_ = source;
+    shown_source_ = source ? std::int32_t{source->peer} : -1;
     node_.serve_by(Time());
 }
 
@@ -167,7 +237,7 @@ bool Submitter::on_frame(PeerIndex peer, const Frame& frame) {
         return on_resume(peer, frame);
     }
     if (frame.kind == FrameKind::resigned) {
-        if (source_ == peer) {
+        if (is_source(peer)) {
             set_source(std::nullopt);
         }
         return true;
@@ -178,18 +248,25 @@ bool Submitter::on_frame(PeerIndex peer, const Frame& frame) {
         }
         set_source(std::nullopt);
         if (!std::exchange(is_denied_, true)) {
-            node_.guard.report({.label = log_.label, .peer = peer, .kind = Item::Kind::publication_denied}, log_.name,
-                               peer, false, "submit");
+            report_denial(peer);
         }
         return true;
     }
     const std::uint64_t number = word_in(frame.bytes, 1);
-    if (terms_.is_service()) [[unlikely]] {
-        logged_.last = source_ == peer ? std::max(logged_.last, number) : logged_.last;
-        pass_results();
+    if (frame.kind == FrameKind::results_differ) [[unlikely]] {
+        if (service_ != nullptr) {
+            service_->on_differing(number);
+        }
+        return service_ != nullptr;
+    }
+    if (service_ != nullptr) [[unlikely]] {
+        if (is_source(peer)) {
+            service_->on_results(frame, number, 2);
+            serve_service();
+        }
         return true;
     }
-    if (source_ == peer && number < log_.writer.next_number()) {
+    if (is_source(peer) && number < log_.writer.next_number()) {
         logged_.last = std::max(logged_.last, number);
         advance(number);
     }
@@ -221,7 +298,7 @@ bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
     }
     const bool may_be_forgotten = run == 0 && word_in(frame.bytes, 4) != 0;
     if (terms_.is_service()) {
-        resume_service(last, may_be_forgotten);
+        resume_service(frame, may_be_forgotten);
     } else if (first_ == 0) {
         if (log_.phase != topics::Topic::Phase::open) {
             return true;
@@ -241,20 +318,20 @@ bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
     }
     epoch_ = frame.b;
     is_denied_ = false;
-    set_source(peer);
-    start(peer, frame);
+    set_source(Source{.peer = peer, .serial = word_in(frame.bytes, 1)});
+    service_ != nullptr ? serve_service() : start_messages(word_in(frame.bytes, 5));
     return true;
 }
 
-void Submitter::resume_service(std::uint64_t last, bool may_be_forgotten) {
+void Submitter::resume_service(const Frame& resume, bool may_be_forgotten) {
     if (may_be_forgotten) {
         node_.warn(log_.name,
                    fmt::format("the leader may have forgotten the service '{}', so its results may be repeated",
                                terms_.service));
-    } else if (last < logged_.last) {
-        report(1, committed_, "a leader was forced that lacks results");
     }
-    logged_.last = may_be_forgotten ? logged_.last : last;
+    if (!may_be_forgotten || history_of(resume.b) != history_of(epoch_)) {
+        service_->on_results(resume, word_in(resume.bytes, 3), 6);
+    }
     if (first_ == 0) {
         is_first_uncertain_ = may_be_forgotten;
         first_ = 1;
@@ -262,17 +339,19 @@ void Submitter::resume_service(std::uint64_t last, bool may_be_forgotten) {
         node_.publishing.subscribers.note_room();
         node_.tell(Item::Kind::submitter_ready, log_.label, 1, may_be_forgotten ? 1 : 0);
     }
-    pass_results();
 }
 
 /// A `resume` is final: what the leader lacks now is in no log that can still be committed (R42).
-void Submitter::start(PeerIndex peer, const Frame& resume) {
+void Submitter::start_messages(std::uint64_t expired_ns) {
     const std::uint64_t from = committed_ + 1;
-    const Backlog::Wanted wanted = backlog_.wanted(from, terms_.expires() ? word_in(resume.bytes, 5) : 0);
+    const bool can_skip =
+        node_.knows_cause_epochs(source_->peer) && !protocol::mutated(protocol::Mutant::r42_round_for_each_range);
+    const std::int64_t expired_here_ns = std::max<std::int64_t>(node_.host.wall_ns() - terms_.expire_after.ns(), 0);
+    const Backlog::Wanted wanted =
+        backlog_.wanted(from, terms_.expires() ? std::max(expired_ns, static_cast<std::uint64_t>(expired_here_ns)) : 0,
+                        can_skip ? kSkippedRangesMax : 0);
     if (wanted.first != from) {
-        reports_.add({from, wanted.first - 1, true});
-        log_.gate.time_next_send();
-        node_.tell(Item::Kind::dropped, log_.label, from, wanted.first - 1);
+        report_dropped(from, wanted.first - 1);
         advance(wanted.first - 1);
     }
     if (wanted.has_expired && reports_.may_warn(node_.clock.now())) {
@@ -281,8 +360,26 @@ void Submitter::start(PeerIndex peer, const Frame& resume) {
                                "topic has had a leader meanwhile, compare the two machines' clocks",
                                from, wanted.first - 1));
     }
-    const dataplane::topics::Reading reading{.first = wanted.first};
-    node_.send(peer, FrameKind::submitter_start, key_, epoch_, {word_in(resume.bytes, 1), wanted.first, wanted.end},
+    for (auto next = backlog_.skipped().begin(); next != backlog_.skipped().end();) {
+        std::array<std::uint64_t, topics::FrameWords::kMost> words{source_->serial};
+        std::size_t count = 1;
+        for (; count + 2 <= words.size() && next != backlog_.skipped().end(); ++next) {
+            words[count++] = next->first;
+            words[count++] = next->second;
+        }
+        node_.send(source_->peer, FrameKind::submitter_skip, key_, epoch_, std::span(words).first(count));
+    }
+    // While these frames wait, withdrawing a new message would have it join again, and it might never get further.
+    const bool is_waiting = !backlog_.skipped().empty() && node_.outbox.backlog(source_->peer) != 0;
+    start(wanted.end == 0 && is_waiting ? log_.writer.next_number() : wanted.end);
+}
+
+void Submitter::start(std::uint64_t end) {
+    const PeerIndex peer = source_->peer;
+    const dataplane::topics::Reading reading{.first = committed_ + 1};
+    source_->has_started = true;
+    source_->end = end;
+    node_.send(peer, FrameKind::submitter_start, key_, epoch_, {source_->serial, reading.first, end, source_->epoch},
                log_.id);
     if (peer == node_.self()) {
         local_.read(log_.writer.view(), reading);
@@ -338,13 +435,37 @@ bool Submitter::reconcile(std::uint64_t run, std::uint64_t last, bool may_be_for
     if (last < logged_.last) {
         report(std::max(last + 1, first_.load()), logged_.last, "a leader was forced that lacks them");
     }
+    while (const auto range = backlog_.take_skipped(is_forced ? last : 0)) {
+        report(range->first, std::min(range->second, last),
+               "a leader was forced that may have had them before they were withdrawn");
+        backlog_.withdraw(range->first, range->second);
+    }
     logged_.last = last;
     logged_.before = std::min(logged_.before, last);
     advance(last);
     return true;
 }
 
+void Submitter::report_dropped(std::uint64_t first, std::uint64_t last) {
+    reports_.add({first, last, true});
+    log_.gate.time_next_send();
+    node_.tell(Item::Kind::dropped, log_.label, first, last);
+}
+
+[[gnu::noinline]] std::uint64_t Submitter::pass_skipped(std::uint64_t number) {
+    while (const auto range = backlog_.take_skipped(number + 1)) {
+        if (!reports_.may_include(range->first)) {
+            report_dropped(range->first, range->second);
+            number = std::max(number, range->second);
+        } else {  // as uncertain, but perhaps not all of it
+            backlog_.withdraw(range->first, range->second);
+        }
+    }
+    return number;
+}
+
 void Submitter::advance(std::uint64_t number) {
+    number = backlog_.skipped().empty() ? number : pass_skipped(number);
     if (number > committed_) {
         committed_ = number;
         if (log_.gate.timed_number() != 0 && log_.gate.timed_number() <= number) {
@@ -362,6 +483,8 @@ void Submitter::report(std::uint64_t first, std::uint64_t last, const char* why)
         reports_.add({first, last});
         log_.gate.time_next_send();  // the message that is being timed may never be committed
         node_.tell(Item::Kind::unsubmitted, log_.label, first, last);
+    }
+    if (first <= last && why != nullptr) {
         node_.warn(log_.name,
                    fmt::format("this node's submissions {} to {} may be missing, because {}", first, last, why));
     }

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -10,6 +11,7 @@
 #include "topics/replicas/context.hpp"
 #include "topics/replicas/figures.hpp"
 #include "topics/replicas/log/record_reader.hpp"
+#include "topics/replicas/services/service.hpp"
 #include "topics/replicas/submit/backlog.hpp"
 #include "topics/replicas/submit/reports.hpp"
 #include "topics/replicas/submit/terms.hpp"
@@ -33,6 +35,8 @@ public:
     /// Whether the leader may have forgotten earlier runs. Valid once first() is not 0. Any thread.
     [[nodiscard]] bool is_first_uncertain() const { return is_first_uncertain_; }
     [[nodiscard]] const Terms& terms() const { return terms_; }
+    /// nullptr unless it submits results.
+    [[nodiscard]] const Service* service() const { return service_.get(); }
     [[nodiscard]] const Reports& reports() const { return reports_; }
     /// Whether it is of this run, committed and not reported.
     [[nodiscard]] bool is_committed(std::uint64_t number) const;
@@ -45,8 +49,9 @@ public:
     /// That has read all, and wants to be served at the next message.
     void await_next() { node_.publishing.activity.retire(log_); }
 
-    /// These two return why they refuse, or an empty string.
+    /// These three return why they refuse, or an empty string.
     [[nodiscard]] std::string withdraw(std::uint64_t first, std::uint64_t last);
+    [[nodiscard]] std::string set_input(std::string_view topic);
     [[nodiscard]] std::string set_cause(std::uint64_t cause);
     /// For a service: the stamp of the message that is being added to its log.
     [[nodiscard]] std::int64_t number_result();
@@ -70,13 +75,32 @@ public:
     }
 
 private:
+    /// The leader that has resumed it last.
+    struct Source {
+        PeerIndex peer = 0;
+        std::uint64_t serial = 0;
+        bool has_started = false;  ///< a service starts only once it has a result that the topic wants
+        std::uint64_t end = 0;     ///< not 0: the leader takes no message from this one on before another `resume`
+        std::uint64_t epoch = 0;   ///< of a service's causes
+    };
+
+    [[nodiscard]] bool is_source(PeerIndex peer) const { return source_ && source_->peer == peer; }
     bool on_resume(PeerIndex peer, const Frame& frame);
-    /// The same for a service, whose results in the leader's log end with `last`.
-    void resume_service(std::uint64_t last, bool may_be_forgotten);
-    /// Counts the results as committed that the topic has from any instance.
-    void pass_results();
+    /// The same for a service.
+    void resume_service(const Frame& resume, bool may_be_forgotten);
+    /// Counts the results as committed that the topic has from any instance, and has the leader read the rest.
+    void serve_service();
+    /// The last of the next results that have that verdict.
+    [[nodiscard]] std::uint64_t last_with(Verdict verdict);
     /// Reports what has expired or is withdrawn, and has the leader read the rest.
-    void start(PeerIndex peer, const Frame& resume);
+    void start_messages(std::uint64_t expired_ns);
+    void start(std::uint64_t end);
+    /// No message that the leader has not got yet reaches it before its next `resume`.
+    void join_again();
+    void report_denial(PeerIndex decider);
+    void report_dropped(std::uint64_t first, std::uint64_t last);
+    /// Reports the skipped ranges up to that message and just behind it. Returns the last message that is decided.
+    std::uint64_t pass_skipped(std::uint64_t number);
     /// It cannot submit, because that replica does not know its terms.
     void refuse_old_replica(std::string_view replica);
     /// Opens the private topic behind the last message of this node's earlier processes.
@@ -86,9 +110,10 @@ private:
     bool reconcile(std::uint64_t run, std::uint64_t last, bool may_be_forgotten, bool is_forced);
     /// Whether this node's rules let it submit to that leader.
     [[nodiscard]] bool may_use(PeerIndex peer) const;
+    /// `why`: for the diagnostic log; nullptr if the service has written that.
     void report(std::uint64_t first, std::uint64_t last, const char* why);
     void advance(std::uint64_t number);
-    void set_source(std::optional<PeerIndex> peer);
+    void set_source(std::optional<Source> source);
 
     Context& node_;
     topics::Topic& log_;
@@ -104,9 +129,10 @@ private:
         std::uint64_t before = 0;    ///< the same, among those of earlier runs
         bool was_forgotten = false;  ///< by its first leader
     } logged_;
-    std::uint64_t last_result_ = 0;  ///< that a service has numbered, or the number before the first of its cause
+    const std::unique_ptr<Service> service_ =
+        terms_.is_service() ? std::make_unique<Service>(node_, log_, terms_.service) : nullptr;
     std::uint64_t epoch_ = 0;
-    std::optional<PeerIndex> source_;
+    std::optional<Source> source_;
     std::atomic<std::int32_t> shown_source_{-1};
     bool is_denied_ = false;
     bool has_given_up_ = false;

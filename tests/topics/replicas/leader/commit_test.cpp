@@ -33,5 +33,27 @@ TEST(Commit, IsTheLeastAcknowledgementOfTheInSyncCopies) {
     EXPECT_EQ(after(LoneReplica::kC, LoneReplica::ack(9)), 5U);
 }
 
+// Guards R42.
+TEST(Commit, IsStalledByAFullDiskAndByAMessageThatHasWaitedForTheExpiry) {
+    LoneReplica it;
+    ReplicaSet set(it.self);
+    RecordKeeper keeper(it.self, set);
+    it.store(keeper, LoneReplica::record_of(keeper));
+    it.begin_epoch();
+    const InSyncSet in_sync(it.self, set, keeper);
+    Commit commit(it.self, set, keeper, in_sync);
+    it.hear(set, LoneReplica::kB, LoneReplica::ack(0));
+    it.hear(set, LoneReplica::kC, LoneReplica::ack(0, Status::kIsInEpoch | Status::kCannotStore));
+    EXPECT_TRUE(commit.is_stalled(Duration::s(60)));
+    it.hear(set, LoneReplica::kC, LoneReplica::ack(0));
+    it.append(1);
+    commit.time_last();
+    it.pass(Duration::ms(20));
+    EXPECT_TRUE(commit.is_stalled(Duration::ms(19)));
+    EXPECT_FALSE(commit.is_stalled(Duration::ms(20)));
+    it.self.raise_commit(1);
+    EXPECT_FALSE(commit.is_stalled(Duration::ms(19)));
+}
+
 }  // namespace
 }  // namespace bowline::topics::replicas::test

@@ -19,10 +19,10 @@ TEST(HandOver, AStoppingLeaderAsksTheFollowerWhoseLogIsFurthest) {
     hand_over.begin_leading(it.now);
     it.hear(set, LoneReplica::kB, LoneReplica::ack(1));
     it.hear(set, LoneReplica::kC, LoneReplica::ack(2));
-    hand_over.serve(true);
+    hand_over.serve(Status::kHasSubmitters);
     EXPECT_EQ(hand_over.successor(), "");
     it.self.begin_stop();
-    hand_over.serve(true);
+    hand_over.serve(Status::kHasSubmitters);
     EXPECT_EQ(hand_over.successor(), "c");
     hand_over.check_invariants();
 }

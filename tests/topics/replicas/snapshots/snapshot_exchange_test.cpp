@@ -91,7 +91,7 @@ TEST_F(SnapshotExchangeTest, NeitherTellsNorAwaitsAReplicaOfAnOlderVersion) {
     const std::vector<LoneReplica::Sent> sent = it.take_sent();
     ASSERT_EQ(sent.size(), 1U);
     EXPECT_EQ(sent[0].peer, LoneReplica::kC);
-    EXPECT_EQ(sent[0].words, (Words{30, 3, 20, 2}));
+    EXPECT_EQ(sent[0].words, (Words{30, 3, 20, 2, 0, 0}));
     EXPECT_TRUE(list(LoneReplica::kC, 0));
     EXPECT_TRUE(exchange.has_heard_all());
     EXPECT_EQ(unanswering(), "");

@@ -92,16 +92,17 @@ TEST_F(SnapshotStoreTest, CopiesOnlyASoundFileOfThatSnapshot) {
 }
 
 // Guards R44.
-TEST_F(SnapshotStoreTest, AFileThatIsChangedUnreadableOrGoneIsDamagedButNotOneOnABusyDisk) {
+TEST_F(SnapshotStoreTest, AFileThatIsChangedOrGoneIsDamagedButNotOneThatCannotBeRead) {
     run(Kind::save, 10, draft_of(10));
     it.disk.refuse_after(0, journal::Fault::Kind::busy);
     const Task refused = run(Kind::check, 10);
     EXPECT_FALSE(refused.is_damaged || refused.fault.empty());
     it.disk.stop_refusing();
     it.disk.break_block(path_of(10), 0);
-    EXPECT_TRUE(run(Kind::check, 10).is_damaged);
+    EXPECT_FALSE(run(Kind::check, 10).is_damaged || store.unreadable().empty());
     it.disk.repair_blocks(path_of(10));
     EXPECT_FALSE(run(Kind::check, 10).is_damaged);
+    EXPECT_TRUE(store.unreadable().empty());
     it.disk.flip_bit(path_of(10), 8 * kSnapshotHeaderBytes);
     EXPECT_TRUE(run(Kind::check, 10).is_damaged);
     EXPECT_TRUE(run(Kind::read, 11).is_damaged);
@@ -117,14 +118,27 @@ TEST_F(SnapshotStoreTest, ASaveThatFindsNoRoomLeavesNothingBehind) {
 }
 
 // Guards R44.
-TEST_F(SnapshotStoreTest, AProbeMeetsAGapAfterRetentionButNotAtDamageOrAtTheEnd) {
-    it.damage(5);
-    EXPECT_FALSE(run(Kind::probe, 4).meets_gap || run(Kind::probe, 9).meets_gap);
-    it.flood();
-    const std::uint64_t oldest = it.retire();
-    ASSERT_GT(oldest, 2U);
-    EXPECT_TRUE(run(Kind::probe, oldest - 2).meets_gap);
-    EXPECT_FALSE(run(Kind::probe, oldest - 1).meets_gap);
+TEST_F(SnapshotStoreTest, ANoteStaysWithItsSnapshotAndCountsAsEmptyIfDamaged) {
+    const std::vector<SentResult> results{{.service = 3, .id = {LoneReplica::kEpoch, 9'000'001}}};
+    run(Kind::save, 9, draft_of(9));
+    ASSERT_TRUE(store_snapshot_note(it.disk, it.path(), id_of(9), {LoneReplica::kEpoch, results}));
+    it.disk.crash(sim::SimDisk::Crash::power_cut);
+    run(Kind::list);
+    EXPECT_EQ(store.kept().at(0).epoch, LoneReplica::kEpoch);
+    EXPECT_TRUE(store.results_before(id_of(9)) == results);
+    const std::string note = it.path() + "/note.0000000000010000.0000000000000009";
+    it.disk.break_block(note, 0);
+    run(Kind::list);
+    EXPECT_TRUE(store.unreadable().contains(id_of(9)));
+    it.disk.repair_blocks(note);
+    run(Kind::check, 9);
+    EXPECT_TRUE(store.unreadable().empty() && store.results_before(id_of(9)) == results);
+    it.disk.flip_bit(note, 400);
+    run(Kind::list);
+    EXPECT_TRUE(store.results_before(id_of(9)).empty());
+    run(Kind::set_aside, 9);
+    EXPECT_TRUE(list_snapshots(it.disk, it.path())->empty() && it.disk.examine(path_aside(note)));
+    EXPECT_TRUE(is_sound_snapshot(it.disk.content(path_aside(path_of(9))), id_of(9)));
 }
 
 }  // namespace

@@ -35,6 +35,8 @@ TEST(Snapshots, KeepsTheNewestTwoAndLoadsALargeOneWhole) {
     const ReplicaSet set(it.self);
     Snapshots snapshots(it.self, set);
     it.begin_epoch();
+    it.append(50);
+    it.self.log().show(it.now, 50);
     const auto settle = [&] {
         for (int step = 0; step != 12; ++step) {
             snapshots.serve(true);
@@ -66,6 +68,8 @@ TEST(Snapshots, OneThatIsBeingFetchedStaysAlthoughNewerOnesAreSaved) {
     const ReplicaSet set(it.self);
     Snapshots snapshots(it.self, set);
     it.begin_epoch();
+    it.append(50);
+    it.self.log().show(it.now, 50);
     const auto kept_after = [&](std::uint64_t number) {
         EXPECT_EQ(snapshots.save({number, kEpochsPerHistory}, {}, {}), "");
         for (int step = 0; step != 8; ++step) {
@@ -84,6 +88,36 @@ TEST(Snapshots, OneThatIsBeingFetchedStaysAlthoughNewerOnesAreSaved) {
     EXPECT_EQ(kept_after(40), 3U);
     it.pass(Duration::s(10));
     EXPECT_EQ(kept_after(50), 2U);
+}
+
+// Guards R44.
+TEST(Snapshots, LoadingWaitsForTheOnlyUsableOneWhileItCannotBeRead) {
+    LoneReplica it(100'000);
+    ReplicaSet set(it.self);
+    set.list({"a"});
+    Snapshots snapshots(it.self, set);
+    const auto load_after = [&](Duration time) {
+        it.pass(time);
+        for (int step = 0; step != 8; ++step) {
+            snapshots.serve(true);
+            it.settle();
+        }
+        return snapshots.load().value_or(Snapshots::Loaded{{.number = UINT64_MAX}}).id.number;
+    };
+    it.begin_epoch();
+    it.flood();
+    it.self.log().learn({kEpochsPerHistory, 300, LoneReplica::kEpoch});
+    ASSERT_GT(it.retire(), 1U);
+    EXPECT_EQ(snapshots.save({300, kEpochsPerHistory}, {}, {}), "");
+    EXPECT_EQ(load_after({}), UINT64_MAX);
+    const std::string path = snapshot_path(it.path(), {300, kEpochsPerHistory});
+    it.disk.break_block(path, 0);
+    EXPECT_EQ(load_after({}), UINT64_MAX);
+    EXPECT_EQ(load_after(Duration::s(60)), UINT64_MAX);
+    EXPECT_NE(snapshots.trouble().find("cannot read the snapshot " + path), std::string::npos);
+    it.disk.repair_blocks(path);
+    EXPECT_EQ(load_after(Duration::s(1)), 300U);
+    EXPECT_EQ(snapshots.trouble(), "");
 }
 
 }  // namespace

@@ -17,7 +17,7 @@ TEST(Submitter, GoesOnBehindTheLastMessageOfItsName) {
     const std::uint64_t run = it.take_sent().at(0).words.at(0);
     EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(FrameKind::resume, {run, 3, run + 2, 40, 0})));
     EXPECT_EQ(submitter.first(), 41U);
-    EXPECT_EQ(it.take_sent().at(0).words, (LoneReplica::Words{3, 41, 0}));
+    EXPECT_EQ(it.take_sent().at(0).words, (LoneReplica::Words{3, 41, 0, 0}));
     EXPECT_FALSE(submitter.on_frame(LoneReplica::kB, it.frame(FrameKind::committed, {run, 41})));
     EXPECT_EQ(submitter.committed(), 40U);
     submitter.check_invariants();
@@ -38,7 +38,7 @@ TEST(Submitter, DropsWhatIsWithdrawnOnlyOnceALeaderLacksIt) {
     EXPECT_EQ(it.take_sent().back().kind, FrameKind::submitter_join);
     EXPECT_EQ(submitter.reports().count(), 0U);
     EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(FrameKind::resume, {run, 2, run, 1, 0})));
-    EXPECT_EQ(it.take_sent().at(0).words, (LoneReplica::Words{2, 4, 5}));
+    EXPECT_EQ(it.take_sent().at(0).words, (LoneReplica::Words{2, 4, 5, 0}));
     EXPECT_TRUE(submitter.is_committed(1));
     EXPECT_FALSE(submitter.is_committed(2) || submitter.is_committed(3) || submitter.is_committed(4));
 }

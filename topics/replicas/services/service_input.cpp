@@ -1,0 +1,92 @@
+#include "topics/replicas/services/service_input.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "protocol/mutant.hpp"
+
+namespace bowline::topics::replicas {
+
+std::optional<std::uint64_t> ServiceInput::epoch_of(std::uint64_t cause) const {
+    if (protocol::mutated(protocol::Mutant::r43_cause_without_epoch)) {
+        return 0;
+    }
+    if (replica_ == nullptr) {
+        return history_;
+    }
+    const ReplicaLog& log = replica_->log();
+    if (cause > log.committed() || log.epochs().empty() || !survives(log.summary().histories(), history_, cause)) {
+        return replica_->standing().takes_part ? std::nullopt : std::optional(history_);
+    }
+    return protocol::mutated(protocol::Mutant::r43_cause_by_history) ? history_ + 1
+           : cause < log.epochs().front().first                      ? history_
+                                                                     : epoch_at(log.epochs(), cause).epoch;
+}
+
+/// A program may cancel its subscription until its results have found room, and would then never hear of a rewind.
+void ServiceInput::serve(std::uint64_t known) {
+    if (feed_ == nullptr || is_rewound()) {
+        return;
+    }
+    if (feed_->subscription != 0) {
+        history_ = feed_->has_started() ? feed_->epoch : history_;
+    } else if (replica_ == nullptr || !replica_->standing().takes_part) {
+        is_left_behind_ = known > history_;
+    } else if (const Summary& summary = replica_->log().summary(); summary.history() > history_) {
+        is_left_behind_ = !survives(summary.histories(), history_, last_cause_);
+        history_ = is_left_behind_ ? history_ : summary.history();
+    }
+}
+
+/// Once the program has loaded any snapshot, only such topics count.
+const Feed* ServiceInput::infer() {
+    const auto has_loaded = [this](std::string_view topic) {
+        return std::ranges::any_of(node_.replicas, [topic](const LocalReplica* it) {
+            return it->loaded_results() && (topic.empty() || it->settings().topic == topic);
+        });
+    };
+    const Feed* found = nullptr;
+    for (const Feed& feed : node_.feeds.all()) {
+        if (feed.is_replicated && std::string_view(feed.name) != results_ && has_loaded(feed.name) == has_loaded({}) &&
+            std::exchange(found, &feed) != nullptr) {
+            if (!std::exchange(has_warned_, true)) {
+                node_.warn(results_,
+                           "this node reads several replicated topics, so its service may lose results after a forced "
+                           "leader; name the topic of its causes with set_input");
+            }
+            return nullptr;
+        }
+    }
+    return found;
+}
+
+bool ServiceInput::on_cause(std::uint64_t cause) {
+    const Feed* feed = feed_;
+    if (feed == nullptr && !given_.empty()) {
+        feed = node_.feeds.find_replicated(given_);
+    } else if (feed == nullptr && feeds_seen_ != node_.feeds.all().size()) {
+        feed = infer();
+    }
+    const std::uint64_t next = feed == nullptr ? 0 : feed->has_started() ? feed->next : feed->progress.known_next;
+    if (cause >= next && (feed_ == nullptr || (feed_->has_started() && cause != last_cause_))) {
+        if (given_.empty()) {  // its causes are other numbers
+            feeds_seen_ = feed == nullptr || next != 0 ? node_.feeds.all().size() : 0;
+            feed_ = nullptr;
+            replica_ = nullptr;
+            history_ = 0;
+        }
+        return given_.empty() || feed_ == nullptr;
+    }
+    if (std::exchange(feed_, feed) == nullptr) {
+        const auto own =
+            std::ranges::find_if(node_.replicas, [this](const auto* it) { return it->settings().topic == name(); });
+        replica_ = own != node_.replicas.end() ? *own : nullptr;
+        history_ = feed->has_started() ? feed->epoch : feed->progress.known_epoch;
+        rewinds_ = feed->counts.rewinds;
+    }
+    last_cause_ = cause;
+    serve();
+    return true;
+}
+
+}  // namespace bowline::topics::replicas

@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "topics/replicas/local_replica.hpp"
+
+namespace bowline::topics::replicas {
+
+/// The replicated topic whose messages are a service's causes. It tells the epoch of a cause (R43).
+class ServiceInput {
+public:
+    /// `results`: the name of the topic to which the service submits. Both outlive this.
+    ServiceInput(const Context& node, const std::string& results) : node_(node), results_(results) {}
+
+    /// Empty while it is not known.
+    [[nodiscard]] std::string_view name() const { return feed_ != nullptr ? feed_->name : std::string_view(); }
+    /// This node's, or nullptr.
+    [[nodiscard]] const LocalReplica* replica() const { return replica_; }
+    /// In which the program reads it; 0 while it is not known.
+    [[nodiscard]] std::uint64_t history() const { return history_; }
+    /// Whether messages have been taken back since the first cause.
+    [[nodiscard]] bool is_rewound() const {
+        return feed_ != nullptr && (feed_->counts.rewinds != rewinds_ || is_left_behind_);
+    }
+    /// See ResultId::epoch. Nothing until this node's replica has that message.
+    [[nodiscard]] std::optional<std::uint64_t> epoch_of(std::uint64_t cause) const;
+
+    void set_name(std::string_view name) { given_ = name; }
+    /// Finds the input if necessary. Returns false if the program has named one, and is reading it, but not so far.
+    [[nodiscard]] bool on_cause(std::uint64_t cause);
+    /// Follows the input into a later history. `known`: the latest of which the service has results.
+    void serve(std::uint64_t known = 0);
+
+private:
+    [[nodiscard]] const Feed* infer();
+
+    const Context& node_;
+    const std::string& results_;
+    std::string given_;
+    const Feed* feed_ = nullptr;
+    const LocalReplica* replica_ = nullptr;
+    std::uint64_t history_ = 0;
+    std::uint64_t rewinds_ = 0;
+    std::uint64_t last_cause_ = 0;  ///< it stays one that has been read, even if the program subscribes again
+    std::size_t feeds_seen_ = 0;    ///< the node had so many when it last failed to infer the input
+    bool is_left_behind_ = false;   ///< by a history that began while the program had no subscription
+    bool has_warned_ = false;
+};
+
+}  // namespace bowline::topics::replicas
