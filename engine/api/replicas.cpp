@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <new>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include <fmt/format.h>
@@ -12,6 +13,7 @@
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
 #include "os/memory_limit.hpp"
+#include "protocol/topics/names.hpp"
 #include "topics/replicas/replication.hpp"
 
 namespace bowline {
@@ -65,6 +67,14 @@ Result<void> Publisher::withdraw(std::uint64_t first, std::uint64_t last) {
 
 Result<void> Publisher::set_cause(std::uint64_t cause) {
     return with_submitter(state_, "set a cause in", [cause](auto& submitter) { return submitter.set_cause(cause); });
+}
+
+Result<void> Publisher::set_input(std::string_view topic) {
+    return with_submitter(state_, "set the input of", [topic](auto& submitter) {
+        const char* const fault = protocol::topics::fault_of_name(topic);
+        return fault != nullptr ? fmt::format("the name {} {}", detail::in_quotes(topic), fault)
+                                : submitter.set_input(topic);
+    });
 }
 
 bool Publisher::is_committed(std::uint64_t number) const {

@@ -210,6 +210,11 @@ bowline_status bowline_publisher_set_cause(bowline_publisher* publisher, uint64_
     return while_publishing(publisher, [&] { return status_of(publisher->publisher.set_cause(cause)); });
 }
 
+bowline_status bowline_publisher_set_input(bowline_publisher* publisher, const char* topic) {
+    BOWLINE_RETURN_IF_NULL(topic);
+    return while_publishing(publisher, [&] { return status_of(publisher->publisher.set_input(topic)); });
+}
+
 int bowline_publisher_is_committed(const bowline_publisher* publisher, uint64_t number) {
     return publisher != nullptr && publisher->publisher.is_committed(number) ? 1 : 0;
 }

@@ -153,6 +153,11 @@ bowline_status bowline_publisher_withdraw(bowline_publisher* publisher, uint64_t
  */
 bowline_status bowline_publisher_set_cause(bowline_publisher* publisher, uint64_t cause);
 /**
+ * With the option `service`, names the replicated topic whose message numbers are the causes. Call it before the first
+ * cause. Publisher::set_input in topic.hpp says when it is needed.
+ */
+bowline_status bowline_publisher_set_input(bowline_publisher* publisher, const char* topic);
+/**
  * Returns 1 if this process has submitted that message, and knows it to be committed. Returns 0 for a message that is
  * reported, and on the wrong thread. Also after the stop.
  */

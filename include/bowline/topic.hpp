@@ -284,6 +284,15 @@ public:
     /// Fails if `cause` is lower than the previous one or above 4 × 10¹², without a service, on the wrong thread, or if
     /// the engine is stopping.
     Result<void> set_cause(std::uint64_t cause);
+    /// With PublishOptions::service, names the replicated topic whose message numbers are the causes. Results can then
+    /// be told apart when a forced leader uses those numbers again. Call it before the first set_cause().
+    ///
+    /// You need it only if this node reads several replicated topics besides that of the results, and has not loaded
+    /// the snapshot of exactly one. Otherwise Bowline infers the topic.
+    ///
+    /// Fails if the name is invalid, after the first cause, without a service, on the wrong thread, or if the engine is
+    /// stopping.
+    Result<void> set_input(std::string_view topic);
 
     /// Opens a queue through which another thread can publish on this topic. `queue_bytes` must be a power of two from
     /// 4 KiB to 1 GiB. One message can take up to a quarter of the queue.
