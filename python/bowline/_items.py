@@ -52,6 +52,8 @@ class EventKind(enum.Enum):
     INGEST_GAP = 30  # no line of this node's ingest has brought the exchange's numbers `first` to `last`
     INGEST_RESTARTED = 31  # the exchange's numbers begin anew with `first`, after `last`
     SUBMISSIONS_DROPPED = 32  # its submissions `first` to `last` have expired or were withdrawn, and are not in it
+    RESULTS_MISSING = 33  # the topic may lack the service's results for causes `first` to `last`, after a forced leader
+    RESULTS_DIFFER = 34  # two instances have sent different results for the cause `first`; the topic keeps the earlier
     UNKNOWN = -1  # from a library that is newer than this package
 
     @classmethod

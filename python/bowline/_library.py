@@ -19,7 +19,7 @@ DETAIL_BYTES = 8 * DETAIL_WORDS
 MESSAGE, FIRST_FRAGMENT, PEER_DOWN, UNDELIVERED = -1, -2, 1, 2  # kinds of such items
 LATER_FRAGMENT = -3  # those below it are messages of topics
 TOPIC_STARTED, TOPIC_GAP, TOPIC_REWOUND, JOURNAL_FAILED, PUBLICATION_DENIED = 5, 6, 11, 15, 19
-LAST_KIND = 32  # of an event
+LAST_KIND = 34  # of an event
 PEER_STATUS = struct.Struct("N9QqQ8x")
 
 BACK_PRESSURED, CLOSED, WRONG_THREAD = 1, 3, 5  # statuses
@@ -121,6 +121,7 @@ SIGNATURES: dict[str, list[Any]] = {
     "publisher_close": [c_int, c_void_p],
     "publisher_withdraw": [c_int, c_void_p, c_uint64, c_uint64],
     "publisher_set_cause": [c_int, c_void_p, c_uint64],
+    "publisher_set_input": [c_int, c_void_p, c_char_p],
     "publisher_is_committed": [c_int, c_void_p, c_uint64],
     "engine_save_snapshot": [c_int, c_void_p, c_void_p, c_void_p, c_size_t],
     "engine_load_snapshot": [c_int, c_void_p, c_char_p, c_void_p, ctypes.py_object],

@@ -198,6 +198,14 @@ class Publisher(Outlet):
         check(self._node.library.bowline_publisher_set_cause(
             self._node.enter_peer(self._handle), as_unsigned("cause", cause)))
 
+    def set_input(self, topic: str) -> None:
+        """With service=, names the replicated topic whose message numbers are the causes. Call it before set_cause().
+
+        You need it only if this node reads several replicated topics besides that of the results, and has not loaded
+        the snapshot of exactly one.
+        """
+        check(self._node.library.bowline_publisher_set_input(self._node.enter_peer(self._handle), c_string(topic)))
+
     def wait_for_leader(self, timeout: float | None = None) -> SubmitterStatus:
         """Waits until a leader has said where this submitter goes on, or raises TimeoutError."""
         if not _waiting.until(self._node, self._has_committed(0), Deadline(timeout)):

@@ -78,6 +78,12 @@ library_enum! {
         IngestRestarted = 31,
         /// This node's submissions `first` to `last` have expired or were withdrawn, and are not in the topic.
         SubmissionsDropped = 32,
+        /// The topic may lack results of this node's service for the causes `first` to `last`, and this instance will
+        /// not send them. That can happen after a leader has been forced.
+        ResultsMissing = 33,
+        /// Two instances of this node's service have sent different results for the cause `first`. The topic keeps the
+        /// result that came first.
+        ResultsDiffer = 34,
     }
 }
 

@@ -239,6 +239,16 @@ impl Publisher {
         check(unsafe { sys::bowline_publisher_set_cause(self.raw, cause) })
     }
 
+    /// With [`PublishOptions::service`], names the replicated topic whose message numbers are the causes. Call it
+    /// before the first [`set_cause`](Self::set_cause). You need it only if this node reads several replicated topics
+    /// besides that of the results, and has not loaded the snapshot of exactly one.
+    pub fn set_input(&self, topic: &str) -> Result<()> {
+        self.node.check_no_claim()?;
+        let topic = c_string("the topic", topic)?;
+        // SAFETY: the handle is valid, and the string outlives the call.
+        check(unsafe { sys::bowline_publisher_set_input(self.raw, topic.as_ptr()) })
+    }
+
     /// Why the journal is not accepting messages, unless it works.
     pub fn journal_error(&self) -> Result<Option<String>> {
         // SAFETY: `buffer` has `size` bytes.

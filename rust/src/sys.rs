@@ -340,6 +340,7 @@ extern "C" {
     pub fn bowline_publisher_close(publisher: *mut bowline_publisher) -> u32;
     pub fn bowline_publisher_withdraw(publisher: *mut bowline_publisher, first: u64, last: u64) -> u32;
     pub fn bowline_publisher_set_cause(publisher: *mut bowline_publisher, cause: u64) -> u32;
+    pub fn bowline_publisher_set_input(publisher: *mut bowline_publisher, topic: *const c_char) -> u32;
     pub fn bowline_publisher_is_committed(publisher: *const bowline_publisher, number: u64) -> c_int;
     pub fn bowline_engine_save_snapshot(
         engine: *mut bowline_engine,

@@ -306,6 +306,15 @@ final class Behaviours {
                 say(it.text(), it.submitter(), it.submissionNumber());
             }
         }
+        final Publisher findings = r2.engine.publish("findings", new PublishOptions().submit(true).service("auditor"));
+        for (String topic : List.of("orders.*", "orders")) {
+            try {
+                findings.setInput(topic);
+                say("input", topic, true);
+            } catch (BowlineException refusal) {
+                say("input", topic, false);
+            }
+        }
     }
 
     private static void ask(Deque<String> questions) {

@@ -269,6 +269,13 @@ def order_flow() -> None:
     with bowline.JournalReader("r2", "orders") as reader:
         for it in reader:
             say(it.data, it.submitter, it.submission_number)
+    findings = r2.engine.publish("findings", submit=True, service="auditor")
+    for topic in "orders.*", "orders":
+        try:
+            findings.set_input(topic)
+            say("input", topic, True)
+        except bowline.Error:
+            say("input", topic, False)
 
 
 def ask() -> None:

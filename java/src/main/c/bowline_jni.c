@@ -224,6 +224,7 @@ METHOD(publisherStatus, jlong topic, jlong status) RETURN(bowline_publisher_get_
 METHOD(publisherWithdraw, jlong topic, jlong first, jlong last)
     RETURN(bowline_publisher_withdraw(P(topic), U(first), U(last)))
 METHOD(publisherSetCause, jlong topic, jlong cause) RETURN(bowline_publisher_set_cause(P(topic), U(cause)))
+METHOD(publisherSetInput, jlong topic, jlong input) RETURN(bowline_publisher_set_input(P(topic), P(input)))
 METHOD(publisherIsCommitted, jlong topic, jlong number) RETURN(bowline_publisher_is_committed(P(topic), U(number)))
 METHOD(submitterStatus, jlong topic, jlong status) RETURN(bowline_publisher_get_submitter_status(P(topic), P(status)))
 METHOD(publisherJournalError, jlong topic, jlong buffer, jlong capacity, jlong length)

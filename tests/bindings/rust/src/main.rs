@@ -393,6 +393,10 @@ fn order_flow() -> Result<()> {
         let submission = it.submission.unwrap();
         println!("{} {} {}", text(it.bytes), submission.submitter(), submission.number());
     }
+    let findings = r2.engine.publish_with("findings", &PublishOptions::new().submit(true).service("auditor"))?;
+    for topic in ["orders.*", "orders"] {
+        println!("input {topic} {}", findings.set_input(topic).is_ok());
+    }
     Ok(())
 }
 

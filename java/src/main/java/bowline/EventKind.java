@@ -124,6 +124,16 @@ public enum EventKind {
     INGEST_RESTARTED,
     /** This node's submissions {@code first} to {@code last} have expired or were withdrawn. */
     SUBMISSIONS_DROPPED,
+    /**
+     * The topic may lack results of this node's service for the causes {@code first} to {@code last}, and this instance
+     * will not send them. That can happen after a leader has been forced.
+     */
+    RESULTS_MISSING,
+    /**
+     * Two instances of this node's service have sent different results for the cause {@code first}. The topic keeps the
+     * result that came first.
+     */
+    RESULTS_DIFFER,
     /** A kind that is newer than this jar. */
     UNKNOWN
 }

@@ -116,6 +116,7 @@ final class Native {
     static native long publisherStatus(long topic, long status);
     static native long publisherWithdraw(long topic, long first, long last);
     static native long publisherSetCause(long topic, long cause);
+    static native long publisherSetInput(long topic, long input);
     static native long publisherIsCommitted(long topic, long number);
     static native long submitterStatus(long topic, long status);
     static native long publisherJournalError(long topic, long buffer, long capacity, long length);

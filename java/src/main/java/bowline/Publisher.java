@@ -132,6 +132,18 @@ public final class Publisher extends Outlet implements AutoCloseable {
         Native.check(Native.publisherSetCause(handle, cause));
     }
 
+    /**
+     * With {@link PublishOptions#service(String)}, names the replicated topic whose message numbers are the causes.
+     * Call it before the first {@link #setCause(long)}. You need it only if this node reads several replicated topics
+     * besides that of the results, and has not loaded the snapshot of exactly one.
+     */
+    public void setInput(String topic) {
+        engine.enter();
+        try (Arena arguments = new Arena()) {
+            Native.check(Native.publisherSetInput(handle, arguments.text(topic)));
+        }
+    }
+
     /** Returns why the journal is not accepting messages, if that is so. */
     public Optional<String> journalError() {
         engine.owner.check();
