@@ -228,6 +228,34 @@ groups:
           summary: "Submissions of {{ $labels.instance }} to {{ $labels.topic }} keep being dropped."
           runbook: docs/operate/MONITORING.md#bowlinesubmissionsdropped
 
+      - alert: BowlineResultsMissing
+        expr: |
+          increase(bowline_submitter_results_missing_total[15m]) > 0
+          or (
+            bowline_submitter_results_missing_total > 0
+            unless bowline_submitter_results_missing_total
+            == last_over_time(bowline_submitter_results_missing_total[1h] offset 15m)
+          )
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.topic }} may lack results of the service on {{ $labels.instance }}."
+          runbook: docs/operate/MONITORING.md#bowlineresultsmissing
+
+      - alert: BowlineResultsDiffer
+        expr: |
+          increase(bowline_submitter_results_differ_total[15m]) > 0
+          or (
+            bowline_submitter_results_differ_total > 0
+            unless bowline_submitter_results_differ_total
+            == last_over_time(bowline_submitter_results_differ_total[1h] offset 15m)
+          )
+        labels:
+          severity: critical
+        annotations:
+          summary: "The service on {{ $labels.instance }} and another instance disagree in {{ $labels.topic }}."
+          runbook: docs/operate/MONITORING.md#bowlineresultsdiffer
+
       - alert: BowlineReplicaOutOfSync
         expr: bowline_replica_in_sync == 0 and ignoring (replica) bowline_replica_leads == 1
         for: 1m

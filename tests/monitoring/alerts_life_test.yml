@@ -65,6 +65,10 @@ tests:
         values: 0 1x18 0 1x20 stale
       - series: 'bowline_submitter_dropped_messages_total{job="bowline",instance="gateway",topic="orders"}'
         values: 0x19 250x20 stale
+      - series: 'bowline_submitter_results_missing_total{job="bowline",instance="gateway",topic="orders"}'
+        values: 0x40 stale
+      - series: 'bowline_submitter_results_differ_total{job="bowline",instance="gateway",topic="orders"}'
+        values: 0x40 stale
     promql_expr_test:
       - expr: group by (alertname, instance) (last_over_time(ALERTS{alertstate="firing"}[1h]))
         eval_time: 30m

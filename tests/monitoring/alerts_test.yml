@@ -420,6 +420,50 @@ tests:
               summary: "Submissions of gateway to orders keep being dropped."
               runbook: docs/operate/MONITORING.md#bowlinesubmissionsdropped
 
+  - name: BowlineResultsMissing, counted before the first scrape and later
+    interval: 15s
+    input_series:
+      - {series: 'bowline_submitter_results_missing_total{job="bowline",instance="r1",topic="reports"}', values: 1x100}
+      - {series: 'bowline_submitter_results_missing_total{job="bowline",instance="r2",topic="reports"}', values: 0x80 1x20}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: BowlineResultsMissing
+        exp_alerts:
+          - exp_labels: {severity: critical, job: bowline, instance: r1, topic: reports}
+            exp_annotations:
+              summary: "reports may lack results of the service on r1."
+              runbook: docs/operate/MONITORING.md#bowlineresultsmissing
+      - {eval_time: 18m, alertname: BowlineResultsMissing, exp_alerts: []}
+      - eval_time: 22m
+        alertname: BowlineResultsMissing
+        exp_alerts:
+          - exp_labels: {severity: critical, job: bowline, instance: r2, topic: reports}
+            exp_annotations:
+              summary: "reports may lack results of the service on r2."
+              runbook: docs/operate/MONITORING.md#bowlineresultsmissing
+
+  - name: BowlineResultsDiffer, counted before the first scrape and later
+    interval: 15s
+    input_series:
+      - {series: 'bowline_submitter_results_differ_total{job="bowline",instance="r1",topic="reports"}', values: 1x100}
+      - {series: 'bowline_submitter_results_differ_total{job="bowline",instance="r2",topic="reports"}', values: 0x80 1x20}
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: BowlineResultsDiffer
+        exp_alerts:
+          - exp_labels: {severity: critical, job: bowline, instance: r1, topic: reports}
+            exp_annotations:
+              summary: "The service on r1 and another instance disagree in reports."
+              runbook: docs/operate/MONITORING.md#bowlineresultsdiffer
+      - {eval_time: 18m, alertname: BowlineResultsDiffer, exp_alerts: []}
+      - eval_time: 22m
+        alertname: BowlineResultsDiffer
+        exp_alerts:
+          - exp_labels: {severity: critical, job: bowline, instance: r2, topic: reports}
+            exp_annotations:
+              summary: "The service on r2 and another instance disagree in reports."
+              runbook: docs/operate/MONITORING.md#bowlineresultsdiffer
+
   - name: BowlineLeaderUnreachable
     interval: 15s
     input_series:
