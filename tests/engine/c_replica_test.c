@@ -108,6 +108,10 @@ int main(void) {
     CHECK_OK(bowline_publisher_withdraw(orders, 2, 2));
     CHECK(bowline_publisher_withdraw(orders, 2, 3) == BOWLINE_MISUSE &&
           bowline_publisher_set_cause(orders, 1) == BOWLINE_MISUSE);
+    CHECK(bowline_publisher_set_input(orders, "quotes") == BOWLINE_MISUSE &&
+          bowline_publisher_set_input(orders, NULL) != BOWLINE_OK);
+    CHECK(strcmp(bowline_event_kind_name(BOWLINE_EVENT_RESULTS_MISSING), "results_missing") == 0 &&
+          strcmp(bowline_event_kind_name(BOWLINE_EVENT_RESULTS_DIFFER), "results_differ") == 0);
     CHECK_OK(bowline_engine_save_snapshot(engines[0], &position, "book", 4));
     for (uint64_t next = 0; next != 2 || events[BOWLINE_EVENT_SUBMISSIONS_DROPPED].last != 2; take_turn(began)) {
         CHECK_OK(bowline_engine_load_snapshot(engines[1], "orders", on_snapshot, &next));

@@ -83,6 +83,41 @@ class Replicas(Case):
             self.assertEqual([(it.submitter, it.submission_number) for it in reader],
                              [("service matcher", cause * 1_000_000 + 1) for cause in (7, 8, 9)])
 
+    def test_only_a_listed_node_may_use_the_name_of_a_service(self):
+        rule = "orders publish=* subscribe=* services=matcher@engine"
+        for name in "r1", "r2":
+            self.replica(name, permission=rule)
+        with self.node("desk", permission=[rule]) as engine:
+            self.assertRaisesRegex(bowline.Error, "add 'matcher@desk' to `services`", engine.publish, "orders",
+                                   submit=True, service="matcher")
+        with self.node("gateway") as engine:
+            engine.publish("orders", submit=True, service="matcher")
+            poll_until(engine, lambda items: events_in(items, EventKind.PUBLICATION_DENIED))
+        with self.node("engine", permission=[rule]) as engine:
+            results = engine.publish("orders", submit=True, service="matcher")
+            results.set_cause(1)
+            results.send(b"fill")
+            results.wait_for_commit(timeout=PATIENCE)
+
+    def test_journals_and_recordings_keep_the_node_of_a_result(self):
+        for name in "r1", "r2":
+            self.replica(name)
+        for node, service, key in ("engine", "matcher", None), ("n" * 20, "s" * 55, 5):
+            with self.node(node) as engine:
+                results = engine.publish("orders", submit=True, service=service)
+                results.set_cause(7)
+                results.send(b"fill", key=key)
+                results.wait_for_commit(timeout=PATIENCE)
+        recording = f"{self.folder}/{self.mode}-recording"
+        subprocess.run([os.environ["BOWLINE"], "sub", "orders", "--from", "first", "--count", "2", "--journal",
+                        recording, *(f"-o{key}={it}" for key, it in self.keys("audit").items())],
+                       stdout=subprocess.DEVNULL, check=True, timeout=PATIENCE)
+        for folder in self.replica_keys("r1")["journal"], recording:
+            shown = subprocess.check_output(
+                [os.environ["BOWLINE"], "journal", "cat", folder, "orders", "--lines", "--submitters"], text=True)
+            self.assertEqual(shown.splitlines(), ["'service matcher@engine' 7000001 fill",
+                                                  f"'service {'s' * 55}@{'n' * 16}' 7000001 fill"])
+
     def test_a_damaged_snapshot_is_found_and_removed(self):
         self.replica("r1")
         journal, socket = pathlib.Path(self.replica_keys("r2")["journal"]), f"{self.folder}/{self.mode}.sock"

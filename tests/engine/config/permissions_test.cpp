@@ -26,6 +26,28 @@ TEST(PermissionSetting, AFileAndTheTextFormGiveTheSameRules) {
     EXPECT_EQ(text.permissions, file->permissions);
 }
 
+TEST(PermissionSetting, ServicesAreTheSameInEveryFormAndAnEmptyListIsKept) {
+    const Result<Config> file = Config::parse(
+        "[[permission]]\ntopics = 'a'\npublish = []\nsubscribe = []\nServices = ['m@r1', '*@r2']\nsubmit = ['r*']\n"
+        "[[permission]]\ntopics = 'b'\npublish = ['*']\nsubscribe = []\nservices = []\n",
+        "a.toml");
+    ASSERT_TRUE(file) << file.error().message;
+    EXPECT_EQ(file->permissions,
+              (Rules{{"a", {}, {}, {"r*", "service m@r1", "service *@r2"}}, {"b", {"*"}, {}, {"service none"}}}));
+    EXPECT_FALSE(check_permissions(*file));
+    Config text;
+    for (const char* const rule :
+         {"a publish= subscribe= submit=r* services=m@r1,*@r2", "b publish=* subscribe= services="}) {
+        ASSERT_TRUE(text.set("permission", rule));
+        EXPECT_EQ(permission_text(text.permissions.back()), rule);
+    }
+    EXPECT_EQ(text.permissions, file->permissions);
+    EXPECT_FALSE(permissions_of(text.permissions).may_serve("r1", "b", "none"));
+    EXPECT_FALSE(text.set("permission", "c publish= subscribe= services=none"));
+    text.permissions = {{"a", {}, {}, {"service m"}}};
+    EXPECT_TRUE(check_permissions(text));
+}
+
 TEST(PermissionSetting, AMistakeInAFileIsAnErrorWithItsLine) {
     const std::string first = "[[permission]]\ntopics = 'md.>'\npublish = []\nsubscribe = []\n[[permission]]\n";
     const std::vector<std::pair<std::string, std::string>> mistakes = {
@@ -42,6 +64,8 @@ TEST(PermissionSetting, AMistakeInAFileIsAnErrorWithItsLine) {
         {"publish = ['a',\n1]", "a.toml:7:1: key 'publish' of [[permission]]: must be a list"},
         {"publish = ['*-a']", "a.toml:6:12: key 'publish' of [[permission]]: '*-a' has a * before its end"},
         {"publish = ['']", "a.toml:6:12: key 'publish' of [[permission]]: '' is not a node's name"},
+        {"services = ['m']", "a.toml:6:13: key 'services' of [[permission]]: 'm' is not SERVICE@NODE"},
+        {"services = ['m@']", "a.toml:6:13: key 'services' of [[permission]]: 'm@' is not SERVICE@NODE"},
         {"Publish = []\npublish = []", "a.toml:7:1: key 'publish' of [[permission]]: is also written"},
     };
     for (const auto& [rule, error] : mistakes) {

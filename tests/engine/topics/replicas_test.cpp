@@ -247,7 +247,10 @@ TEST_P(ReplicatedTopics, WrongUsesAreExplained) {
     EXPECT_THAT(c->engine.publish("x", {.submit = true, .service = "a b"}).error().message, HasSubstr("without space"));
     Publisher results = *c->engine.publish("results", {.submit = true, .service = "matcher"});
     EXPECT_EQ(results.send("fill").status, SendStatus::no_cause);
+    EXPECT_THAT(results.set_input("a b").error().message, HasSubstr("the name 'a b'"));
     EXPECT_TRUE(results.set_cause(0) && results.send("fill").accepted());
+    EXPECT_FALSE(results.set_input("orders")) << "it has a cause already";
+    EXPECT_FALSE(topic.set_input("results")) << "it is no service";
     EXPECT_THAT(topic.set_cause(1).error().message, HasSubstr("set the option service"));
     EXPECT_THAT(c->engine.load_snapshot("orders").error().message, HasSubstr("only a replica"));
 }

@@ -53,6 +53,20 @@ TEST(Permissions, TheFirstMatchingRuleDecidesAndOtherTopicsAreClosed) {
     EXPECT_TRUE(Permissions().may_publish("anybody", "orders") && Permissions().is_public("orders"));
 }
 
+TEST(Permissions, AServiceNeedsTheRightToSubmitAndToItsName) {
+    using List = std::vector<std::string>;
+    const Permissions rules({{"reports", {"r1"}, {}, {"r2", "gateway"}, {"r3"}, List{"matcher@r*", "risk-*@gateway"}},
+                             {"orders", {"*"}, {}, {}, {}, List()},
+                             {"*", {}, {}, {"gateway"}}});
+    EXPECT_TRUE(rules.may_serve("r1", "reports", "matcher") && rules.may_serve("r2", "reports", "matcher"));
+    EXPECT_TRUE(rules.may_serve("gateway", "reports", "risk-eu"));
+    EXPECT_FALSE(rules.may_serve("gateway", "reports", "matcher") || rules.may_serve("r3", "reports", "matcher"));
+    EXPECT_FALSE(rules.may_serve("r1", "reports", "matcher2") || rules.may_serve("r1", "reports", "risk-eu"));
+    EXPECT_FALSE(rules.may_serve("gateway", "orders", "matcher"));
+    EXPECT_TRUE(rules.may_serve("gateway", "other", "matcher") && Permissions().may_serve("any", "other", "matcher"));
+    EXPECT_FALSE(rules.may_serve("r1", "other", "matcher") || rules.may_serve("gateway", "no.rule", "matcher"));
+}
+
 TEST(Permissions, APatternIsDeniedOnlyIfNoneOfItsTopicsIsAllowed) {
     const Permissions rules({{"orders.>", {}, {"risk"}}, {"*.x", {}, {"*"}}});
     EXPECT_TRUE(rules.may_subscribe("intern", ">") && rules.may_subscribe("intern", "md.*"));
