@@ -1,6 +1,5 @@
 // The functions that take or return a struct that has grown, such as Config, under the symbols and with the layouts of
-// versions 0.1.0 (v1), 0.2.0 (v2), 0.3.0 (v3) and 0.4.0 (v4). Only the shared library has them. See "Compatibility" in
-// CONTRIBUTING.md.
+// versions 0.1.0 (v1) to 0.5.0 (v5). Only the shared library has them. See "Compatibility" in CONTRIBUTING.md.
 
 #include <algorithm>
 #include <chrono>
@@ -153,6 +152,27 @@ struct ConfigV4 : ConfigV3 {
     std::uint32_t replica_keys_max;
 };
 
+/// Never changes.
+struct ConfigV5 : ConfigV3 {
+    Config::Prefault prefault;
+    std::string advertise;
+    std::vector<std::string> metrics_topics;
+    std::vector<TopicPermission> permissions;
+    Config::ArrivalTimes arrival_times;
+    std::vector<std::string> replicas;
+    std::vector<std::string> replicas_in_memory;
+    std::int64_t failover_after_ns;
+    std::uint32_t in_sync_min;
+    std::uint32_t replica_keys_max;
+    std::int64_t journal_write_delay_ns;
+    std::int64_t journal_sync_delay_ns;
+    std::string background_cpus;
+    std::vector<IngestConfig> ingests;
+    std::vector<std::string> replica_groups;
+    Config::ReplicaPriority replica_priority;
+    std::vector<std::string> journal_retain_since_snapshot;
+};
+
 /// Never changes; versions 0.1.0 and 0.2.0 have it.
 struct OldPeerStatus {
     bool up;
@@ -203,6 +223,13 @@ auto fields_added_in_v4(Layout& c) {
                     c.failover_after_ns, c.in_sync_min, c.replica_keys_max);
 }
 
+/// The permissions count as new, because their layout is.
+template <typename Layout>
+auto fields_added_in_v5(Layout& c) {
+    return std::tie(c.permissions, c.journal_write_delay_ns, c.journal_sync_delay_ns, c.background_cpus, c.ingests,
+                    c.replica_groups, c.replica_priority, c.journal_retain_since_snapshot);
+}
+
 void swap_fields(Config& config, ConfigV2& old) {
     auto first = fields_of_v1(old);
     auto added = fields_added_in_v2(old);
@@ -238,6 +265,14 @@ void swap_fields(Config& config, ConfigV4& old) {
     fields_added_in_v4(config).swap(added);
 }
 
+void swap_fields(Config& config, ConfigV5& old) {
+    swap_fields(config, static_cast<ConfigV3&>(old));
+    auto earlier = fields_added_in_v4(old);
+    auto added = fields_added_in_v5(old);
+    fields_added_in_v4(config).swap(earlier);
+    fields_added_in_v5(config).swap(added);
+}
+
 Config from_v1(const ConfigV1& old) {
     Config config;
     fields_of_v1(config) = fields_of_v1(old);
@@ -263,9 +298,24 @@ Config from_v4(const ConfigV4& old) {
     return config;
 }
 
+Config from_v5(const ConfigV5& old) {
+    Config config = from_v3(old);
+    fields_added_in_v4(config) = fields_added_in_v4(old);
+    fields_added_in_v5(config) = fields_added_in_v5(old);
+    return config;
+}
+
 Error lacking(const std::string& release, const char* feature) {
     return {Error::Kind::configuration, "this program was compiled against Bowline " + release + ", which has no " +
                                             feature + ": compile it again"};
+}
+
+/// Refuses the settings that are newer than version 0.5.0. The error names `release`.
+Result<void> check_fits_v5(const Config& config, const char* release) {
+    if (config.on_undelivered != Config::OnUndelivered::proceed) {
+        return lacking(release, "key 'on_undelivered'");
+    }
+    return {};
 }
 
 /// Refuses the settings that are newer than version 0.4.0. The error names `release`.
@@ -289,7 +339,7 @@ Result<void> check_fits_v4(const Config& config, const char* release) {
                             [](const auto& it) { return !it.submit.empty() || !it.replicate.empty(); })) {
         return lacking(release, "permissions 'submit', 'replicate' and 'services'");
     }
-    return {};
+    return check_fits_v5(config, release);
 }
 
 /// Refuses the settings that are newer than version 0.3.0. The error names `release`.
@@ -385,6 +435,13 @@ Result<ConfigV4> to_v4(Result<Config> config) {
     BOWLINE_TRY(config ? check_fits_v4(*config, "0.4.0") : config.error());
     ConfigV4 old{};
     copy_permissions(*config, old);
+    swap_fields(*config, old);
+    return old;
+}
+
+Result<ConfigV5> to_v5(Result<Config> config) {
+    BOWLINE_TRY(config ? check_fits_v5(*config, "0.5.0") : config.error());
+    ConfigV5 old{};
     swap_fields(*config, old);
     return old;
 }
@@ -708,4 +765,48 @@ const char* journal_name(ListedTopic::Journal journal) { return to_string(journa
 const char* state_name(ListedNode::State state) { return to_string(state); }
 
 }  // namespace v4
+
+namespace v5 {
+
+Result<ConfigV5> load(const std::string& path) asm(
+    "_ZN7bowline6ConfigB2v54loadERKNSt7__cxx1112basic_stringIcSt11char_traitsIcESaIcEEE");
+Result<ConfigV5> parse(std::string_view text, const std::string& source) asm(
+    "_ZN7bowline6ConfigB2v55parseESt17basic_string_viewIcSt11char_traitsIcEERKNSt7__cxx1112basic_stringIcS3_SaIcEEE");
+Result<void> set(ConfigV5& self, std::string_view key, std::string_view value) asm(
+    "_ZN7bowline6ConfigB2v53setESt17basic_string_viewIcSt11char_traitsIcEES4_");
+Result<void> validate(const ConfigV5& self) asm("_ZNK7bowline6ConfigB2v58validateEv");
+Result<Engine> start(const ConfigV5& config) asm("_ZN7bowline6Engine5startERKNS_6ConfigB2v5E");
+Result<std::vector<ConfigChange>> reload(Engine& self,
+                                         const ConfigV5& wanted) asm("_ZN7bowline6Engine6reloadERKNS_6ConfigB2v5E");
+Result<Engine> start_with(const ConfigV5& config, const StartOptions& options) asm(
+    "_ZN7bowline6Engine10start_withERKNS_6ConfigB2v5ERKNS_12StartOptionsE");
+void log_line(const Engine& self, Config::LogLevel level, std::string_view line) asm(
+    "_ZNK7bowline6Engine3logENS_6ConfigB2v58LogLevelESt17basic_string_viewIcSt11char_traitsIcEE");
+
+Result<ConfigV5> load(const std::string& path) { return to_v5(Config::load(path)); }
+
+Result<ConfigV5> parse(std::string_view text, const std::string& source) { return to_v5(Config::parse(text, source)); }
+
+Result<void> set(ConfigV5& self, std::string_view key, std::string_view value) {
+    Config config;
+    swap_fields(config, self);
+    const Result<void> done = config.set(key, value);
+    swap_fields(config, self);
+    const Result<void> fits = check_fits_v5(config, "0.5.0");
+    return fits ? done : fits;
+}
+
+Result<void> validate(const ConfigV5& self) { return from_v5(self).validate(); }
+
+Result<Engine> start(const ConfigV5& config) { return Engine::start(from_v5(config)); }
+
+Result<std::vector<ConfigChange>> reload(Engine& self, const ConfigV5& wanted) { return self.reload(from_v5(wanted)); }
+
+Result<Engine> start_with(const ConfigV5& config, const StartOptions& options) {
+    return Engine::start_with(from_v5(config), options);
+}
+
+void log_line(const Engine& self, Config::LogLevel level, std::string_view line) { self.log(level, line); }
+
+}  // namespace v5
 }  // namespace bowline::released_layouts

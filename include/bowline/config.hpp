@@ -75,7 +75,7 @@ struct IngestConfig {
 ///
 /// The ABI tag identifies the layout of this struct, so that the library can also run programs that were compiled with
 /// an earlier layout.
-struct [[gnu::abi_tag("v5")]] Config {
+struct [[gnu::abi_tag("v6")]] Config {
     /// Which thread runs the worker.
     enum class Mode {
         inline_,    ///< "inline": the thread that calls poll() runs the worker, which gives the lowest latency
@@ -148,6 +148,11 @@ struct [[gnu::abi_tag("v5")]] Config {
     enum class OnUncertain {
         report,  ///< they are reported as uncertain
         resend,  ///< they are sent again, and may be delivered twice
+    };
+    /// What happens to later messages once messages to a peer have been given up.
+    enum class OnUndelivered {
+        proceed,  ///< they are sent, and can arrive before the program has the report
+        hold,     ///< they are rejected as `back_pressured`, or reported too, until the program has polled the report
     };
     /// How many packets may be in flight to a peer.
     enum class Congestion {
@@ -353,6 +358,8 @@ struct [[gnu::abi_tag("v5")]] Config {
     ReplicaPriority replica_priority = ReplicaPriority::normal;  ///< how readily this node's replicas lead
     /// Patterns of the replicated topics whose retention keeps every message that a snapshot needs.
     std::vector<std::string> journal_retain_since_snapshot = {};
+
+    OnUndelivered on_undelivered = OnUndelivered::proceed;  ///< whether a send may overtake a report
 
     /// `failover_after_ns` as a duration.
     [[nodiscard]] std::chrono::nanoseconds failover_after() const {
