@@ -1,0 +1,144 @@
+"""Services on replicated topics, where an operator or another instance gets in their way."""
+
+import os
+import shutil
+import subprocess
+import unittest
+
+import bowline
+from bowline import EventKind
+from nodes import PATIENCE, Case, messages_in, poll_until
+from topics_test import events_in
+
+
+class Services(Case):
+    def replica_keys(self, name, **changes):
+        return {"journal": f"{self.folder}/{name}", "replicas": "orders=r1,r2,reports=r3,r4", "failover_after": "1min",
+                "peers_max": 8, **changes}
+
+    def replica(self, name, **changes):
+        keys = self.keys(name, log_level="error", **self.replica_keys(name, **changes))
+        process = subprocess.Popen([os.environ["BOWLINE"], "node", *(f"-o{key}={it}" for key, it in keys.items())],
+                                   stdout=subprocess.DEVNULL)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return process
+
+    def serve(self, engine, orders):
+        """Submits the orders, and sends a result for each. Returns the publisher of those."""
+        results = engine.publish("reports", submit=True, service="matcher")
+        gateway = engine.publish("orders", submit=True)
+        for order in orders:
+            gateway.send(order, timeout=PATIENCE)
+        self.subscription = engine.subscribe("orders", start="first")
+        for order in messages_in(poll_until(engine, lambda items: len(messages_in(items)) == len(orders))):
+            results.set_cause(order.number)
+            results.send(order.data)
+        results.wait_for_commit(timeout=PATIENCE)
+        return results
+
+    def reports(self):
+        with bowline.JournalReader(f"{self.folder}/r3", "reports") as reader:
+            return [it.data for it in reader]
+
+    def wait_for_events(self, engine, kind):
+        items = poll_until(engine, lambda items: events_in(items, kind))
+        return [(it.topic, it.first, it.last) for it in events_in(items, kind)]
+
+    def begin_orders_anew(self, replicas):
+        for process in replicas:
+            process.kill(), process.wait()
+        shutil.rmtree(f"{self.folder}/r1"), shutil.rmtree(f"{self.folder}/r2")
+        shutil.rmtree(f"{self.folder}/{self.mode}/replica-records")
+
+    def test_orders_that_begin_anew_get_their_results_under_the_same_name(self):
+        self.replica("r3"), self.replica("r4")
+        for orders in [b"a", b"b"], [b"c"]:
+            other = self.replica("r1")
+            with self.node("r2", **self.replica_keys("r2")) as engine:
+                self.serve(engine, orders)
+            self.begin_orders_anew([other])
+        self.assertEqual(self.reports(), [b"a", b"b", b"c"])
+
+    def test_an_instance_that_is_no_replica_is_told_which_of_those_have_none(self):
+        self.replica("r3"), self.replica("r4")
+        replicas = [self.replica("r1"), self.replica("r2")]
+        with self.node("service", peers_max=8) as engine:
+            self.serve(engine, [b"a"])
+        self.begin_orders_anew(replicas)
+        self.replica("r1"), self.replica("r2")
+        with self.node("service", peers_max=8) as engine:
+            results = self.serve(engine, [b"b", b"c"])
+            self.assertEqual(self.wait_for_events(engine, EventKind.RESULTS_MISSING), [("reports", 1, 1)])
+            self.assertEqual([results.is_committed(1), results.is_committed(2)], [False, True])
+        self.assertEqual(self.reports(), [b"a", b"c"])
+
+    def test_an_instance_without_a_subscription_ends_when_its_input_has_begun_anew(self):
+        self.replica("r3"), self.replica("r4")
+        replicas = [self.replica("r1"), self.replica("r2")]
+        with self.node("paused", peers_max=8) as paused:
+            results = self.serve(paused, [b"a"])
+            self.subscription.cancel()
+            self.begin_orders_anew(replicas)
+            self.replica("r1")
+            with self.node("r2", **self.replica_keys("r2")) as engine:
+                self.serve(engine, [b"b"])
+            self.wait_for_events(paused, EventKind.TOPIC_CLOSED)
+            self.assertRaises(bowline.Error, results.send, b"result of a lost order")
+
+    def test_a_result_with_a_cause_that_does_not_exist_silences_no_service_unnoticed(self):
+        self.replica("r1", failover_after="500ms"), self.replica("r3"), self.replica("r4")
+        with self.node("stray", peers_max=8) as engine:
+            stray = engine.publish("reports", submit=True, service="matcher")
+            stray.set_cause(1000)
+            stray.wait_for_commit(stray.send(b"stray"), timeout=PATIENCE)
+        with self.node("r2", **self.replica_keys("r2", failover_after="500ms")) as engine:
+            results = self.serve(engine, [b"a"])
+            self.assertEqual(self.wait_for_events(engine, EventKind.RESULTS_MISSING)[0], ("reports", 1, 1000))
+            self.assertFalse(results.is_committed(1))
+
+    def test_both_instances_hear_that_their_results_differ(self):
+        self.replica("r3"), self.replica("r4")
+        with self.node("one", peers_max=8) as one, self.node("other", peers_max=8) as other:
+            instances = [it.publish("reports", submit=True, service="matcher") for it in (one, other)]
+            for results in instances:
+                results.wait_for_leader(PATIENCE)
+            for results, text in zip(instances, (b"filled", b"refused")):
+                results.set_cause(7)
+                results.wait_for_commit(results.send(text), timeout=PATIENCE)
+            for engine in other, one:
+                self.assertEqual(self.wait_for_events(engine, EventKind.RESULTS_DIFFER), [("reports", 7, 7)])
+        self.assertEqual(self.reports(), [b"filled"])
+
+    def test_results_that_the_topic_has_take_no_room(self):
+        self.replica("r3"), self.replica("r4")
+        for count, timeout in (500, PATIENCE), (510, 0):
+            with self.node("service", peers_max=8) as engine:
+                results = engine.publish("reports", submit=True, service="matcher", history_bytes=65536)
+                results.wait_for_leader(PATIENCE)
+                results.set_cause(1)
+                for _ in range(count):
+                    results.send(bytes(500), timeout=timeout)
+                results.wait_for_commit(timeout=PATIENCE)
+        self.assertEqual(len(self.reports()), 510)
+
+    def test_replicas_report_that_they_disagree_about_retention(self):
+        self.replica("r1", failover_after="500ms", journal_retain_since_snapshot="orders")
+        with self.node("r2", **self.replica_keys("r2", failover_after="500ms")) as engine:
+            poll_until(engine, lambda _: "disagree about 'journal_retain_since_snapshot'" in "".join(self.log))
+
+    def test_the_advice_of_the_last_replica_works(self):
+        keys = {"replicas": "orders=r1,r2,r3", "failover_after": "500ms"}
+        lost = [self.replica("r1", **keys), self.replica("r2", **keys)]
+        with self.node("r3", replica_priority="low", **self.replica_keys("r3", **keys)) as engine:
+            orders = engine.publish("orders", submit=True)
+            orders.wait_for_commit(orders.send(b"before", timeout=PATIENCE), timeout=PATIENCE)
+            for process in lost:
+                process.kill()
+            poll_until(engine, lambda _: "with an empty journal under the name of a lost one" in "".join(self.log))
+            self.replica("r1", journal=f"{self.folder}/new", **keys)
+            orders.wait_for_commit(orders.send(b"after"), timeout=PATIENCE)
+
+
+if __name__ == "__main__":
+    unittest.main()
