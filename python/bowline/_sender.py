@@ -71,9 +71,11 @@ class Sender:
             left = deadline.left() if may_wait else 0
             with self._turn():
                 is_shared = len(self._users) > 1  # sleeping in the library would then lock the others out
-                status = send(self._open(), *keys, payload, len(payload),
-                              0 if is_shared else as_ns(min(left, _LONGEST_SLEEP)), byref(number))
-            if status != BACK_PRESSURED or not left:
+                sleep_ns = 0 if is_shared else as_ns(min(left, _LONGEST_SLEEP))
+                halfway_ns = sleep_ns and time.monotonic_ns() + sleep_ns // 2
+                status = send(self._open(), *keys, payload, len(payload), sleep_ns, byref(number))
+            # The library returns early if no wait can help, because the sender is held until take_report().
+            if status != BACK_PRESSURED or not left or time.monotonic_ns() < halfway_ns:
                 check(status)
                 return number.value
             if is_shared:
