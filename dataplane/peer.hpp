@@ -15,10 +15,12 @@
 #include "dataplane/message_reader.hpp"
 #include "dataplane/prefetch_for_writing.hpp"
 #include "dataplane/receive_ring.hpp"
+#include "dataplane/send_hold.hpp"
 #include "dataplane/stream.hpp"
 #include "dataplane/window_pool.hpp"
 #include "protocol/handled_report.hpp"
 #include "protocol/inspector.hpp"
+#include "protocol/mutant.hpp"
 #include "protocol/number_set.hpp"
 #include "protocol/receive_stream.hpp"
 #include "protocol/send_stream.hpp"
@@ -195,6 +197,15 @@ struct Peer : PeerBase, Stream<MessageKind> {
         progress.handled = handled_shown = std::max(handled_shown, std::min(progress.handled, most));
     }
 
+    /// The application's thread: with `on_undelivered = hold`, call before offering a message. False until a finished
+    /// batch has had the reports of all accepted messages (R12).
+    [[nodiscard]] bool try_end_hold() {
+        return shared.hold.try_end([this] {
+            return ((inbox == nullptr || inbox->ring().empty()) && reader.first_unreported(false) == UINT64_MAX) ||
+                   mutated(protocol::Mutant::r12_send_overtakes_report);
+        });
+    }
+
     /// Accepts a message that fits the open packet, and returns its number.
     std::uint64_t append(const std::byte* bytes, std::size_t size) {
         const std::uint64_t number = next_message++;
@@ -256,6 +267,7 @@ struct Peer : PeerBase, Stream<MessageKind> {
     /// worker.
     struct Shared {
         std::atomic<bool> in_view{true};
+        SendHold hold;  ///< in either mode, and the application ends it
         std::atomic<std::uint32_t> message_max{0};
     };
     Shared shared;

@@ -124,6 +124,12 @@ struct Access {
 // engine.cpp
 /// Peer::send() for a message that a Sender has accepted, which a stopping engine still takes.
 SendResult offer_message(PeerState& peer, std::span<const std::byte> bytes);
+/// The peer's thread: offer_message() with `on_undelivered = hold`.
+SendResult offer_unless_held(PeerState& peer, std::span<const std::byte> bytes);
+/// The peer's thread: whichever of the two the settings call for.
+inline SendResult offer_in_order(PeerState& peer, std::span<const std::byte> bytes) {
+    return peer.engine->owner.holds_after_report ? offer_unless_held(peer, bytes) : offer_message(peer, bytes);
+}
 /// The peer's thread: with `expire_after`, call before offering a message.
 void stamp(const PeerState& peer, protocol::Time time);
 /// The peer's thread: how sending stands, with the watermarks that the application may see.

@@ -85,6 +85,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r12_early_reply_confirms,     ///< a reply that leaves inside the handler says that its batch is handled
     r12_heartbeat_tells_nothing,  ///< a lost word of progress is never repeated
     r12_any_stream,               ///< the progress in a dead sender's stream is told to its successor
+    r12_send_overtakes_report,    ///< `on_undelivered = hold` lets a send through before the report is polled
     r12_death_is_certain,         ///< what a dead receiver had not confirmed is reported as undelivered
     r12_any_farewell_is_final,    ///< a farewell says where the application stopped, although it reads on
     r12_dead_waits_for_ever,      ///< unhandled messages of a peer that never returns are not reported

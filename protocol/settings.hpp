@@ -62,6 +62,7 @@ struct Settings {
     Exclusion exclusion = Exclusion::retain;
     Duration retain_time = Duration::s(10);  ///< how long messages to an excluded peer are kept
     OnUncertain on_uncertain = OnUncertain::report;
+    bool holds_after_report = false;  ///< `on_undelivered = hold` (R12)
     CongestionAlgorithm congestion = CongestionAlgorithm::fixed;
     SwiftSettings swift;
     Duration conn_expiry;             ///< close connections idle this long; 0: never

@@ -21,6 +21,7 @@ using namespace key_units;
 
 inline constexpr std::array<std::string_view, 2> kExclusionWords = {"retain", "discard"};
 inline constexpr std::array<std::string_view, 2> kOnUncertainWords = {"report", "resend"};
+inline constexpr std::array<std::string_view, 2> kOnUndeliveredWords = {"proceed", "hold"};
 inline constexpr std::array<std::string_view, 2> kCongestionWords = {"fixed", "swift"};
 
 inline constexpr KeyRule kWindow{
@@ -43,6 +44,8 @@ inline constexpr KeyRule kExclusion{.name = "exclusion", .kind = ValueKind::choi
 inline constexpr KeyRule kRetainTime{
     .name = "retain_time", .kind = ValueKind::duration, .min = 0, .max = 1440 * kMinute};
 inline constexpr KeyRule kOnUncertain{.name = "on_uncertain", .kind = ValueKind::choice, .choices = kOnUncertainWords};
+inline constexpr KeyRule kOnUndelivered{
+    .name = "on_undelivered", .kind = ValueKind::choice, .choices = kOnUndeliveredWords};
 inline constexpr KeyRule kConnExpiry{
     .name = "conn_expiry", .kind = ValueKind::duration, .min = 0, .max = 1440 * kMinute};
 inline constexpr KeyRule kCongestion{.name = "congestion", .kind = ValueKind::choice, .choices = kCongestionWords};

@@ -253,6 +253,9 @@ Application::Offered Application::offer_one(SimWorker& worker, Time local, SendJ
     if (!job.packed && !goes_alone(worker.peer(peer), local, job)) {
         return Offered::later;
     }
+    if (!worker.peer(peer).try_end_hold()) {
+        return Offered::later;
+    }
     const std::uint64_t expected = worker.peer(peer).next_message;
     const std::uint64_t spread = std::uint64_t{job.size_max} - job.size_min + 1;
     // Derive the size from the number, so that a retry offers the same message.

@@ -313,7 +313,7 @@ private:
         }
         if (association.peer_met_successor && peer.send.has_unhandled() && !mutated(Mutant::r8_return_certain)) {
             // The peer no longer knows how far its application got with our stream.
-            core_.delivery.report_unhandled(peer);
+            undelivered_.report_unhandled(peer);
         }
         if (association.peer_states_drops && !association.peer_dropped_dirty && !mutated(Mutant::r5_stale_greeting)) {
             return;  // snd_una begins a message, unless the peer has acknowledged data since it wrote its greeting
@@ -328,7 +328,7 @@ private:
         const protocol::Seqno from = peer.send.next_boundary(is_uncertain ? window.nxt() : window.una());
         const bool goes_on =
             from != window.end() || (peer.open.has_frames() ? peer.open.boundary : peer.large.cut == 0);
-        if (!goes_on) {
+        if (!goes_on || (from != window.una() && core_.config.settings.holds_after_report)) {
             return undelivered_.report_abandoned(peer, Loss::stream);
         }
         if (from != window.una()) {

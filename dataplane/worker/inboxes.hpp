@@ -68,6 +68,9 @@ public:
         if (!peer.inbox_waiting) {
             return;
         }
+        if (core_.config.settings.holds_after_report && !may_take_inbox(peer)) [[unlikely]] {
+            return;
+        }
         const std::uint64_t before = peer.inbox->ring().taken();
         take_inbox(now, peer);
         core_.recorder.sample_wait(now, *peer.inbox, before);
@@ -81,6 +84,19 @@ private:
                 log_receiver_.tell_consumed(peer);
             }
         }
+    }
+
+    /// Reports the messages whose send has not seen the hold in time (R12). The ring is read first: a hold cannot end
+    /// while it has a message.
+    [[gnu::noinline]] bool may_take_inbox(Peer& peer) {
+        if (SendRing::Record record; !peer.inbox->ring().front(record)) {
+            return peer.inbox_waiting = false;
+        }
+        const bool is_held = peer.shared.hold.is_on();
+        if (is_held && !core_.stopping && peer.events.free() > kEventsAtEnd + 2) {
+            undelivered_.report_abandoned(peer, Loss::stream);
+        }
+        return !is_held;
     }
 
     /// Takes messages that the application has already numbered. They stay in the ring until there is room.

@@ -391,7 +391,7 @@ private:
             ++core_.counters.events_full;  // the deadline stays expired, so the next tick retries
             return;
         }
-        core_.delivery.report_unhandled(peer);
+        undelivered_.report_unhandled(peer);
         core_.pending.mark_dirty(peer);
     }
 

@@ -53,6 +53,11 @@ public:
     }
 
     [[gnu::noinline]] void report_abandoned(Peer& peer, Loss loss) {
+        const bool holds = core_.config.settings.holds_after_report;
+        if (holds) {
+            peer.shared.hold.begin_report();
+        }
+        const std::uint32_t events_before = peer.events.pushed();
         core_.pending.leave_fast_path(peer);
         log_sender_.end_record(core_.turn_at, peer);
         if (peer.large.active()) {
@@ -86,7 +91,16 @@ public:
         peer.may_have_unacked = peer.may_have_unacked && peer.send.has_unhandled();
         peer.said_where_it_stopped = peer.said_where_it_stopped && loss != Loss::farewell;
         core_.delivery.report(peer, abandoned);
+        if (holds) {
+            peer.shared.hold.end_report(peer.events.pushed() != events_before);
+        }
         log_sender_.unpin_logs();
+    }
+
+    /// See Delivery::report_unhandled(). With `on_undelivered = hold`, no later message goes on.
+    void report_unhandled(Peer& peer) {
+        core_.config.settings.holds_after_report ? report_abandoned(peer, Loss::peer)
+                                                 : core_.delivery.report_unhandled(peer);
     }
 
     bool withdraw(PeerIndex index, std::uint64_t number) {

@@ -113,7 +113,7 @@ bool Answers::feed_queue(PeerState& peer, AnswerQueue& queue) {
             ++expired;
         } else {
             stamp(peer, answer.made);
-            status = offer_message(peer, answer.bytes).status;
+            status = offer_in_order(peer, answer.bytes).status;
         }
         if (status != SendStatus::accepted) {
             break;

@@ -31,6 +31,16 @@ namespace {
     return true;
 }
 
+/// `accepted`, unless a report holds the peer's messages back (R12).
+[[gnu::noinline]] dataplane::Offer check_hold(const PeerState& peer) {
+    dataplane::Peer& stream = peer.poller->stream_of(peer.index);
+    if (stream.try_end_hold()) {
+        return dataplane::Offer::accepted;
+    }
+    return stream.shared.in_view.load(std::memory_order_relaxed) ? dataplane::Offer::back_pressured
+                                                                 : dataplane::Offer::excluded;
+}
+
 /// The inline worker has got work between polls.
 void wake_for_work(EngineState& engine) {
     if (engine.owner.sends.wakes()) {
@@ -42,7 +52,7 @@ void wake_for_work(EngineState& engine) {
     if (!prepare_detour(peer)) {
         return {.status = SendStatus::closed, .number = 0};
     }
-    const SendResult sent = detail::offer_message(peer, bytes);
+    const SendResult sent = detail::offer_in_order(peer, bytes);
     if (sent) {
         wake_for_work(*peer.engine);
     }
@@ -66,6 +76,13 @@ void copy_pieces(std::span<const Piece> pieces, std::byte* to) {
 // Not inlined, so that Peer::send() makes only tail calls and needs no stack frame.
 [[gnu::noinline, gnu::hot]] SendResult detail::offer_message(PeerState& peer, std::span<const std::byte> bytes) {
     return peer.poller->choose([&](auto path) { return decltype(path)::offer(peer, bytes); });
+}
+
+[[gnu::noinline]] SendResult detail::offer_unless_held(PeerState& peer, std::span<const std::byte> bytes) {
+    if (const dataplane::Offer offer = check_hold(peer); offer != dataplane::Offer::accepted) {
+        return {.status = engine::note_refusal(peer, offer), .number = 0};
+    }
+    return offer_message(peer, bytes);
 }
 
 void detail::stamp(const PeerState& peer, protocol::Time time) {
@@ -173,8 +190,15 @@ std::optional<Claim> Peer::try_claim(std::size_t size, SendStatus* why) {
     if (state_ != nullptr && state_->on_its_thread()) [[likely]] {
         EngineState& engine = *state_->engine;
         std::byte* at = nullptr;
-        dataplane::Offer offer = dataplane::Offer::closed;
-        if (!engine.stop.has_begun()) [[likely]] {
+        dataplane::Offer offer = dataplane::Offer::accepted;
+        if (engine.owner.sends.is_on()) [[unlikely]] {
+            if (engine.stop.has_begun()) {
+                offer = dataplane::Offer::closed;
+            } else if (engine.owner.holds_after_report) {
+                offer = check_hold(*state_);
+            }
+        }
+        if (offer == dataplane::Offer::accepted) [[likely]] {
             offer = state_->poller->choose([&](auto path) { return decltype(path)::try_claim(*state_, size, at); });
         }
         if (offer == dataplane::Offer::accepted) [[likely]] {

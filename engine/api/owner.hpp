@@ -18,7 +18,9 @@ namespace bowline::detail {
 /// What belongs to the thread that has started an engine. It outlives the stop, so that handles stay safe to use.
 struct Owner {
     explicit Owner(const Config& config)
-        : expires(config.expire_after_ns > 0), needs_slow_polls(config.arrival_times == Config::ArrivalTimes::on) {}
+        : expires(config.expire_after_ns > 0),
+          holds_after_report(config.on_undelivered == Config::OnUndelivered::hold),
+          needs_slow_polls(config.arrival_times == Config::ArrivalTimes::on) {}
 
     [[nodiscard]] bool is_caller() const { return thread == thread_token(); }
     /// Polls need nothing but the worker.
@@ -36,13 +38,14 @@ struct Owner {
     /// Changes only when that thread ends. As an atomic, it would cost each message of a topic an instruction.
     const void* thread = thread_token();
     const bool expires;
+    const bool holds_after_report;
     /// Polls note their time for Message::arrival_time(), or a stop has had no handler. One test serves for both.
     bool needs_slow_polls;
     /// Polls need more than the worker and the topics.
     std::atomic<bool> needs_full_polls{expires || needs_slow_polls};
     /// `thread` or nullptr, so that a poll's thread check also tests for all that polls_plainly() excludes.
     std::atomic<const void*> plain_thread{expires || needs_slow_polls ? nullptr : thread};
-    SendDetour sends{expires};
+    SendDetour sends{expires || holds_after_report};
     engine::Poller* poller = nullptr;  ///< until the engine has stopped
     Batch batch;
     BatchPace pace;

@@ -4,7 +4,8 @@
 
 namespace bowline::detail {
 
-/// The one test that a send makes: the engine is stopping, messages expire, or the inline owner has to be woken.
+/// The one test that a send makes: the engine is stopping, messages expire, a report may hold them back, or the inline
+/// owner has to be woken.
 ///
 /// Thread: the owner; is_on() on any.
 class SendDetour {

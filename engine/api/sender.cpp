@@ -31,6 +31,9 @@ SendStatus admission_of(const PeerState& peer) {
 }  // namespace
 
 void Senders::add(PeerState& peer, std::shared_ptr<SenderQueue> queue) {
+    if (peer.engine->owner.holds_after_report) {
+        queue->hold_after_reports();
+    }
     queue->set_status(admission_of(peer));
     senders_.push_back({.peer = &peer, .topic = nullptr, .queue = std::move(queue)});
 }
@@ -59,13 +62,16 @@ void Senders::close_if_fed(PublisherState& topic) {
 /// This and the next return whether a message has been accepted.
 bool Senders::feed_peer(OpenSender& sender) {
     PeerState& peer = *sender.peer;
+    if (sender.queue->report_if_held()) [[unlikely]] {
+        return sender.blocked = false;
+    }
     const std::uint64_t before = peer.accepted;
     sender.blocked =
         !sender.queue->feed(kFedPerPoll, [&](std::span<const std::byte> bytes, std::chrono::nanoseconds age) {
             if (peer.engine->owner.expires) {
                 stamp(peer, peer.engine->clock.now() - protocol::Duration::ns(age.count()));
             }
-            return offer_message(peer, bytes);
+            return offer_in_order(peer, bytes);
         });
     return peer.accepted != before;
 }
@@ -140,7 +146,10 @@ void Senders::follow_topic(OpenSender& sender, bool is_final) {
         }
         for (const Item& item : items) {
             if (item.number == 0 && item.peer == sender.peer && item.event().kind == Event::Kind::undelivered) {
-                sender.queue->on_undelivered(item.event().first, item.event().last, item.event().certainty);
+                const bool holds = sender.peer->engine->owner.poller->stream_of(sender.peer->index).shared.hold.is_on();
+                sender.queue->on_undelivered(item.event().first, item.event().last, item.event().certainty, holds);
+                sender.queue->report_if_held();
+                sender.blocked = sender.blocked && !holds;
             }
         }
         if (sender.peer->on_its_thread()) {  // a sender that is finished does not keep its peer out of a peer group

@@ -59,7 +59,8 @@ public:
     // — sender —
 
     SendResult push(std::span<const std::byte> bytes, std::optional<std::uint64_t> key = {}) {
-        if (const SendStatus status = status_.load(); status != SendStatus::accepted) {
+        if (const SendStatus status = status_.load();
+            status != SendStatus::accepted && (status != kAskHold || !try_end_hold())) {
             return {.status = status};
         }
         if (key && !topic_) {
@@ -88,7 +89,8 @@ public:
     SendResult push_within(std::span<const std::byte> bytes, std::chrono::nanoseconds timeout,
                            std::optional<std::uint64_t> key = {}) {
         SendResult sent = push(bytes, key);
-        if (sent.status != SendStatus::back_pressured || timeout.count() == 0 || thread_token() == owner_) {
+        if (sent.status != SendStatus::back_pressured || timeout.count() == 0 || thread_token() == owner_ ||
+            reports_.is_holding) {
             return sent;
         }
         const Stamp began = stamp_now();
@@ -96,6 +98,7 @@ public:
             room_.arm();
             sent = push(bytes, key);
             left_ns = timeout.count() < 0 ? INT64_MAX : timeout.count() - (stamp_now() - began);
+            left_ns = reports_.is_holding ? 0 : left_ns;
             room_.sleep(protocol::Duration::ns(sent.status == SendStatus::back_pressured ? left_ns : 0));
         }
         return sent;
@@ -135,6 +138,22 @@ public:
         }
     }
 
+    /// For `on_undelivered = hold`: once a message has been given up, the queue sends nothing until the sender has
+    /// taken the reports of all that it has pushed (R12). Call before the first set_status().
+    void hold_after_reports() { reports_.may_hold = true; }
+    /// During such a hold, reports what is queued. Returns true then, and feed() must not follow.
+    bool report_if_held() {
+        if (!reports_.is_holding) [[likely]] {
+            return false;
+        }
+        // The hold cannot end while a message is queued.
+        for (dataplane::SendRing::Record record; ring_.front(record) && reports_.is_holding; ring_.pop(record)) {
+            ++taken_;
+            add_report({.first = taken_, .last = taken_});
+        }
+        room_.ring();
+        return true;
+    }
     /// Passes up to `limit` messages to `offer(bytes, age)`, which returns a SendResult. False on back-pressure.
     template <typename Offer>
     bool feed(std::size_t limit, Offer&& offer) {
@@ -152,7 +171,12 @@ public:
             ring_.pop(record);
             const std::uint64_t shift = sent.number - ++taken_;
             if (!sent) {
-                add_report({.first = taken_, .last = taken_});
+                const bool holds = reports_.may_hold && !has_expired;
+                add_report({.first = taken_, .last = taken_}, holds);
+                if (holds) {
+                    report_if_held();
+                    break;
+                }
             } else if (!runs_.empty() && runs_.back().last + 1 == sent.number && runs_.back().shift == shift) {
                 ++runs_.back().last;
             } else {
@@ -170,8 +194,8 @@ public:
         std::memcpy(&header, message.data() - sizeof header, sizeof header);
         return header;
     }
-    /// The stream's messages first..last were given up.
-    void on_undelivered(std::uint64_t first, std::uint64_t last, Certainty certainty) {
+    /// The stream's messages first..last were given up. `holds`: a hold begins if one of them is this sender's.
+    void on_undelivered(std::uint64_t first, std::uint64_t last, Certainty certainty, bool holds = false) {
         if (forgotten_.last != 0 && first <= forgotten_.last) {
             // Which of those were this sender's is no longer known, so it reports as many as there can have been.
             const std::uint64_t own_last = forgotten_.last - forgotten_.shift;
@@ -179,7 +203,8 @@ public:
         }
         for (const Run& run : runs_) {
             if (run.first <= last && first <= run.last) {
-                add_report({std::max(first, run.first) - run.shift, std::min(last, run.last) - run.shift, certainty});
+                add_report({std::max(first, run.first) - run.shift, std::min(last, run.last) - run.shift, certainty},
+                           holds);
             }
         }
     }
@@ -197,6 +222,7 @@ public:
     }
     /// Anything but `accepted` makes push() refuse with it.
     void set_status(SendStatus status) {
+        status = reports_.may_hold && status == SendStatus::accepted ? kAskHold : status;
         if (status_.load(std::memory_order_relaxed) != status) {
             status_.store(status);
             room_.ring();
@@ -229,6 +255,8 @@ private:
 
     struct Reports {
         std::atomic<bool> any{false};
+        std::atomic<bool> is_holding{false};  ///< changes only under the mutex
+        bool may_hold = false;
         std::mutex mutex;  ///< guards `list`
         std::deque<Sender::Report> list;
     };
@@ -240,6 +268,8 @@ private:
     };
 
     static constexpr std::size_t kRevocableRuns = 1024;
+    /// In `status_`, stands for `accepted` unless there is a hold. Other queues thus never look for one.
+    static constexpr SendStatus kAskHold = SendStatus::back_pressured;
 
     using Stamp = std::int64_t;  ///< nanoseconds of the monotonic clock
 
@@ -271,8 +301,19 @@ private:
         }
         return shown = std::max(shown, number);
     }
-    void add_report(const Sender::Report& report) {
+    /// The sender: returns whether there is no hold.
+    [[gnu::noinline]] bool try_end_hold() {
+        if (reports_.is_holding) {
+            const std::lock_guard lock(reports_.mutex);
+            reports_.is_holding = !reports_.list.empty() || !ring_.empty();
+        }
+        return !reports_.is_holding;
+    }
+    void add_report(const Sender::Report& report, bool holds = false) {
         const std::lock_guard lock(reports_.mutex);
+        if (holds) {
+            reports_.is_holding = true;
+        }
         Sender::Report* const latest = reports_.list.empty() ? nullptr : &reports_.list.back();
         if (latest != nullptr && latest->last + 1 == report.first && latest->certainty == report.certainty) {
             latest->last = report.last;

@@ -324,6 +324,10 @@ const std::array kKeys = {
     shared(keys::kOnUncertain, &Config::on_uncertain,
            "What happens to messages whose delivery is unknown because the peer had to forget this "
            "node: `report` them as uncertain, or `resend` them and risk duplicates."),
+    shared(keys::kOnUndelivered, &Config::on_undelivered,
+           "What happens to later messages once messages to a peer have been given up. `proceed`: they are sent. "
+           "`hold`: they are rejected or reported until the program has polled the report, so that it can send them "
+           "all again in order."),
     shared(keys::kConnExpiry, &Config::conn_expiry_ns,
            "Connections that carry no message for this long are closed; the next message opens a new one "
            "without delay. 0: never."),

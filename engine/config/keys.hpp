@@ -22,15 +22,16 @@ using protocol::ValueKind;
 using ListField = std::vector<std::string> Config::*;
 
 /// The field that a key sets. Integers of every width are assigned from one range-checked 64-bit value.
-using Field = std::variant<std::string Config::*, std::uint16_t Config::*, std::uint32_t Config::*,
-                           std::int64_t Config::*, int Config::*, Config::Mode Config::*, Config::Integrity Config::*,
-                           Config::Hugepages Config::*, Config::LogFormat Config::*, Config::Telemetry Config::*,
-                           Config::Views Config::*, Config::Exclusion Config::*, Config::OnUncertain Config::*,
-                           Config::Congestion Config::*, Config::PublishMac Config::*, Config::RxInterrupts Config::*,
-                           Config::RxTimestamps Config::*, Config::TxChecksumOffload Config::*,
-                           Config::Security Config::*, Config::CoreDumps Config::*, Config::HostReads Config::*,
-                           Config::HostSecurity Config::*, Config::WhenFull Config::*, Config::Prefault Config::*,
-                           Config::ArrivalTimes Config::*, Config::ReplicaPriority Config::*, ListField>;
+using Field =
+    std::variant<std::string Config::*, std::uint16_t Config::*, std::uint32_t Config::*, std::int64_t Config::*,
+                 int Config::*, Config::Mode Config::*, Config::Integrity Config::*, Config::Hugepages Config::*,
+                 Config::LogFormat Config::*, Config::Telemetry Config::*, Config::Views Config::*,
+                 Config::Exclusion Config::*, Config::OnUncertain Config::*, Config::OnUndelivered Config::*,
+                 Config::Congestion Config::*, Config::PublishMac Config::*, Config::RxInterrupts Config::*,
+                 Config::RxTimestamps Config::*, Config::TxChecksumOffload Config::*, Config::Security Config::*,
+                 Config::CoreDumps Config::*, Config::HostReads Config::*, Config::HostSecurity Config::*,
+                 Config::WhenFull Config::*, Config::Prefault Config::*, Config::ArrivalTimes Config::*,
+                 Config::ReplicaPriority Config::*, ListField>;
 
 struct Key : protocol::KeyRule {
     Field field;

@@ -120,6 +120,7 @@ protocol::Settings protocol_settings(const Config& config, const Sizing& sizing)
     settings.retain_time = Duration::ns(config.retain_time_ns);
     settings.on_uncertain = config.on_uncertain == Config::OnUncertain::report ? protocol::OnUncertain::report
                                                                                : protocol::OnUncertain::resend;
+    settings.holds_after_report = config.on_undelivered == Config::OnUndelivered::hold;
     settings.conn_expiry = Duration::ns(config.conn_expiry_ns);
     settings.congestion = congestion_of(config) == Config::Congestion::swift ? protocol::CongestionAlgorithm::swift
                                                                              : protocol::CongestionAlgorithm::fixed;

@@ -50,7 +50,8 @@ public:
     /// Like send(), but sleeps while the queue is full. Returns `back_pressured` after `timeout`. Returns `excluded` as
     /// soon as the peer leaves the view, and `closed` as soon as the engine is stopping. A negative timeout never
     /// expires, and signals do not end the wait. On the engine's owner thread the call does not sleep, because only
-    /// that thread's polls make room in the queue.
+    /// that thread's polls make room in the queue. Nor does it sleep while `on_undelivered = hold` waits for
+    /// take_report().
     SendResult send_within(Piece message, std::chrono::nanoseconds timeout);
     /// Like send(), for a message with a message key. See Publisher::send_keyed(). Peers have no message keys, so a
     /// Sender to a peer returns `too_many_keys`.

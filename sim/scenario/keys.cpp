@@ -111,6 +111,8 @@ constexpr std::array kKeys = {
            [](NodeSettings& settings, std::int64_t value) {
                settings.config.settings.on_uncertain = static_cast<protocol::OnUncertain>(value);
            }),
+    shared(keys::kOnUndelivered, [](NodeSettings& settings,
+                                    std::int64_t value) { settings.config.settings.holds_after_report = value != 0; }),
     shared(keys::kConnExpiry, set_duration<&Settings::conn_expiry>),
     shared(keys::kCongestion,
            [](NodeSettings& settings, std::int64_t value) {

@@ -244,6 +244,42 @@ TEST_F(RemoteApplicationTest, WhatLiesInTheRingsWhenThePeerRestartsIsReportedWit
     EXPECT_EQ(b().take_handed(), (std::vector<Handed>{up(), message(6, 60'000)}));
 }
 
+class RemoteHoldTest : public RemoteApplicationTest {
+protected:
+    RemoteHoldTest() { a_options_.settings.holds_after_report = true; }
+};
+
+// Guards R12.
+TEST_F(RemoteHoldTest, ASendThatRacesWithAReportIsReportedToo) {
+    associate();
+    worker_turn();
+    read();
+    ASSERT_EQ(offer(100), Offer::accepted);
+    ASSERT_TRUE(a().peer().try_end_hold());
+    restart_b();
+    associate();
+    worker_turn();
+    EXPECT_FALSE(a().peer().try_end_hold());
+    ASSERT_EQ(offer(100), Offer::accepted);  // as if it had asked just before the restart
+    EXPECT_EQ(read(), (std::vector<Handed>{down(DownReason::restarted), undelivered(1, 1, true), up()}));
+    EXPECT_FALSE(a().peer().try_end_hold());
+    worker_turns(10);
+    EXPECT_FALSE(a().peer().try_end_hold());
+    EXPECT_EQ(read(), std::vector<Handed>{undelivered(2, 2, true)});
+    ASSERT_TRUE(a().peer().try_end_hold());
+    ASSERT_EQ(offer(100), Offer::accepted);
+    worker_turns(10);
+    EXPECT_EQ(b().take_handed(), (std::vector<Handed>{up(), message(3, 100)}));
+}
+
+TEST_F(RemoteHoldTest, ARestartThatLosesNothingHoldsNothing) {
+    associate();
+    restart_b();
+    associate();
+    worker_turn();
+    EXPECT_FALSE(a().peer().shared.hold.is_on());
+}
+
 TEST_F(RemoteApplicationTest, APeerThatIsDownIsExcludedAndOneThatStopsIsClosed) {
     associate();
     worker_turn();

@@ -389,6 +389,15 @@ TEST_F(WorkerViewsForget, WhatNobodyCanKnowIsReportedAndTheRestGoesOn) {
     EXPECT_EQ(b().take_handed(), messages(6, 6));
 }
 
+// Guards R12.
+TEST_F(WorkerViewsForget, WithAHoldTheRestIsReportedToo) {
+    a_options_.settings.holds_after_report = true;
+    forget_dirty();
+    ASSERT_TRUE(settle_with_control());
+    EXPECT_EQ(a().take_handed(), (std::vector<Handed>{undelivered(4, 5, false), undelivered(6, 6, true)}));
+    EXPECT_TRUE(b().take_handed().empty());
+}
+
 TEST_F(WorkerViewsForget, OrIsSentAgainWhereThatIsWanted) {
     a_options_.settings.on_uncertain = protocol::OnUncertain::resend;
     forget_dirty();

@@ -35,6 +35,30 @@ TEST(SenderQueue, TranslatesReportsIntoTheSendersNumbers) {
     EXPECT_EQ(reported(queue), (std::vector<std::uint64_t>{4, 2, 3, 5}));
 }
 
+// Guards R12.
+TEST(SenderQueue, AHoldLastsUntilAllThatWasPushedIsReportedAndTaken) {
+    SenderQueue queue(4096, 100, std::make_shared<engine::Alarm>());
+    queue.hold_after_reports();
+    queue.set_status(SendStatus::accepted);
+    ASSERT_TRUE(queue.push({}) && queue.push({}));
+    queue.feed(1, [](auto&&...) { return SendResult{SendStatus::accepted, 10}; });
+    queue.on_undelivered(9, 9, Certainty::undelivered, true);
+    EXPECT_FALSE(queue.report_if_held()) << "that was somebody else's";
+    queue.on_undelivered(10, 10, Certainty::undelivered, true);
+    EXPECT_EQ(reported(queue), std::vector<std::uint64_t>{1});
+    EXPECT_EQ(queue.push({}).status, SendStatus::back_pressured);
+    EXPECT_TRUE(queue.report_if_held());
+    queue.set_owner(nullptr);
+    EXPECT_EQ(queue.push_within({}, std::chrono::nanoseconds(-1)).status, SendStatus::back_pressured);
+    EXPECT_EQ(reported(queue), std::vector<std::uint64_t>{2});
+
+    ASSERT_TRUE(queue.push({}) && queue.push({}));
+    queue.feed(1, [](auto&&...) { return SendResult{SendStatus::excluded, 0}; });
+    EXPECT_FALSE(queue.push({}));
+    EXPECT_EQ(reported(queue), (std::vector<std::uint64_t>{3, 4}));
+    EXPECT_TRUE(queue.push({}));
+}
+
 TEST(SenderQueue, AHandledSubmissionThatIsTakenBackIsReportedHoweverOldItIs) {
     SenderQueue queue(4096, 100, std::make_shared<engine::Alarm>());
     for (std::uint64_t own = 1; own <= 2000; ++own) {  // somebody else sends the odd numbers
