@@ -11,7 +11,7 @@ from ctypes import c_void_p
 from typing import Protocol, TypeVar
 
 from ._deadline import TICK, Deadline
-from ._errors import BackPressured, Closed
+from ._errors import BackPressured, Closed, Held
 from ._inbox import Inbox
 
 T = TypeVar("T")
@@ -155,6 +155,8 @@ class Driver:
                 if next(iter(line)) is sleeper:
                     try:
                         return send()
+                    except Held:
+                        raise
                     except BackPressured:
                         pass
                     if self._is_closed:

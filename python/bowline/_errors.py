@@ -9,6 +9,10 @@ class BackPressured(Error):
     """The queue is full: poll, then send again."""
 
 
+class Held(BackPressured):
+    """With on_undelivered="hold", a report comes first. It ends a wait for room."""
+
+
 class Excluded(Error):
     """The peer is not in the view: wait for PEER_UP."""
 

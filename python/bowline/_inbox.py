@@ -90,6 +90,8 @@ class Inbox:
         self.weight = 0  # of the parcels, in bytes
         self.calls = Calls()
         self.reported: dict[int, int] = {}  # by peer, the highest number in an UNDELIVERED
+        self.probe_hold: Callable[[int], int] | None = None  # the lane's, with on_undelivered="hold"
+        self.holds: dict[int, tuple[Found, int]] = {}  # by peer, where the last report of a hold is, in any lane
         self.starts: dict[tuple[int, int], list[tuple[int, int]]] = {}  # by peer and topic: each epoch and first number
         self._with_messages: set[Cursor] = set()
         self._with_events: set[Cursor] = set()
@@ -209,6 +211,8 @@ class Inbox:
             (self._with_messages if kind < 0 else self._with_events).add(cursor)
             if kind == UNDELIVERED:
                 self.reported[peer] = max(last, self.reported.get(peer, 0))
+                if self.probe_hold and self.probe_hold(peer):  # a withdrawn or expired message begins no hold
+                    self.holds[peer] = (cursor, parcel), position
                 calls.on_undelivered(peer, first, last, bool(certainty))
             elif kind == PEER_DOWN:
                 calls.fail("the peer is down", peer)

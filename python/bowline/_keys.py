@@ -30,9 +30,9 @@ def _require_known(key: str) -> None:
         check(lib.bowline_config_set(config, c_string(key), b""))
 
 
-def is_on(config: c_void_p, key: str) -> bool:
-    text = create_string_buffer(len("off") + 1)
-    return library().bowline_config_get(config, c_string(key), text, len(text), None) == 0 and text.value == b"on"
+def has_value(config: c_void_p, key: str, value: bytes) -> bool:
+    text = create_string_buffer(len(value) + 1)
+    return library().bowline_config_get(config, c_string(key), text, len(text), None) == 0 and text.value == value
 
 
 def _is_switch(key: str) -> bool:

@@ -23,7 +23,7 @@ from typing import TYPE_CHECKING
 from ._deadline import TICK
 from ._errors import Closed, Error
 from ._inbox import Found, Inbox, Parcel, has_no_events, has_topic_items, item_at, kinds_of
-from ._library import LATER_FRAGMENT, UNDELIVERED, as_ns, check, library
+from ._library import BACK_PRESSURED, EXCLUDED, LATER_FRAGMENT, UNDELIVERED, as_ns, check, library
 from ._log import warn
 
 if TYPE_CHECKING:
@@ -33,6 +33,7 @@ if TYPE_CHECKING:
 
 LOOP_LIMIT = 1024  # items that a turn collects at most
 _AHEAD_MOST = 64 << 20  # bytes
+_OVERSIZE = 1 << 40  # bytes, more than any claim can have
 
 
 class Lane:
@@ -91,6 +92,12 @@ class Lane:
         if inbox.parcels:
             inbox.drop_read()
         return inbox.oldest() if inbox.parcels or inbox.in_batch or inbox.fresh else None
+
+    def is_in_list(self, found: Found) -> bool:
+        """Whether the program may still be going through a list of that parcel's items."""
+        cursor, parcel = found
+        return (self.is_listing and cursor in self.inbox.parcels) or any(
+            listed[0] is parcel[0] for listed, _ in self._unfinished)
 
     def reads_ahead(self) -> bool:
         return bool(self.inbox.calls.open or self.flushes)
@@ -163,6 +170,15 @@ class Lane:
 
     def put_back(self) -> int:
         return self.inbox.put_back(partial(self._put_back, self.handle))
+
+    def probe_hold(self, peer: int) -> int:
+        """BACK_PRESSURED if the library holds the peer's sends, EXCLUDED if it may do so, and otherwise 0.
+
+        For a claim, the library looks at the hold, then at the size, and only then at the room.
+        """
+        handle = self.handle  # which keeps the peer alive
+        status: int = self.library.bowline_peer_try_claim(peer, _OVERSIZE, byref(c_void_p())) if handle else 0
+        return status if status in (BACK_PRESSURED, EXCLUDED) else 0
 
     def descriptor(self) -> int:
         descriptor = c_int()

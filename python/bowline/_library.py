@@ -22,7 +22,7 @@ TOPIC_STARTED, TOPIC_GAP, TOPIC_REWOUND, JOURNAL_FAILED, PUBLICATION_DENIED = 5,
 LAST_KIND = 34  # of an event
 PEER_STATUS = struct.Struct("N9QqQ8x")
 
-BACK_PRESSURED, CLOSED, WRONG_THREAD = 1, 3, 5  # statuses
+BACK_PRESSURED, EXCLUDED, CLOSED, WRONG_THREAD = 1, 2, 3, 5  # statuses
 
 _CARRIED = os.path.join(os.path.dirname(__file__), "lib", "libbowline.so.1")  # by a wheel
 

@@ -17,7 +17,7 @@ from typing import TYPE_CHECKING, Any
 from ._deadline import TICK, Deadline
 from ._errors import Closed, Error
 from ._inbox import Found
-from ._keys import is_on
+from ._keys import has_value
 from ._lane import Lane
 from ._library import as_ns, c_string, c_strings, check, new_handle
 from ._log import LogForwarder
@@ -69,9 +69,11 @@ class Node(Lane):
             self.logger, self.log = logger, LogForwarder(logger)
             self.log.attach(config)
             self.log.start()
-        self.has_arrival_times = is_on(config, "arrival_times")
+        self.has_arrival_times = has_value(config, "arrival_times", b"on")
         if self.has_arrival_times:
             self.inbox.enable_details()
+        if has_value(config, "on_undelivered", b"hold"):
+            self.inbox.probe_hold = self.probe_hold
         engine = self.handle = new_handle("engine_destroy")
         check(self.library.bowline_engine_start(config, byref(engine)))
 
@@ -191,6 +193,8 @@ class GroupLane(Lane):
         self.logger = node.logger
         if node.has_arrival_times:
             self.inbox.enable_details()
+        if node.inbox.probe_hold:
+            self.inbox.probe_hold, self.inbox.holds = self.probe_hold, node.inbox.holds
         self.is_asked_to_close = False
         self.has_closed = False  # not a threading.Event, whose lock an interrupted wait can leave locked
         self._node = node

@@ -7,6 +7,7 @@ import array
 from collections.abc import Callable, Collection, Iterable, Iterator
 from ctypes import byref, c_size_t, c_uint64
 from itertools import islice
+from typing import TypeVar
 
 from . import _waiting
 from ._deadline import Deadline
@@ -14,6 +15,8 @@ from ._lane import Lane
 from ._library import Data, as_bytes, check
 from ._node import Node
 from ._source import Sources
+
+T = TypeVar("T")
 
 _CHUNK = 512  # messages that send_all() copies for one call
 
@@ -58,20 +61,24 @@ class Outlet:
 
         If it raises, `status().sent` tells how far it got.
         """
-        deadline, last, send = Deadline(timeout), 0, _Rest(self, messages).send
+        deadline, last, send = Deadline(timeout), 0, self._for_waiting(_Rest(self, messages).send)
         while numbers := _waiting.with_room(self._lane(), send, deadline):
             last = numbers[-1]
         return last
 
     async def send_all_async(self, messages: Iterable[Data], timeout: float | None = None) -> int:
         """The same, while other tasks run. Their messages may come in between."""
-        deadline, last, send = Deadline(timeout), 0, _Rest(self, messages).send
+        deadline, last, send = Deadline(timeout), 0, self._for_waiting(_Rest(self, messages).send)
         while numbers := await self._lane().drive().with_room(self._handle, send, deadline):
             last = numbers[-1]
         return last
 
     def _lane(self) -> Lane:
         return self._node.groups.get(self._handle, self._node)
+
+    def _for_waiting(self, send: Callable[[], T]) -> Callable[[], T]:
+        """What a wait for room, which begins now, is to call for each try."""
+        return send
 
     @abc.abstractmethod
     def _senders(self) -> tuple[Callable[..., int], Callable[..., int]]:

@@ -54,7 +54,8 @@ class Peer(Outlet):
         if status := node.library.bowline_peer_send(
                 node.enter_peer(self._handle), payload, len(payload), byref(number)):
             if status == BACK_PRESSURED and timeout != 0:
-                return _waiting.with_room(self._lane(), partial(self.send, payload), Deadline(timeout))
+                send = self._for_waiting(partial(self.send, payload))
+                return _waiting.with_room(self._lane(), send, Deadline(timeout))
             check(status)
         return number.value
 
@@ -84,7 +85,7 @@ class Peer(Outlet):
                 return self.send(payload)
             except BackPressured:
                 pass
-        return await driver.with_room(self._handle, partial(self.send, payload), Deadline(timeout))
+        return await driver.with_room(self._handle, self._for_waiting(partial(self.send, payload)), Deadline(timeout))
 
     def send_pieces(self, pieces: Iterable[Data], timeout: float | None = 0) -> int:
         """Like send(), with the pieces as one message."""

@@ -14,6 +14,7 @@ from typing import TYPE_CHECKING, Any
 from ._calls import REQUEST_MARK
 from ._deadline import Deadline
 from ._errors import Closed
+from ._holding_peer import HoldingPeer
 from ._inbox import Cursor, Found, Parcel, may_hold
 from ._interrupts import MAY_DROP_RESULTS, PendingList, watched_list
 from ._items import Event, Item, Message, Request, unpack
@@ -47,7 +48,8 @@ class Peers(dict[int, Peer]):
         self._shared = shared
 
     def __missing__(self, handle: int) -> Peer:
-        return self.setdefault(handle, Peer(self._shared, handle, self._shared.node.name_of(handle)))
+        kind = HoldingPeer if self._shared.node.inbox.probe_hold else Peer
+        return self.setdefault(handle, kind(self._shared, handle, self._shared.node.name_of(handle)))
 
 
 class Receiver:

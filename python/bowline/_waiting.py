@@ -9,7 +9,7 @@ from typing import Protocol, TypeVar
 
 from ._calls import Call
 from ._deadline import TICK, Deadline
-from ._errors import BackPressured, Error, Excluded, RequestFailed, RequestTimedOut
+from ._errors import BackPressured, Error, Excluded, Held, RequestFailed, RequestTimedOut
 from ._lane import Lane
 from ._status import PeerStatus
 
@@ -23,6 +23,7 @@ class Addressee(Protocol):
 
     def send(self, data: bytes) -> int: ...
     def withdraw(self, number: int) -> bool: ...
+    def _for_waiting(self, send: Callable[[], T]) -> Callable[[], T]: ...
     def _lane(self) -> Lane: ...
     def _library_status(self) -> PeerStatus: ...
 
@@ -31,6 +32,8 @@ def with_room(lane: Lane, send: Callable[[], T], deadline: Deadline) -> T:
     while True:
         try:
             return send()
+        except Held:
+            raise
         except BackPressured:
             if not (left := deadline.left()):
                 raise
@@ -50,6 +53,8 @@ def _asking(peer: Addressee, call: Call) -> Iterator[None]:
     lane = peer._lane()
     try:
         yield
+    except Held as held:
+        call.failure = str(held)
     except BackPressured:
         pass  # until the deadline
     except Excluded:
@@ -74,7 +79,7 @@ def request(peer: Addressee, call: Call, deadline: Deadline) -> bytes:
     lane.enter()
     lane.read_backlog()
     with _asking(peer, call):
-        with_room(lane, partial(_send_request, peer, call), deadline)
+        with_room(lane, peer._for_waiting(partial(_send_request, peer, call)), deadline)
         lane.turn()
         while not call.has_ended() and (left := deadline.left()):
             lane.pause(left)
@@ -88,7 +93,7 @@ async def request_async(peer: Addressee, call: Call, deadline: Deadline) -> byte
     peer._lane().read_backlog()
     driver.wake()
     with _asking(peer, call):
-        await driver.with_room(call.peer, partial(_send_request, peer, call), deadline)
+        await driver.with_room(call.peer, peer._for_waiting(partial(_send_request, peer, call)), deadline)
         driver.watch()
         driver.wake()  # catching up may have brought items
         while not call.has_ended() and (left := deadline.left()):
