@@ -4,7 +4,7 @@ engine_topics_tests = (
     '../api/request_test.cpp', '../api/thread_end_test.cpp', '../threads/inline_worker_test.cpp', 'figures_test.cpp',
     'return_test.cpp', 'log_pages_test.cpp', 'prefault_test.cpp', 'permissions_test.cpp', 'list_test.cpp',
     'positions_test.cpp', 'symbols_test.cpp', 'closing_test.cpp', '../api/health_test.cpp', '../api/recorder_test.cpp',
-    'replicas_test.cpp',
+    'replicas_test.cpp', 'back_pressure_test.cpp',
     kwargs: as_a_library))
 # Between them, `./run test` and the stage `asan` take every way in both modes.
 variants = ''
