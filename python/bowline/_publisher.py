@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ctypes
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import AbstractContextManager, nullcontext
 from ctypes import byref, c_char_p, c_int64, c_size_t, c_uint32, c_uint64, c_void_p
 from functools import partial
 from typing import NamedTuple
@@ -75,7 +76,7 @@ class Publisher(Outlet):
         engine = node.enter()
         check(node.library.bowline_engine_publish(engine, c_string(topic), byref(options), byref(handle)))
         super().__init__(shared, handle.value or 0, topic)
-        self._peers, self._submits = peers, bool(options.submit)
+        self._peers, self._submits, self._is_service = peers, bool(options.submit), bool(options.service)
         self.epoch: int = node.library.bowline_publisher_epoch(handle)  # tells this log from those of other runs
         self.message_max: int = node.library.bowline_publisher_message_max(handle)  # bytes, without a key
         node.add_publisher(self._handle, topic)
@@ -98,7 +99,8 @@ class Publisher(Outlet):
                 handle, as_key(key), payload, len(payload), byref(number))
         if status:
             if status == BACK_PRESSURED and timeout != 0:
-                return _waiting.with_room(node, partial(self.send, payload, key=key), Deadline(timeout))
+                with self._awaiting_room():
+                    return _waiting.with_room(node, partial(self.send, payload, key=key), Deadline(timeout))
             check(status)
         return number.value
 
@@ -110,7 +112,8 @@ class Publisher(Outlet):
                 return send()
             except BackPressured:
                 pass
-        return await driver.with_room(self._handle, send, Deadline(timeout))
+        with self._awaiting_room():
+            return await driver.with_room(self._handle, send, Deadline(timeout))
 
     def claim(self, size: int, *, key: Key | None = None) -> Claim:
         """For `with`: `size` bytes of the log, to be filled in place. They are published at its end."""
@@ -268,6 +271,11 @@ class Publisher(Outlet):
         if not self._submits:
             raise Error(f"{self.name!r} is this node's own topic, and has no leader: see submit= of Engine.publish()")
         return lambda: (status := self.submitter_status()).first != 0 and status.committed >= last
+
+    def _awaiting_room(self) -> AbstractContextManager[None]:
+        """A submitter gets room by commits, and the library reads none while items of a topic are unread."""
+        reads_topics = self._is_service or (self._submits and self._node.readings)
+        return _waiting.reading_ahead(self._node) if reads_topics else nullcontext()
 
     def _not_committed(self, last: int) -> TimeoutError:
         status = self.submitter_status()

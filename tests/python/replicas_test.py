@@ -275,6 +275,49 @@ class Replicas(Case):
         self.assertEqual([(it["name"], it["publisher"], it["role"]) for it in json.loads(topics("--json"))["topics"]],
                          [("orders", "r1", "leader"), ("orders", "r2", "replica")])
 
+    def test_a_send_gets_room_while_messages_are_unread(self):
+        self.replica("r1"), self.replica("r2")
+        with self.node("gateway") as engine:
+            engine.subscribe("orders", start="first")
+            orders = engine.publish("orders", submit=True, history_bytes=1 << 16)
+            for _ in range(1000):
+                orders.send(bytes(500), PATIENCE)
+            items = poll_until(engine, lambda items: len(messages_in(items)) == 1000)
+            self.assertEqual([it.number for it in messages_in(items)], [*range(1, 1001)])
+
+    async def test_a_task_gets_room_while_messages_are_unread(self):
+        self.replica("r1"), self.replica("r2")
+        async with self.node("gateway") as engine:
+            engine.subscribe("orders", start="first")
+            orders = engine.publish("orders", submit=True, history_bytes=1 << 16)
+            for _ in range(1000):
+                await orders.send_async(bytes(500), PATIENCE)
+            self.assertEqual([(await next_message(engine)).number for _ in range(1000)], [*range(1, 1001)])
+
+    def test_a_service_cancels_its_subscription_while_it_waits_for_room(self):
+        for name in "r1", "r2":
+            self.replica(name, replicas="orders=r1,r2,reports=r1,r2")
+        with self.node("matcher") as engine:
+            desk, numbers, pauses = engine.publish("orders", submit=True), [], 0
+            desk.wait_for_commit([desk.send(b"buy", PATIENCE) for _ in range(500)][-1], PATIENCE)
+            reports = engine.publish("reports", submit=True, service="matcher", history_bytes=1 << 16)
+            orders = engine.subscribe("orders", start="first")
+            for order in (it for it in engine if isinstance(it, bowline.Message)):
+                numbers.append(order.number)
+                reports.set_cause(order.number)
+                try:
+                    reports.send(bytes(500))
+                except bowline.BackPressured:
+                    positions, pauses = orders.positions(), pauses + 1
+                    orders.cancel()
+                    reports.send(bytes(500), PATIENCE)
+                    orders = engine.subscribe("orders", positions=positions)
+                if order.number == 500:
+                    break
+            reports.wait_for_commit(timeout=PATIENCE)
+            self.assertEqual(numbers, [*range(1, 501)])
+            self.assertGreater(pauses, 0)
+
     def test_wrong_uses_are_explained(self):
         with self.node("gateway") as engine:
             self.assertRaisesRegex(bowline.Error, "has no leader", engine.publish("own").wait_for_commit)
