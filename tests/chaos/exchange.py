@@ -5,9 +5,8 @@ the recorded orders. docs/internals/CHAOS.md describes it.
 from __future__ import annotations
 
 import argparse
-import collections
 import contextlib
-import datetime
+import itertools
 import json
 import os
 import pathlib
@@ -21,14 +20,16 @@ import time
 from collections.abc import Callable
 from typing import Any
 
+import exchange_checker
+import loop_disk
 import network
 from replica_desk import PATIENCE, bowline, wait_for
 
 MACHINES = {"m1": "10.9.0.1", "m2": "10.9.0.2", "m3": "10.9.0.3", "desk": "10.9.0.4"}
 GATEWAYS = ["east", "west"]
+TOPICS = ["orders", "reports"]
 NODES = ["one", "two", "spare", "copy", "audit", *GATEWAYS]
 PLACES = {"one": "m1", "two": "m2", "spare": "m2", "copy": "m3"}  # `copy` is a replica without the program
-EXPIRY_NS = 50_000_000  # as in the example
 ETCD = f"http://{MACHINES['desk']}:2379"
 
 
@@ -37,7 +38,13 @@ class Exchange:
         self.folder, self.program, self.net, self.undo = folder, program, net, undo
         self.replicas = ["one", "two", "copy"]
         self.processes: dict[str, subprocess.Popen[bytes]] = {}
+        self.disks: dict[str, loop_disk.LoopDisk] = {}  # by machine
+        self.forced: list[exchange_checker.Forced] = []
+        self.lossy_cuts = 0
         if net:
+            for name in sorted({*PLACES.values()}):
+                (folder / name).mkdir()
+                self.disks[name] = undo.enter_context(loop_disk.make("ext4", folder / name))
             for name, address in MACHINES.items():
                 network.run(*net.enter(name), "ip", "-batch", "-",
                             text=f"link set lo up\naddr add {address}/24 dev eth0\n")
@@ -45,21 +52,24 @@ class Exchange:
                      "--advertise-client-urls", ETCD)
 
     def run(self, name: str, *command: object) -> None:
-        enter = self.net.enter(PLACES.get(name, "desk")) if self.net else []
+        enter = self.net.enter_with_same_mounts(PLACES.get(name, "desk")) if self.net else []
         with open(self.folder / f"{name}.out", "ab") as out, open(self.folder / f"{name}.err", "ab") as err:
             self.processes[name] = process = subprocess.Popen([*enter, *map(str, command)], stdout=out, stderr=err)
         self.undo.callback(process.wait)
         self.undo.callback(process.kill)
 
+    def journal(self, name: str) -> pathlib.Path:
+        return (self.disks[PLACES[name]].folder if self.disks else self.folder) / name
+
     def start(self, name: str) -> None:
         keys: dict[str, object] = {
             "name": name, "device": f"host:{self.folder}/group", "control_socket": f"{self.folder}/{name}.sock",
-            "log_level": "info", "replicas": [f"{it}={','.join(self.replicas)}" for it in ("orders", "reports")]}
+            "log_level": "info", "replicas": [f"{it}={','.join(self.replicas)}" for it in TOPICS]}
         if self.net:
             keys |= {"device": "udp", "address": f"{MACHINES[PLACES.get(name, 'desk')]}:{7000 + NODES.index(name)}",
                      "views": "etcd", "etcd": [ETCD], "etcd_timeout": "300ms", "cluster": "exchange"}
         if name in PLACES:
-            keys |= {"journal": f"{self.folder}/{name}", "journal_segment_bytes": "64KiB",
+            keys |= {"journal": str(self.journal(name)), "journal_segment_bytes": "64KiB",
                      "journal_retain_bytes": "2MiB", "journal_retain_since_snapshot": ["orders"],
                      "replica_groups": ["exchange=orders,reports"], "failover_after": "150ms",
                      "replica_priority": "low" if name == "copy" else "normal"}
@@ -70,7 +80,7 @@ class Exchange:
         if name == "copy":
             self.run(name, os.environ["BOWLINE"], "node", "--config", file)
         elif name == "audit":
-            self.run(name, os.environ["BOWLINE"], "sub", "orders", "--from", "first", "--journal",
+            self.run(name, os.environ["BOWLINE"], "sub", ">", "--from", "first", "--journal",
                      self.folder / "recording", "--config", file)
         else:
             self.run(name, self.program, name, file)
@@ -79,20 +89,28 @@ class Exchange:
         answer: subprocess.CompletedProcess[str] = bowline("ctl", "--socket", self.folder / f"{name}.sock", *command)
         return answer
 
-    def leads_all(self, name: str, is_whole: bool) -> bool:
+    def topics_of(self, name: str) -> dict[str, Any]:
         answer = self.ctl(name, "replicas", "--json")
-        topics = json.loads(answer.stdout)["topics"] if answer.returncode == 0 else []
+        return {it["name"]: it for it in json.loads(answer.stdout)["topics"]} if answer.returncode == 0 else {}
+
+    def leads_all(self, name: str, is_whole: bool) -> bool:
+        topics = self.topics_of(name).values()
         return len(topics) == 2 and all(
             it["leader"] == name and (not is_whole or all(one["up"] and one["in_sync"] for one in it["replicas"]))
             for it in topics)
 
+    def revive(self) -> None:
+        """An engine ends if retention has left it behind, or if a forced leader lacks orders that it has matched."""
+        for name in self.replicas:
+            if self.processes[name].poll() not in (None, -signal.SIGKILL):
+                words = (self.folder / f"{name}.err").read_text()[-2000:]
+                assert "has missed orders" in words or (self.forced and "lacks orders" in words), f"{name} has ended"
+                self.start(name)
+
     def await_health(self) -> str:
-        """Returns the leader. An engine that retention has left behind ends, and is started again."""
+        """Returns the leader."""
         def leader() -> str | None:
-            for name in self.replicas:
-                if self.processes[name].poll() is not None:
-                    assert "has missed orders" in (self.folder / f"{name}.err").read_text()[-2000:], f"{name} has ended"
-                    self.start(name)
+            self.revive()
             return next((name for name in self.replicas if name != "copy" and self.leads_all(name, True)), None)
 
         found: str = wait_for("an engine to lead three replicas", leader)
@@ -102,21 +120,83 @@ class Exchange:
         with open(self.folder / "east.out", "rb") as file:
             file.seek(0, os.SEEK_END)
             seen = bytearray()
-            wait_for("more reports", lambda: seen.extend(file.read()) or seen.count(b"accepted") >= count)
+            wait_for("more reports",
+                     lambda: self.revive() or seen.extend(file.read()) or seen.count(b"accepted") >= count)
 
     def end(self, name: str, how: signal.Signals) -> int:
         self.processes[name].send_signal(how)
         return self.processes[name].wait(2 * PATIENCE)
 
-    def kill(self, leader: str, chance: random.Random) -> None:
+    def crash(self, names: list[str], cuts_power: bool) -> None:
+        disks = [self.disks[PLACES[name]] for name in names if cuts_power and self.disks]
+        for name in names:
+            self.processes[name].kill()
+        for name in names:
+            self.processes[name].wait(PATIENCE)
+        for disk in disks:
+            disk.cut_power()
+        self.lossy_cuts += sum(disk.restore_power() for disk in disks)
+
+    def kill(self, leader: str, chance: random.Random, cuts_power: bool = False) -> None:
         names = chance.choice([[leader], [leader], chance.sample(self.replicas, 1), chance.sample(self.replicas, 2),
                                self.replicas])
-        for name in names:
-            self.end(name, signal.SIGKILL)
+        self.crash(names, cuts_power)
         if len(names) == 1:
             self.await_reports()
         for name in names:
             self.start(name)
+
+    def power_cut(self, leader: str, chance: random.Random) -> None:
+        self.kill(leader, chance, cuts_power=True)
+
+    def force(self, name: str) -> None:
+        """Starts that replica and forces it to lead, and then brings back the others."""
+        self.start(name)
+        wait_for(f"{name} to accept force-leader", lambda: self.ctl(name, "force-leader", "exchange").returncode == 0)
+        wait_for(f"{name} to lead", lambda: self.leads_all(name, False))
+        # Alone, it is too few to commit anything, so it has resumed no submitter.
+        topics = self.topics_of(name)
+        self.forced.append(exchange_checker.Forced(*(topics[it]["last"] for it in TOPICS)))
+        print(f"         {name}: {self.forced[-1]}", flush=True)
+        for other in self.replicas:
+            if self.processes[other].poll() == -signal.SIGKILL:
+                self.start(other)
+            else:
+                self.processes[other].send_signal(signal.SIGCONT)
+
+    def force_after_power_cut(self, _: str, chance: random.Random) -> None:
+        self.crash(self.replicas, True)
+        self.force(chance.choice(self.replicas))
+
+    def force_stale_copy(self, _: str, chance: random.Random) -> None:
+        """The other replicas are only suspended, so their engines have matched orders that are then lost."""
+        name, *others = chance.sample(self.replicas, 3)
+        self.crash([name], True)
+        self.await_reports(chance.randint(50, 600))
+        for other in others:
+            self.processes[other].send_signal(signal.SIGSTOP)
+        self.force(name)
+
+    def force_backup(self, topic: str, chance: random.Random) -> None:
+        """The forced leader has all of one topic, and an old copy of the other."""
+        name = chance.choice(self.replicas)
+        self.crash([name], True)
+        log, = self.journal(name).glob(f"{topic}@*")
+        shutil.copytree(log, self.folder / "backup")
+        self.start(name)
+        self.await_reports(chance.randint(50, 300))
+        self.await_health()
+        self.crash(self.replicas, True)
+        shutil.rmtree(log)
+        shutil.move(self.folder / "backup", log)
+        network.run("sync", "--file-system", str(log))
+        self.force(name)
+
+    def force_old_orders(self, _: str, chance: random.Random) -> None:
+        self.force_backup("orders", chance)
+
+    def force_old_reports(self, _: str, chance: random.Random) -> None:
+        self.force_backup("reports", chance)
 
     def partition(self, leader: str, _: random.Random) -> None:
         """Without a network, the leader is suspended."""
@@ -131,9 +211,9 @@ class Exchange:
     def replace(self, _: str, __: random.Random) -> None:
         """The new machine has another name and an empty disk, so its engine needs another replica's snapshot."""
         self.await_reports(600)
-        wait_for("a snapshot", lambda: [*self.folder.glob("one/*/snapshot.0*")])
+        wait_for("a snapshot", lambda: [*self.journal("one").glob("*/snapshot.0*")])
         self.end("two", signal.SIGKILL)
-        shutil.rmtree(self.folder / "two")
+        shutil.rmtree(self.journal("two"))
         wait_for("the replacement", lambda: self.ctl("one", "replace-replica", "exchange", "two", "spare")
                  .returncode == 0)
         self.replicas[1] = "spare"
@@ -142,59 +222,45 @@ class Exchange:
                                                              (self.folder / "spare.err").read_text()))
         assert int(began[1]) > 1, "the new engine has found no snapshot"
 
-    def recorded_orders(self) -> list[list[str]]:
-        listing = bowline("journal", "cat", self.folder / "recording", "orders", "--lines", "--send-times",
-                          "--submitters")
-        return [line.replace("'", "").split() for line in listing.stdout.splitlines()]
-
-
-def match_again(orders: list[list[str]]) -> dict[str, list[str]]:
-    """The reports of each gateway. Unlike the example, it keeps a queue for each side and price."""
-    reports: dict[str, list[str]] = {name: [] for name in GATEWAYS}
-    resting: dict[tuple[str, int], collections.deque[list[Any]]] = collections.defaultdict(collections.deque)
-    for _, gateway, number, side, quantity, limit in orders:
-        left = int(quantity)
-        for price in range(95, int(limit) + 1) if side == "buy" else range(105, int(limit) - 1, -1):
-            queue = resting["sell" if side == "buy" else "buy", price]
-            while left and queue:
-                traded = min(left, queue[0][2])
-                reports[queue[0][0]].append(f"{queue[0][1]} filled {traded} at {price}")
-                reports[gateway].append(f"{number} filled {traded} at {price}")
-                left, queue[0][2] = left - traded, queue[0][2] - traded
-                if not queue[0][2]:
-                    queue.popleft()
-        reports[gateway].append(f"{number} accepted, {left} left")
-        if left:
-            resting[side, int(limit)].append([gateway, number, left])
-    return reports
+    def recorded(self, topic: str, *options: str) -> list[exchange_checker.Entry]:
+        listing = bowline("journal", "cat", self.folder / "recording", topic, "--lines", "--label", "--send-times",
+                          "--submitters", *options)
+        return [exchange_checker.parse(line) for line in listing.stdout.splitlines()]
 
 
 def check(exchange: Exchange) -> str:
+    exchange.await_reports(100)
     for name in GATEWAYS:
-        assert exchange.end(name, signal.SIGTERM) == 0, f"{name} has failed"
-    told = {name: (exchange.folder / f"{name}.out").read_text() for name in GATEWAYS}
-    accepted = sum(text.count("accepted") for text in told.values())
-    wait_for("the recording", lambda: len(exchange.recorded_orders()) >= accepted)
-    orders = exchange.recorded_orders()
-    assert len(orders) == accepted, f"{len(orders)} orders are recorded, but {accepted} were accepted"
-    expired_count = 0
-    for name, due in match_again(orders).items():
-        reports = re.findall(r"^report (.*)", told[name], re.M)
-        # The other gateway may have traded with its last orders after it had ended.
-        assert reports == due[:len(reports)] and all("filled" in it for it in due[len(reports):]), name
-        sent = {number: (text, int(ns)) for number, text, ns in
-                re.findall(r"^sent (\d+) (.*) at (\d+)", told[name], re.M)}
-        expired = [str(number) for first, last in re.findall(r"^expired (\d+) (\d+)", told[name], re.M)
-                   for number in range(int(first), int(last) + 1)]
-        own = [order for order in orders if order[1] == name]
-        assert sorted(expired + [order[2] for order in own]) == sorted(sent), f"{name}: not each order has one outcome"
-        for ordered_at, _, number, *words in own:
-            text, sent_ns = sent[number]
-            ordered_ns = datetime.datetime.fromisoformat(ordered_at[:26] + "+00:00").timestamp() * 1e9
-            assert text == " ".join(words) and ordered_ns < sent_ns + EXPIRY_NS + 1000, f"{name}: order {number}"
-        expired_count += len(expired)
-    assert expired_count > 0, "no order has expired"
-    return f"{len(orders)} orders matched and {expired_count} expired; each report came once"
+        exchange.processes[name].terminate()
+    statuses = [exchange.processes[name].wait(2 * PATIENCE) for name in GATEWAYS]
+
+    def ended_orders() -> list[exchange_checker.Entry]:
+        orders = exchange.recorded("orders")
+        is_whole = len(orders) == exchange.topics_of(exchange.await_health())["orders"]["last"]
+        return orders if is_whole and not exchange_checker.Matching(orders).has_timed_orders() else []
+
+    orders = wait_for("the timer to end the last orders", ended_orders)
+    due = exchange_checker.Matching(orders).reports
+    wait_for("the last report", lambda: any((it.submission, it.text) == (due[-1].submission, due[-1].text)
+                                            for it in exchange.recorded("reports")[-1:]))
+    said = "".join(path.read_text() for path in exchange.folder.glob("*.err"))
+    assert "have different results" not in said, "the engines' results differ"
+    excused = exchange_checker.ranges_in(said, r"causes (\d+) to (\d+) may lack results in reports")
+    assert exchange.forced or not excused, "results are missing without a forced leader"
+    current = {*exchange.recorded("reports")}  # --key also reads the journal logs that a rewind has ended
+    reports = {name: sorted(current.intersection(exchange.recorded("reports", "--key", name))) for name in GATEWAYS}
+    missing, orphans = exchange_checker.check_reports(due, reports, exchange.forced, excused)
+    assert statuses == [0, 0] or (missing and {*statuses} <= {0, 1}), "a gateway has failed"
+    expired = 0
+    for name in GATEWAYS:
+        told = (exchange.folder / f"{name}.out").read_text()
+        assert exchange.forced or not re.search("^(rewound|uncertain)", told, re.M), f"{name} was told of a loss"
+        exchange_checker.check_reading(name, told, reports[name])
+        expired += exchange_checker.check_outcomes(name, told, orders, exchange.forced)
+    ended = sum("ended" in it.text for it in due)
+    assert expired > 0 and ended > 0, "no order has expired, or the timer has ended none"
+    return (f"{len(orders)} orders and times matched, {expired} orders expired and {ended} ended; each report came "
+            f"once, except {missing} that were announced as missing; {orphans} belong to lost orders")
 
 
 def main() -> None:
@@ -203,13 +269,21 @@ def main() -> None:
     parser.add_argument("program")
     parser.add_argument("--kills", type=int, default=100)
     parser.add_argument("--partitions", type=int, default=20)
+    parser.add_argument("--power-cuts", type=int, default=0)
+    parser.add_argument("--forced-leaders", type=int, default=0, help="there are four kinds, which take turns")
     parser.add_argument("--seed", type=int, default=1)
     parser.add_argument("--on-host", action="store_true", help="use a host group, which needs neither root nor etcd")
     options = parser.parse_args()
+    if options.on_host and options.power_cuts:
+        parser.error("--on-host has no disks whose power could be cut")
     signal.signal(signal.SIGTERM, lambda *_: sys.exit(143))
     chance = random.Random(options.seed)
     faults: list[Callable[[Exchange, str, random.Random], None]] = \
         [Exchange.kill] * options.kills + [Exchange.partition] * options.partitions
+    faults += [Exchange.power_cut] * options.power_cuts
+    faults += itertools.islice(itertools.cycle([Exchange.force_stale_copy, Exchange.force_after_power_cut,
+                                                Exchange.force_old_orders, Exchange.force_old_reports]),
+                               options.forced_leaders)
     chance.shuffle(faults)
     faults.insert(len(faults) * 2 // 3, Exchange.replace)
     with contextlib.ExitStack() as undo:
@@ -223,8 +297,9 @@ def main() -> None:
             print(f"{time.strftime('%T')} {fault.__name__}, while {leader} leads", flush=True)
             fault(exchange, leader, chance)
         exchange.await_health()
-        if not options.on_host:
-            logs = json.loads(bowline("journal", "list", options.folder / "one", "--json").stdout)["logs"]
+        assert exchange.lossy_cuts or not options.power_cuts, "no power cut has lost unsynced data"
+        if len(faults) > 100:  # a shorter run may not fill the journal
+            logs = json.loads(bowline("journal", "list", exchange.journal("one"), "--json").stdout)["logs"]
             assert logs and all(log["oldest"] > 1 for log in logs), "retention has removed nothing"
         print(check(exchange))
 

@@ -5,8 +5,11 @@ chaos=$(dirname "$0")
 # shellcheck source=tests/e2e/helpers/lib.sh
 source "$chaos/../e2e/helpers/lib.sh"
 need_bowline
-need_root "network namespaces"
-need_command ip nft etcd
-unshare --net true || leave_out "needs namespaces, which this kernel or container refuses"
+need_root "loop devices and network namespaces"
+need_command ip nft etcd losetup nsenter mkfs.ext4
+unshare --mount --net true || leave_out "needs namespaces, which this kernel or container refuses"
+losetup --find >/dev/null || leave_out "needs a loop device"
+enter_own_mounts "$@"
 
-BOWLINE=$BOWLINE python3 -B "$chaos/exchange.py" "$work" "${EXAMPLES:?}/matching_engine" "$@"
+BOWLINE=$BOWLINE python3 -B "$chaos/exchange.py" "$work" "${EXAMPLES:?}/matching_engine" \
+    --power-cuts 20 --forced-leaders 12 "$@"

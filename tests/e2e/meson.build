@@ -32,6 +32,7 @@ e2e_folders = {
     'desk': 600,
     'desk_manifests': 600,
     'examples': 120,
+    'matching_engine': 120,
     'market_data': 120,
   },
   'guest': {
@@ -214,7 +215,7 @@ e2e_environment = [
 installed = [static_lib, bowline_sim] + bench_helpers + pages
 e2e_needs = {'bond': bowline_bench, 'xdp_sharing': bowline_bench,
   'embedded': embedded, 'examples': examples, 'guest': landlord, 'install': installed,
-  'journal_orders': examples, 'market_data': examples, 'positions': examples,
+  'journal_orders': examples, 'market_data': examples, 'matching_engine': examples, 'positions': examples,
   'packages': installed, 'replicas': examples}
 foreach scenario, seconds : e2e_seconds
   if not is_complete and scenario not in e2e_small
