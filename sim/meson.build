@@ -46,7 +46,7 @@ sim_cold_lib = static_library('bowline-sim-cold',
   kwargs: sim_options)
 sim_replicas_lib = static_library('bowline-sim-replicas',
   files('replicas/copy_oracle.cpp', 'replicas/plan.cpp', 'replicas/planner.cpp', 'replicas/replica_end.cpp',
-    'replicas/replica_oracle.cpp', 'replicas/script.cpp', 'replicas/service.cpp'),
+    'replicas/replica_oracle.cpp', 'replicas/script.cpp', 'replicas/service.cpp', 'replicas/snapshot_oracle.cpp'),
   override_options: simulator_setup,
   kwargs: sim_options)
 sim_lib = static_library('bowline-sim',

@@ -35,6 +35,7 @@ Simulation::Simulation(std::uint64_t seed, std::span<const NodeConfig> nodes, Ar
       oracle_(clock_, nodes.size()),
       names_(names_of(nodes)) {
     protocol::Random random(seed);
+    topics_.is_cut = [this](NodeId from, NodeId to) { return network_.link(from, to).cut; };
     while (arena.pools.size() < nodes.size()) {
         arena.pools.push_back(std::make_unique<PacketPool>());
     }

@@ -100,7 +100,7 @@ void Machine::restore(DiskDeed::Kind how) {
         disk_.restore_keeping(backup_, unchanged);
     }
     was_restored_ = true;
-    may_lack_unnoticed = may_lack_unnoticed || how != DiskDeed::Kind::restore;
+    unnoticed_restores_ += how != DiskDeed::Kind::restore ? 1 : 0;
     oracle_.on_restore(node_);
 }
 

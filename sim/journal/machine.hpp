@@ -28,8 +28,8 @@ public:
 
     /// Whether an earlier state of the disk has ever been put back.
     [[nodiscard]] bool was_restored() const { return was_restored_; }
-    /// The same, in a way that the files may not show. Whoever checks a replica clears it once that has caught up.
-    bool may_lack_unnoticed = false;
+    /// How often that was done in a way that the files may not show.
+    [[nodiscard]] std::uint64_t unnoticed_restores() const { return unnoticed_restores_; }
 
     /// Returns whether the node's process, if it runs, ends at once.
     bool suffer(const DiskDeed& deed, bool is_running);
@@ -51,6 +51,7 @@ private:
     SimDisk::Backup backup_;
     SimDisk::Births backup_births_;
     bool was_restored_ = false;
+    std::uint64_t unnoticed_restores_ = 0;
     DiskTimes times_;
     SimDisk::Crash armed_ = SimDisk::Crash::kill;
 };

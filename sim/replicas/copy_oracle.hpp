@@ -8,6 +8,7 @@
 
 #include "sim/ranges.hpp"
 #include "sim/replicas/replica_oracle.hpp"
+#include "sim/replicas/snapshot_oracle.hpp"
 #include "sim/topics/topic_end.hpp"
 #include "topics/replicas/replica.hpp"
 
@@ -16,8 +17,8 @@ namespace bowline::sim {
 /// How long a simulated replica waits for another one that may have its damaged messages.
 inline constexpr Duration kSimulatedRepairWait = Duration::ms(500);
 
-/// Checks what the replicas of one topic keep, what they are given, and what they leave out (R29, R37, R41). A function
-/// that returns a string returns a violation, or an empty one.
+/// Checks what the replicas of one topic keep, what they are given, and what they leave out (R29, R37, R41, R44). A
+/// function that returns a string returns a violation, or an empty one.
 class CopyOracle {
 public:
     /// `world` and `committed` outlive this.
@@ -39,9 +40,16 @@ private:
         std::uint64_t known = 0;  ///< the highest commit mark that this process has had in that
         std::uint64_t next = 0;
         std::optional<std::uint64_t> ceiling;  ///< for `next`, while the rules of all others exclude it
+        Time full_since = Time::never();       ///< its disk
+        bool is_blocked = false;               ///< as a leader, by such a disk
+        SnapshotOracle snapshots;
     };
 
     [[nodiscard]] std::string check_permission(NodeId node, Copy& copy, bool leads) const;
+    /// Whether its disk has gone back in time in a way that the files may not show, and it has not caught up since.
+    [[nodiscard]] bool may_lack_unnoticed(NodeId node) const;
+    /// Tells the other oracle of messages that a leader takes although it must know of a full disk (R42).
+    void watch_disks(NodeId node, const topics::replicas::Replica& replica, const topics::replicas::Record* record);
     /// The first of those messages that the node's disk has whole; 0: none.
     [[nodiscard]] std::uint64_t first_on_disk(NodeId node, std::uint64_t history, NumberRange range) const;
 
@@ -49,6 +57,7 @@ private:
     ReplicaOracle& committed_;
     const std::string topic_;
     std::map<NodeId, Copy> copies_;
+    std::map<NodeId, std::uint64_t> restores_made_good_;
     std::set<NodeId> ever_unlisted_;
     std::uint64_t highest_next_ = 0;
 };

@@ -55,15 +55,12 @@ class OperatorPlanner {
 public:
     explicit OperatorPlanner(std::uint64_t seed) : plan_(seed) {
         if (seed >= kFirstOperatedGroupSeed) {
-            plan_.order_flow = {.is_group = true, .low_priority = any_of_low_priority(plan_)};
+            plan_.order_flow = {.is_group = !one_in(3), .low_priority = any_of_low_priority(plan_)};
         }
     }
 
     std::string make() {
         choose_theme();
-        if (plan_.order_flow) {  // after a forced leader, a service needs an operator too
-            plan_.order_flow->has_service = theme_ != Theme::force;
-        }
         plan_.begin_all(theme_ == Theme::lists ? std::vector<std::string>{"R"} : std::vector<std::string>());
         for (std::uint64_t faults = theme_ == Theme::snapshot ? 0 : plan_.random.below(5); faults != 0; --faults) {
             plan_.disturb(plan_.any_time());
@@ -78,11 +75,12 @@ public:
         plan_.act(ReplicaPlanner::kFaultsEnd, "V", "read");  // from the files, as far as the replicas have restarted
         const std::string retention = fmt::format("set journal_segment_bytes=2KiB journal_retain_bytes={}\n",
                                                   plan_.any({"8KiB", "32KiB", "128KiB"}));
-        return plan_.text(theme_ == Theme::lists ? " V R" : " V", one_in(2) ? retention : "", "3s");
+        return plan_.text(theme_ == Theme::lists ? " V R" : " V",
+                          one_in(2) || (plan_.order_flow && one_in(2)) ? retention : "", "3s");
     }
 
 private:
-    enum class Theme : std::uint8_t { restore, snapshot, lists, record, force };
+    enum class Theme : std::uint8_t { restore, snapshot, lists, record, force, outage };
 
     bool one_in(std::uint64_t cases) { return plan_.random.below(cases) == 0; }
 
@@ -91,8 +89,9 @@ private:
         if (plan_.replicas.size() == 2 && (theme_ == Theme::restore || theme_ == Theme::snapshot)) {
             theme_ = Theme::record;
         }
-        damages_ = one_in(2);
-        const bool may_lose_all = theme_ == Theme::force;
+        theme_ = plan_.order_flow && one_in(3) ? Theme::outage : theme_;
+        damages_ = one_in(plan_.order_flow ? 6 : 2);  // after damage, a service may be unable to start
+        const bool may_lose_all = theme_ >= Theme::force;
         plan_.copies_to_lose = may_lose_all ? 100 : 0;
         // A power cut makes damage to the last messages cost the copy, and so does a full disk in memory mode.
         plan_.has_power_cuts = may_lose_all || !damages_;
@@ -196,6 +195,8 @@ private:
                 return lose_record(time);
             case Theme::force:
                 return lose_and_force();
+            case Theme::outage:
+                return cut_power_and_force(time);
         }
     }
 
@@ -248,6 +249,12 @@ private:
             plan_.act(time, "V", "store_restores");
         } else {
             plan_.act(time, "V", "store_loses");
+            // Nobody can create a group's record again if no replica is the furthest in every topic (R45).
+            for (const std::string& node : plan_.replicas) {
+                if (plan_.order_flow && plan_.order_flow->is_group) {
+                    force(time + 1'100'000, node, "force");
+                }
+            }
         }
     }
 
@@ -262,18 +269,55 @@ private:
                 }
             }
             const std::uint64_t end = plan_.end_after(time);
-            plan_.act(end, kept, one_in(3) ? "force anyway" : "force");
+            force(end, kept, one_in(3) ? "force anyway" : "force");
         }
+        force_at_end();
+    }
+
+    /// All replicas lose power, and one is forced, which may have failed earlier. The others return later, or are
+    /// replaced by empty ones.
+    void cut_power_and_force(std::uint64_t time) {
+        const std::string kept = plan_.any_replica();
+        if (one_in(2)) {
+            plan_.at(time - plan_.random.below(std::min<std::uint64_t>(time - 10'000, 40'000)),
+                     "disk " + kept + " power_cut");
+        }
+        for (const std::string& node : plan_.replicas) {
+            plan_.at(time, "disk " + node + " power_cut");
+            if (node != kept && plan_.empties_disks && one_in(3)) {
+                plan_.at(time, "disk " + node + " restore");
+            }
+            plan_.restart(node == kept ? time + 1000 : time + 25'000 + plan_.random.below(30'000), node);
+        }
+        one_in(2) ? force(time + 2000, kept, "force") : plan_.act(time + 2000, kept, "force");
+        plan_.act(time + 30'000, "T", "submit 60 every=500us");
+        force_at_end();
+    }
+
+    void force(std::uint64_t time, const std::string& node, const std::string& deed) {
+        plan_.act(time, node, deed);
+        if (plan_.order_flow && !plan_.order_flow->is_group) {
+            plan_.at(time, fmt::format("replicas {} reports {}", node, deed));
+        }
+    }
+
+    void force_at_end() {
         std::vector<std::uint64_t> rounds = {20'000, 60'000, 100'000};
-        if (one_in(4)) {
+        if (plan_.order_flow) {
+            rounds = {15'000, 40'000};
+        }
+        if (one_in(plan_.order_flow ? 20 : 4)) {
             plan_.act(plan_.any_time(), "V", "store_loses");
             rounds.push_back(1'100'000);  // a leader notices that at its next read, within a second
         }
-        plan_.act(ReplicaPlanner::kFaultsBegin - 1, "A", "force");  // which tells the oracle what may happen
+        force(ReplicaPlanner::kFaultsBegin - 1, "A", "force");  // which tells the oracle what may happen
         for (const std::uint64_t round : rounds) {
             for (const std::string& node : plan_.replicas) {
-                plan_.act(ReplicaPlanner::kFaultsEnd + round, node, "force");
+                force(ReplicaPlanner::kFaultsEnd + round, node, "force");
             }
+        }
+        if (plan_.order_flow) {  // the best copy may have no snapshot
+            force(ReplicaPlanner::kFaultsEnd + rounds.back() + 20'000, "A", "force anyway");
         }
     }
 

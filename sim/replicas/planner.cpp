@@ -5,11 +5,14 @@
 #include <fmt/format.h>
 
 #include "sim/journal/plan.hpp"
+#include "sim/replicas/plan.hpp"
 
 namespace bowline::sim {
 
 ReplicaPlanner::ReplicaPlanner(std::uint64_t seed) : random(seed), seed_(seed) {
-    for (char name = 'A', end = static_cast<char>('A' + any({2U, 2U, 3U, 3U, 3U, 4U, 5U})); name != end; ++name) {
+    unsigned count = any({2U, 2U, 3U, 3U, 3U, 4U, 5U});
+    count -= is_small() && count > 3 ? 2U : 0U;
+    for (char name = 'A', end = static_cast<char>('A' + count); name != end; ++name) {
         replicas.emplace_back(1, name);
         listed_ += ' ' + replicas.back();
     }
@@ -21,6 +24,8 @@ ReplicaPlanner::ReplicaPlanner(std::uint64_t seed) : random(seed), seed_(seed) {
     const std::uint64_t jitter = random.below(50);
     network_ += fmt::format("link * delay={}us jitter={}us loss={}%\n", 5 + random.below(200), jitter, loss);
 }
+
+bool ReplicaPlanner::is_small() const { return seed_ >= kFirstOperatedGroupSeed && seed_ % 8 != 0; }
 
 void ReplicaPlanner::begin_all(const std::vector<std::string>& spare) {
     replicas.insert(replicas.end(), spare.begin(), spare.end());
@@ -70,11 +75,8 @@ void ReplicaPlanner::begin(std::uint64_t time, const std::string& node) {
     if (order_flow && (node == "U" || (is_replica && !order_flow->is_group))) {
         at(time, fmt::format("replicas {} reports {}", node, is_replica ? keep : "read"));
     }
-    if (order_flow && order_flow->has_service && node < "C") {
+    if (order_flow && node < "C") {
         act(time, node, fmt::format("serve results=reports snapshot_every={}", any({5, 20, 50})));
-    }
-    if (order_flow && !order_flow->has_service && node == "T") {
-        at(time, "replicas T reports submit 60 every=1500us");
     }
     if (order_flow && node != "T" && node != "U" && (node == "S" || random.below(5) == 0)) {
         act(time, node, fmt::format("submit 5 expire_after={}", any({"300us", "2ms", "10ms", "30ms"})));
@@ -83,8 +85,8 @@ void ReplicaPlanner::begin(std::uint64_t time, const std::string& node) {
         const bool floods = random.below(4) == 0;
         const char* const keys = any({"", " keys=5"});
         act(time, node,
-            fmt::format("submit {} size={} every={}us{}", floods ? 300 : 60, any({8, 32, 600}), floods ? 100 : 1500,
-                        keys));
+            fmt::format("submit {} size={} every={}us{}", floods && !is_small() ? 300 : 60, any({8, 32, 600}),
+                        floods ? 100 : 1500, keys));
     }
     if (node > "S" || (is_replica && random.below(3) == 0)) {
         act(time, node, "read");

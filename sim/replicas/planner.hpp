@@ -55,11 +55,12 @@ public:
     struct OrderFlow {
         bool is_group = false;
         std::string low_priority = {};  ///< a replica, or none
-        bool has_service = true;
     };
     std::optional<OrderFlow> order_flow;
 
 private:
+    /// Most seeds that combine all faults have at most three replicas and fewer messages, so that many can be run.
+    [[nodiscard]] bool is_small() const;
     /// What the node's program does at each start.
     void begin(std::uint64_t time, const std::string& node);
     void cut(std::uint64_t time, std::uint64_t end, const std::string& node);

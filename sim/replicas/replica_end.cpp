@@ -54,11 +54,22 @@ ReplicaOracle& ReplicaEnd::use_oracle(const std::string& topic) {
     return world_.oracles[topic];
 }
 
+std::vector<ReplicaOracle*> ReplicaEnd::oracles_of_group(const std::string& topic) {
+    const std::string record = world_.record_names.try_emplace(topic, topic).first->second;
+    std::vector<ReplicaOracle*> oracles;
+    for (const auto& [name, its_record] : world_.record_names) {
+        if (its_record == record) {
+            oracles.push_back(&world_.oracles[name]);
+        }
+    }
+    return oracles;
+}
+
 // — what the script asks for —
 
 void ReplicaEnd::carry_out(Time local, const std::string& topic, const ReplicaDeed& deed) {
     using Kind = ReplicaDeed::Kind;
-    ReplicaOracle& oracle = use_oracle(topic);
+    use_oracle(topic);
     if (deed.kind == Kind::keep) {
         keep(local, topic, deed);
     } else if (deed.kind == Kind::submit) {
@@ -70,11 +81,13 @@ void ReplicaEnd::carry_out(Time local, const std::string& topic, const ReplicaDe
     } else if (deed.kind == Kind::serve) {
         begin_serving(local, topic, deed);
     } else if (deed.kind == Kind::damage_snapshot) {
-        damage_snapshot();
+        damage_snapshot(topic);
     } else if (deed.kind == Kind::damage) {
         damage(topic, deed.count);
     } else if (deed.kind >= Kind::store_up) {
-        oracle.was_store_restored = oracle.was_store_restored || deed.kind == Kind::store_restores;
+        for (ReplicaOracle* const oracle : oracles_of_group(topic)) {
+            oracle->was_store_restored = oracle->was_store_restored || deed.kind == Kind::store_restores;
+        }
         world_.store.suffer(parts_.world.clock.now(), parts_.node,
                             world_.record_names.try_emplace(topic, topic).first->second, deed);
     } else {
@@ -155,6 +168,17 @@ void ReplicaEnd::begin_submitting(Time local, const std::string& topic, const Re
     it.jobs.push_back({deed, local});
 }
 
+void ReplicaEnd::watch_link(Submitting& it) const {
+    if (const std::optional<topics::PeerIndex> peer = it.submitter->leader()) {
+        const std::vector<std::string>& names = parts_.world.names;
+        const auto leader =
+            static_cast<NodeId>(std::ranges::find(names, replication().context().name_of(*peer)) - names.begin());
+        it.cut_from = std::exchange(it.leader, leader) == leader ? it.cut_from : UINT64_MAX;
+    }
+    const bool is_cut = it.leader && it.leader != parts_.node && parts_.world.is_cut(parts_.node, *it.leader);
+    it.cut_from = is_cut ? std::min(it.cut_from, it.log->writer.next_number()) : UINT64_MAX;
+}
+
 void ReplicaEnd::withdraw(const std::string& topic, const ReplicaDeed& deed) {
     const auto it = submitting_.find(topic);
     if (it == submitting_.end() || is_stopping_) {
@@ -164,9 +188,11 @@ void ReplicaEnd::withdraw(const std::string& topic, const ReplicaDeed& deed) {
     const std::uint64_t next = it->second.log->writer.next_number();
     const std::uint64_t end = next - std::min(next, deed.spared);
     const std::uint64_t first = std::max(submitter.first(), end - std::min(end, deed.count));
+    watch_link(it->second);
     if (first != 0 && first < end && submitter.withdraw(first, end - 1).empty()) {
         for (std::uint64_t number = first; number != end; ++number) {
             it->second.droppable_ns[number] = 0;
+            world_.oracles[topic].on_withdrawn(process_, number, number >= it->second.cut_from);
         }
     }
 }
@@ -174,22 +200,30 @@ void ReplicaEnd::withdraw(const std::string& topic, const ReplicaDeed& deed) {
 void ReplicaEnd::begin_serving(Time local, const std::string& topic, const ReplicaDeed& deed) {
     if (watching_.contains(topic) && replication().submitter_of(deed.other_topic) == nullptr && !is_stopping_ &&
         reading_.try_emplace(topic).second) {
-        serving_.try_emplace(
-            topic,
-            SimService::Parts{replication(), *replication().replica_of(topic),
-                              add_submissions(local, deed.other_topic, true), use_oracle(deed.other_topic)},
-            deed.snapshot_every);
+        const auto add_results = [this, name = deed.other_topic](Time now) -> topics::Topic& {
+            return add_submissions(now, name, true);
+        };
+        serving_.try_emplace(topic, local,
+                             SimService::Parts{replication(), *replication().replica_of(topic), add_results,
+                                               use_oracle(topic), use_oracle(deed.other_topic)},
+                             deed.snapshot_every);
     }
 }
 
 /// The newest of the node's.
-void ReplicaEnd::damage_snapshot() {
+void ReplicaEnd::damage_snapshot(const std::string& topic) {
     Machine* const machine = parts_.world.machines[parts_.node].get();
     std::string newest;
     for (const std::string& path : machine != nullptr ? machine->disk().files() : std::vector<std::string>()) {
         newest = path.find("/snapshot.0") != std::string::npos ? std::max(newest, path) : newest;
     }
     if (!newest.empty()) {
+        const auto has_older = [&](const replicas::StartingPoints& points) {
+            return points.is_continued(points.newest(points.newest().number));
+        };
+        ReplicaOracle& oracle = world_.oracles[topic];
+        oracle.may_lack_state = oracle.may_lack_state || oracle.was_forced || !watching_.contains(topic) ||
+                                !has_older(replication().replica_of(topic)->snapshots().starting_points());
         machine->disk().flip_bit(newest, 8 * (replicas::kSnapshotHeaderBytes + 1));
     }
 }
@@ -213,9 +247,9 @@ void ReplicaEnd::order(const std::string& topic, const ReplicaDeed& deed) {
     const bool has_old = kind == Kind::remove || kind == Kind::replace;
     const bool has_new = kind != Kind::remove && !deed.nodes.empty();
     if (kind == Kind::force) {
-        const std::string record = world_.record_names.try_emplace(topic, topic).first->second;
-        for (const auto& [name, its_record] : world_.record_names) {  // the topics of its group
-            world_.oracles[name].was_forced = world_.oracles[name].was_forced || its_record == record;
+        for (ReplicaOracle* const oracle : oracles_of_group(topic)) {
+            oracle->was_forced = true;
+            oracle->was_forced_anyway = oracle->was_forced_anyway || deed.is_insisting;
         }
     }
     replication().order(std::make_shared<replicas::Order>(deed.is_insisting ? Kind::force_worse : kind, topic,
@@ -315,12 +349,16 @@ bool ReplicaEnd::handle(const topics::Item& item) {
     if (item.label < topics::kOwnLabel) {
         const bool is_replicated =
             item.label != 0 && parts_.manager.subscribing().feeds.all()[item.label - 1].is_replicated;
-        if (is_replicated && reading_.contains(topic)) {
+        const auto service = serving_.find(topic);
+        if (is_replicated && reading_.contains(topic) && (service == serving_.end() || service->second.is_reading())) {
             on_feed_item(topic, item);
         }
         return is_replicated;
     }
-    if (item.kind == Kind::dropped) {
+    if (const auto results = world_.oracles.find(topic);
+        results != world_.oracles.end() && results->second.causes != nullptr && !submitting_.contains(topic)) {
+        on_service_item(topic, item);
+    } else if (item.kind == Kind::dropped) {
         on_dropped(topic, {item.number, item.second});
     } else if (item.kind == Kind::submitter_ready && submitting_.contains(topic)) {
         ReplicaOracle& oracle = world_.oracles[topic];
@@ -330,6 +368,25 @@ bool ReplicaEnd::handle(const topics::Item& item) {
         expect(topic, is_stopping_ || world_.oracles[topic].was_forced ? "" : "submissions are reported for no reason");
     }
     return parts_.manager.publishing().table.labelled(item.label)->settings.role != topics::Role::plain;
+}
+
+void ReplicaEnd::on_service_item(const std::string& topic, const topics::Item& item) {
+    using Kind = topics::Item::Kind;
+    ReplicaOracle& oracle = world_.oracles[topic];
+    const bool was_forced = oracle.was_forced || oracle.causes->was_forced;
+    if (item.kind == Kind::results_missing) {
+        oracle.on_results_missing({item.number, item.second});
+        expect(topic, was_forced ? "" : "results are reported as missing, but no leader was forced");
+    } else if (item.kind == Kind::results_differ) {
+        expect(topic, fmt::format("equal results of cause {} are reported as differing", item.number));
+    } else if (item.kind == Kind::submitter_ready && item.second != 0) {
+        expect(topic, oracle.on_forgotten(std::string(replicas::kServicePrefix) + kSimulatedService));
+    } else if (item.kind == Kind::closed) {
+        leaderless_.erase(item.label);
+    } else if (item.kind == Kind::unsubmitted) {
+        const bool has_ended = std::ranges::any_of(serving_, [](const auto& it) { return it.second.has_ever_ended(); });
+        expect(topic, is_stopping_ || was_forced || has_ended ? "" : "results are reported for no reason");
+    }
 }
 
 void ReplicaEnd::on_feed_item(const std::string& topic, const topics::Item& item) {
@@ -349,9 +406,6 @@ void ReplicaEnd::on_feed_item(const std::string& topic, const topics::Item& item
                    : world_.copies.at(topic).on_gap(reading.history, {item.number, item.second}));
         parts_.world.replicated_delivered += item.is_message() ? 1U : 0U;
         reading.next = (item.is_message() ? item.number : item.second) + 1;
-        if (const auto service = serving_.find(topic); service != serving_.end() && !item.is_message()) {
-            service->second.on_gap(item.second, oracle.was_damaged);
-        }
     } else if (item.kind == Kind::rewound) {
         expect(topic, oracle.was_forced
                           ? ""
@@ -371,6 +425,12 @@ void ReplicaEnd::on_feed_item(const std::string& topic, const topics::Item& item
     } else {
         expect(topic, fmt::format("its subscriber gets an event of kind {}", static_cast<int>(item.kind)));
     }
+    if (const auto service = serving_.find(topic);
+        service != serving_.end() && (item.kind == Kind::gap || item.kind == Kind::rewound)) {
+        service->second.end(item.kind == Kind::gap && (oracle.was_damaged || oracle.may_lack_state));
+        parts_.manager.cancel(service->second.subscription);
+        leaderless_.erase(item.label);
+    }
     world_.positions[{parts_.node, topic}] = {name(), topic, reading.history, reading.next};
 }
 
@@ -380,10 +440,11 @@ void ReplicaEnd::serve(Time local) {
         expect(topic, service.serve(local, reading.history, reading.next));
         if (const std::optional<replicas::SnapshotId> start = service.take_start()) {
             reading = {start->history, start->number + 1};
-            parts_.manager.subscribe(local, {.pattern = topic,
-                                             .from_first = true,
-                                             .positions = {{name(), topic, reading.history, reading.next}},
-                                             .wants_replay = true});
+            service.subscription =
+                parts_.manager.subscribe(local, {.pattern = topic,
+                                                 .from_first = true,
+                                                 .positions = {{name(), topic, reading.history, reading.next}},
+                                                 .wants_replay = true});
         }
     }
 }
@@ -399,6 +460,7 @@ void ReplicaEnd::submit(Time local, bool has_room) {
             !parts_.manager.has_items() && !is_stopping_ && std::exchange(it.checked, committed) != committed) {
             expect(topic, oracle.on_committed(name(), committed));
         }
+        watch_link(it);
         it.is_held = it.is_held && !has_room;
         for (auto& [deed, due] : it.jobs) {
             for (; deed.count != 0 && due <= local && !it.is_held && !is_stopping_;
@@ -458,7 +520,7 @@ const char* ReplicaEnd::owed() const {
         return record_of(topic) != nullptr && std::ranges::count(record_of(topic)->replicas, name()) == 0;
     };
     const auto lacks_snapshots = [&](const std::string& topic) {
-        return serving_.contains(topic) && is_unlisted(topic);
+        return serving_.contains(topic) && (is_unlisted(topic) || serving_.at(topic).has_stopped());
     };
     for (const auto& [topic, reading] : reading_) {
         const ReplicaOracle& oracle = world_.oracles[topic];
@@ -467,8 +529,8 @@ const char* ReplicaEnd::owed() const {
         }
     }
     for (const auto& [topic, service] : serving_) {
-        if (!service.is_done(reading_.at(topic).next) && !lacks_snapshots(topic)) {
-            return "its results";
+        if (const char* const owed = lacks_snapshots(topic) ? nullptr : service.owed(reading_.at(topic).next)) {
+            return owed;
         }
     }
     for (const auto& [topic, watching] : watching_) {
@@ -492,7 +554,7 @@ const char* ReplicaEnd::owed() const {
     }
     for (const auto& [topic, it] : submitting_) {
         if (const ReplicaOracle& oracle = world_.oracles[topic];
-            oracle.was_forced && it.submitter->first() != 0 &&
+            it.submitter->first() != 0 &&
             !oracle.accounts_for(name(), process_, {it.submitter->first(), it.submitter->committed()})) {
             return "hearing of its lost submissions";
         }

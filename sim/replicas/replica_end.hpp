@@ -80,6 +80,8 @@ private:
         std::uint64_t checked = 0;  ///< as committed
         std::uint64_t reports_seen = 0;
         std::map<std::uint64_t, std::int64_t> droppable_ns;  ///< from when each message may be dropped
+        std::optional<NodeId> leader;                        ///< its last
+        std::uint64_t cut_from = UINT64_MAX;  ///< the link to that has been cut since before this message
     };
     struct Reading {
         std::uint64_t history = 0;
@@ -99,13 +101,18 @@ private:
     void begin_submitting(Time local, const std::string& topic, const ReplicaDeed& deed);
     [[nodiscard]] const topics::replicas::Record* record_of(const std::string& topic) const;
     ReplicaOracle& use_oracle(const std::string& topic);
+    /// Of the topics that have the same record.
+    std::vector<ReplicaOracle*> oracles_of_group(const std::string& topic);
     topics::Topic& add_submissions(Time local, const std::string& topic, bool has_stamps);
     void read(Time local, const std::string& topic);
     void withdraw(const std::string& topic, const ReplicaDeed& deed);
     void begin_serving(Time local, const std::string& topic, const ReplicaDeed& deed);
     void serve(Time local);
     void on_dropped(const std::string& topic, NumberRange range);
-    void damage_snapshot();
+    void damage_snapshot(const std::string& topic);
+    void watch_link(Submitting& it) const;
+    /// An event about the results of its service.
+    void on_service_item(const std::string& topic, const topics::Item& item);
     void order(const std::string& topic, const ReplicaDeed& deed);
     void damage(const std::string& topic, std::uint64_t number);
     void check_replica(const std::string& topic, Watching& watching);

@@ -50,8 +50,38 @@ std::string ReplicaOracle::on_dropped(const std::string& submitter, std::uint64_
     return {};
 }
 
-bool ReplicaOracle::has_results_up_to(std::uint64_t cause) const {
-    return result_after(last_of(service_submitter())) / topics::replicas::kNumbersPerCause > cause;
+void ReplicaOracle::on_withdrawn(std::uint64_t process, std::uint64_t number, bool is_unsent) {
+    withdrawn_.emplace(std::pair(process, number), is_unsent);
+}
+
+std::uint64_t ReplicaOracle::identity_of(std::uint64_t history, std::uint64_t number) const {
+    const auto log = logs_.find(history);
+    if (log == logs_.end() || number - 1 >= log->second.entries.size()) {
+        return 0;
+    }
+    const Entry& entry = log->second.entries[number - 1];
+    return entry.run + entry.number * 0x9E37'79B9'7F4A'7C15U + static_cast<std::uint64_t>(entry.time_ns);
+}
+
+std::uint64_t ReplicaOracle::first_without_results() const {
+    if (logs_.empty()) {
+        return std::min<std::uint64_t>(causes->committed(), 1);
+    }
+    const Log& log = logs_.rbegin()->second;
+    std::uint64_t& answered = log.answered[causes->history()];
+    for (std::uint64_t cause = answered + 1; cause <= causes->committed() && log.ordered == log.entries.size();
+         ++cause) {
+        const std::uint64_t identity = causes->identity_of(causes->history(), cause);
+        const auto has_it = [cause](NumberRange it) { return it.first <= cause && cause <= it.last; };
+        for (std::uint64_t place = 1; identity != 0 && place <= results_of(cause); ++place) {
+            if (!log.results.contains({identity, cause * topics::replicas::kNumbersPerCause + place}) &&
+                std::ranges::none_of(missing_, has_it)) {
+                return cause;
+            }
+        }
+        answered += identity != 0 && answered + 1 == cause ? 1 : 0;
+    }
+    return 0;
 }
 
 bool ReplicaOracle::is_reported(const std::string& submitter, std::uint64_t number) const {
@@ -94,6 +124,7 @@ void ReplicaOracle::on_histories(const topics::replicas::Epochs& histories) {
         is_new && before != logs_.end()) {
         log->second.entries = before->second.entries;
         log->second.entries.resize(std::min<std::size_t>(log->second.entries.size(), histories.back().first - 1));
+        static_cast<void>(check_order(log->second));  // they have been checked in the history before
     }
 }
 
@@ -120,6 +151,15 @@ std::string ReplicaOracle::on_record(std::uint64_t history, std::uint64_t number
         (!was_forced && dropped_.contains({entry.accepted.key.incarnation, entry.number}))) {
         return fmt::format("message {} is submission {} of {}, which had expired or was reported as dropped", number,
                            entry.number, entry.submitter);
+    }
+    if (const auto withdrawn = withdrawn_.find({entry.accepted.key.incarnation, entry.number});
+        withdrawn != withdrawn_.end() && withdrawn->second) {
+        return fmt::format("message {} is submission {} of {}, which was withdrawn before it left that node", number,
+                           entry.number, entry.submitter);
+    }
+    if (entry.accepted.expires_ns != INT64_MAX && blocked_.contains({number, entry.time_ns})) {
+        return fmt::format("message {} has an expiry, and was put in order while a full disk kept it from a commit",
+                           number);
     }
     entry.key = protocol::topics::key_of(record);
     Log& log = logs_.at(history);
@@ -149,12 +189,23 @@ std::string ReplicaOracle::check_order(Log& log) const {
     for (; log.ordered != log.entries.size() && !log.entries[log.ordered].submitter.empty(); ++log.ordered) {
         const Entry& entry = log.entries[log.ordered];
         const std::uint64_t before = std::exchange(log.last[entry.submitter], entry.number);
-        const std::uint64_t due = entry.submitter == service_submitter() ? result_after(before) : before + 1;
+        const bool is_result = causes != nullptr && entry.submitter == service_submitter();
+        if (is_result && !log.results.emplace(entry.accepted.key.incarnation, entry.number).second &&
+            !forgotten_.contains(entry.submitter)) {
+            return fmt::format("message {} is the result {} of one cause for the second time", log.ordered + 1,
+                               entry.number);
+        }
+        if (is_result && causes->was_forced &&
+            (entry.run != std::exchange(log.runs[entry.submitter], entry.run) || entry.number > before)) {
+            continue;  // in each epoch, the causes may begin anywhere
+        }
+        const std::uint64_t due = is_result ? result_after(before) : before + 1;
         const bool begins_again =
             entry.number == 1 && forgotten_.contains(entry.submitter) && entry.run != log.runs[entry.submitter];
         log.runs[entry.submitter] = entry.run;
         if ((entry.number < due && !begins_again) ||
-            (entry.number > due && !was_forced && !is_reported(entry.submitter, entry.number - 1))) {
+            (entry.number > due && !was_forced && !is_reported(entry.submitter, entry.number - 1) &&
+             !withdrawn_.contains({entry.accepted.key.incarnation, entry.number - 1}))) {
             return fmt::format("message {} is submission {} of {}, where {} is due", log.ordered + 1, entry.number,
                                entry.submitter, due);
         }
@@ -174,17 +225,17 @@ bool ReplicaOracle::is_committed(std::uint64_t history, std::uint64_t number, co
 }
 
 bool ReplicaOracle::accounts_for(const std::string& submitter, std::uint64_t process, NumberRange range) const {
-    std::set<std::uint64_t> logged;
+    std::vector<bool> is_logged(range.last + 1);
     for (const Entry& entry : logs_.rbegin()->second.entries) {
         if (entry.submitter.empty()) {
             return true;  // any of them may be this one
         }
-        if (entry.accepted.key.incarnation == process) {
-            logged.insert(entry.number);
+        if (entry.accepted.key.incarnation == process && entry.number <= range.last) {
+            is_logged[entry.number] = true;
         }
     }
     for (std::uint64_t number = range.first; number <= range.last; ++number) {
-        if (!logged.contains(number) && !is_reported(submitter, number)) {
+        if (!is_logged[number] && !is_reported(submitter, number)) {
             return false;
         }
     }

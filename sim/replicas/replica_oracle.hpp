@@ -29,6 +29,12 @@ public:
                            std::uint32_t size, std::int64_t expires_ns = INT64_MAX);
     /// A process has been told that these are not in the topic, and never will be (R42).
     [[nodiscard]] std::string on_dropped(const std::string& submitter, std::uint64_t process, NumberRange range);
+    /// A process has withdrawn that one. `is_unsent`: no copy of it can have left the node, so none may ever do so.
+    void on_withdrawn(std::uint64_t process, std::uint64_t number, bool is_unsent);
+    /// A leader has put a message in order although it could not commit it. That must have no expiry.
+    void on_taken_while_blocked(std::uint64_t number, std::int64_t time_ns) { blocked_.emplace(number, time_ns); }
+    /// The service has been told that the results of these causes may be missing.
+    void on_results_missing(NumberRange range) { missing_.push_back(range); }
     /// The submitter has been told that these may be missing.
     void on_reported(const std::string& submitter, NumberRange range);
     /// A submitter has been told that its messages up to `number` are committed.
@@ -46,8 +52,10 @@ public:
     [[nodiscard]] std::uint64_t history() const { return logs_.empty() ? 0 : logs_.rbegin()->first; }
     /// The last number that is known to be committed in that.
     [[nodiscard]] std::uint64_t committed() const { return logs_.empty() ? 0 : logs_.rbegin()->second.entries.size(); }
-    /// Whether the service's results for all causes up to that one are committed (R43).
-    [[nodiscard]] bool has_results_up_to(std::uint64_t cause) const;
+    /// Tells that message from any other that has had its number; 0 if nobody has been seen to have it.
+    [[nodiscard]] std::uint64_t identity_of(std::uint64_t history, std::uint64_t number) const;
+    /// The first of the `causes` whose results are neither committed nor reported as missing; 0: none (R43).
+    [[nodiscard]] std::uint64_t first_without_results() const;
     /// The content of that message of the latest history; empty if there is none.
     [[nodiscard]] std::vector<std::byte> content_of(std::uint64_t number) const;
     /// Whether the two histories have the same messages below `end`.
@@ -64,6 +72,10 @@ public:
     bool was_store_restored = false;  ///< then the record may be wrong about who is in sync
     bool was_forced = false;          ///< only then may committed messages be lost
     bool was_damaged = false;         ///< then a submitter may be forgotten
+    bool was_forced_anyway = false;
+    bool may_lack_state =
+        false;  ///< a replica's only snapshot to start from was damaged, or one without any was forced
+    const ReplicaOracle* causes = nullptr;  ///< the input of the service whose results it has
 
 private:
     struct Accepted {
@@ -85,9 +97,11 @@ private:
     };
     struct Log {
         std::vector<Entry> entries;
-        std::size_t ordered = 0;                    ///< so many have been checked for their order
-        std::map<std::string, std::uint64_t> last;  ///< by submitter, among those
-        std::map<std::string, std::uint64_t> runs;  ///< the run of each of these last messages
+        std::size_t ordered = 0;                                    ///< so many have been checked for their order
+        std::map<std::string, std::uint64_t> last;                  ///< by submitter, among those
+        std::map<std::string, std::uint64_t> runs;                  ///< the run of each of these last messages
+        std::set<std::pair<std::uint64_t, std::uint64_t>> results;  ///< the identity of the cause, and the number
+        mutable std::map<std::uint64_t, std::uint64_t> answered;    ///< by history: the causes that have been checked
     };
 
     [[nodiscard]] bool is_reported(const std::string& submitter, std::uint64_t number) const;
@@ -99,6 +113,9 @@ private:
     std::multimap<std::string, NumberRange> reported_;
     std::set<std::pair<std::uint64_t, std::uint64_t>> dropped_;  ///< a process, and its number
     std::set<std::string> forgotten_;
+    std::map<std::pair<std::uint64_t, std::uint64_t>, bool> withdrawn_;  ///< like `dropped_`, and whether it is unsent
+    std::set<std::pair<std::uint64_t, std::int64_t>> blocked_;
+    std::vector<NumberRange> missing_;
 };
 
 }  // namespace bowline::sim

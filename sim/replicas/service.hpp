@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -12,48 +13,55 @@
 namespace bowline::sim {
 
 /// One instance of a program that derives results from a replicated topic, and takes snapshots (R43, R44). Its state
-/// and its results depend only on a message's number.
+/// and its results depend only on the identity of a message. At a gap or a rewind it ends, and starts again.
 class SimService {
 public:
     struct Parts {
         topics::replicas::Replication& replication;
         topics::replicas::Replica& source;
-        topics::Topic& results;
-        ReplicaOracle& oracle;  ///< of the results
+        std::function<topics::Topic&(Time)> add_results;
+        const ReplicaOracle& input;
+        ReplicaOracle& results;
     };
 
     /// All parts outlive this. `snapshot_every`: messages; 0: never.
-    SimService(Parts parts, std::uint64_t snapshot_every);
+    SimService(Time local, Parts parts, std::uint64_t snapshot_every);
 
-    /// Where it has to subscribe, once it has loaded its first snapshot. It says so once.
+    /// Where it has to subscribe, each time that it has loaded a snapshot. It says so once.
     [[nodiscard]] std::optional<topics::replicas::SnapshotId> take_start() {
         return std::exchange(start_, std::nullopt);
     }
-    /// It needs a snapshot that covers these messages. There may never be one if they are lost to damage, so it then
-    /// stops.
-    void on_gap(std::uint64_t last, bool may_be_lost) {
-        needed_ = last;
-        has_stopped_ = has_stopped_ || may_be_lost;
-    }
+    /// Its subscription has met a gap or a rewind, and is cancelled. With `is_final`, it does not start again.
+    void end(bool is_final);
+    [[nodiscard]] bool is_reading() const { return phase_ == Phase::reading; }
+    [[nodiscard]] bool has_stopped() const { return phase_ == Phase::stopped; }
+    [[nodiscard]] bool has_ever_ended() const { return has_ever_ended_; }
     /// Its subscription has got up to `end`. Returns a violation, or an empty string.
     [[nodiscard]] std::string serve(Time local, std::uint64_t history, std::uint64_t end);
-    [[nodiscard]] Time deadline() const { return has_stopped_ ? Time::never() : load_at_; }
-    /// Whether it has sent the results of all messages before `end`, and they are committed.
-    [[nodiscard]] bool is_done(std::uint64_t end) const;
+    [[nodiscard]] Time deadline() const { return phase_ == Phase::ended ? start_at_ : Time::never(); }
+    /// What it has yet to do for the messages before `end`; nullptr if nothing.
+    [[nodiscard]] const char* owed(std::uint64_t end) const;
+
+    std::uint64_t subscription = 0;
 
 private:
-    [[nodiscard]] std::string load(Time local);
+    enum class Phase : std::uint8_t { loading, reading, ended, stopped };
+
+    void start(Time local);
+    [[nodiscard]] std::string load();
     /// False while there is no room.
-    bool send_results();
+    bool send_results(std::uint64_t identity);
 
     const Parts parts_;
-    topics::replicas::Submitter& submitter_;
     const std::uint64_t snapshot_every_;
-    std::uint64_t next_ = 0;    ///< the message that it is to handle; 0 until it has loaded a snapshot
-    std::uint64_t sent_ = 0;    ///< results of that one
-    std::uint64_t needed_ = 0;  ///< the last message of a gap
-    bool has_stopped_ = false;
-    Time load_at_ = Time::never();
+    topics::Topic* log_ = nullptr;
+    topics::replicas::Submitter* submitter_ = nullptr;
+    Phase phase_ = Phase::loading;
+    std::uint64_t next_ = 0;      ///< the message that it is to handle
+    std::uint64_t sent_ = 0;      ///< results of that one
+    std::uint64_t identity_ = 0;  ///< of the one before
+    bool has_ever_ended_ = false;
+    Time start_at_ = Time::never();
     std::optional<topics::replicas::SnapshotId> start_;
 };
 

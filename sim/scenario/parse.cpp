@@ -598,8 +598,11 @@ void Parser::expect_event(Expectation& expectation) {
                                "submissions_uncertain",
                                "leader_down",
                                "leader_up",
-                               "initial_values_complete"});
-    static_assert(kAppEvents == 30, "each event has both spellings, in the same order");
+                               "initial_values_complete",
+                               "submissions_dropped",
+                               "results_missing",
+                               "results_differ"});
+    static_assert(kAppEvents == 33, "each event has both spellings, in the same order");
     const auto found = protocol::find_word(known, word);
     if (found == known.end()) {
         return in_.fail_unknown("event", word, known);

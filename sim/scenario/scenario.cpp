@@ -178,7 +178,10 @@ const char* name_of(AppEvent event) {
                                          "SubmissionsUncertain",
                                          "LeaderDown",
                                          "LeaderUp",
-                                         "InitialValuesComplete"};
+                                         "InitialValuesComplete",
+                                         "SubmissionsDropped",
+                                         "ResultsMissing",
+                                         "ResultsDiffer"};
     static_assert(names.size() == kAppEvents);
     return names[static_cast<std::size_t>(event)];
 }

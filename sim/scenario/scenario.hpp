@@ -218,9 +218,12 @@ enum class AppEvent : std::uint8_t {
     submissions_uncertain,
     leader_down,
     leader_up,
-    initial_values_complete
+    initial_values_complete,
+    submissions_dropped,
+    results_missing,
+    results_differ
 };
-inline constexpr std::size_t kAppEvents = 30;
+inline constexpr std::size_t kAppEvents = 33;
 [[nodiscard]] const char* name_of(AppEvent event);
 
 /// A condition that must hold at its position in the script.

@@ -55,6 +55,7 @@ struct TopicWorld {
     std::shared_ptr<ReplicaWorld> replicas;  ///< once a node uses a replicated topic
     std::uint64_t accepted = 0;              ///< messages published or submitted
     std::uint64_t replicated_delivered = 0;  ///< messages of replicated topics, handed to subscribers
+    std::function<bool(NodeId from, NodeId to)> is_cut;
     /// Hears each event that an application is handed: node, peer, the topic's name.
     std::function<void(NodeId, NodeId, std::string_view, const topics::Item&)> listener;
 };
