@@ -327,7 +327,7 @@ public:
     [[nodiscard]] SubmitterStatus submitter_status() const;
     /// Whether this process has submitted that message, and knows it to be committed. Unlike
     /// SubmitterStatus::committed, this leaves out the messages that are reported, even before a poll has delivered
-    /// their event. It remembers the latest 4,096 reports, and is false up to the end of an older one. You can also
+    /// their event. It remembers the latest 65,536 reports, and is false up to the end of an older one. You can also
     /// call this after the engine has stopped. False on the wrong thread.
     [[nodiscard]] bool is_committed(std::uint64_t number) const;
     /// Explains why the journal is not accepting messages: what is wrong, where, and what to do. Returns an empty

@@ -16,6 +16,7 @@ BEFORE = """
 #include <chrono>
 #include <cstdio>
 #include <cstring>
+#include <deque>
 #include <map>
 #include <optional>
 #include <span>
