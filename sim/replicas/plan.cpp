@@ -24,14 +24,14 @@ std::string plan_failures(std::uint64_t seed) {
 }
 
 /// Withdrawals, and damage to a snapshot.
-void disturb_order_flow(ReplicaPlanner& plan) {
+void disturb_order_flow(ReplicaPlanner& plan, std::uint64_t damage_one_in = 2) {
     for (std::uint64_t left = plan.random.below(12); left != 0; --left) {
         const std::uint64_t time = plan.any_time();
         const char* const node = plan.any({"S", "T"});
         const std::uint64_t count = 1 + plan.random.below(4);
         plan.act(time, node, fmt::format("withdraw {}{}", count, plan.any({"", " spare=2"})));
     }
-    if (const std::uint64_t time = plan.any_time(); plan.random.below(2) == 0) {
+    if (const std::uint64_t time = plan.any_time(); plan.random.below(damage_one_in) == 0) {
         plan.act(time, plan.any_replica(), "damage_snapshot");
     }
 }
@@ -55,7 +55,7 @@ class OperatorPlanner {
 public:
     explicit OperatorPlanner(std::uint64_t seed) : plan_(seed) {
         if (seed >= kFirstOperatedGroupSeed) {
-            plan_.order_flow = {.is_group = !one_in(3), .low_priority = any_of_low_priority(plan_)};
+            plan_.order_flow = {.is_group = one_in(2), .low_priority = any_of_low_priority(plan_)};
         }
     }
 
@@ -70,11 +70,12 @@ public:
         }
         play_theme();
         if (plan_.order_flow) {
-            disturb_order_flow(plan_);
+            disturb_order_flow(plan_, 6);
         }
         plan_.act(ReplicaPlanner::kFaultsEnd, "V", "read");  // from the files, as far as the replicas have restarted
-        const std::string retention = fmt::format("set journal_segment_bytes=2KiB journal_retain_bytes={}\n",
-                                                  plan_.any({"8KiB", "32KiB", "128KiB"}));
+        const std::string retention = fmt::format(
+            "set journal_segment_bytes=2KiB journal_retain_bytes={}\n",
+            plan_.order_flow ? plan_.any({"4KiB", "4KiB", "16KiB"}) : plan_.any({"8KiB", "32KiB", "128KiB"}));
         return plan_.text(theme_ == Theme::lists ? " V R" : " V",
                           one_in(2) || (plan_.order_flow && one_in(2)) ? retention : "", "3s");
     }
@@ -278,6 +279,7 @@ private:
     /// replaced by empty ones.
     void cut_power_and_force(std::uint64_t time) {
         const std::string kept = plan_.any_replica();
+        plan_.act(time - 3000, "T", "submit 30 size=8 every=80us");  // for snapshots beyond the stored commit point
         if (one_in(2)) {
             plan_.at(time - plan_.random.below(std::min<std::uint64_t>(time - 10'000, 40'000)),
                      "disk " + kept + " power_cut");
@@ -290,7 +292,7 @@ private:
             plan_.restart(node == kept ? time + 1000 : time + 25'000 + plan_.random.below(30'000), node);
         }
         one_in(2) ? force(time + 2000, kept, "force") : plan_.act(time + 2000, kept, "force");
-        plan_.act(time + 30'000, "T", "submit 60 every=500us");
+        plan_.act(time + 30'000, "T", "submit 30 every=500us");
         force_at_end();
     }
 

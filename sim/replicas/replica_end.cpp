@@ -222,6 +222,7 @@ void ReplicaEnd::damage_snapshot(const std::string& topic) {
             return points.is_continued(points.newest(points.newest().number));
         };
         ReplicaOracle& oracle = world_.oracles[topic];
+        oracle.was_snapshot_damaged = true;
         oracle.may_lack_state = oracle.may_lack_state || oracle.was_forced || !watching_.contains(topic) ||
                                 !has_older(replication().replica_of(topic)->snapshots().starting_points());
         machine->disk().flip_bit(newest, 8 * (replicas::kSnapshotHeaderBytes + 1));

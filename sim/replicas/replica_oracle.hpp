@@ -73,6 +73,7 @@ public:
     bool was_forced = false;          ///< only then may committed messages be lost
     bool was_damaged = false;         ///< then a submitter may be forgotten
     bool was_forced_anyway = false;
+    bool was_snapshot_damaged = false;
     bool may_lack_state =
         false;  ///< a replica's only snapshot to start from was damaged, or one without any was forced
     const ReplicaOracle* causes = nullptr;  ///< the input of the service whose results it has

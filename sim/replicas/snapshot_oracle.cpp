@@ -48,6 +48,10 @@ std::string SnapshotOracle::on_poll(SimDisk& disk, const topics::replicas::Repli
         return disk.examine(path).is(journal::Fault::Kind::absent);
     };
     const topics::replicas::SnapshotId before = std::exchange(newest_, points.newest(log.next()));
+    const bool is_truncated = std::exchange(truncations_, log.truncations()) != log.truncations();
+    if (newest_ < before && !is_truncated && !committed.was_snapshot_damaged) {
+        return fmt::format("it gives up the snapshot after message {}, although it has lost no message", before.number);
+    }
     if (newest_ < before) {
         const std::string path = topics::replicas::snapshot_path(log.files().path, before);
         if (is_gone(path) && is_gone(topics::replicas::path_aside(path))) {

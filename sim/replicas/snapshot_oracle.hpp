@@ -10,7 +10,7 @@
 namespace bowline::sim {
 
 /// Checks on one process's disk that its replica alone would let a program start while it is in sync, and that it
-/// deletes no snapshot without a newer one (R44).
+/// gives up no sound snapshot without a newer one (R44).
 class SnapshotOracle {
 public:
     /// Call after each poll. Returns a violation, or an empty string.
@@ -19,6 +19,7 @@ public:
 
 private:
     topics::replicas::SnapshotId newest_;
+    std::uint64_t truncations_ = 0;
     std::uint64_t checked_epoch_ = 0;  ///< in which it has been found to do by itself
 };
 

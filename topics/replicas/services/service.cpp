@@ -174,7 +174,7 @@ bool Service::find_missing() {
     if (!results_ || input_.is_rewound() || protocol::mutated(protocol::Mutant::r43_hole_untold)) {
         return false;
     }
-    if (finds_foreign()) {
+    if (finds_foreign() && !protocol::mutated(protocol::Mutant::r43_cause_without_epoch)) {
         report_missing(1, ahead_.cause(),
                        "the topic has a result under this name whose cause the input has not reached; see who has sent "
                        "it with `bowline journal cat --submitters`, and give the service another name");

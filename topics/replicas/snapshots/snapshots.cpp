@@ -229,8 +229,9 @@ bool Snapshots::fetch_newer() {
         return false;
     }
     behind_since_ = earlier(behind_since_, self_.now());
+    const bool lacks_one = !points_.has_any() && !protocol::mutated(protocol::Mutant::r44_joins_without);
     if (!exchange_.is_fetching() &&
-        (loader_.is_loading() || !points_.has_any() || behind_since_ + self_.failover_after() <= self_.now())) {
+        (loader_.is_loading() || lacks_one || behind_since_ + self_.failover_after() <= self_.now())) {
         exchange_.fetch(offer);
     }
     return true;
