@@ -22,6 +22,7 @@ namespace {
 bool is_replicas_file(std::string_view name) {
     name.remove_suffix(name.ends_with(".new") ? 4 : 0);
     return name == "replica" || name == "replica.anchor" || name == "replica.commit" || name.starts_with("snapshot.") ||
+           name == "replica.gap" || name == "snapshot" || name == "note" || name.starts_with("note.") ||
            patch_in_name(name);
 }
 

@@ -1,5 +1,6 @@
 """Services on replicated topics, where an operator or another instance gets in their way."""
 
+import glob
 import os
 import shutil
 import subprocess
@@ -83,8 +84,10 @@ class Services(Case):
             self.replica("r1")
             with self.node("r2", **self.replica_keys("r2")) as engine:
                 self.serve(engine, [b"b"])
+            results.send(b"result of a lost order")
             self.wait_for_events(paused, EventKind.TOPIC_CLOSED)
-            self.assertRaises(bowline.Error, results.send, b"result of a lost order")
+            self.assertRaises(bowline.Error, results.send, b"another")
+        self.assertEqual(self.reports(), [b"a", b"b"])
 
     def test_a_result_with_a_cause_that_does_not_exist_silences_no_service_unnoticed(self):
         self.replica("r1", failover_after="500ms"), self.replica("r3"), self.replica("r4")
@@ -96,6 +99,47 @@ class Services(Case):
             results = self.serve(engine, [b"a"])
             self.assertEqual(self.wait_for_events(engine, EventKind.RESULTS_MISSING)[0], ("reports", 1, 1000))
             self.assertFalse(results.is_committed(1))
+
+    def test_numbers_that_are_used_again_after_results_without_an_input_are_reported(self):
+        other = self.replica("r1")
+        self.replica("r3"), self.replica("r4")
+        with self.node("r2", **self.replica_keys("r2")) as engine:
+            orders = engine.publish("orders", submit=True)
+            orders.wait_for_commit(orders.send(b"buy", timeout=PATIENCE), timeout=PATIENCE)
+            results = engine.publish("reports", submit=True, service="matcher")
+            results.set_cause(3)
+            results.wait_for_commit(results.send(b"old"), timeout=PATIENCE)
+        other.kill(), other.wait()
+        socket = f"{self.folder}/r2.sock"
+        with self.node("r2", control_socket=socket, **self.replica_keys("r2")) as engine:
+            with subprocess.Popen([os.environ["BOWLINE"], "ctl", "--socket", socket, "force-leader", "orders"],
+                                  stdout=subprocess.DEVNULL) as force:
+                poll_until(engine, lambda _: force.poll() is not None)
+            results = engine.publish("reports", submit=True, service="matcher")
+            engine.subscribe("orders", start="first")
+            poll_until(engine, messages_in)
+            results.set_cause(1)
+            results.send(b"again")
+            self.assertEqual(self.wait_for_events(engine, EventKind.RESULTS_MISSING)[0], ("reports", 2, 3))
+
+    def test_a_snapshot_does_not_wait_for_the_results_of_another_input(self):
+        lists = {"replicas": "orders=r1,r2,quotes=r1,r2"}
+        self.replica("r1", **lists)
+        with self.node("r2", **self.replica_keys("r2", **lists)) as engine:
+            position = engine.load_snapshot("orders", PATIENCE).position
+            for topic in "orders", "quotes":
+                engine.publish(topic, submit=True).send(b"one", timeout=PATIENCE)
+                engine.subscribe(topic, start="first")
+                poll_until(engine, messages_in)
+            marks = engine.publish("marks", submit=True, service="marker")
+            marks.set_input("quotes")
+            marks.set_cause(1)
+            marks.send(b"this topic has no leader")
+            engine.save_snapshot(position._replace(next=2), b"book")
+            poll_until(engine, lambda _: glob.glob(f"{self.folder}/r2/*/snapshot.0*"))
+            verdict = subprocess.run([os.environ["BOWLINE"], "journal", "verify", f"{self.folder}/r2"],
+                                     stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, check=True)
+            self.assertNotIn("not part of the journal", verdict.stdout)
 
     def test_both_instances_hear_that_their_results_differ(self):
         self.replica("r3"), self.replica("r4")

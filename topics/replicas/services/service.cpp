@@ -174,10 +174,17 @@ bool Service::find_missing() {
     if (!results_ || input_.is_rewound() || protocol::mutated(protocol::Mutant::r43_hole_untold)) {
         return false;
     }
-    if (finds_foreign() && !protocol::mutated(protocol::Mutant::r43_cause_without_epoch)) {
+    const bool doubts_numbers = !protocol::mutated(protocol::Mutant::r43_cause_without_epoch);
+    if (const std::uint64_t last = results_->last_in(0) / kNumbersPerCause; last != 0 && doubts_numbers) {
+        if (const std::optional<std::uint64_t> first = input_.take_reused(); first && *first <= last) {
+            report_missing(*first, last,
+                           "a forced leader may have used their numbers again before the service had an input");
+        }
+    }
+    if (doubts_numbers && finds_foreign()) {
         report_missing(1, ahead_.cause(),
                        "the topic has a result under this name whose cause the input has not reached; see who has sent "
-                       "it with `bowline journal cat --submitters`, and give the service another name");
+                       "it with `bowline journal cat --lines --submitters`, and give the service another name");
         return true;
     }
     if (!has_lost(relied_on_, log_of(input_.replica() != nullptr ? input_.replica() : loaded_from_))) {

@@ -38,6 +38,18 @@ void ServiceInput::serve(std::uint64_t known) {
     }
 }
 
+std::optional<std::uint64_t> ServiceInput::take_reused() {
+    for (const LocalReplica* const replica : node_.replicas) {
+        const Epochs& histories = replica->log().summary().histories();
+        if ((replica == replica_ || (is_ambiguous_ && replica->settings().topic != results_)) && histories.size() > 1 &&
+            histories.back().epoch > taken_history_ && histories.back().first >= first_cause_) {
+            taken_history_ = histories.back().epoch;
+            return histories.back().first;
+        }
+    }
+    return std::nullopt;
+}
+
 /// Once the program has loaded any snapshot, only such topics count.
 const Feed* ServiceInput::infer() {
     const auto has_loaded = [this](std::string_view topic) {
@@ -49,7 +61,7 @@ const Feed* ServiceInput::infer() {
     for (const Feed& feed : node_.feeds.all()) {
         if (feed.is_replicated && std::string_view(feed.name) != results_ && has_loaded(feed.name) == has_loaded({}) &&
             std::exchange(found, &feed) != nullptr) {
-            if (!std::exchange(has_warned_, true)) {
+            if (!std::exchange(is_ambiguous_, true)) {
                 node_.warn(results_,
                            "this node reads several replicated topics, so its service may lose results after a forced "
                            "leader; name the topic of its causes with set_input");
@@ -61,6 +73,7 @@ const Feed* ServiceInput::infer() {
 }
 
 bool ServiceInput::on_cause(std::uint64_t cause) {
+    first_cause_ = std::min(first_cause_, cause);
     const Feed* feed = feed_;
     if (feed == nullptr && !given_.empty()) {
         feed = node_.feeds.find_replicated(given_);

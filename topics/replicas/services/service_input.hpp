@@ -32,6 +32,9 @@ public:
     void set_name(std::string_view name) { given_ = name; }
     /// Finds the input if necessary. Returns false if the program has named one, and is reading it, but not so far.
     [[nodiscard]] bool on_cause(std::uint64_t cause);
+    /// Once for each forced leader that the program's causes have passed, in a topic that may be the input: the first
+    /// number that it may have used again.
+    [[nodiscard]] std::optional<std::uint64_t> take_reused();
     /// Follows the input into a later history. `known`: the latest of which the service has results.
     void serve(std::uint64_t known = 0);
 
@@ -48,7 +51,9 @@ private:
     std::uint64_t last_cause_ = 0;  ///< it stays one that has been read, even if the program subscribes again
     std::size_t feeds_seen_ = 0;    ///< the node had so many when it last failed to infer the input
     bool is_left_behind_ = false;   ///< by a history that began while the program had no subscription
-    bool has_warned_ = false;
+    bool is_ambiguous_ = false;
+    std::uint64_t first_cause_ = UINT64_MAX;
+    std::uint64_t taken_history_ = 0;  ///< by take_reused()
 };
 
 }  // namespace bowline::topics::replicas

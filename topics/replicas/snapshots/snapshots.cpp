@@ -55,8 +55,11 @@ std::string Snapshots::save(SnapshotId id, journal::Bytes state, const std::vect
     }
     Saved saved{{.kind = Task::Kind::save, .id = id, .content = make_snapshot(id, state)}, {}};
     for (const Submitter* const service : services) {
-        saved.results.push_back({service, service->log().writer.next_number() - 1, service->reports().count(),
-                                 service->service()->last_sent()});
+        if (const ServiceInput& input = service->service()->input();
+            input.name().empty() || input.replica() == &self_) {
+            saved.results.push_back({service, service->log().writer.next_number() - 1, service->reports().count(),
+                                     service->service()->last_sent()});
+        }
     }
     saved_.resize(std::min<std::size_t>(saved_.size(), 1));
     saved_.push_back(std::move(saved));
@@ -178,7 +181,7 @@ std::optional<std::vector<SentResult>> Snapshots::results_before(const Saved& sa
     std::vector<SentResult> sent = self_.loaded_results().value_or(std::vector<SentResult>());
     for (const Results& it : saved.results) {
         const Service& service = *it.submitter->service();
-        if (it.last_result != 0 && (service.input().name().empty() || service.input().replica() == &self_)) {
+        if (it.last_result != 0) {
             std::erase_if(sent, [&](const SentResult& before) { return before.service == service.key(); });
             sent.push_back(
                 {service.key(), {service.epoch_of(it.last_result).value_or(0), it.last_result}, service.history()});
