@@ -283,8 +283,8 @@ Submissions::Step Submissions::step_for(Client& client, const RecordReader& read
 /// later. So a leader never leaves out a message on its own, and only the submitter has to know which are missing.
 template <bool kHasTerms>
 bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reader, std::size_t bytes_max) {
-    TakenResults* const results = kHasTerms ? client.results.get() : nullptr;
-    const std::size_t node_at = results != nullptr ? client.service.size() + 1 : 0;
+    const bool is_result = kHasTerms && client.results != nullptr;
+    const std::size_t node_at = is_result ? client.service.size() + 1 : 0;
     const std::string_view node =
         node_.name_of(peer).substr(0, Submission::kBytesMax - Submission::kNameOffset - node_at);
     const std::int64_t now_ns = node_.host.wall_ns();
@@ -323,15 +323,15 @@ bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reade
             break;
         }
         const std::uint64_t number =
-            results != nullptr ? static_cast<std::uint64_t>(*protocol::topics::stamp_of(record)) : reader.number();
+            is_result ? static_cast<std::uint64_t>(*protocol::topics::stamp_of(record)) : reader.number();
         const std::size_t trailer_at = word.message_offset() + given.length();
         protocol::wire::store_le32(to + word.size() - 4, 0);  // the padding
         std::memcpy(to + RecordWord::kBytes, record + RecordWord::kBytes, trailer_at - RecordWord::kBytes);
         std::memcpy(to + trailer_at, trailer.data(), word.trailer_bytes());
         protocol::wire::store_le64(to + trailer_at + RecordWord::kStampBytes, number);
         node_.publishing.writer.commit_record(*stage, word, std::nullopt);
-        if (results != nullptr) {
-            results->add({client.epoch, number}, record);
+        if (is_result) {
+            client.results->add({client.epoch, number}, record);
         }
         reader.pop(given.size());
         bytes += word.size();

@@ -202,7 +202,8 @@ bool SnapshotExchange::on_piece(PeerIndex peer, const Frame& frame) {
     content.insert(content.end(), piece.begin(), piece.end());
     fetch_->is_whole = content.size() >= size;
     if (fetch_->is_whole) {
-        WordReader note(std::span(*answer).subspan(kPieceHeaderBytes + length));
+        const journal::Bytes rest = std::span(*answer).subspan(kPieceHeaderBytes + length);
+        WordReader note(rest);
         fetch_->file.results = SnapshotNote::read(note).results;
     } else {
         ask_for_piece();
