@@ -235,6 +235,7 @@ public:
     Result<void> save_snapshot(const TopicPosition& position, std::span<const std::byte> state);
     /// Returns the newest undamaged snapshot of a replicated topic, from another replica if need be. Until the replica
     /// has caught up with a leader and has the snapshot, the call returns `std::nullopt`: poll, and call it again.
+    /// It returns an older one if a forced leader lacks results of a service that this node has published.
     /// Include `bowline/topic.hpp` to use this function.
     ///
     /// Fails if this node is not a replica of the topic, on the wrong thread, or if the engine is stopping.

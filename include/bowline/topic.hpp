@@ -282,7 +282,7 @@ public:
     /// `cause` × 1,000,000 + 1 for the first.
     ///
     /// Fails if `cause` is lower than the previous one or above 4 × 10¹², without a service, on the wrong thread, or if
-    /// the engine is stopping.
+    /// the engine is stopping. Once the input has been rewound, it fails, and the publisher closes.
     Result<void> set_cause(std::uint64_t cause);
     /// With PublishOptions::service, names the replicated topic whose message numbers are the causes. Results can then
     /// be told apart when a forced leader uses those numbers again. Call it before the first set_cause().
