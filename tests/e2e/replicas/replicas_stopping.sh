@@ -46,8 +46,9 @@ step "the subscribers and the submitter are told that no leader is left"
 await_event audit leader_down topic=orders
 await_event gateway leader_down topic=orders
 says audit "topic 'orders' has no leader" || fail "the subscriber's log does not say so"
-has_metric "$port" 'bowline_feed_has_leader{topic="orders"} 0' || fail "the subscriber's metric shows a leader"
-has_metric "$gateway_port" 'bowline_submitter_has_leader{topic="orders"} 0' || fail "the submitter's metric shows a leader"
+wait_for 10 "the subscriber's metric to show no leader" has_metric "$port" 'bowline_feed_has_leader{topic="orders"} 0'
+wait_for 10 "the submitter's metric to show no leader" \
+    has_metric "$gateway_port" 'bowline_submitter_has_leader{topic="orders"} 0'
 finish bounded 30
 ((status == 1)) || fail "sub --until-end has ended with status $status"
 says bounded "'orders' has had no leader for --wait" || fail "sub --until-end does not say why it has ended"
