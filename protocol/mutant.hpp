@@ -329,6 +329,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r34_never_evicts,        ///< Aeron 1601: one hung follower stops the topic
     // R35: taking over
     r35_anybody_claims,  ///< a replica that is not in sync takes over
+    r35_creates_unstored,  ///< a follower creates a lost record from messages that it has only in memory
     r35_second_winner,   ///< a record counts although another replica has led its epoch
     // R36: following
     r36_follows_older_epoch,  ///< a follower goes back to a leader that has been replaced
@@ -380,6 +381,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r43_cause_without_epoch,   ///< after a forced leader, the results of new messages count as repeats
     r43_cause_by_history,      ///< after a forced leader, the results of old messages count as new
     r43_hole_untold,           ///< a service goes on in silence behind results that the topic has lost
+    r43_forced_forgets,        ///< a forced leader whose log lacks a service's results takes them again
     // R44: snapshots
     r44_before_results,     ///< a snapshot is stored while results of earlier messages are not committed
     r44_damage_unnoticed,   ///< a damaged snapshot is loaded

@@ -90,7 +90,7 @@ bool Follower::match_leader() {
         return false;
     }
     if (protocol::mutated(protocol::Mutant::r38_table_not_sent)) {
-        following.summary.emplace().begin_history(history_of(self_.epoch()), 1, 1);
+        following.summary.emplace().begin_history(history_of(self_.epoch()), 1, 1, 1);
     }
     log_.adopt(*std::move(following.summary));
     following.summary.reset();

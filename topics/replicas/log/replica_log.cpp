@@ -308,7 +308,7 @@ void ReplicaLog::begin_history(std::uint64_t epoch) {
     // A forced leader may have messages that differ from committed ones. A counter that has overflowed changes nothing.
     const std::uint64_t known = std::max(summary_.number(), committed_number_);
     const std::uint64_t agreed = epoch == history_of(epoch) ? next() : std::min(known + 1, next());
-    summary_.begin_history(history_of(epoch), agreed, next());
+    summary_.begin_history(history_of(epoch), agreed, next(), whole_from());
     shown_.on_new_history();
     must_store_summary_ = true;
 }

@@ -1,8 +1,10 @@
 #include "topics/replicas/log/summary.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "protocol/check.hpp"
+#include "protocol/mutant.hpp"
 
 namespace bowline::topics::replicas {
 
@@ -16,12 +18,19 @@ LastResults Summary::results_of(std::string_view service) const {
     LastResults results = earlier != earlier_results_.end() ? earlier->second : LastResults();
     if (const Latest last = latest(service); last.number != 0) {
         results.add({epoch_in_run(service, last.run), last.number});
+    } else if (!has_forgotten_) {  // the whole log has been read, and has none
+        return {};
     }
     return results;
 }
 
-[[gnu::noinline]] Summary::Latest& Summary::entry_of(std::string_view submitter, std::uint64_t run) {
+[[gnu::noinline]] Summary::Latest& Summary::entry_of(std::string_view submitter, std::uint64_t run,
+                                                     std::uint64_t number) {
     auto found = submitters_.find(submitter);
+    if (found != submitters_.end() && found->second.is_upper_bound() && number <= found->second.at) {
+        earlier_results_.erase(found->first);
+        submitters_.erase(std::exchange(found, submitters_.end()));
+    }
     const bool is_new = found == submitters_.end();
     if (is_new && submitters_.size() == kSubmittersMax) {
         const auto oldest = std::ranges::min_element(submitters_, {}, [](const auto& it) { return it.second.at; });
@@ -40,25 +49,32 @@ LastResults Summary::results_of(std::string_view service) const {
     return found->second;
 }
 
-void Summary::forget_submitters() {
-    submitters_.clear();
-    earlier_results_.clear();
+void Summary::forget_submitters(std::uint64_t end) {
+    std::erase_if(submitters_, [end](const auto& it) { return !it.second.is_upper_bound() || it.second.at + 1 < end; });
+    std::erase_if(earlier_results_, [this](const auto& it) { return !submitters_.contains(it.first); });
     recent_ = nullptr;
 }
 
 void Summary::skip_to(std::uint64_t end) {
     if (end > number_ + 1) {
         number_ = end - 1;
-        forget_submitters();
+        forget_submitters(end);
         has_forgotten_ = true;
     }
 }
 
-void Summary::begin_history(std::uint64_t history, std::uint64_t first, std::uint64_t end) {
+void Summary::begin_history(std::uint64_t history, std::uint64_t first, std::uint64_t end, std::uint64_t whole_from) {
     constexpr std::size_t kHistoriesMax = 1024;
     if (number_ >= end) {  // it has come from a leader whose messages this log lacks, so it is derived again
+        for (auto& [name, latest] : submitters_) {
+            if (name.starts_with(kServicePrefix) && !protocol::mutated(protocol::Mutant::r43_forced_forgets)) {
+                earlier_results_[name] = results_of(name);
+                latest = {.at = end - 1};
+            }
+        }
         number_ = 0;
-        forget_submitters();
+        forget_submitters(end);
+        skip_to(std::min(whole_from, end));
     }
     if (histories_.size() == kHistoriesMax) {
         histories_.erase(histories_.begin());

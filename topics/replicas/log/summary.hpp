@@ -23,6 +23,9 @@ public:
 
     /// A submitter's latest message.
     struct Latest {
+        /// A service whose messages up to `at` are unknown, but had no results beyond results_of().
+        [[nodiscard]] bool is_upper_bound() const { return number == 0 && at != 0; }
+
         std::uint64_t run = 0;
         std::uint64_t number = 0;  ///< the submitter's own
         std::uint64_t at = 0;      ///< in the log
@@ -57,15 +60,16 @@ public:
         if (const std::byte* const submission = protocol::topics::submission_in(record)) {
             const std::uint64_t run = protocol::wire::load_le64(submission + 8);
             if (recent_ == nullptr || recent_->run != run) [[unlikely]] {
-                recent_ = &entry_of(protocol::topics::submission_of(record)->name, run);
+                recent_ = &entry_of(protocol::topics::submission_of(record)->name, run, number);
             }
             *recent_ = {run, protocol::wire::load_le64(submission), number};
         }
     }
     /// The messages before `end` cannot be read. Any submitter may have had one among them.
     void skip_to(std::uint64_t end);
-    /// Goes on in a later history, which agrees with the present one below `first`, in a log that ends before `end`.
-    void begin_history(std::uint64_t history, std::uint64_t first, std::uint64_t end);
+    /// Goes on in a later history, which agrees with the present one below `first`, in a log that ends before `end`
+    /// and lacks nothing from `whole_from` on.
+    void begin_history(std::uint64_t history, std::uint64_t first, std::uint64_t end, std::uint64_t whole_from);
 
     void write(WordWriter& out) const;
     [[nodiscard]] static Summary read(WordReader& in);
@@ -75,9 +79,10 @@ public:
     void check_invariants() const;
 
 private:
-    /// For the next message of that run.
-    Latest& entry_of(std::string_view submitter, std::uint64_t run);
-    void forget_submitters();
+    /// For the next message of that run, which has that number in the log.
+    Latest& entry_of(std::string_view submitter, std::uint64_t run, std::uint64_t number);
+    /// Keeps only the upper bounds that cover the messages before `end`.
+    void forget_submitters(std::uint64_t end);
 
     std::uint64_t number_ = 0;
     bool has_forgotten_ = false;

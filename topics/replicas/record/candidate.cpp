@@ -110,7 +110,8 @@ void Candidate::try_claim(const Record& record) {
 bool Candidate::may_create() const {
     const std::tuple own(self_.log().epoch(), self_.leads(), self_.log().next());
     // A follower may have committed messages only in memory, and would be the only one in sync after losing them.
-    const bool is_stored = self_.log().is_ready() && (self_.leads() || self_.log().stored() == self_.log().last());
+    const bool is_stored = self_.log().is_ready() && (self_.leads() || self_.log().stored() == self_.log().last() ||
+                                                      protocol::mutated(protocol::Mutant::r35_creates_unstored));
     return is_stored && std::ranges::all_of(set_.others(), [&](const Other& other) {
                if (!set_.says(other, Status::kLacksRecord) || other.status->settings != set_.settings_hash()) {
                    return false;

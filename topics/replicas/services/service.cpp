@@ -106,7 +106,9 @@ Verdict Service::decide(std::uint64_t result) {
         return Verdict::unknown;
     }
     Verdict verdict = is_own ? Verdict::taken : judge(*results_, id, log_of(input_.replica()));
-    verdict = verdict == Verdict::taken && !is_own && result <= foreign_ ? Verdict::doubtful : verdict;
+    if (verdict == Verdict::taken && (is_upper_bound_ || (!is_own && result <= foreign_))) {
+        verdict = Verdict::doubtful;
+    }
     if (verdict == Verdict::taken) {
         relied_on_ = {key_, id, history_};
     } else if (verdict == Verdict::doubtful) {
@@ -119,13 +121,15 @@ Verdict Service::decide(std::uint64_t result) {
 void Service::on_results(const Frame& frame, std::uint64_t latest, std::size_t index) {
     history_ = history_of(frame.b);
     results_ = LastResults::read([&] { return topics::word_in(frame.bytes, index++); });
+    is_upper_bound_ = latest == 0 && !results_->all().empty();
     if (results_->all().empty() && latest != 0) {
         results_->add({.number = latest});
     }
 }
 
 bool Service::has_lost(const SentResult& sent, const ReplicaLog* input) const {
-    return sent.service == key_ && sent.history < history_ && judge(*results_, sent.id, input) == Verdict::wanted;
+    return sent.service == key_ && sent.history < history_ &&
+           (is_upper_bound_ || judge(*results_, sent.id, input) == Verdict::wanted);
 }
 
 void Service::take_from_snapshot() {
@@ -151,7 +155,7 @@ std::uint64_t Service::first_lost() const {
             first = std::max(first, it.cause());
         }
     }
-    return std::min(first, relied_on_.id.cause());
+    return is_upper_bound_ ? 1 : std::min(first, relied_on_.id.cause());
 }
 
 /// The results' leader may be quicker than the input's, so one look proves nothing.

@@ -34,7 +34,9 @@ public:
     [[nodiscard]] const ServiceInput& input() const { return input_; }
     /// Of the results' topic; 0 until a leader has answered.
     [[nodiscard]] std::uint64_t history() const { return history_; }
-    /// Whether that is a result of this service which a forced leader lacks. `input`: as for judge().
+    /// Whether the leader knows only which results the topic cannot have.
+    [[nodiscard]] bool has_upper_bound() const { return is_upper_bound_; }
+    /// Whether that is a result of this service which a forced leader may lack. `input`: as for judge().
     [[nodiscard]] bool has_lost(const SentResult& sent, const ReplicaLog* input) const;
     /// The number of this process's last result; 0: none.
     [[nodiscard]] std::uint64_t last_sent() const { return last_sent_; }
@@ -81,6 +83,7 @@ private:
     std::optional<std::uint64_t> cause_;
     std::uint64_t last_sent_ = 0;
     std::optional<LastResults> results_;  ///< the committed ones, once a leader has stated them
+    bool is_upper_bound_ = false;         ///< the topic may lack any of those
     std::uint64_t history_ = 0;
     SentResult relied_on_;                         ///< the last that this instance is not going to send again
     const LocalReplica* loaded_from_ = nullptr;    ///< whose snapshot has named its first such result

@@ -324,13 +324,14 @@ bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
 }
 
 void Submitter::resume_service(const Frame& resume, bool may_be_forgotten) {
+    if (!may_be_forgotten || history_of(resume.b) != history_of(epoch_)) {
+        service_->on_results(resume, word_in(resume.bytes, 3), 6);
+    }
+    may_be_forgotten = may_be_forgotten && !service_->has_upper_bound();
     if (may_be_forgotten) {
         node_.warn(log_.name,
                    fmt::format("the leader may have forgotten the service '{}', so its results may be repeated",
                                terms_.service));
-    }
-    if (!may_be_forgotten || history_of(resume.b) != history_of(epoch_)) {
-        service_->on_results(resume, word_in(resume.bytes, 3), 6);
     }
     if (first_ == 0) {
         is_first_uncertain_ = may_be_forgotten;
