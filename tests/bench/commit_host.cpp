@@ -1,14 +1,12 @@
 // A submitter and three replicas in memory mode, on `host` in one thread, for commit_instructions_test.py to count.
-// Usage: commit-host FOLDER
+// With cases, it counts those for costs_test.py. Usage: commit-host FOLDER [CASE...]
+#include <algorithm>
 #include <array>
-#include <atomic>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <cstdio>
 #include <ctime>
 #include <string>
-#include <utility>
 #include <vector>
 
 #include <sys/syscall.h>
@@ -16,35 +14,37 @@
 
 #include "bowline/engine.hpp"
 #include "bowline/topic.hpp"
-#include "os/injected_clock.hpp"
+#include "tests/bench/cost_case.hpp"
 #include "tests/bench/rounds.hpp"
 
 namespace bowline::tests {
 namespace {
 
-/// Only this thread moves the engines' clock, so no timer depends on callgrind's speed.
-std::atomic<std::uint64_t> now_ns{0};
 thread_local bool has_still_clock = false;
-constexpr std::array kNames = {"gateway", "r1", "r2", "r3"};
 
 class Desk {
 public:
-    bool start(const std::string& folder) {
-        for (const std::string name : kNames) {
+    bool start(const Case& wanted) {
+        std::vector<std::string> names = {"gateway", "r1", "r2", "r3"};
+        for (std::size_t i = 1; i < wanted.number("submitters"); ++i) {
+            names.push_back("gateway" + std::to_string(i));
+        }
+        for (const std::string& name : names) {
             Config config;
             config.name = name;
-            config.device = "host:" + folder + "/group";
-            config.set_heartbeat(std::chrono::minutes(1));
-            config.set_suspect_after(std::chrono::minutes(2));
-            config.replicas = {"orders=r1,r2,r3"};
-            config.replicas_in_memory = {"orders"};
-            config.journal = nodes_.empty() ? "" : folder + "/" + name;
-            Result<Engine> engine = Engine::start(config);
-            if (!engine) {
-                std::fprintf(stderr, "%s\n", engine.error().message.c_str());
-                return false;
+            config.device = "host:" + wanted.path("group");
+            wanted.configure(config);
+            for (std::size_t i = 0; i < wanted.number("idle"); ++i) {
+                config.replicas.push_back("idle" + std::to_string(i) + "=r1,r2,r3");
             }
-            nodes_.push_back(*std::move(engine));
+            config.replicas.emplace_back("orders=r1,r2,r3");
+            config.replicas_in_memory = {">"};
+            config.journal = name.starts_with("gateway") ? "" : wanted.path(name);
+            if (wanted.has("commit")) {
+                config.journal_segment_bytes = 1U << 20U;
+                config.set_failover_after(std::chrono::seconds(5));  // settle() makes the clock jump
+            }
+            nodes_.push_back(take(Engine::start(config)));
         }
         orders_ = *nodes_[0].publish("orders", {.submit = true});
         const bool has_subscribed = static_cast<bool>(nodes_[0].subscribe("orders", {.from = From::first}));
@@ -78,6 +78,36 @@ public:
         return received_ == goal;
     }
 
+    /// Counts single commits, with the nodes polled in the order in which the message reaches them.
+    bool count_case(const Case& wanted) {
+        constexpr std::size_t kCommits = 32;
+        open_idle_submitters(wanted);
+        settle([this] { poll_all(); });
+        const Peer leading = orders_.submitter_status().leader;
+        require(static_cast<bool>(leading), "the topic has no leader");
+        const auto leader = static_cast<std::size_t>(leading.name().back() - '0');
+        const std::array<std::size_t, 6> way = {0, leader, leader % 3 + 1, (leader + 1) % 3 + 1, leader, 0};
+        const auto round = [&] {
+            const std::size_t before = received_;
+            const Counted counted;
+            for (std::size_t i = 0; i < kCommits && orders_.send(message_).accepted(); ++i) {
+                for (int laps = 0; received_ <= before + i && laps < 64; ++laps) {
+                    for (const std::size_t node : way) {
+                        poll(node);
+                        now_ns += 500;
+                    }
+                }
+            }
+            return received_ == before + kCommits;
+        };
+        has_still_clock = true;
+        for (int i = 0; i < 72; ++i) {  // a node stops polling an idle neighbour after about 2,000 polls
+            round();
+            poll_all();
+        }
+        return count_rounds(wanted.name(), kCommits, round);
+    }
+
     /// For comparison: the leader's node publishes an ordinary topic with a journal, which the gateway reads.
     bool open_plain_topic() {
         plain_ = *nodes_[1].publish("plain");
@@ -103,18 +133,28 @@ public:
     }
 
 private:
+    void open_idle_submitters(const Case& wanted) {
+        const PublishOptions options{.history_bytes = 1U << 16U, .submit = true};
+        std::vector<Publisher> all;
+        for (std::size_t node = 4; node < nodes_.size(); ++node) {
+            all.push_back(take(nodes_[node].publish("orders", options)));
+        }
+        for (std::size_t i = 0; i < wanted.number("idle"); ++i) {
+            all.push_back(take(nodes_[0].publish("idle" + std::to_string(i), options)));
+        }
+        await([&] { return std::ranges::all_of(all, [](Publisher it) { return it.submitter_status().first != 0; }); });
+    }
     void poll(std::size_t node) {
         nodes_[node].poll([this](const Message& /*message*/) { ++received_; });
     }
+    void poll_all() {
+        for (std::size_t node = 0; node < nodes_.size(); ++node) {
+            poll(node);
+        }
+    }
     template <typename Done>
     void await(const Done& is_done) {
-        while (!is_done()) {
-            for (std::size_t node = 0; node < nodes_.size(); ++node) {
-                poll(node);
-            }
-            usleep(1000);  // Valgrind runs one thread at a time, and might never leave one that spins
-            now_ns += 100'000;
-        }
+        tests::await("the replicas", 100'000, [&] { return poll_all(), is_done(); });
     }
 
     std::vector<Engine> nodes_;
@@ -152,8 +192,6 @@ bool count_commits(Desk& desk) {
 }  // namespace
 }  // namespace bowline::tests
 
-std::uint64_t bowline::os::injected_clock_ns() { return tests::now_ns.load(std::memory_order_relaxed); }
-
 /// Under Valgrind, reading the time of day is a system call, which it otherwise is not.
 // NOLINTNEXTLINE(readability-inconsistent-declaration-parameter-name): the C library's
 extern "C" int clock_gettime(clockid_t clock, timespec* time) noexcept {
@@ -169,7 +207,13 @@ extern "C" int clock_gettime(clockid_t clock, timespec* time) noexcept {
 }
 
 int main(int argc, char** argv) {
-    bowline::tests::Desk desk;
-    const bool is_sound = argc == 2 && desk.start(argv[1]) && bowline::tests::count_commits(desk);
+    namespace tests = bowline::tests;
+    tests::Desk desk;
+    if (argc > 2) {
+        return tests::fork_cases(argv[1], {argv + 2, argv + argc}, [&](const tests::Case& wanted) {
+            tests::finish(wanted, desk.start(wanted) && desk.count_case(wanted));
+        });
+    }
+    const bool is_sound = argc == 2 && desk.start(tests::Case("", argv[1])) && tests::count_commits(desk);
     _exit(is_sound ? 0 : 1);  // a stop would wait for a clock that stands still
 }

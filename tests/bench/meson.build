@@ -25,9 +25,8 @@ if (cpp.get_id() == 'gcc' and cpp.version().startswith('12.') and get_option('bu
       implicit_include_directories: false)]
   test('topic-instructions', python, args: [files('topic_instructions_test.py'), topic_instructions],
     kwargs: under_valgrind)
-  test('commit-instructions', python,
-    args: [files('commit_instructions_test.py'), executable('commit-host', 'commit_host.cpp', kwargs: through_the_api)],
-    kwargs: under_valgrind)
+  commit_host = executable('commit-host', 'commit_host.cpp', kwargs: through_the_api)
+  test('commit-instructions', python, args: [files('commit_instructions_test.py'), commit_host], kwargs: under_valgrind)
   test('market-costs', python, args: [market_script, market_bench, '--only=bytes', '--only=instructions', '--only=memory'],
     kwargs: under_valgrind + {'suite': ['dpdk', 'slow']})
   if prometheus.found()
@@ -40,7 +39,13 @@ if (cpp.get_id() == 'gcc' and cpp.version().startswith('12.') and get_option('bu
     test('lone-message', python,
       args: [files('lone_message_test.py'), executable('lone-message', 'lone_message.cpp', kwargs: through_the_api)],
       kwargs: under_valgrind)
-    reply_path = executable('reply-path', 'reply_path.cpp', kwargs: through_the_api + {'dependencies': [bowline_dep, dpdk]})
+    with_dpdk = through_the_api + {'dependencies': [bowline_dep, dpdk]}
+    reply_path = executable('reply-path', 'reply_path.cpp', kwargs: with_dpdk)
     test('reply-path', python, args: [files('reply_path_test.py'), reply_path], kwargs: under_valgrind)
+    test('costs', python, args: [files('costs_test.py'), meson.current_build_dir(), bowline],
+      depends: [commit_host, executable('costs-host', 'costs_host.cpp', kwargs: through_the_api),
+        executable('costs-memif', 'costs_memif.cpp', kwargs: with_dpdk)],
+      priority: 1000,
+      kwargs: under_valgrind)
   endif
 endif

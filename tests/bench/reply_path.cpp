@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "tests/bench/echo_process.hpp"
+#include "tests/bench/packet_path.hpp"
 #include "tests/bench/rounds.hpp"
 
 namespace {
@@ -18,30 +19,13 @@ using bowline::Engine;
 using bowline::Message;
 using bowline::tests::EchoProcess;
 using bowline::tests::now_ns;
+using bowline::tests::on_received;
+using bowline::tests::on_transmit;
+using bowline::tests::Stage;
+using bowline::tests::stage;
 
 constexpr std::size_t kRoundTrips = 16;
 constexpr std::uint64_t kRoundTripNs = 2000;
-
-enum class Stage : std::uint8_t { uncounted, awaiting, replying };
-Stage stage = Stage::uncounted;
-
-std::uint16_t on_received(std::uint16_t /*port*/, std::uint16_t /*queue*/, rte_mbuf** /*packets*/, std::uint16_t count,
-                          std::uint16_t /*most*/, void* /*context*/) {
-    if (count != 0 && stage == Stage::awaiting) {
-        stage = Stage::replying;
-        CALLGRIND_TOGGLE_COLLECT;
-    }
-    return count;
-}
-
-std::uint16_t on_transmit(std::uint16_t /*port*/, std::uint16_t /*queue*/, rte_mbuf** /*packets*/, std::uint16_t count,
-                          void* /*context*/) {
-    if (stage == Stage::replying) {
-        CALLGRIND_TOGGLE_COLLECT;
-        stage = Stage::uncounted;
-    }
-    return count;
-}
 
 /// Answers each of the echo's answers with `send(bytes)`. False unless each poll that counts has got one and replied.
 template <typename Send>
@@ -103,9 +87,8 @@ int main(int argc, char** argv) {
     EchoProcess echo(argv[0], device);
     bowline::Result<Engine> engine = bowline::tests::start_end(device, false);
     if (!engine || rte_eth_add_rx_callback(0, 0, on_received, nullptr) == nullptr ||
-        rte_eth_add_tx_callback(0, 0, on_transmit, nullptr) == nullptr || !count_all(*engine, echo)) {
+        rte_eth_add_tx_callback(0, 0, on_transmit<false>, nullptr) == nullptr || !count_all(*engine, echo)) {
         return 1;
     }
-    engine->stop([](const Message& /*message*/) {}, {});
-    return 0;
+    _exit(0);  // a stop would spin for many seconds, because the clock stands still
 }

@@ -9,18 +9,22 @@ import sys
 import tempfile
 
 
-def counts_of(program):
-    """The least of each pattern's rounds; see rounds.hpp."""
+def least_counts(folder):
+    """The least of each pattern's rounds, and the file that has it; see rounds.hpp."""
     counts = {}
+    for path in pathlib.Path(folder).glob("counts.*.*"):
+        text = path.read_text(errors="replace")
+        messages, name = re.search(r"^desc: Trigger: Client Request: (\d+) (.*)", text, re.M).groups()
+        found = int(re.search(r"^totals: (\d+)", text, re.M).group(1)) / int(messages), path
+        counts[name] = min(found, counts.get(name, found))
+    return counts
+
+
+def counts_of(program):
     with tempfile.TemporaryDirectory(prefix="bowline-topics.") as folder:
         subprocess.run(["valgrind", "-q", "--tool=callgrind", "--instr-atstart=no", "--collect-atstart=no",
                         f"--callgrind-out-file={folder}/counts.%p", program, folder], check=True)
-        for path in pathlib.Path(folder).glob("counts.*.*"):
-            text = path.read_text(errors="replace")
-            messages, name = re.search(r"^desc: Trigger: Client Request: (\d+) (.*)", text, re.M).groups()
-            each = int(re.search(r"^totals: (\d+)", text, re.M).group(1)) / int(messages)
-            counts[name] = min(each, counts.get(name, each))
-    return counts
+        return {name: each for name, (each, _) in least_counts(folder).items()}
 
 
 def main(host, remote):

@@ -75,7 +75,7 @@ class GenerateDocs(unittest.TestCase):
         self.root = pathlib.Path(tempfile.mkdtemp())
         self.addCleanup(shutil.rmtree, self.root)
         for name in ("README.md", "bench/report.json", "docs/reference/PERFORMANCE.md", "docs/reference/METRICS.md",
-                     "tools/tasks/Doxyfile"):
+                     "docs/operate/TUNING.md", "tests/bench/costs.json", "tools/tasks/Doxyfile"):
             self.write(name, (ROOT / name).read_text())
         self.write("include/bowline/box.hpp", HEADER)
         self.write("examples/greet.cpp", "int greet;\n")
@@ -163,6 +163,13 @@ class GenerateDocs(unittest.TestCase):
         self.generate(0)
         self.assertIn("|---|\n| `bowline_a` | gauge | Ants. |\n| `bowline_b_total` | counter | Bees seen. |\n\n",
                       self.read("docs/reference/METRICS.md"))
+
+    def test_the_costs_are_those_of_the_table(self):
+        rows = [{"name": "a", "description": "Plain", "measured": 800},
+                {"name": "a+b", "description": "Bees", "baseline": "a", "measured": 1200}]
+        self.write("tests/bench/costs.json", json.dumps([{"counted": "A reply:", "rows": rows}]))
+        self.generate(0)
+        self.assertIn("| Plain | 800 |  |\n| Bees | 1,200 | 1.50 |\n\n<!-- End", self.read("docs/operate/TUNING.md"))
 
     def test_a_metric_that_cannot_be_read_fails(self):
         self.write("engine/metrics.cpp", 'M{"bowline_a", kHelp, MetricType::Gauge};')

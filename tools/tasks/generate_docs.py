@@ -12,12 +12,15 @@ import sys
 import api_pages
 import bench_page
 import bench_plot
+import costs_page
 import metrics_page
 from bench_figures import Json
 
 REPORT = pathlib.Path("bench/report.json")
 API = pathlib.Path("docs/reference/api")
 METRICS = pathlib.Path("docs/reference/METRICS.md")
+COSTS = pathlib.Path("tests/bench/costs.json")
+TUNING = pathlib.Path("docs/operate/TUNING.md")
 TUTORIAL = pathlib.Path("docs/learn/TUTORIAL.md")
 JAVA = pathlib.Path("docs/learn/JAVA.md")
 LISTING = re.compile(r"^(```(?:cpp|python|java) (\S+)\n).*?^```$", re.MULTILINE | re.DOTALL)
@@ -77,6 +80,10 @@ def metrics() -> Files:
     return {METRICS: with_part(METRICS, metrics_page.table(pathlib.Path("engine")), "the sources in engine/")}
 
 
+def costs() -> Files:
+    return {TUNING: with_part(TUNING, costs_page.tables(COSTS), str(COSTS))}
+
+
 def tutorial() -> Files:
     return {page: with_listings(page.read_text(), pathlib.Path("examples/tutorial")) for page in (TUTORIAL, JAVA)}
 
@@ -87,7 +94,7 @@ def main() -> int:
                         help=f"a report.json of `bowline bench`, which replaces {REPORT}")
     parser.add_argument("--check", action="store_true", help="change no page, and fail if one is out of date")
     options = parser.parse_args()
-    wanted = {**figures(options.report), **reference(), **tutorial(), **metrics()}
+    wanted = {**figures(options.report), **reference(), **tutorial(), **metrics(), **costs()}
     stale = [path for path, text in wanted.items() if not path.exists() or path.read_text() != text]
     stale += sorted(set(API.glob("*.md")) - set(wanted))
     for path in stale:
