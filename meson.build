@@ -45,7 +45,7 @@ endif
 # Enforce layering: each layer has its own include path, with one symlink per layer it may use. Any other include fails
 # to resolve.
 layer_paths = {}
-foreach layer : ['os', 'protocol', 'journal', 'dataplane', 'control', 'topics', 'sim', 'engine']
+foreach layer : ['os', 'protocol', 'journal', 'dataplane', 'control', 'topics', 'poll', 'sim', 'engine']
   dir = meson.current_build_dir() / 'layers' / layer
   run_command('sh', '-c', 'mkdir -p "$1" && ln -sfn "$2" "$1/$3"', 'sh', dir, meson.current_source_dir() / layer, layer,
     check: true)
@@ -57,8 +57,9 @@ journal_args = os_args + protocol_args + layer_paths['journal']
 dataplane_args = os_args + protocol_args + layer_paths['dataplane']
 control_args = dataplane_args + layer_paths['control']
 topics_args = dataplane_args + layer_paths['journal'] + layer_paths['topics']
-sim_args = topics_args + layer_paths['control'] + layer_paths['sim']
-engine_args = topics_args + layer_paths['control'] + layer_paths['engine']
+poll_args = topics_args + layer_paths['poll']
+sim_args = poll_args + layer_paths['control'] + layer_paths['sim']
+engine_args = poll_args + layer_paths['control'] + layer_paths['engine']
 all_args = sim_args + layer_paths['engine']
 
 # DPDK's pkg-config selects an old instruction set. Ours overrides it and is the same for every target.

@@ -31,6 +31,14 @@ public:
 
     // — worker —
 
+    /// Whether the messages from `first` on all have the latest mark, and none of them has expired.
+    [[nodiscard]] bool are_new(protocol::Time now, std::uint64_t first, protocol::Duration limit) const {
+        const std::uint64_t count = count_.load(std::memory_order_acquire);
+        const Mark it = mark(count - 1);
+        return expired < first && it.first <= first && now - it.at < limit &&
+               count_.load(std::memory_order_acquire) == count;
+    }
+
     struct Verdict {
         std::uint64_t expired = 0;                      ///< the last message that has; 0: none
         protocol::Time next = protocol::Time::never();  ///< when more will

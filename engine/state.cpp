@@ -28,7 +28,6 @@ EngineState::EngineState(const Config& c)
 
 void EngineState::on_owners_end() {
     owner.shared_thread().store(ended_thread_token());
-    owner.end_plain_polls();
     for (PeerState& peer : peers) {
         peer.on_thread_end(thread_token());
     }

@@ -177,6 +177,9 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     // R19: a topic never waits for nothing
     r19_no_timer,           ///< the stream of topics repeats a packet only when a later one shows its loss
     r19_gap_waits,          ///< a gap is told only with the next message
+    r19_worker_not_told,  ///< an inline worker that has sent all of a topic is not told of its next message
+    r19_own_feed_not_told,  ///< nor is a subscription of the publisher's own node
+    r19_quiet_stays_quiet,  ///< a log that its readers have stopped polling is not announced at its next message
     r19_idle_stays_idle,    ///< readers are not told that an idle topic has a message again
     r19_end_needs_window,   ///< a stopping publisher tells its last number only within the stream
     r19_unwanted_for_ever,  ///< a peer that began without topics never gets any
@@ -409,6 +412,11 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     ingest_one_line_passes,  ///< a hole is given up as soon as one line has passed it
     ingest_drops_overlap,    ///< a datagram that begins with known numbers is taken for a copy
     ingest_believes_wild,    ///< a datagram far ahead is believed, although its line does not go on from there
+    // Shortcuts, which stay on for these alone
+    short_packet_drops_rest,  ///< the only packet of a poll counts as one message, although it has several
+    short_glance_repeats,     ///< a glance does not move past the message that it has delivered
+    short_frame_drops_rest,   ///< the frames behind the first in a lone packet of topics are not read
+    short_run_drops_rest,     ///< a poll's only run counts as handled, although the handler has had a part of it
     count
 )
 // clang-format on
@@ -418,9 +426,14 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
 inline Mutant active_mutant = Mutant::none;
 [[nodiscard]] inline bool mutated(Mutant mutant) { return active_mutant == mutant; }
 [[nodiscard]] inline bool any_mutant() { return active_mutant != Mutant::none; }
+/// Whether the worker's fast path could hide the active mutant.
+[[nodiscard]] inline bool mutates_general_path() {
+    return any_mutant() && active_mutant < Mutant::short_packet_drops_rest;
+}
 #else
 [[nodiscard]] constexpr bool mutated(Mutant /*mutant*/) { return false; }
 [[nodiscard]] constexpr bool any_mutant() { return false; }
+[[nodiscard]] constexpr bool mutates_general_path() { return false; }
 #endif
 
 }  // namespace bowline::protocol

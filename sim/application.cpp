@@ -19,98 +19,17 @@ constexpr Duration kAssociationPatience = Duration::ms(100);
 
 }  // namespace
 
-bool Application::read(SimWorker& worker, SimPort& port, Time local) {
-    release_due(port, local);
-    if (stalled_ && !reads_one_) {
-        return false;
-    }
-    const std::size_t limit = std::exchange(reads_one_, false) ? 1 : config_.read_limit;
-    const auto on_message = [&](PeerIndex peer, const std::byte* bytes, std::uint32_t size, std::uint64_t number,
-                                Packet* packet) {
-        batch_.push_back({peer, {}, {bytes, size}, number, packet});
-    };
-    const auto on_event = [&](PeerIndex peer, const PeerEvent& event) {
-        batch_.push_back({peer, event, {}, 0, nullptr});
-    };
-    const bool collects = worker.readable() && chance(config_.collect_ppm);
-    const std::size_t count = collects ? worker.read_any(limit, on_message, on_event, dataplane::NoFragments())
-                                       : worker.read(limit, on_message, on_event);
-    if (!collects || count == 0) {
-        handle_batch(worker, port, local);
-    }
-    return count >= limit || !batch_.empty();
+bool Application::handle(SimPoller& poller, SimPort& port, const SimItem& item) {
+    item.number != 0 ? on_message(poller, port, item) : on_event(item.peer, item.event);
+    has_died_ = doomed_ && item.number != 0;
+    return !has_died_ && !chance(config_.throw_ppm);
 }
 
-bool Application::glance(SimWorker& worker, SimPort& port, Time local) {
-    release_due(port, local);
-    return worker.glance(
-        [&](PeerIndex peer, const std::byte* bytes, std::uint32_t size, std::uint64_t number, Packet* packet) {
-            on_message(worker, port, local, {peer, {}, {bytes, size}, number, packet});
-            has_died_ = doomed_;
-        });
-}
-
-void Application::confirm(SimWorker& worker, SimPort& port, Time local) {
-    if (!batch_.empty()) {
-        stalled_ ? end_batch(worker, 0) : handle_batch(worker, port, local);
-    }
-}
-
-void Application::discard_leftovers(SimWorker& worker) {
-    const auto discard = [](const auto&... /*item*/) {};
-    const auto take_report = [this](PeerIndex peer, const PeerEvent& event) {
-        if (event.kind == PeerEvent::Kind::undelivered) {
-            on_event(peer, event);
-        }
-    };
-    while (worker.read(config_.read_limit, discard, take_report) != 0) {
-        worker.finish_batch();
-    }
-    worker.finish_batch();
-}
-
-void Application::handle_batch(SimWorker& worker, SimPort& port, Time local) {
-    std::size_t handled = 0;
-    while (handled < batch_.size()) {
-        const Item& item = batch_[handled++];
-        item.number != 0 ? on_message(worker, port, local, item) : on_event(item.peer, item.event);
-        has_died_ = doomed_ && item.number != 0;
-        if (has_died_) {
-            return;  // the end of the batch would move a cursor
-        }
-        if (chance(config_.throw_ppm)) {
-            break;
-        }
-    }
-    end_batch(worker, handled);
-}
-
-/// As the engine does when a poll ends. A peer's items are side by side.
-void Application::end_batch(SimWorker& worker, std::size_t handled) {
-    for (std::size_t begin = 0, end = 0; begin < batch_.size(); begin = end) {
-        while (end < batch_.size() && batch_[end].peer == batch_[begin].peer) {
-            ++end;
-        }
-        if (end > handled) {
-            worker.rewind(batch_[begin].peer, handled > begin ? handled - begin : 0);
-        }
-    }
-    batch_.clear();
-    worker.finish_batch();
-}
-
-/// As InlineWorker::transmit().
-void Application::transmit(SimWorker& worker, PeerIndex peer, Time local) {
-    if (!worker.publish_now(peer)) {
-        worker.transmit_now(peer, local);
-    }
-}
-
-void Application::on_message(SimWorker& worker, SimPort& port, Time local, const Item& item) {
+void Application::on_message(SimPoller& poller, SimPort& port, const SimItem& item) {
     const NodeId from = node_of(item.peer);
     if (SendJob reply{.to = from, .packed = true}; from != self_ && chance(config_.reply_ppm)) {
-        offer_one(worker, local, reply);
-        transmit(worker, item.peer, local);
+        offer_one(poller, reply);
+        poller.transmit(item.peer);
     }
     oracle_.on_message(self_, from, item.number, item.bytes);
     if (item.packet == nullptr || !chance(config_.hold_ppm)) {
@@ -121,7 +40,7 @@ void Application::on_message(SimWorker& worker, SimPort& port, Time local, const
          .bytes = item.bytes,
          .copy = {},
          .key = {.incarnation = oracle_.sender_incarnation(self_, from), .to = self_, .number = item.number},
-         .until = local + config_.hold_for});
+         .until = poller.read_clock() + config_.hold_for});
     // Like Message::hold(): an extra reference keeps a packet after the ring releases it, and a record is copied.
     if (Held& held = held_.back(); dataplane::is_record(item.packet)) {
         held.packet = nullptr;
@@ -166,7 +85,9 @@ void Application::release_due(SimPort& port, Time local) {
     }
 }
 
-bool Application::offer(SimWorker& worker, Time local) {
+void Application::offer(SimPoller& poller) {
+    SimWorker& worker = poller.its_worker();
+    const Time local = poller.read_clock();
     std::size_t budget = config_.offers_max;
     std::size_t blocked = 0;
     // A blocked peer does not hold up jobs for other peers. Each peer's jobs stay in order.
@@ -177,7 +98,7 @@ bool Application::offer(SimWorker& worker, Time local) {
             ++i;
             continue;
         }
-        const Offered offered = offer_one(worker, local, job);
+        const Offered offered = offer_one(poller, job);
         if (offered == Offered::later) {
             blocked |= bit;
             ++i;
@@ -195,7 +116,6 @@ bool Application::offer(SimWorker& worker, Time local) {
     if (tears_to_ != kNoNode) {
         die_writing(worker, local);
     }
-    return budget == 0;
 }
 
 void Application::die_writing(SimWorker& worker, Time local) {
@@ -245,9 +165,11 @@ bool Application::goes_alone(const dataplane::Peer& peer, Time local, SendJob& j
     return local >= job.alone_until;
 }
 
-Application::Offered Application::offer_one(SimWorker& worker, Time local, SendJob& job) {
+Application::Offered Application::offer_one(SimPoller& poller, SendJob& job) {
+    SimWorker& worker = poller.its_worker();
+    const Time local = poller.read_clock();
     const PeerIndex peer = peer_of(job.to);
-    if (peer >= worker.peer_count()) {
+    if (peer >= worker.peer_count() || refuses_sends_) {
         return Offered::never;
     }
     if (!job.packed && !goes_alone(worker.peer(peer), local, job)) {
@@ -296,7 +218,7 @@ Application::Offered Application::offer_one(SimWorker& worker, Time local, SendJ
             oracle_.on_accepted(self_, job.to, number, size);
             withdraw_by_chance(worker, job.to);
             if (chance(config_.send_now_ppm)) {
-                transmit(worker, peer, local);
+                poller.transmit(peer);
             }
             return Offered::accepted;
         case Offer::back_pressured:
@@ -326,8 +248,7 @@ void Application::end(SimPort& port) {
     release_due(port, Time::never());
     jobs_.clear();
     withdrawals_.clear();
-    batch_.clear();
-    stalled_ = reads_one_ = doomed_ = has_died_ = false;
+    refuses_sends_ = stalled_ = reads_one_ = doomed_ = has_died_ = false;
     tears_to_ = kNoNode;
 }
 

@@ -6,21 +6,17 @@
 #include <deque>
 #include <functional>
 #include <span>
+#include <utility>
 #include <vector>
 
-#include "dataplane/host/host_port.hpp"
-#include "dataplane/worker/worker.hpp"
 #include "protocol/inspector.hpp"
 #include "protocol/random.hpp"
 #include "sim/clock.hpp"
 #include "sim/content.hpp"
 #include "sim/oracle.hpp"
-#include "sim/sim_port.hpp"
+#include "sim/sim_poller.hpp"
 
 namespace bowline::sim {
-
-using NodePort = dataplane::host::HostPort<SimPort>;
-using SimWorker = dataplane::Worker<NodePort>;
 
 /// Messages for an application to send.
 struct SendJob {
@@ -68,34 +64,34 @@ public:
     void doom() { doomed_ = true; }
     /// The process will end in its next turn, with half a message to `to` written in place.
     void tear(NodeId to) { tears_to_ = to; }
+    /// As in an engine that is stopping.
+    void refuse_sends() { refuses_sends_ = true; }
     /// The process must end before its worker does anything else.
     [[nodiscard]] bool has_died() const { return has_died_; }
     [[nodiscard]] bool stalled() const { return stalled_; }
     [[nodiscard]] bool has_nothing_to_send() const { return jobs_.empty(); }
-    [[nodiscard]] bool has_batch() const { return !batch_.empty(); }
     /// True if all pending jobs pack their messages.
     [[nodiscard]] bool packs() const {
         return std::all_of(jobs_.begin(), jobs_.end(), [](const SendJob& job) { return job.packed; });
     }
     /// True if nothing is left to send and nothing is held.
-    [[nodiscard]] bool idle() const { return jobs_.empty() && withdrawals_.empty() && held_.empty() && batch_.empty(); }
+    [[nodiscard]] bool idle() const { return jobs_.empty() && withdrawals_.empty() && held_.empty(); }
 
-    // — in a turn of its worker, whose moment `local` is —
+    // — around a poll —
 
-    /// Reads a batch. Returns true if there may be more.
-    bool read(SimWorker& worker, SimPort& port, Time local);
-    /// In place of a turn's receiving and read(). False if the turn has to follow; otherwise the worker's end_glance().
-    bool glance(SimWorker& worker, SimPort& port, Time local);
-    /// Before the worker receives: handles a batch that was only collected, unless it is stalled.
-    void confirm(SimWorker& worker, SimPort& port, Time local);
-    /// As a stop without a handler does: reads all that is left, and takes only the reports.
-    void discard_leftovers(SimWorker& worker);
-    /// Has the worker send, after read().
-    void let_send(SimWorker& worker, Time local) const {
-        batch_.empty() ? worker.send(local) : worker.send_before_handling(local);
+    /// How many items it takes from the next poll.
+    [[nodiscard]] std::size_t take_limit() {
+        return std::exchange(reads_one_, false) ? 1 : stalled_ ? 0 : config_.read_limit;
     }
-    /// Offers pending messages. Returns true if more could be offered immediately.
-    bool offer(SimWorker& worker, Time local);
+    /// Whether it only collects those, and handles them before the poll after that.
+    [[nodiscard]] bool wants_to_collect() { return chance(config_.collect_ppm); }
+    /// Its handler. False if that throws, or the process dies in it.
+    [[nodiscard]] bool handle(SimPoller& poller, SimPort& port, const SimItem& item);
+    void on_event(dataplane::PeerIndex peer, const dataplane::PeerEvent& event);
+    /// Lets go of the messages that it has held for long enough.
+    void release_due(SimPort& port, Time local);
+    /// Offers pending messages.
+    void offer(SimPoller& poller);
     /// When the application next needs a turn.
     [[nodiscard]] Time next_deadline(Time local) const;
     /// On process exit: releases held messages and drops pending jobs.
@@ -124,30 +120,18 @@ private:
         ContentKey key;
         Time until;
     };
-    struct Item {
-        dataplane::PeerIndex peer;
-        dataplane::PeerEvent event;
-        std::span<const std::byte> bytes;
-        std::uint64_t number;  ///< 0: an event
-        Packet* packet;
-    };
     struct Withdrawal {
         NodeId to;
         std::uint64_t number;
     };
     enum class Offered : std::uint8_t { accepted, later, never };
 
-    void handle_batch(SimWorker& worker, SimPort& port, Time local);
-    void end_batch(SimWorker& worker, std::size_t handled);
-    void on_message(SimWorker& worker, SimPort& port, Time local, const Item& item);
-    static void transmit(SimWorker& worker, dataplane::PeerIndex peer, Time local);
+    void on_message(SimPoller& poller, SimPort& port, const SimItem& item);
     void try_withdraw(SimWorker& worker, NodeId to, std::uint64_t number);
     void withdraw_due(SimWorker& worker);
     void withdraw_by_chance(SimWorker& worker, NodeId to);
     void die_writing(SimWorker& worker, Time local);
-    void on_event(dataplane::PeerIndex peer, const dataplane::PeerEvent& event);
-    void release_due(SimPort& port, Time local);
-    Offered offer_one(SimWorker& worker, Time local, SendJob& job);
+    Offered offer_one(SimPoller& poller, SendJob& job);
     [[nodiscard]] static bool goes_alone(const dataplane::Peer& peer, Time local, SendJob& job);
     [[nodiscard]] bool chance(std::uint32_t ppm) { return ppm != 0 && random_.below(1'000'000) < ppm; }
 
@@ -160,10 +144,10 @@ private:
     std::uint64_t incarnation_ = 0;
     bool stalled_ = false;
     bool reads_one_ = false;
+    bool refuses_sends_ = false;
     bool doomed_ = false;
     bool has_died_ = false;
     NodeId tears_to_ = kNoNode;
-    std::vector<Item> batch_;  ///< read, and not yet handled
     std::deque<SendJob> jobs_;
     std::vector<Withdrawal> withdrawals_;
     std::vector<std::byte> buffer_;

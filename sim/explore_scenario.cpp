@@ -641,7 +641,11 @@ private:
 }  // namespace
 
 Scenario make_scenario(std::uint64_t seed) {
-    return is_replica_seed(seed) ? make_replica_scenario(seed) : Planner(seed).make();
+    Scenario scenario = is_replica_seed(seed) ? make_replica_scenario(seed) : Planner(seed).make();
+    if (seed % 2 == 0) {
+        scenario.settings.push_back({.line = {}, .node = kNoNode, .key = "catch_up", .value = "on"});
+    }
+    return scenario;
 }
 
 }  // namespace bowline::sim

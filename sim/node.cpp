@@ -105,7 +105,7 @@ Node::Process::Process(const Node& node, std::uint64_t incarnation_of_it, NodePo
               .udp_port = controller.local().udp_port,
               .write_checksums = !node.config_.station.has_kernel(),
               .verify_checksums = !node.config_.station.has_kernel(),
-              .short_cuts = node.id_ % 2 == 0,  // off on odd nodes: behaviour must be identical
+              .short_cuts = node.config_.short_cuts.value_or(node.id_ % 2 == 0),
               .packet_bytes_max = packet_bytes_of(node.config_),
               .data_packets_max = node.config_.data_packets_max,
               .received_packets_max = node.config_.received_packets_max,
@@ -115,7 +115,12 @@ Node::Process::Process(const Node& node, std::uint64_t incarnation_of_it, NodePo
               .log_segments = node.config_.log_segments},
              commands, notices, activity, protocol::Random(incarnation ^ 0xDA), now,
              dataplane::make_key_table(
-                 {.settings = node.config_.settings, .peers = static_cast<std::uint16_t>(peers.size()), .ip = {}})) {}
+                 {.settings = node.config_.settings, .peers = static_cast<std::uint16_t>(peers.size()), .ip = {}})),
+      poller(worker, port, node.config_.application.read_limit, node.config_.catches_up, now) {
+    if (!peers.empty() && worker.ages_of(0) != nullptr) {
+        poller.batch.reasons.set(polling::Reason::expiry);
+    }
+}
 
 Node::Node(const NodeConfig& config, NodeId id, const std::vector<std::string>& names, Clock& clock, Network& network,
            Oracle& oracle, PacketPool& pool, protocol::Random random)
@@ -146,8 +151,6 @@ void Node::reset_for(std::uint64_t incarnation) {
     application_.begin(incarnation);
     pool_.set_exhausted(false);                     // a new process has a new pool
     pool_.withhold(2 * config_.topic_packets_max);  // until it uses topics
-    stop_ = Stop::none;
-    stops_unread_ = false;
     glances_left_ = 0;
     paused_ = false;
     orders_.clear();
@@ -240,7 +243,7 @@ void Node::set_members(std::vector<control::MemberEntry> entries) {
 
 void Node::crash() {
     BOWLINE_CHECK(alive());
-    if (topics_ != nullptr && stop_ == Stop::done) {
+    if (topics_ != nullptr && stopped()) {
         topics_->close_journal();
     }
     if (mourner_) {
@@ -274,7 +277,7 @@ void Node::crash() {
 }
 
 bool Node::replace() {
-    if (!alive() || stop_ != Stop::none || replaced_ != nullptr || config_.host || topics_ != nullptr ||
+    if (!alive() || process_->stop.has_begun() || replaced_ != nullptr || config_.host || topics_ != nullptr ||
         config_.application.collect_ppm != 0) {
         return false;
     }
@@ -282,7 +285,7 @@ bool Node::replace() {
     application_.end(port_);
     port_.clear();
     replaced_ = std::move(process_);
-    replaced_at_ = clock_.now();
+    replaced_->poller.pause_at(local(clock_.now()));
     start();
     return true;
 }
@@ -297,20 +300,22 @@ bool Node::bring_back() {
     process_ = std::move(replaced_);
     oracle_.on_return(id_);
     reset_for(process_->incarnation);
-    process_->worker.on_gap(local(replaced_at_), local(clock_.now()));
     wake();
     return true;
 }
 
 void Node::begin_stop(Duration linger, bool then_end) {
     BOWLINE_CHECK(alive());
-    process_->worker.begin_stop();
+    if (process_->stop.has_begun()) {
+        return;
+    }
+    loop().confirm();
+    application_.refuse_sends();
     if (topics_ != nullptr) {
         topics_->begin_stop();
     }
-    glances_left_ = 0;
-    stop_ = Stop::draining;
-    stop_deadline_ = clock_.now() + linger;
+    process_->stop.begin(local(clock_.now()), linger);
+    process_->poller.batch.reasons.set(polling::Reason::stop);
     end_when_stopped_ = then_end;
     wake();
 }
@@ -339,10 +344,8 @@ void Node::order(Order order) {
 }
 
 void Node::set_paused(bool paused) {
-    if (paused && !paused_) {
-        paused_at_ = clock_.now();
-    } else if (!paused && paused_ && alive()) {
-        process_->worker.on_gap(local(paused_at_), local(clock_.now()));
+    if (paused && !paused_ && alive()) {
+        process_->poller.pause_at(local(clock_.now()));
     }
     paused_ = paused;
     wake();
@@ -365,14 +368,13 @@ void Node::withdraw(NodeId to, std::uint64_t number) {
 }
 
 void Node::use_topics(const TopicDeed& deed) {
-    if (!config_.knows_topics || stop_ != Stop::none) {
+    if (!config_.knows_topics || process_->stop.has_begun()) {
         return;
     }
     if (topics_ == nullptr) {
         const TopicEnd::Options options{
             .node = id_,
             .packet_bytes = packet_bytes_of(config_),
-            .read_limit = config_.application.read_limit,
             .throw_ppm = config_.application.throw_ppm,
             .is_neighbour = [this](dataplane::PeerIndex peer) { return host_ != nullptr && host_->shares_logs(peer); },
             .wake = [this] { wake(); },
@@ -381,9 +383,13 @@ void Node::use_topics(const TopicDeed& deed) {
             .multicast = multicast_.setup(process_->controller)};
         protocol::Settings settings = config_.settings;
         settings.window_pkts = std::min(settings.window_pkts, config_.topic_window_max);
-        topics_ = std::make_unique<TopicEnd>(*topic_world_, options, settings, protocol::Random(random_.next()));
+        topics_ = std::make_unique<TopicEnd>(*topic_world_, process_->poller, options, settings,
+                                             protocol::Random(random_.next()));
         pool_.withhold(0);
         process_->worker.attach_topics(topics_->scheduler());
+        if (process_->incarnation % 8 == 1) {  // one process in four
+            topics_->scheduler().poll_logs();
+        }
     }
     topics_->order(deed);
     wake();
@@ -400,7 +406,10 @@ void Node::tear(NodeId to) {
 }
 
 void Node::set_stalled(bool stalled) {
-    application_.set_stalled(stalled || stops_unread_);
+    // Once it has told its peers where the application has stopped, that must not read on.
+    const bool has_told =
+        alive() && process_->stop.is_unread && process_->stop.stage() > polling::Stop::Stage::handing_out;
+    application_.set_stalled(stalled || has_told);
     wake();
 }
 

@@ -21,6 +21,7 @@
 #include "sim/multicast/multicast_end.hpp"
 #include "sim/network.hpp"
 #include "sim/oracle.hpp"
+#include "sim/poll_loop.hpp"
 #include "sim/scribble.hpp"
 #include "sim/sim_port.hpp"
 #include "sim/topics/deed.hpp"
@@ -56,7 +57,10 @@ struct NodeConfig {
     std::uint32_t log_segments = dataplane::WorkerConfig().log_segments;
     /// With `host`. Not 0: it has no device and never sleeps, and takes up to this many glances between two turns.
     std::uint32_t glances = 0;
-    bool knows_topics = true;  ///< otherwise its peers take it for a release from before those
+    /// After a pause, its first poll works off the backlog, as in inline mode. That takes no simulated time.
+    bool catches_up = false;
+    std::optional<bool> short_cuts = {};  ///< see WorkerConfig. By default, every second node takes them
+    bool knows_topics = true;             ///< otherwise its peers take it for a release from before those
     JournalConfig journal = {};
     MulticastConfig multicast = {};
 };
@@ -72,8 +76,8 @@ struct Unseen {
 [[nodiscard]] protocol::PrivateKey simulated_key(const std::string& name);
 
 /// A process on a simulated machine: the production worker and controller, the rings between them, an application and a
-/// device. The engine's two threads are interleaved: the worker receives, control acts, the application reads and
-/// sends, then the worker sends.
+/// device. The engine's two threads are interleaved: in each of its turns, the application polls, and then control
+/// acts.
 ///
 /// A node takes a turn only when there may be work (a frame, deadline, command or offer). From outside this looks the
 /// same as busy polling.
@@ -101,7 +105,7 @@ public:
     /// hands out what it has admitted, notifies the peers, and reports the rest to the application. If that is
     /// stalled, it is a stop without a handler, as in a destructor. With `then_end`, the process then exits.
     void begin_stop(Duration linger = Duration::max(), bool then_end = false);
-    [[nodiscard]] bool stopped() const { return stop_ == Stop::done; }
+    [[nodiscard]] bool stopped() const { return alive() && process_->stop.is_done(); }
     /// Freezes the whole process; packets queue at the device.
     void set_paused(bool paused);
     [[nodiscard]] bool alive() const { return process_ != nullptr; }
@@ -201,9 +205,10 @@ private:
         dataplane::SpscRing<dataplane::Notice> notices;
         control::Controller controller;
         SimWorker worker;
+        SimPoller poller;
+        polling::Stop stop;
         std::unique_ptr<control::Membership> membership;  ///< with `discovers`
     };
-    enum class Stop : std::uint8_t { none, draining, handing_out, saying, reporting, done };
     /// A queued request for the controller, or an application send queued behind one.
     struct Order {
         enum class Kind : std::uint8_t { view, remove_peer, add_peer, close, forget, rotate, rekey, send, withdraw };
@@ -218,10 +223,10 @@ private:
     void start_discovery();
     void reset_for(std::uint64_t incarnation);
     void start_security();
-    void receive(Time local);
-    void turn();
-    [[nodiscard]] bool glance(Time local);
-    [[nodiscard]] bool take_whole_turn(Time local);
+    void step();
+    /// True if the application may have more to do. Ends early if the process dies.
+    [[nodiscard]] bool run_application(Time local);
+    [[nodiscard]] PollLoop loop() { return {process_->poller, port_, application_, topics_.get()}; }
     [[nodiscard]] bool has_no_device() const { return config_.host && config_.glances != 0; }
     [[nodiscard]] bool has_received() const { return port_.has_received() || (host_ != nullptr && host_->has_input()); }
     [[nodiscard]] std::uint64_t transmitted() const {
@@ -233,10 +238,8 @@ private:
     void give(Time local, const Order& order);
     void run_control(Time local);
     void log_decision(const dataplane::Command& command) const;
-    void run_application(Time local);
-    void run_topics(Time local);
-    [[nodiscard]] bool polls_topics() const { return !application_.stalled() || stop_ != Stop::none; }
-    void advance_stop(Time local);
+    void send_one_by_one(std::uint64_t sent_before);
+    [[nodiscard]] bool polls_topics() const { return !application_.stalled() || process_->stop.has_begun(); }
     void plan_next(bool more, bool moved);
     void wake_at(Time at);
     [[nodiscard]] Time local(Time global) const { return global + config_.clock_offset; }
@@ -260,7 +263,6 @@ private:
     std::unique_ptr<TopicEnd> topics_;
     std::unique_ptr<Process> process_;
     std::unique_ptr<Process> replaced_;  ///< set aside by replace()
-    Time replaced_at_;
     std::function<void(NodeId)> observer_;
     std::function<void(NodeId)> mourner_;
     control::LogSink log_;
@@ -269,11 +271,7 @@ private:
     std::deque<Order> orders_;
     bool orders_under_way_ = false;  ///< issued to the controller, not yet fully applied by the worker
     bool paused_ = false;
-    Time paused_at_;
-    Stop stop_ = Stop::none;
-    Time stop_deadline_;
     bool end_when_stopped_ = false;
-    bool stops_unread_ = false;          ///< it has told its peers where the application stopped
     Time next_turn_;                     ///< earliest time of the next turn
     Time wake_planned_ = Time::never();  ///< time of the valid wake event; others are stale
     std::uint32_t idle_turns_ = 0;       ///< consecutive turns that did nothing though work seemed due

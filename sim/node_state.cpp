@@ -18,7 +18,7 @@ const char* Node::busy_with() const {
     if (application_.stalled() || paused_) {
         return "a stall";
     }
-    if (!application_.idle()) {
+    if (!application_.idle() || process_->poller.batch.phase != polling::Phase::idle) {
         return "unsent or held application messages";
     }
     if (has_received() || !process_->commands.empty() || !process_->notices.empty()) {
@@ -59,14 +59,14 @@ const char* Node::owes() const {
         if (process_->worker.has_to_send()) {
             return "pending output";
         }
-        if (stop_ != Stop::none) {
+        if (process_->stop.has_begun()) {
             return "its stop";
         }
         if (topics_ != nullptr && polls_topics() && topics_->is_busy()) {
             return "its topics";
         }
     }
-    if (!application_.idle()) {
+    if (!application_.idle() || process_->poller.batch.phase != polling::Phase::idle) {
         return "unsent or held application messages";
     }
     for (dataplane::PeerIndex peer = 0; peer < process_->worker.peer_count(); ++peer) {

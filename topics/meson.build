@@ -5,6 +5,7 @@ topics_options = {
 }
 topics_cold_lib = static_library('bowline-topics-cold',
   files(
+    'calls/replica_calls.cpp',
     'common/permission_guard.cpp',
     'journal/journal.cpp',
     'list/list_answering.cpp',
@@ -15,7 +16,7 @@ topics_cold_lib = static_library('bowline-topics-cold',
     'replicas/log/discarded.cpp',
     'replicas/log/log_scan.cpp',
     'replicas/log/state_file.cpp',
-    'replicas/operate/orders.cpp',
+    'replicas/operate/commands.cpp',
     'replicas/operate/trouble.cpp',
     'replicas/repair/log_check.cpp',
     'replicas/repair/repair.cpp',
@@ -62,6 +63,7 @@ replicas_lib = static_library('bowline-replicas',
   kwargs: topics_options)
 topics_lib = static_library('bowline-topics',
   files(
+    'calls/subscriber_calls.cpp',
     'common/outbox.cpp',
     'ingest/capture_player.cpp',
     'ingest/ingest.cpp',

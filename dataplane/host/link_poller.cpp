@@ -242,6 +242,14 @@ bool LinkPoller::prepare_to_sleep() {
     return watched_.empty() && detached_.empty() && log_changes_.empty();
 }
 
+void LinkPoller::stay_awake() {
+    has_slept_ = false;
+    belled_cannot_wake_ = true;
+    for (Link* const link : attached_) {
+        link->our_requests->fetch_and(Link::ring_bell);
+    }
+}
+
 void LinkPoller::take_wake_ups(int epoll) {
     std::array<epoll_event, 32> events{};
     const int count = ::epoll_wait(epoll, events.data(), events.size(), 0);

@@ -153,6 +153,8 @@ public:
     /// Asks every neighbour for a wake-up through its socket; poll once more afterwards. False if there may be work
     /// that wakes nobody, so that the sleep must be short.
     [[nodiscard]] bool prepare_to_sleep();
+    /// The thread polls without pause again, so its neighbours need neither fence their writes nor wake it.
+    void stay_awake();
     /// Consumes the wake-ups of an edge-triggered epoll instance that has the links' sockets, by id.
     void take_wake_ups(int epoll);
 

@@ -27,10 +27,11 @@ public:
         }
     }
 
-    void begin_turn(protocol::Time now) {
+    /// `ready`: nullptr unless this is the publishing thread.
+    void begin_turn(protocol::Time now, topics::ReadyTopics* ready) {
         tracker.begin_turn(now);
         if (sender) {
-            sender->begin_turn(now);
+            sender->begin_turn(now, ready);
         }
         next_writer_ = 0;
     }

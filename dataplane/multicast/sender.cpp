@@ -32,20 +32,26 @@ MulticastSender::MulticastSender(MulticastContext& context, const topics::Activi
       activity_ring_(activity_ring),
       pace_(context.setup.rate, kPaceBurst * context.setup.packet_bytes) {}
 
-void MulticastSender::begin_turn(Time now) {
+void MulticastSender::begin_turn(Time now, topics::ReadyTopics* ready) {
+    constexpr auto kReader = topics::ReadyTopics::Reader::multicast;
     context_.changed_channels.answer([&](TopicId topic) { merge_demands(now, *context_.channel(topic)); });
-    activity_ring_.take_news([this](TopicId topic) {
-        if (MulticastChannel* const channel = context_.channel(topic)) {
-            watched_.push(*channel);
+    const auto look_at = [&](MulticastChannel& channel) {
+        const bool is_polled = ready == nullptr && channel.sending.has_subscribers && channel.log.is_polled();
+        if (ready != nullptr && channel.sending.has_subscribers) {
+            ready->await(kReader, channel.topic);
         }
-    });
-    watched_.keep_if([this](MulticastChannel& channel) {
-        const bool is_active = channel.sending.has_subscribers && channel.log.is_active();
         if (may_send(channel)) {
             ready_.push(channel);
         }
-        return is_active;
-    });
+        return is_polled;
+    };
+    const auto on_news = [&](TopicId topic) {
+        if (MulticastChannel* const channel = context_.channel(topic); channel != nullptr && look_at(*channel)) {
+            watched_.push(*channel);
+        }
+    };
+    ready != nullptr ? ready->take(kReader, on_news) : activity_ring_.take_news(on_news);
+    watched_.keep_if(look_at);
     heartbeats_.expire(now, [this](TopicId topic) { ready_.push(*context_.channel(topic)); });
 }
 

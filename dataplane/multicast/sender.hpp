@@ -9,6 +9,7 @@
 #include "dataplane/multicast/counters.hpp"
 #include "dataplane/multicast/intrusive_queue.hpp"
 #include "dataplane/topics/activity_ring.hpp"
+#include "dataplane/topics/ready_topics.hpp"
 #include "protocol/multicast/pace.hpp"
 #include "protocol/time.hpp"
 #include "protocol/wire/header_template.hpp"
@@ -23,7 +24,8 @@ class MulticastSender {
 public:
     MulticastSender(MulticastContext& context, const topics::ActivityRing& activity_ring, Counters& counters);
 
-    void begin_turn(protocol::Time now);
+    /// Without `ready`, it polls the logs.
+    void begin_turn(protocol::Time now, topics::ReadyTopics* ready);
     /// Writes a whole packet and returns its size; 0 if none is due.
     std::size_t write_next(protocol::Time now, std::span<std::byte> out);
     /// The Ethernet, IP and UDP headers for the packet that was written last.

@@ -9,8 +9,8 @@
 
 namespace bowline::dataplane::topics {
 
-/// Tells readers which of a node's topics to look at, so that idle ones cost them nothing. A topic is *active* from a
-/// message until it has been quiet for a while. Readers poll the active ones, and hear here when another becomes so.
+/// Tells the readers on other threads and in other processes which of a node's topics to look at. They poll a log while
+/// LogView::is_polled(), and hear here when another one becomes so. The publisher keeps those logs few.
 /// All zeros to begin with. The publishing thread writes; any thread or process reads.
 struct ActivityRing {
     static constexpr std::size_t kPlaces = protocol::topics::kTopicsMax;
@@ -33,7 +33,7 @@ public:
         : activity_ring_(&activity_ring), seen_(activity_ring.count.load(std::memory_order_acquire)) {}
 
     [[nodiscard]] bool has_news() const { return activity_ring_->count.load(std::memory_order_acquire) != seen_; }
-    /// Calls `look(topic)` for each that has become active, or for all if there were too many.
+    /// Calls `look(topic)` for each that has been announced, or for all if there were too many.
     template <typename Look>
     void take_news(Look&& look) {
         const std::uint64_t count = activity_ring_->count.load(std::memory_order_acquire);

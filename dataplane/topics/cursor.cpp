@@ -85,8 +85,13 @@ bool TopicCursor::has_more_elsewhere() const {
 }
 
 [[gnu::flatten]] std::size_t TopicCursor::pack(std::span<std::byte> out, std::size_t capacity, RecordRange& known) {
-    const RecordWord word = out.size() >= kRoomMin ? take_lone(out.subspan(kFrameHeaderBytes)) : RecordWord();
-    if (word.value == 0) {
+    if (out.size() < kRoomMin || state_ != State::reading || piece_at_ != 0) [[unlikely]] {
+        return pack_any(out, capacity, known);
+    }
+    const RacingReads racing;
+    const std::byte* const record = next_record();
+    const RecordWord word = load_word(record);
+    if (word.value == 0 || !take_lone(record, word, out.subspan(kFrameHeaderBytes))) {
         return pack_any(out, capacity, known);
     }
     return encode_frame_header({.kind = FrameKind::records, .topic = topic_, .a = number_ - 1}, word.size(),

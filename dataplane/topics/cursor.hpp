@@ -55,14 +55,12 @@ public:
     /// Whether pack() may have something to write.
     [[nodiscard]] bool has_more() const;
     /// Whether it waits for a whole record at next_record(), so that the word there tells whether there is more.
-    [[nodiscard]] bool awaits_record() const {
-        return state_ == State::reading && piece_at_ == 0 && log_.has_kept(position_);
-    }
+    [[nodiscard]] bool awaits_record() const { return state_ == State::reading && piece_at_ == 0 && is_kept(); }
+    /// Whether the writer has not overwritten its place.
+    [[nodiscard]] bool is_kept() const { return log_.has_kept(position_); }
     [[nodiscard]] const std::byte* next_record() const { return log_.ring(position_); }
-    /// The short cut for a reader that keeps up: if just one record lies ahead, and fits, copies it without a frame and
-    /// returns its word. Its number was told(). Otherwise the word is 0, and the cursor has not moved.
-    [[nodiscard]] RecordWord take_lone(std::span<std::byte> out);
-    /// The same if it awaits_record(), and the word at next_record() has been loaded.
+    /// The shortcut for a reader that awaits_record(), and has loaded the word at next_record(). If that is the only
+    /// record, and fits, copies it without a frame. Its number was told(). Otherwise the cursor does not move.
     [[nodiscard]] bool take_lone(const std::byte* record, RecordWord word, std::span<std::byte> out);
     /// The same for as many records as fit. It takes none if they reach the end of a segment. The copies that both
     /// functions make are well-formed, whatever the writer does meanwhile.
@@ -181,16 +179,6 @@ inline const std::byte* TopicCursor::peek() {
     }
     const std::byte* const record = log_.ring(position_);
     return load_word(record).is_record() ? record : nullptr;
-}
-
-inline RecordWord TopicCursor::take_lone(std::span<std::byte> out) {
-    if (state_ != State::reading || piece_at_ != 0) [[unlikely]] {
-        return {};
-    }
-    const RacingReads racing;
-    const std::byte* const record = log_.ring(position_);
-    const RecordWord word = load_word(record);
-    return word.value != 0 && take_lone(record, word, out) ? word : RecordWord();
 }
 
 inline bool TopicCursor::take_lone(const std::byte* record, RecordWord word, std::span<std::byte> out) {

@@ -121,9 +121,14 @@ public:
         return first_number(segment < kSegments / 2 ? 0 : segment + 1 - kSegments / 2);
     }
     /// Read this before finding that there is no more, to know that the ActivityRing will tell of more.
-    [[nodiscard]] bool is_active() const { return activity() != 0; }
+    [[nodiscard]] bool is_polled() const { return header().is_active.load(std::memory_order_acquire) % 2 != 0; }
+    /// It has had a message lately. Releases up to 0.5.0 poll it for all that time.
+    [[nodiscard]] bool is_active() const { return header().is_active.load(std::memory_order_acquire) != 0; }
     /// 0 unless it is active. Then it changes about every 100 ms, which gives cursors a clock.
-    [[nodiscard]] std::uint32_t activity() const { return header().is_active.load(std::memory_order_acquire); }
+    [[nodiscard]] std::uint32_t activity() const {
+        const std::uint32_t word = header().is_active.load(std::memory_order_acquire);
+        return word != 0 ? word | 1U : 0;
+    }
     [[nodiscard]] bool is_stamped() const { return header().magic == LogHeader::kStampedMagic; }
     /// Whether all messages from `first` to before `end` are known to have keys.
     [[nodiscard]] bool has_only_keyed(std::uint64_t first, std::uint64_t end) const {

@@ -84,11 +84,18 @@ public:
 
     /// Call after a commit, unless it is active.
     void activate(ActivityRing& activity_ring, TopicId id) {
-        stay_active();
+        stay_active(true);
         activity_ring.announce(id);
     }
     /// See LogView::activity().
-    void stay_active() { header_->is_active.store(++looks_ << 1U | 1U, std::memory_order_relaxed); }
+    void stay_active(bool is_polled) {
+        ++looks_;
+        set_polled(is_polled);
+    }
+    /// Only while it is active.
+    void set_polled(bool is_polled) {
+        header_->is_active.store(looks_ << 1U | (is_polled ? 1U : 0U), std::memory_order_release);
+    }
     void retire() { header_->is_active.store(0, std::memory_order_release); }
 
 private:

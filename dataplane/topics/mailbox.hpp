@@ -51,7 +51,7 @@ public:
     };
     struct Received {
         std::uint32_t generation = 0;
-        std::uint32_t bytes = 0;
+        std::span<const std::byte> frames;
     };
 
     /// Reserves address space, also for the worker's own use. See has_memory().
@@ -69,7 +69,8 @@ public:
     [[nodiscard]] std::uint64_t incarnation() const { return incarnation_.load(std::memory_order_relaxed); }
     [[nodiscard]] std::uint64_t published() const { return ring.readable(); }
     [[nodiscard]] Received received(std::uint64_t position) const {
-        return {ring.slot(position).each, ring.slot(position).bytes};
+        const ReceiveRing::Slot& slot = ring.slot(position);
+        return {slot.each, {slot.content, slot.bytes}};
     }
     /// The frames, in the packet that brought them. They are valid until release().
     [[nodiscard]] std::span<const std::byte> content(std::uint64_t position) const {

@@ -258,7 +258,11 @@ std::size_t TopicScheduler::write_farewell(PeerIndex peer, TopicId& next, std::b
         }
         enlist(stream);
     });
-    activity_ring_.take_news([this](TopicId topic) { watch(topic); });
+    if (ready_ != nullptr) {
+        ready_->take(ReadyTopics::Reader::scheduler, [this](TopicId topic) { look_at(topic); });
+    } else {
+        activity_ring_.take_news([this](TopicId topic) { watch(topic); });
+    }
     watched_.keep_if([this](TopicId topic) { return topics_[topic].is_watched = look_at(topic); });
     return (multicast_ == nullptr ? first_busy_ != nullptr : begin_multicast_turn(now)) || has_changed() ||
            resources.wheel.due(now);
@@ -277,7 +281,11 @@ bool TopicScheduler::look_at(TopicId id) {
         return false;
     }
     const LogView& log = topic.first->cursor.log();
+    const bool is_polled = ready_ == nullptr && log.is_polled();
     const bool is_active = log.is_active();
+    if (ready_ != nullptr && !protocol::mutated(protocol::Mutant::r19_worker_not_told)) {
+        ready_->await(ReadyTopics::Reader::scheduler, id);
+    }
     if (const std::uint64_t next = log.next_number(); std::exchange(topic.next_number, next) != next) {
         for (PeerReader* reader = topic.first; reader != nullptr; reader = reader->next_in_topic) {
             if (!reader->is_waiting) {  // otherwise its window is closed, or it is being served
@@ -300,7 +308,7 @@ bool TopicScheduler::look_at(TopicId id) {
             enlist(*reader->stream);
         }
     }
-    return is_active;
+    return is_polled;
 }
 
 void TopicScheduler::drop_topic(TopicId id, std::uint64_t serial) {

@@ -38,7 +38,13 @@ public:
     TopicScheduler(const TopicScheduler&) = delete;
     TopicScheduler& operator=(const TopicScheduler&) = delete;
 
-    void run_inline() { shared_state_.is_inline = true; }
+    void run_inline(bool short_cuts = true) {
+        shared_state_.is_inline = true;
+        shared_state_.short_cuts = short_cuts;
+        ready_ = &shared_state_.ready;
+    }
+    /// Has an inline worker find new messages as a dedicated one does, for the simulator. Call before its next turn.
+    void poll_logs() { ready_ = nullptr; }
     /// The peer's association or membership may have changed. The worker then answers take_changed() with
     /// follow().
     void note_change(PeerIndex peer);
@@ -66,8 +72,9 @@ public:
     /// Whether nothing has changed and begin_turn() would surely find nothing, as on a node whose subscribers all read
     /// its logs themselves.
     [[nodiscard]] bool is_idle(protocol::Time now) const {
-        return watched_.empty() && first_busy_ == nullptr && multicast_ == nullptr && changed_.empty() &&
-               !resources.wheel.due(now) && !activity_ring_.has_news() && !bells_.may_have_rung();
+        return !(ready_ != nullptr ? ready_->has_any(ReadyTopics::Reader::scheduler) : activity_ring_.has_news()) &&
+               watched_.empty() && first_busy_ == nullptr && multicast_ == nullptr && changed_.empty() &&
+               !resources.wheel.due(now) && !bells_.may_have_rung();
     }
     /// Looks at commands, logs and timers. Returns whether the worker has something to do.
     bool begin_turn(protocol::Time now);
@@ -176,8 +183,9 @@ private:
     std::vector<PeerIndex> changed_;
     TopicStream* first_busy_ = nullptr;  ///< those that may have something to send, in turn
     TopicStream* last_busy_ = nullptr;
+    ReadyTopics* ready_ = nullptr;  ///< replaces the next, if this is the publishing thread
     ActivityReader activity_ring_;
-    PeerList<protocol::topics::TopicId> watched_;
+    PeerList<protocol::topics::TopicId> watched_;  ///< the logs that the next turn looks at
     std::array<Topic, protocol::topics::kTopicsMax> topics_{};
     RecordRange last_packed_;
     const std::unique_ptr<multicast::MulticastEndpoint> multicast_;

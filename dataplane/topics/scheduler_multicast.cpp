@@ -53,7 +53,7 @@ void TopicScheduler::receive_from_group(protocol::Time now, std::span<const std:
 }
 
 [[gnu::noinline]] bool TopicScheduler::begin_multicast_turn(protocol::Time now) {
-    multicast_->begin_turn(now);
+    multicast_->begin_turn(now, ready_);
     while (const multicast::Subscriber* const tracked = multicast_->tracker.take_woken()) {
         TopicStream& stream = *entries_[tracked->remote.peer].stream;
         stream.queue(stream.reader(tracked->channel.topic));

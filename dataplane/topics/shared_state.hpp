@@ -13,6 +13,7 @@
 #include "dataplane/spread.hpp"
 #include "dataplane/topics/activity_ring.hpp"
 #include "dataplane/topics/mailbox.hpp"
+#include "dataplane/topics/ready_topics.hpp"
 
 namespace bowline::dataplane::topics {
 
@@ -64,9 +65,12 @@ public:
     const std::size_t device_packet_bytes;
     ActivityRing& activity_ring;
     const std::unique_ptr<multicast::MulticastContext> multicast_context;  ///< nullptr without multicast
-    std::size_t worker_bytes = 0;  ///< what each mailbox reserves for its worker; set by the schedulers
-    bool is_inline = false;        ///< the worker runs on the application's thread; set by that worker
-    Doorbells application;         ///< rung for a peer whose mailbox has news, or that needs one
+    std::size_t worker_bytes = 0;     ///< what each mailbox reserves for its worker; set by the schedulers
+    bool is_inline = false;           ///< the worker runs on the application's thread; set by that worker
+    bool short_cuts = true;           ///< see WorkerConfig; set like `is_inline`
+    bool has_polling_readers = true;  ///< another thread or process may poll this node's logs
+    ReadyTopics ready;
+    Doorbells application;  ///< rung for a peer whose mailbox has news, or that needs one
 
 private:
     std::vector<std::unique_ptr<Doorbells>> workers_;

@@ -29,7 +29,7 @@ struct WorkerConfig {
     std::uint16_t vlan = protocol::wire::kNoVlan;  ///< the only VLAN accepted
     bool write_checksums = true;                   ///< UDP: false only where processes share memory
     bool verify_checksums = true;
-    bool short_cuts = true;      ///< worker/fast_path.hpp; same outcome if off (tests and simulation compare)
+    bool short_cuts = true;      ///< the switch for all shortcuts, also those of topics. Tests compare both ways
     bool arrival_times = false;  ///< received packets have one, which multicast passes on with its copies
     std::uint16_t packet_bytes_max = 1472;            ///< the device's largest UDP payload, less any trailer
     std::uint32_t data_packets_max = 4096;            ///< pool budget for data; leaves some for acks and control

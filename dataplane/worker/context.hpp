@@ -48,7 +48,7 @@ struct WorkerContext {
 
     SpscRing<Notice>& notices;
     const WorkerConfig config;
-    const bool short_cuts = config.short_cuts && !protocol::any_mutant();
+    const bool short_cuts = config.short_cuts && !protocol::mutates_general_path();
     bool has_application_thread = false;  ///< dedicated mode
     bool stopping = false;                ///< new messages are refused
     protocol::Time turn_at;               ///< the latest `now` that the worker was given

@@ -18,6 +18,7 @@ public:
 
     /// The peers that were read in the current batch.
     [[nodiscard]] const PeerList<Peer*>& batch() const { return reading_; }
+    [[nodiscard]] bool has_handled_batch() const { return !reading_.empty() && !batch_is_unhandled_; }
     void end_batch() { reading_.clear(); }
     void set_batch_unhandled(bool is_unhandled) { batch_is_unhandled_ = is_unhandled; }
     void touch_lists() const {
@@ -51,7 +52,8 @@ public:
     std::size_t read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event, OnFragment&& on_fragment = {}) {
         constexpr std::uint32_t header = wire::kFrameHeaderBytes;
         const ReceiveRing::Slot* const slot = lone_packet_;
-        if (slot == nullptr || slot->each + header != slot->bytes || limit == 0) {
+        if (slot == nullptr ||
+            (slot->each + header != slot->bytes && !mutated(protocol::Mutant::short_packet_drops_rest)) || limit == 0) {
             return ready_.empty() ? 0 : read_any(limit, on_message, on_event, on_fragment);
         }
         Peer& peer = *ready_.front();

@@ -33,6 +33,7 @@ void Worker<P>::serve_dirty(protocol::Time now) {
     }
     Peer& only = *core_.pending.dirty.front();
     if (!core_.pending.dirty.has_one() || !only.is_quiet() || !transmitter_.batch().empty() ||
+        (!only.open.has_frames() && only.receive.ack_due(now) && core_.delivery.has_handled_batch()) ||
         !transmitter_.send_open(core_, now, only, true)) [[unlikely]] {
         return serve_several(now);
     }

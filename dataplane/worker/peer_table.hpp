@@ -123,10 +123,10 @@ public:
         return peer;
     }
 
-    /// Reads the slot at its offset without a VLAN tag or IP options, in IPv4 if the node has it. For other packets the
+    /// Reads the slot at its offset without IP options, in IPv4 if the node has it. For other packets the
     /// prefetch is useless but harmless. Returns the peer, if it has prefetched one.
     [[gnu::always_inline]] const Peer* prefetch_peer_of(const RxFrame& frame) {
-        const std::size_t slot_at = wire::kEthernetBytes + usual_ip_udp_bytes_ + wire::offset::kSlot;
+        const std::size_t slot_at = wire::kEthernetBytes + usual_header_bytes_ + wire::offset::kSlot;
         if (frame.length < slot_at + 2) {
             return nullptr;
         }
@@ -168,7 +168,9 @@ private:
     std::vector<PeerMemory::Pointer> peers_;  ///< by peer index; null for other workers' peers
     std::vector<Peer*> own_peers_;            ///< this worker's peers
     WorkerContext& context_;
-    std::uint32_t usual_ip_udp_bytes_ = wire::ip_udp_bytes(!context_.config.ip4());
+    /// Of a VLAN tag, IP and UDP.
+    std::uint32_t usual_header_bytes_ = wire::ip_udp_bytes(!context_.config.ip4()) +
+                                        (context_.config.vlan != wire::kNoVlan ? std::uint32_t{wire::kVlanBytes} : 0);
 };
 
 }  // namespace bowline::dataplane

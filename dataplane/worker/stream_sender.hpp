@@ -51,6 +51,10 @@ public:
     /// Goes on beyond a turn's share of packets, for as long as the windows and the device take more.
     [[gnu::noinline]] void transmit_any_now(protocol::Time now, Peer& peer) {
         if (core_.timers.messages_expire()) {
+            if (P::kTraits.has_logs && peer.log_credit != 0 && peer.open.has_frames() &&
+                core_.timers.has_only_new(now, peer)) {
+                return log_sender_.publish_and_reopen(peer);
+            }
             undelivered_.expire(now, peer);
         }
         for (protocol::Seqno before = peer.send.window().nxt();; before = peer.send.window().nxt()) {

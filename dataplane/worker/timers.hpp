@@ -145,6 +145,10 @@ public:
         return ages_ != nullptr && peer != context_.self() ? &ages_[peer] : nullptr;
     }
 
+    /// Needs messages_expire(). If it returns false, only judge_ages() can tell.
+    [[nodiscard]] bool has_only_new(protocol::Time now, const Peer& peer) const {
+        return ages_[peer.index].are_new(now, peer.send.first_unsent_message(), context_.config.settings.expire_after);
+    }
     [[nodiscard, gnu::noinline]] MessageAges::Verdict judge_ages(protocol::Time now, const Peer& peer) const {
         const MessageAges& ages = ages_[peer.index];
         return ages.judge(now, std::max(peer.send.first_unsent_message(), ages.expired + 1), last_accepted(peer),

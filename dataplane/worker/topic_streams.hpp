@@ -31,7 +31,7 @@ public:
         core_.buffers.share_packets(core_.peers.own_count());
         core_.timers.use_for_topics(scheduler.resources.wheel);
         if (!core_.has_application_thread) {
-            scheduler.run_inline();
+            scheduler.run_inline(core_.config.short_cuts);
         }
         for (const Peer* const peer : core_.peers.own()) {
             core_.notify_topics(*peer);

@@ -140,13 +140,13 @@ public:
     /// Runs before anything is sent, so nothing leaves late.
     [[gnu::noinline]] void expire_dirty(protocol::Time now) {
         for (Peer* const peer : core_.pending.dirty) {
-            if (peer->index != core_.self()) {
+            if (peer->index != core_.self() && (peer->withdrawing || !core_.timers.has_only_new(now, *peer))) {
                 expire(now, *peer);
             }
         }
     }
 
-    void expire(protocol::Time now, Peer& peer) {
+    [[gnu::noinline]] void expire(protocol::Time now, Peer& peer) {
         MessageAges& ages = *core_.timers.ages_of(peer.index);
         if (is_record(peer.open.packet) && core_.timers.judge_ages(now, peer).expired != 0) {
             log_sender_.find_refuge(peer);

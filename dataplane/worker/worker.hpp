@@ -36,6 +36,14 @@
 
 namespace bowline::dataplane {
 
+[[nodiscard, gnu::noinline]] inline wire::PlainMatcher make_matcher(const WorkerContext& context) {
+    if (!context.short_cuts) {
+        return {};
+    }
+    return {context.config.ip4(), context.config.udp_port, context.config.ip6,
+            wire::magic_of(context.config.settings.security), context.config.vlan};
+}
+
 /// A polling worker, the sole owner of one device queue pair and of its peers' streams. It runs the protocol and
 /// receives control's decisions as commands. With several workers, each owns a subset of the peers (Spread), and all
 /// use the same peer indices.
@@ -110,6 +118,7 @@ public:
             log_receiver_.read_logs(now);
         }
     }
+    /// Takes a batch that has been read for handled, and may free it.
     void send(protocol::Time now) {
         core_.turn_at = now;
         if (!core_.pending.dirty.empty()) {
@@ -264,11 +273,11 @@ public:
 
     /// Call after a whole turn, or one that had nothing to do. True if neighbours are all that the worker has to attend
     /// to. Glances may then take the place of turns, until the next turn or step of a stop, and for as long as the
-    /// timers can wait. They need no clock.
+    /// timers can wait. They need no clock, but for hold_back_old().
     [[nodiscard]] bool allow_glances() {
         if constexpr (P::kTraits.has_logs) {
             if (core_.short_cuts && core_.pending.dirty.empty() && !core_.delivery.readable() &&
-                transmitter_.batch().empty() && !core_.timers.messages_expire() && core_.port.allows_glances()) {
+                transmitter_.batch().empty() && core_.port.allows_glances()) {
                 log_receiver_.prepare_glances();
                 return true;
             }
@@ -296,6 +305,15 @@ public:
         }
         log_receiver_.prefetch_awaited();
         return !had_others || core_.pending.dirty.empty() || log_sender_.publish_all_records();
+    }
+    /// With `expire_after`, call before begin_glance() and end_glance(). What may have expired then waits for a turn.
+    void hold_back_old(protocol::Time now) {
+        for (Peer* const peer : core_.pending.dirty) {
+            if (peer->log_credit != 0 && peer->open.has_frames() && !core_.timers.has_only_new(now, *peer))
+                [[unlikely]] {
+                core_.pending.leave_fast_path(*peer);
+            }
+        }
     }
     /// Brings the peer's watermarks up to date, if a cursor acknowledges its messages. Any time.
     void refresh(PeerIndex index, protocol::Time now) {
@@ -551,14 +569,6 @@ private:
         }
     }
 
-    [[nodiscard, gnu::noinline]] wire::PlainMatcher make_matcher() const {
-        if (!core_.short_cuts || core_.config.vlan != wire::kNoVlan) {
-            return {};
-        }
-        return {core_.config.ip4(), core_.config.udp_port, core_.config.ip6,
-                wire::magic_of(core_.config.settings.security)};
-    }
-
     [[gnu::flatten, gnu::noinline]] void serve_deadlines(protocol::Time now) {
         core_.timers.take_expired(now, [&](PeerIndex index) {
             Peer& peer = core_.peers[index];
@@ -582,6 +592,15 @@ private:
     }
 
     [[gnu::flatten, gnu::noinline]] void serve_several(protocol::Time now) {
+        // A bare ack's window should include the packets that the application has just had.
+        if (core_.delivery.has_handled_batch() &&
+            std::ranges::none_of(core_.pending.dirty, [](const Peer* peer) { return peer->open.has_frames(); }) &&
+            std::ranges::any_of(core_.pending.dirty, [&](const Peer* peer) { return peer->receive.ack_due(now); })) {
+            reclaim_all();  // no reply waits for it
+            if (core_.timers.messages_expire()) {
+                undelivered_.expire_dirty(now);  // there may be more of those now
+            }
+        }
         for (Peer* const peer : core_.pending.dirty) {
             peer->clear_to_send = false;
             if (!peer->is_quiet() || !send_quietly(now, *peer)) {
@@ -633,7 +652,7 @@ private:
     // A part uses only parts that are declared before it.
     WorkerCore<P> core_;
     Envelopes envelopes_;
-    wire::PlainMatcher matcher_ = envelopes_.is_on() ? wire::PlainMatcher() : make_matcher();
+    wire::PlainMatcher matcher_ = envelopes_.is_on() ? wire::PlainMatcher() : make_matcher(core_);
     SpscRing<Command>& commands_;
     /// A burst of this size skips receive_burst(). None does in dedicated mode, which costs inline mode no second test.
     std::size_t lone_burst_ = 1;
@@ -651,7 +670,7 @@ private:
     StreamSender<P> sender_{core_,        transmitter_,  connections_,  log_sender_, packer_,
                             undelivered_, associations_, log_receiver_, inboxes_};
     PacketReceiver<P> receiver_{core_, connections_, topic_streams_, associations_, log_receiver_};
-    wire::PlainMatcher envelope_matcher_ = make_matcher();
+    wire::PlainMatcher envelope_matcher_ = make_matcher(core_);
     WindowLender own_windows_;  ///< windows for messages to self
 };
 

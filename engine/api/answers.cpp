@@ -39,11 +39,7 @@ SendResult Answers::send(PeerState& peer, std::span<const Piece> pieces) {
         }
     }
     const SendStatus status = keep(peer, pieces);
-    if (Group* const group = peer.poller->batch.group) {
-        group->plain_thread.store(nullptr, std::memory_order_relaxed);
-    } else {
-        peer.engine->owner.end_plain_polls();
-    }
+    peer.poller->batch.reasons.set(polling::Reason::answers);
     return {.status = status};
 }
 

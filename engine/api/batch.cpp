@@ -61,7 +61,10 @@ void Batch::add_event(PeerState& peer, const PeerEvent& event) {
 }
 
 [[gnu::noinline]] void Batch::add_event(const Event& event) {
-    add() = {.data = static_cast<const std::byte*>(static_cast<const void*>(&events_.emplace_back(event))),
+    Event& kept = events_.size() < most() ? events_.emplace_back() : events_[events_added_ % most()];
+    kept = event;
+    ++events_added_;
+    add() = {.data = static_cast<const std::byte*>(static_cast<const void*>(&kept)),
              .number = 0,
              .peer = event.peer.state_,
              .buffer = nullptr,

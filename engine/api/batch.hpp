@@ -1,10 +1,8 @@
 #pragma once
 
-#include <algorithm>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <memory>
 #include <span>
 #include <utility>
 #include <vector>
@@ -15,9 +13,9 @@
 #include "dataplane/offer.hpp"
 #include "dataplane/peer_event.hpp"
 #include "engine/api/ownership.hpp"
-#include "engine/api/released_poll.hpp"
+#include "engine/compat/released_poll.hpp"
 #include "os/prefault.hpp"
-#include "protocol/time.hpp"
+#include "poll/batch.hpp"
 
 namespace bowline::engine {
 class Poller;
@@ -42,36 +40,19 @@ struct alignas(64) PeerState {
     std::atomic<std::uint64_t> back_pressured{0};  ///< sends refused for lack of space; read by any thread
 };
 
-/// The messages and events that one poll delivers, in order, and the state of that poll. Allocates only in the
-/// constructor.
-class Batch : public Turn {
+/// A poll's items, as the public API has them.
+class Batch : public polling::Batch<Turn, Item> {
+    using Items = polling::Batch<Turn, Item>;
+
 public:
-    enum class Phase : std::uint8_t {
-        idle,
-        handing_out,  ///< between begin_turn() and its end
-        collected,    ///< copied for a binding, which has not confirmed it
-    };
+    using Phase = polling::Phase;
 
-    static constexpr std::size_t kMost = 1024;  ///< messages and events per poll
-
-    explicit Batch(std::size_t most = kMost) : items_(std::make_unique_for_overwrite<Item[]>(most)), most_(most) {
+    explicit Batch(std::size_t most = kMost) : Items(most) {
         events_.reserve(most);
-        os::PrefaultScope::touch(std::as_bytes(std::span(items_.get(), most)));
+        os::PrefaultScope::touch(std::as_bytes(std::span(items().data(), most)));
         os::PrefaultScope::touch_capacity(events_);
-        clear();
     }
 
-    void clear() {
-        next = end = end_ = items_.get();
-        events_.clear();
-    }
-    /// Call once the items have been added.
-    Turn* begin_handing_out() {
-        end = end_;
-        phase = Phase::handing_out;
-        return this;
-    }
-    [[nodiscard]] bool is_in_handler() const { return phase == Phase::handing_out; }
     /// Has is_overdue() end the poll after the handler's item. False outside a handler.
     bool break_off() {
         if (is_in_handler()) {
@@ -87,25 +68,13 @@ public:
         }
         return std::exchange(is_broken_off_, false);
     }
-    [[nodiscard]] std::span<const Item> handed_out() const { return {items_.get(), next}; }
-    /// Of a batch that was collected, the program has had `count` items at most. Returns how many it has not had.
-    std::size_t hand_out_first(std::size_t count) {
-        const std::size_t had = std::min(count, items().size());
-        next = items_.get() + had;
-        return items().size() - had;
-    }
-    /// Undoes the reading of the items from `next` on. Calls `rewind(peer, count)` for each peer that has some, with
-    /// the number of its items before them.
+    /// `rewind` gets the peer's index.
     template <typename Rewind>
     void put_back_rest(Rewind&& rewind) {
         forget_rest();
-        for (const Item *first = items_.get(), *last = first; first != end; first = last) {
-            last = std::find_if(first, end, [&](const Item& item) { return item.peer != first->peer; });
-            if (last > next) {
-                rewind(first->peer->index, static_cast<std::size_t>(std::max(next, first) - first));
-            }
-        }
+        Items::put_back_rest([&](const PeerState* peer, std::size_t count) { rewind(peer->index, count); });
     }
+
     /// `packet` holds the bytes; nullptr if the message was reassembled from several packets.
     void add_message(PeerState& peer, const std::byte* bytes, std::uint32_t size, std::uint64_t number,
                      protocol::Packet* packet, std::uint32_t fragment = 0) {
@@ -123,7 +92,7 @@ public:
         add_message(peer, fragment.bytes, fragment.size, fragment.number, fragment.packet,
                     fragment.remaining | (fragment.is_first ? 0 : kLaterFragment));
     }
-    /// `mark`: see engine::Topics.
+    /// `mark`: see engine::TopicsPoller.
     void add_topic_message(PeerState& publisher, const std::byte* bytes, std::uint32_t size, std::uint64_t number,
                            void* mark) {
         add() = {.data = bytes,
@@ -133,40 +102,18 @@ public:
                  .size = size,
                  .fragment = 0};
     }
-    /// Takes the last `count` items out again. Returns how many of them have been handed out.
-    std::size_t remove_last(std::size_t count) {
-        if (next == end_) [[likely]] {
-            next = end = end_ -= count;
-            return count;
-        }
-        end = end_ -= count;
-        const Item* const reached = std::exchange(next, std::min(next, end));
-        return static_cast<std::size_t>(reached - next);
-    }
     void add_event(PeerState& peer, const dataplane::PeerEvent& event);
     void add_event(const Event& event);
 
-    [[nodiscard]] std::span<const Item> items() const { return {items_.get(), end_}; }
-    /// Maximum number of items.
-    [[nodiscard]] std::size_t most() const { return most_; }
-
-    Phase phase = Phase::idle;
-    const EngineState* engine = nullptr;             ///< if the polling thread is its owner
-    protocol::Time began = protocol::Time::never();  ///< its latest poll, if the thread is a worker
+    const EngineState* engine = nullptr;  ///< if the polling thread is its owner
     ReleasedPoll released;
     Group* group = nullptr;  ///< unless the polling thread is the owner
 
 private:
     void forget_rest();
-    Item& add() {
-        BOWLINE_DCHECK(items().size() < most_);
-        return *end_++;
-    }
 
-    std::unique_ptr<Item[]> items_;
-    Item* end_ = nullptr;
-    std::size_t most_;
-    std::vector<Event> events_;
+    std::vector<Event> events_;  ///< a ring of most(), which no poll has to clear
+    std::size_t events_added_ = 0;
     bool is_broken_off_ = false;
 };
 

@@ -390,11 +390,10 @@ Result<void> make_waiter(EngineState& state) try {
     auto made = owner.poller->make_waiter({owner.batch, owner.alarm, must_poll, owner.sends});
     BOWLINE_TRY(made->open(state.peers));
     if (state.topics.get() != nullptr) {
-        BOWLINE_TRY(made->watch(*state.topics.get()));
+        BOWLINE_TRY(made->watch(state.topics.get()->waiter));
     }
     owner.waiter = std::move(made);
     owner.poller->waiter = owner.waiter.get();
-    owner.end_plain_polls();
     return {};
 } catch (const std::bad_alloc&) {
     return os::no_memory();

@@ -54,8 +54,6 @@ void Handover::give_to(const void* thread) {
     for (PeerState& peer : engine_.peers) {
         thread != nullptr ? peer.thread.store(thread) : peer.on_thread_end(thread_token());
     }
-    const bool is_plain = !owner.needs_full_polls && engine_.topics.get() == nullptr;
-    owner.plain_thread.store(is_plain ? thread : nullptr, std::memory_order_relaxed);
     if (!engine_.stop.is_done() && owner.batch.phase == Batch::Phase::idle) {
         owner.senders.follow({});  // they must know on which thread they may not sleep
     }

@@ -7,8 +7,10 @@
 #include "engine/errors.hpp"
 #include "engine/state.hpp"
 #include "engine/threads/dedicated_workers.hpp"
+#include "engine/topics/topics.hpp"
 #include "os/memory_limit.hpp"
 #include "os/wall_clock.hpp"
+#include "poll/poll.hpp"
 
 namespace bowline {
 
@@ -19,6 +21,7 @@ using detail::Group;
 namespace {
 
 using GroupPath = engine::PollPath<engine::Poller::Kind::remote>;
+using polling::Reason;
 
 Error misuse(std::string message) { return {Error::Kind::misuse, std::move(message)}; }
 
@@ -64,33 +67,43 @@ Result<void> make_group_waiter(Group* state, const std::shared_ptr<engine::Alarm
     return os::no_memory();
 }
 
-[[gnu::always_inline]] inline detail::Turn* read_group_turn(Group& group, std::size_t limit) {
-    // Once the engine has ended, what can be read is all that is left.
-    if (group.engine->stop.threads_have_ended.load(std::memory_order_acquire) && !group.is_over) [[unlikely]] {
-        group.is_over = !group.poller.has_unread() && !group.poller.report_unseen(group.members);
-    }
-    return GroupPath::begin_poll(group.poller, limit);
-}
+/// See polling::Poll. Reason::stop means that the handler has destroyed the handle.
+struct GroupThread : polling::Hooks {
+    using Turn = detail::Turn;
+    static constexpr bool kMayHaveTopics = false;
 
-/// nullptr if the caller may not poll.
-[[gnu::noinline]] detail::Turn* begin_full_group_turn(Group& group, std::size_t limit) {
-    if (!detail::enter_group(group) || group.batch.is_in_handler()) {
-        return nullptr;
+    explicit GroupThread(Group& of) : group(&of) {}
+
+    [[nodiscard]] detail::Batch& batch() const { return group->batch; }
+    [[nodiscard]] engine::TopicsPoller& topics() const { return group->engine->topics.get()->poll; }
+    [[nodiscard]] engine::RemotePoller& peers() const { return group->poller; }
+    [[nodiscard]] bool is_caller() const {
+        return group->thread.load(std::memory_order_relaxed) == detail::thread_token();
     }
-    detail::confirm(group);
-    EngineState& engine = *group.engine;
-    const bool keeps_answers =
-        engine.stop.stage <= detail::StopState::Stage::draining && engine.answers.feed(group.poller);
-    const bool notes_time = engine.config.arrival_times == Config::ArrivalTimes::on;
-    if (!keeps_answers && !notes_time) {
-        group.plain_thread.store(detail::thread_token(), std::memory_order_relaxed);
+    [[nodiscard]] bool enter() const { return detail::enter_group(*group); }
+    /// Once the engine has ended, what can be read is all that is left.
+    void notice_end() const {
+        if (group->engine->stop.threads_have_ended.load(std::memory_order_acquire) && !group->is_over) [[unlikely]] {
+            group->is_over = !peers().has_unread() && !peers().report_unseen(group->members);
+        }
     }
-    detail::Turn* const turn = read_group_turn(group, limit);
-    if (notes_time && !group.batch.items().empty()) {
-        group.polled_ns = os::unix_time_ns();
+    Turn* begin_peers(std::size_t limit) const {
+        notice_end();
+        return GroupPath::begin_poll(peers(), limit);
     }
-    return turn;
-}
+    void collect_peers(std::size_t limit) const { begin_peers(limit); }
+    void end_peers() const { GroupPath::end_poll(peers()); }
+
+    void before_waiting() const { group->waiter->after_poll(); }
+    [[nodiscard]] bool feed_answers() const {
+        return group->engine->stop.sends_accepted() && group->engine->answers.feed(peers());
+    }
+    void note_arrival(bool /*are_new*/) const { group->polled_ns = os::unix_time_ns(); }
+
+    Group* group;
+};
+
+using GroupsPoll = polling::Poll<GroupThread>;
 
 void close_group(std::unique_ptr<Group> group) {
     const std::shared_ptr<EngineState> engine = group->engine;
@@ -107,7 +120,7 @@ void close_group(std::unique_ptr<Group> group) {
         }
     }
     if (engine->answers.are_kept()) {
-        engine->owner.end_plain_polls();
+        engine->owner.batch.reasons.set(Reason::answers);
         engine->owner.alarm->note_room();
     }
     engine->owner.alarm->ring();  // for what the peer group has left unread
@@ -120,7 +133,6 @@ void close_group(std::unique_ptr<Group> group) {
 
 void detail::Group::on_threads_end() {
     thread = ended_thread_token();
-    plain_thread = nullptr;
     for (const PeerIndex index : members) {
         engine->peers[index].on_thread_end(thread_token());
     }
@@ -161,6 +173,10 @@ Result<PeerGroup> Engine::open_group(std::span<const std::string_view> names) tr
     Result<std::vector<PeerIndex>> members = find_members(engine, names);
     BOWLINE_TRY(members);
     auto group = std::make_unique<Group>(state_, *workers, *std::move(members));
+    group->batch.reasons.set(Reason::answers);  // its peers may have some
+    if (engine.owner.batch.reasons.has(Reason::arrival_times)) {
+        group->batch.reasons.set(Reason::arrival_times);
+    }
     workers->give(group->members, group->poller, nullptr);
     workers->owners_poller().release(group->members);
     engine.open_peer_groups.fetch_add(1, std::memory_order_relaxed);
@@ -198,7 +214,7 @@ PeerGroup::~PeerGroup() {
         if (batch.released.frame != nullptr) {
             detail::note_orphan(*group_);
         }
-        group_.release()->is_orphan = true;
+        group_.release()->batch.reasons.set(Reason::stop);
     } else {
         close_group(std::move(group_));
     }
@@ -208,22 +224,12 @@ detail::Turn* detail::begin_turn(Group* state, std::size_t limit) {
     if (state == nullptr) [[unlikely]] {
         return nullptr;
     }
-    if (state->plain_thread.load(std::memory_order_relaxed) != thread_token() ||
-        state->batch.phase != Batch::Phase::idle) [[unlikely]] {
-        return begin_full_group_turn(*state, limit);
-    }
-    return read_group_turn(*state, limit);
+    return GroupsPoll::begin(GroupThread(*state), limit);
 }
 
 bool detail::end_turn(Group* state) {
-    if (state->thread.load(std::memory_order_relaxed) != thread_token()) [[unlikely]] {
-        return false;  // the handler has forked
-    }
-    GroupPath::end_poll(state->poller);
-    if (state->is_orphan) [[unlikely]] {
+    if (GroupsPoll::end(GroupThread(*state))) [[unlikely]] {
         close_group(std::unique_ptr<Group>(state));
-    } else if (state->waiter != nullptr) [[unlikely]] {
-        state->waiter->after_poll();
     }
     return false;
 }
@@ -238,29 +244,13 @@ bool PeerGroup::break_poll() {
 }
 
 const detail::Batch* detail::collect(Group& group, std::size_t limit) {
-    if (begin_turn(&group, limit) == nullptr) {
-        return nullptr;
-    }
-    if (group.batch.items().empty()) {
-        end_turn(&group);
-        return &group.batch;
-    }
-    group.batch.phase = Batch::Phase::collected;
-    if (group.waiter != nullptr) {
-        group.waiter->after_poll();
-    }
-    return &group.batch;
+    return GroupsPoll::collect(GroupThread(group), limit) ? &group.batch : nullptr;
 }
 
-void detail::confirm(Group& group) { put_back_collected(group, group.batch.most()); }
+void detail::confirm(Group& group) { GroupsPoll::confirm(GroupThread(group)); }
 
 std::size_t detail::put_back_collected(Group& group, std::size_t had) {
-    if (group.batch.phase != Batch::Phase::collected) {
-        return 0;
-    }
-    const std::size_t rest = group.batch.hand_out_first(had);
-    group.poller.finish_collected();
-    return rest;
+    return GroupsPoll::put_back_collected(GroupThread(group), had);
 }
 
 Result<int> PeerGroup::descriptor() {

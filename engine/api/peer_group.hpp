@@ -25,12 +25,8 @@ struct Group {
     Batch batch;  ///< owner: the peer group's thread, like the next
     engine::RemotePoller poller;
     std::atomic<const void*> thread{nullptr};  ///< owning thread; nullptr until the first poll
-    /// `thread`, or nullptr while answers are kept or with `arrival_times`, so that a poll's thread check also tests
-    /// for those.
-    std::atomic<const void*> plain_thread{nullptr};
     std::atomic<bool> is_over{false};
     std::unique_ptr<engine::Waiter> waiter;
-    bool is_orphan = false;      ///< its handle was destroyed in its handler, so the end of the poll closes it
     std::int64_t polled_ns = 0;  ///< as in EngineState
     ThreadEnd threads_end{[this] { on_threads_end(); }};
 

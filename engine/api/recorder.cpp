@@ -76,7 +76,7 @@ std::vector<TopicPosition> topic_positions(const std::vector<journal::Recorder::
 
 /// A topic that started before the end of its recording would look like a rollback, which removes messages.
 /// The earliest subscription that matches a topic decides where it starts.
-Result<void> check_continues(journal::Recorder& recorder, const topics::Subscribing& subscribing,
+Result<void> check_continues(journal::Recorder& recorder, topics::SubscriberCalls subscriptions,
                              const topics::Interest& attached) {
     using Log = std::pair<std::string_view, std::string_view>;
     std::map<const topics::Interest*, std::set<Log>> given;
@@ -84,8 +84,7 @@ Result<void> check_continues(journal::Recorder& recorder, const topics::Subscrib
         if (!topic_matches(attached.pattern, end.name.topic)) {
             continue;
         }
-        const topics::Interest& earliest =
-            subscribing.subscriptions.all().at(subscribing.subscriptions.earliest_for(end.name.topic));
+        const topics::Interest& earliest = subscriptions.earliest_for(end.name.topic);
         const auto [logs, is_new] = given.try_emplace(&earliest);
         for (std::size_t index = 0; is_new && index != earliest.positions.size(); ++index) {
             logs->second.emplace(earliest.positions[index].publisher, earliest.positions[index].topic);
@@ -141,13 +140,13 @@ Result<std::vector<TopicPosition>> JournalRecorder::positions() const {
 Result<void> JournalRecorder::attach(Subscription subscription) {
     return with_recorder(state_, [&]() -> Result<void> {
         BOWLINE_TRY(subscription.hold_until_stored());
-        topics::TopicManager& manager = subscription.engine_->topics.get()->manager();
-        const auto found = manager.subscribing().subscriptions.all().find(subscription.id_);
-        if (found == manager.subscribing().subscriptions.all().end()) {
+        const topics::SubscriberCalls subscriptions = subscription.engine_->topics.get()->subscriber_calls();
+        const topics::Interest* const found = subscriptions.find(subscription.id_);
+        if (found == nullptr) {
             return Error{Error::Kind::misuse, "the subscription has been cancelled: subscribe again"};
         }
-        BOWLINE_TRY(check_continues(state_->recorder, manager.subscribing(), found->second));
-        manager.subscribing().opener.ask_for_epochs();
+        BOWLINE_TRY(check_continues(state_->recorder, subscriptions, *found));
+        subscriptions.ask_for_epochs();
         state_->subscriptions.push_back(subscription);
         return {};
     });
@@ -175,10 +174,10 @@ void JournalRecorder::on_event(const Event& event, std::uint64_t first_wanted) {
         if (!topic.empty() && event.kind == Event::Kind::topic_gap) {
             state_->recorder.on_gap({event.peer.name(), topic}, event.last + 1);
         } else if (!topic.empty() && event.kind == Event::Kind::topic_started) {
-            const auto& feeds =
-                detail::Access::state(event.peer).engine->topics.get()->manager().subscribing().feeds.all();
+            const topics::SubscriberCalls subscriptions =
+                detail::Access::state(event.peer).engine->topics.get()->subscriber_calls();
             std::vector<journal::Epoch> epochs;
-            for (const auto& [epoch, first] : feeds[event.topic_id - 1].opening.epochs.list()) {
+            for (const auto& [epoch, first] : subscriptions.epochs_of(event.topic_id)) {
                 epochs.push_back({.id = epoch, .first = first});
             }
             state_->recorder.on_started({event.peer.name(), topic}, {.id = event.last, .first = event.first},

@@ -38,7 +38,7 @@ Result<topics::replicas::Replica*> own_replica(detail::EngineState* engine, std:
     BOWLINE_TRY(detail::check_running_handle(engine));
     engine::Topics* const topics = engine->topics.get();
     const topics::replicas::Replication* const replication =
-        topics != nullptr ? topics->manager().replication() : nullptr;
+        topics != nullptr ? topics->manager.replication() : nullptr;
     topics::replicas::Replica* const replica = replication != nullptr ? replication->replica_of(topic) : nullptr;
     if (replica == nullptr) {
         return Error{Error::Kind::misuse,
@@ -49,9 +49,10 @@ Result<topics::replicas::Replica*> own_replica(detail::EngineState* engine, std:
 }
 
 /// A new replica's subscription may read another replica, and be ahead of its own.
-bool has_reached(const topics::replicas::Replica& replica, const topics::Feed* feed, const TopicPosition& position) {
+bool has_reached(const topics::replicas::Replica& replica, topics::SubscriberCalls subscriptions,
+                 const TopicPosition& position) {
     const topics::replicas::Epochs& histories = replica.log().summary().histories();
-    return (feed != nullptr && feed->epoch == position.epoch && position.next <= feed->next) ||
+    return subscriptions.has_read(position.topic, position.epoch, position.next) ||
            (std::ranges::count(histories, position.epoch, &topics::replicas::Epoch::epoch) != 0 &&
             position.next - 1 <= replica.commit());
 }
@@ -85,10 +86,10 @@ bool Publisher::is_committed(std::uint64_t number) const {
 Result<void> Engine::save_snapshot(const TopicPosition& position, std::span<const std::byte> state) try {
     const Result<topics::replicas::Replica*> replica = own_replica(state_.get(), position.topic);
     BOWLINE_TRY(replica);
-    topics::TopicManager& manager = state_->topics.get()->manager();
+    topics::TopicManager& manager = state_->topics.get()->manager;
     const std::string refusal =
         position.next < 2 ? "the state before the first message needs none; save it after a message"
-        : !has_reached(**replica, manager.subscribing().feeds.find_replicated(position.topic), position)
+        : !has_reached(**replica, topics::SubscriberCalls(manager), position)
             ? fmt::format(
                   "this node has not read message {} in epoch {:016x}; give the epoch of the last message that "
                   "the state includes, and its number plus 1",
@@ -109,9 +110,9 @@ Result<std::optional<Snapshot>> Engine::load_snapshot(std::string_view topic) tr
     const Result<topics::replicas::Replica*> replica = own_replica(state_.get(), topic);
     BOWLINE_TRY(replica);
     std::optional<topics::replicas::Snapshots::Loaded> loaded =
-        (*replica)->snapshots().load(state_->topics.get()->manager().replication()->services());
+        (*replica)->snapshots().load(state_->topics.get()->manager.replication()->services());
     if (!loaded) {
-        if (state_->topics.get()->manager().deadline() == protocol::Time()) {
+        if (state_->topics.get()->manager.deadline() == protocol::Time()) {
             detail::wake_for_topics(*state_);
         }
         return std::optional<Snapshot>();

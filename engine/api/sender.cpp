@@ -55,7 +55,7 @@ void Senders::close(PublisherState& topic) {
 void Senders::close_if_fed(PublisherState& topic) {
     if (std::ranges::none_of(senders_,
                              [&](const OpenSender& it) { return it.topic == &topic && !it.queue->empty(); })) {
-        topic.topics.manager().publishing().table.close(topic.shown);
+        topic.topics.publisher_calls().close(topic.shown);
     }
 }
 
@@ -78,7 +78,7 @@ bool Senders::feed_peer(OpenSender& sender) {
 
 bool Senders::feed_topic(OpenSender& sender) {
     const std::uint64_t before = sender.topic->topic.writer.next_number();
-    sender.rooms = sender.topic->topics.rooms();
+    sender.rooms = sender.topic->topics.poll.rooms();
     sender.blocked =
         !sender.queue->feed(kFedPerPoll, [&](std::span<const std::byte> bytes, std::chrono::nanoseconds /*age*/) {
             const SenderQueue::TopicHeader header = SenderQueue::header_of(bytes);
@@ -89,7 +89,7 @@ bool Senders::feed_topic(OpenSender& sender) {
 }
 
 /// `is_final`: the journal has synced, or the replicas have committed, all that they ever will.
-void Senders::follow_topic(OpenSender& sender, bool is_final) {
+[[gnu::noinline]] void Senders::follow_topic(OpenSender& sender, bool is_final) {
     const topics::Topic& topic = sender.topic->topic;
     const std::uint64_t sent = topic.writer.next_number() - 1;
     is_final = is_final || (topic.journal != nullptr && topic.journal->state == topics::JournalLink::State::failed);
@@ -112,10 +112,19 @@ void Senders::follow_topic(OpenSender& sender, bool is_final) {
     if (topic.gate.refuses_owner() || sender.topic->engine.stop.has_begun()) {
         sender.queue->set_status(SendStatus::closed);
     }
-    sender.blocked = sender.blocked && sender.rooms == sender.topic->topics.rooms();
+    sender.blocked = sender.blocked && sender.rooms == sender.topic->topics.poll.rooms();
 }
 
-[[gnu::noinline]] void Senders::feed() {
+void Senders::feed() {
+    const auto is_idle = [](const OpenSender& it) {
+        return it.queue->is_idle() && (it.topic == nullptr || !it.topic->topic.gate.is_closed());
+    };
+    if (!std::ranges::all_of(senders_, is_idle)) {
+        feed_all();
+    }
+}
+
+[[gnu::noinline]] void Senders::feed_all() {
     std::erase_if(senders_, [](OpenSender& sender) {
         if (sender.topic != nullptr && sender.topic->is_freed) {
             follow_topic(sender, true);
@@ -137,24 +146,33 @@ void Senders::follow_topic(OpenSender& sender, bool is_final) {
     }
 }
 
-[[gnu::noinline]] void Senders::follow(std::span<const Item> items) {
+[[gnu::noinline]] void Senders::follow_peer(OpenSender& sender, std::span<const Item> items) {
+    for (const Item& item : items) {
+        if (item.number == 0 && item.peer == sender.peer && item.event().kind == Event::Kind::undelivered) {
+            const bool holds = sender.peer->engine->owner.poller->stream_of(sender.peer->index).shared.hold.is_on();
+            sender.queue->on_undelivered(item.event().first, item.event().last, item.event().certainty, holds);
+            sender.queue->report_if_held();
+            sender.blocked = sender.blocked && !holds;
+        }
+    }
+    if (sender.peer->on_its_thread()) {  // a sender that is finished does not keep its peer out of a peer group
+        const dataplane::SendProgress progress = progress_of(*sender.peer);
+        sender.queue->on_progress(progress.acknowledged, progress.handled);
+    }
+}
+
+void Senders::follow(std::span<const Item> items) {
     for (OpenSender& sender : senders_) {
         sender.queue->set_owner((sender.topic != nullptr ? sender.topic->engine : *sender.peer->engine).owner.thread);
         if (sender.topic != nullptr) {
-            follow_topic(sender, sender.topic->is_freed);
+            if (!sender.queue->is_settled() || !sender.queue->empty() || sender.queue->awaits_sync() ||
+                sender.topic->engine.stop.has_begun()) {
+                follow_topic(sender, sender.topic->is_freed);
+            }
             continue;
         }
-        for (const Item& item : items) {
-            if (item.number == 0 && item.peer == sender.peer && item.event().kind == Event::Kind::undelivered) {
-                const bool holds = sender.peer->engine->owner.poller->stream_of(sender.peer->index).shared.hold.is_on();
-                sender.queue->on_undelivered(item.event().first, item.event().last, item.event().certainty, holds);
-                sender.queue->report_if_held();
-                sender.blocked = sender.blocked && !holds;
-            }
-        }
-        if (sender.peer->on_its_thread()) {  // a sender that is finished does not keep its peer out of a peer group
-            const dataplane::SendProgress progress = progress_of(*sender.peer);
-            sender.queue->on_progress(progress.acknowledged, progress.handled);
+        if (!sender.queue->is_settled()) {
+            follow_peer(sender, items);
         }
         sender.queue->set_status(admission_of(*sender.peer));
     }
@@ -231,7 +249,7 @@ Result<Sender> Publisher::open_sender(std::size_t queue_bytes) try {
         detail::SenderQueue::TopicLimits{topic.keyed_message_max, topic.is_stamped, topic.journal != nullptr});
     BOWLINE_TRY(queue);
     state_->engine.owner.senders.add(*state_, *queue);
-    state_->engine.owner.end_plain_polls();
+    state_->engine.owner.batch.reasons.set(polling::Reason::senders);
     return Sender(*std::move(queue));
 } catch (const std::bad_alloc&) {
     return os::no_memory();
@@ -247,7 +265,7 @@ Result<Sender> Engine::open_sender(Peer peer, std::size_t queue_bytes) try {
     BOWLINE_TRY(made);
     std::shared_ptr<detail::SenderQueue> queue = *std::move(made);
     state_->owner.senders.add(*peer.state_, queue);
-    state_->owner.end_plain_polls();
+    state_->owner.batch.reasons.set(polling::Reason::senders);
     return Sender(std::move(queue));
 } catch (const std::bad_alloc&) {
     return os::no_memory();

@@ -41,11 +41,13 @@ private:
         PublisherState* topic;  ///< nullptr for a peer
         std::shared_ptr<SenderQueue> queue;
         bool blocked = false;
-        std::uint64_t rooms = 0;           ///< see engine::Topics::rooms(); as of its last try
+        std::uint64_t rooms = 0;           ///< see engine::TopicsPoller::rooms(); as of its last try
         std::uint64_t reported = 0;        ///< the last number in its topic that a failed journal has left uncertain
         std::uint64_t reports_passed = 0;  ///< of its topic's Submitter
     };
 
+    void feed_all();
+    static void follow_peer(OpenSender& sender, std::span<const Item> items);
     static bool feed_peer(OpenSender& sender);
     static bool feed_topic(OpenSender& sender);
     static void follow_topic(OpenSender& sender, bool is_final);

@@ -243,6 +243,11 @@ public:
         return was_made;
     }
     [[nodiscard]] bool empty() const { return ring_.empty(); }
+    /// Whether all that has left the queue has been handled or reported, and the watermarks say so.
+    [[nodiscard]] bool is_settled() const {
+        return runs_.empty() && handled_.load(std::memory_order_relaxed) == taken_;
+    }
+    [[nodiscard]] bool is_idle() const { return empty() && !abandoned_.load(std::memory_order_relaxed); }
     [[nodiscard]] bool is_finished() const { return abandoned_.load(std::memory_order_acquire) && empty(); }
 
 private:

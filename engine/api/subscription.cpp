@@ -49,9 +49,9 @@ std::string fault_of(const SubscribeOptions& options) {
 }
 
 /// Empty if the node has room for these keys. `own`: the set to which they are added, if it exists.
-std::string fault_of_keys(const topics::Subscribing& subscribing, const dataplane::topics::KeySet* own,
+std::string fault_of_keys(topics::SubscriberCalls subscriptions, const dataplane::topics::KeySet* own,
                           std::span<const std::uint64_t> keys) {
-    const std::size_t room = protocol::topics::kKeysMax - subscribing.selections.key_count();
+    const std::size_t room = protocol::topics::kKeysMax - subscriptions.key_count();
     if (keys.size() <= room) {
         return "";
     }
@@ -75,17 +75,17 @@ Error no_subscription_error() {
 /// The subscription's keys, for a call that changes them.
 Result<const dataplane::topics::KeySet*> keys_to_change(detail::EngineState* engine, std::uint64_t id) {
     BOWLINE_TRY(engine != nullptr ? engine->check_running() : no_subscription_error());
-    const topics::TopicManager& manager = engine->topics.get()->manager();
-    if (manager.is_cancelled(id)) {
+    const topics::SubscriberCalls subscriptions = engine->topics.get()->subscriber_calls();
+    if (engine->topics.get()->manager.is_cancelled(id)) {
         return Error{Error::Kind::misuse, "cannot change the keys of a subscription that has been cancelled"};
     }
-    const topics::Selection* const selection = manager.subscribing().selections.find(id);
+    const topics::Selection* const selection = subscriptions.selection_of(id);
     if (selection == nullptr || !selection->keys) {
         return Error{
             Error::Kind::misuse,
             fmt::format("cannot change the keys of {}: the subscription gets all keys; give it a list of keys, "
                         "which may be empty, when you subscribe",
-                        in_quotes(manager.subscribing().subscriptions.all().at(id).pattern))};
+                        in_quotes(subscriptions.all().at(id).pattern))};
     }
     return &*selection->keys;
 }
@@ -109,11 +109,12 @@ Result<Subscription> Engine::subscribe(std::string_view pattern, const Subscribe
     if (!topics) {
         return failure(topics.error().kind, topics.error().message);
     }
-    topics::TopicManager& manager = (*topics)->manager();
-    if (manager.subscribing().subscriptions.all().size() == topics::kSubscriptionsMax) {
+    topics::TopicManager& manager = (*topics)->manager;
+    const topics::SubscriberCalls subscriptions(manager);
+    if (subscriptions.all().size() == topics::kSubscriptionsMax) {
         return failure(Error::Kind::misuse, "a node has at most 1024 subscriptions; cancel one, or use a wildcard");
     }
-    if (const std::string fault = options.keys ? fault_of_keys(manager.subscribing(), nullptr, *options.keys) : "";
+    if (const std::string fault = options.keys ? fault_of_keys(subscriptions, nullptr, *options.keys) : "";
         !fault.empty()) {
         return failure(Error::Kind::misuse, fault);
     }
@@ -127,13 +128,12 @@ Result<Subscription> Engine::subscribe(std::string_view pattern, const Subscribe
                               .wants_initial_values = options.initial_values,
                               .conflate_after = protocol::Duration::ns(options.conflate_after.count()),
                               .remembers_epochs = true};
-    if (const std::string* const rival = manager.find_rival(interest)) {
+    if (const std::string* const rival = subscriptions.find_rival(interest)) {
         const auto takes_the_keys = [&](const auto& entry) {
-            const topics::Selection* const selection = manager.subscribing().selections.find(entry.first);
+            const topics::Selection* const selection = subscriptions.selection_of(entry.first);
             return &entry.second.pattern == rival && *rival == pattern && selection != nullptr && selection->keys;
         };
-        const bool can_add =
-            options.keys && std::ranges::any_of(manager.subscribing().subscriptions.all(), takes_the_keys);
+        const bool can_add = options.keys && std::ranges::any_of(subscriptions.all(), takes_the_keys);
         return failure(Error::Kind::misuse, "a topic could also match the subscription " + in_quotes(*rival) +
                                                 ", and one with keys or conflation cannot share a topic; " +
                                                 (can_add ? "add the keys to that subscription, or cancel it"
@@ -154,7 +154,7 @@ Result<Subscription> Engine::subscribe(std::string_view pattern, const Subscribe
 
 Result<void> Subscription::cancel() try {
     BOWLINE_TRY(engine_ != nullptr ? engine_->check_running() : no_subscription_error());
-    engine_->topics.get()->manager().cancel(id_);
+    engine_->topics.get()->manager.cancel(id_);
     wake_for_topics(*engine_);
     return {};
 } catch (const std::bad_alloc&) {
@@ -164,7 +164,7 @@ Result<void> Subscription::cancel() try {
 std::vector<TopicPosition> Subscription::positions() const try {
     std::vector<TopicPosition> all;
     if (engine_ != nullptr && engine_->owner.is_caller()) {
-        for (topics::Position& it : engine_->topics.get()->manager().subscribing().progress.positions(id_)) {
+        for (topics::Position& it : engine_->topics.get()->subscriber_calls().positions(id_)) {
             all.push_back({std::move(it.publisher), std::move(it.topic), it.epoch, it.next});
         }
     }
@@ -175,7 +175,7 @@ std::vector<TopicPosition> Subscription::positions() const try {
 
 Result<void> Subscription::hold_until_stored() try {
     BOWLINE_TRY(engine_ != nullptr ? engine_->check_running() : no_subscription_error());
-    engine_->topics.get()->manager().subscribing().progress.hold_until_stored(id_);
+    engine_->topics.get()->subscriber_calls().hold_until_stored(id_);
     return {};
 } catch (const std::bad_alloc&) {
     return os::no_memory();
@@ -183,12 +183,12 @@ Result<void> Subscription::hold_until_stored() try {
 
 Result<void> Subscription::mark_stored(const std::vector<TopicPosition>& positions) try {
     BOWLINE_TRY(engine_ != nullptr ? detail::check_owned_handle(engine_) : no_subscription_error());
-    topics::TopicManager& manager = engine_->topics.get()->manager();
-    const auto found = manager.subscribing().subscriptions.all().find(id_);
-    if (found == manager.subscribing().subscriptions.all().end() || engine_->stop.has_begun()) {
+    const topics::SubscriberCalls subscriptions = engine_->topics.get()->subscriber_calls();
+    const topics::Interest* const found = subscriptions.find(id_);
+    if (found == nullptr || engine_->stop.has_begun()) {
         return {};
     }
-    if (const topics::Interest& interest = found->second; !interest.holds_until_stored) {
+    if (const topics::Interest& interest = *found; !interest.holds_until_stored) {
         return Error{Error::Kind::misuse,
                      fmt::format("cannot mark positions of {} as stored: the subscription reports each message as soon "
                                  "as it is handled; use hold_until_stored when you subscribe",
@@ -196,8 +196,7 @@ Result<void> Subscription::mark_stored(const std::vector<TopicPosition>& positio
     }
     bool has_progress = false;
     for (const TopicPosition& it : positions) {
-        has_progress = manager.subscribing().progress.mark_stored(id_, {it.publisher, it.topic, it.epoch, it.next}) ||
-                       has_progress;
+        has_progress = subscriptions.mark_stored(id_, {it.publisher, it.topic, it.epoch, it.next}) || has_progress;
     }
     if (has_progress) {
         wake_for_topics(*engine_);
@@ -210,11 +209,11 @@ Result<void> Subscription::mark_stored(const std::vector<TopicPosition>& positio
 Result<std::uint64_t> Subscription::add_keys(std::span<const std::uint64_t> keys) try {
     const Result<const dataplane::topics::KeySet*> own = keys_to_change(engine_, id_);
     BOWLINE_TRY(own);
-    topics::TopicManager& manager = engine_->topics.get()->manager();
-    if (const std::string fault = fault_of_keys(manager.subscribing(), *own, keys); !fault.empty()) {
+    const topics::SubscriberCalls subscriptions = engine_->topics.get()->subscriber_calls();
+    if (const std::string fault = fault_of_keys(subscriptions, *own, keys); !fault.empty()) {
         return Error{Error::Kind::misuse, fmt::format("cannot add {} keys: {}", keys.size(), fault)};
     }
-    const std::uint64_t version = manager.subscribing().add_keys(id_, keys);
+    const std::uint64_t version = subscriptions.add_keys(id_, keys);
     wake_for_topics(*engine_);
     return version;
 } catch (const std::bad_alloc&) {
@@ -223,7 +222,7 @@ Result<std::uint64_t> Subscription::add_keys(std::span<const std::uint64_t> keys
 
 Result<void> Subscription::remove_keys(std::span<const std::uint64_t> keys) try {
     BOWLINE_TRY(keys_to_change(engine_, id_));
-    engine_->topics.get()->manager().subscribing().remove_keys(id_, keys);
+    engine_->topics.get()->subscriber_calls().remove_keys(id_, keys);
     wake_for_topics(*engine_);
     return {};
 } catch (const std::bad_alloc&) {
@@ -232,16 +231,15 @@ Result<void> Subscription::remove_keys(std::span<const std::uint64_t> keys) try 
 
 Result<void> Subscription::report_initial_values() try {
     BOWLINE_TRY(engine_ != nullptr ? engine_->check_running() : no_subscription_error());
-    topics::TopicManager& manager = engine_->topics.get()->manager();
-    if (const auto found = manager.subscribing().subscriptions.all().find(id_);
-        found != manager.subscribing().subscriptions.all().end() && !found->second.wants_latest &&
-        !found->second.wants_initial_values) {
+    const topics::SubscriberCalls subscriptions = engine_->topics.get()->subscriber_calls();
+    if (const topics::Interest* const found = subscriptions.find(id_);
+        found != nullptr && !found->wants_latest && !found->wants_initial_values) {
         return Error{Error::Kind::misuse,
                      fmt::format("cannot report the initial values of {}: the subscription gets none; subscribe with "
                                  "initial_values, conflate_after or when_behind = latest",
-                                 in_quotes(found->second.pattern))};
+                                 in_quotes(found->pattern))};
     }
-    manager.subscribing().subscriptions.report_values(id_);
+    subscriptions.report_values(id_);
     return {};
 } catch (const std::bad_alloc&) {
     return os::no_memory();
@@ -249,7 +247,7 @@ Result<void> Subscription::report_initial_values() try {
 
 SubscriptionStatus Subscription::status() const {
     const topics::Selection* const selection = engine_ != nullptr && engine_->owner.is_caller()
-                                                   ? engine_->topics.get()->manager().subscribing().selections.find(id_)
+                                                   ? engine_->topics.get()->subscriber_calls().selection_of(id_)
                                                    : nullptr;
     if (selection == nullptr) {
         return {};

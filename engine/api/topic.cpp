@@ -13,8 +13,6 @@
 #include "dataplane/copy_message.hpp"
 #include "engine/api/use_topics.hpp"
 #include "engine/errors.hpp"
-#include "engine/multicast/setup.hpp"
-#include "engine/observe/log.hpp"
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
 #include "os/memory_limit.hpp"
@@ -105,7 +103,7 @@ std::string fault_of(const PublishOptions& options) {
     if (state.topic.replica.is_withheld && state.submitter != nullptr && state.submitter->terms().is_service()) {
         return SendStatus::no_cause;
     }
-    if (state.topics.manager().deadline() == protocol::Time()) {
+    if (state.topics.manager.deadline() == protocol::Time()) {
         wake_for_topics(state.engine);  // to time the hold
     }
     if (state.topic.journal != nullptr) {
@@ -128,7 +126,7 @@ std::string fault_of(const PublishOptions& options) {
     if (const SendStatus status = admission_to(state); status != SendStatus::accepted) [[unlikely]] {
         return status;
     }
-    const topics::Refusal refusal = state->topics.manager().publishing().writer.make_room(state->topic, size, key);
+    const topics::Refusal refusal = state->topics.publisher_calls().make_room(state->topic, size, key);
     return refusal == topics::Refusal::none ? SendStatus::accepted : status_of_refusal(*state, refusal);
 }
 
@@ -149,14 +147,14 @@ std::string fault_of(const PublishOptions& options) {
 /// Where the next message is written, for which there is room.
 [[gnu::always_inline]] inline std::byte* place_for(PublisherState& state, std::size_t size, bool is_keyed) {
     return state.topics.wants_draft() && !state.topic.is_private() &&
-                   size + topics::MessageWriter::kDraftOverhead <= state.draft.size()
+                   size + topics::PublisherCalls::kDraftOverhead <= state.draft.size()
                ? in_draft(state, is_keyed)
                : state.topic.writer.message_of(protocol::topics::RecordWord::of(size, is_keyed));
 }
 
 [[gnu::flatten, gnu::noinline]] std::uint64_t commit_draft(PublisherState& state, std::size_t size,
                                                            std::optional<std::uint64_t> key, std::int64_t stamp) {
-    return state.topics.manager().publishing().writer.commit_draft(state.topic, state.draft.data(), size, key, stamp);
+    return state.topics.publisher_calls().commit_draft(state.topic, state.draft.data(), size, key, stamp);
 }
 
 /// `message` is from place_for().
@@ -165,9 +163,9 @@ std::string fault_of(const PublishOptions& options) {
     const std::size_t size = message.size();
     const std::uint64_t number = message.data() == in_draft(state, key.has_value())
                                      ? commit_draft(state, size, key, stamp)
-                                     : state.topics.manager().publishing().writer.commit(state.topic, size, key, stamp);
+                                     : state.topics.publisher_calls().commit(state.topic, size, key, stamp);
     state.topic.writer.prefetch_after(size);
-    if (!state.topics.on_published()) [[unlikely]] {
+    if (!state.topics.poll.on_published()) [[unlikely]] {
         wake_for_topics(state.engine);
     }
     return {.status = SendStatus::accepted, .number = number};
@@ -217,14 +215,14 @@ PublisherStatus status_of_publisher(PublisherState& state) {
 
 const topics::Item* item_behind(const detail::PeerState& peer, const detail::Opaque* buffer) {
     const engine::Topics* const topics = peer.engine->topics.get();
-    return topics != nullptr ? topics->item_of(buffer) : nullptr;
+    return topics != nullptr ? topics->poll.item_of(buffer) : nullptr;
 }
 
 /// The record that a message is in; nullptr if it is not of a topic.
 const std::byte* record_around(const detail::PeerState& peer, const detail::Opaque* buffer, const std::byte* message) {
     return item_behind(peer, buffer) != nullptr
-               ? message -
-                     protocol::topics::RecordWord::of(0, peer.engine->topics.get()->is_keyed(buffer)).message_offset()
+               ? message - protocol::topics::RecordWord::of(0, peer.engine->topics.get()->poll.is_keyed(buffer))
+                               .message_offset()
                : nullptr;
 }
 
@@ -237,43 +235,25 @@ protocol::topics::Submission submission_in(const std::byte* record) {
 
 Result<engine::Topics*> detail::topics_of(detail::EngineState& engine) {
     if (engine::Topics* const topics = engine.topics.get()) {
-        topics->apply_permissions();
+        topics->publishers.apply_permissions();
         return topics;
     }
-    engine::Runtime& runtime = *engine.runtime;
-    Result<std::unique_ptr<engine::Topics>> opened = engine::Topics::open(
-        {.spread = engine.channels.spread,
-         .packet_bytes_max = runtime.node.packet_bytes_max,
-         .settings = runtime.node.settings,
-         .mesh = runtime.host != nullptr ? runtime.host->mesh_for_logs() : nullptr,
-         .name_of = [&engine](dataplane::PeerIndex peer) -> std::string_view { return engine.name_of(peer); },
-         .peers = engine.peers,
-         .poller = *engine.owner.poller,
-         .alarm = *engine.owner.alarm,
-         .clock = engine.clock,
-         .multicast = engine::multicast_setup(engine),
-         .prefaults = engine.config.prefault == Config::Prefault::on,
-         .cpus = engine.background_cpus,
-         .log = engine::make_log_sink(engine.logger),
-         .between_turns =
-             [&engine](std::size_t worker, const std::function<void()>& work) {
-                 engine.runtime->workers->between_turns(worker, work);
-             }});
+    Result<std::unique_ptr<engine::Topics>> opened = engine::Topics::open(engine);
     BOWLINE_TRY(opened);
     if (engine.owner.waiter != nullptr) {
-        BOWLINE_TRY(engine.owner.waiter->watch(**opened));
+        BOWLINE_TRY(engine.owner.waiter->watch((*opened)->waiter));
     }
     {
         const std::lock_guard lock(engine.reloading.mutex);  // a reload either finds the topics, or has finished
-        (*opened)->set_permissions(engine.config.permissions);
-        (*opened)->apply_permissions();
+        (*opened)->publishers.set_permissions(engine.config.permissions);
+        (*opened)->publishers.apply_permissions();
         for (const std::string& entry : engine.config.replicas) {
-            (*opened)->manager().know_as_replicated(std::string_view(entry).substr(0, entry.find('=')));
+            (*opened)->manager.know_as_replicated(std::string_view(entry).substr(0, entry.find('=')));
         }
         engine.topics.fill(*std::move(opened));
     }
-    runtime.workers->attach_topics(engine.topics.get()->schedulers());
-    engine.owner.add_topics_to_polls();
+    engine.runtime->workers->attach_topics(engine.topics.get()->schedulers);
+    engine.owner.batch.reasons.set(polling::Reason::topics);
     return engine.topics.get();
 }
 
@@ -290,8 +270,7 @@ Result<engine::Topics*> detail::use_topics(EngineState& engine) {
 
 SendResult detail::publish_queued(PublisherState& state, std::span<const std::byte> bytes,
                                   std::optional<std::uint64_t> key, std::int64_t stamp) {
-    const topics::Refusal refusal =
-        state.topics.manager().publishing().writer.make_room(state.topic, bytes.size(), key);
+    const topics::Refusal refusal = state.topics.publisher_calls().make_room(state.topic, bytes.size(), key);
     if (refusal != topics::Refusal::none) {
         return {.status = status_of_refusal(state, refusal), .number = 0};
     }
@@ -317,8 +296,8 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
     if (!topics) {
         return failure(topics.error().kind, topics.error().message);
     }
-    const topics::Publishing& publishing = (*topics)->manager().publishing();
-    const protocol::topics::Permissions& rules = (*topics)->manager().context().guard.rules();
+    const topics::PublisherCalls publishing = (*topics)->publisher_calls();
+    const protocol::topics::Permissions& rules = publishing.permissions();
     if (!(options.submit ? rules.may_submit(state_->config.name, name)
                          : rules.may_publish(state_->config.name, name))) {
         return failure(Error::Kind::configuration,
@@ -331,7 +310,7 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
                                                        state_->config.name +
                                                        "' to `services` in the first [[permission]] that matches it");
     }
-    const topics::replicas::Replication* const replication = (*topics)->manager().replication();
+    const topics::replicas::Replication* const replication = (*topics)->manager.replication();
     const auto lists_it = [name](std::string_view entry) { return entry.substr(0, entry.find('=')) == name; };
     if (!options.submit && std::ranges::any_of(state_->config.replicas, lists_it)) {
         PublishOptions advised = options;
@@ -342,12 +321,12 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
     }
     const topics::replicas::Submitter* const submitter =
         replication != nullptr ? replication->submitter_of(name) : nullptr;
-    if (const topics::Topic* const same = submitter != nullptr ? &submitter->log() : publishing.table.find(name)) {
+    if (const topics::Topic* const same = submitter != nullptr ? &submitter->log() : publishing.find(name)) {
         return failure(Error::Kind::misuse, same->front().gate.refuses_owner()
                                                 ? "it is still being closed; poll until its topic_closed event"
                                                 : "this node publishes it already; copy that Publisher");
     }
-    if (!publishing.table.next_id()) {
+    if (!publishing.next_id()) {
         return failure(Error::Kind::misuse,
                        "a node has at most 1024 topics; close one, or tell things apart by keys within one, to which "
                        "nodes can subscribe");
@@ -355,21 +334,21 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
     const topics::replicas::Terms terms{protocol::Duration::ns(options.expire_after.count()), options.service};
     const std::uint32_t stamp_bytes =
         (options.submit ? !terms.is_plain() : options.timestamps) ? protocol::topics::RecordWord::kStampBytes : 0;
-    const Result<PublisherState*> made = (*topics)->publish(
-        *state_, {.name = std::string(name),
-                  .settings = {.shape = {.history_bytes = static_cast<std::uint32_t>(options.history_bytes),
-                                         .keys_max = options.keys_max,
-                                         .keyed_message_max = options.keyed_message_max + stamp_bytes},
-                               .hold_for = options.hold_for,
-                               .hold_for_all = options.hold_for_all,
-                               .hold_limit = protocol::Duration::ns(options.hold_limit.count()),
-                               .subscribers_max = options.subscribers_max,
-                               .has_timestamps = stamp_bytes != 0,
-                               .role = options.submit ? topics::Role::submissions : topics::Role::plain,
-                               .message_max = options.submit ? topics::replicas::kMessageMax : SIZE_MAX},
-                  .delivers_synced = options.deliver == Deliver::synced,
-                  .restores_latest = options.restore_latest,
-                  .terms = terms});
+    const Result<PublisherState*> made = (*topics)->publishers.publish(
+        {.name = std::string(name),
+         .settings = {.shape = {.history_bytes = static_cast<std::uint32_t>(options.history_bytes),
+                                .keys_max = options.keys_max,
+                                .keyed_message_max = options.keyed_message_max + stamp_bytes},
+                      .hold_for = options.hold_for,
+                      .hold_for_all = options.hold_for_all,
+                      .hold_limit = protocol::Duration::ns(options.hold_limit.count()),
+                      .subscribers_max = options.subscribers_max,
+                      .has_timestamps = stamp_bytes != 0,
+                      .role = options.submit ? topics::Role::submissions : topics::Role::plain,
+                      .message_max = options.submit ? topics::replicas::kMessageMax : SIZE_MAX},
+         .delivers_synced = options.deliver == Deliver::synced,
+         .restores_latest = options.restore_latest,
+         .terms = terms});
     if (!made) {
         return failure(made.error().kind, made.error().message);
     }
@@ -388,15 +367,18 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
         state_->engine.stop.has_begun()) [[unlikely]] {
         return send_any_to(state_, bytes);
     }
+    engine::Topics& all = state_->topics;
     topics::Topic& topic = state_->topic;
     const auto word = protocol::topics::RecordWord::of(size, false);
-    if (!topic.gate.takes_plain_sends() || !topic.writer.has_room(word) ||
-        !state_->topics.try_note_published(state_->engine.owner.waiter, topic.writer)) [[unlikely]] {
+    if (!topic.gate.takes_plain_sends() || !topic.writer.has_room(word) || !all.poll.try_note_published(topic.writer))
+        [[unlikely]] {
         return send_any_to(state_, bytes);
     }
     std::byte* const to = topic.writer.message_of(word);
     size <= 64 ? dataplane::copy_32_to_64(to, bytes.data(), size) : dataplane::copy_65_to_128(to, bytes.data(), size);
-    return {.status = SendStatus::accepted, .number = topic.writer.commit(word)};
+    const std::uint64_t number = topic.writer.commit(word);
+    all.shared_state.ready.notify(topic.id);
+    return {.status = SendStatus::accepted, .number = number};
 }
 
 SendResult Publisher::send_keyed(std::uint64_t key, std::span<const std::byte> bytes) {
@@ -440,7 +422,7 @@ SendResult TopicClaim::commit() {
 
 void Publisher::transmit() {
     if (state_ != nullptr && state_->engine.owner.is_caller() && !state_->engine.stop.has_begun()) {
-        state_->topics.transmit();
+        state_->topics.poll.flush_if_published();
     }
 }
 
@@ -516,18 +498,17 @@ std::vector<SubscriberStatus> Publisher::subscribers() const try {
 
 std::string_view Message::topic() const {
     const topics::Item* const item = item_behind(*peer_.state_, buffer_);
-    return item != nullptr ? peer_.state_->engine->topics.get()->manager().name_of(item->label) : std::string_view();
+    return item != nullptr ? peer_.state_->engine->topics.get()->manager.name_of(item->label) : std::string_view();
 }
 
 std::uint64_t Message::epoch() const {
     const topics::Item* const item = item_behind(*peer_.state_, buffer_);
-    return item != nullptr ? peer_.state_->engine->topics.get()->manager().subscribing().feeds.at(item->label).epoch
-                           : 0;
+    return item != nullptr ? peer_.state_->engine->topics.get()->subscriber_calls().epoch_of(item->label) : 0;
 }
 
 std::optional<std::uint64_t> Message::key() const {
     const engine::Topics* const topics = peer_.state_->engine->topics.get();
-    if (topics == nullptr || !topics->is_keyed(buffer_)) {
+    if (topics == nullptr || !topics->poll.is_keyed(buffer_)) {
         return std::nullopt;
     }
     return protocol::wire::load_le64(data_ - protocol::topics::RecordWord::kKeyBytes);  // the message is in its record
@@ -558,7 +539,7 @@ std::string_view Event::topic() const {
     const detail::PeerState* const state = topic_id != 0 ? detail::Access::pointer(peer) : nullptr;
     engine::Topics* const topics =
         state != nullptr && state->engine->owner.is_caller() ? state->engine->topics.get() : nullptr;
-    return topics != nullptr ? topics->manager().name_of(topic_id) : std::string_view();
+    return topics != nullptr ? topics->manager.name_of(topic_id) : std::string_view();
 }
 
 }  // namespace bowline

@@ -26,10 +26,10 @@ static_assert(static_cast<int>(ListedTopic::Journal::failed) == static_cast<int>
 Result<const ListAsking*> requested_list(const detail::EngineState* engine) {
     BOWLINE_TRY(detail::check_running_handle(engine));
     engine::Topics* const topics = engine->topics.get();
-    if (topics == nullptr || !topics->manager().list_asking().has_request()) {
+    if (topics == nullptr || !topics->manager.list_asking().has_request()) {
         return Error{Error::Kind::misuse, "no list of topics has been requested: call request_topic_list() first"};
     }
-    return &topics->manager().list_asking();
+    return &topics->manager.list_asking();
 }
 
 /// A member of the host group becomes a peer only when it answers, which a suspended process does not.
@@ -120,7 +120,7 @@ Result<void> request_topic_list(Engine& engine, std::string_view pattern) try {
     if (!topics) {
         return Error{topics.error().kind, "cannot list topics: " + topics.error().message};
     }
-    (*topics)->manager().list_asking().request(std::string(pattern));
+    (*topics)->manager.list_asking().request(std::string(pattern));
     return {};
 } catch (const std::bad_alloc&) {
     return os::no_memory();

@@ -16,7 +16,7 @@ namespace bowline::detail {
 
 /// A call has left work for a poll, for which the owner may be waiting on its descriptor.
 inline void wake_for_topics(EngineState& engine) {
-    if (engine.owner.waiter != nullptr) {
+    if (engine.owner.batch.reasons.has(polling::Reason::waiting)) {
         engine.owner.alarm->ring();
     }
 }

@@ -111,9 +111,7 @@ bowline_status change_keys(bowline_subscription* subscription, const std::uint64
 }
 
 std::uint64_t newest_subscription(const bowline_engine& engine) {
-    const bowline::topics::TopicManager& manager =
-        bowline::detail::Access::state(engine.engine).topics.get()->manager();
-    return manager.subscribing().subscriptions.all().rbegin()->first;
+    return bowline::detail::Access::state(engine.engine).topics.get()->subscriber_calls().all().rbegin()->first;
 }
 
 }  // namespace
@@ -126,8 +124,8 @@ std::uint64_t bowline::c_abi::current_subscription(const bowline_poller& poller)
     }
     const detail::Batch& batch = engine.owner.batch;
     const topics::Item* const run =
-        topics->item_of(batch.is_in_handler() ? batch.handed_out().back().buffer : poller.collected->buffer);
-    return run != nullptr ? topics->manager().subscribing().feeds.at(run->label).subscription : 0;
+        topics->poll.item_of(batch.is_in_handler() ? batch.handed_out().back().buffer : poller.collected->buffer);
+    return run != nullptr ? topics->subscriber_calls().subscription_of(run->label) : 0;
 }
 
 extern "C" {

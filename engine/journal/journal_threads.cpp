@@ -111,7 +111,7 @@ private:
     [[nodiscard]] bool has_own_topics() const {
         bool has = false;
         journal_.for_each_appender(
-            [&](Appender& /*appender*/, JournalLink& link) { has = has || !link.is_of_replica; });
+            [&](Appender& /*appender*/, JournalLink& link) { has = has || !link.user.is_replica; });
         return has;
     }
     /// The next message may be urgent, and nobody would say so.

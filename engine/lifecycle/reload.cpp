@@ -155,7 +155,7 @@ Result<std::vector<ConfigChange>> apply_config(EngineState& engine, const Config
     engine.config.peers = std::move(merged.peers);
     if (engine::Topics* const topics = engine.topics.get();
         topics != nullptr && engine.config.permissions != merged.permissions) {
-        topics->set_permissions(merged.permissions);
+        topics->publishers.set_permissions(merged.permissions);
     }
     engine.config.permissions = std::move(merged.permissions);
     engine.config.log_level = merged.log_level;
@@ -216,7 +216,7 @@ Result<std::vector<ConfigChange>> Engine::reload(const Config& wanted) try {
     BOWLINE_TRY(changes);
     reloading.given = std::move(given);
     if (engine::Topics* const topics = state_->topics.get(); topics != nullptr && !state_->stop.has_begun()) {
-        topics->apply_permissions();
+        topics->publishers.apply_permissions();
     }
     return changes;
 } catch (const std::bad_alloc&) {

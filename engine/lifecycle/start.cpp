@@ -357,7 +357,7 @@ Result<void> Start::start_replicas() {
     }
     const Result<Topics*> topics = detail::use_topics(state_);
     BOWLINE_TRY(topics);
-    return (*topics)->start_replicas(state_);
+    return (*topics)->replicas.start();
 }
 
 /// A forked child leaves its copy alone: the threads do not exist there, and device and packets are the parent's.

@@ -24,7 +24,7 @@
 #include "os/wall_clock.hpp"
 #include "protocol/letter_case.hpp"
 #include "protocol/printable.hpp"
-#include "topics/ingest/ingests.hpp"
+#include "topics/calls/ingest_calls.hpp"
 
 namespace bowline::engine {
 
@@ -43,7 +43,7 @@ struct IngestThreads {
 class IngestStart {
 public:
     IngestStart(detail::EngineState& engine, Topics& topics)
-        : engine_(engine), config_(engine.config), topics_(topics), node_(topics.manager().context()) {}
+        : engine_(engine), config_(engine.config), topics_(topics), calls_(topics.manager) {}
 
     Result<void> add(const IngestConfig& ingest);
     void finish(const control::LogSink& log);
@@ -63,7 +63,7 @@ private:
     detail::EngineState& engine_;
     const Config& config_;
     Topics& topics_;
-    topics::TopicContext& node_;
+    const topics::IngestCalls calls_;
     topics::Ingests::Parts parts_;
     Entries live_entries_;
     std::map<std::string, CaptureInput> captures_;  ///< by path
@@ -76,7 +76,8 @@ Result<topics::Topic*> IngestStart::publish(const IngestConfig& ingest) {
                       .keyed_message_max = protocol::topics::RecordWord::kStampBytes};
     settings.hold_for_all = ingest.speed == 0;
     settings.has_timestamps = true;
-    const Result<detail::PublisherState*> made = topics_.publish(engine_, {.name = ingest.topic, .settings = settings});
+    const Result<detail::PublisherState*> made =
+        topics_.publishers.publish({.name = ingest.topic, .settings = settings});
     BOWLINE_TRY(made);
     return &(*made)->topic;
 }
@@ -112,9 +113,7 @@ Result<void> IngestStart::add(const IngestConfig& ingest) {
             {line.ip, line.source, line.port, line.vlan.value_or(ingest.capture.empty() ? config_.vlan : 0), number});
         settings.lines.push_back(line.to_string());
     }
-    parts_.ingests.push_back(std::make_unique<topics::Ingest>(engine_.clock.now(), node_,
-                                                              topics_.manager().publishing().writer, **topic,
-                                                              std::move(settings), std::move(memory)));
+    parts_.ingests.push_back(calls_.make_ingest(engine_.clock.now(), **topic, std::move(settings), std::move(memory)));
     topics::Ingest* const added = parts_.ingests.back().get();
     (ingest.capture.empty() ? parts_.live : captures_.at(ingest.capture).ingests).push_back(added);
     for (std::size_t line = 0; line < ingest.lines.size(); ++line) {
@@ -130,14 +129,12 @@ void IngestStart::add_inboxes() {
         live_entries_[i].segment = dataplane::udp::segment_of(lines, i);
     }
     for (std::uint16_t worker = 0; worker < config_.workers && !lines.empty(); ++worker) {
-        parts_.inboxes.push_back(std::make_unique<dataplane::ingest::Inbox>(
-            dataplane::ingest::Inbox::Setup{.entries = live_entries_,
-                                            .lines = parts_.lines.size(),
-                                            .bell = &node_.agenda.news_bits(),
-                                            .bell_bit = static_cast<std::uint8_t>(topics::News::ingests),
-                                            .is_inline = config_.mode == Config::Mode::inline_,
-                                            .has_stamps = is_udp || config_.arrival_times == Config::ArrivalTimes::on,
-                                            .is_on_sockets = is_udp}));
+        parts_.inboxes.push_back(
+            calls_.make_inbox({.entries = live_entries_,
+                               .lines = parts_.lines.size(),
+                               .is_inline = config_.mode == Config::Mode::inline_,
+                               .has_stamps = is_udp || config_.arrival_times == Config::ArrivalTimes::on,
+                               .is_on_sockets = is_udp}));
     }
 }
 
@@ -152,18 +149,15 @@ void IngestStart::finish(const control::LogSink& log) {
         parts_.players.push_back(std::make_unique<topics::CapturePlayer>(std::move(capture.ingests), capture.speed));
         players.push_back(parts_.players.back().get());
     }
-    topics::TopicManager& manager = topics_.manager();
-    manager.begin_ingests(std::make_unique<topics::Ingests>(
-        node_,
-        topics::Ingests::Host{.wall_ns = os::unix_time_ns,
-                              .on_published = [&topics = topics_] { static_cast<void>(topics.on_published()); },
-                              .close = [&manager](topics::Topic& topic) { manager.publishing().table.close(topic); }},
-        std::move(parts_)));
+    calls_.begin({.wall_ns = os::unix_time_ns,
+                  .on_published = [&topics = topics_] { topics.poll.on_published(); },
+                  .close = [&topics = topics_](topics::Topic& topic) { topics.publisher_calls().close(topic); }},
+                 std::move(parts_));
 
     // Only now does anything refer to the parts, which last as long as the topics.
     for (std::size_t worker = 0; worker < inboxes.size(); ++worker) {
         engine_.runtime->workers->between_turns(worker,
-                                                [&] { topics_.schedulers()[worker]->ingest_inbox = inboxes[worker]; });
+                                                [&] { topics_.schedulers[worker]->ingest_inbox = inboxes[worker]; });
     }
     for (const dataplane::ingest::LineTable::Entry& line : has_udp_device(config_) ? Entries() : live_entries_) {
         engine_.control->join_group({.ip = line.ip,
@@ -174,9 +168,9 @@ void IngestStart::finish(const control::LogSink& log) {
     }
     const auto threads = std::make_shared<IngestThreads>();
     engine_.runtime->ingest_threads = threads;
-    threads->log.emplace(*manager.ingests(), engine_.clock, log);
-    const auto wake = [&agenda = node_.agenda, &alarm = *engine_.owner.alarm] {
-        agenda.raise(topics::News::ingests);
+    threads->log.emplace(*topics_.manager.ingests(), engine_.clock, log);
+    const auto wake = [calls = calls_, &alarm = *engine_.owner.alarm] {
+        calls.on_captured();
         alarm.ring();
     };
     auto player = players.begin();
@@ -219,7 +213,7 @@ Result<void> start_ingests(detail::EngineState& engine, const control::LogSink& 
     BOWLINE_TRY(topics);
     IngestStart start(engine, **topics);
     for (const IngestConfig& ingest : ingests) {
-        const Result<void> added = (*topics)->manager().publishing().table.next_id()
+        const Result<void> added = (*topics)->publisher_calls().next_id()
                                        ? start.add(ingest)
                                        : Error{Error::Kind::configuration, "a node has at most 1024 topics"};
         if (!added) {

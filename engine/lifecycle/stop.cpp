@@ -1,4 +1,4 @@
-// The orderly stop: drain, hand out what was admitted, say farewell, report the rest.
+// What poll/stop.hpp needs of the engine, and the end of the engine's threads.
 #include <algorithm>
 #include <atomic>
 #include <cstdlib>
@@ -17,13 +17,6 @@
 namespace bowline::detail {
 
 namespace {
-
-using Stop = StopState::Stage;
-
-/// For the control thread to have the farewell sent. A half-open handshake delays that by up to a second.
-constexpr protocol::Duration kFarewellPatience = protocol::Duration::s(2);
-/// For a neighbour to make room for the farewell in its ring.
-constexpr protocol::Duration kBacklogPatience = protocol::Duration::ms(200);
 
 /// The engines whose stops wait for the end of a poll.
 class DeferredStops {
@@ -66,78 +59,45 @@ private:
     std::vector<EngineState*> engines_;
 };
 
-bool is_drained(EngineState& engine, bool is_late) {
-    // Without a handler only Senders would hear how the peers' applications have fared.
-    const bool awaits_handling = !engine.stop.is_unread || !engine.owner.senders.empty();
-    engine::Topics* const topics = engine.topics.get();
-    return (topics == nullptr ||
-            ((is_late || engine.owner.senders.has_fed_topics()) && topics->drain(engine.stop.is_unread))) &&
-           engine.answers.drained() && engine.owner.senders.drained() &&
-           engine.runtime->workers->drained(awaits_handling);
-}
-
-bool owner_has_unread(EngineState& engine) { return !engine.stop.is_unread && engine.owner.poller->has_unread(); }
-
-/// A peer group that nobody polls, or that this thread does, is not waited for.
-bool peer_groups_have_unread(const EngineState& engine) {
-    return std::ranges::any_of(engine.peers, [&](const PeerState& peer) {
-        const void* const thread = peer.thread.load(std::memory_order_acquire);
-        const dataplane::ReceiveRing& ring = engine.owner.poller->stream_of(peer.index).ring;
-        return thread != nullptr && thread != ended_thread_token() && thread != engine.owner.thread &&
-               ring.consumed() != ring.readable();
-    });
-}
-
-void advance(EngineState& engine) {
-    const protocol::Time now = engine.clock.now();
-    engine::Workers& workers = *engine.runtime->workers;
-    const bool is_late = now >= engine.stop.deadline;
-    switch (engine.stop.stage.load()) {
-        case Stop::running:
-        case Stop::done:
-            break;
-        case Stop::draining:
-            if (const bool drained = is_drained(engine, is_late); drained || is_late) {
-                engine.stop.has_lingered = !drained;
-                if (engine::Topics* const topics = engine.topics.get()) {
-                    topics->give_up_submissions();
-                }
-                workers.stop_admitting();
-                engine.stop.stage = Stop::handing_out;
-            }
-            break;
-        case Stop::handing_out:
-            // Nothing is admitted any more, so this ends, and what the peers are then told is final.
-            if (!owner_has_unread(engine) && (is_late || !peer_groups_have_unread(engine))) {
-                if (engine.stop.is_unread && !engine.stop.is_in_doubt) {
-                    workers.stop_reading();
-                }
-                engine.owner.poller->begin_stop();
-                engine.control->begin_stop();
-                engine.stop.stage = Stop::saying_farewell;
-                engine.stop.deadline = now + kFarewellPatience;
-            }
-            break;
-        case Stop::saying_farewell:
-            if (engine.control->farewell_said() || is_late) {
-                workers.report_all(now);
-                engine.stop.stage = Stop::reporting;
-                engine.stop.deadline = now + kBacklogPatience;
-            }
-            break;
-        case Stop::reporting:
-            // The farewell may be waiting behind other packets for room in a neighbour's ring.
-            if (!owner_has_unread(engine) && (is_late || !workers.has_backlog())) {
-                engine.stop.stage = Stop::done;
-            }
-            break;
+/// See polling::Stop::advance().
+struct StoppingEngine {
+    [[nodiscard]] engine::Workers& workers() const { return *engine.runtime->workers; }
+    /// Returns whether nothing is left outside the workers.
+    [[nodiscard]] bool drain(bool is_late) const {
+        engine::Topics* const topics = engine.topics.get();
+        return (topics == nullptr ||
+                ((is_late || engine.owner.senders.has_fed_topics()) && topics->poll.drain(engine.stop.is_unread))) &&
+               engine.answers.drained() && engine.owner.senders.drained();
     }
-}
+    [[nodiscard]] bool has_senders() const { return !engine.owner.senders.empty(); }
+    void give_up_submissions() const {
+        if (engine::Topics* const topics = engine.topics.get()) {
+            topics->replica_calls().give_up_submissions();
+        }
+    }
+    [[nodiscard]] bool has_unread() const { return engine.owner.poller->has_unread(); }
+    /// A peer group that nobody polls, or that this thread does, is not waited for.
+    [[nodiscard]] bool other_threads_have_unread() const {
+        return std::ranges::any_of(engine.peers, [&](const PeerState& peer) {
+            const void* const thread = peer.thread.load(std::memory_order_acquire);
+            const dataplane::ReceiveRing& ring = engine.owner.poller->stream_of(peer.index).ring;
+            return thread != nullptr && thread != ended_thread_token() && thread != engine.owner.thread &&
+                   ring.consumed() != ring.readable();
+        });
+    }
+    void begin_farewell() const {
+        engine.owner.poller->begin_stop();
+        engine.control->begin_stop();
+    }
+    [[nodiscard]] bool has_said_farewell() const { return engine.control->farewell_said(); }
+
+    EngineState& engine;
+};
 
 void log_report(const EngineState& engine, const Event& report) {
     const bool is_certain = report.certainty == Certainty::undelivered;
     // Without a handler the stop does not wait for the peer's application, which is most likely just behind.
-    engine.logger->log(is_certain || engine.stop.has_lingered ? spdlog::level::warn : spdlog::level::info,
+    engine.logger->log(is_certain || engine.stop.has_lingered() ? spdlog::level::warn : spdlog::level::info,
                        fmt::format("the engine has stopped without a handler; messages {} to {} for '{}' {}",
                                    report.first, report.last, protocol::printable(report.peer.name()),
                                    is_certain ? "were not delivered" : "may not have been delivered"));
@@ -149,7 +109,7 @@ void drain_reports(EngineState& engine) {
     }
     // The peers have been told where the application stopped, and nothing is sent any more, so reading on is harmless.
     const Batch& batch = engine.owner.batch;
-    while (owner_has_unread(engine)) {
+    while (engine.owner.poller->has_unread()) {
         engine.owner.poller->read_leftovers();
         engine.owner.senders.follow(batch.items());
         for (const Item& item : batch.items()) {
@@ -167,10 +127,9 @@ bool begin_stop(EngineState* state, std::chrono::nanoseconds linger) {
         return false;
     }
     if (!state->stop.has_begun()) {
-        state->stop.stage = Stop::draining;
-        state->stop.deadline = state->clock.now() + protocol::Duration::ns(linger.count());
+        state->stop.begin(state->clock.now(), protocol::Duration::ns(linger.count()));
         state->owner.sends.turn_on_for_good();
-        state->owner.end_plain_polls();
+        state->owner.batch.reasons.set(polling::Reason::stop);
         if (state->owner.batch.is_in_handler()) {
             state->stop.is_deferred = state->stop.was_deferred = true;
             DeferredStops::of_process().add(*state);
@@ -187,7 +146,9 @@ bool step_stop(EngineState* state) {
     if (!state->stop.is_unread) {
         confirm(*state);
     }
-    advance(*state);
+    if (!state->stop.is_done()) {
+        state->stop.advance(StoppingEngine{*state}, state->clock.now());
+    }
     if (!state->stop.is_done()) {
         return false;
     }
@@ -205,7 +166,8 @@ void stop_unread(EngineState* engine, std::chrono::nanoseconds linger) {
     if (engine == nullptr || !engine->owner.is_caller()) {
         return;
     }
-    engine->stop.is_unread = engine->owner.needs_slow_polls = true;
+    engine->stop.is_unread = true;
+    engine->owner.batch.reasons.set(polling::Reason::unread);
     if (begin_stop(engine, linger)) {
         const Batch& batch = engine->owner.batch;
         engine->stop.is_in_doubt =
@@ -224,9 +186,9 @@ void notice_throw(EngineState* engine, const void* frame) {
 }
 
 void end_threads(EngineState& engine) {
-    engine.stop.stage = Stop::done;
+    engine.stop.end();
     engine.owner.sends.turn_on_for_good();
-    engine.owner.end_plain_polls();
+    engine.owner.batch.reasons.set(polling::Reason::stop);
     if (engine.stop.threads_have_ended) {
         return;
     }
@@ -239,13 +201,13 @@ void end_threads(EngineState& engine) {
     }
     engine.runtime->ingest_threads.reset();
     if (engine::Topics* const topics = engine.topics.get()) {
-        topics->end_replicas();
+        topics->replicas.end();
     }
     if (engine.journal != nullptr) {
         engine.journal->close();
     }
     if (engine::Topics* const topics = engine.topics.get()) {
-        topics->end_thread();
+        topics->page_thread.end();  // before the mesh goes
     }
     if (engine.control != nullptr) {
         engine.control->join();

@@ -99,8 +99,8 @@ Result<Report> Admin::rotate(std::string_view name) { return ask_of_peer(Control
 Result<Report> Admin::rekey(std::string_view name) { return ask_of_peer(ControlRequest::Kind::rekey, name); }
 Result<Report> Admin::forget(std::string_view name) { return ask_of_peer(ControlRequest::Kind::forget, name); }
 
-Result<void> Admin::order(topics::replicas::Order::Kind kind, const std::string& topic, const std::string& old_name,
-                          const std::string& new_name) const {
+Result<void> Admin::command(topics::replicas::Command::Kind kind, const std::string& topic, const std::string& old_name,
+                            const std::string& new_name) const {
     BOWLINE_TRY(check_topic_name(topic));
     for (const std::string& name : {old_name, new_name}) {
         if (!name.empty() && (!is_legal_name(name) || name.find_first_of(",=") != std::string::npos)) {
@@ -112,7 +112,8 @@ Result<void> Admin::order(topics::replicas::Order::Kind kind, const std::string&
     if (topics_.get() == nullptr) {
         return usage_error("this node is not a replica; ask one that the setting 'replicas' lists");
     }
-    return topics_.get()->carry_out(std::make_shared<topics::replicas::Order>(kind, topic, old_name, new_name));
+    return topics_.get()->replicas.carry_out(
+        std::make_shared<topics::replicas::Command>(kind, topic, old_name, new_name));
 }
 
 }  // namespace bowline::engine

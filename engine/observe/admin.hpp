@@ -49,8 +49,8 @@ public:
     [[nodiscard]] TopicsReport topics() const { return report_topics(topics_, config_); }
 
     /// Changes who leads or keeps a replicated topic, and waits for the outcome.
-    Result<void> order(topics::replicas::Order::Kind kind, const std::string& topic, const std::string& old_name,
-                       const std::string& new_name) const;
+    Result<void> command(topics::replicas::Command::Kind kind, const std::string& topic, const std::string& old_name,
+                         const std::string& new_name) const;
 
     /// The workers' events and timings. Available immediately, even if a worker is stuck.
     [[nodiscard]] const Records& records() const { return records_; }

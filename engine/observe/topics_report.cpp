@@ -8,8 +8,8 @@
 #include "engine/config/multicast.hpp"
 #include "engine/topics/topics.hpp"
 #include "engine/topics/topics_slot.hpp"
+#include "topics/calls/ingest_calls.hpp"
 #include "topics/common/journal_link.hpp"
-#include "topics/ingest/ingests.hpp"
 #include "topics/poll/manager.hpp"
 
 namespace bowline::engine {
@@ -32,8 +32,8 @@ TopicsReport::Journal journal_report(const TopicsReport::Published& topic) {
             .bytes = link.write_figures.file_bytes,
             .segments = link.write_figures.segments,
             .oldest = link.oldest,
-            .written = link.is_of_replica ? std::max(synced, std::min(link.written.load(), link.taken.load()))
-                                          : link.written.load(),
+            .written = link.user.is_replica ? std::max(synced, std::min(link.written.load(), link.taken.load()))
+                                            : link.written.load(),
             .synced = synced,
             .unsynced = topic.sent - std::min(synced, topic.sent),
             .sync_lag_ns = since != 0 && synced < topic.sent ? duration(now - since) : 0,
@@ -67,17 +67,16 @@ TopicsReport::Multicast multicast_report(const Config& config, const dataplane::
 }  // namespace
 
 std::vector<topics::IngestFigures> report_ingests(const TopicsSlot& slot) {
-    const topics::Ingests* const ingests = slot.get() != nullptr ? slot.get()->manager().ingests() : nullptr;
-    return ingests != nullptr ? ingests->figures(slot.get()->manager().context().clock.now())
-                              : std::vector<topics::IngestFigures>();
+    return slot.get() != nullptr ? topics::IngestCalls(slot.get()->manager).figures()
+                                 : std::vector<topics::IngestFigures>();
 }
 
 TopicsReport report_topics(const TopicsSlot& slot, const Config& config) {
     TopicsReport report;
     report.node = config.name;
     if (slot.get() != nullptr) {
-        static_cast<topics::Figures&>(report) = topics::figures_of(slot.get()->manager());
-        report.replication = slot.get()->replication_figures();
+        static_cast<topics::Figures&>(report) = topics::figures_of(slot.get()->manager);
+        report.replication = slot.get()->replica_calls().figures();
     }
     for (const TopicsReport::Published& topic : report.published) {
         if (topic.journal != nullptr) {

@@ -52,16 +52,16 @@ Result<Json> matching_topics(const Admin& admin, const std::string& pattern) {
 }
 
 Result<Json> order_replica(const Admin& admin, CtlCall call) {
-    using Kind = topics::replicas::Order::Kind;
+    using Kind = topics::replicas::Command::Kind;
     std::map<std::string, std::string>& names = call.names;
     const std::string topic = names["topic"];
-    BOWLINE_TRY(call.command == "hand-over"         ? admin.order(Kind::hand_over, topic, "", names["to"])
-                : call.command == "add-replica"     ? admin.order(Kind::add, topic, "", names["replica"])
-                : call.command == "remove-replica"  ? admin.order(Kind::remove, topic, names["replica"], "")
-                : call.command == "replace-replica" ? admin.order(Kind::replace, topic, names["old"], names["new"])
+    BOWLINE_TRY(call.command == "hand-over"         ? admin.command(Kind::hand_over, topic, "", names["to"])
+                : call.command == "add-replica"     ? admin.command(Kind::add, topic, "", names["replica"])
+                : call.command == "remove-replica"  ? admin.command(Kind::remove, topic, names["replica"], "")
+                : call.command == "replace-replica" ? admin.command(Kind::replace, topic, names["old"], names["new"])
                 : call.command == "repair"
-                    ? admin.order(Kind::repair, topic, "", "")
-                    : admin.order(call.discards_better_copy ? Kind::force_worse : Kind::force, topic, "", ""));
+                    ? admin.command(Kind::repair, topic, "", "")
+                    : admin.command(call.discards_better_copy ? Kind::force_worse : Kind::force, topic, "", ""));
     TopicsReport report = admin.topics();
     std::vector<topics::replicas::ReplicaFigures>& replicas = report.replication.replicas;
     const auto named = std::ranges::find(replicas, topic, &topics::replicas::ReplicaFigures::topic);

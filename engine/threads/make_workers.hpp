@@ -14,7 +14,7 @@ Result<std::unique_ptr<Workers>> make_workers(const WorkerSetup& setup, Poller::
                                               Queue queue, MakeDedicated make_dedicated) {
     if (setup.config.mode == Config::Mode::inline_) {
         auto worker = std::make_unique<InlineWorker<P>>(setup, inline_kind, source, queue);
-        if (!worker->serve(setup, inline_kind, source)) {
+        if (!worker->owners_poller().serve(setup, inline_kind, source)) {
             return no_address_space(setup.config);
         }
         return std::unique_ptr<Workers>(std::move(worker));

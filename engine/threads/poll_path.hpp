@@ -62,13 +62,18 @@ template <auto kKind>
 }
 
 template <auto kKind>
-bool PollPath<kKind>::serve_topics(Poller& poller) {
-    return poller_as<kKind>(poller).serve_topics();
+[[gnu::flatten]] void PollPath<kKind>::check_ages(Poller& poller) {
+    poller_as<kKind>(poller).check_ages();
 }
 
 template <auto kKind>
-void PollPath<kKind>::serve_topics_first(Poller& poller) {
-    poller_as<kKind>(poller).serve_topics_first();
+bool PollPath<kKind>::send_topics(Poller& poller) {
+    return poller_as<kKind>(poller).send_topics();
+}
+
+template <auto kKind>
+bool PollPath<kKind>::send_topics_early(Poller& poller) {
+    return poller_as<kKind>(poller).send_topics_early();
 }
 
 }  // namespace bowline::engine

@@ -78,14 +78,15 @@ struct PollPath {
     [[gnu::noinline, gnu::hot]] static detail::Turn* begin_poll(Poller& poller, std::size_t limit);
     [[gnu::noinline, gnu::hot]] static void end_poll(Poller& poller);
     [[gnu::hot]] static SendResult offer(detail::PeerState& peer, std::span<const std::byte> bytes);
-    static dataplane::Offer try_claim(detail::PeerState& peer, std::size_t size, std::byte*& at);
-    static std::uint64_t commit_claim(detail::PeerState& peer, std::size_t size);
+    [[gnu::noinline]] static dataplane::Offer try_claim(detail::PeerState& peer, std::size_t size, std::byte*& at);
+    [[gnu::noinline]] static std::uint64_t commit_claim(detail::PeerState& peer, std::size_t size);
     static std::size_t claim_max(const detail::PeerState& peer);
     [[gnu::hot]] static void transmit(detail::PeerState& peer);
+    static void check_ages(Poller& poller);
     /// Has an inline worker send what its topics have. False if the device takes nothing.
-    static bool serve_topics(Poller& poller);
-    /// Like serve_topics(), ahead of the other work of a poll. It may leave the work to the end of that poll.
-    static void serve_topics_first(Poller& poller);
+    static bool send_topics(Poller& poller);
+    /// Like send_topics(), ahead of the other work of a poll. False if it leaves work to the end of that poll.
+    static bool send_topics_early(Poller& poller);
 };
 
 extern template struct PollPath<Poller::Kind::inline_on_driver>;

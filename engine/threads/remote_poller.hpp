@@ -56,8 +56,9 @@ public:
     }
     [[nodiscard]] std::size_t claim_max(dataplane::PeerIndex peer) const { return application_.claim_max(peer); }
     static void transmit(dataplane::PeerIndex /*peer*/) {}  // the worker is waiting for it already
-    static bool serve_topics() { return true; }
-    static void serve_topics_first() {}
+    static void check_ages() {}
+    static bool send_topics() { return true; }
+    static bool send_topics_early() { return false; }
 
     // — peer groups —
 

@@ -1,4 +1,5 @@
-// Part of Topics: the memory and the journal of this node's topics, from publish() until they are closed.
+#include "engine/topics/publishers.hpp"
+
 #include <cerrno>
 #include <memory>
 #include <thread>
@@ -18,9 +19,10 @@
 
 namespace bowline::engine {
 
-Result<detail::PublisherState*> Topics::publish(detail::EngineState& engine, Wanted wanted) {
-    os::PrefaultScope prefaulting(prefaults_);
-    if (prefaults_ && !prefaulting.has_room_for(wanted.settings.shape.bytes() * (wanted.delivers_synced ? 2 : 1))) {
+Result<detail::PublisherState*> Publishers::publish(Wanted wanted) {
+    os::PrefaultScope prefaulting(topics_.prefaults);
+    if (topics_.prefaults &&
+        !prefaulting.has_room_for(wanted.settings.shape.bytes() * (wanted.delivers_synced ? 2 : 1))) {
         return prefaulting
             .result(
                 "lower history_bytes (--history) or, if messages have keys, keys_max (--keys-max) or keyed_message_max")
@@ -28,71 +30,71 @@ Result<detail::PublisherState*> Topics::publish(detail::EngineState& engine, Wan
     }
     // Once the topic exists, its memory has to stay, whatever throws.
     Memories& memories = unowned_.emplace_back();
-    const Result<topics::Topic*> added = add_topic(engine, std::move(wanted), memories);
+    const Result<topics::Topic*> added = add_topic(std::move(wanted), memories);
     if (!added) {
         unowned_.pop_back();
-        if (mesh_ != nullptr) {
-            static_cast<void>(mesh_->withdraw_log(manager_.publishing().table.next_id().value_or(0)));
+        if (topics_.mesh != nullptr) {
+            static_cast<void>(topics_.mesh->withdraw_log(topics_.publisher_calls().next_id().value_or(0)));
         }
         return added.error();
     }
-    detail::PublisherState* const state = adopt(engine, **added, memories);
+    detail::PublisherState* const state = adopt(**added, memories);
     unowned_.pop_back();
     return state;
 }
 
-detail::PublisherState* Topics::adopt(detail::EngineState& engine, topics::Topic& topic, const Memories& memories) {
-    page_thread_.follow(topic.writer.view(), memories[0].keep);
+detail::PublisherState* Publishers::adopt(topics::Topic& topic, const Memories& memories) {
+    topics_.page_thread.follow(topic.writer.view(), memories[0].keep);
     if (topic.stage != nullptr) {
-        page_thread_.follow(topic.front().writer.view(), memories[1].keep);
+        topics_.page_thread.follow(topic.front().writer.view(), memories[1].keep);
     }
     dataplane::multicast::MulticastContext* const context =
-        topic.is_private() ? nullptr : shared_state_.multicast_context.get();
+        topic.is_private() ? nullptr : topics_.shared_state.multicast_context.get();
     if (context != nullptr && context->channel(topic.id) != nullptr) {
-        between_turns_(0, [&] { schedulers_.front()->reuse_channel(topic.id, topic.name, topic.writer.view()); });
-    } else if (prefaults_ && context != nullptr &&
-               manager_.publishing().offers.may_multicast(manager_.context().guard.rules(), topic)) {
+        engine_.runtime->workers->between_turns(
+            0, [&] { topics_.schedulers.front()->reuse_channel(topic.id, topic.name, topic.writer.view()); });
+    } else if (topics_.prefaults && context != nullptr && topics_.publisher_calls().may_multicast(topic)) {
         context->open_channel(topic.id, topic.name, topic.writer.view());
     }
     publishers_.resize(topic.serial());
     // NOLINTNEXTLINE(modernize-make-unique): clang 14 cannot initialize an aggregate from parentheses
     publishers_.back().reset(
-        new detail::PublisherState{engine, *this, topic.front(), topic, {memories[0].keep, memories[1].keep}});
+        new detail::PublisherState{engine_, topics_, topic.front(), topic, {memories[0].keep, memories[1].keep}});
     if (topic.settings.role == topics::Role::submissions) {
-        publishers_.back()->submitter = manager_.replication()->submitter_of(topic.name);
+        publishers_.back()->submitter = topics_.manager.replication()->submitter_of(topic.name);
     }
     return publishers_.back().get();
 }
 
-Result<topics::Topic*> Topics::add_topic(detail::EngineState& engine, Wanted wanted, Memories& memories) {
+Result<topics::Topic*> Publishers::add_topic(Wanted wanted, Memories& memories) {
     if (wanted.settings.role == topics::Role::submissions) {
-        return add_submissions(engine, std::move(wanted), memories);
+        return topics_.replicas.add_submissions(std::move(wanted), memories);
     }
-    if (engine.journal != nullptr && engine.journal->journal().keeps(wanted.name)) {
-        return publish_journaled(engine, std::move(wanted), memories);
+    if (engine_.journal != nullptr && engine_.journal->journal().keeps(wanted.name)) {
+        return publish_journaled(std::move(wanted), memories);
     }
     if (wanted.delivers_synced || wanted.restores_latest) {
         return Error{Error::Kind::configuration,
                      std::string(wanted.delivers_synced ? "it is to deliver what is synced"
                                                         : "it is to restore its latest values") +
-                         (engine.journal == nullptr ? ", but this node has no journal: set the key 'journal'"
-                                                    : ", but no pattern of 'journal_topics' matches it: add one")};
+                         (engine_.journal == nullptr ? ", but this node has no journal: set the key 'journal'"
+                                                     : ", but no pattern of 'journal_topics' matches it: add one")};
     }
     Result<OwnLogs::Memory> memory = add_log(wanted.name, wanted.settings.shape);
     BOWLINE_TRY(memory);
     memories[0] = *std::move(memory);
-    return &manager_.publish(clock_.now(), std::move(wanted.name), std::move(wanted.settings), memories[0].bytes,
-                             topics::epoch_from(os::entropy()));
+    return &topics_.manager.publish(engine_.clock.now(), std::move(wanted.name), std::move(wanted.settings),
+                                    memories[0].bytes, topics::epoch_from(os::entropy()));
 }
 
-Result<OwnLogs::Memory> Topics::add_log(const std::string& name, const dataplane::topics::LogShape& shape,
-                                        bool is_replicated) {
-    const protocol::topics::TopicId id = manager_.publishing().table.next_id().value_or(0);
+Result<OwnLogs::Memory> Publishers::add_log(const std::string& name, const dataplane::topics::LogShape& shape,
+                                            bool is_replicated) {
+    const protocol::topics::TopicId id = topics_.publisher_calls().next_id().value_or(0);
     restrict_log(id, name, is_replicated);
-    return logs_->add(id, shape.bytes());
+    return topics_.logs->add(id, shape.bytes());
 }
 
-Result<OwnLogs::Memory> Topics::private_log(const dataplane::topics::LogShape& shape) {
+Result<OwnLogs::Memory> Publishers::private_log(const dataplane::topics::LogShape& shape) {
     const auto buffer = std::make_shared<dataplane::LargeBuffer>(shape.bytes());
     if (buffer->bytes().empty()) {
         return Error{Error::Kind::system, "no address space: " + os::explain_errno(ENOMEM)};
@@ -100,10 +102,10 @@ Result<OwnLogs::Memory> Topics::private_log(const dataplane::topics::LogShape& s
     return OwnLogs::Memory{buffer->bytes(), buffer};
 }
 
-Result<topics::Topic*> Topics::publish_journaled(detail::EngineState& engine, Wanted wanted, Memories& memories) {
-    JournalThreads& journal = *engine.journal;
-    BOWLINE_TRY(journal.start(shared_state_, manager_.context().agenda.journal_bells()));
-    journal_ = &journal;
+Result<topics::Topic*> Publishers::publish_journaled(Wanted wanted, Memories& memories) {
+    JournalThreads& journal = *engine_.journal;
+    BOWLINE_TRY(journal.start(topics_.shared_state, topics_.publisher_calls().journal_bells()));
+    topics_.poll.journal = &journal;
     const dataplane::topics::LogShape& shape = wanted.settings.shape;
     if (wanted.delivers_synced) {
         Result<OwnLogs::Memory> stage = private_log(shape);
@@ -111,10 +113,10 @@ Result<topics::Topic*> Topics::publish_journaled(detail::EngineState& engine, Wa
         memories[1] = *std::move(stage);
     }
     const auto open_log = [&] {
-        return journal.journal().open(manager_, wanted.name, wanted.delivers_synced, os::entropy(),
+        return journal.journal().open(topics_.manager, wanted.name, wanted.delivers_synced, os::entropy(),
                                       static_cast<std::uint64_t>(os::unix_time_ns()));
     };
-    auto log = run_with_heartbeats(engine, [&] { return journal::repeat_while_busy(open_log); });
+    auto log = run_with_heartbeats(engine_, [&] { return journal::repeat_while_busy(open_log); });
     if (!log) {
         return error_of(log.fault());
     }
@@ -130,42 +132,44 @@ Result<topics::Topic*> Topics::publish_journaled(detail::EngineState& engine, Wa
         }
         return restored;
     };
-    if (const auto restored = wanted.restores_latest ? run_with_heartbeats(engine, restore) : journal::Outcome<void>();
+    if (const auto restored = wanted.restores_latest ? run_with_heartbeats(engine_, restore) : journal::Outcome<void>();
         !restored) {
         return error_of(restored.fault());
     }
-    topics::Topic& topic = journal.journal().publish(clock_.now(), manager_, *std::move(log), std::move(wanted.name),
-                                                     std::move(wanted.settings), memories[0].bytes, memories[1].bytes);
-    if (!prefaults_) {
+    topics::Topic& topic =
+        journal.journal().publish(engine_.clock.now(), topics_.manager, *std::move(log), std::move(wanted.name),
+                                  std::move(wanted.settings), memories[0].bytes, memories[1].bytes);
+    if (!topics_.prefaults) {
         journal.hurry();  // without a topic, its thread has no rounds
     }
     return &topic;
 }
 
-std::optional<topics::SharedLog> Topics::own_log(protocol::topics::TopicId id, std::uint64_t epoch) {
-    const topics::Topic* const own = manager_.publishing().table.at(id);
+std::optional<topics::SharedLog> Publishers::own_log(protocol::topics::TopicId id, std::uint64_t epoch) {
+    const topics::Topic* const own = topics_.publisher_calls().at(id);
     if (own == nullptr || own->epoch != epoch) {
         return std::nullopt;
     }
     const detail::PublisherState* const state =
         own->serial() <= publishers_.size() ? publishers_[own->serial() - 1].get() : nullptr;
-    return topics::SharedLog{own->writer.view(), &logs_->activity_ring(),
+    return topics::SharedLog{own->writer.view(), &topics_.logs->activity_ring(),
                              state != nullptr ? state->memories[0] : nullptr, own->journal};
 }
 
 /// The page thread or a feed of this node may still have the memory, and then unmaps it later. Other processes keep
 /// their mappings.
-void Topics::release(const topics::Topic& topic) {
-    for (std::size_t worker = schedulers_.size(); worker-- != 0;) {
-        between_turns_(worker, [&] { schedulers_[worker]->drop_topic(topic.id, topic.serial()); });
+void Publishers::release(const topics::Topic& topic) {
+    for (std::size_t worker = topics_.schedulers.size(); worker-- != 0;) {
+        engine_.runtime->workers->between_turns(
+            worker, [&] { topics_.schedulers[worker]->drop_topic(topic.id, topic.serial()); });
     }
-    const dataplane::multicast::MulticastContext* const context = shared_state_.multicast_context.get();
-    if (context != nullptr && context->channel(topic.id) != nullptr && !prefaults_) {
+    const dataplane::multicast::MulticastContext* const context = topics_.shared_state.multicast_context.get();
+    if (context != nullptr && context->channel(topic.id) != nullptr && !topics_.prefaults) {
         const std::span<std::byte> packets = context->channel(topic.id)->memory();
         ::madvise(packets.data(), packets.size(), MADV_DONTNEED);
     }
-    if (mesh_ != nullptr) {
-        static_cast<void>(mesh_->withdraw_log(topic.id));
+    if (topics_.mesh != nullptr) {
+        static_cast<void>(topics_.mesh->withdraw_log(topic.id));
     }
     detail::PublisherState& state = *publishers_[topic.serial() - 1];
     state.last_oldest = topic.writer.view().oldest_number();

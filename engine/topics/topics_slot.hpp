@@ -7,7 +7,7 @@
 
 namespace bowline::engine {
 
-class Topics;
+struct Topics;
 
 /// Where an engine keeps its Topics, which exist from its first publish() or subscribe().
 class TopicsSlot {

@@ -10,7 +10,7 @@ namespace bowline::engine {
 
 template <>
 struct PollerOf<Poller::Kind::inline_on_driver> {
-    using Type = InlineWorker<dataplane::dpdk::DpdkPort>;
+    using Type = InlinePoller<dataplane::dpdk::DpdkPort>;
 };
 template struct PollPath<Poller::Kind::inline_on_driver>;
 

@@ -7,7 +7,7 @@ namespace bowline::engine {
 
 template <>
 struct PollerOf<Poller::Kind::inline_on_pool> {
-    using Type = InlineWorker<dataplane::udp::UdpPort>;
+    using Type = InlinePoller<dataplane::udp::UdpPort>;
 };
 template struct PollPath<Poller::Kind::inline_on_pool>;
 

@@ -72,6 +72,18 @@ void InlineWaiter::before_poll() {
     }
 }
 
+void InlineWaiter::suspend() {
+    if (host_ != nullptr) {
+        host_->link_poller(0).stay_awake();
+    }
+}
+
+bool InlineWaiter::resume() {
+    worker_.end_glances();
+    stuck_ = false;
+    return refused_;
+}
+
 bool InlineWaiter::has_made_room() {
     const Worker::Outlook outlook = worker_.outlook();
     const bool moved = outlook.packets_moved != moved_before_ || !batch().items().empty();

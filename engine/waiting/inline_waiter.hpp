@@ -27,15 +27,18 @@ public:
             bool has_backlog = false;  ///< see HostPort
             bool was_idle = false;     ///< in its last turn
         };
+        Worker() = default;
+        virtual ~Worker() = default;
+        Worker(const Worker&) = delete;
+        Worker& operator=(const Worker&) = delete;
+
         [[nodiscard]] virtual Outlook outlook() const = 0;
+        virtual void end_glances() = 0;
         /// Polls the port, and looks at the timers.
         [[nodiscard]] virtual bool finds_work(protocol::Time now) = 0;
         /// Returns the next deadline.
         virtual protocol::Time fall_asleep(protocol::Time now, bool was_awake) = 0;
         virtual void wake_up() = 0;
-
-    protected:
-        ~Worker() = default;
     };
 
     /// `host` may be nullptr. All stay valid until close().
@@ -50,6 +53,8 @@ private:
     void detach() override { device_.reset(); }
     bool has_own_work() override;
     bool arm_sources() override;
+    void suspend() override;
+    bool resume() override;
     bool has_made_room() override;
     void set_timer(protocol::Time now, protocol::Time deadline);
 

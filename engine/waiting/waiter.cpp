@@ -44,7 +44,16 @@ void Waiter::close() {
     alarm()->ring();
 }
 
+void Waiter::begin_waiting() {
+    polls_since_wait_ = 0;
+    if (!setup_.batch.reasons.has(polling::Reason::waiting)) {
+        setup_.batch.reasons.set(polling::Reason::waiting);
+        has_room_ = resume() || has_room_;
+    }
+}
+
 int Waiter::descriptor() {
+    begin_waiting();
     if (!std::exchange(exported_, true)) {
         alarm()->ring();
     }
@@ -58,6 +67,7 @@ WaitResult Waiter::wait(std::chrono::nanoseconds timeout, const void* frame) {
         }
         return {WaitStatus::failed, {Error::Kind::misuse, "called from within a handler: return from it first"}};
     }
+    begin_waiting();
     if (!exported_ && !arm()) {
         return {WaitStatus::ready};
     }
@@ -86,7 +96,12 @@ bool Waiter::arm() {
 }
 
 [[gnu::noinline]] void Waiter::after_poll() {
+    constexpr unsigned kPollsOfBusyThread = 64;
     has_room_ = has_made_room();
+    if (!exported_ && !has_room_ && ++polls_since_wait_ >= kPollsOfBusyThread) {
+        setup_.batch.reasons.clear(polling::Reason::waiting);
+        suspend();
+    }
     if (exported_ && !arm()) {
         alarm()->ring();
     }

@@ -18,12 +18,13 @@ namespace bowline::engine {
 
 /// Lets a polling thread sleep until its next poll has work. It exists from that thread's first wait() or descriptor().
 /// Whoever has work for the thread rings its Alarm; its Poller knows what else there is to wait for.
+/// Polls call it only for Reason::waiting, which ends when the thread has gone back to polling without pause.
 ///
 /// Thread: the polling one.
 class Waiter {
 public:
     struct Setup {
-        const detail::Batch& batch;  ///< the thread's
+        detail::Batch& batch;  ///< the thread's
         std::shared_ptr<Alarm> alarm;
         std::function<bool()> must_poll;  ///< for a reason outside the poller, such as a stop
         detail::SendDetour& sends;
@@ -74,6 +75,10 @@ protected:
     [[nodiscard]] virtual bool has_own_work() = 0;
     /// The last step before sleep. False if there is work instead.
     [[nodiscard]] virtual bool arm_sources() { return true; }
+    /// The next polls are not going to call this.
+    virtual void suspend() {}
+    /// The last polls have not called this. Returns whether a refused send is worth another try.
+    [[nodiscard]] virtual bool resume() { return false; }
     /// After a poll: whether a refused send is worth another try.
     [[nodiscard]] virtual bool has_made_room() { return false; }
 
@@ -83,6 +88,7 @@ protected:
     void set_asleep(bool asleep) { setup_.sends.set_wakes(asleep && exported_); }
 
 private:
+    void begin_waiting();
     [[nodiscard]] bool has_work();
     /// Prepares for sleep. False if there is work instead.
     [[nodiscard]] bool arm();
@@ -90,6 +96,7 @@ private:
     Setup setup_;
     os::Descriptor epoll_;
     Guest* guest_ = nullptr;
+    unsigned polls_since_wait_ = 0;
     bool exported_ = false;
     bool has_room_ = false;  ///< seen, and not followed by a poll yet
 };

@@ -15,7 +15,7 @@
 #include "protocol/wire/frame.hpp"
 #include "protocol/wire/header.hpp"
 
-/// Plain packets are nearly all of the traffic: DATA or ACK without extensions, in untagged Ethernet and unfragmented
+/// Plain packets are nearly all of the traffic: DATA or ACK without extensions, on the node's VLAN and in unfragmented
 /// IPv4 or IPv6 without options. They are recognized and read in wide words. What is accepted here agrees with
 /// parse_frame() and decode() in every field; a refusal implies nothing. Safe on any input.
 namespace bowline::protocol::wire {
@@ -121,7 +121,7 @@ private:
         return checksum_fold(checksum_add(pseudo_header_sum(ip, udp_bytes), {udp, udp_bytes})) == 0xFFFF;
     }
 
-    const std::byte* frame_ = nullptr;
+    const std::byte* frame_ = nullptr;  ///< kEthernetBytes before the IP header
     const std::byte* content_ = nullptr;
     std::uint32_t content_bytes_ = 0;
 };
@@ -152,6 +152,7 @@ private:
 };
 
 /// Checks everything up to the Bowline header's magic and version, except checksums, with a few masked comparisons.
+/// With a VLAN it looks at the frame from its fifth byte on, so that all behind the tag has the usual offsets.
 class PlainMatcher {
 public:
     /// Matches nothing.
@@ -159,18 +160,26 @@ public:
     /// An unspecified address is a wildcard: that destination is not looked at, since the kernel has accepted it. With
     /// the `first_byte` of an envelope, a match has only its payload().
     PlainMatcher(std::optional<Ipv4Address> dst_ip, std::uint16_t dst_port,
-                 const std::optional<IpAddress>& dst_ip6 = {}, std::uint8_t first_byte = kMagicVersion) {
+                 const std::optional<IpAddress>& dst_ip6 = {}, std::uint8_t first_byte = kMagicVersion,
+                 std::uint16_t vlan = kNoVlan) {
+        if (vlan != kNoVlan) {
+            tag_bytes_ = kVlanBytes;
+            expect_tag(v4_head_, vlan);
+            expect_tag(v6_head_, vlan);
+        }
         dst_ip ? expect_v4(*dst_ip, dst_port) : v4_head_.match_nothing();
         dst_ip6 ? expect_v6(*dst_ip6, dst_port) : v6_head_.match_nothing();
         v4_tail_.expect(kUdp4At + kUdpBytes, 0xFF00, static_cast<std::uint16_t>(first_byte << 8U));
         v6_tail_.expect(kUdp6At + kUdpBytes, 0xFF00, static_cast<std::uint16_t>(first_byte << 8U));
     }
 
-    [[nodiscard]] PlainPacket match(std::span<const std::byte> frame) const {
-        const std::byte* const at = frame.data();
-        if (frame.size() < kUdp4At + kUdpBytes + kHeaderBytes) [[unlikely]] {
+    [[nodiscard]] PlainPacket match(std::span<const std::byte> whole) const {
+        const std::ptrdiff_t bytes = std::ssize(whole) - tag_bytes_;
+        if (bytes < std::ptrdiff_t{kUdp4At + kUdpBytes + kHeaderBytes}) [[unlikely]] {
             return {};
         }
+        const std::byte* const at = whole.data() + tag_bytes_;
+        const std::span<const std::byte> frame(at, static_cast<std::size_t>(bytes));
         if (all_match(v4_head_.compare(at), v4_tail_.compare(at))) [[likely]] {
             // Too small a total length wraps to more than any frame holds.
             return if_lengths_agree(frame, kUdp4At, static_cast<std::uint16_t>(load_be16(at + kIpAt + 2) - kIpv4Bytes));
@@ -188,6 +197,11 @@ private:
     static constexpr std::size_t kUdp4At = kIpAt + kIpv4Bytes;
     static constexpr std::size_t kUdp6At = kIpAt + kIpv6Bytes;
 
+    template <std::size_t From>
+    static void expect_tag(FramePattern<From>& head, std::uint16_t vlan) {
+        head.expect(kIpAt - 6, 0xFFFF, kEtherTypeVlan);
+        head.expect(kIpAt - 4, 0x0FFF, vlan);  // with any priority
+    }
     void expect_v4(Ipv4Address dst_ip, std::uint16_t dst_port) {
         v4_head_.expect(kIpAt - 2, 0xFFFF, kEtherTypeIpv4);
         v4_head_.expect(kIpAt, 0xFF00, 0x4500);  // version 4, no options
@@ -221,9 +235,10 @@ private:
         return {frame.data(), frame.data() + content_at, static_cast<std::uint32_t>(content_bytes)};
     }
 
-    FramePattern<kIpAt - 2> v4_head_;
+    std::ptrdiff_t tag_bytes_ = 0;
+    FramePattern<kIpAt - 6> v4_head_;
     FramePattern<kIpAt + 14> v4_tail_;
-    FramePattern<kIpAt - 6> v6_head_;  ///< not the same bytes as v4_head_, or GCC would keep a copy of them
+    FramePattern<kIpAt - 8> v6_head_;  ///< not the same bytes as v4_head_, or GCC would keep a copy of them
     FramePattern<kIpAt + 24> v6_address_;
     FramePattern<kUdp6At> v6_tail_;
 };

@@ -126,7 +126,7 @@ void JournalEnd::for_each_log(bool may_write, const Step& step) {
         return;
     }
     journal_->for_each_appender([&](journaling::Appender& appender, const topics::JournalLink& link) {
-        if (has_died() || !step(appender) || link.is_of_replica) {
+        if (has_died() || !step(appender) || link.user.is_replica) {
             return;
         }
         Kept& log = *std::ranges::find(kept_, &link, &Kept::link);
@@ -248,7 +248,7 @@ Time JournalEnd::deadline(Time local) {
     journal_->for_each_appender([&](const journaling::Appender& appender, const topics::JournalLink& link) {
         if (writer_ == Writer::idle && appender.awaits_round()) {
             awaits_round_ = true;
-            if (!link.is_of_replica) {
+            if (!link.user.is_replica) {
                 parts_.oracle.on_marks(std::ranges::find(kept_, &link, &Kept::link)->id, true);
             }
         }

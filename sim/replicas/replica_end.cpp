@@ -29,7 +29,7 @@ ReplicaEnd::ReplicaEnd(Parts parts, protocol::Random random)
         {.allocate = [this](const std::string& /*name*/,
                             const topics::TopicSettings& settings) { return parts_.allocate(settings.shape.bytes()); },
          .adopt = parts_.adopt,
-         .wake = parts_.wake_neighbours,
+         .wake = parts_.on_published,
          .ask_store =
              [this](replicas::StoreRequest request) {
                  pending_.push_back(world_.store.ask(parts_.world.clock.now(), parts_.node, std::move(request)));
@@ -91,7 +91,7 @@ void ReplicaEnd::carry_out(Time local, const std::string& topic, const ReplicaDe
         world_.store.suffer(parts_.world.clock.now(), parts_.node,
                             world_.record_names.try_emplace(topic, topic).first->second, deed);
     } else {
-        order(topic, deed);
+        command(topic, deed);
     }
 }
 
@@ -242,8 +242,8 @@ void ReplicaEnd::read(Time local, const std::string& topic) {
     parts_.manager.subscribe(local, std::move(interest));
 }
 
-void ReplicaEnd::order(const std::string& topic, const ReplicaDeed& deed) {
-    using Kind = replicas::Order::Kind;
+void ReplicaEnd::command(const std::string& topic, const ReplicaDeed& deed) {
+    using Kind = replicas::Command::Kind;
     const auto kind = static_cast<Kind>(static_cast<int>(deed.kind) - static_cast<int>(ReplicaDeed::Kind::hand_over));
     const bool has_old = kind == Kind::remove || kind == Kind::replace;
     const bool has_new = kind != Kind::remove && !deed.nodes.empty();
@@ -253,9 +253,9 @@ void ReplicaEnd::order(const std::string& topic, const ReplicaDeed& deed) {
             oracle->was_forced_anyway = oracle->was_forced_anyway || deed.is_insisting;
         }
     }
-    replication().order(std::make_shared<replicas::Order>(deed.is_insisting ? Kind::force_worse : kind, topic,
-                                                          has_old ? parts_.world.names[deed.nodes.front()] : "",
-                                                          has_new ? parts_.world.names[deed.nodes.back()] : ""));
+    replication().command(std::make_shared<replicas::Command>(deed.is_insisting ? Kind::force_worse : kind, topic,
+                                                              has_old ? parts_.world.names[deed.nodes.front()] : "",
+                                                              has_new ? parts_.world.names[deed.nodes.back()] : ""));
 }
 
 void ReplicaEnd::damage(const std::string& topic, std::uint64_t number) {

@@ -42,7 +42,7 @@ public:
         /// Zeros for the next topic, which neighbours may map.
         std::function<std::span<std::byte>(std::size_t bytes)> allocate;
         std::function<void(const topics::Topic&)> adopt;
-        std::function<void()> wake_neighbours;
+        std::function<void()> on_published;
     };
 
     /// All parts outlive this.
@@ -113,7 +113,7 @@ private:
     void watch_link(Submitting& it) const;
     /// An event about the results of its service.
     void on_service_item(const std::string& topic, const topics::Item& item);
-    void order(const std::string& topic, const ReplicaDeed& deed);
+    void command(const std::string& topic, const ReplicaDeed& deed);
     void damage(const std::string& topic, std::uint64_t number);
     void check_replica(const std::string& topic, Watching& watching);
     void on_feed_item(const std::string& topic, const topics::Item& item);

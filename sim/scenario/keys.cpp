@@ -170,6 +170,10 @@ constexpr std::array kKeys = {
             [](NodeSettings& settings, std::int64_t value) {
                 settings.config.glances = static_cast<std::uint32_t>(value);
             }),
+    Key{{.name = "shortcuts", .kind = ValueKind::choice, .choices = kOffOn},
+        [](NodeSettings& settings, std::int64_t value) { settings.config.short_cuts = value != 0; }},
+    Key{{.name = "catch_up", .kind = ValueKind::choice, .choices = kOffOn},
+        [](NodeSettings& settings, std::int64_t value) { settings.config.catches_up = value != 0; }},
     Key{{.name = "topics", .kind = ValueKind::choice, .choices = kOffOn},
         [](NodeSettings& settings, std::int64_t value) { settings.config.knows_topics = value != 0; }},
     Key{{.name = "journal", .kind = ValueKind::choice, .choices = kOffOn},

@@ -9,10 +9,13 @@
 #include "protocol/topics/names.hpp"
 #include "sim/content.hpp"
 #include "sim/replicas/replica_end.hpp"
+#include "topics/calls/replica_calls.hpp"
+#include "topics/calls/subscriber_calls.hpp"
 
 namespace bowline::sim {
 
-TopicEnd::TopicEnd(TopicWorld& world, Options options, const protocol::Settings& settings, protocol::Random random)
+TopicEnd::TopicEnd(TopicWorld& world, SimPoller& peers, Options options, const protocol::Settings& settings,
+                   protocol::Random random)
     : world_(world),
       options_(std::move(options)),
       random_(random),
@@ -20,7 +23,8 @@ TopicEnd::TopicEnd(TopicWorld& world, Options options, const protocol::Settings&
                     memory_->activity_ring, options_.multicast),
       scheduler_(shared_state_, 0, settings),
       manager_(shared_state_, *this,
-               [this](dataplane::PeerIndex peer) { return std::string_view(world_.names[node_of(peer)]); }) {
+               [this](dataplane::PeerIndex peer) { return std::string_view(world_.names[node_of(peer)]); }),
+      poller_(manager_, scheduler_, peers, [this] { wake_neighbours(); }) {
     world_.ends[options_.node] = this;
     begin_with_permissions();
     manager_.publishing().table.set_clock(topics::ExactClock([this] { return turn_at_; }));
@@ -68,7 +72,7 @@ TopicEnd::Answer TopicEnd::share(dataplane::PeerIndex peer, protocol::topics::To
 
 // — what the application does —
 
-void TopicEnd::turn(Time local, bool polls) {
+bool TopicEnd::before_poll(Time local) {
     turn_at_ = local;
     if (journal_ && !has_died()) {
         journal_->turn(local);
@@ -82,7 +86,7 @@ void TopicEnd::turn(Time local, bool polls) {
         }
     }
     if (has_died()) {
-        return;
+        return false;
     }
     if (store_at_ <= local) {
         store_delayed_positions();
@@ -90,10 +94,19 @@ void TopicEnd::turn(Time local, bool polls) {
     if (replicas_ != nullptr) {
         replicas_->take_answers();
     }
-    if (polls && has_room_to_read() && handlers_end_ <= local) {
-        poll(local);
+    handler_.may_pass = manager_.subscribing().needs_every_poll() && manager_.has_work();
+    return has_room_to_read() && handler_.free_at <= local;
+}
+
+void TopicEnd::answer() {
+    if (handler_.items != 0) {
+        std::ranges::for_each(jobs_, [this](Job& job) { publish(turn_at_, job); });
     }
-    const bool has_room = manager_.publishing().subscribers.take_room();
+}
+
+void TopicEnd::send() {
+    const Time local = turn_at_;
+    const bool has_room = poller_.take_room() || manager_.take_room();
     if (replicas_ != nullptr) {
         replicas_->submit(local, has_room);
     }
@@ -102,7 +115,11 @@ void TopicEnd::turn(Time local, bool polls) {
         publish(local, job);
     }
     std::erase_if(jobs_, [](const Job& job) { return job.done == job.deed.count; });
+    if (poller_.needs_flush(local)) {
+        poller_.flush();
+    }
     show_what_is_exposed();
+    scheduler_.check_invariants();
 }
 
 void TopicEnd::carry_out(Time local, const TopicDeed& deed) {
@@ -191,7 +208,7 @@ ReplicaEnd& TopicEnd::use_replicas() {
         };
         replicas_ = std::make_unique<ReplicaEnd>(
             ReplicaEnd::Parts{options_.node, world_, manager_, journal_ ? &*journal_ : nullptr, options_.log, allocate,
-                              adopt, [this] { wake_neighbours(); }},
+                              adopt, [this] { poller_.on_published(); }},
             protocol::Random(random_.next()));
     }
     return *replicas_;
@@ -242,7 +259,7 @@ void TopicEnd::change_keys(const TopicDeed& deed) {
 void TopicEnd::subscribe(Time local, const TopicDeed& deed) {
     const bool wants_latest = deed.wants_latest || deed.conflate_after != Duration();
     // The scenarios of slow handlers do not allow for the time that a further event would take.
-    const bool is_timed = std::max(handler_time_, deed.handler_time) != Duration();
+    const bool is_timed = std::max(handler_.time, deed.handler_time) != Duration();
     topics::Interest interest{.pattern = deed.name,
                               .from_first = deed.from_first || deed.since,
                               .wants_latest = wants_latest,
@@ -253,10 +270,10 @@ void TopicEnd::subscribe(Time local, const TopicDeed& deed) {
                               .conflate_after = deed.conflate_after,
                               .remembers_epochs = deed.remembers_epochs,
                               .reports_values = !is_timed};
-    if (manager_.find_rival(interest) != nullptr) {
+    if (topics::SubscriberCalls(manager_).find_rival(interest) != nullptr) {
         return;  // as the engine refuses it
     }
-    handler_time_ = std::max(handler_time_, deed.handler_time);
+    handler_.time = std::max(handler_.time, deed.handler_time);
     if (deed.since) {
         interest.since = static_cast<std::int64_t>(time_of_day(world_.oracle.origin() + *deed.since));
     }
@@ -352,7 +369,7 @@ void TopicEnd::publish(Time local, Job& job) {
         job.due = local + deed.every;
     }
     if (job.done != before) {
-        wake_neighbours();
+        poller_.on_published();
     }
 }
 
@@ -365,11 +382,7 @@ void TopicEnd::wake_neighbours() const {
     }
 }
 
-void TopicEnd::poll(Time local) {
-    std::size_t handled = 0;
-    const bool may_pass = manager_.subscribing().needs_every_poll() && manager_.has_work();  // which moves positions
-    const bool may_release = manager_.context().agenda.has_news();
-    const std::span<const topics::Item> items = manager_.collect(local, options_.read_limit);
+void TopicEnd::on_read(std::span<const SimItem> items) {
     for (const auto& [name, own] : topics_) {
         world_.oracle.on_shown(own.id);
         world_.oracle.on_holders(own.id);
@@ -377,40 +390,41 @@ void TopicEnd::poll(Time local) {
     if (replicas_ != nullptr) {
         replicas_->check();
     }
-    if (may_release) {
-        wake_neighbours();
-    }
     // As a handler sees them. To save time, only if a feed has begun a new epoch or has an event.
-    const std::uint64_t serial_before = newest_serial_;
+    const std::uint64_t serial_before = handler_.newest_serial;
     for (const topics::Feed& feed : manager_.subscribing().feeds.all()) {
-        newest_serial_ = std::max(newest_serial_, feed.opening.serial);
+        handler_.newest_serial = std::max(handler_.newest_serial, feed.opening.serial);
     }
-    if (newest_serial_ != serial_before || !std::ranges::all_of(items, &topics::Item::is_message)) {
+    const auto is_event = [](const SimItem& item) { return item.is_of_topic() && !item.of_topic.is_message(); };
+    if (handler_.newest_serial != serial_before || std::ranges::any_of(items, is_event)) {
         check_positions();
     }
-    for (const topics::Item& item : items) {
-        handle(item);
-        ++handled;
-        if (random_.below(1'000'000) < options_.throw_ppm) {
-            break;
-        }
-    }
-    manager_.confirm(local, handled);
+}
+
+bool TopicEnd::handle(const topics::Item& item) {
+    check_item(item);
+    ++handler_.items;
+    return random_.below(1'000'000) >= options_.throw_ppm;
+}
+
+void TopicEnd::after_poll() {
+    const Time local = turn_at_;
+    const std::size_t handled = std::exchange(handler_.items, 0);
     if (!protocol::any_mutant()) {  // otherwise the oracle has to notice the fault
         manager_.check_invariants();
     }
-    handlers_end_ = local + handler_time_ * static_cast<std::int64_t>(handled);
+    handler_.free_at = local + handler_.time * static_cast<std::int64_t>(handled);
     if (handled != 0 || manager_.subscribing().needs_every_poll()) {
         check_positions();
     }
-    if (handled != 0 || may_pass) {
+    if (handled != 0 || handler_.may_pass) {
         for (const auto& [id, delay] : store_delays_) {
             store_at_ = protocol::earlier(store_at_, local + delay);
         }
     }
 }
 
-void TopicEnd::handle(const topics::Item& item) {
+void TopicEnd::check_item(const topics::Item& item) {
     const topics::Feed* const feed = item.label != 0 && item.label < topics::kOwnLabel
                                          ? &manager_.subscribing().feeds.all().at(item.label - 1)
                                          : nullptr;
@@ -436,11 +450,7 @@ void TopicEnd::handle(const topics::Item& item) {
     }
 }
 
-void TopicEnd::end_draining() {
-    if (replicas_ != nullptr) {
-        manager_.replication()->give_up();
-    }
-}
+void TopicEnd::give_up_submissions() { topics::ReplicaCalls(manager_).give_up_submissions(); }
 
 void TopicEnd::close_journal() {
     if (replicas_ != nullptr) {
@@ -473,11 +483,12 @@ Time TopicEnd::deadline(Time local, bool polls) {
     const Time recorder_at = recorder_ ? recorder_->deadline(local) : Time::never();
     is_due_ = !deeds_.empty() || (polls && manager_.has_work());
     const Time journal_at = journal_ ? journal_->deadline(local) : Time::never();
-    if (is_due_ && (!deeds_.empty() || handlers_end_ <= local)) {
+    if (is_due_ && (!deeds_.empty() || handler_.free_at <= local)) {
         return local;
     }
-    const Time poll_at = is_due_ ? handlers_end_ : std::max(handlers_end_, manager_.deadline());
-    Time next = protocol::earlier(scheduler_.deadline(), polls ? poll_at : Time::never());
+    const Time poll_at = is_due_ ? handler_.free_at : std::max(handler_.free_at, manager_.deadline());
+    Time next =
+        protocol::earlier(poller_.needs_flush(local) ? local : scheduler_.deadline(), polls ? poll_at : Time::never());
     next = std::min(
         {next, journal_at, recorder_at, store_at_, replicas_ != nullptr ? replicas_->deadline(local) : Time::never()});
     for (const Job& job : jobs_) {

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -24,6 +25,7 @@
 #include "sim/topics/deed.hpp"
 #include "sim/topics/lent_log.hpp"
 #include "sim/topics/list_oracle.hpp"
+#include "sim/topics/sim_topics_poller.hpp"
 #include "sim/topics/topic_oracle.hpp"
 #include "topics/poll/manager.hpp"
 
@@ -67,7 +69,6 @@ public:
     struct Options {
         NodeId node = kNoNode;
         std::size_t packet_bytes = 0;
-        std::size_t read_limit = 0;
         std::uint32_t throw_ppm = 0;
         std::function<bool(dataplane::PeerIndex)> is_neighbour;  ///< over a link with logs
         std::function<void()> wake;                              ///< gives the process a turn
@@ -75,7 +76,8 @@ public:
         std::optional<dataplane::multicast::Setup> multicast = {};
     };
 
-    TopicEnd(TopicWorld& world, Options options, const protocol::Settings& settings, protocol::Random random);
+    TopicEnd(TopicWorld& world, SimPoller& peers, Options options, const protocol::Settings& settings,
+             protocol::Random random);
     /// The end of the process.
     ~TopicEnd() override;
 
@@ -83,6 +85,7 @@ public:
     [[nodiscard]] const dataplane::topics::TopicScheduler& scheduler() const { return scheduler_; }
     [[nodiscard]] const topics::TopicManager& manager() const { return manager_; }
 
+    [[nodiscard]] SimTopicsPoller& poller() { return poller_; }
     /// nullptr unless it uses a replicated topic.
     [[nodiscard]] const ReplicaEnd* replicas() const { return replicas_.get(); }
 
@@ -91,11 +94,22 @@ public:
 
     /// Done in the next turn.
     void order(const TopicDeed& deed) { deeds_.push_back(deed); }
-    /// The application's part of a turn. One that is stalled still publishes.
-    void turn(Time local, bool polls);
+
+    // The application around a poll, in this order. One that is stalled calls only the first and the last.
+    /// Returns whether its handler is free for the items of topics.
+    [[nodiscard]] bool before_poll(Time local);
+    /// Shows the oracle what a handler would see.
+    void on_read(std::span<const SimItem> items);
+    /// False if the handler throws.
+    [[nodiscard]] bool handle(const topics::Item& item);
+    /// If the handler has had an item, it publishes what is due.
+    void answer();
+    void after_poll();
+    /// Publishes and submits what is due.
+    void send();
+
     void begin_stop();
-    /// The stop waits no longer.
-    void end_draining();
+    void give_up_submissions();
     /// The last step of a stop.
     void close_journal();
     /// In a call of its disk. It then does nothing more.
@@ -126,6 +140,14 @@ private:
         bool is_held = false;  ///< it goes on only when the topic manager says that there is room
     };
 
+    struct Handler {
+        Duration time;                    ///< for each item
+        Time free_at;                     ///< it does not poll before this
+        std::size_t items = 0;            ///< that it has had in this poll
+        bool may_pass = false;            ///< the poll may move positions without any
+        std::uint64_t newest_serial = 0;  ///< among the feeds, at the last poll
+    };
+
     Answer share(dataplane::PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t epoch) override;
     [[nodiscard]] NodeId node_of(dataplane::PeerIndex peer) const {
         return node_of_peer(options_.node, world_.names.size(), peer);
@@ -144,8 +166,7 @@ private:
     void store_delayed_positions();
     void check_positions();
     void publish(Time local, Job& job);
-    void poll(Time local);
-    void handle(const topics::Item& item);
+    void check_item(const topics::Item& item);
     void wake_neighbours() const;
 
     // topic_end_permissions.cpp
@@ -163,6 +184,7 @@ private:
     dataplane::topics::SharedState shared_state_;
     dataplane::topics::TopicScheduler scheduler_;
     topics::TopicManager manager_;
+    SimTopicsPoller poller_;
     ListOracle list_oracle_{world_, options_.node, manager_.list_asking()};
     std::optional<JournalEnd> journal_;
     std::optional<SimulatedRecorder> recorder_;
@@ -173,9 +195,7 @@ private:
     std::map<std::uint64_t, Duration> store_delays_;           ///< by id; see TopicDeed::stores_after
     Time turn_at_;                                             ///< of the present turn, or the last
     Time store_at_ = Time::never();
-    Duration handler_time_;
-    Time handlers_end_;                ///< it does not poll before this
-    std::uint64_t newest_serial_ = 0;  ///< among the feeds, at the last poll
+    Handler handler_;
     std::deque<TopicDeed> deeds_;
     std::vector<Job> jobs_;
     std::map<protocol::topics::TopicId, LentLog> lent_;                            ///< only with permissions

@@ -126,7 +126,8 @@ void check_same_fields(const wire::PlainPacket& plain, const wire::Header& heade
 void check_short_cut(ByteView frame, const wire::ParsedFrame& parsed) {
     const bool is_v6 = parsed.dst_ip.is_v6();
     const wire::PlainMatcher matcher(is_v6 ? std::nullopt : std::optional(parsed.dst_ip.v4()), parsed.dst_port,
-                                     is_v6 ? std::optional(parsed.dst_ip) : std::nullopt);
+                                     is_v6 ? std::optional(parsed.dst_ip) : std::nullopt, wire::kMagicVersion,
+                                     parsed.vlan);
     const wire::PlainPacket plain = matcher.match(frame);
     if (!plain) {
         return;

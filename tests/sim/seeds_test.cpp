@@ -20,9 +20,9 @@ std::uint64_t hash_of_seeds(std::uint64_t first, std::uint64_t count) {
 
 // After a change to a planner, put the new numbers here, and run the stage `optimized`.
 TEST(Seeds, ASeedIsTheSameScenarioWithEveryCompiler) {
-    EXPECT_EQ(hash_of_seeds(1, 500), 13563328187841742450U);
-    EXPECT_EQ(hash_of_seeds(kFirstReplicaSeed, 100), 15700497262369382573U);
-    EXPECT_EQ(hash_of_seeds(kFirstOperatorSeed, 100), 10773782133602658838U);
+    EXPECT_EQ(hash_of_seeds(1, 500), 15187373710815180256U);
+    EXPECT_EQ(hash_of_seeds(kFirstReplicaSeed, 100), 17840634734772715763U);
+    EXPECT_EQ(hash_of_seeds(kFirstOperatorSeed, 100), 15965791309850425726U);
 }
 
 }  // namespace

@@ -70,6 +70,10 @@ class HouseRules(unittest.TestCase):
         for text in ("EngineState& a;", '#include "engine/state.hpp"'):
             self.check_place(text, "engine/a.cpp", "engine/api/a.cpp", "only the parts")
 
+    def test_engine_and_simulator_use_the_one_poll(self):
+        self.check_place("manager.subscribing().feeds;", "engine/a.cpp", "sim/a.cpp", "topics/calls/")
+        self.check_place("worker().receive(now);", "sim/a.cpp", "poll/a.hpp", "run the code in poll/")
+
     def test_dpdk_stays_in_its_folders(self):
         self.check_place("#include <rte_mbuf.h>", "dataplane/a.cpp", "dataplane/dpdk/a.cpp", "Port or Transport")
         self.check_place('#include "dataplane/dpdk/a.hpp"', "engine/a.cpp", "engine/transport/a.cpp", "Transport")

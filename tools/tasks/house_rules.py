@@ -24,14 +24,15 @@ LAYERS = {
     "journal/": ("protocol/", "os/"),
     "control/": ("protocol/", "dataplane/"),
     "topics/": ("protocol/", "dataplane/", "journal/"),
-    "sim/": ("protocol/", "dataplane/", "journal/", "control/", "topics/"),
-    "engine/": ("os/", "protocol/", "dataplane/", "journal/", "control/", "topics/", "bowline/"),
+    "poll/": ("protocol/", "dataplane/", "topics/"),
+    "sim/": ("protocol/", "dataplane/", "journal/", "control/", "topics/", "poll/"),
+    "engine/": ("os/", "protocol/", "dataplane/", "journal/", "control/", "topics/", "poll/", "bowline/"),
     "examples/": ("bowline/",),
     "packaging/": ("bowline/",),
 }
 PRODUCT = (*LAYERS, "tools/", "bench/command/", "python/")
 WORKER = ("dataplane/worker/", "dataplane/log/", "dataplane/topics/", "dataplane/multicast/", "dataplane/ingest/")
-PURE = ("protocol/", "journal/", "control/", "topics/", *WORKER)
+PURE = ("protocol/", "journal/", "control/", "topics/", "poll/", *WORKER)
 IMPURE_FILES = ("journal/posix_", "protocol/check.cpp")
 # The headers outside the C++ standard library that pure code may include.
 PURE_LIBRARIES = {
@@ -45,8 +46,9 @@ PURE_LIBRARIES = {
 IMPURE_HEADERS = {"chrono", "csignal", "ctime", "filesystem", "fstream", "future", "iostream", "random", "thread"}
 IMPURE_NAMES = (r"\b(?:os::\w+|std::(?:chrono|filesystem|j?thread|this_thread|random_device)\b|\w*rdtsc\b|RAND_\w+"
                 r"|(?:s?rand|getenv|fopen|f?printf|f?puts|clock_gettime|syscall|fmt::print)(?=\())")
-ENGINE_STATE_USERS = ("engine/state.", "engine/api/", "engine/c/", "engine/lifecycle/", "engine/topics/topics.",
-                      "engine/topics/publishers.", "engine/topics/replicas.", "engine/topics/with_heartbeats.",
+ENGINE_STATE_USERS = ("engine/state.", "engine/api/", "engine/c/", "engine/compat/", "engine/lifecycle/",
+                      "engine/topics/topics.", "engine/topics/topics_poller.", "engine/topics/publishers.",
+                      "engine/topics/permissions.", "engine/topics/replicas.", "engine/topics/with_heartbeats.",
                       "engine/multicast/setup.")
 FILE_LINES_MAX = 900
 FUNCTION_LINES_MAX = 120
@@ -130,6 +132,13 @@ def engine_state(tree: Tree) -> Iterator[str]:
                        without=(*ENGINE_STATE_USERS, "tools/tasks/precompiled.hpp"))
     yield from tree.forbid(paths, r"EngineState\b|Access::state\b", advice)
     yield from tree.forbid_includes(paths, r"engine/state\.hpp", advice)
+
+
+def one_poll(tree: Tree) -> Iterator[str]:
+    yield from tree.forbid(tree.files("engine/"), r"\.(?:publishing|subscribing|mailboxes|context)\(\)",
+                           "reach the topics layer through TopicManager and topics/calls/")
+    steps = "fetch|receive|read|read_any|send|send_topics|finish_batch|(?:begin_|end_)?glance|stop_admitting|report_all"
+    yield from tree.forbid(tree.files("sim/"), rf"worker(?:\(\))?\.(?:{steps})\(", "run the code in poll/")
 
 
 def dpdk(tree: Tree) -> Iterator[str]:
@@ -255,7 +264,7 @@ def python_has_no_import_cycles(tree: Tree) -> Iterator[str]:
 
 RULES = (layers, purity, worker_takes_no_lock, worker_has_no_virtual_functions, engine_state, dpdk, include_style,
          expensive_templates, assertions, lint_exemptions, sizes, folders_are_described, scenarios_are_described,
-         python_has_no_import_cycles, class_sizes, checks_need_their_input)
+         python_has_no_import_cycles, class_sizes, checks_need_their_input, one_poll)
 
 
 def main() -> int:

@@ -14,7 +14,7 @@ COLUMNS = ("code", "mutants", "scenarios", "tests")
 
 def tagged():
     """Yields (rule, column, name)."""
-    for layer in ("protocol", "dataplane", "control", "topics", "journal"):
+    for layer in ("protocol", "dataplane", "control", "topics", "poll", "journal"):
         for path in pathlib.Path(layer).rglob("*.?pp"):
             text = path.read_text()
             if path.name == "mutant.hpp":

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 #include "protocol/check.hpp"
 #include "protocol/time.hpp"
@@ -15,18 +16,19 @@ namespace bowline::topics {
 /// The work that a poll does besides delivering messages.
 enum class Task : std::uint8_t {
     topics,           ///< of this node: their activity, their holds, and closing them
-    replication,      ///< all replicas and submitters
+    replication,      ///< the replicas and submitters that are due
     lists,            ///< answering peers that ask for a list of topics
     feeds,            ///< a round over all feeds
     feeds_left_over,  ///< what such a round could not finish
     ingests,          ///< their waits, their events and their captures
+    quiet_topics,     ///< see Activity. It is no reason to poll
     selecting,        ///< in every poll while it is due, but no reason to poll
 };
 
 /// What has happened that a poll has to take note of. The journal's threads have JournalBells for that.
 enum class News : std::uint8_t {
     rules = 1,        ///< there are new permissions
-    replication = 2,  ///< the record store has answered, or an operator has given an order
+    replication = 2,  ///< the record store has answered, or an operator has given a command
     room = 4,         ///< messages that wait for a topic may fit now
     searches = 8,     ///< opens that the journal may have answered are still waiting
     ingests = 16,     ///< a worker or the reader of a capture has datagrams
@@ -62,7 +64,19 @@ public:
     }
     [[nodiscard]] bool is_any_due(protocol::Time now) const { return earliest_ <= now; }
     /// When a poll is needed.
-    [[nodiscard]] protocol::Time deadline() const { return *std::min_element(due_.begin(), due_.end() - 1); }
+    [[nodiscard]] protocol::Time deadline() const { return *std::min_element(due_.begin(), due_.end() - 2); }
+
+    /// Has those replicas served in this poll or the next.
+    void call_replicas(ReplicaMask replicas) {
+        if (replicas != 0) {
+            called_ |= replicas;
+            advance(Task::replication, protocol::Time());
+        }
+    }
+    [[nodiscard]] ReplicaMask take_called_replicas() { return std::exchange(called_, 0); }
+    /// Has them served at the next News::room.
+    void call_at_room(ReplicaMask replicas) { awaiting_room_ |= replicas; }
+    void on_room() { call_replicas(std::exchange(awaiting_room_, 0)); }
 
     /// For every JournalLink of this node. Any thread.
     [[nodiscard]] JournalBells& journal_bells() { return journal_; }
@@ -88,6 +102,8 @@ public:
 private:
     protocol::Time earliest_ = protocol::Time::never();
     std::array<protocol::Time, static_cast<std::size_t>(Task::selecting) + 1> due_;
+    ReplicaMask called_ = 0;
+    ReplicaMask awaiting_room_ = 0;
     alignas(dataplane::kCacheLine) std::atomic<std::uint8_t> news_{0};
     JournalBells journal_;
 };

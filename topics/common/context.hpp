@@ -38,10 +38,11 @@ using NameOf = std::function<std::string_view(PeerIndex)>;
 
 /// What all parts of this layer share. They run on the application's thread, and are pure.
 struct TopicContext {
-    TopicContext(dataplane::topics::SharedState& shared, NameOf names,
+    TopicContext(dataplane::topics::SharedState& state, NameOf names,
                  std::pmr::memory_resource* resource = std::pmr::new_delete_resource(),
                  FiguresLock::Pause pause = nullptr)
-        : outbox(shared, resource),
+        : shared(state),
+          outbox(state, resource),
           name_of(std::move(names)),
           guard(outbox, items, name_of),
           memory(resource),
@@ -53,6 +54,7 @@ struct TopicContext {
 
     std::vector<Item> items;     ///< messages and events for the application
     std::size_t first_item = 0;  ///< the first that it has not had
+    dataplane::topics::SharedState& shared;
     Outbox outbox;
     const NameOf name_of;
     PermissionGuard guard;

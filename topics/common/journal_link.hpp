@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/doorbells.hpp"
 #include "dataplane/spsc_ring.hpp"
 #include "dataplane/topics/layout.hpp"
 #include "dataplane/topics/replay_queue.hpp"
@@ -19,10 +20,23 @@ namespace bowline::topics {
 
 class Holes;
 
+/// A bit for each of the node's replicas.
+using ReplicaMask = std::uint64_t;
+
 /// What the journal's threads and the application's raise for each other. The flags wake nobody.
 struct JournalBells {
-    std::atomic<bool> has_news{false};    ///< for the application: some JournalLink has changed
-    std::atomic<bool> is_awaited{false};  ///< for the Replayer: a cursor or an opening waits
+    /// Any thread.
+    void ring_replicas(ReplicaMask concerned) {
+        replicas |= concerned;
+        has_news = true;
+    }
+
+    std::atomic<bool> has_news{false};     ///< for the application: `replicas` or `topics` names something
+    std::atomic<bool> is_awaited{false};   ///< for the Replayer: a cursor or an opening waits
+    std::atomic<ReplicaMask> replicas{0};  ///< their files have changed, or a job of theirs is done
+    /// By id: their links have changed.
+    const std::unique_ptr<dataplane::Doorbells> topics =
+        std::make_unique<dataplane::Doorbells>(protocol::topics::kTopicsMax);
     /// Has the writing thread look at its logs before its next round. Set before the first link is made. Any thread.
     std::function<void()> hurry = [] {};
 };
@@ -60,6 +74,12 @@ public:
         std::atomic<bool> is_ending{false};
         std::atomic<std::uint64_t> sync_to{0};  ///< somebody waits until this number is synced
         std::atomic<std::uint64_t> seen_to{0};  ///< the last number that the program has seen as not synced
+    };
+    /// Whom ring() names.
+    struct User {
+        std::atomic<protocol::topics::TopicId> topic{0};
+        ReplicaMask replica = 0;  ///< set before the journal's threads get the link
+        bool is_replica = false;  ///< likewise
     };
     /// Thread: the writing one.
     struct alignas(dataplane::kCacheLine) WriteFigures {
@@ -140,6 +160,11 @@ public:
 
     // — the journal's threads —
 
+    /// Call after a change that the application's thread has to see.
+    void ring() const {
+        bells.topics->ring(user.topic);
+        bells.ring_replicas(user.replica);
+    }
     void tell(Item::Kind kind, std::uint64_t from, std::uint64_t last = 0) {
         const std::lock_guard lock(notices_.mutex);
         std::vector<Item>& events = notices_.events;
@@ -150,7 +175,7 @@ public:
             events.push_back({.number = from, .second = last, .kind = kind});
         }
         notices_.has_events = true;
-        bells.has_news = true;
+        ring();
     }
     void set_state(State next, std::string why) {
         const std::lock_guard lock(notices_.mutex);
@@ -201,13 +226,13 @@ public:
     bool has_restored_values = false;
 
     Requests requests;
+    User user;
     std::atomic<unsigned> threads{2};  ///< of the journal, that still use the topic's log
 
     // A replica's files outlast its topics, and other replicas have the same messages.
-    bool is_of_replica = false;                        ///< set before the journal's threads get the link
     std::atomic<std::uint64_t> keep_from{UINT64_MAX};  ///< retention leaves this number and the later ones
     std::atomic<std::uint64_t> truncations{0};         ///< a reader that is older than the last one may be outdated
-    std::shared_ptr<Holes> holes;                      ///< set like `is_of_replica`
+    std::shared_ptr<Holes> holes;                      ///< set like `user.replica`
 
     // The Appender writes these.
     std::atomic<State> state{State::writing};

@@ -40,6 +40,10 @@ constexpr std::uint32_t kPollsPutOffMax = 64;
             arrivals.pop();
             if (to.ingest->has_waiting()) [[unlikely]] {
                 due = earlier(due, due_of(*to.ingest, now));
+                if (!is_waiting_[to.ingest->topic().id]) {
+                    is_waiting_[to.ingest->topic().id] = true;
+                    waiting_.push_back(to.ingest);
+                }
             }
         }
     }
@@ -61,12 +65,14 @@ void Ingests::serve(Time now) {
     const bool puts_off = crowded_at_ == now && polls_put_off_ < kPollsPutOffMax;
     polls_put_off_ = puts_off ? polls_put_off_ + 1 : 0;
     Time due = play_captures(now);
-    for (Ingest* const ingest : parts_.live) {
+    for (Ingest* const ingest : waiting_) {
         if (ingest->has_waiting()) {
             ingest->serve(puts_off ? Time::at_ns(-1) : now, Ingest::Phase::after_reading);
             due = earlier(due, due_of(*ingest, now));
         }
+        is_waiting_[ingest->topic().id] = ingest->has_waiting();
     }
+    std::erase_if(waiting_, [](const Ingest* ingest) { return !ingest->has_waiting(); });
     node_.agenda.advance(Task::ingests, due);
     host_.on_published();
 }

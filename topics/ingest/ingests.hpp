@@ -41,6 +41,7 @@ public:
         for (const Ingest* const ingest : parts_.live) {
             live_topics_.set(ingest->topic().id);
         }
+        waiting_.reserve(parts_.live.size());
     }
 
     /// Before a poll reads the topics: publishes what has arrived.
@@ -68,6 +69,8 @@ private:
     const Host host_;
     const Parts parts_;
     std::bitset<protocol::topics::kTopicsMax> live_topics_;
+    std::vector<Ingest*> waiting_;                          ///< the live ones that may have datagrams waiting
+    std::bitset<protocol::topics::kTopicsMax> is_waiting_;  ///< the same, by the id of the topic
     Time crowded_at_ = Time::never();  ///< the latest poll that may have left datagrams in the device
     std::uint32_t polls_put_off_ = 0;
     bool is_stopping_ = false;

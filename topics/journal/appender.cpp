@@ -47,7 +47,7 @@ Rounds::Awaited Appender::awaited() const {
     const bool awaits_all = requests.awaits_each_sync || requests.is_ending || pacing_.is_stopping ||
                             link_.is_filling(log_) || obstacle_.has_value();
     const std::uint64_t synced = awaits_all ? UINT64_MAX : requests.sync_to + 1;
-    return {.written = link_.is_of_replica && pacing_.has_jobs ? UINT64_MAX : 0,
+    return {.written = link_.user.is_replica && pacing_.has_jobs ? UINT64_MAX : 0,
             .synced = protocol::mutated(protocol::Mutant::r20_waiter_gets_round) ? 0 : synced};  // R20
 }
 
@@ -251,7 +251,7 @@ void Appender::show() {
         link_.written = written;
         link_.synced = synced;
         link_.taken = taken;
-        link_.bells.has_news = true;
+        link_.ring();
     }
 }
 

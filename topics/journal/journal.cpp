@@ -225,7 +225,7 @@ namespace {
 void let_go(std::atomic<bool>& is_used, topics::JournalLink& link) {
     is_used = false;
     --link.threads;
-    link.bells.has_news = true;
+    link.ring();
 }
 
 }  // namespace
@@ -234,8 +234,8 @@ bool Journal::close_ended(std::uint64_t wall_ns) {
     bool has_closed = false;
     for (const std::unique_ptr<Log>& log : logs()) {
         if (log->is_written.load(std::memory_order_acquire) && log->link->requests.is_ending &&
-            log->appender->may_close() && (log->link->is_of_replica || log->appender->try_close(wall_ns))) {
-            if (!log->link->is_of_replica) {
+            log->appender->may_close() && (log->link->user.is_replica || log->appender->try_close(wall_ns))) {
+            if (!log->link->user.is_replica) {
                 log->appender->close(wall_ns);
             }
             log->appender.reset();

@@ -105,8 +105,8 @@ void Replayer::serve(Time now, ReplayBudget& budget, const Ring& ring, Progress&
         budget.renew(session->permit);
         if (take_turn(now, shared->queue, *session, budget, progress)) {
             ring(shared->peer);
-            if (link_.is_of_replica) {
-                link_.bells.has_news = true;  // the replica itself may be the reader
+            if (link_.user.is_replica) {
+                link_.ring();  // the replica itself may be the reader
             }
             progress.has_read = true;
             turn_ = (index + 1) % clients_.size();
@@ -163,7 +163,7 @@ bool Replayer::find_time(topics::JournalLink::Reader& shared) {
     }
     shared.found = first;
     shared.answered = asked;
-    link_.bells.has_news = true;
+    link_.ring();
     return true;
 }
 
@@ -220,7 +220,7 @@ bool Replayer::admit(Time now, Session& session, journal::Outcome<journal::Item>
         return false;
     }
     const auto rest = [&] {
-        link_.bells.has_news = true;
+        link_.ring();
         session.reader.reset();
         session.rests_until = now + kTryReadAfter;
         return false;
@@ -257,7 +257,7 @@ bool Replayer::read(Time now, Queue& queue, Session& session, ReplayBudget& budg
     const std::uint64_t oldest = log_.oldest_number();
     const std::uint64_t end = log_.next_number();
     journal::Outcome<journal::Item> item = next_item(session, session.buffers[place]);
-    if (postpone(now, session, item) || (link_.is_of_replica && !admit(now, session, item, end))) {
+    if (postpone(now, session, item) || (link_.user.is_replica && !admit(now, session, item, end))) {
         return false;
     }
     Queue::Run run{.serial = session.serial, .first = oldest, .records = {}};
@@ -268,12 +268,12 @@ bool Replayer::read(Time now, Queue& queue, Session& session, ReplayBudget& budg
         run.first = session.next = item->first + item->count;
         if (journal::is_harm(item->cause)) {
             ++link_.replay_figures.unreadable;
-            report_(
-                protocol::LogLevel::error,
-                fmt::format("messages {} to {} cannot be replayed, since {} is {}: {}", item->first, run.first - 1,
-                            item->file, name_of(item->cause),
-                            link_.is_of_replica ? "see `bowline ctl replicas`"
-                                                : "see `bowline journal verify`, and put back a copy if there is one"));
+            report_(protocol::LogLevel::error,
+                    fmt::format("messages {} to {} cannot be replayed, since {} is {}: {}", item->first, run.first - 1,
+                                item->file, name_of(item->cause),
+                                link_.user.is_replica
+                                    ? "see `bowline ctl replicas`"
+                                    : "see `bowline journal verify`, and put back a copy if there is one"));
         }
     } else if (session.next < oldest) {
         session.next = oldest;

@@ -64,7 +64,7 @@ Figures::Feed feed_figures(const TopicManager& manager, const Feed& feed) {
         figures.has_leader = manager.subscribing().replicas.leader_of(feed).has_leader();
     }
     if (feed.channel.has_joined()) {
-        const dataplane::multicast::MulticastContext& context = *manager.shared_state().multicast_context;
+        const dataplane::multicast::MulticastContext& context = *manager.context().shared.multicast_context;
         figures.way = dataplane::multicast::name_of(context.peer_state(feed.peer)->ways_in[feed.topic]);
         figures.group = context.setup.group_of(0, feed.name).ip.to_string();
     }
@@ -100,5 +100,9 @@ Figures figures_of(const TopicManager& manager) {
     }
     return figures;
 }
+
+std::uint64_t malformed_frames(const TopicManager& manager) { return manager.mailboxes().malformed(); }
+
+std::uint64_t denials(const TopicManager& manager, Item::Kind kind) { return manager.context().guard.denials(kind); }
 
 }  // namespace bowline::topics

@@ -5,6 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "topics/common/item.hpp"
+
 namespace bowline::topics {
 
 class JournalLink;
@@ -60,5 +62,8 @@ struct Figures {
 
 /// Any thread. It takes the figures' lock for one topic or feed at a time, so that polls get it in between.
 [[nodiscard]] Figures figures_of(const TopicManager& manager);
+/// These two take no lock. Any thread.
+[[nodiscard]] std::uint64_t malformed_frames(const TopicManager& manager);
+[[nodiscard]] std::uint64_t denials(const TopicManager& manager, Item::Kind kind);
 
 }  // namespace bowline::topics

@@ -43,29 +43,32 @@ void MailboxReader::answer_bells() {
 
 [[gnu::flatten, gnu::noinline]] void MailboxReader::read_or_list_callers() {
     shared_state_.answer_workers([this](PeerIndex peer) {
-        if (shared_state_.multicast_context != nullptr || !ready_peers_.empty() || !node_.items.empty() ||
-            !read_lone_frame(peer)) [[unlikely]] {
+        if (!shared_state_.short_cuts || shared_state_.multicast_context != nullptr || !ready_peers_.empty() ||
+            !node_.items.empty() || !read_lone_frame(peer)) [[unlikely]] {
             list(peer);
         }
     });
 }
 
-/// Replaces read_mailbox() if the line's only news is one packet with one frame of records. Otherwise it does nothing,
-/// and returns false.
-[[gnu::flatten, gnu::noinline]] bool MailboxReader::read_lone_frame(PeerIndex peer) {
+/// The shortcut for read_mailbox(), if the peer's only news is one packet with one frame of records. Otherwise it does
+/// nothing, and returns false.
+inline bool MailboxReader::read_lone_frame(PeerIndex peer) {
     const dataplane::topics::Mailbox* const mailbox = shared_state_.mailbox(peer);
     if (mailbox == nullptr || node_.outbox.has_backlog()) [[unlikely]] {
         return false;
     }
     PeerInput& input = inputs_[peer];
     const std::uint32_t generation = node_.outbox.generation(peer);
-    if (input.differs_from(mailbox->state(), generation) || mailbox->published() != input.read + 1 ||
-        mailbox->received(input.read).generation != generation) [[unlikely]] {
+    if (input.differs_from(mailbox->state(), generation) || mailbox->published() != input.read + 1) [[unlikely]] {
         return false;
     }
-    std::span<const std::byte> frames = mailbox->content(input.read);
+    auto [its_generation, frames] = mailbox->received(input.read);
+    if (its_generation != generation) [[unlikely]] {
+        return false;
+    }
     const std::optional<Frame> frame = protocol::topics::take_frame(frames);
-    if (!frame || frame->kind != FrameKind::records || !frames.empty()) [[unlikely]] {
+    if (!frame || frame->kind != FrameKind::records ||
+        (!frames.empty() && !protocol::mutated(protocol::Mutant::short_frame_drops_rest))) [[unlikely]] {
         return false;
     }
     if (!router_.on_data(peer, *frame)) [[unlikely]] {

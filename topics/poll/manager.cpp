@@ -3,7 +3,6 @@
 #include <mutex>
 #include <utility>
 
-#include "protocol/topics/names.hpp"
 #include "protocol/topics/records.hpp"
 #include "topics/ingest/ingests.hpp"
 #include "topics/list/list_answering.hpp"
@@ -49,7 +48,6 @@ Topic& TopicManager::publish(Time now, std::string name, TopicSettings settings,
 }
 
 std::uint64_t TopicManager::subscribe(Time now, Interest interest) {
-    subscribing_.shared_logs.queue_lone();
     const std::lock_guard lock(node_.lock);
     return subscribing_.subscribe(now, std::move(interest));
 }
@@ -60,7 +58,6 @@ void TopicManager::know_as_replicated(std::string_view name) {
 }
 
 void TopicManager::cancel(std::uint64_t subscription) {
-    subscribing_.shared_logs.queue_lone();
     cancelled_.push_back(subscription);
     if (!is_collected_) {
         apply_cancels();
@@ -84,21 +81,11 @@ bool TopicManager::is_cancelled(std::uint64_t subscription) const {
            std::ranges::find(cancelled_, subscription) != cancelled_.end();
 }
 
-const std::string* TopicManager::find_rival(const Interest& interest) const {
-    for (const auto& [id, other] : subscribing_.subscriptions.all()) {
-        if ((interest.selects() || other.selects()) && !is_cancelled(id) &&
-            protocol::topics::overlaps(interest.pattern, other.pattern)) {
-            return &other.pattern;
-        }
-    }
-    return nullptr;
-}
-
 void TopicManager::begin_replication(replicas::Host host) {
     publishing_.opens.set_wall_clock(host.wall_ns);
-    replication_ = std::make_unique<replicas::Replication>(replicas::Context{
-        std::move(host), node_.outbox, publishing_, node_.guard, node_.items, node_.name_of, node_.clock, node_.agenda,
-        node_.lock, node_.memory, std::vector<bool>(node_.self() + 1U, true), subscribing_.feeds});
+    replication_ = std::make_unique<replicas::Replication>(
+        replicas::Context{std::move(host), node_.outbox, publishing_, node_.guard, node_.items, node_.name_of,
+                          node_.clock, node_.agenda, node_.lock, node_.memory, subscribing_.feeds});
     router_.set_replication(*replication_);
     for (PeerIndex peer = 0; peer < node_.self(); ++peer) {
         replication_->on_liveness(peer, mailboxes_.is_up(peer));
@@ -108,6 +95,7 @@ void TopicManager::begin_replication(replicas::Host host) {
 
 void TopicManager::begin_ingests(std::unique_ptr<Ingests> ingests) {
     ingests_ = std::move(ingests);
+    subscribing_.shared_logs.read_in_place(ingests_->live_topics());
     shown_ingests_.store(ingests_.get(), std::memory_order_release);
 }
 
@@ -120,7 +108,6 @@ void TopicManager::set_permissions(Permissions rules) {
 }
 
 void TopicManager::apply_permissions(Time now) {
-    subscribing_.shared_logs.queue_lone();
     const std::lock_guard lock(node_.lock);
     take_permissions(now);
 }
@@ -154,17 +141,14 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
     if (agenda.take(News::ingests)) {
         ingests_->take_arrivals(now);
         if (!agenda.has_news()) {
-            if (node_.items.empty() && !shared_state_.application.may_have_rung() && !mailboxes_.has_callers() &&
-                !node_.outbox.has_own()) {
-                subscribing_.shared_logs.read_in_place(ingests_->live_topics());
-            }
             return;
         }
     }
     const bool has_room = agenda.take(News::room);
     if (agenda.journal_bells().has_news.exchange(false) || has_room) {
         publishing_.journal_news.take();
-        agenda.advance(Task::replication, replication_ != nullptr ? Time() : Time::never());
+        agenda.call_replicas(agenda.journal_bells().replicas.exchange(0));
+        agenda.on_room();
         if (!publishing_.searches.empty()) {
             agenda.raise(News::searches);
         }
@@ -183,22 +167,18 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
     }
 }
 
-void TopicManager::serve_topics(Time now) {
-    if (const std::unique_lock lock(node_.lock, std::try_to_lock); lock) {
-        publishing_.on_deadline(now);
-        if (replication_ != nullptr) {
-            replication_->drop_closed_submitters();
-        }
-    }
-}
-
 [[gnu::noinline]] void TopicManager::serve_deadlines(Time now) {
     Agenda& agenda = node_.agenda;
     if (agenda.deadline() <= now) {
         if (agenda.is_due(Task::topics, now)) {
-            serve_topics(now);
+            if (const std::unique_lock lock(node_.lock, std::try_to_lock); lock) {
+                publishing_.on_deadline(now);
+                if (replication_ != nullptr) {
+                    replication_->drop_closed_submitters();
+                }
+            }
         }
-        const bool may_commit = agenda.take_due(Task::replication, now) && replication_ != nullptr;
+        const bool may_commit = agenda.is_due(Task::replication, now);
         if (may_commit) {
             replication_->serve(now);
         }
@@ -216,6 +196,9 @@ void TopicManager::serve_topics(Time now) {
         if (agenda.take_due(Task::lists, now)) {
             router_.list_answering().serve(now);
         }
+    }
+    if (agenda.is_due(Task::quiet_topics, now)) {
+        publishing_.activity.find_quiet(now);
     }
     const bool selects = subscribing_.needs_every_poll();
     if (selects != agenda.is_due(Task::selecting, now)) {
@@ -293,13 +276,8 @@ bool TopicManager::read_more(Time now) {
 bool TopicManager::has_work() {
     mailboxes_.answer_bells();
     return node_.has_items() || mailboxes_.has_callers() || node_.outbox.has_own() || node_.agenda.has_news() ||
-           subscribing_.shared_logs.has_news() || subscribing_.selector.has_selected();
-}
-
-[[gnu::flatten, gnu::noinline]] void TopicManager::read_logs() {
-    if (subscribing_.shared_logs.has_news()) {
-        subscribing_.log_reader.read_all(std::span(copies_).first(kCopiesBytes));
-    }
+           subscribing_.shared_logs.has_own_news() || subscribing_.shared_logs.has_news() ||
+           subscribing_.selector.has_selected();
 }
 
 // — the stop —

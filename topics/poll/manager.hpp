@@ -49,10 +49,9 @@ public:
     }
     /// Whether it has been cancelled, even if that has not taken effect yet.
     [[nodiscard]] bool is_cancelled(std::uint64_t subscription) const;
-    /// The pattern of a subscription that could get the same topics as `interest`, where one of the two selects.
-    [[nodiscard]] const std::string* find_rival(const Interest& interest) const;
     /// See Denials.
     void know_as_replicated(std::string_view name);
+    // The parts, for this layer, the simulator and tests. The engine uses topics/calls/.
     [[nodiscard]] Publishing& publishing() { return publishing_; }
     [[nodiscard]] const Publishing& publishing() const { return publishing_; }
     /// Outside a poll, call only what changes nothing that the figures show.
@@ -84,21 +83,19 @@ public:
     /// must not subscribe or publish a new topic. Their bytes are valid until confirm(), which must follow.
     template <typename Take>
     std::size_t collect(Time now, std::size_t limit, Take&& take) {
-        if (limit != 0 && collect_lone(now, [&](const Item& message) { take(message, 0); })) {
-            return subscribing_.shared_logs.has_lone() ? 1 : 0;
-        }
         prepare(now);
         return hand_out(limit, take);
     }
-    /// Replaces collect() if nothing has happened but at most one message in a shared log, for which it calls
-    /// `take(message)`. If there is none, confirm() need not follow. Otherwise it does nothing, and returns false.
+    /// Whether a poll has nothing to do but to look at the watched logs, and may use collect_lone() for that.
+    [[nodiscard, gnu::always_inline]] bool has_only_logs(Time now) const {
+        return !shared_state_.application.may_have_rung() && !node_.agenda.has_news() &&
+               !node_.agenda.is_any_due(now) && node_.items.empty() && !mailboxes_.has_callers() &&
+               !node_.outbox.has_own() && !subscribing_.shared_logs.has_own_news() && shared_state_.short_cuts;
+    }
+    /// The shortcut for collect(), if those logs have at most one message, for which it calls `take(message)`. If there
+    /// is none, confirm() need not follow. Otherwise it does nothing, and returns false.
     template <typename Take>
-    [[nodiscard, gnu::always_inline]] bool collect_lone(Time now, Take&& take) {
-        if (subscribing_.shared_logs.is_empty() || node_.agenda.has_news() || node_.agenda.is_any_due(now) ||
-            !node_.items.empty() || shared_state_.application.may_have_rung() || mailboxes_.has_callers() ||
-            node_.outbox.has_own()) {
-            return false;
-        }
+    [[nodiscard, gnu::always_inline]] bool collect_lone(Take&& take) {
         // A message without a key is then aligned, so that no load of the handler spans two stores of the copy.
         constexpr std::size_t kOffset = 16 - protocol::topics::RecordWord::kBytes;
         return subscribing_.shared_logs.take_lone({&copies_[kOffset], kCopiesBytes - kOffset},
@@ -107,46 +104,42 @@ public:
                                                       take(message);
                                                   });
     }
+    /// See SharedLogs.
+    void prefetch_awaited() const { subscribing_.shared_logs.prefetch_awaited(); }
     /// The first half of collect(): reads new items if none is waiting, and serves the journal and the deadlines.
     void prepare(Time now);
     /// The second half. It changes nothing, so a caller may read lone_run() instead.
     template <typename Take>
     std::size_t hand_out(std::size_t limit, Take&& take) const;
-    /// Between prepare() and confirm(): the queue's only item, if that is a run. Otherwise nullptr.
+    /// Between prepare() and confirm(): the queue's only item, if that is a run and shortcuts are on. Otherwise
+    /// nullptr.
     [[nodiscard]] const Item* lone_run() const {
         BOWLINE_DCHECK(node_.items.empty() || has_items());
-        return node_.items.size() == 1 && node_.items.front().is_message() ? &node_.items.front() : nullptr;
+        return node_.items.size() == 1 && node_.items.front().is_message() && shared_state_.short_cuts
+                   ? &node_.items.front()
+                   : nullptr;
     }
     /// The same as a list, which is valid until confirm().
     [[nodiscard]] std::span<const Item> collect(Time now, std::size_t limit);
     /// The run or the event with that index, which is below `limit`.
-    [[nodiscard]] const Item& collected(std::size_t index) const {
-        const SharedLogs& logs = subscribing_.shared_logs;
-        return logs.has_lone() ? logs.lone() : node_.items[node_.first_item + index];
-    }
-    /// The application has had the first `count` of them. The others come again. Returns false if it has only moved a
-    /// position, and so has left nothing to be sent.
-    bool confirm(Time now, std::size_t count) {
+    [[nodiscard]] const Item& collected(std::size_t index) const { return node_.items[node_.first_item + index]; }
+    /// The application has had the first `count` of them. The others come again.
+    void confirm(Time now, std::size_t count) {
         is_collected_ = false;
-        if (subscribing_.shared_logs.has_lone() && count != 0) {
-            Feed& feed = subscribing_.shared_logs.drop_lone();
-            return subscribing_.progress.advance(now, feed, feed.next - 1);
-        }
-        subscribing_.shared_logs.queue_lone();
         const Item* const run = count != 0 ? lone_run() : nullptr;
-        if (run != nullptr && run->count == count && cancelled_.empty()) [[likely]] {
-            const bool may_have_told =
-                subscribing_.progress.advance(now, subscribing_.feeds.at(run->label), run->number + run->count - 1);
+        if (run != nullptr && (run->count == count || protocol::mutated(protocol::Mutant::short_run_drops_rest)) &&
+            cancelled_.empty()) [[likely]] {
+            subscribing_.progress.advance(now, subscribing_.feeds.at(run->label), run->number + run->count - 1);
             node_.items.pop_back();
-            if (!mailboxes_.has_borrowed() && !subscribing_.intake.needs_release()) {
-                return may_have_told;
+            if (mailboxes_.has_borrowed() || subscribing_.intake.needs_release()) {
+                release();
             }
-            release();
         } else if (!node_.items.empty() || mailboxes_.has_borrowed() || !cancelled_.empty()) {
             pass_items(now, count);
         }
-        return true;
     }
+    /// Whether a message that was held may fit now. Asking clears it.
+    [[nodiscard]] bool take_room() { return publishing_.subscribers.take_room(); }
     /// Items are waiting.
     [[nodiscard]] bool has_items() const { return node_.has_items(); }
     /// Whether collect() has something to do before deadline(). Work that it takes note of stays there.
@@ -160,7 +153,7 @@ public:
 
     /// The topic's name, valid as long as this; empty for 0.
     [[nodiscard]] std::string_view name_of(Label label) const;
-    [[nodiscard]] const dataplane::topics::SharedState& shared_state() const { return shared_state_; }
+
     void check_invariants() const;
 
 private:
@@ -169,13 +162,19 @@ private:
     bool keep_items();
     void pass_items(Time now, std::size_t count);
     void serve_deadlines(Time now);
-    void serve_topics(Time now);
     void serve_selections(Time now);
     /// Returns whether there may be more.
     bool read_more(Time now);
     void take_news(Time now);
     void take_permissions(Time now);
-    void read_logs();
+    void read_logs() {
+        if (subscribing_.shared_logs.has_own_news()) {
+            subscribing_.shared_logs.take_own_news();
+        }
+        if (!subscribing_.shared_logs.is_empty() && subscribing_.shared_logs.has_news()) {
+            subscribing_.log_reader.read_all(std::span(copies_).first(kCopiesBytes));
+        }
+    }
     void release();
     void apply_cancels();
 
@@ -211,9 +210,7 @@ private:
         if (node_.outbox.has_own()) [[unlikely]] {
             mailboxes_.read_own(now);
         }
-        if (!subscribing_.shared_logs.is_empty()) {
-            read_logs();
-        }
+        read_logs();
     }
     if (node_.agenda.is_any_due(now)) [[unlikely]] {
         serve_deadlines(now);

@@ -13,20 +13,58 @@ namespace {
 
 /// A topic without a message in this time is no longer polled by its readers.
 constexpr Duration kRetireAfter = Duration::ms(100);
+/// Polling so many logs costs a reader less than an announcement.
+constexpr std::size_t kFewPolled = 4;
+constexpr Duration kQuietAfter = Duration::us(50);
 
 }  // namespace
 
 void Activity::reserve() {
     active_.reserve(protocol::topics::kTopicsMax);
+    polled_.reserve(protocol::topics::kTopicsMax);
     timed_.reserve(protocol::topics::kTopicsMax);
 }
 
+void Activity::add_polled(Topic& topic) {
+    if (node_.shared.has_polling_readers && !(topic.is_private() && node_.shared.is_inline)) {
+        polled_.push_back({&topic, 0});
+        node_.agenda.advance(Task::quiet_topics, polled_.size() == kFewPolled + 1 ? Time() : Time::never());
+    }
+}
+
+void Activity::find_quiet(Time now) {
+    std::erase_if(polled_, [](Polled& it) {
+        const std::uint64_t next = it.topic->writer.next_number();
+        if (std::exchange(it.next_number, next) == next) {
+            it.topic->gate.set_quiet(true);
+            it.topic->writer.set_polled(false);
+        }
+        return it.topic->gate.is_quiet();
+    });
+    node_.agenda.set(Task::quiet_topics, polled_.size() > kFewPolled ? now + kQuietAfter : Time::never());
+    if (polled_.size() > 4 * kFewPolled) {
+        table_.look_by(now + kQuietAfter);  // so many are worth waking this thread
+    }
+}
+
 [[gnu::noinline]] void Activity::activate(Topic& topic) {
+    if (topic.gate.is_quiet()) {
+        topic.gate.set_quiet(false);
+        topic.writer.set_polled(true);
+        if (!protocol::mutated(protocol::Mutant::r19_quiet_stays_quiet)) {
+            activity_ring_.announce(topic.id);
+        }
+        add_polled(topic);
+        if (topic.gate.skips_activation()) {
+            return;
+        }
+    }
+    node_.agenda.call_replicas(std::exchange(topic.replica.own_leader, 0));
     if (topic.settings.role == Role::plain) {
         topic.early_times.mark(table_.now(topic.born) - topic.born, topic.writer.next_number() - 1);
     }
     const bool is_looked_at_next = !topic.gate.is_active() && (look_at_.is_never() || look_at_ == Time());
-    if (!is_looked_at_next && topic.early_times.wants_every_poll()) {
+    if (!is_looked_at_next && topic.settings.role != Role::submissions && topic.early_times.wants_every_poll()) {
         timed_.push_back(&topic);
         table_.look_soon();
     }
@@ -38,34 +76,41 @@ void Activity::reserve() {
     }
     topic.gate.set_active(true);
     active_.push_back(&topic);
-    if (topic.settings.role == Role::submissions) {
-        node_.agenda.advance(Task::replication, Time());  // the leader may be this node
-    }
+    add_polled(topic);
     if (look_at_.is_never()) {
         look_at_ = Time();
         table_.look_soon();
     }
 }
 
+/// Its cursors get one more look, to tell what they have filtered out.
+void Activity::deactivate(Topic& topic) {
+    topic.writer.retire();
+    ready_.notify(topic.id);
+    if (topic.gate.is_quiet()) {
+        activity_ring_.announce(topic.id);
+    }
+    topic.gate.set_active(false);
+}
+
 void Activity::retire(Topic& topic) {
     if (topic.gate.is_active()) {
-        topic.gate.set_active(false);
-        topic.writer.retire();
+        deactivate(topic);
+        std::erase_if(polled_, [&](const Polled& it) { return it.topic == &topic; });
         std::erase(active_, &topic);
     }
 }
 
 Time Activity::serve(Time now) {
     if (look_at_ <= now) {
-        std::erase_if(active_, [now](Topic* topic) {
+        std::erase_if(active_, [this, now](Topic* topic) {
             const std::uint64_t next = topic->writer.next_number();
             const std::uint64_t before = topic->gate.note_look(next);
             if (before == next) {
-                topic->gate.set_active(false);
-                topic->writer.retire();
+                deactivate(*topic);
                 return true;
             }
-            topic->writer.stay_active();
+            topic->writer.stay_active(!topic->gate.is_quiet());
             if (before != 0) [[unlikely]] {  // otherwise activate() has just made a mark
                 topic->early_times.mark(now - topic->born, next);
                 if (!topic->early_times.wants_every_poll()) {
@@ -75,6 +120,7 @@ Time Activity::serve(Time now) {
             topic->gate.mark_next_send();
             return false;
         });
+        std::erase_if(polled_, [](const Polled& it) { return !it.topic->gate.is_active(); });
         look_at_ = active_.empty() ? Time::never() : now + kRetireAfter;
     }
     std::ranges::for_each(timed_, [](Topic* topic) { topic->gate.mark_next_send(); });
@@ -84,6 +130,9 @@ Time Activity::serve(Time now) {
 
 void Activity::check_invariants() const {
     BOWLINE_CHECK(active_.empty() || !look_at_.is_never());
+    for (const Polled& it : polled_) {
+        BOWLINE_CHECK(it.topic->gate.is_active() && !it.topic->gate.is_quiet());
+    }
     for (const Topic* const topic : table_.topics()) {
         BOWLINE_CHECK(std::ranges::count(active_, topic) == (topic->gate.is_active() ? 1 : 0));
     }

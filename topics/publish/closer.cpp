@@ -70,7 +70,7 @@ bool Closer::continue_closing(Time now, Topic& topic) {
     }
     hooks_.release(topic);
     if (topic.settings.role != Role::plain) {
-        node_.agenda.advance(Task::replication, Time());
+        node_.agenda.call_replicas(journal != nullptr ? journal->user.replica : 0);
     }
     if (topic.settings.role == Role::plain || topic.settings.role == Role::submissions) {
         node_.items.push_back(

@@ -13,12 +13,14 @@ namespace bowline::topics {
 
 void JournalNews::take() {
     subscribers_.note_journal_room();
-    for (Topic* const topic : table_.journaled()) {
-        pass_events(*topic);
-        if (topic->stage != nullptr && topic->phase < Topic::Phase::ending) {
-            release_synced(*topic);
+    node_.agenda.journal_bells().topics->answer([this](TopicId id) {
+        if (Topic* const topic = table_.journaled().empty() ? nullptr : table_.journaled()[id]) {
+            pass_events(*topic);
+            if (topic->stage != nullptr && topic->phase < Topic::Phase::ending) {
+                release_synced(*topic);
+            }
         }
-    }
+    });
     table_.look_at_closing();
 }
 
@@ -56,6 +58,9 @@ void JournalNews::release_synced(Topic& topic) {
         writer_.commit(topic, word.length(), key, protocol::topics::stamp_of(record.data()).value_or(0));
         stage.cursor = ahead;
         bytes += record.size();
+    }
+    if (stage.cursor.number() < end) {
+        node_.agenda.journal_bells().topics->ring(topic.id);  // for the next take()
     }
     stage.released.store(stage.cursor.number() - 1, std::memory_order_relaxed);
 }

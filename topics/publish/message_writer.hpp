@@ -76,17 +76,13 @@ public:
     /// With `key`, the record also becomes the newest of that.
     std::uint64_t commit_record(Topic& topic, RecordWord word, std::optional<std::uint64_t> key) {
         const std::uint64_t number = key ? topic.writer.commit_keyed(word, *key) : topic.writer.commit(word);
-        if (!topic.gate.skips_activation()) [[unlikely]] {
-            activity_.activate(topic);
-        }
+        activity_.on_message(topic);
         return number;
     }
     /// See TopicWriter::append(). There is room for the first.
     void append(Topic& topic, const std::byte* records, protocol::topics::RunSize run) {
         topic.writer.append({records, run.bytes}, run.count);
-        if (!topic.gate.skips_activation()) [[unlikely]] {
-            activity_.activate(topic);
-        }
+        activity_.on_message(topic);
     }
 
 private:

@@ -87,7 +87,7 @@ bool Publishing::is_drained() const {
            std::ranges::all_of(table.topics(), [&](const Topic* each) {
                const Topic& topic = *each;
                const std::uint64_t synced = topic.journal != nullptr ? topic.journal->synced.load() : 0;
-               const bool is_syncing = topic.journal != nullptr && !topic.journal->is_of_replica &&
+               const bool is_syncing = topic.journal != nullptr && !topic.journal->user.is_replica &&
                                        topic.journal->state != JournalLink::State::failed &&
                                        synced + 1 != topic.front().writer.next_number();
                return !is_syncing && synced < topic.writer.next_number() && (topic.replica.has_heir || is_read(topic));

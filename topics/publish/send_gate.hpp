@@ -21,16 +21,26 @@ public:
     /// A message of that size is allowed, and needs neither a timestamp nor timing.
     [[nodiscard]] bool is_plain(std::size_t size) const { return size < plain_below_; }
 
-    /// See dataplane::topics::ActivityRing.
+    /// See Activity.
     [[nodiscard]] bool is_active() const { return is_active_; }
-    /// It is active, and its next message needs no mark.
+    /// It is active and not quiet, and its next message needs no mark.
     [[nodiscard]] bool skips_activation() const { return skips_activation_; }
     void set_active(bool active) {
-        is_active_ = skips_activation_ = active;
-        takes_plain_sends_ = active && plain_below_ != 0 && !refuses_owner_;
+        is_active_ = active;
+        is_quiet_ = needs_mark_ = false;
+        update();
+    }
+    /// It is active, but its readers do not poll it.
+    [[nodiscard]] bool is_quiet() const { return is_quiet_; }
+    void set_quiet(bool quiet) {
+        is_quiet_ = quiet;
+        update();
     }
     /// The next message goes through Activity::activate(), which marks its time.
-    void mark_next_send() { skips_activation_ = takes_plain_sends_ = false; }
+    void mark_next_send() {
+        needs_mark_ = true;
+        update();
+    }
 
     /// The application has closed it, but Senders may still have messages queued. Returns whether that is news.
     bool refuse_owner() {
@@ -41,6 +51,7 @@ public:
     /// It takes no message from anybody.
     void seal() { is_sealed_ = true; }
     [[nodiscard]] bool is_sealed() const { return is_sealed_; }
+    [[nodiscard]] bool is_closed() const { return refuses_owner_ || is_sealed_; }
 
     /// Makes the next send take the slow path, which calls begin_timing(). So other sends pay nothing.
     void time_next_send() {
@@ -54,7 +65,7 @@ public:
         timed_at_ = now;
         plain_below_ = limit_;
         times_next_send_ = false;
-        set_active(is_active_);
+        update();
     }
     /// The message that was sent at timed_at(); 0: none.
     [[nodiscard]] std::uint64_t timed_number() const { return timed_number_; }
@@ -67,8 +78,15 @@ public:
     std::uint64_t note_look(std::uint64_t next) { return std::exchange(next_at_last_look_, next); }
 
 private:
+    void update() {
+        skips_activation_ = is_active_ && !is_quiet_ && !needs_mark_;
+        takes_plain_sends_ = skips_activation_ && plain_below_ != 0 && !refuses_owner_;
+    }
+
     std::size_t plain_below_;
     bool is_active_ = false;
+    bool is_quiet_ = false;
+    bool needs_mark_ = false;
     bool skips_activation_ = false;
     bool takes_plain_sends_ = false;
     bool refuses_owner_ = false;

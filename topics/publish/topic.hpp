@@ -112,6 +112,7 @@ struct Topic {
         bool has_heir = false;           ///< this node is stopping, and another replica goes on serving the subscribers
         bool has_slotless_keys = false;  ///< it has had a message with a key for which there was no room
         std::uint64_t leader_epoch = 0;  ///< in which this node leads it; 0: it does not
+        ReplicaMask own_leader = 0;      ///< this node's replica, if it waits for the next submission
     };
 
     Topic(protocol::topics::TopicId number, Label own_label, std::string called, TopicSettings wanted,

@@ -44,7 +44,10 @@ Topic& TopicTable::add(Time now, std::string name, TopicSettings settings, std::
         topic.early_times.reserve();
     }
     if (journaling.link != nullptr) {
-        journaled_.push_back(&topic);
+        journaled_.resize(protocol::topics::kTopicsMax);
+        journaled_[topic.id] = &topic;
+        journaling.link->user.topic = topic.id;
+        journaling.link->bells.topics->ring(topic.id);  // it may have rung before it had that id
         if (journaling.stage.empty()) {
             topic.taken = &journaling.link->taken;
         } else {
@@ -71,7 +74,9 @@ void TopicTable::withdraw(Topic& topic) {
 }
 
 bool TopicTable::free(Topic& topic) {
-    std::erase(journaled_, &topic);
+    if (topic.journal != nullptr) {
+        journaled_[topic.id] = nullptr;
+    }
     topic.early_times.release();
     topic.phase = Topic::Phase::closed;
     free_ids_.push_back(topic.id);

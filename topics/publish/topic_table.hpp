@@ -35,6 +35,7 @@ public:
     /// Also one that is still being closed. Only of Role::plain.
     [[nodiscard]] const Topic* find(std::string_view name) const;
     [[nodiscard]] const std::pmr::vector<Topic*>& closing() const { return closing_; }
+    /// By id, with nullptr for the others. Empty until a topic has had a journal.
     [[nodiscard]] const std::vector<Topic*>& journaled() const { return journaled_; }
 
     /// That add() is going to give; nothing if all are taken.

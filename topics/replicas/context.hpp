@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <initializer_list>
+#include <memory>
 #include <memory_resource>
 #include <span>
 #include <string>
@@ -70,7 +71,15 @@ struct Host {
 
 class LocalReplica;
 
-/// The node, as its replicas and submitters see it.
+/// What all copies of a Context share.
+struct CommonState {
+    std::vector<bool> is_up;  ///< by peer
+    std::vector<const LocalReplica*> replicas = {};
+    std::vector<std::size_t> ready = {};  ///< the units that are due at once
+    Time next_timer = Time::never();      ///< no other unit is due before this
+};
+
+/// The node, as its replicas and submitters see it. Each unit of Replication has a copy, so that serve_by() names it.
 struct Context {
     [[nodiscard]] PeerIndex self() const { return outbox.self(); }
     /// Whether it runs a later version than 0.5.0.
@@ -99,8 +108,15 @@ struct Context {
             send(peer, kind, topic, epoch, std::span(words).first(count));
         }
     }
-    /// Has the next poll, or the rest of this one, call Replication::serve().
-    void serve_by(Time time) const { agenda.advance(Task::replication, time); }
+    /// Has a poll serve this unit by then: with Time(), the rest of this poll or the next.
+    void serve_by(Time time) {
+        if (time < due) {
+            due = time;
+            time == Time() ? common->ready.push_back(unit)
+                           : void(common->next_timer = earlier(common->next_timer, time));
+            agenda.advance(Task::replication, time);
+        }
+    }
     void tell(topics::Item::Kind kind, topics::Label label, std::uint64_t first, std::uint64_t second) const {
         items.push_back({.number = first, .second = second, .label = label, .peer = self(), .kind = kind});
     }
@@ -121,9 +137,11 @@ struct Context {
     topics::Agenda& agenda;
     topics::FiguresLock& lock;
     std::pmr::memory_resource* memory;  ///< see TopicContext
-    std::vector<bool> is_up;            ///< by peer
     const topics::FeedTable& feeds;
-    std::vector<const LocalReplica*> replicas = {};
+    std::shared_ptr<CommonState> common = std::make_shared<CommonState>(CommonState{std::vector(self() + 1U, true)});
+    std::size_t unit = 0;
+    ReplicaMask mask = 0;  ///< by which others call a replica's unit
+    Time due = {};
 };
 
 }  // namespace bowline::topics::replicas

@@ -58,10 +58,10 @@ struct Figures {
 };
 
 /// What an operator asks of a replica. The asking thread waits for `is_done`.
-struct Order {
+struct Command {
     enum class Kind : std::uint8_t { hand_over, add, remove, replace, force, force_worse, repair };
 
-    Order(Kind what, std::string its_topic, std::string removed, std::string added)
+    Command(Kind what, std::string its_topic, std::string removed, std::string added)
         : kind(what), topic(std::move(its_topic)), old_name(std::move(removed)), new_name(std::move(added)) {}
     /// `why`: empty if it has succeeded.
     void finish(std::string why) {

@@ -13,7 +13,7 @@ void Replica::join(Replica& other) {
     keeper_.join(other.keeper_);
     candidate_.join(other.candidate_);
     leader_.join(other.leader_);
-    orders_.join(other.orders_);
+    commands_.join(other.commands_);
 }
 
 // — what it hears —
@@ -33,6 +33,7 @@ void Replica::on_rules() {
     leader_.review_soon();
     self_.on_rules();
     set_.on_rules();
+    leader_.submissions().on_rules();
     for (const Other& other : set_.others()) {
         if (other.peer && (!self_.is_permitted() || !other.is_permitted)) {
             leader_.drop(other, true);
@@ -142,6 +143,7 @@ void Replica::on_answer(Time now, const StoreAnswer& answer) {
         leader_.in_sync().on_removed(removed.name);
         follower_.forget(removed.peer);
     }
+    leader_.submissions().review();
     if (record.epoch > epoch()) {
         enter_epoch(now, record.epoch);
         if (keeper_.has_won() && self_.is_permitted()) {
@@ -193,8 +195,9 @@ void Replica::serve(Time now) {
     }
     if (snapshots_.is_used()) [[unlikely]] {
         snapshots_.serve(is_heartbeat);
+        self_.node().agenda.call_at_room(snapshots_.is_drained() ? 0 : self_.node().mask);  // for committed results
     }
-    orders_.serve(follower_.leader().has_value());
+    commands_.serve(follower_.leader().has_value());
     candidate_.serve(follower_.leader_heard_at());
     keeper_.read_if_due();
     send_statuses();
@@ -210,9 +213,10 @@ void Replica::serve(Time now) {
     has_told_of_stop_ = self_.is_stopping();
     if (self_.is_stopping()) {
         log_.shown().set_has_heir(has_heir());
+        self_.node().agenda.call_at_room(self_.node().mask);
     }
     shared_figures_.set_numbers(log_.last(), commit());
-    if (is_heartbeat || shared_figures_.is_stale() || orders_.has_outcome()) [[unlikely]] {
+    if (is_heartbeat || shared_figures_.is_stale() || commands_.has_outcome()) [[unlikely]] {
         share_figures();
     }
     self_.node().serve_by(heartbeat_at_);
@@ -220,6 +224,7 @@ void Replica::serve(Time now) {
 
 [[gnu::noinline]] void Replica::on_heartbeat() {
     set_.on_heartbeat();
+    leader_.submissions().review();
     slow_flags_ = Status::kRepairs | snapshots_.flags() | (leader_.has_gateways() ? Status::kHasGateways : 0);
     LocalReplica::Standing standing{.takes_part = set_.is_listed() && self_.is_permitted() && !log_.has_failed() &&
                                                   !log_.cannot_store()};
@@ -308,7 +313,7 @@ void Replica::end() {
 
 void Replica::share_figures() {
     if (shared_figures_.try_update(self_.node().lock, [this](ReplicaFigures& figures) { describe(figures); })) {
-        orders_.answer();
+        commands_.answer();
     } else {
         self_.node().serve_by(self_.now() + self_.slack());
     }
@@ -359,7 +364,7 @@ void Replica::check_invariants() const {
     follower_.check_invariants();
     leader_.check_invariants();
     trouble_.check_invariants();
-    orders_.check_invariants();
+    commands_.check_invariants();
     snapshots_.check_invariants();
 }
 

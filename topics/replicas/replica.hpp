@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "topics/replicas/operate/orders.hpp"
+#include "topics/replicas/operate/commands.hpp"
 #include "topics/replicas/operate/shared_figures.hpp"
 #include "topics/replicas/record/candidate.hpp"
 
@@ -45,7 +45,10 @@ public:
     [[nodiscard]] ReplicaFigures figures() const { return shared_figures_.copy(); }
 
     void serve(Time now);
-    void on_hello(PeerIndex peer) { set_.on_hello(peer); }
+    void on_hello(PeerIndex peer) {
+        set_.on_hello(peer);
+        leader_.submissions().review();
+    }
     void on_new_stream(PeerIndex peer);
     /// The node has new rules. By its return, a replica that they exclude gets no later message (R29).
     void on_rules();
@@ -62,11 +65,11 @@ public:
         log_.finish_deferred_work();
         keeper_.finish_deferred_work();
     }
-    void on_order(Time now, std::shared_ptr<Order> order) {
-        if (order->kind == Order::Kind::repair) {
+    void on_command(Time now, std::shared_ptr<Command> command) {
+        if (command->kind == Command::Kind::repair) {
             snapshots_.check();
         }
-        orders_.take(now, std::move(order));
+        commands_.take(now, std::move(command));
     }
 
     void begin_stop();
@@ -102,7 +105,7 @@ private:
                        }};
     Leader leader_;
     Trouble trouble_{self_, set_, keeper_, follower_, repair_, snapshots_};
-    Orders orders_{self_, set_, keeper_, repair_, leader_, trouble_};
+    Commands commands_{self_, set_, keeper_, repair_, leader_, trouble_};
     SharedFigures shared_figures_;
     Time heartbeat_at_;
     std::uint64_t slow_flags_ =

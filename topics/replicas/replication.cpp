@@ -1,6 +1,7 @@
 #include "topics/replicas/replication.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <iterator>
 #include <span>
 
@@ -8,7 +9,25 @@
 
 namespace bowline::topics::replicas {
 
+static_assert(kReplicatedTopicsMax <= 8 * sizeof(ReplicaMask));
+
+Replication::Unit& Replication::add_unit() {
+    Unit& unit = *all_units_.emplace_back(std::make_unique<Unit>(node_));
+    units_.push_back(&unit);
+    node_.common->ready.reserve(all_units_.capacity());
+    serving_.reserve(all_units_.capacity());
+    unit.node.unit = all_units_.size() - 1;
+    unit.node.due = Time::never();
+    unit.node.serve_by(Time());
+    return unit;
+}
+
 void Replication::add_replica(Time now, ReplicaSettings settings, journaling::Journal& journal, OpenedCopy opened) {
+    add_to(add_unit(), now, std::move(settings), journal, std::move(opened));
+}
+
+void Replication::add_to(Unit& unit, Time now, ReplicaSettings settings, journaling::Journal& journal,
+                         OpenedCopy opened) {
     if (!opened.loss.empty()) {
         node_.host.log(protocol::LogLevel::warning,
                        fmt::format("topic '{}': this replica may have lost messages, because {}; it counts "
@@ -16,9 +35,12 @@ void Replication::add_replica(Time now, ReplicaSettings settings, journaling::Jo
                                    settings.topic, opened.loss));
     }
     const auto own = [this, key = hash_of(settings.topic)] { return submitter_with(key); };
-    replicas_.push_back(std::make_unique<Replica>(node_, std::move(settings), journal, std::move(opened), own, now));
-    node_.replicas.push_back(&replicas_.back()->local());
-    node_.serve_by(Time());
+    unit.node.mask = ReplicaMask{1} << replicas_.size();
+    replicas_.push_back(
+        std::make_unique<Replica>(unit.node, std::move(settings), journal, std::move(opened), own, now));
+    node_.common->replicas.push_back(&replicas_.back()->local());
+    unit.replicas.push_back(replicas_.back().get());
+    replicas_by_key_.emplace(replicas_.back()->key(), replicas_.back().get());
 }
 
 /// The last topic decides, because it is served after the others.
@@ -35,10 +57,11 @@ void Replication::add_group(Time now, const std::string& name,
     Group group{name, fmt::format("group {} {:016x}", name, hash_of(names)), node_.host.entropy(),
                 hash_of(copies) | 1U};
     const std::size_t first = replicas_.size();
+    Unit& unit = add_unit();
     for (auto& [settings, opened] : topics) {
         group.decides = replicas_.size() + 1 == first + topics.size();
         settings.group = group;
-        add_replica(now, std::move(settings), journal, std::move(opened));
+        add_to(unit, now, std::move(settings), journal, std::move(opened));
         for (std::size_t earlier = first; earlier + 1 != replicas_.size(); ++earlier) {
             replicas_[earlier]->join(*replicas_.back());
             replicas_.back()->join(*replicas_[earlier]);
@@ -47,7 +70,10 @@ void Replication::add_group(Time now, const std::string& name,
 }
 
 Submitter& Replication::add_submitter(topics::Topic& log, Terms terms) {
-    return *submitters_.emplace_back(&all_submitters_.emplace_back(node_, log, std::move(terms)));
+    Unit& unit = add_unit();
+    unit.submitter = submitters_.emplace_back(&all_submitters_.emplace_back(unit.node, log, std::move(terms)));
+    submitters_by_key_[unit.submitter->key()] = unit.submitter;
+    return *unit.submitter;
 }
 
 std::vector<const Submitter*> Replication::services() const {
@@ -57,12 +83,12 @@ std::vector<const Submitter*> Replication::services() const {
     return found;
 }
 
-Replica* Replication::addressee_of(const Order& order) const {
-    Replica* const named = replica_of(order.topic);
-    if (order.kind == Order::Kind::repair || (named != nullptr && named->group().decides)) {
+Replica* Replication::addressee_of(const Command& command) const {
+    Replica* const named = replica_of(command.topic);
+    if (command.kind == Command::Kind::repair || (named != nullptr && named->group().decides)) {
         return named;
     }
-    const std::string& group = named != nullptr ? named->group().name : order.topic;
+    const std::string& group = named != nullptr ? named->group().name : command.topic;
     const auto found = std::ranges::find_if(
         replicas_, [&](const auto& it) { return it->group().name == group && it->group().decides; });
     return found != replicas_.end() ? found->get() : nullptr;
@@ -74,8 +100,8 @@ Replica* Replication::replica_of(std::string_view topic) const {
 }
 
 Submitter* Replication::submitter_with(std::uint64_t key) const {
-    const auto found = std::ranges::find(submitters_, key, &Submitter::key);
-    return found != submitters_.end() ? *found : nullptr;
+    const auto found = submitters_by_key_.find(key);
+    return found != submitters_by_key_.end() ? found->second : nullptr;
 }
 
 Figures Replication::figures() const {
@@ -107,9 +133,9 @@ void Replication::answer(StoreAnswer answer) {
     node_.agenda.raise(News::replication);
 }
 
-void Replication::order(std::shared_ptr<Order> order) {
+void Replication::command(std::shared_ptr<Command> command) {
     const std::lock_guard lock(mail_mutex_);
-    orders_.push_back(std::move(order));
+    commands_.push_back(std::move(command));
     has_mail_ = true;
     node_.agenda.raise(News::replication);
 }
@@ -119,77 +145,129 @@ void Replication::finish_deferred_work() const { std::ranges::for_each(replicas_
 void Replication::take_mail(Time now) {
     const std::unique_lock lock(mail_mutex_, std::try_to_lock);
     if (!lock) {
-        return node_.serve_by(Time());
+        return node_.agenda.advance(Task::replication, Time());
     }
     has_mail_ = false;
     for (const std::unique_ptr<Replica>& replica : replicas_) {
         for (const StoreAnswer& answer : std::span(answers_.begin() + answers_taken_, answers_.end())) {
             if (answer.topic == replica->record_name()) {
                 replica->on_answer(now, answer);
+                replica->local().node().serve_by(Time());
             }
         }
-        for (std::shared_ptr<Order>& order : orders_) {
-            if (order != nullptr && addressee_of(*order) == replica.get()) {
-                replica->on_order(now, std::exchange(order, nullptr));
+        for (std::shared_ptr<Command>& command : commands_) {
+            if (command != nullptr && addressee_of(*command) == replica.get()) {
+                replica->on_command(now, std::exchange(command, nullptr));
+                replica->local().node().serve_by(Time());
             }
         }
     }
-    for (const std::shared_ptr<Order>& order : orders_) {
-        if (order != nullptr) {
-            order->finish("this node is not one of its replicas; `bowline ctl replicas` lists those that it is");
+    for (const std::shared_ptr<Command>& command : commands_) {
+        if (command != nullptr) {
+            command->finish("this node is not one of its replicas; `bowline ctl replicas` lists those that it is");
         }
     }
     answers_taken_ = std::ssize(answers_);
-    orders_.clear();
+    commands_.clear();
 }
 
 // — polls —
 
 void Replication::drop_closed_submitters() {
-    std::erase_if(submitters_, [](Submitter* submitter) {
-        const bool is_closed = submitter->log().phase == topics::Topic::Phase::closed;
-        if (is_closed) {
-            submitter->leave();
+    std::erase_if(units_, [this](Unit* unit) {
+        if (unit->submitter == nullptr || unit->submitter->log().phase != topics::Topic::Phase::closed) {
+            return false;
         }
-        return is_closed;
+        Submitter* const closed = std::exchange(unit->submitter, nullptr);
+        closed->leave();
+        std::erase(submitters_, closed);
+        submitters_by_key_.erase(closed->key());
+        for (const LocalReplica* const replica : node_.common->replicas) {
+            std::erase(all_units_[replica->node().unit]->services, closed);
+            replica->node().serve_by(Time());  // a snapshot may have been waiting for its results
+        }
+        return true;
     });
 }
 
 void Replication::serve(Time polled) {
     const Time now = node_.clock.now(polled);
-    if (has_mail_) {
+    if (has_mail_) [[unlikely]] {
         take_mail(now);
     }
-    for (const std::unique_ptr<Replica>& replica : replicas_) {
+    for (ReplicaMask called = node_.agenda.take_called_replicas(); called != 0; called &= called - 1) {
+        replicas_[static_cast<std::size_t>(std::countr_zero(called))]->local().node().serve_by(Time());
+    }
+    if (node_.common->next_timer <= now) [[unlikely]] {
+        take_timers(now);
+    }
+    node_.agenda.set(Task::replication, has_mail_ ? Time() : node_.common->next_timer);
+    serving_.clear();
+    serving_.swap(node_.common->ready);
+    for (const std::size_t unit : serving_) {
+        serve(*all_units_[unit], now);
+    }
+}
+
+void Replication::serve(Unit& unit, Time now) {
+    unit.node.due = Time::never();
+    for (Replica* const replica : unit.replicas) {
         replica->serve(now);
     }
-    for (Submitter* const submitter : submitters_) {
-        submitter->serve(now);
+    for (Submitter* const service : unit.services) {
+        service->serve(now);
     }
+    if (unit.submitter == nullptr) {
+        return;
+    }
+    unit.submitter->serve(now);
+    if (const Service* const service = unit.submitter->service();
+        service != nullptr && service->input().replica() != nullptr) {
+        std::pmr::vector<Submitter*>& services = all_units_[service->input().replica()->node().unit]->services;
+        if (std::ranges::find(services, unit.submitter) == services.end()) {
+            services.push_back(unit.submitter);
+        }
+    }
+}
+
+/// A service also looks at feeds, and at replicas that are not its input. Those do not call it.
+[[gnu::noinline]] void Replication::take_timers(Time now) {
+    node_.common->next_timer = Time::never();
+    for (Unit* const unit : units_) {
+        if (unit->node.due <= now || (unit->submitter != nullptr && unit->submitter->service() != nullptr)) {
+            unit->node.serve_by(Time());
+        } else {
+            node_.common->next_timer = earlier(node_.common->next_timer, unit->node.due);
+        }
+    }
+}
+
+[[gnu::noinline]] void Replication::serve_all_soon() {
+    std::ranges::for_each(units_, [](Unit* unit) { unit->node.serve_by(Time()); });
 }
 
 void Replication::on_hello(PeerIndex peer) {
     std::ranges::for_each(replicas_, [peer](const auto& replica) { replica->on_hello(peer); });
     std::ranges::for_each(submitters_, [peer](const Submitter* submitter) { submitter->on_hello(peer); });
-    node_.serve_by(Time());
+    serve_all_soon();
 }
 
 void Replication::on_new_stream(PeerIndex peer) {
     std::ranges::for_each(replicas_, [peer](const auto& replica) { replica->on_new_stream(peer); });
     std::ranges::for_each(submitters_, [peer](Submitter* submitter) { submitter->on_new_stream(peer); });
-    node_.serve_by(Time());
+    serve_all_soon();
 }
 
 void Replication::on_rules() {
     std::ranges::for_each(replicas_, [](const auto& replica) { replica->on_rules(); });
     std::ranges::for_each(submitters_, [](Submitter* submitter) { submitter->on_rules(); });
-    node_.serve_by(Time());
+    serve_all_soon();
 }
 
 void Replication::on_liveness(PeerIndex peer, bool is_up) {
-    node_.is_up[peer] = is_up;
+    node_.common->is_up[peer] = is_up;
     std::ranges::for_each(submitters_, [&](Submitter* submitter) { submitter->on_liveness(peer, is_up); });
-    node_.serve_by(Time());
+    serve_all_soon();
 }
 
 bool Replication::on_frame(Time polled, PeerIndex peer, const Frame& frame) {
@@ -200,23 +278,31 @@ bool Replication::on_frame(Time polled, PeerIndex peer, const Frame& frame) {
         frame.kind == FrameKind::submitter_denied || frame.kind == FrameKind::resigned ||
         frame.kind == FrameKind::results_differ) {
         Submitter* const submitter = submitter_with(frame.a);
+        if (frame.kind == FrameKind::resume && submitter != nullptr && submitter->service() != nullptr) {
+            serve_all_soon();  // which snapshot may be loaded depends on the results that its leader has
+        }
         return submitter == nullptr || submitter->on_frame(peer, frame);
     }
     if (frame.kind == FrameKind::recalled) [[unlikely]] {  // it names only the sender's private topic
-        node_.serve_by(Time());
         return std::ranges::all_of(replicas_, [&](const auto& it) { return it->on_frame(polled, peer, frame); });
     }
-    const auto found = std::ranges::find_if(replicas_, [&](const auto& it) { return it->key() == frame.a; });
-    if (found == replicas_.end()) {
+    const auto found = replicas_by_key_.find(frame.a);
+    if (found == replicas_by_key_.end()) {
         return true;
     }
-    node_.serve_by(Time());
-    return (*found)->on_frame(node_.clock.now(polled), peer, frame);
+    found->second->local().node().serve_by(Time());
+    return found->second->on_frame(node_.clock.now(polled), peer, frame);
 }
 
 bool Replication::on_data(PeerIndex peer, const Frame& frame) {
-    for (const std::unique_ptr<Replica>& replica : replicas_) {
-        if (const std::optional<bool> is_sound = replica->on_data(peer, frame)) {
+    std::pmr::vector<std::uint8_t>& routes = routes_[peer];
+    std::size_t index = frame.topic < routes.size() ? routes[frame.topic] : 0;
+    for (std::size_t tries = 0; tries != replicas_.size(); ++tries, index = (index + 1) % replicas_.size()) {
+        if (const std::optional<bool> is_sound = replicas_[index]->on_data(peer, frame)) [[likely]] {
+            if (tries != 0) [[unlikely]] {
+                routes.resize(std::max<std::size_t>(routes.size(), frame.topic + 1U));
+                routes[frame.topic] = static_cast<std::uint8_t>(index);
+            }
             return *is_sound;
         }
     }
@@ -227,7 +313,7 @@ bool Replication::on_data(PeerIndex peer, const Frame& frame) {
 
 void Replication::begin_stop() {
     std::ranges::for_each(replicas_, [](const auto& replica) { replica->begin_stop(); });
-    node_.serve_by(Time());
+    serve_all_soon();
 }
 
 bool Replication::is_drained() const {

@@ -5,9 +5,11 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <memory_resource>
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -17,11 +19,15 @@ namespace bowline::topics::replicas {
 
 /// A node's replicas and submitters. It exists only on a node that has any.
 ///
+/// They are served in *units*: a submitter, a replica, or the replicas of a group. A poll serves only the units that
+/// have asked for it through Context::serve_by(), or that a frame, the journal or the record store has named. So a
+/// commit costs the same beside any number of other topics.
+///
 /// Thread: the application's, except where noted. Only what says so needs the figures' lock, so no commit waits for a
 /// thread that reads the figures.
 class Replication {
 public:
-    explicit Replication(Context node) : node_(std::move(node)) {}
+    explicit Replication(Context node) : node_(std::move(node)), routes_(node_.self() + 1U, node_.memory) {}
 
     /// Under the lock. `journal` outlives this. The caller has checked the limit, and that the topic is new.
     void add_replica(Time now, ReplicaSettings settings, journaling::Journal& journal, OpenedCopy opened);
@@ -43,7 +49,7 @@ public:
 
     /// Any thread. The caller then wakes the application's.
     void answer(StoreAnswer answer);
-    void order(std::shared_ptr<Order> order);
+    void command(std::shared_ptr<Command> command);
     /// Any thread, once all replicas have been added. See Host::defers_work.
     void finish_deferred_work() const;
 
@@ -67,19 +73,41 @@ public:
     void check_invariants() const;
 
 private:
+    struct Unit {
+        explicit Unit(Context copy) : node(std::move(copy)) {}
+
+        Context node;
+        std::vector<Replica*> replicas;
+        Submitter* submitter = nullptr;
+        std::pmr::vector<Submitter*> services{node.memory};  ///< whose input is one of those replicas
+    };
+
+    Unit& add_unit();
+    void add_to(Unit& unit, Time now, ReplicaSettings settings, journaling::Journal& journal, OpenedCopy opened);
+    void serve(Unit& unit, Time now);
+    void take_timers(Time now);
+    /// For a change that may concern any of them.
+    void serve_all_soon();
     [[nodiscard]] Submitter* submitter_with(std::uint64_t key) const;
     /// The replica that carries it out, or nullptr.
-    [[nodiscard]] Replica* addressee_of(const Order& order) const;
+    [[nodiscard]] Replica* addressee_of(const Command& command) const;
     void take_mail(Time now);
 
     Context node_;
+    std::vector<std::unique_ptr<Unit>> all_units_;  ///< by Context::unit
+    std::vector<Unit*> units_;                      ///< without those of closed topics
+    std::vector<std::size_t> serving_;
+    std::unordered_map<std::uint64_t, Replica*> replicas_by_key_;
+    std::unordered_map<std::uint64_t, Submitter*> submitters_by_key_;
+    /// By peer and the id of its private log: the replica that has last taken records of that.
+    std::pmr::vector<std::pmr::vector<std::uint8_t>> routes_;
     std::vector<std::unique_ptr<Replica>> replicas_;
     std::deque<Submitter> all_submitters_;
     std::vector<Submitter*> submitters_;  ///< whose topics are not closed
     std::mutex mail_mutex_;
     std::vector<StoreAnswer> answers_;
     std::ptrdiff_t answers_taken_ = 0;  ///< the first ones, which the next answer() frees
-    std::vector<std::shared_ptr<Order>> orders_;
+    std::vector<std::shared_ptr<Command>> commands_;
     std::atomic<bool> has_mail_{false};
 };
 

@@ -77,6 +77,9 @@ struct FeedProgress {
 
 /// A feed's log, if that is in this process's memory. SharedLogs and LogReader change it.
 struct FeedLog {
+    /// The cursor's next record, if only a new word there, an overrun or the end of polling can give it work. Otherwise
+    /// nullptr.
+    const std::byte* awaited = nullptr;
     std::optional<dataplane::topics::TopicCursor> cursor;  ///< in `shared`
     std::optional<SharedLog> shared;
     bool is_replaying = false;                ///< it is behind `shared`, so the publisher sends
@@ -186,15 +189,10 @@ struct Feed {
     bool take_records(std::uint64_t number, std::span<const std::byte> records, std::vector<Item>& items);
     /// Copies the next records straight from its log to `buffer`. Returns their size, or 0 if it has taken none.
     std::size_t take_run_from_log(std::span<std::byte> buffer, std::vector<Item>& items);
-    /// The same in fewer steps, if just one record is waiting.
-    std::size_t take_lone_from_log(std::span<std::byte> buffer, std::vector<Item>& items);
     /// Takes a `part` frame. A record that is complete is moved to `assembled`, where its item points.
     bool take_part(Frame frame, std::vector<Item>& items, std::pmr::vector<Bytes>& assembled);
-    void add_run(const std::byte* records, protocol::topics::RunSize run, std::vector<Item>& items) {
-        pass_run(records, run, items.emplace_back());  // in place: copying fields that were just stored would stall
-    }
-    /// Gives a run the next numbers, and describes it in `item`, which is new or was another run.
-    void pass_run(const std::byte* records, protocol::topics::RunSize run, Item& item);
+    /// Gives a run the next numbers, and adds its item.
+    Item& add_run(const std::byte* records, protocol::topics::RunSize run, std::vector<Item>& items);
     void skip_to(std::uint64_t number, std::vector<Item>& items);
     /// Call before it passes over numbers that the publisher has left out as superseded.
     void doubt_values();
@@ -239,7 +237,8 @@ struct Feed {
     FeedValues values;
 };
 
-inline void Feed::pass_run(const std::byte* records, protocol::topics::RunSize run, Item& item) {
+inline Item& Feed::add_run(const std::byte* records, protocol::topics::RunSize run, std::vector<Item>& items) {
+    Item& item = items.emplace_back();  // in place: copying fields that were just stored would stall
     item.bytes = records;
     item.number = std::exchange(next, next + run.count);
     item.size = static_cast<std::uint32_t>(run.bytes);
@@ -247,6 +246,7 @@ inline void Feed::pass_run(const std::byte* records, protocol::topics::RunSize r
     item.peer = publisher;
     item.count = static_cast<std::uint32_t>(run.count);
     progress.untold_bytes += run.bytes;
+    return item;
 }
 
 inline std::size_t Feed::take_run_from_log(std::span<std::byte> buffer, std::vector<Item>& items) {
@@ -258,18 +258,6 @@ inline std::size_t Feed::take_run_from_log(std::span<std::byte> buffer, std::vec
         add_run(buffer.data(), run, items);
     }
     return run.bytes;
-}
-
-inline std::size_t Feed::take_lone_from_log(std::span<std::byte> buffer, std::vector<Item>& items) {
-    if (!log.cursor || log.cursor->told() != next) [[unlikely]] {
-        return 0;
-    }
-    const protocol::topics::RecordWord lone = log.cursor->take_lone(buffer);
-    if (lone.value == 0) {
-        return 0;
-    }
-    add_run(buffer.data(), {lone.size(), 1}, items);
-    return lone.size();
 }
 
 }  // namespace bowline::topics

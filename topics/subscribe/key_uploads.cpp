@@ -11,6 +11,7 @@ namespace bowline::topics {
 void KeyUploads::add(const Change& change) {
     for (auto& [peer, upload] : by_peer_) {
         if (upload.sets.contains(change.set)) {
+            has_work_ = true;
             upload.changes.push_back(change);
         }
     }
@@ -21,6 +22,7 @@ void KeyUploads::drop(std::uint64_t id) {
         std::erase_if(upload.waiting, [](const Feed* feed) { return feed->selection == nullptr; });
         std::erase_if(upload.changes, [id](const Change& change) { return change.set == id; });
         if (upload.sets.erase(id) != 0) {
+            has_work_ = true;
             upload.changes.push_back({.set = id, .keys = nullptr, .flags = protocol::topics::kKeysDrop});
         }
     }
@@ -38,12 +40,14 @@ bool KeyUploads::prepare_open(Feed& feed) {
     }
     Upload& upload = by_peer_.try_emplace(feed.peer, node_.memory).first->second;
     if (upload.sets.insert(own.shared.id).second) {
+        has_work_ = true;
         upload.changes.push_back(
             {.set = own.shared.id, .keys = selections_.all_keys_of(own.shared), .version = own.shared.version});
     }
     if (upload.changes.empty()) {
         own.is_filtered_remotely = true;
     } else if (!std::exchange(own.awaits_upload, true)) {
+        has_work_ = true;
         upload.waiting.push_back(&feed);
         feeds_.look_soon();
     }

@@ -42,8 +42,10 @@ public:
     /// is_idle().
     template <typename Open>
     void serve(Open&& open) {
+        has_work_ = false;
         for (auto& [peer, upload] : by_peer_) {
             send_changes(peer, upload);
+            has_work_ = has_work_ || !upload.changes.empty();
             for (; upload.changes.empty() && !upload.waiting.empty(); upload.waiting.pop_back()) {
                 if (Feed& feed = *upload.waiting.back(); std::exchange(feed.selection->awaits_upload, false)) {
                     open(feed);
@@ -53,6 +55,8 @@ public:
         std::erase_if(by_peer_,
                       [](const auto& entry) { return entry.second.sets.empty() && entry.second.changes.empty(); });
     }
+    /// Whether serve() may have something to send.
+    [[nodiscard]] bool has_work() const { return has_work_; }
     [[nodiscard]] bool is_idle() const { return by_peer_.empty(); }
     void check_invariants() const;
 
@@ -73,6 +77,7 @@ private:
     Selections& selections_;
     ValueRequests& requests_;
     std::pmr::map<PeerIndex, Upload> by_peer_{node_.memory};
+    bool has_work_ = false;
 };
 
 }  // namespace bowline::topics

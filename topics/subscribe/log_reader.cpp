@@ -13,6 +13,7 @@ bool LogReader::read_conflated(std::span<std::byte> buffer) {
     Feed* const feed = selector_.next_conflated_log();
     if (feed != nullptr) {
         read(*feed, buffer, buffer.size());
+        feed->log.awaited = nullptr;
     }
     return feed != nullptr;
 }
@@ -22,13 +23,11 @@ bool LogReader::read(Feed& feed, std::span<std::byte>& buffer, std::size_t share
     if (!feed.log.cursor) {
         return false;
     }
-    const std::size_t lone = feed.take_lone_from_log(buffer.first(share), node_.items);
-    if (const std::size_t bytes = lone != 0 ? lone : feed.take_run_from_log(buffer.first(share), node_.items);
-        bytes != 0) {
+    if (const std::size_t bytes = feed.take_run_from_log(buffer.first(share), node_.items); bytes != 0) {
         buffer = buffer.subspan(bytes);
         return true;
     }
-    const bool is_active = feed.log.cursor->log().is_active();
+    const bool is_polled = shared_logs_.is_polled(feed);
     std::span<const std::byte> frames = buffer.first(feed.log.cursor->pack(buffer.first(share), share));
     const bool was_empty = frames.empty();
     buffer = buffer.subspan(frames.size());
@@ -41,7 +40,7 @@ bool LogReader::read(Feed& feed, std::span<std::byte>& buffer, std::size_t share
     }
     const bool is_stranded = is_sound && feed.log.cursor->is_stranded();
     if (is_sound && !is_stranded && feeds_.source(feed.peer).is_up) {
-        return is_active || feed.log.cursor->is_replaying();
+        return is_polled || feed.log.cursor->is_replaying();
     }
     std::unique_lock changing(node_.lock, std::try_to_lock);
     if (!changing && is_sound) {

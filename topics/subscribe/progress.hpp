@@ -20,15 +20,13 @@ public:
 
     /// The application has had the first `count` of this item, and the items of its feed before it.
     void on_handled(Time now, const Item& item, std::size_t count);
-    /// It has had all numbers up to `handled`. Returns whether the publisher may have been told.
-    bool advance(Time now, Feed& feed, std::uint64_t handled) {
+    /// It has had all numbers up to `handled`.
+    void advance(Time now, Feed& feed, std::uint64_t handled) {
         feed.progress.known_next = 0;
         feed.progress.handled.store(handled, std::memory_order_relaxed);
-        if (feed.progress.is_owed) [[likely]] {
-            return false;
+        if (!feed.progress.is_owed) [[unlikely]] {
+            tell_or_owe(now, feed);
         }
-        tell_or_owe(now, feed);
-        return true;
     }
     void owe(Feed& feed);
     /// Goes on with a round over the feeds that owe progress. Returns false if the budget has run out.

@@ -117,8 +117,11 @@ void Selector::select_items(Time now) {
         return !item.is_selected && item.label != 0 && item.label < kOwnLabel &&
                feeds_.at(item.label).selection != nullptr;
     };
-    const auto begin =
-        std::find_if(node_.items.begin() + static_cast<std::ptrdiff_t>(node_.first_item), node_.items.end(), is_new);
+    const auto begin = std::ranges::find_if(node_.items.begin() + static_cast<std::ptrdiff_t>(node_.first_item),
+                                            node_.items.end(), is_new);
+    if (begin == node_.items.end()) {
+        return;
+    }
     unselected_.assign(begin, node_.items.end());
     node_.items.erase(begin, node_.items.end());
     for (const Item& item : unselected_) {

@@ -23,7 +23,7 @@ void SharedLogs::share(Feed& feed, std::uint64_t snapshot_end) {
         dataplane::topics::Reading{feed.next, feed.opening.wants_latest, snapshot_end, wants_replay,
                                    own != nullptr ? &own->reader(feed.peer, node_.memory).queue : nullptr,
                                    feed.log.scratch});
-    if (std::ranges::find(watches_, feed.peer, &Watch::peer) == watches_.end()) {
+    if (feed.peer != self_ && std::ranges::find(watches_, feed.peer, &Watch::peer) == watches_.end()) {
         watches_.push_back(
             {feed.peer, dataplane::topics::ActivityReader(*feed.log.shared->activity_ring), feed.log.shared->keep});
     }
@@ -49,17 +49,13 @@ void SharedLogs::share(Feed& feed, std::uint64_t snapshot_end) {
 }
 
 [[gnu::noinline]] void SharedLogs::watch(Feed& feed) {
+    set_awaited(feed);
     if (!std::exchange(feed.log.is_watched, true)) {
         watched_.push_back(&feed);
     }
 }
 
-[[gnu::noinline]] void SharedLogs::move_lone_to_items() {
-    lone_feed_ = nullptr;
-    node_.items.insert(node_.items.begin(), lone_);
-}
-
-[[gnu::noinline, gnu::cold]] void SharedLogs::read_activity(Watch& activity_ring) {
+[[gnu::noinline]] void SharedLogs::read_activity(Watch& activity_ring) {
     activity_ring.news.take_news([&](TopicId topic) {
         if (Feed* const feed = feeds_.feed_of(activity_ring.peer, topic); feed != nullptr && feed->log.cursor) {
             watch(*feed);
@@ -82,36 +78,41 @@ void SharedLogs::share(Feed& feed, std::uint64_t snapshot_end) {
     return false;
 }
 
-[[gnu::flatten]] void SharedLogs::read_in_place(const std::bitset<protocol::topics::kTopicsMax>& own) {
+[[gnu::flatten, gnu::noinline]] void SharedLogs::take_own_news() {
+    ready_.take(kReader, [this](TopicId topic) {
+        Feed* const feed = feeds_.feed_of(self_, topic);
+        if (feed == nullptr || !feed->log.cursor) [[unlikely]] {
+            return;
+        }
+        if (in_place_[topic] && feed->selection == nullptr && feed->log.cursor->told() == feed->next) {
+            add_in_place(*feed);
+        }
+        has_read_own(*feed) ? await(*feed) : watch(*feed);
+    });
+}
+
+void SharedLogs::add_in_place(Feed& feed) {
     constexpr std::uint64_t kRunMax = 256;
-    const auto is_in_place = [&](const Feed* feed) {
-        return feed->peer == node_.self() && own[feed->topic] && feed->selection == nullptr && feed->log.cursor &&
-               feed->log.cursor->is_in_log() && feed->log.cursor->told() == feed->next;
-    };
-    const auto allows_it = [&](const Feed* feed) { return is_in_place(feed) || !needs_reading(*feed); };
-    if (!has_news() || !std::ranges::all_of(watched_, allows_it)) {
-        return;
+    const std::byte* const first = feed.log.cursor->peek();
+    protocol::topics::RunSize run;
+    for (const std::byte* record = first; record != nullptr && record == first + run.bytes && run.count < kRunMax;
+         record = feed.log.cursor->peek()) {
+        const std::size_t bytes = protocol::topics::word_of(record).size();
+        feed.log.cursor->skip({bytes, 1});
+        run = {run.bytes + bytes, run.count + 1};
     }
-    for (Feed* const feed : watched_) {
-        const std::byte* const first = is_in_place(feed) ? feed->log.cursor->peek() : nullptr;
-        protocol::topics::RunSize run;
-        for (const std::byte* record = first; record != nullptr && record == first + run.bytes && run.count < kRunMax;
-             record = feed->log.cursor->peek()) {
-            const std::size_t bytes = protocol::topics::word_of(record).size();
-            feed->log.cursor->skip({bytes, 1});
-            run = {run.bytes + bytes, run.count + 1};
-        }
-        if (run.count != 0) {
-            feed->add_run(first, run, node_.items);
-        }
+    if (run.count != 0) {
+        feed.add_run(first, run, node_.items);
     }
 }
 
 void SharedLogs::check_invariants() const {
-    BOWLINE_CHECK(lone_feed_ == nullptr || (node_.first_item == 0 && lone_feed_->next == lone_.number + 1));
     BOWLINE_CHECK(lists_exactly(watched_, feeds_.all(), [](const Feed& feed) { return feed.log.is_watched; }));
     for (const Feed& feed : feeds_.all()) {
-        BOWLINE_CHECK(!feed.log.cursor || std::ranges::count(watches_, feed.peer, &Watch::peer) == 1);
+        BOWLINE_CHECK(!feed.log.cursor || feed.log.awaited == nullptr ||
+                      feed.log.awaited == feed.log.cursor->next_record());
+        BOWLINE_CHECK(!feed.log.cursor || feed.peer == self_ ||
+                      std::ranges::count(watches_, feed.peer, &Watch::peer) == 1);
     }
 }
 

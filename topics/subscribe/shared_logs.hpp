@@ -17,6 +17,10 @@
 namespace bowline::topics {
 
 /// The feeds whose log is in this process's memory, and which of those logs may have news (R19).
+///
+/// Only *watched* feeds are looked at. A feed of another process's topic is watched from its announcement in that
+/// process's ActivityRing, and while its log is_polled(). A feed of this node's topic is watched from when ReadyTopics
+/// names it, until it has been read to its end.
 class SharedLogs {
 public:
     SharedLogs(TopicContext& node, Neighbours& neighbours, FeedTable& feeds)
@@ -32,37 +36,34 @@ public:
 
     /// Whether take_turns() may find something.
     [[nodiscard]] bool has_news();
-    /// Adds items that point into the logs of the topics `own`, which this node's thread writes, and must not overwrite
-    /// while the items wait. It does nothing if another log has news, since a poll that finds items reads no more.
-    void read_in_place(const std::bitset<protocol::topics::kTopicsMax>& own);
+    /// Whether its feed has to stay watched when it has no more. Needs a cursor.
+    [[nodiscard]] bool is_polled(const Feed& feed) const {
+        return feed.peer != self_ && feed.log.cursor->log().is_polled();
+    }
+    /// Items point into the logs of these topics of this node, whose writer does not overwrite what an item refers to.
+    void read_in_place(const std::bitset<protocol::topics::kTopicsMax>& own) { in_place_ = own; }
+    /// Whether this node has published to a feed that is not watched.
+    [[nodiscard]] bool has_own_news() const { return ready_.has_any(kReader); }
+    /// Reads those feeds in place, or watches them. Call before take_turns().
+    void take_own_news();
     /// Calls `read(feed, share)` for the logs that have news, while `buffer` has room for another share. `read` takes
     /// its bytes from `buffer`, and returns whether to go on watching.
     template <typename Read>
     void take_turns(const std::span<std::byte>& buffer, Read&& read);
     [[nodiscard]] bool is_empty() const { return watches_.empty() && watched_.empty(); }
-    /// Replaces has_news() and take_turns() if a few logs are active, and have at most one new record between them.
-    /// That is copied to `buffer`, becomes lone(), and is passed to `take` as a message. Otherwise it reads nothing,
-    /// and returns false.
+    /// The shortcut for has_news() and take_turns(), if the watched logs have at most one new record between them. That
+    /// is copied to `buffer`, gets an item, and is passed to `take` as a message. Otherwise it reads nothing, and
+    /// returns false.
     template <typename Take>
     [[nodiscard]] bool take_lone(std::span<std::byte> buffer, Take&& take);
-    /// Whether take_lone() has read a run that is not among the node's items. Adding it there and removing it would
-    /// delay the handler and the end of the poll. drop_lone() or queue_lone() must follow.
-    [[nodiscard]] bool has_lone() const { return lone_feed_ != nullptr; }
-    [[nodiscard]] const Item& lone() const { return lone_; }
-    /// The application has had it. Returns its feed.
-    [[nodiscard]] Feed& drop_lone() { return *std::exchange(lone_feed_, nullptr); }
-    /// Makes it the first of the node's items, if there is one. Call before anything that may close a feed.
-    void queue_lone() {
-        if (has_lone()) [[unlikely]] {
-            move_lone_to_items();
-        }
-    }
     /// Starts to fetch the record that take_lone() has last waited for, so that it crosses between the cores while the
     /// poll is busy. One that finds nothing takes about as long as that, so it calls this several times.
     void prefetch_awaited() const { dataplane::prefetch_record(awaited_); }
     void check_invariants() const;
 
 private:
+    static constexpr auto kReader = dataplane::topics::ReadyTopics::Reader::subscriptions;
+
     /// An ActivityRing of a peer with shared logs.
     struct Watch {
         PeerIndex peer;
@@ -72,11 +73,25 @@ private:
 
     [[nodiscard]] bool needs_reading(const Feed& feed) const {
         const std::optional<dataplane::topics::TopicCursor>& cursor = feed.log.cursor;
-        return !cursor || cursor->has_more() || (!cursor->log().is_active() && !cursor->is_replaying()) ||
+        return !cursor || cursor->has_more() || (!is_polled(feed) && !cursor->is_replaying()) ||
                !feeds_.source(feed.peer).is_up;
     }
     void read_activity(Watch& activity_ring);
-    void move_lone_to_items();
+    [[nodiscard]] bool has_read_own(const Feed& feed) const {
+        return feed.peer == self_ && feed.log.cursor && feed.log.cursor->is_in_log() && !feed.log.cursor->has_more();
+    }
+    /// For a feed that is not going to be watched.
+    void await(const Feed& feed) {
+        if (feed.peer == self_ && !protocol::mutated(protocol::Mutant::r19_own_feed_not_told)) {
+            ready_.await(kReader, feed.topic);
+        }
+    }
+    void set_awaited(Feed& feed) const {
+        const bool awaits =
+            feed.peer != self_ && feed.log.cursor && feed.log.cursor->awaits_record() && feeds_.source(feed.peer).is_up;
+        feed.log.awaited = awaits ? feed.log.cursor->next_record() : nullptr;
+    }
+    void add_in_place(Feed& feed);
     template <typename Take>
     bool take_record(Feed& feed, const std::byte* record, protocol::topics::RecordWord word,
                      std::span<std::byte> buffer, Take& take);
@@ -87,16 +102,13 @@ private:
     std::pmr::vector<Watch> watches_{node_.memory};
     std::pmr::vector<Feed*> watched_{node_.memory};  ///< their logs may have more
     const void* awaited_ = this;                     ///< always mapped, or a prefetch would be slow
-    Feed* lone_feed_ = nullptr;
-    Item lone_;
+    dataplane::topics::ReadyTopics& ready_ = node_.shared.ready;
+    const PeerIndex self_ = node_.self();
+    std::bitset<protocol::topics::kTopicsMax> in_place_;
 };
 
 template <typename Take>
 [[gnu::always_inline]] inline bool SharedLogs::take_lone(std::span<std::byte> buffer, Take&& take) {
-    constexpr std::size_t kLogsMax = 16;  // if this fails, has_news() looks at all of them again
-    if (watched_.size() - 1 >= kLogsMax) {
-        return false;
-    }
     for (const Watch& activity_ring : watches_) {
         if (activity_ring.news.has_news()) [[unlikely]] {
             return false;
@@ -108,11 +120,10 @@ template <typename Take>
     protocol::topics::RecordWord word;
     for (Feed* const feed : watched_) {
         const std::optional<dataplane::topics::TopicCursor>& cursor = feed->log.cursor;
-        if (!cursor || !cursor->awaits_record() || cursor->told() != feed->next || !cursor->log().is_active() ||
-            !feeds_.source(feed->peer).is_up) [[unlikely]] {
+        const std::byte* const next = feed->log.awaited;
+        if (next == nullptr || !cursor || !cursor->is_kept() || !cursor->log().is_polled()) [[unlikely]] {
             return false;
         }
-        const std::byte* const next = cursor->next_record();
         __builtin_prefetch(next + 64);  // so that the two lines of a short record travel together
         awaited_ = next;
         if (const protocol::topics::RecordWord its = dataplane::topics::load_word(next); its.value != 0) {
@@ -139,13 +150,12 @@ template <typename Take>
 [[gnu::always_inline]] inline bool SharedLogs::take_record(Feed& feed, const std::byte* record,
                                                            protocol::topics::RecordWord word,
                                                            std::span<std::byte> buffer, Take& take) {
-    if (!feed.log.cursor->take_lone(record, word, buffer)) [[unlikely]] {
+    if (feed.log.cursor->told() != feed.next || !feed.log.cursor->take_lone(record, word, buffer)) [[unlikely]] {
         return false;
     }
+    feed.log.awaited = record + word.size();
     const std::uint64_t number = feed.next;
-    feed.pass_run(buffer.data(), {word.size(), 1}, lone_);
-    lone_feed_ = &feed;
-    take(lone_.message_at(buffer.data(), word, number));
+    take(feed.add_run(buffer.data(), {word.size(), 1}, node_.items).message_at(buffer.data(), word, number));
     return true;
 }
 
@@ -160,7 +170,11 @@ void SharedLogs::take_turns(const std::span<std::byte>& buffer, Read&& read) {
     std::size_t count = 0;
     for (; turns != turns_max && buffer.size() >= share; ++turns) {
         Feed& feed = *watched_[turns];
-        feed.log.is_watched = !needs_reading(feed) || read(feed, share);
+        feed.log.is_watched = !needs_reading(feed) || (read(feed, share) && !has_read_own(feed));
+        if (!feed.log.is_watched) {
+            await(feed);
+        }
+        set_awaited(feed);
         kept[count] = &feed;
         count += feed.log.is_watched ? 1 : 0;
     }

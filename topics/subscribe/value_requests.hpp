@@ -36,6 +36,7 @@ public:
     bool on_frame(PeerIndex peer, const Frame& frame);
     /// Asks for initial values.
     void serve();
+    [[nodiscard]] bool is_idle() const { return asking_.empty(); }
     /// Forgets the feeds that have lost their selection.
     void forget_detached() {
         std::erase_if(asking_, [](const Feed* feed) { return feed->selection == nullptr; });

@@ -64,9 +64,10 @@ struct NumberReader {
     }
     bool read_lone(std::size_t room = 1400) {
         std::vector<std::byte> out(room);
-        const RecordWord word = cursor.take_lone(out);
-        take(std::span(out).first(word.value != 0 ? word.size() : 0));
-        return word.value != 0;
+        const RecordWord word = cursor.awaits_record() ? load_word(cursor.next_record()) : RecordWord();
+        const bool is_taken = word.value != 0 && cursor.take_lone(cursor.next_record(), word, out);
+        take(std::span(out).first(is_taken ? word.size() : 0));
+        return is_taken;
     }
     std::uint64_t read_run(std::size_t room = 1400) {
         std::vector<std::byte> out(room);

@@ -97,7 +97,7 @@ TEST_P(ReplicatedTopics, TheLeadersSubscriptionHasAMessageInThePollThatCommitsIt
     ASSERT_TRUE(commit(1, 8) && until([&] { return a->logs["a:orders"].messages == 1; }));
     for (std::uint64_t number = 2; number <= 20; ++number) {
         ASSERT_TRUE(publish(1, 8));
-        ASSERT_TRUE(until([&] { return topics_of(*a).replication_figures().replicas.at(0).committed == number; }));
+        ASSERT_TRUE(until([&] { return topics_of(*a).replica_calls().figures().replicas.at(0).committed == number; }));
         EXPECT_EQ(a->logs["a:orders"].messages, number);
     }
 }
@@ -105,11 +105,11 @@ TEST_P(ReplicatedTopics, TheLeadersSubscriptionHasAMessageInThePollThatCommitsIt
 TEST_P(ReplicatedTopics, NoCommitWaitsForAThreadThatReadsTheFigures) {
     ASSERT_TRUE(commit(10, 8));
     {
-        const std::scoped_lock reading(topics_of(*a).manager().context().lock, topics_of(*b).manager().context().lock,
-                                       topics_of(*c).manager().context().lock);
+        const std::scoped_lock reading(topics_of(*a).manager.context().lock, topics_of(*b).manager.context().lock,
+                                       topics_of(*c).manager.context().lock);
         ASSERT_TRUE(publish(1000, 64) && until([&] { return c->logs["c:orders"].messages == 1010; }));
     }
-    EXPECT_EQ(topics_of(*a).replication_figures().replicas.at(0).committed, 1010U);
+    EXPECT_EQ(topics_of(*a).replica_calls().figures().replicas.at(0).committed, 1010U);
 }
 
 class ReplicatedTopicsInMemory : public ReplicatedTopics {
@@ -234,8 +234,8 @@ TEST_P(ReplicatedTopics, AnotherThreadLearnsWhichOfItsMessagesHaveExpired) {
         return next == 101 && c->has_heard("submissions_dropped c:orders");
     }));
     EXPECT_FALSE(topic.is_committed(1) || topic.is_committed(100));
-    EXPECT_EQ(topics_of(*a).replication_figures().replicas.at(0).last, 0U);
-    EXPECT_EQ(topics_of(*c).replication_figures().submitters.at(0).dropped, 100U);
+    EXPECT_EQ(topics_of(*a).replica_calls().figures().replicas.at(0).last, 0U);
+    EXPECT_EQ(topics_of(*c).replica_calls().figures().submitters.at(0).dropped, 100U);
 }
 
 TEST_P(ReplicatedTopics, WrongUsesAreExplained) {

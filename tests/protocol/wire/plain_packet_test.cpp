@@ -15,7 +15,7 @@ constexpr std::uint16_t kPort = 7727;
 constexpr std::uint32_t kMessageMax = 20;
 
 /// DATA with that many messages of 8 bytes, or an ACK.
-std::vector<std::byte> frame_with(std::size_t messages, IpAddress to = kOurs) {
+std::vector<std::byte> frame_with(std::size_t messages, IpAddress to = kOurs, std::uint16_t vlan = kNoVlan) {
     std::vector<std::byte> buffer(HeaderTemplate::kWriteBytes + kHeaderBytes + 10 * messages);
     std::byte* const bowline = buffer.data() + HeaderTemplate::kWriteBytes;
     Header header;
@@ -30,22 +30,23 @@ std::vector<std::byte> frame_with(std::size_t messages, IpAddress to = kOurs) {
         endpoints.src_ip = IpAddress::from_words({0, 0, 0xFF00, 1});  // one byte from IPv4-mapped
     }
     endpoints.dst_ip = to;
+    endpoints.vlan = vlan;
     endpoints.dst_port = kPort;
     return {HeaderTemplate(endpoints).write(bowline, kHeaderBytes + 10 * messages), buffer.data() + buffer.size()};
 }
 
-PlainPacket accepted(std::span<const std::byte> frame) {
-    const PlainPacket plain = PlainMatcher(kOurs, kPort, kOurs6).match(frame);
+PlainPacket accepted(std::span<const std::byte> frame, std::uint16_t vlan) {
+    const PlainPacket plain = PlainMatcher(kOurs, kPort, kOurs6, kMagicVersion, vlan).match(frame);
     std::uint32_t each = 0;
     return plain && (plain.is_ack() || (plain.is_data() && plain.content_holds(kMessageMax, each))) ? plain
                                                                                                     : PlainPacket();
 }
 
-bool agrees_with_decode(const PlainPacket& plain, std::span<const std::byte> frame) {
+bool agrees_with_decode(const PlainPacket& plain, std::span<const std::byte> frame, std::uint16_t vlan) {
     const ParsedFrame parsed =
         parse_frame(frame, {.ip_checksum = false, .udp_checksum = false, .demand_udp_checksum = false});
     if (parsed.kind != FrameClass::udp || (parsed.dst_ip != kOurs && parsed.dst_ip != kOurs6) ||
-        parsed.dst_port != kPort) {
+        parsed.dst_port != kPort || parsed.vlan != vlan) {
         return false;
     }
     const Decoded<Segment> segment = decode(parsed.payload, kMessageMax);
@@ -65,15 +66,18 @@ bool agrees_with_decode(const PlainPacket& plain, std::span<const std::byte> fra
 
 TEST(PlainPacket, WhateverItAcceptsDecodesTheSame) {
     for (const std::vector<std::byte>& good :
-         {frame_with(0), frame_with(1), frame_with(3), frame_with(0, kOurs6), frame_with(3, kOurs6)}) {
-        ASSERT_TRUE(accepted(good));
+         {frame_with(0), frame_with(1), frame_with(3), frame_with(0, kOurs6), frame_with(3, kOurs6),
+          frame_with(1, kOurs, 7), frame_with(0, kOurs6, 4094)}) {
+        const std::uint16_t vlan = parse_frame(good, {.udp_checksum = false, .demand_udp_checksum = false}).vlan;
+        ASSERT_TRUE(accepted(good, vlan));
+        EXPECT_FALSE(accepted(good, vlan == kNoVlan ? std::uint16_t{7} : kNoVlan));
         for (std::size_t at = 0; at < good.size(); ++at) {
-            EXPECT_FALSE(accepted(std::vector(good.data(), good.data() + at))) << "cut at " << at;
+            EXPECT_FALSE(accepted(std::vector(good.data(), good.data() + at), vlan)) << "cut at " << at;
             std::vector<std::byte> frame = good;
             for (unsigned value = 0; value < 256; ++value) {
                 frame[at] = static_cast<std::byte>(value);
-                const PlainPacket plain = accepted(frame);
-                ASSERT_TRUE(!plain || agrees_with_decode(plain, frame)) << "byte " << at << " = " << value;
+                const PlainPacket plain = accepted(frame, vlan);
+                ASSERT_TRUE(!plain || agrees_with_decode(plain, frame, vlan)) << "byte " << at << " = " << value;
             }
         }
     }

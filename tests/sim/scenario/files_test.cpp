@@ -12,6 +12,7 @@
 #include "../../bad_input.hpp"
 #include "protocol/printable.hpp"
 #include "sim/scenario/parse.hpp"
+#include "sim/scenario/run.hpp"
 
 namespace bowline::sim {
 namespace {
@@ -39,6 +40,33 @@ TEST(ScenarioFiles, EveryScenarioOfTheTreeIsOk) {
         ++done;
     });
     EXPECT_EQ(done, files.size());
+}
+
+// Two kinds of scenario must only pass both ways. Glances put off timers. And the fast path sets timers early, at which
+// a stream that waits for the pool tries again. The scenarios of replicas take longest, and add no shortcut.
+TEST(ScenarioFiles, ShortcutsChangeNoPacketAndNoEvent) {
+    Arena arena;
+    std::size_t compared = 0;
+    for (const std::string& file : scenario_files()) {
+        std::string text;
+        std::getline(std::ifstream(file), text, '\0');
+        const auto has = [&](const char* word) { return text.find(word) != std::string::npos; };
+        if (has(" replicas ") || !(has("subscribe") || has("glances") || file.find("/basics/") != std::string::npos)) {
+            continue;
+        }
+        const auto trace_with = [&](const char* shortcuts) {
+            Scenario scenario = parse_scenario(text).scenario;
+            scenario.settings.push_back({.line = {}, .node = kNoNode, .key = "shortcuts", .value = shortcuts});
+            std::string trace;
+            const ScenarioResult result =
+                run_scenario(scenario, arena, {.trace = [&](const auto& line) { trace += line; }});
+            EXPECT_TRUE(result.ok()) << file << ", " << shortcuts;
+            return trace;
+        };
+        EXPECT_TRUE(trace_with("on") == trace_with("off") || has("glances") || has("data_packets")) << file;
+        ++compared;
+    }
+    EXPECT_GT(compared, 100U);
 }
 
 class ScenarioFile : public testing::Test {

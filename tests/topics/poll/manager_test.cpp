@@ -425,9 +425,10 @@ protected:
     const Feed& feed() { return node.manager.subscribing().feeds.all().at(0); }
     void collect_lone(RecordWord word) {
         const std::uint64_t number = writer.commit(word);
-        const std::span<const Item> items = node.manager.collect(node.now, 8);
+        std::vector<Item> items;
+        ASSERT_TRUE(node.manager.has_only_logs(node.now));
+        ASSERT_TRUE(node.manager.collect_lone([&](const Item& message) { items.push_back(message); }));
         ASSERT_EQ(items.size(), 1U);
-        ASSERT_TRUE(node.manager.subscribing().shared_logs.has_lone());
         EXPECT_EQ(items[0].number, number);
         EXPECT_EQ(items[0].size, word.length());
         EXPECT_EQ(items[0].kind, word.is_keyed() ? Item::Kind::keyed_message : Item::Kind::message);
@@ -472,7 +473,6 @@ TEST_F(LoneInSharedLog, IsHandledOnceIfItsHandlerSubscribes) {
 TEST_F(LoneInSharedLog, IsTheLastIfItsHandlerForbidsItsPublisher) {
     node.manager.set_permissions(Permissions({{"md", {}, {"self"}}}));
     node.manager.apply_permissions(node.now);
-    EXPECT_FALSE(node.manager.subscribing().shared_logs.has_lone());
     EXPECT_EQ(node.manager.collected(0).first_message().size, 5U);
     writer.commit(RecordWord::of(6, false));
     node.manager.confirm(node.now, 1);

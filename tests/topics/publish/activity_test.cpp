@@ -1,5 +1,9 @@
 #include "topics/publish/activity.hpp"
 
+#include <deque>
+#include <string>
+#include <vector>
+
 #include <gtest/gtest.h>
 
 #include "../lone_parts.hpp"
@@ -17,6 +21,45 @@ TEST_F(ActivityTest, RetiresATopicThatHasHadNoMessageBetweenTwoLooks) {
     EXPECT_TRUE(topic.writer.view().is_active());
     EXPECT_TRUE(side.activity.serve(next_look).is_never());
     EXPECT_FALSE(topic.writer.view().is_active());
+}
+
+// Guards R19.
+TEST_F(ActivityTest, NamesATopicOnceToEachReaderThatAwaitsIt) {
+    using Reader = dataplane::topics::ReadyTopics::Reader;
+    Topic& topic = publish();
+    shared.ready.await(Reader::scheduler, topic.id);
+    shared.ready.await(Reader::subscriptions, topic.id);
+    ASSERT_EQ(send(topic), Refusal::none);
+    ASSERT_EQ(send(topic), Refusal::none);
+    std::vector<TopicId> named;
+    shared.ready.take(Reader::scheduler, [&](TopicId id) { named.push_back(id); });
+    EXPECT_EQ(named, std::vector{topic.id});
+    EXPECT_FALSE(shared.ready.has_any(Reader::scheduler) || shared.ready.has_any(Reader::multicast));
+    EXPECT_TRUE(shared.ready.has_any(Reader::subscriptions));
+}
+
+// Guards R19.
+TEST_F(ActivityTest, AQuietTopicStaysActiveAndIsAnnouncedAtItsNextMessage) {
+    std::deque<dataplane::LargeBuffer> logs;
+    std::vector<Topic*> all;
+    for (int i = 0; i < 5; ++i) {
+        EXPECT_FALSE(node.agenda.is_due(Task::quiet_topics, now));
+        all.push_back(&side.add(now, std::to_string(i), {.shape = kShape, .hold_for = {}},
+                                logs.emplace_back(kShape.bytes()).bytes(), 7));
+        ASSERT_EQ(send(*all.back()), Refusal::none);
+    }
+    ASSERT_TRUE(node.agenda.is_due(Task::quiet_topics, now));
+    side.activity.find_quiet(now);
+    ASSERT_EQ(send(*all[0]), Refusal::none);
+    const dataplane::topics::LogView& quiet = all[1]->writer.view();
+    const std::uint32_t activity = quiet.activity();
+    side.activity.find_quiet(now + Duration::us(50));
+    EXPECT_TRUE(all[0]->writer.view().is_polled());
+    EXPECT_FALSE(quiet.is_polled());
+    EXPECT_EQ(quiet.activity(), activity);
+    const dataplane::topics::ActivityReader reader(ring);
+    ASSERT_EQ(send(*all[1]), Refusal::none);
+    EXPECT_TRUE(quiet.is_polled() && reader.has_news());
 }
 
 }  // namespace

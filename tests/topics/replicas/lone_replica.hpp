@@ -216,7 +216,7 @@ private:
         for (const PeerIndex peer : {kB, kC, kGateway}) {
             BOWLINE_CHECK(shared_state_.open_mailbox(peer) != nullptr);
             context.outbox.set_hello(peer, protocol::topics::kHelloReplicas | protocol::topics::kHelloOrderFlow);
-            context.is_up[peer] = true;
+            context.common->is_up[peer] = true;
         }
         return context;
     }

@@ -25,7 +25,6 @@ TEST_F(SharedLogsTest, ReadsAnActiveLogUntilTheFeedIsClosed) {
     side.log_reader.read_all(buffer);
     log.commit(protocol::topics::RecordWord::of(8, false));
     EXPECT_TRUE(side.shared_logs.take_lone(buffer, [](const Item& /*message*/) {}));
-    side.shared_logs.queue_lone();
     EXPECT_EQ(told(), (Kinds{Item::Kind::message, Item::Kind::message}));
     EXPECT_FALSE(side.shared_logs.has_news());
     side.opener.close(feed);

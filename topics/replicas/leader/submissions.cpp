@@ -15,21 +15,35 @@ using protocol::topics::Submission;
 
 std::uint64_t Submissions::submitters_up() const {
     return static_cast<std::uint64_t>(
-        std::ranges::count_if(clients_, [this](const auto& entry) { return node_.is_up[entry.first]; }));
+        std::ranges::count_if(clients_, [this](const auto& entry) { return node_.common->is_up[entry.first]; }));
 }
 
 bool Submissions::has_gateways() const {
     return std::ranges::any_of(clients_, [this](const auto& entry) {
         const auto& [peer, client] = entry;
-        return node_.is_up[peer] && ((client.service.empty() && peer != node_.self() && set_.at(peer) == nullptr) ||
-                                     protocol::mutated(protocol::Mutant::r40_service_counts));
+        return node_.common->is_up[peer] &&
+               ((client.service.empty() && peer != node_.self() && set_.at(peer) == nullptr) ||
+                protocol::mutated(protocol::Mutant::r40_service_counts));
     });
+}
+
+void Submissions::remove(PeerIndex peer) {
+    std::erase_if(busy_, [peer](const Entry* entry) { return entry->first == peer; });
+    clients_.erase(peer);
+    review();
+}
+
+void Submissions::on_rules() {
+    for (auto& [peer, client] : clients_) {
+        client.is_permitted.reset();
+    }
+    review();
 }
 
 bool Submissions::on_join(PeerIndex peer, const Frame& frame) {
     Terms terms{Duration::ns(static_cast<std::int64_t>(topics::word_in(frame.bytes, 1))),
                 std::string(name_in(frame, 2))};
-    clients_.erase(peer);
+    remove(peer);
     if (terms.expire_after < Duration() ||
         (terms.is_service() &&
          (terms.expires() || terms.service.size() > kServiceNameMax || !protocol::is_printable(terms.service)))) {
@@ -50,8 +64,14 @@ bool Submissions::on_frame(PeerIndex peer, const Frame& frame) {
     }
     Client& client = found->second;
     if (frame.kind == FrameKind::submitter_leave && word == client.run) {
-        clients_.erase(found);
-    } else if (client.phase == Client::Phase::resumed && word == client.serial) {
+        remove(peer);
+        return true;
+    }
+    if (frame.kind != FrameKind::recalled || frame.topic == client.log) {
+        mark_busy(*found);
+        node_.serve_by(Time());
+    }
+    if (client.phase == Client::Phase::resumed && word == client.serial) {
         return frame.kind == FrameKind::submitter_skip
                    ? on_skip(client, frame)
                    : frame.kind != FrameKind::submitter_start || on_start(client, frame);
@@ -89,8 +109,8 @@ bool Submissions::on_start(Client& client, const Frame& frame) {
     client.end = topics::word_in(frame.bytes, 2);
     client.epoch = client.terms.is_service() ? epoch : 0;
     client.known_epoch = std::max(client.known_epoch, epoch);
-    client.told = client.terms.is_service() ? 0 : first - 1;
-    client.told_at = 0;
+    client.told.number = client.terms.is_service() ? 0 : first - 1;
+    client.told.at = 0;
     client.reader.expect(first);
     std::reverse(client.skipped.begin(), client.skipped.end());
     return true;
@@ -102,11 +122,13 @@ std::optional<bool> Submissions::on_records(PeerIndex peer, const Frame& frame) 
         return std::nullopt;
     }
     Client& client = found->second;
+    mark_busy(*found);
     const bool is_sound = client.reader.take(frame);
     return append(peer, client, client.reader, SIZE_MAX) && is_sound;
 }
 
 void Submissions::end_leading() {
+    review();
     for (auto& [peer, client] : clients_) {
         client.results.reset();
         if (std::exchange(client.phase, Client::Phase::joined) != Client::Phase::joined &&
@@ -116,18 +138,57 @@ void Submissions::end_leading() {
     }
 }
 
+[[gnu::noinline]] void Submissions::mark_all_busy() {
+    must_review_ = has_terms_ = false;
+    for (Entry& entry : clients_) {
+        auto& [peer, client] = entry;
+        if (!client.is_permitted) {
+            client.is_permitted =
+                client.terms.are_permitted(node_.guard.rules(), node_.name_of(peer), self_.settings().topic);
+        }
+        has_terms_ = has_terms_ || !client.is_plain;
+        mark_busy(entry);
+    }
+}
+
 void Submissions::serve() {
-    const bool has_rules = node_.guard.rules().has_rules();
-    for (auto& [peer, client] : clients_) {
-        if (has_rules &&
-            !client.terms.are_permitted(node_.guard.rules(), node_.name_of(peer), self_.settings().topic)) {
-            deny(peer, client, nullptr);
-        } else if (const Other* const old = client.is_plain ? nullptr : set_.old_replica()) {
-            deny(peer, client, old);
-        } else {
-            serve_client(peer, client);
+    if (must_review_) [[unlikely]] {
+        mark_all_busy();
+    }
+    if (has_terms_) {
+        commit_.time_last();
+    }
+    std::size_t kept = 0;
+    for (std::size_t next = 0; next != busy_.size();) {  // which may grow
+        Entry* const entry = busy_[next++];
+        entry->second.is_busy = serve(entry->first, entry->second);
+        busy_[kept] = entry;
+        kept += entry->second.is_busy ? 1U : 0U;
+    }
+    busy_.erase(busy_.begin() + static_cast<std::ptrdiff_t>(kept), busy_.end());
+}
+
+[[gnu::noinline]] void Submissions::mark_instances_busy(const TakenResults& results) {
+    for (const PeerIndex peer : results.instances) {
+        if (const auto found = clients_.find(peer); found != clients_.end()) {
+            found->second.told.final_at = log_.last();
+            mark_busy(*found);
         }
     }
+}
+
+/// This node's own submitter stays busy, since it sends no frames of records.
+bool Submissions::serve(PeerIndex peer, Client& client) {
+    if (const Other* const old = client.is_plain || !*client.is_permitted ? nullptr : set_.old_replica();
+        old != nullptr || !*client.is_permitted) [[unlikely]] {
+        deny(peer, client, old);
+        return false;
+    }
+    serve_client(peer, client);
+    if (client.phase != Client::Phase::reading) {
+        return client.phase != Client::Phase::resumed;
+    }
+    return client.told.at < std::max(client.told.final_at, log_.summary().number()) || peer == node_.self();
 }
 
 [[gnu::noinline]] void Submissions::deny(PeerIndex peer, Client& client, const Other* old) {
@@ -138,7 +199,7 @@ void Submissions::serve() {
     }
 }
 
-[[gnu::noinline]] void Submissions::begin_waiting(Client& client) {
+[[gnu::noinline]] void Submissions::begin_waiting(PeerIndex peer, Client& client) {
     client.phase = Client::Phase::waiting;
     client.round = commit_.begin_round();
     client.mark = protocol::mutated(protocol::Mutant::r38_resumes_from_commit) ? 0 : log_.next() - 1;
@@ -149,6 +210,7 @@ void Submissions::serve() {
                    !protocol::mutated(protocol::Mutant::r43_only_committed_count);
         });
         client.results = instance != clients_.end() ? instance->second.results : std::make_shared<TakenResults>();
+        client.results->instances.insert(peer);
     }
 }
 
@@ -185,10 +247,7 @@ void Submissions::serve() {
 /// have confirmed since then that this node still leads. So the answer is final.
 void Submissions::serve_client(PeerIndex peer, Client& client) {
     if (client.phase == Client::Phase::joined || client.phase == Client::Phase::denied) {
-        begin_waiting(client);
-    }
-    if (!client.is_plain) {
-        commit_.time_last();
+        begin_waiting(peer, client);
     }
     const Summary& summary = log_.summary();
     if (client.phase == Client::Phase::waiting &&
@@ -202,25 +261,26 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
     if (Submitter* const own = peer == node_.self() ? own_submitter_() : nullptr) {
         constexpr std::size_t kBytesPerPoll = 32'768;
         append(peer, client, own->local_reader(), kBytesPerPoll);
-        own->local_reader().has_next() ? node_.serve_by(Time()) : own->await_next();
+        own->local_reader().has_next() ? node_.serve_by(Time()) : own->await_next(node_.mask);
     }
-    if (client.told_at == summary.number()) {
+    if (client.told.at == summary.number()) {
         return;
     }
     if (const Summary::Latest latest = summary.latest(name_of(peer, client));
-        client.terms.is_service() ? latest.at > client.told : latest.run == client.run && latest.number > client.told) {
-        if (self_.is_blocked(peer, client.blocked_since)) {  // only the last one would count
+        client.terms.is_service() ? latest.at > client.told.number
+                                  : latest.run == client.run && latest.number > client.told.number) {
+        if (self_.is_blocked(peer, client.told.blocked_since)) {  // only the last one would count
             return;
         }
         if (client.terms.is_service()) {
-            client.told = latest.at;
+            client.told.number = latest.at;
             answer(peer, client, FrameKind::committed, {client.run, latest.number});
         } else {
-            client.told = latest.number;
-            self_.send(peer, FrameKind::committed, {client.run, client.told});
+            client.told.number = latest.number;
+            self_.send(peer, FrameKind::committed, {client.run, client.told.number});
         }
     }
-    client.told_at = summary.number();
+    client.told.at = summary.number();
 }
 
 bool Submissions::holds_back(const Client& client) const {
@@ -336,6 +396,10 @@ bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reade
         reader.pop(given.size());
         bytes += word.size();
     }
+    client.told.final_at = log_.last();
+    if (is_result) {
+        mark_instances_busy(*client.results);
+    }
     node_.host.wake();
     node_.serve_by(Time());
     return is_sound;
@@ -344,6 +408,8 @@ bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reade
 void Submissions::check_invariants() const {
     for (const auto& [peer, client] : clients_) {
         BOWLINE_CHECK((self_.leads() || client.phase == Client::Phase::joined) && client.round <= commit_.round());
+        BOWLINE_CHECK(std::ranges::count(busy_, peer, &Entry::first) == (client.is_busy ? 1 : 0));
+        BOWLINE_CHECK(client.is_busy || must_review_ || client.phase > Client::Phase::waiting);
     }
 }
 

@@ -20,6 +20,7 @@ namespace bowline::topics::replicas {
 
 /// What a leader does for submitters: it tells each where to go on, appends its messages to the log, and tells it how
 /// far they are committed (R38). Followers keep the submitters too, so that a new leader can resume them at once.
+/// It serves only the *busy* ones, which are owed an answer or have messages that are not committed.
 class Submissions {
 public:
     /// The node's own submitter to this topic, or nullptr.
@@ -30,7 +31,7 @@ public:
 
     [[nodiscard]] std::uint64_t submitters_up() const;
     [[nodiscard, gnu::always_inline]] bool has_submitters() const {
-        return std::ranges::any_of(clients_, [this](const auto& entry) { return node_.is_up[entry.first]; });
+        return std::ranges::any_of(clients_, [this](const auto& entry) { return node_.common->is_up[entry.first]; });
     }
 
     /// Whether one of them is neither a service nor on a replica. Those others would reach any leader that can commit.
@@ -40,7 +41,10 @@ public:
     bool on_frame(PeerIndex peer, const Frame& frame);
     /// Nothing if they are not a submitter's, and otherwise whether they are well-formed.
     std::optional<bool> on_records(PeerIndex peer, const Frame& frame);
-    void on_new_stream(PeerIndex peer) { clients_.erase(peer); }
+    void on_new_stream(PeerIndex peer) { remove(peer); }
+    void on_rules();
+    /// Has the next serve() look at all submitters, since the replicas may have changed.
+    void review() { must_review_ = true; }
     /// Needs LocalReplica::is_leading_log().
     void serve();
     void end_leading();
@@ -50,6 +54,13 @@ public:
 private:
     enum class Step : std::uint8_t { take, pass_over, resume, refuse };
 
+    /// What a submitter has been told is committed.
+    struct Told {
+        std::uint64_t number = 0;    ///< for a service, the number of its last result in the topic
+        std::uint64_t at = 0;        ///< the summary's number when there was nothing more to tell
+        std::uint64_t final_at = 0;  ///< no message of it lies further on in the log
+        Time blocked_since = Time::never();
+    };
     /// A submitter that has joined.
     struct Client {
         enum class Phase : std::uint8_t { joined, waiting, resumed, reading, denied };
@@ -66,12 +77,12 @@ private:
         const std::string service;  ///< the name under which it submits, unless that is its node's
         const bool is_plain = terms.is_plain();
         Phase phase = Phase::joined;
+        std::optional<bool> is_permitted;  ///< nothing until the present rules have been asked
+        bool is_busy = false;
         std::uint64_t round = 0;  ///< it is told where to go on once this round is confirmed,
         std::uint64_t mark = 0;   ///< and this number is committed
         std::uint64_t serial = 0;
-        std::uint64_t told = 0;     ///< as committed. For a service, the number of its last result in the topic
-        std::uint64_t told_at = 0;  ///< the summary's number when there was nothing more to tell
-        Time blocked_since = Time::never();
+        Told told;
         protocol::topics::TopicId log = 0;
         RecordReader reader;
         std::uint64_t first = 0;   ///< as it has said in its last start
@@ -89,6 +100,18 @@ private:
     [[nodiscard]] std::string_view name_of(PeerIndex peer, const Client& client) const {
         return client.service.empty() ? node_.name_of(peer) : client.service;
     }
+    using Entry = std::pair<const PeerIndex, Client>;
+    void remove(PeerIndex peer);
+    void mark_busy(Entry& entry) {
+        if (!std::exchange(entry.second.is_busy, true)) {
+            busy_.push_back(&entry);
+        }
+    }
+    void mark_all_busy();
+    /// A service's instances are told of each other's results.
+    void mark_instances_busy(const TakenResults& results);
+    /// Returns whether it stays busy.
+    bool serve(PeerIndex peer, Client& client);
     bool on_join(PeerIndex peer, const Frame& frame);
     static bool on_skip(Client& client, const Frame& frame);
     static bool on_start(Client& client, const Frame& frame);
@@ -97,7 +120,7 @@ private:
     /// `old`: the replica that cannot keep the client's terms; nullptr if the rules forbid it.
     void deny(PeerIndex peer, Client& client, const Other* old);
     void serve_client(PeerIndex peer, Client& client);
-    void begin_waiting(Client& client);
+    void begin_waiting(PeerIndex peer, Client& client);
     void resume(PeerIndex peer, Client& client);
     /// Returns false if a record is not what a submitter sends.
     bool append(PeerIndex peer, Client& client, RecordReader& reader, std::size_t bytes_max) {
@@ -119,6 +142,9 @@ private:
     ReplicaLog& log_ = self_.log();
     const FindSubmitter own_submitter_;
     std::map<PeerIndex, Client> clients_;
+    std::pmr::vector<Entry*> busy_{node_.memory};
+    bool must_review_ = false;
+    bool has_terms_ = false;  ///< some client has, as of the last review
 };
 
 }  // namespace bowline::topics::replicas

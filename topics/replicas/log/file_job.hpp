@@ -33,10 +33,11 @@ public:
     void start(const ReplicaFiles& files, Work work) {
         shared_ = std::make_shared<Shared>();
         files.journal.post([shared = shared_, work = std::move(work), writer = files.writer,
-                            &disk = files.journal.disk(), &bells = files.node.agenda.journal_bells()] {
+                            &disk = files.journal.disk(), &bells = files.node.agenda.journal_bells(),
+                            replica = files.node.mask] {
             shared->outcome.emplace(work(disk, *writer.lock()));
             shared->is_done = true;
-            bells.has_news = true;
+            bells.ring_replicas(replica);
             return true;
         });
         is_running_ = true;

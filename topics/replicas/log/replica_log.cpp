@@ -107,7 +107,7 @@ void ReplicaLog::post(Change change) {
     keeper_.finish_deferred_work();
     jobs_->is_pending = true;
     files_.journal.post([change = std::move(change), jobs = jobs_, kept = files_.writer, &disk = files_.journal.disk(),
-                         &bells = node_.agenda.journal_bells()]() mutable {
+                         &bells = node_.agenda.journal_bells(), replica = node_.mask]() mutable {
         journal::Writer& writer = *kept.lock();
         const auto take_steps = [&]() -> journal::Outcome<void> {
             if (change.aside_for != 0) {
@@ -139,7 +139,7 @@ void ReplicaLog::post(Change change) {
             jobs->has_failed = true;
         }
         jobs->is_pending = false;
-        bells.has_news = true;
+        bells.ring_replicas(replica);
         return true;
     });
     node_.host.wake();
@@ -228,7 +228,8 @@ Topic* ReplicaLog::add_topic(Time now, topics::TopicSettings settings, std::uint
         node_.serve_by(Time());
         return nullptr;
     }
-    link.is_of_replica = true;
+    link.user.is_replica = true;
+    link.user.replica = node_.mask;
     link.holes = files_.holes;
     settings.has_timestamps = true;
     const std::span<std::byte> memory =

@@ -136,7 +136,7 @@ void Service::take_from_snapshot() {
     if (cause_) {
         return;
     }
-    for (const LocalReplica* const replica : node_.replicas) {
+    for (const LocalReplica* const replica : node_.common->replicas) {
         if (const auto& sent = replica->loaded_results(); sent && loaded_from_ == nullptr) {
             if (const auto own = std::ranges::find(*sent, key_, &SentResult::service); own != sent->end()) {
                 relied_on_ = *own;

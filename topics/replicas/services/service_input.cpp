@@ -39,7 +39,7 @@ void ServiceInput::serve(std::uint64_t known) {
 }
 
 std::optional<std::uint64_t> ServiceInput::take_reused() {
-    for (const LocalReplica* const replica : node_.replicas) {
+    for (const LocalReplica* const replica : node_.common->replicas) {
         const Epochs& histories = replica->log().summary().histories();
         if ((replica == replica_ || (is_ambiguous_ && replica->settings().topic != results_)) && histories.size() > 1 &&
             histories.back().epoch > taken_history_ && histories.back().first >= first_cause_) {
@@ -53,7 +53,7 @@ std::optional<std::uint64_t> ServiceInput::take_reused() {
 /// Once the program has loaded any snapshot, only such topics count.
 const Feed* ServiceInput::infer() {
     const auto has_loaded = [this](std::string_view topic) {
-        return std::ranges::any_of(node_.replicas, [topic](const LocalReplica* it) {
+        return std::ranges::any_of(node_.common->replicas, [topic](const LocalReplica* it) {
             return it->loaded_results() && (topic.empty() || it->settings().topic == topic);
         });
     };
@@ -91,9 +91,9 @@ bool ServiceInput::on_cause(std::uint64_t cause) {
         return given_.empty() || feed_ == nullptr;
     }
     if (std::exchange(feed_, feed) == nullptr) {
-        const auto own =
-            std::ranges::find_if(node_.replicas, [this](const auto* it) { return it->settings().topic == name(); });
-        replica_ = own != node_.replicas.end() ? *own : nullptr;
+        const auto own = std::ranges::find_if(node_.common->replicas,
+                                              [this](const auto* it) { return it->settings().topic == name(); });
+        replica_ = own != node_.common->replicas.end() ? *own : nullptr;
         history_ = feed->has_started() ? feed->epoch : feed->progress.known_epoch;
         rewinds_ = feed->counts.rewinds;
     }

@@ -5,9 +5,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <span>
 #include <utility>
 
+#include "dataplane/control_messages.hpp"
 #include "journal/format.hpp"
 #include "protocol/topics/records.hpp"
 #include "topics/replicas/services/last_results.hpp"
@@ -52,6 +54,8 @@ public:
 
     /// After a difference, so that not every result causes an event.
     protocol::Time compare_from;
+    /// The nodes that have sent them, or may.
+    std::set<dataplane::PeerIndex> instances;
 
 private:
     struct Recent {

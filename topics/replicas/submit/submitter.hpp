@@ -47,7 +47,10 @@ public:
     /// For a leader on this node.
     [[nodiscard]] RecordReader& local_reader() { return local_; }
     /// That has read all, and wants to be served at the next message.
-    void await_next() { node_.publishing.activity.retire(log_); }
+    void await_next(ReplicaMask leader) {
+        log_.replica.own_leader = leader;
+        log_.gate.mark_next_send();
+    }
 
     /// These three return why they refuse, or an empty string.
     [[nodiscard]] std::string withdraw(std::uint64_t first, std::uint64_t last);

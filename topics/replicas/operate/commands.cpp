@@ -1,4 +1,4 @@
-#include "topics/replicas/operate/orders.hpp"
+#include "topics/replicas/operate/commands.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -7,70 +7,71 @@
 
 namespace bowline::topics::replicas {
 
-void Orders::take(Time now, std::shared_ptr<Order> order) {
-    if (order_ != nullptr) {
-        return order->finish("another request for this topic is under way; try again");
+void Commands::take(Time now, std::shared_ptr<Command> command) {
+    if (command_ != nullptr) {
+        return command->finish("another request for this topic is under way; try again");
     }
-    order_ = std::move(order);
-    order_until_ = now + Duration::s(4);
-    ordered_epoch_ = 0;
+    command_ = std::move(command);
+    command_until_ = now + Duration::s(4);
+    begun_in_epoch_ = 0;
 }
 
-void Orders::serve(bool follows) {
-    if (order_ == nullptr || outcome_) {
+void Commands::serve(bool follows) {
+    if (command_ == nullptr || outcome_) {
         return;
     }
     std::optional<std::string> outcome;
-    if (order_->is_withdrawn) {
+    if (command_->is_withdrawn) {
         outcome = "nobody waits for it";
-    } else if (order_until_ <= self_.now()) {
+    } else if (command_until_ <= self_.now()) {
         outcome = "it has not taken effect in time, but still may; see `bowline ctl replicas`" +
                   (keeper_.error().empty() ? "" : " (" + keeper_.error() + ")");
-    } else if (order_->kind == Order::Kind::force || order_->kind == Order::Kind::force_worse) {
-        outcome = force(order_->kind == Order::Kind::force_worse);
-    } else if (order_->kind == Order::Kind::repair) {
+    } else if (command_->kind == Command::Kind::force || command_->kind == Command::Kind::force_worse) {
+        outcome = force(command_->kind == Command::Kind::force_worse);
+    } else if (command_->kind == Command::Kind::repair) {
         if (self_.log().is_ready()) {
             repair_.check();
             outcome = "";
         }
-    } else if (!self_.leads() && ordered_epoch_ == 0) {
+    } else if (!self_.leads() && begun_in_epoch_ == 0) {
         const Other* const leader = set_.heard_leader();
         outcome = leader == nullptr ? "this node does not lead it, and hears no leader"
                                     : fmt::format("'{}' leads it, so ask that node", leader->name);
     } else {
-        outcome = order_->kind == Order::Kind::hand_over ? hand_over(*order_, follows) : change_replicas(*order_);
+        outcome =
+            command_->kind == Command::Kind::hand_over ? hand_over(*command_, follows) : change_replicas(*command_);
     }
     if (outcome) {
-        if (outcome->empty() && order_->kind != Order::Kind::repair) {
-            group_.each([](Orders& it) { it.trouble_.on_cured(); });  // the answer must not repeat what it has cured
+        if (outcome->empty() && command_->kind != Command::Kind::repair) {
+            group_.each([](Commands& it) { it.trouble_.on_cured(); });  // the answer must not repeat what it has cured
         }
         outcome_ = std::move(outcome);
     } else {
-        self_.node().serve_by(order_until_);
+        self_.node().serve_by(command_until_);
     }
 }
 
-void Orders::answer() {
+void Commands::answer() {
     if (outcome_) {
-        std::exchange(order_, nullptr)->finish(*std::exchange(outcome_, std::nullopt));
+        std::exchange(command_, nullptr)->finish(*std::exchange(outcome_, std::nullopt));
     }
 }
 
-std::optional<std::string> Orders::hand_over(const Order& order, bool follows) {
+std::optional<std::string> Commands::hand_over(const Command& command, bool follows) {
     if (self_.leads() && keeper_.lacks_record()) {
         return "its record is lost, so no other replica can take over; `bowline ctl replicas` says what to do";
     }
-    if (ordered_epoch_ != 0) {
+    if (begun_in_epoch_ != 0) {
         return follows ? std::optional(std::string()) : std::nullopt;
     }
-    if (order.new_name == self_.name()) {
+    if (command.new_name == self_.name()) {
         return std::string();
     }
     const Other* const successor =
-        order.new_name.empty() ? leader_.hand_over().best_successor() : set_.named(order.new_name);
+        command.new_name.empty() ? leader_.hand_over().best_successor() : set_.named(command.new_name);
     if (successor == nullptr) {
-        return order.new_name.empty() ? "no other replica is up and in sync"
-                                      : fmt::format("'{}' is not one of its replicas", order.new_name);
+        return command.new_name.empty() ? "no other replica is up and in sync"
+                                        : fmt::format("'{}' is not one of its replicas", command.new_name);
     }
     if (!set_.is_heard(*successor) || !successor->is_permitted || successor->status->log_end <= self_.commit() ||
         !keeper_.record()->is_in_sync(successor->member())) {
@@ -83,36 +84,37 @@ std::optional<std::string> Orders::hand_over(const Order& order, bool follows) {
                            successor->name);
     }
     leader_.hand_over().ask(*successor, "an operator wants that");
-    ordered_epoch_ = self_.epoch();
+    begun_in_epoch_ = self_.epoch();
     return std::nullopt;
 }
 
-std::optional<std::string> Orders::change_replicas(const Order& order) {
-    if (ordered_epoch_ != 0 && !set_.has(order.old_name) && (order.new_name.empty() || set_.has(order.new_name))) {
+std::optional<std::string> Commands::change_replicas(const Command& command) {
+    if (begun_in_epoch_ != 0 && !set_.has(command.old_name) &&
+        (command.new_name.empty() || set_.has(command.new_name))) {
         return std::string();
     }
     if (!self_.leads()) {
         return "this node has lost the lead meanwhile; ask the new leader";
     }
-    if (!order.old_name.empty() && (!set_.has(order.old_name) || order.old_name == self_.name())) {
-        return order.old_name == self_.name() ? fmt::format("'{}' leads it; hand over first", self_.name())
-                                              : fmt::format("'{}' is not one of its replicas", order.old_name);
+    if (!command.old_name.empty() && (!set_.has(command.old_name) || command.old_name == self_.name())) {
+        return command.old_name == self_.name() ? fmt::format("'{}' leads it; hand over first", self_.name())
+                                                : fmt::format("'{}' is not one of its replicas", command.old_name);
     }
-    if (set_.has(order.new_name)) {
-        return fmt::format("'{}' is one of its replicas already", order.new_name);
+    if (set_.has(command.new_name)) {
+        return fmt::format("'{}' is one of its replicas already", command.new_name);
     }
-    if (!order.new_name.empty() &&
-        group_.any([&](const Orders& it) { return !it.self_.may_be_replica(order.new_name); })) {
+    if (!command.new_name.empty() &&
+        group_.any([&](const Commands& it) { return !it.self_.may_be_replica(command.new_name); })) {
         return fmt::format(
             "'{0}' may not publish it; add '{0}' to `replicate` in its [[permission]] on every node, and reload",
-            order.new_name);
+            command.new_name);
     }
     Record wanted = *keeper_.record();
     ++wanted.version;
-    std::erase(wanted.replicas, order.old_name);
-    std::erase_if(wanted.in_sync, [&](const Member& member) { return member.name == order.old_name; });
-    if (!order.new_name.empty()) {
-        wanted.replicas.push_back(order.new_name);
+    std::erase(wanted.replicas, command.old_name);
+    std::erase_if(wanted.in_sync, [&](const Member& member) { return member.name == command.old_name; });
+    if (!command.new_name.empty()) {
+        wanted.replicas.push_back(command.new_name);
     }
     if (wanted.replicas.size() < kReplicasMin || wanted.replicas.size() > kReplicasMax) {
         return fmt::format("a topic has {} to {} replicas, and this would leave {}; replace one instead", kReplicasMin,
@@ -132,20 +134,20 @@ std::optional<std::string> Orders::change_replicas(const Order& order) {
         return trouble_.present();
     }
     if (keeper_.may_ask()) {
-        ordered_epoch_ = self_.epoch();
+        begun_in_epoch_ = self_.epoch();
         keeper_.ask(std::move(wanted));
     }
     return std::nullopt;
 }
 
-std::optional<std::string> Orders::force(bool discards_better_copy) {
-    if (ordered_epoch_ != 0 && self_.leads() && self_.epoch() >= ordered_epoch_) {
+std::optional<std::string> Commands::force(bool discards_better_copy) {
+    if (begun_in_epoch_ != 0 && self_.leads() && self_.epoch() >= begun_in_epoch_) {
         return std::string();
     }
     std::optional<std::string> unfit;
-    std::uint64_t known = ordered_epoch_;
+    std::uint64_t known = begun_in_epoch_;
     const Other* const best = set_.better_copy();
-    group_.each([&](const Orders& it) {
+    group_.each([&](const Commands& it) {
         if (!it.set_.is_listed() || it.self_.log().has_failed() || !it.self_.is_permitted()) {
             unfit = it.trouble_.present();
         }
@@ -186,13 +188,13 @@ std::optional<std::string> Orders::force(bool discards_better_copy) {
     }
     std::optional<std::string> loss;
     if (!self_.leads() && !discards_better_copy && !protocol::mutated(protocol::Mutant::r44_forced_without) &&
-        group_.any([&](const Orders& it) { return (loss = it.trouble_.with_forcing()) != ""; })) {
+        group_.any([&](const Commands& it) { return (loss = it.trouble_.with_forcing()) != ""; })) {
         return loss;
     }
     if (keeper_.may_ask()) {
         const Record wanted = keeper_.make_own(begin_history(known, self_.node().host.wall_ns()));
-        if (ordered_epoch_ == 0) {
-            ordered_epoch_ = wanted.epoch;
+        if (begun_in_epoch_ == 0) {
+            begun_in_epoch_ = wanted.epoch;
             self_.warn("an operator asks this replica to lead, which loses the committed messages it lacks");
         }
         keeper_.ask(wanted);

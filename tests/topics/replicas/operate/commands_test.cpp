@@ -1,4 +1,4 @@
-#include "topics/replicas/operate/orders.hpp"
+#include "topics/replicas/operate/commands.hpp"
 
 #include <memory>
 
@@ -9,7 +9,7 @@
 namespace bowline::topics::replicas::test {
 namespace {
 
-TEST(Orders, AHandOverIsDoneOnceTheReplicaFollows) {
+TEST(Commands, AHandOverIsDoneOnceTheReplicaFollows) {
     LoneReplica it;
     ReplicaSet set(it.self);
     RecordKeeper keeper(it.self, set);
@@ -21,31 +21,31 @@ TEST(Orders, AHandOverIsDoneOnceTheReplicaFollows) {
     Leader leader(it.self, set, keeper, repair, [] { return nullptr; });
     const Snapshots snapshots(it.self, set);
     Trouble trouble(it.self, set, keeper, follower, repair, snapshots);
-    Orders orders(it.self, set, keeper, repair, leader, trouble);
+    Commands commands(it.self, set, keeper, repair, leader, trouble);
     const auto hand_over = [&](const char* successor) {
-        auto order = std::make_shared<Order>(Order::Kind::hand_over, "orders", "", successor);
-        orders.take(it.now, order);
-        orders.serve(false);
-        orders.answer();
-        orders.check_invariants();
-        return order;
+        auto command = std::make_shared<Command>(Command::Kind::hand_over, "orders", "", successor);
+        commands.take(it.now, command);
+        commands.serve(false);
+        commands.answer();
+        commands.check_invariants();
+        return command;
     };
     it.hear(set, LoneReplica::kB, LoneReplica::ack(0));
     EXPECT_TRUE(hand_over("c")->refusal.starts_with("'c' is down"));
-    const auto order = hand_over("b");
+    const auto command = hand_over("b");
     EXPECT_EQ(leader.hand_over().successor(), "b");
     EXPECT_TRUE(hand_over("b")->refusal.starts_with("another request"));
-    EXPECT_FALSE(order->is_done);
-    orders.serve(true);
-    EXPECT_TRUE(orders.has_outcome() && !order->is_done);
-    orders.answer();
-    EXPECT_TRUE(order->is_done && order->refusal.empty());
+    EXPECT_FALSE(command->is_done);
+    commands.serve(true);
+    EXPECT_TRUE(commands.has_outcome() && !command->is_done);
+    commands.answer();
+    EXPECT_TRUE(command->is_done && command->refusal.empty());
 
     // One that cannot succeed must not keep the operator from forcing a leader.
     const auto hopeless = hand_over("b");
     keeper.on_answer(it.now, {.topic = "orders"});
-    orders.serve(false);
-    orders.answer();
+    commands.serve(false);
+    commands.answer();
     EXPECT_TRUE(hopeless->refusal.starts_with("its record is lost"));
 }
 

@@ -42,11 +42,11 @@ void Node::on_wake(Time at) {
     }
     wake_planned_ = Time::never();
     if (alive() && !paused_) {
-        turn();
+        step();
     }
 }
 
-void Node::turn() {
+void Node::step() {
     ++turns_;
     const Time now = local(clock_.now());
     const std::uint64_t sent_before = transmitted();
@@ -54,100 +54,80 @@ void Node::turn() {
     next_turn_ = clock_.now() + config_.turn;
     port_.advance(clock_.now());
 
-    application_.confirm(process_->worker, port_, now);
-    bool more = false;
-    if (!application_.has_died() && glance(now)) {
-        more = transmitted() != sent_before && !application_.has_nothing_to_send();
-    } else if (!application_.has_died()) {
-        more = take_whole_turn(now);
+    process_->poller.advance_to(now);
+    const std::uint64_t authentic_before = process_->worker.counters().rx_authentic;
+    bool more = run_application(now);
+    // The audit does not see what comes through shared memory.
+    if (EnvelopeAudit* const audit = network_.audit(); audit != nullptr && host() == nullptr) {
+        audit->on_accepted(id_, process_->worker.counters().rx_authentic - authentic_before, !port_.has_received());
     }
     if (application_.has_died() || (topics_ != nullptr && topics_->has_died())) {
         return crash();
+    }
+    run_control(now);
+    polling::Stop& stop = process_->stop;
+    if (const polling::Stop::Stage before = stop.stage(); stop.has_begun() && !stop.is_done()) {
+        loop().advance(stop, process_->controller, !process_->commands.empty());
+        more = more || stop.stage() != before;
+        if (stop.is_done() && stop.is_unread && config_.logs) {  // only a cursor could tell anybody of it
+            loop().discard_leftovers();
+        }
     }
     process_->worker.check_invariants();
     if (observer_) {
         observer_(id_);
     }
-    if (stop_ == Stop::done && end_when_stopped_) {
+    if (stop.is_done() && end_when_stopped_) {
         return crash();  // nothing is left to lose
     }
-    // A CLOSE may wait for a handshake. A packet or the controller's deadline ends that wait.
-    const bool awaits_control = stop_ == Stop::saying && !process_->controller.stop_said();
     more = (host_ != nullptr && !host_->end_turn()) || more || port_.has_received() || !process_->commands.empty() ||
-           !process_->notices.empty() || (stop_ > Stop::draining && stop_ < Stop::done && !awaits_control) ||
-           !orders_.empty() || orders_under_way_ || multicast_.has_news() ||
+           !process_->notices.empty() || !orders_.empty() || orders_under_way_ || multicast_.has_news() ||
            (process_->worker.readable() && !application_.stalled());  // events raised by a deadline
     plan_next(more, received || transmitted() != sent_before);
 }
 
-/// A poll as InlineWorker makes it between two turns. The application sends before the poll, or in its handler. False
-/// if a turn has to follow.
-bool Node::glance(Time local_now) {
-    SimWorker& worker = process_->worker;
-    // With neither records nor messages to send, a spinning process would use up its glances in no time.
-    if (glances_left_ == 0 || application_.stalled() || (!host_->has_records() && application_.has_nothing_to_send())) {
-        return false;
+bool Node::run_application(Time local_now) {
+    SimPoller& poller = process_->poller;
+    const std::uint64_t sent_before = transmitted();
+    if (!application_.has_died()) {
+        loop().confirm();
     }
-    --glances_left_;
-    const bool sends_first = !host_->has_records() || random_.below(2) == 0;
+    const bool reads_topics =
+        !application_.has_died() && topics_ != nullptr && topics_->before_poll(local_now) && polls_topics();
+    // With nothing to read or send, a spinning process would use up its time for glances at once.
+    if (glances_left_ == 0 || (!host_->has_records() && application_.has_nothing_to_send() && !reads_topics)) {
+        poller.end_glances();
+    }
+    const bool sends_first = poller.is_glancing() && (!host_->has_records() || random_.below(2) == 0);
     if (sends_first) {
-        application_.offer(worker, local_now);
+        application_.offer(poller);
     }
-    if (application_.has_died() || !worker.begin_glance() || !application_.glance(worker, port_, local_now)) {
+    if (application_.has_died() || (topics_ != nullptr && topics_->has_died())) {
         return false;
     }
-    if (!sends_first && !application_.has_died()) {
-        application_.offer(worker, local_now);
+    const bool may_glance = poller.is_glancing();
+    glances_left_ = may_glance ? glances_left_ - 1 : has_no_device() ? config_.glances : 0;
+    const bool may_collect =
+        !may_glance && !process_->stop.has_begun() && (has_received() || process_->worker.readable());
+    const bool more = loop().poll(reads_topics, may_collect, !sends_first);
+    if (!may_glance) {
+        send_one_by_one(sent_before);
     }
-    if (!application_.has_died() && !worker.end_glance()) {
-        glances_left_ = 0;
-        worker.send(local_now);
-    }
-    run_control(local_now);
-    return true;
-}
-
-/// True if the application may have more to read. Ends early if that dies.
-bool Node::take_whole_turn(Time local_now) {
-    SimWorker& worker = process_->worker;
-    if (has_no_device() && worker.has_to_send()) {
-        worker.transmit(local_now);
-    }
-    receive(local_now);
-    if (observer_) {
-        observer_(id_);
-    }
-    if (!orders_.empty() || orders_under_way_) {
+    if (!application_.has_died() && (!orders_.empty() || orders_under_way_)) {
         give_orders(local_now);
     }
-    run_control(local_now);
-    const bool more = !application_.has_died() && application_.read(worker, port_, local_now);
-    if (!application_.has_died()) {
-        run_application(local_now);
+    if (!application_.has_died() && topics_ != nullptr && poller.batch.phase == polling::Phase::idle) {
+        topics_->send();
     }
-    if (application_.has_died()) {
-        return false;
-    }
-    application_.let_send(worker, local_now);
-    if (topics_ != nullptr) {
-        run_topics(local_now);
-        if (topics_->has_died()) {
-            return false;
-        }
-    }
-    advance_stop(local_now);
-    const bool may_glance =
-        has_no_device() && !application_.has_batch() && stop_ == Stop::none && worker.allow_glances();
-    glances_left_ = may_glance ? config_.glances : 0;
-    return more;
+    return more || (may_glance && transmitted() != sent_before && !application_.has_nothing_to_send());
 }
 
-void Node::receive(Time local_now) {
-    const std::uint64_t before = process_->worker.counters().rx_authentic;
-    process_->worker.receive(local_now);
-    // The audit does not see what comes through shared memory.
-    if (EnvelopeAudit* const audit = network_.audit(); audit != nullptr && host() == nullptr) {
-        audit->on_accepted(id_, process_->worker.counters().rx_authentic - before, !port_.has_received());
+/// Like a loop that polls after each message, for as long as that sends a packet.
+void Node::send_one_by_one(std::uint64_t sent_before) {
+    for (int rounds = 1; rounds < 64 && !application_.packs() && !application_.has_died() &&
+                         std::exchange(sent_before, transmitted()) != transmitted();
+         ++rounds) {
+        loop().send();
     }
 }
 
@@ -158,16 +138,20 @@ void Node::give_orders(Time local_now) {
     if (orders_under_way_) {
         return;
     }
+    const bool has_sends = !orders_.empty() && orders_.front().is_for_application();
     while (!orders_.empty() && orders_.front().is_for_application()) {
         const Order& order = orders_.front();
         order.kind == Order::Kind::send ? application_.send(order.job)
                                         : application_.withdraw(order.peer, order.number);
         orders_.pop_front();
     }
+    if (const std::uint64_t sent_before = transmitted(); has_sends) {
+        loop().send();
+        send_one_by_one(sent_before);
+    }
     if (orders_.empty()) {
         return;
     }
-    run_application(local_now);
     while (!orders_.empty() && !orders_.front().is_for_application()) {
         give(local_now, orders_.front());
         orders_.pop_front();
@@ -216,7 +200,8 @@ void Node::run_control(Time local_now) {
     if (host_ != nullptr) {
         host_->tend(local_now, controller, process_->notices.empty());
     }
-    if (process_->membership != nullptr && stop_ == Stop::none && process_->membership->next_deadline() <= local_now) {
+    if (process_->membership != nullptr && !process_->stop.has_begun() &&
+        process_->membership->next_deadline() <= local_now) {
         controller.change_peers(local_now, process_->membership->decide(local_now));
     }
     multicast_.tend(local_now, controller);
@@ -270,73 +255,14 @@ void Node::log_decision(const dataplane::Command& command) const {
     log_(control::LogLevel::debug, fmt::format("its worker hears: {} {}", peers_[command.peer].name.view(), what));
 }
 
-void Node::run_application(Time local_now) {
-    // One packet per message: run the worker between offers, like a loop that sends one message at a time.
-    for (int rounds = 0; rounds < 64; ++rounds) {
-        const std::uint64_t before = transmitted();
-        application_.offer(process_->worker, local_now);
-        if (application_.packs() || application_.has_nothing_to_send() || application_.has_died()) {
-            return;
-        }
-        application_.let_send(process_->worker, local_now);
-        if (transmitted() == before) {
-            return;
-        }
-    }
-}
-
-void Node::run_topics(Time local_now) {
-    topics_->turn(local_now, polls_topics());
-    if (topics_->has_died()) {
-        return;
-    }
-    if (process_->worker.has_topic_work(local_now)) {
-        process_->worker.send_topics(local_now);
-    }
-    topics_->scheduler().check_invariants();
-}
-
-void Node::advance_stop(Time local_now) {
-    SimWorker& worker = process_->worker;
-    const bool reads = !application_.stalled();
-    const bool has_read_all = !application_.has_batch() && (!reads || !worker.readable());
-    const auto is_drained = [&] {
-        return worker.drained() && (!reads || worker.all_handled()) &&
-               (topics_ == nullptr || topics_->manager().is_drained());
-    };
-    if (stop_ == Stop::draining && (is_drained() || clock_.now() >= stop_deadline_)) {
-        if (topics_ != nullptr) {
-            topics_->end_draining();
-        }
-        worker.stop_admitting();
-        stop_ = Stop::handing_out;
-    }
-    if (stop_ == Stop::handing_out && has_read_all) {
-        if (!reads) {
-            worker.stop_reading(nullptr);
-        }
-        stops_unread_ = !reads;
-        process_->controller.begin_stop(local_now);
-        stop_ = Stop::saying;
-    } else if (stop_ == Stop::saying && process_->controller.stop_said() && process_->commands.empty()) {
-        worker.report_all();
-        stop_ = Stop::reporting;
-    } else if (stop_ == Stop::reporting && has_read_all) {
-        if (stops_unread_ && config_.logs) {  // only a cursor could tell anybody of it
-            application_.discard_leftovers(worker);
-        }
-        stop_ = Stop::done;
-    }
-}
-
 void Node::plan_next(bool more, bool moved) {
     Time next = protocol::earlier(process_->worker.next_deadline(), process_->controller.next_deadline());
     next = protocol::earlier(next, application_.next_deadline(local(clock_.now())));
-    if (process_->membership != nullptr && stop_ == Stop::none) {
+    if (process_->membership != nullptr && !process_->stop.has_begun()) {
         next = protocol::earlier(next, process_->membership->next_deadline());
     }
-    if (stop_ == Stop::draining) {
-        next = protocol::earlier(next, local(stop_deadline_));
+    if (process_->stop.has_begun() && !stopped()) {
+        next = protocol::earlier(next, process_->stop.deadline());
     }
     if (topics_ != nullptr) {
         next = protocol::earlier(next, topics_->deadline(local(clock_.now()), polls_topics()));

@@ -1,6 +1,6 @@
 // The steps of poll() and stop() under the symbols of versions 0.1.0 and 0.2.0, whose headers have the loops. See
 // "Compatibility" in CONTRIBUTING.md.
-#include "engine/api/released_poll.hpp"
+#include "engine/compat/released_poll.hpp"
 
 #include <algorithm>
 #include <array>
