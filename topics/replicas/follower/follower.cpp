@@ -84,8 +84,9 @@ bool Follower::match_leader() {
     if (following.is_refused) {
         return false;
     }
+    // A leader that has just sent a gap would send it again.
     const std::optional<bool> begins_anew =
-        needs_whole_log_ ? needs_whole_log_(*set_.at(following.leader), agreed) : false;
+        needs_whole_log_ && following.gap_end == 0 ? needs_whole_log_(*set_.at(following.leader), agreed) : false;
     if (!begins_anew) {
         return false;
     }
