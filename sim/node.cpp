@@ -245,6 +245,8 @@ void Node::crash() {
     BOWLINE_CHECK(alive());
     if (topics_ != nullptr && stopped()) {
         topics_->close_journal();
+    } else if (topics_ != nullptr) {
+        topics_->before_crash();
     }
     if (mourner_) {
         mourner_(id_);

@@ -94,7 +94,6 @@ bool TopicEnd::before_poll(Time local) {
     if (replicas_ != nullptr) {
         replicas_->take_answers();
     }
-    handler_.may_pass = manager_.subscribing().needs_every_poll() && manager_.has_work();
     return has_room_to_read() && handler_.free_at <= local;
 }
 
@@ -417,7 +416,11 @@ void TopicEnd::after_poll() {
     if (handled != 0 || manager_.subscribing().needs_every_poll()) {
         check_positions();
     }
-    if (handled != 0 || handler_.may_pass) {
+    std::uint64_t positions = 0;
+    for (const topics::Feed& feed : manager_.subscribing().feeds.all()) {
+        positions += feed.progress.handled;
+    }
+    if (std::exchange(handler_.positions, positions) != positions || handled != 0) {
         for (const auto& [id, delay] : store_delays_) {
             store_at_ = protocol::earlier(store_at_, local + delay);
         }

@@ -105,6 +105,12 @@ public:
     /// If the handler has had an item, it publishes what is due.
     void answer();
     void after_poll();
+    /// The application stores its position with each message, so a crash inside a poll does not repeat any.
+    void before_crash() {
+        if (handler_.items != 0) {
+            manager_.confirm(turn_at_, handler_.items);
+        }
+    }
     /// Publishes and submits what is due.
     void send();
 
@@ -144,7 +150,7 @@ private:
         Duration time;                    ///< for each item
         Time free_at;                     ///< it does not poll before this
         std::size_t items = 0;            ///< that it has had in this poll
-        bool may_pass = false;            ///< the poll may move positions without any
+        std::uint64_t positions = 0;      ///< their sum, which also grows when messages are filtered out
         std::uint64_t newest_serial = 0;  ///< among the feeds, at the last poll
     };
 
