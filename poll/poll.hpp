@@ -38,8 +38,7 @@ struct Hooks {
 /// `Thread` is a handle with Hooks, and with:
 /// - `batch()`, and `topics()` for Reason::topics;
 /// - `is_caller()`, and `enter()`: whether the caller may poll, which is asked only if the poll has another reason;
-/// - `begin_peers(limit)`, `collect_peers(limit)`, `end_peers()`, and `peers()` for the later steps of a collected
-/// batch.
+/// - `begin_peers(limit)`, `collect_peers(limit)`, `end_peers()`, and `peers()` for the rest of a collected batch.
 ///
 /// Pure.
 template <typename Thread>
@@ -192,7 +191,7 @@ private:
         return nullptr;
     }
 
-    /// Ends the reading of peers and topics. Returns false, as end() then does.
+    /// Ends the reading of peers and topics. Always false, so that end() can make this a tail call.
     [[gnu::flatten, gnu::noinline]] static bool finish(Thread thread) {
         auto& topics = thread.topics();
         topics.after_handler();

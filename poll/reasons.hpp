@@ -17,7 +17,7 @@ enum class Reason : std::uint32_t {
     unread = 128,  ///< the stop has no handler, so nothing is read
 };
 
-/// All reasons of one polling thread in one word. Each is cleared when its cause ends. Any thread may set one.
+/// All reasons of one polling thread in one word. Any thread may set one.
 class Reasons {
 public:
     [[nodiscard]] bool any() const { return load() != 0; }

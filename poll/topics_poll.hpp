@@ -11,7 +11,7 @@
 
 namespace bowline::polling {
 
-/// The part of a poll that concerns topics. Poll calls its steps in the order in which they stand here.
+/// The part of a poll that concerns topics. Poll calls the steps under "a poll" in their order.
 ///
 /// In: the worker has left each packet of topics in its peer's Mailbox, and has rung for that peer. add_items() has
 /// TopicManager::prepare() turn those packets and the logs in memory into runs, and adds each message of a run to the
@@ -70,6 +70,7 @@ public:
         return was_starved_ ? std::min(limit, batch.most()) / 2 : limit;
     }
     /// The shortcut for add_items(), if there is nothing to do but to deliver at most one message of a shared log.
+    /// Returns whether that was so.
     [[nodiscard]] bool add_lone_message(auto& batch, std::size_t limit) {
         if (!batch.items().empty() || !manager_.has_only_logs(now_ = host().poll_time()) || limit == 0 ||
             was_starved_) {
@@ -114,7 +115,7 @@ public:
         }
         flush();
     }
-    /// Replaces the last three if add_lone_message() has found nothing.
+    /// Replaces after_handler(), take_back() and end_poll() if add_lone_message() has found nothing.
     void end_idle_poll() {
         manager_.prefetch_awaited();
         flush();

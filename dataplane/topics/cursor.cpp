@@ -23,11 +23,14 @@ RecordWord pass_records(const std::byte* begin, RecordWord word, std::size_t mos
     while (word.value != 0 && bytes + word.size() <= most) {
         const std::uint32_t same = word.value;
         const std::size_t size = word.size();
+        const std::byte* at = begin + bytes;
+        const std::byte* const last = begin + (most - size);
         do {
-            bytes += size;
+            at += size;
             ++count;
-            word = load_word(begin + bytes);
-        } while (word.value == same && bytes <= most - size);
+            word = load_word(at);
+        } while (word.value == same && at <= last);
+        bytes = static_cast<std::size_t>(at - begin);
     }
     return word;
 }

@@ -377,7 +377,7 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
     std::byte* const to = topic.writer.message_of(word);
     size <= 64 ? dataplane::copy_32_to_64(to, bytes.data(), size) : dataplane::copy_65_to_128(to, bytes.data(), size);
     const std::uint64_t number = topic.writer.commit(word);
-    all.shared_state.ready.notify(topic.id);
+    all.shared_state.ready.notify(topic.id, topic.gate.awaiting());
     return {.status = SendStatus::accepted, .number = number};
 }
 

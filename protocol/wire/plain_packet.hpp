@@ -72,7 +72,7 @@ public:
     /// equal_message_length().
     [[nodiscard]] bool content_holds(std::uint32_t message_max, std::uint32_t& each) const {
         each = content_bytes_ - std::uint32_t{kFrameHeaderBytes};
-        if (const bool is_one_message = each - 1 < kFrameLengthMax && load_le16(content_) == each; !is_one_message) {
+        if (each - 1 >= kFrameLengthMax || load_le16(content_) != each) [[unlikely]] {  // not one message
             const std::span<const std::byte> frames(content_, content_bytes_);
             each = equal_message_length(frames);
             if (each == 0) [[unlikely]] {
@@ -164,6 +164,7 @@ public:
                  std::uint16_t vlan = kNoVlan) {
         if (vlan != kNoVlan) {
             tag_bytes_ = kVlanBytes;
+            headers_bytes_ = kContent4At + kVlanBytes;
             expect_tag(v4_head_, vlan);
             expect_tag(v6_head_, vlan);
         }
@@ -174,12 +175,12 @@ public:
     }
 
     [[nodiscard]] PlainPacket match(std::span<const std::byte> whole) const {
-        const std::ptrdiff_t bytes = std::ssize(whole) - tag_bytes_;
-        if (bytes < std::ptrdiff_t{kUdp4At + kUdpBytes + kHeaderBytes}) [[unlikely]] {
+        const std::ptrdiff_t room = std::ssize(whole) - headers_bytes_;  // for the content, in IPv4
+        if (room < 0) [[unlikely]] {
             return {};
         }
         const std::byte* const at = whole.data() + tag_bytes_;
-        const std::span<const std::byte> frame(at, static_cast<std::size_t>(bytes));
+        const std::span<const std::byte> frame(at, static_cast<std::size_t>(room) + kContent4At);
         if (all_match(v4_head_.compare(at), v4_tail_.compare(at))) [[likely]] {
             // Too small a total length wraps to more than any frame holds.
             return if_lengths_agree(frame, kUdp4At, static_cast<std::uint16_t>(load_be16(at + kIpAt + 2) - kIpv4Bytes));
@@ -196,6 +197,7 @@ private:
     static constexpr std::size_t kIpAt = kEthernetBytes;
     static constexpr std::size_t kUdp4At = kIpAt + kIpv4Bytes;
     static constexpr std::size_t kUdp6At = kIpAt + kIpv6Bytes;
+    static constexpr std::size_t kContent4At = kUdp4At + kUdpBytes + kHeaderBytes;
 
     template <std::size_t From>
     static void expect_tag(FramePattern<From>& head, std::uint16_t vlan) {
@@ -235,7 +237,8 @@ private:
         return {frame.data(), frame.data() + content_at, static_cast<std::uint32_t>(content_bytes)};
     }
 
-    std::ptrdiff_t tag_bytes_ = 0;
+    std::size_t tag_bytes_ = 0;
+    std::ptrdiff_t headers_bytes_ = kContent4At;  ///< with the tag
     FramePattern<kIpAt - 6> v4_head_;
     FramePattern<kIpAt + 14> v4_tail_;
     FramePattern<kIpAt - 8> v6_head_;  ///< not the same bytes as v4_head_, or GCC would keep a copy of them

@@ -70,14 +70,14 @@ public:
     Feed& offered(Interest interest = {}, std::uint8_t flags = 0) {
         interest.pattern = "md";
         id = side.subscribe(now, std::move(interest));
-        side.publishers.on_offer(now, kSelf,
+        side.publishers.on_offer(now, publisher,
                                  {.kind = FrameKind::offer, .flags = flags, .a = 7, .bytes = bytes_of("md")});
         return side.feeds.at(1);
     }
     /// It has started at 1. Nothing that was sent or told is left.
     Feed& started(Interest interest = {}) {
         Feed& feed = offered(std::move(interest));
-        side.opener.on_answer(kSelf, {.kind = FrameKind::start, .a = feed.opening.serial, .b = 1});
+        side.opener.on_answer(publisher, {.kind = FrameKind::start, .a = feed.opening.serial, .b = 1});
         sent();
         told();
         return feed;
@@ -92,10 +92,21 @@ public:
     dataplane::topics::TopicWriter& share_log() {
         writer.emplace(memory.bytes(), kShape, 7, 1, false);
         writer->begin_segment();
+        shared.ready.keep_readers_in(0, awaiting);
         neighbours_answer.shared = SharedLog{writer->view(), &ring, nullptr};
         return *writer;
     }
+    /// The same, of another process.
+    dataplane::topics::TopicWriter& share_log_of_peer() {
+        publisher = kRemote;
+        shared.open_mailbox(publisher);
+        node.outbox.set_hello(publisher, protocol::topics::kHelloSymbols);
+        side.publishers.on_liveness(publisher, true);
+        return share_log();
+    }
 
+    PeerIndex publisher = kSelf;
+    std::uint8_t awaiting = 0;
     std::uint64_t id = 0;
     std::optional<dataplane::topics::TopicWriter> writer;
     Subscribing side{node, *this};

@@ -42,6 +42,9 @@ public:
           worker_(port_, config_of(spread, number, packets_per_peer), commands_, notices_, activity_,
                   protocol::Random(1), {}) {
         worker_.attach_topics(scheduler);
+        if (spread.workers() > 1) {
+            scheduler.poll_logs();  // only a node's one worker can be inline
+        }
     }
 
     void associate(protocol::Time now, dataplane::PeerIndex peer, std::uint64_t incarnation) {

@@ -13,14 +13,44 @@ namespace {
 
 /// A topic without a message in this time is no longer polled by its readers.
 constexpr Duration kRetireAfter = Duration::ms(100);
+constexpr std::ptrdiff_t kRetiredPerPoll = 128;
 /// Polling so many logs costs a reader less than an announcement.
 constexpr std::size_t kFewPolled = 4;
+/// So many are worth waking this thread.
+constexpr std::size_t kManyPolled = 16;
 constexpr Duration kQuietAfter = Duration::us(50);
+
+/// Moves the topics that have had no message since the last look to `idle`.
+[[gnu::flatten]] void find_idle(Time now, std::pmr::vector<Topic*>& active, std::pmr::vector<Topic*>& idle) {
+    const auto was_idle = std::ssize(idle);
+    idle.insert(idle.end(), active.begin(), active.end());  // for the room, which is cheaper than to append each
+    auto moved = idle.begin() + was_idle;
+    auto kept = active.begin();
+    for (Topic* const topic : active) {
+        const std::uint64_t next = topic->writer.next_number();
+        const std::uint64_t before = topic->gate.note_look(next);
+        if (before == next) {
+            *moved++ = topic;
+            continue;
+        }
+        *kept++ = topic;
+        topic->writer.stay_active(!topic->gate.is_quiet());
+        if (before != 0) [[unlikely]] {  // otherwise activate() has just made a mark
+            topic->early_times.mark(now - topic->born, next);
+        }
+        if (before == 0 || topic->early_times.wants_every_poll()) {
+            topic->gate.mark_next_send();
+        }
+    }
+    idle.erase(moved, idle.end());
+    active.erase(kept, active.end());
+}
 
 }  // namespace
 
 void Activity::reserve() {
     active_.reserve(protocol::topics::kTopicsMax);
+    idle_.reserve(protocol::topics::kTopicsMax);
     polled_.reserve(protocol::topics::kTopicsMax);
     timed_.reserve(protocol::topics::kTopicsMax);
 }
@@ -42,8 +72,8 @@ void Activity::find_quiet(Time now) {
         return it.topic->gate.is_quiet();
     });
     node_.agenda.set(Task::quiet_topics, polled_.size() > kFewPolled ? now + kQuietAfter : Time::never());
-    if (polled_.size() > 4 * kFewPolled) {
-        table_.look_by(now + kQuietAfter);  // so many are worth waking this thread
+    if (polled_.size() > kManyPolled) {
+        table_.look_by(now + kQuietAfter);
     }
 }
 
@@ -86,7 +116,7 @@ void Activity::find_quiet(Time now) {
 /// Its cursors get one more look, to tell what they have filtered out.
 void Activity::deactivate(Topic& topic) {
     topic.writer.retire();
-    ready_.notify(topic.id);
+    ready_.notify(topic.id, topic.gate.awaiting());
     if (topic.gate.is_quiet()) {
         activity_ring_.announce(topic.id);
     }
@@ -98,34 +128,37 @@ void Activity::retire(Topic& topic) {
         deactivate(topic);
         std::erase_if(polled_, [&](const Polled& it) { return it.topic == &topic; });
         std::erase(active_, &topic);
+        std::erase(idle_, &topic);
     }
+}
+
+/// Each causes work for its readers, so many are spread over several polls.
+void Activity::retire_some() {
+    const auto end = idle_.begin() + std::min(std::ssize(idle_), kRetiredPerPoll);
+    std::for_each(idle_.begin(), end, [this](Topic* topic) {
+        const std::uint64_t next = topic->writer.next_number();
+        topic->gate.note_look(next) == next ? deactivate(*topic) : active_.push_back(topic);
+    });
+    idle_.erase(idle_.begin(), end);
+    std::erase_if(polled_, [](const Polled& it) { return !it.topic->gate.is_active(); });
 }
 
 Time Activity::serve(Time now) {
     if (look_at_ <= now) {
-        std::erase_if(active_, [this, now](Topic* topic) {
-            const std::uint64_t next = topic->writer.next_number();
-            const std::uint64_t before = topic->gate.note_look(next);
-            if (before == next) {
-                deactivate(*topic);
-                return true;
-            }
-            topic->writer.stay_active(!topic->gate.is_quiet());
-            if (before != 0) [[unlikely]] {  // otherwise activate() has just made a mark
-                topic->early_times.mark(now - topic->born, next);
-                if (!topic->early_times.wants_every_poll()) {
-                    return false;
-                }
-            }
-            topic->gate.mark_next_send();
-            return false;
-        });
-        std::erase_if(polled_, [](const Polled& it) { return !it.topic->gate.is_active(); });
+        if (std::ssize(polled_) > kRetiredPerPoll) {
+            node_.agenda.set(Task::quiet_topics, now + kQuietAfter);  // one long pass is enough for a poll
+        }
+        find_idle(now, active_, idle_);
         look_at_ = active_.empty() ? Time::never() : now + kRetireAfter;
+    }
+    if (!idle_.empty()) {
+        retire_some();
+        look_at_ = earlier(look_at_, active_.empty() ? Time::never() : now + kRetireAfter);
     }
     std::ranges::for_each(timed_, [](Topic* topic) { topic->gate.mark_next_send(); });
     timed_.clear();
-    return look_at_;
+    const Time quiet_at = polled_.size() > kManyPolled ? now + kQuietAfter : Time::never();
+    return idle_.empty() ? earlier(look_at_, quiet_at) : Time();
 }
 
 void Activity::check_invariants() const {
@@ -134,7 +167,8 @@ void Activity::check_invariants() const {
         BOWLINE_CHECK(it.topic->gate.is_active() && !it.topic->gate.is_quiet());
     }
     for (const Topic* const topic : table_.topics()) {
-        BOWLINE_CHECK(std::ranges::count(active_, topic) == (topic->gate.is_active() ? 1 : 0));
+        BOWLINE_CHECK(std::ranges::count(active_, topic) + std::ranges::count(idle_, topic) ==
+                      (topic->gate.is_active() ? 1 : 0));
     }
 }
 

@@ -24,7 +24,10 @@ public:
     void reserve();
     /// Call after each message.
     void on_message(Topic& topic) {
-        ready_.notify(topic.id);
+        if (!topic.gate.has_to_tell()) [[likely]] {
+            return;
+        }
+        ready_.notify(topic.id, topic.gate.awaiting());
         if (!topic.gate.skips_activation()) [[unlikely]] {
             activate(topic);
         }
@@ -45,6 +48,7 @@ private:
 
     void activate(Topic& topic);
     void deactivate(Topic& topic);
+    void retire_some();
     void add_polled(Topic& topic);
 
     TopicContext& node_;
@@ -52,6 +56,7 @@ private:
     dataplane::topics::ActivityRing& activity_ring_;
     TopicTable& table_;
     std::pmr::vector<Topic*> active_{node_.memory};
+    std::pmr::vector<Topic*> idle_{node_.memory};    ///< still active, until retire_some() gets to them
     std::pmr::vector<Polled> polled_{node_.memory};  ///< active and not quiet
     std::pmr::vector<Topic*> timed_{node_.memory};   ///< their first message after the next poll gets a mark
     Time look_at_ = Time::never();                   ///< whether the active ones still are

@@ -24,7 +24,11 @@ public:
     /// See Activity.
     [[nodiscard]] bool is_active() const { return is_active_; }
     /// It is active and not quiet, and its next message needs no mark.
-    [[nodiscard]] bool skips_activation() const { return skips_activation_; }
+    [[nodiscard]] bool skips_activation() const { return !needs_activation_; }
+    /// See ReadyTopics::keep_readers_in().
+    [[nodiscard]] std::uint8_t& awaiting() { return awaiting_; }
+    /// Whether a reader awaits its next message, or that needs an activation.
+    [[nodiscard]] bool has_to_tell() const { return (awaiting_ | static_cast<std::uint8_t>(needs_activation_)) != 0; }
     void set_active(bool active) {
         is_active_ = active;
         is_quiet_ = needs_mark_ = false;
@@ -79,15 +83,16 @@ public:
 
 private:
     void update() {
-        skips_activation_ = is_active_ && !is_quiet_ && !needs_mark_;
-        takes_plain_sends_ = skips_activation_ && plain_below_ != 0 && !refuses_owner_;
+        needs_activation_ = !is_active_ || is_quiet_ || needs_mark_;
+        takes_plain_sends_ = !needs_activation_ && plain_below_ != 0 && !refuses_owner_;
     }
 
     std::size_t plain_below_;
     bool is_active_ = false;
     bool is_quiet_ = false;
     bool needs_mark_ = false;
-    bool skips_activation_ = false;
+    bool needs_activation_ = true;
+    std::uint8_t awaiting_ = 0;
     bool takes_plain_sends_ = false;
     bool refuses_owner_ = false;
     bool is_sealed_ = false;

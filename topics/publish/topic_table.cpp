@@ -34,6 +34,7 @@ Topic& TopicTable::add(Time now, std::string name, TopicSettings settings, std::
     }
     Topic& topic = made_.emplace_back(next_id().value(), static_cast<Label>(kOwnLabel + made_.size()), std::move(name),
                                       std::move(settings), memory, epoch, now, journaling.link, node_.memory);
+    node_.shared.ready.keep_readers_in(topic.id, topic.gate.awaiting());
     const bool is_new_id = topic.id == slots_.size();
     is_new_id ? slots_.push_back(nullptr) : free_ids_.pop_front();
     topic.replica.is_withheld = topic.settings.role == Role::replicated || topic.settings.role == Role::submissions;

@@ -49,7 +49,7 @@ void SharedLogs::share(Feed& feed, std::uint64_t snapshot_end) {
 }
 
 [[gnu::noinline]] void SharedLogs::watch(Feed& feed) {
-    set_awaited(feed);
+    feed.log.awaited = nullptr;
     if (!std::exchange(feed.log.is_watched, true)) {
         watched_.push_back(&feed);
     }

@@ -58,7 +58,7 @@ protected:
     void exchange() {
         Peer peer = *a->engine.peer("b");
         ASSERT_TRUE(until([&] { return peer.status().up; }));
-        const std::uint64_t number = peer.send("x").number;
+        const std::uint64_t number = peer.send(numbered(1, 8)).number;
         ASSERT_TRUE(until([&] { return peer.status().handled == number; }));
     }
 };
@@ -75,7 +75,7 @@ TEST_P(BusyPolling, AMessageThatExpiresBetweenTwoPollsDoesNotLeave) {
     exchange();
     Peer peer = *a->engine.peer("b");
     spin();
-    const std::uint64_t number = peer.send("late").number;
+    const std::uint64_t number = peer.send(numbered(2, 8)).number;
     std::this_thread::sleep_for(config.expire_after());
     EXPECT_TRUE(await_true([&] {
         bool is_reported = false;
@@ -92,10 +92,10 @@ TEST_P(BusyPolling, AMessageThatExpiresBetweenTwoPollsDoesNotLeave) {
 TEST_P(BusyPolling, WaitingStopsBeingAReasonAndCanBeginAgain) {
     exchange();
     const polling::Reasons& reasons = detail::Access::state(a->engine).owner.batch.reasons;
-    for (int round = 0; round < 2; ++round) {
+    for (std::uint64_t round = 1; round <= 2; ++round) {
         ASSERT_TRUE(until([&] { return a->engine.wait_for({}).status == WaitStatus::timed_out; }));
         EXPECT_TRUE(reasons.has(polling::Reason::waiting));
-        ASSERT_TRUE(b->engine.peer("a")->send_now("wake"));
+        ASSERT_TRUE(b->engine.peer("a")->send_now(numbered(round, 8)));
         EXPECT_TRUE(a->engine.wait_for(std::chrono::seconds(10)).ready());
         spin();
         EXPECT_FALSE(reasons.any());

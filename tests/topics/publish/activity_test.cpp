@@ -62,5 +62,23 @@ TEST_F(ActivityTest, AQuietTopicStaysActiveAndIsAnnouncedAtItsNextMessage) {
     EXPECT_TRUE(quiet.is_polled() && reader.has_news());
 }
 
+TEST_F(ActivityTest, RetiresManyTopicsOverSeveralPollsButNotOneThatHasGotAMessage) {
+    std::deque<dataplane::LargeBuffer> logs;
+    std::vector<Topic*> all;
+    for (int i = 0; i < 130; ++i) {
+        all.push_back(&side.add(now, std::to_string(i), {.shape = kShape, .hold_for = {}},
+                                logs.emplace_back(kShape.bytes()).bytes(), 7));
+        ASSERT_EQ(send(*all.back()), Refusal::none);
+    }
+    side.activity.serve(now);
+    now = now + Duration::ms(100);
+    EXPECT_EQ(side.activity.serve(now), Time());
+    EXPECT_FALSE(all[127]->gate.is_active());
+    ASSERT_EQ(send(*all[128]), Refusal::none);
+    EXPECT_EQ(side.activity.serve(now), now + Duration::ms(100));
+    EXPECT_TRUE(all[128]->gate.is_active());
+    EXPECT_FALSE(all[129]->gate.is_active());
+}
+
 }  // namespace
 }  // namespace bowline::topics::test

@@ -16,7 +16,7 @@ namespace {
 using SharedLogsTest = SubscriberPartsTest;
 
 TEST_F(SharedLogsTest, ReadsAnActiveLogUntilTheFeedIsClosed) {
-    dataplane::topics::TopicWriter& log = share_log();
+    dataplane::topics::TopicWriter& log = share_log_of_peer();
     Feed& feed = started();
     log.commit(protocol::topics::RecordWord::of(8, false));
     log.activate(ring, 0);
@@ -32,7 +32,7 @@ TEST_F(SharedLogsTest, ReadsAnActiveLogUntilTheFeedIsClosed) {
 }
 
 TEST_F(SharedLogsTest, TakesARecordByItselfOnlyIfNoOtherFollows) {
-    dataplane::topics::TopicWriter& log = share_log();
+    dataplane::topics::TopicWriter& log = share_log_of_peer();
     started();
     log.commit(protocol::topics::RecordWord::of(8, false));
     log.activate(ring, 0);
