@@ -421,7 +421,8 @@ void Node::set_exhausted(bool exhausted) {
 }
 
 void Node::scribble(NodeId peer, Scribble what) {
-    if (host_ != nullptr) {
+    // Decoys are for unused bytes, and a record that is still open lies there.
+    if (host_ != nullptr && (what != Scribble::decoys || !process_->worker.peer(peer_of(peer)).open.has_frames())) {
         host_->scribble(peer_of(peer), what, random_);
     }
 }
