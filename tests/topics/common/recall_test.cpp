@@ -27,6 +27,7 @@ public:
         Log() { writer.begin_segment(); }
         dataplane::LargeBuffer memory{kShape.bytes()};
         dataplane::topics::TopicWriter writer{memory.bytes(), kShape, 7};
+        std::uint8_t awaiting = 0;
     };
 
     void SetUp() override { meet(); }
@@ -46,6 +47,7 @@ public:
         dataplane::topics::TopicWriter& writer = logs[topic].writer;
         const auto word = protocol::topics::RecordWord::of(bytes, false);
         std::fill_n(writer.message_of(word), bytes, std::byte{0xAB});
+        node.shared_state.ready.keep_readers_in(topic, logs[topic].awaiting);
         outbox.run(0, topic, 1, writer.view(), {.first = writer.commit(word)});
     }
     Packets transmitted() {
