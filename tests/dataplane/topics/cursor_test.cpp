@@ -64,6 +64,7 @@ struct NumberReader {
     }
     bool read_lone(std::size_t room = 1400) {
         std::vector<std::byte> out(room);
+        const RacingReads racing;
         const RecordWord word = cursor.awaits_record() ? load_word(cursor.next_record()) : RecordWord();
         const bool is_taken = word.value != 0 && cursor.take_lone(cursor.next_record(), word, out);
         take(std::span(out).first(is_taken ? word.size() : 0));
