@@ -142,6 +142,7 @@ ncurses = dependency('ncurses').partial_dependency(link_args: true, links: true)
 
 subdir('sim')
 subdir('bench/command')
+subdir('bench/tick_to_trade')
 subdir('tools')
 subdir('bench')
 subdir('service')
