@@ -92,5 +92,7 @@ int pong(const LimitOptions& options, DpdkPort& port);
 int flood(const LimitOptions& options, Device& device, DpdkPort& port);
 int sink(const LimitOptions& options, DpdkPort& port);
 int serve(const LimitOptions& options, DpdkPort& port);
+int send_ticks(const LimitOptions& options, Device& device, DpdkPort& port);
+int send_orders(const LimitOptions& options, DpdkPort& port);  ///< prints nothing
 
 }  // namespace bowline::bench

@@ -135,6 +135,10 @@ int main(int argc, char** argv) {
         Role{"sink", "counts what arrives", LimitOptions::Role::sink, "seconds to count; 0: until the flood ends", 0},
         Role{"serve", "answers ping, counts floods and reports the counts", LimitOptions::Role::serve,
              "seconds to run; 0: until told to stop", 0},
+        Role{"tick", "on memif or virtio: sends a feed of 64 B ticks, and times the orders of trade",
+             LimitOptions::Role::tick, "seconds to run", 5},
+        Role{"trade", "answers each tick with an order", LimitOptions::Role::trade,
+             "seconds to run; 0: until told to stop", 0},
     };
     for (const Role& role : kRoles) {
         CLI::App* command = app.add_subcommand(role.name, role.help);

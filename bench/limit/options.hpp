@@ -7,7 +7,7 @@ namespace bowline::bench {
 
 /// Command-line options of `limit`.
 struct LimitOptions {
-    enum class Role : std::uint8_t { ping, pong, flood, sink, serve };
+    enum class Role : std::uint8_t { ping, pong, flood, sink, serve, tick, trade };
     Role role = Role::ping;
     std::string device;
     std::string hugepages = "auto";
@@ -16,7 +16,7 @@ struct LimitOptions {
     std::uint32_t size = 144;          ///< frame bytes, including the Ethernet header
     std::uint32_t burst = 32;          ///< flood: packets per TX burst
     std::uint32_t descriptors = 2048;  ///< per ring
-    double seconds = 5;                ///< pong, sink and serve: 0 means no limit
+    double seconds = 5;                ///< pong, sink, serve and trade: 0 means no limit
     double wait_seconds = 30;          ///< timeout for the link, the first packet and replies
     double rate = 0;                   ///< pings per second; 0: back to back
     std::uint64_t working_set = 0;     ///< ping: bytes walked after each answer

@@ -77,6 +77,10 @@ int run_role(const LimitOptions& options, Device& device, DpdkPort& port) {
             return sink(options, port);
         case LimitOptions::Role::serve:
             return serve(options, port);
+        case LimitOptions::Role::tick:
+            return send_ticks(options, device, port);
+        case LimitOptions::Role::trade:
+            return send_orders(options, port);
     }
     return 2;
 }

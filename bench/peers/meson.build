@@ -18,6 +18,7 @@ peer_libraries = {
   'log': [transports_dep],
   'socket': [],
   'topics': [engine_dep],
+  'trade': [engine_dep, declare_dependency(link_with: trading_lib, link_whole: hot_parts)],
   'ucx': [dependency('ucx', required: get_option('bench_peers'))],
   'zeromq': [dependency('libzmq', required: get_option('bench_peers'))],
 }
@@ -40,7 +41,7 @@ peer_library = executable('peer-library', 'library.cpp',
 bench_peers = []
 foreach name, libraries : peer_libraries
   # The raw limits of `host` and `udp`, and the engine itself, need no other library.
-  found = name in ['bowline', 'log', 'socket', 'topics'] or not get_option('bench_peers').disabled()
+  found = name in ['bowline', 'log', 'socket', 'topics', 'trade'] or not get_option('bench_peers').disabled()
   foreach library : libraries
     found = found and library.found()
   endforeach

@@ -54,6 +54,7 @@ void bind(CLI::App& command, PeerOptions& o) {
     command.add_option("--journal", o.journal, "Bowline: a directory for the topic's journal")->needs(topic);
     command.add_option("--multicast", o.multicast, "Bowline: the topic's multicast groups")->needs(topic);
     command.add_option("-o", o.settings, "Bowline: KEY=VALUE of the configuration")->allow_extra_args(false);
+    command.add_option("--desk", o.desk, "tick to trade: run as a desk does, with a journal in this directory");
     command.add_flag("--prefault", o.prefault, "Bowline: turn the setting `prefault` on");
 }
 

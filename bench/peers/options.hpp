@@ -39,6 +39,7 @@ struct PeerOptions {
     std::vector<std::string> settings;  ///< of the engine, each KEY=VALUE
     std::string journal;                ///< the directory in which to create the topic's journal; empty: none
     std::string multicast;              ///< the topic's multicast groups; empty: none
+    std::string desk;  ///< the directory in which a desk creates its journal; empty: plain tick to trade
     bool prefault = false;
 };
 
