@@ -291,8 +291,9 @@ bench_command_lib = static_library('bowline-bench-command',
   override_options: cold,
   kwargs: without_engine)
 # The only part that runs an engine. The responder's speed is part of what the NIC trial measures.
-trial_node_lib = static_library('bowline-trial-node', '../bench/command/trial_node.cpp',
-  link_with: unicast_commands_lib,
+trial_node_lib = static_library('bowline-trial-node', '../bench/command/trial_node.cpp', '../bench/command/trial_trader.cpp',
+  include_directories: include_directories('..'),
+  link_with: [trading_lib, unicast_commands_lib],
   override_options: hot,
   kwargs: with_engine)
 as_a_helper = tools_options + {'install': true, 'install_dir': helpers_dir}

@@ -146,6 +146,11 @@ BenchCommands raw_commands(const BenchCase& bench_case, const BenchSetup& setup)
         return peer_commands({.name = "", .program = setup.log, .options = {}, .shares_memory = true}, bench_case,
                              setup);
     }
+    if (bench_case.suite == BenchCase::Suite::tick_to_trade) {
+        CommandLine exchange = raw_end(0, "tick", bench_case, setup);
+        append(exchange, timing_of(bench_case, setup));
+        return {raw_end(1, "trade", bench_case, setup), exchange, socket_to_await(bench_case, setup)};
+    }
     const bool one_way = bench_case.kind == Kind::one_way;
     const bool is_remote = bench_case.medium == Medium::device;
     CommandLine client = raw_end(0, one_way ? "flood" : "ping", bench_case, setup);
@@ -174,8 +179,8 @@ CommandLine trial_command(BenchCase::Medium medium, const BenchSetup& setup) {
 
 BenchCommands engine_commands(const BenchCase& bench_case, const BenchSetup& setup) {
     if (bench_case.is_side_by_side()) {
-        return peer_commands({.name = "", .program = setup.engine, .options = {}, .is_bowline = true}, bench_case,
-                             setup);
+        const std::string& program = bench_case.suite == BenchCase::Suite::tick_to_trade ? setup.trade : setup.engine;
+        return peer_commands({.name = "", .program = program, .options = {}, .is_bowline = true}, bench_case, setup);
     }
     const bool one_way = bench_case.kind == Kind::one_way;
     const bool is_remote = bench_case.medium == Medium::device;

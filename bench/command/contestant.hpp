@@ -13,6 +13,7 @@ using CommandLine = std::vector<std::string>;
 /// What a side-by-side case calls its raw device and its engine.
 inline constexpr const char* kRawName = "raw device";
 inline constexpr const char* kUnicastName = "unicast";
+inline constexpr const char* kPlainName = "plain";  ///< the engine in tick to trade
 
 /// Another messaging transport, or another way of using Bowline, compared with the engine on the same medium.
 struct BenchPeer {
@@ -48,8 +49,9 @@ struct BenchSetup {
     std::string socket;            ///< bench/peers/socket.cpp
     std::string topics;            ///< bench/peers/topics.cpp; empty: topics are left out
     std::string engine;            ///< bench/peers/bowline.cpp
+    std::string trade;             ///< bench/peers/trade.cpp
     std::string folder;            ///< existing directory shared by both ends
-    std::string journal_folder;    ///< existing directory for the journals of a cold start
+    std::string journal_folder;    ///< existing directory for the journals of side-by-side cases
     std::string namespaces;        ///< virtual wires: name prefix; the ends add "-a" and "-b". Empty: none
     std::uint16_t udp_port = 0;    ///< free at both ends
     int cpus[2] = {0, 1};          ///< polling CPUs: client, server

@@ -24,6 +24,7 @@
 #include "bench/command/side_by_side.hpp"
 #include "bench/command/trial.hpp"
 #include "bench/command/trial_node.hpp"
+#include "bench/command/trial_trader.hpp"
 #include "bench/command/two_hosts.hpp"
 #include "bench/command/wires.hpp"
 #include "os/cpus.hpp"
@@ -138,7 +139,7 @@ Ground prepare_ground(const BenchOptions& options, BenchSetup& setup, std::vecto
         (options.wants(Medium::host) || options.wants(Medium::memif) || options.wants(Medium::virtio))) {
         warnings.emplace_back("left out: topics: the program 'peer-topics' was not found");
     }
-    ground.extent.with_virtio = kBuiltWithDpdk && options.wants(Medium::virtio) && try_virtio(setup, warnings);
+    ground.extent.with_virtio = kBuiltWithDpdk && options.uses(Medium::virtio) && try_virtio(setup, warnings);
     if (!kBuiltWithDpdk && options.wants_dpdk()) {
         warnings.emplace_back("left out: virtio, veth, af_xdp, loss and memif: this command was built without DPDK");
     }
@@ -209,35 +210,38 @@ Json measure_disk(decltype(measure_journal)& measure, const BenchOptions& option
                    warnings);
 }
 
-/// Measures the cold start, the comparison and goodput, as far as they are wanted, and adds their cases to `series`.
+/// Measures the side-by-side suites, as far as they are wanted, and adds their cases to `series`.
 Result<void> measure_side_by_side(const BenchOptions& options, const BenchPrograms& programs, const BenchExtent& extent,
                                   BenchSetup setup, const Prepare& prepare, BenchContext& context,
                                   std::vector<BenchSeries>& series) {
-    if (!options.wants_side_by_side()) {
-        return {};
-    }
+    using Suite = BenchCase::Suite;
     const TemporaryFolder journals("bowline-bench", options.journal_folder);
-    if (setup.engine.empty() || journals.path().empty()) {
-        context.warnings.push_back(fmt::format("left out: cold start, comparison and goodput: {}",
-                                               setup.engine.empty() ? "the program 'peer-bowline' was not found"
-                                                                    : "cannot create a directory for the journals"));
-        return {};
-    }
     setup.journal_folder = journals.path();
-    const auto run_suite = [&](BenchCase::Suite suite, std::int64_t time_ms) {
-        setup.time_ms = time_ms;
-        std::vector<BenchSeries> more = side_by_side_series(suite, extent, setup, programs.compared);
-        Result<void> measured = run_bench(more, setup, side_by_side_budget(more, setup, options.pairs), prepare);
-        series.insert(series.end(), more.begin(), more.end());
-        return measured;
+    const auto can_run = [&](const char* parts, const std::string& path, const char* program) {
+        if (path.empty()) {
+            context.warnings.push_back(fmt::format("left out: {}: the program '{}' was not found", parts, program));
+        } else if (journals.path().empty()) {
+            context.warnings.push_back(fmt::format("left out: {}: cannot create a directory for the journals", parts));
+        }
+        return !path.empty() && !journals.path().empty();
     };
+    const bool compares =
+        options.wants_side_by_side() && can_run("cold start, comparison and goodput", setup.engine, "peer-bowline");
+    const bool trades = options.wants_tick_to_trade() && can_run("tick to trade", setup.trade, "peer-trade");
     context.cold_start_ms = options.time < Duration::ms(1) ? 1'000 : context.sample_ms;
-    Result<void> done =
-        options.wants_cold_start() ? run_suite(BenchCase::Suite::cold_start, context.cold_start_ms) : Result<void>();
-    if (done && options.wants_comparison()) {
-        done = run_suite(BenchCase::Suite::comparison, context.sample_ms);
+    Result<void> done;
+    for (const auto& [suite, wanted] : {std::pair(Suite::cold_start, compares && options.wants_cold_start()),
+                                        {Suite::comparison, compares && options.wants_comparison()},
+                                        {Suite::goodput, compares},
+                                        {Suite::tick_to_trade, trades}}) {
+        if (done && wanted) {
+            setup.time_ms = suite == Suite::cold_start ? context.cold_start_ms : context.sample_ms;
+            std::vector<BenchSeries> more = side_by_side_series(suite, extent, setup, programs.compared);
+            done = run_bench(more, setup, side_by_side_budget(more, setup, options.pairs), prepare);
+            series.insert(series.end(), more.begin(), more.end());
+        }
     }
-    return done ? run_suite(BenchCase::Suite::goodput, context.sample_ms) : done;
+    return done;
 }
 
 /// Sets up the case's packet loss or extra peers.
@@ -355,10 +359,11 @@ Result<void> check_only(const BenchOptions& options) {
     for (const std::string& name : options.only) {
         const std::string word = protocol::lower_case(name);
         if (word != "journal" && word != "durable" && word != "cold-start" && word != "comparison" &&
-            word != "goodput" && std::ranges::none_of(kMedia, [&](Medium medium) { return word == name_of(medium); })) {
+            word != "goodput" && word != "tick-to-trade" &&
+            std::ranges::none_of(kMedia, [&](Medium medium) { return word == name_of(medium); })) {
             return usage_error(
                 fmt::format("--only '{}': must be host, udp, memif, virtio, veth, af_xdp, bridge, journal, durable, "
-                            "cold-start, comparison or goodput",
+                            "cold-start, comparison, goodput or tick-to-trade",
                             name));
         }
     }
@@ -453,6 +458,7 @@ Result<void> run(const BenchOptions& options) {
     setup.socket = programs->socket;
     setup.topics = programs->topics;
     setup.engine = programs->engine;
+    setup.trade = programs->trade;
     return options.responder ? respond(setup.device, *programs, folder.path())
                              : measure(options, *programs, std::move(setup));
 }
@@ -460,6 +466,7 @@ Result<void> run(const BenchOptions& options) {
 void add(Command& root, Run& chosen) {
     add_command<BenchOptions>(root, chosen, "bench", "", bind_bench, run);
     add_trial_node(root, chosen);
+    add_trial_trader(root, chosen);
 }
 
 }  // namespace

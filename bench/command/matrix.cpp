@@ -103,6 +103,17 @@ Cases goodput_cases() {
     return cases;
 }
 
+Cases tick_to_trade_cases(const BenchExtent& extent) {
+    Cases cases;
+    for (const auto& [medium, wanted] :
+         {std::pair(Medium::memif, extent.with_memif), {Medium::virtio, extent.with_virtio}}) {
+        if (wanted) {
+            cases.emplace_back(make(Kind::round_trip, medium, 64)).suite = BenchCase::Suite::tick_to_trade;
+        }
+    }
+    return cases;
+}
+
 /// What `mtu = "auto"` gives over memif.
 Cases long_packets() {
     Cases cases;
@@ -145,6 +156,9 @@ std::uint32_t BenchCase::raw_frame_bytes() const {
     }
     if (medium == Medium::host) {
         return static_cast<std::uint32_t>(size);
+    }
+    if (suite == Suite::tick_to_trade) {
+        return kEthernetBytes + protocol::wire::ip_udp_bytes(false) + static_cast<std::uint32_t>(size);
     }
     return kEthernetBytes + (is_one_packet() ? kHeaderBytes + static_cast<std::uint32_t>(size) : mtu);
 }
@@ -190,9 +204,10 @@ std::string BenchCase::name() const {
     const std::string others = peers > 1 ? fmt::format(", {} peers", peers) : "";
     const std::string jumbo = medium != Medium::device && mtu != 1500 ? fmt::format(", MTU {}", mtu) : "";
     const std::string work = working_set != 0 ? ", working set " + protocol::format_size(working_set) : "";
-    const char* const what = suite == Suite::cold_start ? "cold start"
-                             : suite == Suite::goodput  ? "goodput"
-                                                        : name_of(kind);
+    const char* const what = suite == Suite::cold_start      ? "cold start"
+                             : suite == Suite::goodput       ? "goodput"
+                             : suite == Suite::tick_to_trade ? "tick to trade"
+                                                             : name_of(kind);
     return fmt::format("{} {}{} {}{}{}{}{}", name_of(medium), what, at, bytes, loss, others, jumbo, work);
 }
 
@@ -247,6 +262,9 @@ std::vector<BenchCase> bench_cases(const BenchExtent& extent) {
 std::vector<BenchCase> side_by_side_cases(BenchCase::Suite suite, const BenchExtent& extent) {
     if (suite == BenchCase::Suite::goodput) {
         return extent.with_goodput ? goodput_cases() : Cases();
+    }
+    if (suite == BenchCase::Suite::tick_to_trade) {
+        return tick_to_trade_cases(extent);
     }
     Cases cases;
     for (const auto& [medium, wanted] : {std::pair(Medium::host, extent.with_host),

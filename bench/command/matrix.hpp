@@ -25,10 +25,11 @@ struct BenchCase {
         virtio,  ///< virtio-user at the client, against a vhost port at the server
     };
     enum class Suite : std::uint8_t {
-        matrix,      ///< sizes, rates, losses and peers, measured by `bowline ping` and `bowline flood`
-        cold_start,  ///< an offered rate from the first message on; see side_by_side.hpp
-        comparison,  ///< round trips and rates beside other products; see side_by_side.hpp
-        goodput,     ///< the same for rates on `udp` through the lossy bridge
+        matrix,         ///< sizes, rates, losses and peers, measured by `bowline ping` and `bowline flood`
+        cold_start,     ///< an offered rate from the first message on; see side_by_side.hpp
+        comparison,     ///< round trips and rates beside other products; see side_by_side.hpp
+        goodput,        ///< the same for rates on `udp` through the lossy bridge
+        tick_to_trade,  ///< from a feed's datagram to the order that answers it; see bench/tick_to_trade/
     };
     Kind kind = Kind::round_trip;
     Medium medium = Medium::memif;
@@ -82,7 +83,7 @@ struct BenchExtent {
 
 /// Returns the cases in the order that a round runs them, including every baseline().
 [[nodiscard]] std::vector<BenchCase> bench_cases(const BenchExtent& extent);
-/// The same for the cold start, the comparison or goodput.
+/// The same for the cold start, the comparison, goodput or tick to trade.
 [[nodiscard]] std::vector<BenchCase> side_by_side_cases(BenchCase::Suite suite, const BenchExtent& extent);
 
 }  // namespace bowline::tools

@@ -45,6 +45,10 @@ struct BenchOptions {
     [[nodiscard]] bool wants_goodput() const {
         return only.empty() ? !compare.empty() && !memif_only : names("goodput");
     }
+    [[nodiscard]] bool wants_tick_to_trade() const {
+        return only.empty() ? !quick && !memif_only && !between_hosts() : names("tick-to-trade");
+    }
+    /// Whether a part is wanted in which other products can be measured.
     [[nodiscard]] bool wants_side_by_side() const {
         return wants_cold_start() || wants_comparison() || wants_goodput();
     }
@@ -52,6 +56,7 @@ struct BenchOptions {
     [[nodiscard]] bool uses(Medium medium) const {
         const bool is_compared = medium == Medium::host || medium == Medium::udp;
         return wants(medium) || (wants_comparison() && is_compared) ||
+               (wants_tick_to_trade() && (medium == Medium::memif || medium == Medium::virtio)) ||
                (wants_cold_start() && (is_compared || medium == Medium::memif));
     }
     [[nodiscard]] bool wants_journal() const {

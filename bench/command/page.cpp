@@ -126,7 +126,7 @@ std::string percentiles(const Json& result) {
     LinePlot plot{result.at("name"), "percentile", {"p50", "p90", "p99", "p99.9", "max"}, {}, true, micro};
     const std::vector<std::string> names = contestants({&result});
     for (const std::string& name : names) {
-        PlotLine line{name, style_of(names, name), {}};
+        PlotLine line{name == kEngine ? result.value("engine_name", name) : name, style_of(names, name), {}};
         for (const std::string& place : plot.places) {
             line.values.push_back(latency(place.c_str())(result, name));
         }
@@ -270,6 +270,21 @@ std::string side_by_side_sections(const Json& report) {
                 side_by_side_tables(comparison.at("results"));
     }
     return html;
+}
+
+std::string tick_to_trade_section(const Json& report) {
+    const Json part = report.value("tick_to_trade", Json());  // reports of earlier releases lack it
+    if (!part.is_object()) {
+        return "";
+    }
+    std::string inside;
+    for (const Json& result : part.at("results")) {
+        inside += percentiles(result);
+    }
+    return "<h2>Tick to trade</h2><p>From an exchange's multicast datagram, through an ingest and a handler, until "
+           "the exchange has the order. <i>Plain</i>: one feed on one line. <i>Desk</i>: lines A and B, a VLAN, 100 "
+           "other live feeds, permissions, timestamps and a journal.</p>\n" +
+           plots(inside) + side_by_side_tables(part.at("results"));
 }
 
 /// Cost relative to a single peer, by peer count.
@@ -421,7 +436,8 @@ std::string html_page(const Json& report) {
                            "Two processes on the device <code>udp</code>, over a virtual wire or, without root, over "
                            "loopback. The raw limit is a bare socket that packs and segments too, and repeats nothing; "
                            "its messages count as raw packets.");
-    html += topics_section(report) + side_by_side_sections(report) + journal_section(report);
+    html += topics_section(report) + tick_to_trade_section(report) + side_by_side_sections(report) +
+            journal_section(report);
     html += loss_section(report) + goodput_section(report) + scale_section(report);
     return html + settings_section(report) + facts_section(report) + "</body></html>\n";
 }

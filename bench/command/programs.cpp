@@ -23,6 +23,7 @@ constexpr Helper kLog = {"peer-log", "../bench/peers"};
 constexpr Helper kSocket = {"peer-socket", "../bench/peers"};
 constexpr Helper kTopics = {"peer-topics", "../bench/peers"};
 constexpr Helper kEngine = {"peer-bowline", "../bench/peers"};
+constexpr Helper kTrade = {"peer-trade", "../bench/peers"};
 constexpr Helper kScale = {"scale", "../bench/scale"};
 constexpr Helper kJournal = {"journal-bench", "../bench/journal"};
 
@@ -76,6 +77,7 @@ Result<BenchPrograms> find_programs(const std::string& limit, bool needs_limit,
     programs.socket = path_of(kSocket);
     programs.topics = path_of(kTopics);
     programs.engine = path_of(kEngine);
+    programs.trade = path_of(kTrade);
     programs.scale = path_of(kScale);
     programs.journal = path_of(kJournal);
     for (const PeerProgram& peer : peer_programs()) {

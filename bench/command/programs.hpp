@@ -16,6 +16,7 @@ struct BenchPrograms {
     std::string socket;               ///< and for `udp`
     std::string topics;               ///< measures topics; empty: not found
     std::string engine;               ///< Bowline as a peer program; empty: not found
+    std::string trade;                ///< measures tick to trade; empty: not found
     std::string scale;                ///< workers without a device; empty: not found
     std::string journal;              ///< the journal, and bare writes and reads; empty: not found
     std::vector<BenchPeer> peers;     ///< the peer programs found

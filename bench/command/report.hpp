@@ -27,7 +27,7 @@ struct BenchContext {
 /// Builds report.json. Its keys are stable: they may be added but never removed.
 [[nodiscard]] nlohmann::ordered_json bench_report(const std::vector<BenchSeries>& series, const BenchContext& context);
 
-/// The entries of all cases: `results`, and those of `cold_start` and `comparison`.
+/// The entries of all cases: `results`, and those of the side-by-side parts.
 [[nodiscard]] std::vector<const nlohmann::ordered_json*> all_results(const nlohmann::ordered_json& report);
 
 /// Writes the file `name` to `folder`, creating the directory if needed.

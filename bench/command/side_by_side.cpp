@@ -16,6 +16,13 @@ namespace bowline::tools {
 namespace {
 
 std::vector<BenchPeer> own_variants(const BenchCase& bench_case, const BenchSetup& setup) {
+    if (bench_case.suite == BenchCase::Suite::tick_to_trade) {
+        return {{.name = "desk",
+                 .program = setup.trade,
+                 .options = {"--desk", setup.journal_folder},
+                 .is_bowline = true,
+                 .against = kRawName}};
+    }
     std::vector<BenchPeer> variants;
     const auto add = [&](const char* name, CommandLine options, const char* against = kUnicastName) {
         variants.push_back({.name = name,
@@ -77,7 +84,7 @@ std::vector<BenchSeries> side_by_side_series(BenchCase::Suite suite, const Bench
     std::vector<BenchSeries> series;
     for (const BenchCase& bench_case : side_by_side_cases(suite, extent)) {
         std::vector<BenchPeer> peers = own_variants(bench_case, setup);
-        if (bench_case.medium != BenchCase::Medium::memif) {
+        if (bench_case.medium != BenchCase::Medium::memif && bench_case.medium != BenchCase::Medium::virtio) {
             peers.insert(peers.end(), compared.begin(), compared.end());
         }
         BenchSeries& one = series.emplace_back();
@@ -92,9 +99,11 @@ std::vector<BenchSeries> side_by_side_series(BenchCase::Suite suite, const Bench
 BenchBudget side_by_side_budget(const std::vector<BenchSeries>& series, const BenchSetup& setup, std::size_t pairs) {
     constexpr std::int64_t kStartAndStopMs = 400;
     constexpr std::int64_t kWarmUpMs = 3'000;  // which another product may need, such as one in a JVM
-    const std::int64_t each_ms = setup.time_ms + kStartAndStopMs;
+    constexpr std::int64_t kTradingWarmUpMs = 1'000;
     std::chrono::milliseconds round(0);
     for (const BenchSeries& one : series) {
+        const bool trades = one.bench_case.suite == BenchCase::Suite::tick_to_trade;
+        const std::int64_t each_ms = setup.time_ms + kStartAndStopMs + (trades ? kTradingWarmUpMs : 0);
         round += std::chrono::milliseconds(2 * each_ms);
         for (const PeerSeries& other : one.peers) {
             round += std::chrono::milliseconds(each_ms + (other.peer.is_bowline ? 0 : kWarmUpMs));

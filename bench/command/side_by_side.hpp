@@ -11,6 +11,7 @@ namespace bowline::tools {
 
 // The cold start, the comparison and goodput. In their cases, one harness (bench/peers/peer.hpp) times the raw device,
 // each way of using Bowline and the user's programs, one after the other in every round.
+// Tick to trade has such rounds too, with a harness of its own (bench/tick_to_trade/exchange.hpp).
 
 /// Parses the values of --compare, each NAME=PROGRAM, and checks that the programs exist.
 Result<std::vector<BenchPeer>> compared_programs(const std::vector<std::string>& values);

@@ -185,6 +185,9 @@ Json peer_report(const BenchSeries& series, std::size_t index, CoreClass cores, 
             report["rtt_ns"][key] = all(percentile(key));
         }
     }
+    if (series.bench_case.suite == BenchCase::Suite::tick_to_trade) {
+        report["last_sample"] = samples.back()->figures;
+    }
     report["lost"] = all(number("lost"));
     report["engine_ratio"] = summary_of(ratios);
     if (series.bench_case.is_side_by_side()) {
@@ -377,8 +380,9 @@ std::string side_by_side_text(const Json& report) {
 std::vector<Contestant> contestants_of(const Json& report) {
     std::vector<Contestant> all;
     if (const auto pairs = report.at("class_pairs").get<std::size_t>(); pairs != 0) {
-        all = {{kRawName, pairs, &report.at("raw"), nullptr, ""},
-               {kUnicastName, pairs, &report.at("engine"), &report.at("ratios"), kRawName}};
+        all = {
+            {kRawName, pairs, &report.at("raw"), nullptr, ""},
+            {report.value("engine_name", kUnicastName), pairs, &report.at("engine"), &report.at("ratios"), kRawName}};
     }
     for (const Json& peer : report.at("peers")) {
         if (peer.at("samples") != 0) {
@@ -459,6 +463,9 @@ Json case_report(const BenchSeries& series, const BenchSeries* baseline) {
     }
     if (bench_case.suite == BenchCase::Suite::cold_start) {
         report["distributions"] = distributions(series, series.main_class());
+    }
+    if (bench_case.suite == BenchCase::Suite::tick_to_trade) {
+        report["engine_name"] = kPlainName;
     }
     report["pairs"] = Json::array();
     for (const BenchPair& pair : series.pairs) {

@@ -185,6 +185,9 @@ private:
                 run_measurement(measurement);
             }
         }
+        if (measure_tick_to_trade("tick to trade, plain", {})) {
+            measure_tick_to_trade("tick to trade, desk", {"--desk", setup_.scratch + "/journal"});
+        }
         check_sharing();
         check_multicast();
         check_switch_over();
@@ -274,10 +277,7 @@ private:
 
     /// Runs `trial-node`, and adds what it has found to the report. Returns whether it has succeeded.
     bool run_node(const char* name, CommandLine words, std::chrono::milliseconds limit) {
-        words.insert(words.begin(),
-                     {std::filesystem::read_symlink("/proc/self/exe").string(), setup_.bowline, "trial-node"});
-        words.insert(words.end(), {"--wait", wait_});
-        const StepOutcome outcome = run_engine(words, limit);
+        const StepOutcome outcome = run_internal("trial-node", std::move(words), limit);
         for (const char* part : {"delivery", "sharing", "multicast", "switch_over", "initiator", "responder"}) {
             if (outcome.printed.contains(part)) {
                 report_[part].update(outcome.printed.at(part));
@@ -301,6 +301,32 @@ private:
             report_["steps"].back()["result"] = outcome.printed;
             print_step(measurement.name, measurement_text(outcome.printed));
         }
+    }
+
+    /// Returns whether there is a result.
+    bool measure_tick_to_trade(const char* name, CommandLine words) {
+        if (has_failed()) {
+            return false;
+        }
+        words.insert(words.end(), {"--time", time_});
+        StepOutcome outcome;
+        if (report_["responder"].contains("plays_exchange")) {
+            outcome = run_internal("trial-trader", std::move(words), step_limit());
+        } else {
+            outcome.printed["not_measured"] = "the responder has an older version of Bowline";
+        }
+        if (!record(name, outcome)) {
+            return false;
+        }
+        if (const std::string reason = outcome.printed.value("not_measured", ""); !reason.empty()) {
+            report_["steps"].back()["not_measured"] = reason;
+            print_step(name, "not measured: " + reason);
+            return false;
+        }
+        report_["steps"].back()["result"] = outcome.printed;
+        const std::uint64_t lost = outcome.printed.value("lost", std::uint64_t{0});
+        print_step(name, measurement_text(outcome.printed) + (lost == 0 ? "" : fmt::format("  ticks lost {}", lost)));
+        return true;
     }
 
     /// Adds a step to the report. Returns whether it has succeeded.
@@ -351,6 +377,14 @@ private:
     [[nodiscard]] std::chrono::milliseconds step_limit() const {
         return std::chrono::minutes(10) +
                std::chrono::milliseconds(3 * setup_.device.wait_ms + setup_.time.ns() / 1'000'000);
+    }
+
+    [[nodiscard]] StepOutcome run_internal(const char* subcommand, CommandLine words,
+                                           std::chrono::milliseconds limit) const {
+        words.insert(words.begin(),
+                     {std::filesystem::read_symlink("/proc/self/exe").string(), setup_.bowline, subcommand});
+        words.insert(words.end(), {"--wait", wait_});
+        return run_engine(std::move(words), limit);
     }
 
     [[nodiscard]] StepOutcome run_engine(CommandLine words, std::chrono::milliseconds limit) const {

@@ -16,7 +16,8 @@ namespace bowline::tools {
 //   responder            trial-node respond -----------------------------------------------------------
 //
 // Unlike the benchmark of two_hosts.hpp, the trial sends only the engine's own packets. It therefore also works through
-// routers, on a VLAN and in clouds.
+// routers, on a VLAN and in clouds. The exception is the feed for tick to trade (trial_trader.hpp), which need not
+// arrive.
 
 /// One machine's part in a trial.
 struct TrialSetup {

@@ -15,6 +15,7 @@
 
 #include "bench/command/trial_facts.hpp"
 #include "bench/command/trial_kernel.hpp"
+#include "bench/tick_to_trade/exchange_node.hpp"
 #include "bowline/topic.hpp"
 #include "engine/config/address.hpp"
 #include "engine/observe/json_line.hpp"
@@ -96,6 +97,10 @@ public:
             if (std::exchange(owes_description_, false)) {
                 describe_self();
             }
+            if (owed_feed_) {
+                bench::play_exchange(session_.engine, *owed_feed_, stop_requested);
+                owed_feed_.reset();
+            }
             if (std::exchange(owes_topics_, false) && !publisher_) {
                 Result<Publisher> opened = open_topics(session_.engine, kTopicBack, kTopicOut);
                 if (!opened) {
@@ -121,6 +126,8 @@ public:
             owes_topics_ = true;
         } else if (message.text() == kFinishRequest) {
             is_finished_ = true;
+        } else if (const auto plan = bench::read_tagged<bench::TradingPlan>(bytes)) {
+            owed_feed_ = plan;
         } else {
             reply(bytes);
         }
@@ -132,6 +139,7 @@ public:
             backlog_.clear();
             backlog_bytes_ = 0;
             flood_.reset();
+            owed_feed_.reset();
         }
     }
 
@@ -168,6 +176,7 @@ private:
     void describe_self() {
         Json facts = Json::parse(read_file(options_.facts_file));
         facts.update(engine_facts(session_.engine));
+        facts["plays_exchange"] = true;
         facts["log"] = log_tail(options_.log_file);
         const std::string text = engine::json_line(facts);
         reply(std::as_bytes(std::span(text)));
@@ -180,6 +189,7 @@ private:
     std::optional<FloodReport> flood_;  // of the running flood
     Clock::time_point flood_start_;
     std::optional<Publisher> publisher_;
+    std::optional<bench::TradingPlan> owed_feed_;
     bool owes_topics_ = false;
     bool owes_description_ = false;
     bool is_finished_ = false;

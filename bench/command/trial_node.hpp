@@ -11,7 +11,7 @@ inline constexpr std::size_t kTrialMessageMax = 64 * 1024;
 
 /// Adds `trial-node ROLE`, an internal subcommand that runs the engines of trial.hpp:
 ///
-///   respond    answers the other roles, `bowline ping` and `bowline flood`
+///   respond    answers the other roles, `trial-trader`, `bowline ping` and `bowline flood`
 ///   check      fetches the responder's description of itself, and checks delivery
 ///   sharing    checks that the responder's kernel still answers, and that its node hears all queues
 ///   multicast  has a topic echoed, and checks that it travels by multicast in both directions

@@ -172,6 +172,28 @@ class VirtioTest(unittest.TestCase):
             self.assertIn(result["name"], page)
 
 
+class TickToTradeTest(unittest.TestCase):
+    def test_every_tick_gets_its_order_on_both_media(self):
+        with tempfile.TemporaryDirectory() as output, tempfile.TemporaryDirectory() as journals:
+            done = bench("--only", "tick-to-trade", "--pairs", "1", "--time", "20ms", "--output", output,
+                         "--journal-folder", journals)
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            self.assertEqual(os.listdir(journals), [])
+            report, page = report_in(output)
+        results = report["tick_to_trade"]["results"]
+        self.assertEqual([result["name"] for result in report["results"] + results],
+                         ["memif tick to trade 64 B", "virtio tick to trade 64 B"])
+        for result in results:
+            self.assertIn(result["name"], page)
+            for sample in (result["pairs"][0]["raw"], result["pairs"][0]["engine"]):
+                self.assertEqual(sample["orders"], sample["datagrams"])
+                self.assertTrue(0 < sample["rtt_ns"]["p50"] <= sample["rtt_ns"]["p99.9"])
+            # A desk fails unless its features are at work. On a busy machine, its samples may all be discarded.
+            desk, = result["peers"]
+            self.assertEqual((desk["name"], desk.get("failure")), ("desk", None))
+            self.assertTrue(desk["samples"] == 0 or desk["last_sample"]["node"]["vlan"] != 0)
+
+
 class JournalTest(unittest.TestCase):
     def test_only_the_journal_in_the_folder_that_is_given(self):
         with tempfile.TemporaryDirectory() as output, tempfile.TemporaryDirectory() as disk:

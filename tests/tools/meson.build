@@ -80,8 +80,8 @@ test('journal-time', python, args: [files('journal_time_test.py'), bowline], sui
   env: ['BOWLINE_LIBRARY=' + shared_lib.full_path(), 'PYTHONPATH=' + meson.project_source_root() / 'python',
     'PYTHONDONTWRITEBYTECODE=1'], depends: shared_lib)
 test('pages', python, args: [files('pages_test.py'), bowline], suite: 'dpdk', timeout: 120)
-test('trial', python, args: [files('trial_test.py'), bowline], depends: bowline_bench, suite: ['dpdk', 'small'],
-  is_parallel: false, timeout: 120)
+test('trial', python, args: [files('trial_test.py'), bowline, 'TrialTest'], depends: bowline_bench,
+  suite: ['dpdk', 'small'], is_parallel: false, timeout: 120)
 bench_parts = {
   'bench-udp': {'class': 'UdpTest', 'suite': ['dpdk', 'small'], 'needs': peer_socket},
   'bench-harness': {'class': 'HarnessTest', 'suite': ['dpdk', 'small', 'slow'], 'needs': peer_bowline},
@@ -91,9 +91,12 @@ if dpdk.found()
   test('operating', python,
     args: [files('operating_test.py'), bowline, omits_variants ? ['Hangup', 'Output', 'Monitoring'] : []],
     suite: 'dpdk', timeout: 240, env: virtual_drivers, workdir: meson.project_source_root())
+  test('trial-memif', python, args: [files('trial_test.py'), bowline, 'MemifTest'], depends: bowline_bench,
+    suite: 'dpdk', is_parallel: false, timeout: 240, env: virtual_drivers)
   bench_parts += {
     'bench': {'class': 'TwoHostsTest', 'suite': ['dpdk', 'slow']},
     'bench-virtio': {'class': 'VirtioTest', 'suite': 'dpdk', 'needs': [limit, peer_topics]},
+    'bench-tick-to-trade': {'class': 'TickToTradeTest', 'suite': 'dpdk', 'needs': [limit, peer_trade]},
     'bench-products': {'class': 'ProductsTest', 'suite': ['new-projects', 'slow'], 'timeout': 900,
       'needs': [limit, peer_bowline, peer_library, peer_log, peer_socket]},
     'bench-side-by-side': {'class': 'SideBySideTest', 'suite': ['dpdk', 'slow']},

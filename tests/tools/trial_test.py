@@ -1,6 +1,6 @@
-"""`bowline bench --trial` on `udp` over loopback: its verdicts, its report and its errors.
+"""`bowline bench --trial` on `udp` over loopback, and on memif: its verdicts, its report and its errors.
 
-Usage: trial_test.py BOWLINE
+Usage: trial_test.py BOWLINE [CLASS]
 """
 
 import json
@@ -54,7 +54,7 @@ class FaultyNetwork(threading.Thread):
         self.socket.close()
 
 
-class TrialTest(unittest.TestCase):
+class TwoEnds(unittest.TestCase):
     def setUp(self):
         work = tempfile.TemporaryDirectory()
         self.addCleanup(work.cleanup)
@@ -68,10 +68,13 @@ class TrialTest(unittest.TestCase):
         self.addCleanup(network.close)
         self.reached_at = {"a": network.port, "b": network.port}
 
+    def link_options(self, name):
+        return ["--device", "udp", "--address", f"127.0.0.1:{self.ports[name]}",
+                "--peer", f"{OTHER[name]}=127.0.0.1:{self.reached_at[OTHER[name]]}"]
+
     def start(self, name, *words):
         process = subprocess.Popen(
-            [BOWLINE, *words, "--device", "udp", "--address", f"127.0.0.1:{self.ports[name]}", "-o", f"mtu={MTU}",
-             "--peer", f"{OTHER[name]}=127.0.0.1:{self.reached_at[OTHER[name]]}", "-o", "suspect_after=5min"],
+            [BOWLINE, *words, *self.link_options(name), "-o", f"mtu={MTU}", "-o", "suspect_after=5min"],
             cwd=self.work, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         self.addCleanup(process.__exit__, None, None, None)
         self.addCleanup(process.kill)
@@ -91,6 +94,30 @@ class TrialTest(unittest.TestCase):
     def report(self, name="nic-trial.json"):
         return json.loads((self.work / "bench-report" / name).read_text())
 
+    def tick_to_trade_steps(self):
+        return [step for step in self.report()["steps"] if step["name"].startswith("tick to trade")]
+
+
+class MemifTest(TwoEnds):
+    def link_options(self, name):
+        address = {"a": "10.77.0.1", "b": "10.77.0.2"}
+        return ["--device", f"memif:{self.work}/link,role={'server' if name == 'b' else 'client'}",
+                "--address", f"{address[name]}/24", "--peer", f"{OTHER[name]}={address[OTHER[name]]}",
+                "-o", "hugepages=off", "-o", "vlan=5"]
+
+    def test_tick_to_trade_is_measured_plain_and_with_all_features_of_a_desk(self):
+        responder = self.responder()
+        self.assertRegex(self.trial(0), "tick to trade, desk +p50")
+        self.ends_with(0, responder)
+        plain, desk = (step["result"] for step in self.tick_to_trade_steps())
+        self.assertEqual((plain["orders"], plain["node"]["feeds"]), (plain["datagrams"], 1))
+        self.assertEqual(desk["orders"], desk["ticks"])
+        self.assertEqual(desk["node"], {
+            "feeds": 101, "received": desk["datagrams"], "delivered": desk["datagrams"] / 2,
+            "timestamps": desk["datagrams"] / 2, "journaled": desk["ticks"], "vlan": 5, "permissions": True})
+
+
+class TrialTest(TwoEnds):
     def test_a_passed_trial_reports_both_machines_and_no_secret(self):
         public = {name: subprocess.check_output([BOWLINE, "key", "new", self.work / f"{name}.secret"], text=True)
                   for name in OTHER}
@@ -111,6 +138,7 @@ class TrialTest(unittest.TestCase):
         self.assertEqual(results[2]["count"], 200)
         self.assertTrue(0 < results[2]["rtt_ns"]["p50"] <= results[2]["rtt_ns"]["p99.9"])
         self.assertGreater(results[3]["msgs_per_s"] + results[4]["msgs_per_s"], 0)
+        self.assertIn("needs a DPDK device", self.tick_to_trade_steps()[0]["not_measured"])
         version = json.loads(subprocess.check_output([BOWLINE, "version", "--json"]))
         for name, side in (("a", report["initiator"]), ("b", report["responder"])):
             self.assertEqual(side["version"], version)

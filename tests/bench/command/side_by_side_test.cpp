@@ -56,6 +56,19 @@ TEST(BenchSideBySide, EachMediumHasItsWaysAndMulticastStaysInOurNamespaces) {
     EXPECT_EQ(names_in(series.at(2)), "topic;topic, journal;topic, multicast;X;");
 }
 
+TEST(BenchSideBySide, TickToTradeHasAPlainRowAndADeskRowAgainstTheRawDevice) {
+    std::vector<BenchSeries> series =
+        side_by_side_series(BenchCase::Suite::tick_to_trade, {.with_host = true, .with_virtio = true}, {},
+                            *compared_programs({"X=/bin/sh"}));
+    ASSERT_EQ(series.size(), 2U);
+    EXPECT_EQ(names_in(series.back()), "desk;");
+    series.back().pairs.push_back({0, cold_sample(200), cold_sample(300), {}, {cold_sample(400)}});
+    const std::string text = case_line(case_report(series.back()));
+    for (const char* part : {"virtio tick to trade", "plain", "raw device: 1.50", "desk", "raw device: 2.00"}) {
+        EXPECT_NE(text.find(part), std::string::npos) << text;
+    }
+}
+
 TEST(BenchSideBySide, EveryContestantStartsColdAtTheSameRate) {
     for (const BenchSeries& series : cold_starts({}, {"X=/bin/sh"})) {
         std::vector all = {raw_commands(series.bench_case, {}), engine_commands(series.bench_case, {})};

@@ -24,7 +24,7 @@ wait "$responder_pid"
 step "the report has the results and both NICs"
 cat bench-report/nic-trial.json
 report_has 2 '"verdict": "passed"'
-report_has 3 '"rtt_ns"'
+report_has 5 '"rtt_ns"'
 report_has 2 '"msgs_per_s"'
 report_has 2 '"driver": ".*net_'
 report_has 2 "\"kernel_driver\": \"$driver\""

@@ -147,6 +147,7 @@ trial() {
     ip link set port_a0 up
     [[ $(json_field switch_over.verdict <"$report") == passed ]] || fail "the switch-over was not checked"
     [[ $(json_field multicast.verdict <"$report") == passed ]] || fail "multicast was not checked"
+    says a 'tick to trade, plain  *p50' || fail "tick to trade was not measured"
     [[ $(json_field responder.driver <"$report") == *'driver arguments iface=if_b,'* ]] || fail "no driver arguments"
     step "  the pause was $(($(json_field switch_over.pause_ns <"$report") / 1000)) us"
     if checks_timing; then
