@@ -102,6 +102,12 @@ class SideBySide(unittest.TestCase):
         cold = cold_start(entrant("J", tail(500), warmed_up=True))
         self.assertIn("| host | J (warmed up) |", bench_page.table({**report(), "cold_start": cold}))
 
+    def test_tick_to_trade_has_a_plain_row_and_a_desk_row(self):
+        part = cold_start(entrant("desk", tail(500)))
+        part["results"][0].update(medium="memif", engine_name="plain", ratios={"p50": around(1.3)})
+        self.assertIn("| memif | plain | near, 5 | 400 ns | 800 ns | 1.2 µs | 1.6 µs | 1.3 (1.2 to 1.4) |\n"
+                      "| memif | desk | near, 5 | 500 ns |", bench_page.table({**report(), "tick_to_trade": part}))
+
     def test_goodput_has_a_column_for_each_loss(self):
         clean, lossy = (side_by_side(flood(), *peers, medium="bridge", kind="one way", loss_percent=loss)
                         for loss, peers in ((0, []), (0.1, [entrant("J", {"msgs_per_s": around(7000)})])))

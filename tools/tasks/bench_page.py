@@ -77,6 +77,10 @@ def journal_lines(report: Json, key: str, title: str) -> list[str]:
 
 def side_by_side_lines(report: Json) -> list[str]:
     lines = []
+    if trading := report.get("tick_to_trade"):
+        lines += ["", "### Tick to trade", "",
+                  f"[Tick to trade](BENCHMARKING.md#tick-to-trade) was measured {origin(trading, report)}",
+                  *bench_side_by_side.tick_to_trade_table(trading)]
     if cold := report.get("cold_start"):
         case = cold["results"][0]
         lines += ["", "### Cold start", "",

@@ -1,4 +1,4 @@
-"""The manual's tables of the cold start, the comparison and goodput, in which one harness measures everybody."""
+"""The manual's tables of the side-by-side parts, such as the cold start, in which one harness measures everybody."""
 
 import dataclasses
 from typing import Optional
@@ -53,7 +53,7 @@ def medians(figures: Json, samples: int) -> dict[str, float]:
 def contestants(case: Json) -> list[Contestant]:
     pairs = case["class_pairs"]
     return [Contestant(RAW, pairs, medians(case["raw"], pairs), {}, ""),
-            Contestant("unicast", pairs, medians(case["engine"], pairs), case["ratios"], RAW),
+            Contestant(case.get("engine_name", "unicast"), pairs, medians(case["engine"], pairs), case["ratios"], RAW),
             *(Contestant(markdown(peer["name"]), peer["samples"], medians(peer, peer["samples"]),
                          peer.get("ratios", {}), peer["against"], not peer["is_bowline"], peer.get("warmed_up", False))
               for peer in case["peers"])]
@@ -73,6 +73,14 @@ def cold_start_table(part: Json) -> list[str]:
         lines += [row(case["medium"], one.name + (" (warmed up)" if one.is_warmed_up else ""),
                       f"{case['cores']}, {one.samples}", *map(one.text, PERCENTILES), one.against or NONE,
                       one.ratio("p99")) for one in contestants(case)]
+    return lines
+
+
+def tick_to_trade_table(part: Json) -> list[str]:
+    lines = head("medium", "set-up", "cores, samples", *PERCENTILES, "ratio of p50 to the raw device's")
+    for case in part["results"]:
+        lines += [row(case["medium"], one.name, f"{case['cores']}, {one.samples}", *map(one.text, PERCENTILES),
+                      one.ratio("p50")) for one in contestants(case)]
     return lines
 
 

@@ -49,7 +49,7 @@ def with_listings(text: str, directory: pathlib.Path) -> str:
 def merged(new: Json) -> Json:
     """The journal, cold start, comparison and the rest may be measured apart. What the new report lacks stays."""
     kept = json.loads(REPORT.read_text()) if REPORT.exists() else new
-    keys = ("journal", "durable", "cold_start", "comparison", "goodput")
+    keys = ("journal", "durable", "cold_start", "comparison", "goodput", "tick_to_trade")
     parts = {key: part for key in keys if (part := new.get(key) or kept.get(key))}
     return {**(new if new["results"] else kept), **parts}
 
