@@ -85,8 +85,9 @@ bool Follower::match_leader() {
         return false;
     }
     // A leader that has just sent a gap would send it again.
+    const bool has_gap = following.gap_end != 0 && !protocol::mutated(protocol::Mutant::r44_refetches_at_gap);
     const std::optional<bool> begins_anew =
-        needs_whole_log_ && following.gap_end == 0 ? needs_whole_log_(*set_.at(following.leader), agreed) : false;
+        needs_whole_log_ && !has_gap ? needs_whole_log_(*set_.at(following.leader), agreed) : false;
     if (!begins_anew) {
         return false;
     }
