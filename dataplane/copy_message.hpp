@@ -32,15 +32,18 @@ inline void copy_message(std::byte* to, const std::byte* from, std::size_t size)
     }
 }
 
-/// Copies in blocks of 80 bytes, at least one. Both buffers must reach to the end of the last block.
+/// Copies in blocks of 80 or 112 bytes, at least one. Both buffers must reach to the end of the last block.
+template <std::size_t kBlock = 80>
 inline void copy_blocks(std::byte* to, const std::byte* from, std::size_t size) {
+    static_assert(kBlock == 80 || kBlock == 112);
     const auto copy_block = [&](std::size_t at) {
         std::memcpy(to + at, from + at, 32);  // in pieces, or GCC may choose a slow `rep movs`
         std::memcpy(to + at + 32, from + at + 32, 32);
         std::memcpy(to + at + 64, from + at + 64, 16);
+        std::memcpy(to + at + 80, from + at + 80, kBlock - 80);
     };
     copy_block(0);
-    for (std::size_t at = 80; at < size; at += 80) {
+    for (std::size_t at = kBlock; at < size; at += kBlock) {
         copy_block(at);
     }
 }

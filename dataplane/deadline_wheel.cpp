@@ -63,6 +63,10 @@ inline void DeadlineWheel::unlink(PeerIndex peer) {
 inline std::int64_t DeadlineWheel::next_occupied(unsigned level) const {
     // The current slot has already expired or cascaded to the lower levels, so the search starts after it and ends on
     // it, one full rotation later.
+    static_assert(kSlots == 4 * 64);
+    if (const auto& words = occupied_[level]; (words[0] | words[1] | words[2] | words[3]) == 0) {
+        return kNever;
+    }
     const std::int64_t current = tick_ >> (kSlotBits * level);
     for (std::uint32_t step = 1; step <= kSlots;) {
         const auto index = static_cast<std::uint32_t>(current + step) % kSlots;

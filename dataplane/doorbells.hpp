@@ -25,26 +25,26 @@ public:
         : words_((peers + 63) / 64),
           summaries_((words_ + 63) / 64),
           bells_(std::make_unique<Word[]>(words_)),
-          summary_(std::make_unique<Word[]>(std::max<std::size_t>(summaries_, 1))),
-          top_(words_ == 1 ? bells_.get() : summary_.get()) {}
+          summary_(std::make_unique<Word[]>(summaries_ + (summaries_ == 1 ? 0 : 1))),
+          top_(words_ == 1 ? bells_.get() : &summary_[summaries_ > 1 ? summaries_ : 0]) {
+        top_->bits = summaries_ > 1 ? 1 : 0;
+    }
 
-    /// `kIsShared` may be false, here and in answer(), if one thread does both. That saves the locked instructions.
-    template <bool kIsShared = true>
     void ring(PeerIndex peer) {
         const std::uint64_t bell = std::uint64_t{1} << (peer % 64U);
         const std::size_t word = peer / 64U;
         // Ringing is idempotent, so a busy peer's bell costs one update. That update cannot be skipped: it publishes
         // the latest writes to the thread that clears the bell. Set the bell before the summary, so that a listener
         // that sees the summary also finds the bell.
-        const bool has_rung = (set<kIsShared>(bells_[word], bell) & bell) != 0;
+        const bool has_rung = (set(bells_[word], bell) & bell) != 0;
         if (has_rung || words_ == 1) {
             return;
         }
-        set<kIsShared>(summary_[word / 64], std::uint64_t{1} << (word % 64));
+        set(summary_[word / 64], std::uint64_t{1} << (word % 64));
     }
 
     /// Whether answer() may find a bell. Clears nothing.
-    [[nodiscard]] bool may_have_rung() const { return summaries_ > 1 || top_->load() != 0; }
+    [[nodiscard]] bool may_have_rung() const { return top_->load() != 0; }
 
     /// True when only this peer's bell has rung. Clears nothing.
     [[nodiscard]] bool only(PeerIndex peer) const {
@@ -62,18 +62,18 @@ public:
     }
 
     /// Clears each bell that has rung, then calls `answer(peer)` for it. Returns the count.
-    template <bool kIsShared = true, typename Answer>
+    template <typename Answer>
     std::size_t answer(Answer&& answer) {
         if (words_ == 1) {
-            return bells_[0].load() != 0 ? answer_word<kIsShared>(0, answer) : 0;
+            return bells_[0].load() != 0 ? answer_word(0, answer) : 0;
         }
         std::size_t count = 0;
         for (std::size_t s = 0; s < summaries_; ++s) {
             if (summary_[s].load() == 0) {
                 continue;
             }
-            for (std::uint64_t words = take<kIsShared>(summary_[s]); words != 0; words &= words - 1) {
-                count += answer_word<kIsShared>(s * 64 + static_cast<std::size_t>(std::countr_zero(words)), answer);
+            for (std::uint64_t words = take(summary_[s]); words != 0; words &= words - 1) {
+                count += answer_word(s * 64 + static_cast<std::size_t>(std::countr_zero(words)), answer);
             }
         }
         return count;
@@ -86,20 +86,15 @@ private:
         std::uint64_t bits = 0;
     };
 
-    template <bool kIsShared>
-    [[gnu::always_inline]] static std::uint64_t set(Word& word, std::uint64_t bit) {
-        return kIsShared ? std::atomic_ref(word.bits).fetch_or(bit, std::memory_order_acq_rel)
-                         : std::exchange(word.bits, word.bits | bit);
+    static std::uint64_t set(Word& word, std::uint64_t bit) {
+        return std::atomic_ref(word.bits).fetch_or(bit, std::memory_order_acq_rel);
     }
-    template <bool kIsShared>
-    [[gnu::always_inline]] static std::uint64_t take(Word& word) {
-        return kIsShared ? std::atomic_ref(word.bits).exchange(0, std::memory_order_acq_rel)
-                         : std::exchange(word.bits, 0);
-    }
-    template <bool kIsShared, typename Answer>
+    static std::uint64_t take(Word& word) { return std::atomic_ref(word.bits).exchange(0, std::memory_order_acq_rel); }
+
+    template <typename Answer>
     std::size_t answer_word(std::size_t word, Answer& answer) {
         std::size_t count = 0;
-        for (std::uint64_t bells = take<kIsShared>(bells_[word]); bells != 0; bells &= bells - 1, ++count) {
+        for (std::uint64_t bells = take(bells_[word]); bells != 0; bells &= bells - 1, ++count) {
             answer(static_cast<PeerIndex>(word * 64 + static_cast<std::size_t>(std::countr_zero(bells))));
         }
         return count;
@@ -109,7 +104,7 @@ private:
     std::size_t summaries_;
     std::unique_ptr<Word[]> bells_;
     std::unique_ptr<Word[]> summary_;
-    Word* top_;  ///< the only word of bells, or else the first summary
+    Word* top_;  ///< the only word of bells, or else the only summary, or else a word that is never 0
 };
 
 }  // namespace bowline::dataplane

@@ -62,6 +62,7 @@ struct PortTraits {
     bool allocates_ahead = false;      ///< allocate_ahead()
     bool unrefs_unshared = false;      ///< unref_unshared(packet)
     bool prefetches_device = false;    ///< prefetch_device()
+    bool calls_kernel = false;         ///< each tx_burst() may be a system call
     bool has_logs = false;             ///< what HostPort has for the logs of neighbours
     std::uint32_t in_place_bytes = 0;  ///< send_in_place(peer, length, write), for packets up to this long
 
@@ -75,6 +76,7 @@ struct PortTraits {
                 .allocates_ahead = allocates_ahead || more.allocates_ahead,
                 .unrefs_unshared = unrefs_unshared || more.unrefs_unshared,
                 .prefetches_device = prefetches_device || more.prefetches_device,
+                .calls_kernel = calls_kernel || more.calls_kernel,
                 .has_logs = has_logs || more.has_logs,
                 .in_place_bytes = std::max(in_place_bytes, more.in_place_bytes)};
     }

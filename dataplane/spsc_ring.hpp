@@ -55,6 +55,15 @@ public:
         publish();
         return true;
     }
+    /// For a producer that knows from free() that there is room. Calls `write(element, its index)`.
+    template <typename Write>
+    void push_with(Write&& write) {
+        const std::uint64_t head = pushed();
+        BOWLINE_DCHECK(head - producer_.tail_seen <= producer_.mask);
+        write(producer_.elements[head & producer_.mask], head & producer_.mask);
+        producer_.head.store(head + 1, std::memory_order_release);
+    }
+
     /// A lower bound on the free slots.
     [[nodiscard]] std::size_t free() {
         producer_.tail_seen = consumer_.tail.load(std::memory_order_acquire);
@@ -80,6 +89,21 @@ public:
     /// front() != nullptr, in fewer steps for a ring that is nearly always empty.
     [[nodiscard]] bool has_any() const { return producer_.head.load(std::memory_order_relaxed) != popped(); }
     void pop() { consumer_.tail.store(consumer_.tail.load(std::memory_order_relaxed) + 1, std::memory_order_release); }
+    /// How many elements pop_each() is going to take.
+    [[nodiscard]] std::size_t look() {
+        const std::uint64_t head = producer_.head.load(std::memory_order_acquire);
+        consumer_.head_seen = head;
+        return head - popped();
+    }
+    /// Calls `take(element)` for each of those, and pops it afterwards.
+    template <typename Take>
+    void pop_each(Take&& take) {
+        for (std::uint64_t tail = popped(); tail != consumer_.head_seen;) {
+            take(consumer_.elements[tail & consumer_.mask]);
+            consumer_.tail.store(tail = popped() + 1, std::memory_order_release);
+        }
+    }
+
     /// Total elements popped.
     [[nodiscard]] std::uint64_t popped() const { return consumer_.tail.load(std::memory_order_relaxed); }
 

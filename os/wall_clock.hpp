@@ -1,13 +1,15 @@
 #pragma once
 
-#include <chrono>
 #include <cstdint>
+#include <ctime>
 
 namespace bowline::os {
 
 /// The time of day, in nanoseconds since 1970. It may jump either way, so it is for records and never for timers.
 [[nodiscard]] inline std::int64_t unix_time_ns() {
-    return std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count();
+    timespec time;  // NOLINT(cppcoreguidelines-pro-type-member-init): this clock cannot fail
+    clock_gettime(CLOCK_REALTIME, &time);
+    return time.tv_sec * 1'000'000'000 + time.tv_nsec;
 }
 
 }  // namespace bowline::os

@@ -178,9 +178,15 @@ private:
     [[gnu::flatten, gnu::noinline, gnu::hot]] static Turn* read(Thread thread, std::size_t limit) {
         auto& batch = thread.batch();
         auto& topics = thread.topics();
-        topics.before_peers();
-        thread.begin_peers(topics.share_of_peers(batch, limit));
-        if (!topics.add_lone_message(batch, limit)) {
+        if (!topics.before_peers(limit)) [[unlikely]] {
+            thread.begin_peers(topics.share_of_peers(batch, limit));
+            return topics.add_items(batch, limit);
+        }
+        thread.begin_peers(limit);
+        if (batch.items().empty() && topics.add_arrivals(batch, limit)) {
+            return &batch;
+        }
+        if (!batch.items().empty() || !topics.add_lone_message(batch)) {
             return topics.add_items(batch, limit);
         }
         if (!kMayEnd || !batch.items().empty()) {

@@ -13,7 +13,7 @@ namespace bowline::polling {
 
 /// The part of a poll that concerns topics. Poll calls the steps under "a poll" in their order.
 ///
-/// In: the worker has left each packet of topics in its peer's Mailbox, and has rung for that peer. add_items() has
+/// In: the worker has left each packet of topics in its peer's Mailbox, and has listed that peer. add_items() has
 /// TopicManager::prepare() turn those packets and the logs in memory into runs, and adds each message of a run to the
 /// batch. end_poll() tells the manager how many the handler has had, which frees their packets.
 ///
@@ -61,19 +61,33 @@ public:
 
     // — a poll —
 
-    void before_peers() {
+    /// Returns whether the poll has only to read what is new. Otherwise it needs add_items().
+    [[nodiscard]] bool before_peers(std::size_t limit) {
         manager_.prefetch_awaited();
         send_early();
+        return manager_.is_up_to_date() && limit != 0 && !was_starved_;
     }
     /// How many of a poll's items may be the peers'.
     [[nodiscard]] std::size_t share_of_peers(const auto& batch, std::size_t limit) const {
         return was_starved_ ? std::min(limit, batch.most()) / 2 : limit;
     }
-    /// The shortcut for add_items(), if there is nothing to do but to deliver at most one message of a shared log.
-    /// Returns whether that was so.
-    [[nodiscard]] bool add_lone_message(auto& batch, std::size_t limit) {
-        if (!batch.items().empty() || !manager_.has_only_logs(now_ = host().poll_time()) || limit == 0 ||
-            was_starved_) {
+    /// These two replace add_items() in such a poll, if the batch is empty. They return false if they do not apply.
+    /// This one reads the packets and datagrams that an inline worker has just received.
+    [[nodiscard]] bool add_arrivals(auto& batch, std::size_t limit) {
+        if (!manager_.context().has_arrivals()) {
+            return false;
+        }
+        if (has_published_) [[unlikely]] {
+            flush_earlier();
+        }
+        now_ = host().worker_time();
+        manager_.read_new(now_, has_published_);
+        add_prepared(batch, limit, manager_.context().only_run());
+        return true;
+    }
+    /// The shortcut, if there is nothing to do but to deliver at most one message of a shared log.
+    [[nodiscard]] bool add_lone_message(auto& batch) {
+        if (!manager_.has_only_logs(now_ = host().poll_time())) {
             return false;
         }
         manager_.prefetch_awaited();
@@ -85,14 +99,9 @@ public:
     [[gnu::flatten, gnu::noinline]] Batch* add_items(Batch& batch, std::size_t limit) {
         flush_if_published();
         now_ = host().poll_time();
-        manager_.prepare(now_);
+        manager_.prepare(now_, has_published_);
         was_starved_ = false;
-        const topics::Item* const run = manager_.lone_run();
-        if (run != nullptr && run->count == 1 && batch.items().empty() && limit != 0) [[likely]] {
-            add_one(batch, run->first_message());
-        } else if (manager_.has_items()) {
-            add_several(batch, limit);
-        }
+        add_prepared(batch, limit, batch.items().empty() && limit != 0 ? manager_.context().lone_run() : nullptr);
         return &batch;
     }
     void after_handler() {
@@ -141,6 +150,15 @@ public:
 private:
     [[nodiscard]] Host& host() { return static_cast<Host&>(*this); }
 
+    [[gnu::flatten, gnu::noinline]] void flush_earlier() { flush(); }
+    /// `run`: the manager's only one, if the batch is empty and has room.
+    void add_prepared(auto& batch, std::size_t limit, const topics::Item* run) {
+        if (run != nullptr && run->count == 1) [[likely]] {
+            add_one(batch, run->first_message());
+        } else if (manager_.has_items()) {
+            add_several(batch, limit);
+        }
+    }
     void on_flushed() {
         has_published_ = false;
         host().on_messages();

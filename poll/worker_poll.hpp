@@ -81,9 +81,11 @@ public:
     /// Returns whether it has sent.
     bool send_topics_early() {
         constexpr protocol::Duration kUnreadMax = protocol::Duration::us(20);
+        if (worker().has_to_send()) {
+            return false;
+        }
         const protocol::Time fresh = host().read_clock();
-        return fresh - open_batch().began < kUnreadMax && !worker().has_to_send() && worker().has_topic_work(fresh) &&
-               worker().send_topics(fresh);
+        return fresh - open_batch().began < kUnreadMax && worker().has_topic_work(fresh) && worker().send_topics(fresh);
     }
 
     // — a batch that counts as handled only when the program confirms it —
@@ -228,6 +230,7 @@ private:
             // A burst can take longer than a round trip, whose ack would then seem to have taken no time.
             time() = host().read_clock();
         }
+        limit = std::min(limit, filled.most());
         state().is_idle = !worker().fetch() && !worker().readable() && !worker().due(time());
         if (state().is_idle) {
             return filled.begin_handing_out();
@@ -244,9 +247,9 @@ private:
             open_batch().add_fragment(host().peer_at(peer), fragment);
         };
         if constexpr (ToRewind) {
-            worker().read_any(std::min(limit, filled.most()), on_message, on_event, on_fragment);
+            worker().read_any(limit, on_message, on_event, on_fragment);
         } else {
-            worker().read(std::min(limit, filled.most()), on_message, on_event, on_fragment);
+            worker().read(limit, on_message, on_event, on_fragment);
         }
         return filled.begin_handing_out();
     }

@@ -325,6 +325,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     // R33: committing
     r33_any_epoch_acks,      ///< Aeron 2147: a position from an earlier epoch counts as an acknowledgement
     r33_foreign_acks,  ///< an acknowledgement for another leader of the same epoch counts
+    r33_state_taken_for_numbers,  ///< a steady replica reads only the numbers of a status whose state has changed
     r33_joiner_not_awaited,  ///< a replica that the leader has asked to add is not waited for
     r33_unsynced_acks,       ///< a replica acknowledges what it has not synced
     // R34: changing the in-sync set

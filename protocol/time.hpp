@@ -55,6 +55,6 @@ private:
     std::int64_t ns_ = 0;
 };
 
-constexpr Time earlier(Time a, Time b) { return a < b ? a : b; }
+constexpr Time earlier(Time a, Time b) { return Time::at_ns(a.ns() < b.ns() ? a.ns() : b.ns()); }
 
 }  // namespace bowline::protocol

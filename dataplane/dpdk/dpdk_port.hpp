@@ -135,20 +135,24 @@ private:
     std::uint16_t rx_behind_gate(Packet** packets, std::uint16_t count);
     std::uint16_t tx_behind_gate(Packet** packets, std::uint16_t count);
     std::uint16_t keep_acceptable(Packet** packets, std::uint16_t count) {
+        for (std::size_t i = 0; i != count; ++i) {
+            if (!is_whole(mbuf(packets[i]))) [[unlikely]] {
+                return sort_out(packets, count);
+            }
+        }
+        return count;
+    }
+    static bool is_whole(const rte_mbuf* m) { return m->nb_segs == 1 && m->data_len >= RTE_ETHER_HDR_LEN; }
+    [[gnu::noinline, gnu::cold]] std::uint16_t sort_out(Packet** packets, std::uint16_t count) {
         std::uint16_t kept = 0;
         for (std::uint16_t i = 0; i < count; ++i) {
             packets[kept] = packets[i];
-            kept = static_cast<std::uint16_t>(kept + (acceptable(mbuf(packets[i])) ? 1 : 0));
+            kept = static_cast<std::uint16_t>(kept +
+                                              (is_whole(mbuf(packets[i])) || join_or_refuse(mbuf(packets[i])) ? 1 : 0));
         }
         return kept;
     }
     /// Frees and counts an unacceptable packet.
-    bool acceptable(rte_mbuf* m) {
-        if (m->nb_segs == 1 && m->data_len >= RTE_ETHER_HDR_LEN) [[likely]] {
-            return true;
-        }
-        return join_or_refuse(m);
-    }
     [[gnu::cold]] bool join_or_refuse(rte_mbuf* m);
 
     PortGate* gate_;

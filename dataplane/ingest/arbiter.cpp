@@ -26,7 +26,7 @@ Arbiter::Arbiter(protocol::Duration wait, std::span<std::byte> memory, IngestCou
 
 // — what a datagram says about its line —
 
-bool Arbiter::on_datagram(const Datagram& datagram) {
+[[gnu::flatten]] bool Arbiter::on_datagram(const Datagram& datagram) {
     const Header& header = datagram.header;
     LineTracker& line = lines_[datagram.line];
     if (header.is_retransmission) [[unlikely]] {
@@ -212,11 +212,7 @@ void Arbiter::on_published(const Datagram& datagram) {
     if (header.number != place_.next) [[unlikely]] {
         counters_.overlaps.add();
     }
-    place_.next = header.end();
-    counters_.next.store(place_.next, std::memory_order_relaxed);
-    heartbeats_ = 0;
-    progress_at_ = std::max(progress_at_, datagram.at);
-    lead_.on_published(datagram);
+    move_past(datagram);
 }
 
 /// A single line may reorder, and nothing shows that, so it never passes a hole.

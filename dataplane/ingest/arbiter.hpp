@@ -44,6 +44,19 @@ public:
     /// `memory`: bytes_for() the lines of `counters`, aligned to a cache line. Both outlive this.
     Arbiter(protocol::Duration wait, std::span<std::byte> memory, IngestCounters& counters);
 
+    /// on_datagram() and on_published() for a datagram that continues both its line and the sequence, while nothing
+    /// waits. The caller publishes it, and counts the line's win. False, with nothing changed, for any other.
+    [[nodiscard]] bool take_if_next(const Datagram& datagram) {
+        const Header& header = datagram.header;
+        LineTracker& line = lines_[datagram.line];
+        if (header.number != place_.next || line.run() != run_ || run_ != newest_ || !line.is_continued_by(header) ||
+            header.is_heartbeat() || !waiting_.empty()) [[unlikely]] {
+            return false;
+        }
+        line.continue_with(header);
+        move_past(datagram);
+        return true;
+    }
     /// True if the datagram is the next: on_published() or keep() must follow. Otherwise it has been copied or dropped,
     /// and poll() may have steps.
     [[nodiscard]] bool on_datagram(const Datagram& datagram);
@@ -87,6 +100,15 @@ private:
     void store(const Datagram& datagram, Run run);
     [[nodiscard]] bool have_all_passed(const ReorderBuffer::Entry& lowest) const;
     [[nodiscard]] std::uint64_t first_of_run(const Header& lowest) const;
+    void move_past(const Datagram& datagram) {
+        place_.next = datagram.header.end();
+        heartbeats_ = 0;
+        if (progress_at_ < datagram.at) {
+            progress_at_ = datagram.at;
+        }
+        lead_.on_published(datagram);
+        counters_.next.store(place_.next, std::memory_order_relaxed);
+    }
     void begin_run(std::uint64_t first);
 
     Run run_ = 0;     ///< that is being published

@@ -9,6 +9,16 @@
 
 namespace bowline::dataplane::ingest {
 
+/// A datagram as it was received.
+struct Arrival {
+    const std::byte* bytes = nullptr;
+    protocol::Time at;          ///< when the worker read it
+    std::int64_t stamp_ns = 0;  ///< the device's time of arrival; 0: it has none
+    std::uint32_t size = 0;
+    std::uint16_t line = 0;   ///< among all lines of the node
+    bool is_damaged = false;  ///< its checksum is wrong
+};
+
 /// A well-formed datagram of one of an ingest's lines.
 struct Datagram {
     std::span<const std::byte> bytes;  ///< at most kDatagramMax

@@ -40,7 +40,4 @@ struct Header {
     [[nodiscard]] bool is_heartbeat() const { return count == 0; }
 };
 
-/// Nothing if the datagram is too short, or contradicts its own lengths. Safe on any bytes.
-[[nodiscard]] std::optional<Header> read_header(const Format& format, std::span<const std::byte> datagram);
-
 }  // namespace bowline::dataplane::ingest

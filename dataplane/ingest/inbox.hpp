@@ -9,11 +9,12 @@
 #include <vector>
 
 #include "dataplane/count.hpp"
+#include "dataplane/ingest/datagram.hpp"
 #include "dataplane/ingest/line_table.hpp"
 #include "dataplane/port.hpp"
 #include "dataplane/spsc_ring.hpp"
 #include "protocol/time.hpp"
-#include "protocol/wire/ethernet.hpp"
+#include "protocol/wire/udp_frame.hpp"
 
 namespace bowline::dataplane::ingest {
 
@@ -25,58 +26,57 @@ class Inbox {
 public:
     static constexpr std::uint32_t kPackets = 4096;
 
-    struct Arrival {
-        const std::byte* bytes = nullptr;
-        protocol::Time at;          ///< when the worker read it
-        std::int64_t stamp_ns = 0;  ///< the device's time of arrival; 0: it has none
-        std::uint32_t size = 0;
-        std::uint16_t line = 0;   ///< among all lines of the node
-        bool is_damaged = false;  ///< its checksum is wrong
-    };
     struct Setup {
         std::span<const LineTable::Entry> entries;
         std::size_t lines = 0;
         std::atomic<std::uint8_t>* bell = nullptr;  ///< the owner looks into the inbox when `bell_bit` is set there
         std::uint8_t bell_bit = 0;
-        bool is_inline = false;
+        /// Replaces the bell if the worker runs on the owner's thread, which saves two locked instructions.
+        bool* has_arrivals = nullptr;
         bool has_stamps = false;  ///< the packets have their times of arrival
         /// The headers are made up, and the destination MAC ends in the line's segment. Otherwise that is the VLAN.
         bool is_on_sockets = false;
     };
-    /// What is still to be done about a UDP checksum.
-    enum class Checksum : std::uint8_t { trusted, verified_by_parser, unverified };
 
     explicit Inbox(const Setup& setup)
         : setup_(setup), table_(setup.entries), packets_(kPackets), dropped_(setup.lines) {}
 
-    /// True if the packet is of a line, and belongs to the inbox now. `parsed` may be a stray.
+    /// LineTable::kNoLine if the datagram is of none. `mac`: the frame's destination.
+    [[nodiscard]] std::uint16_t line_of(const protocol::wire::UdpFrame& frame, const std::byte* mac) const {
+        return table_.find(frame.dst_ip(), frame.dst_port(),
+                           setup_.is_on_sockets ? protocol::wire::load_be16(mac + 4) : frame.vlan,
+                           [&] { return frame.src_ip(); });
+    }
+    /// How many more packets it takes before release_read().
+    [[nodiscard]] std::size_t room() const { return kPackets - (ring_.pushed() - released_); }
+    void count_dropped(std::uint16_t line) { dropped_[line].add(); }
+    /// Needs room(). The packet belongs to the inbox from now on. end_burst() must follow.
     template <Port P>
-    bool take(P& port, protocol::Time now, Packet* packet, const protocol::wire::ParsedFrame& parsed,
-              Checksum checksum) {
-        Arrival arrival;
-        if (!find_line(parsed, checksum, arrival)) {
-            return false;
-        }
-        if (ring_.pushed() >= release_at_) [[unlikely]] {
-            release(port, ring_.pushed() + ring_.free() - kPackets);
-        }
-        if (ring_.pushed() - released_ == kPackets) [[unlikely]] {
-            dropped_[arrival.line].add();
-            port.free(packet);
-            return true;
-        }
-        arrival.at = now;
-        if constexpr (P::kTraits.keeps_arrivals) {
-            arrival.stamp_ns = setup_.has_stamps ? P::arrival_ns(packet) : 0;
-        }
-        packets_[ring_.pushed() % kPackets] = packet;
-        static_cast<void>(ring_.try_push(arrival));
-        if (!setup_.is_inline) {
-            has_unannounced_ = true;
-        } else if ((setup_.bell->load(std::memory_order_relaxed) & setup_.bell_bit) == 0) {
-            setup_.bell->fetch_or(setup_.bell_bit);
-        }
-        return true;
+    void take(Packet* packet, protocol::Time now, std::span<const std::byte> bytes, std::uint16_t line,
+              bool is_damaged) {
+        ring_.push_with([&](Arrival& arrival, std::size_t index) {
+            packets_[index] = packet;
+            arrival.bytes = bytes.data();
+            arrival.at = now;
+            arrival.size = static_cast<std::uint32_t>(bytes.size());
+            arrival.line = line;
+            arrival.is_damaged = is_damaged;
+            if constexpr (P::kTraits.keeps_arrivals) {
+                arrival.stamp_ns = setup_.has_stamps ? P::arrival_ns(packet) : 0;
+            } else {
+                arrival.stamp_ns = 0;
+            }
+        });
+    }
+    /// Returns whether release_read() is worth a call, once no datagram waits for that.
+    [[nodiscard]] bool end_burst() {
+        *has_arrivals_ = true;
+        return ring_.pushed() - released_ >= kReleasedTogether;
+    }
+    /// Frees the packets that the owner has read.
+    template <Port P>
+    void release_read(P& port) {
+        release(port, ring_.pushed() + ring_.free() - kPackets);
     }
     /// A dedicated worker calls this after each turn. True if the owner has to be woken.
     [[nodiscard]] bool announce() {
@@ -99,16 +99,16 @@ public:
     [[nodiscard]] std::uint64_t dropped(std::size_t line) const { return dropped_[line].get(); }
 
 private:
-    /// Freeing a few at a time keeps that off the way of most datagrams.
-    static constexpr std::uint64_t kReleaseEvery = 16;
+    static constexpr std::uint64_t kReleasedTogether = 16;
 
-    [[nodiscard]] bool find_line(const protocol::wire::ParsedFrame& parsed, Checksum checksum, Arrival& arrival) const;
     template <Port P>
-    void release(P& port, std::uint64_t end) {
-        for (; released_ < end; ++released_) {
-            port.free(packets_[released_ % kPackets]);
+    [[gnu::noinline]] void release(P& port, std::uint64_t end) {
+        while (released_ != end) {
+            const std::uint64_t first = released_ % kPackets;
+            const std::uint64_t count = std::min(end - released_, kPackets - first);
+            port.free_bulk(&packets_[first], static_cast<std::uint32_t>(count));
+            released_ += count;
         }
-        release_at_ = std::min(ring_.pushed() + kReleaseEvery, released_ + kPackets);
     }
 
     SpscRing<Arrival> ring_{kPackets};
@@ -116,8 +116,8 @@ private:
     const LineTable table_;
     std::vector<Packet*> packets_;  ///< of the arrivals, until they are freed
     std::uint64_t released_ = 0;
-    std::uint64_t release_at_ = kReleaseEvery;
     bool has_unannounced_ = false;
+    bool* const has_arrivals_ = setup_.has_arrivals != nullptr ? setup_.has_arrivals : &has_unannounced_;
     std::vector<Count> dropped_;
 };
 

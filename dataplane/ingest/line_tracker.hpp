@@ -42,6 +42,11 @@ public:
     /// The largest end of a datagram in this run; 0 if it has had none.
     [[nodiscard]] std::uint64_t high() const { return high_; }
 
+    /// Whether the datagram begins where the line has got to, beyond the first numbers, and nothing is in doubt.
+    [[nodiscard]] bool is_continued_by(const Header& header) const {
+        return header.number == high_ && header.number >= kLowNumbers && header.session == session_ &&
+               doubt_ == Doubt::none && !header.is_retransmission;
+    }
     /// Before the first advance() in that run.
     void enter(Run run, const Datagram& first);
     void advance(const Datagram& datagram) {
@@ -49,6 +54,10 @@ public:
         if (header.number != high_ || header.number < kLowNumbers) [[unlikely]] {
             return advance_any(datagram);
         }
+        continue_with(header);
+    }
+    /// advance() for a datagram that begins at high(), beyond the first numbers.
+    void continue_with(const Header& header) {
         latest_ = header.number;
         latest_end_ = high_ = header.end();
         below_high_ = 0;

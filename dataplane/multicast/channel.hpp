@@ -8,8 +8,8 @@
 #include <span>
 #include <vector>
 
+#include "dataplane/intrusive_queue.hpp"
 #include "dataplane/large_buffer.hpp"
-#include "dataplane/multicast/intrusive_queue.hpp"
 #include "dataplane/spsc_ring.hpp"
 #include "dataplane/topics/cursor.hpp"
 #include "protocol/multicast/packets.hpp"

@@ -6,6 +6,7 @@
 #include <cstring>
 #include <span>
 
+#include "dataplane/copy_message.hpp"
 #include "dataplane/large_buffer.hpp"
 #include "dataplane/receive_ring.hpp"
 #include "dataplane/spsc_ring.hpp"
@@ -70,7 +71,7 @@ public:
         stored->seqno = seqno;
         stored->bytes = static_cast<std::uint16_t>(content.size());
         stored->id = id;
-        std::memcpy(stored + 1, content.data(), content.size());
+        copy_message(as<std::byte>(stored + 1), content.data(), content.size());
         return id;
     }
     [[nodiscard]] std::uint32_t seqno_of(BufferId id) const { return buffer(id)->seqno; }

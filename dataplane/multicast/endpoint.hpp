@@ -61,11 +61,7 @@ public:
         return next;
     }
 
-    static constexpr std::uint32_t kNoPort = UINT32_MAX;
-
     MulticastContext& context;
-    /// The groups' UDP port, or kNoPort if their datagrams get a time of arrival. So one comparison tests for both.
-    std::uint32_t untimed_port = context.setup.port;
     Counters counters;
     SubscriberTracker tracker;
     PacketDispatcher dispatcher;

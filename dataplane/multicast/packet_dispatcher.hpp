@@ -5,9 +5,9 @@
 #include <optional>
 #include <span>
 
+#include "dataplane/intrusive_queue.hpp"
 #include "dataplane/multicast/context.hpp"
 #include "dataplane/multicast/counters.hpp"
-#include "dataplane/multicast/intrusive_queue.hpp"
 #include "dataplane/multicast/peer.hpp"
 #include "dataplane/multicast/receiver.hpp"
 #include "dataplane/topics/mailbox.hpp"

@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <span>
 
+#include "dataplane/intrusive_queue.hpp"
 #include "dataplane/multicast/counters.hpp"
 #include "dataplane/multicast/delivery_queue.hpp"
-#include "dataplane/multicast/intrusive_queue.hpp"
 #include "protocol/multicast/group_delay.hpp"
 #include "protocol/multicast/packets.hpp"
 #include "protocol/receive_window.hpp"

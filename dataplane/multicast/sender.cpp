@@ -32,7 +32,7 @@ MulticastSender::MulticastSender(MulticastContext& context, const topics::Activi
       activity_ring_(activity_ring),
       pace_(context.setup.rate, kPaceBurst * context.setup.packet_bytes) {}
 
-void MulticastSender::begin_turn(Time now, topics::ReadyTopics* ready) {
+[[gnu::flatten]] void MulticastSender::begin_turn(Time now, topics::ReadyTopics* ready) {
     constexpr auto kReader = topics::ReadyTopics::Reader::multicast;
     context_.changed_channels.answer([&](TopicId topic) { merge_demands(now, *context_.channel(topic)); });
     const auto look_at = [&](MulticastChannel& channel) {
@@ -132,7 +132,7 @@ void MulticastSender::on_heartbeat(Time now, MulticastChannel& channel) {
     }
 }
 
-std::size_t MulticastSender::write_next(Time now, std::span<std::byte> out) {
+[[gnu::flatten]] std::size_t MulticastSender::write_next(Time now, std::span<std::byte> out) {
     using protocol::wire::kHeaderBytes;
     const std::span<std::byte> content = out.subspan(kHeaderBytes, context_.setup.packet_bytes - kHeaderBytes);
     if (MulticastChannel* const channel = std::exchange(copy_of_, nullptr)) {

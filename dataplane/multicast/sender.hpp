@@ -4,10 +4,10 @@
 #include <span>
 
 #include "dataplane/deadline_wheel.hpp"
+#include "dataplane/intrusive_queue.hpp"
 #include "dataplane/multicast/channel.hpp"
 #include "dataplane/multicast/context.hpp"
 #include "dataplane/multicast/counters.hpp"
-#include "dataplane/multicast/intrusive_queue.hpp"
 #include "dataplane/topics/activity_ring.hpp"
 #include "dataplane/topics/ready_topics.hpp"
 #include "protocol/multicast/pace.hpp"

@@ -2,9 +2,9 @@
 
 #include <bitset>
 
+#include "dataplane/intrusive_queue.hpp"
 #include "dataplane/multicast/channel.hpp"
 #include "dataplane/multicast/counters.hpp"
-#include "dataplane/multicast/intrusive_queue.hpp"
 #include "protocol/multicast/packets.hpp"
 #include "protocol/time.hpp"
 

@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <span>
 
+#include "dataplane/intrusive_queue.hpp"
 #include "dataplane/multicast/context.hpp"
 #include "dataplane/multicast/counters.hpp"
-#include "dataplane/multicast/intrusive_queue.hpp"
 #include "dataplane/multicast/peer.hpp"
 #include "dataplane/multicast/subscriber.hpp"
 #include "dataplane/topics/activity_ring.hpp"

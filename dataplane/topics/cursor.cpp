@@ -88,17 +88,8 @@ bool TopicCursor::has_more_elsewhere() const {
 }
 
 [[gnu::flatten]] std::size_t TopicCursor::pack(std::span<std::byte> out, std::size_t capacity, RecordRange& known) {
-    if (out.size() < kRoomMin || state_ != State::reading || piece_at_ != 0) [[unlikely]] {
-        return pack_any(out, capacity, known);
-    }
-    const RacingReads racing;
-    const std::byte* const record = next_record();
-    const RecordWord word = load_word(record);
-    if (word.value == 0 || !take_lone(record, word, out.subspan(kFrameHeaderBytes))) {
-        return pack_any(out, capacity, known);
-    }
-    return encode_frame_header({.kind = FrameKind::records, .topic = topic_, .a = number_ - 1}, word.size(),
-                               out.data());
+    const std::size_t bytes = pack_last(out);
+    return bytes != 0 ? bytes : pack_any(out, capacity, known);
 }
 
 [[gnu::flatten, gnu::noinline]] std::size_t TopicCursor::pack_any(std::span<std::byte> out, std::size_t capacity,
@@ -233,9 +224,7 @@ void TopicCursor::tell_passed(std::span<std::byte>& out) {
         out = out.subspan(encode_frame_header(
             {.kind = FrameKind::records, .flags = passed_, .topic = topic_, .a = number_}, 0, out.data()));
     }
-    passed_ = 0;
-    untold_bytes_ = 0;
-    told_activity_ = log_.activity();
+    on_passed_told();
 }
 
 bool TopicCursor::find() {

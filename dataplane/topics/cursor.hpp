@@ -52,6 +52,10 @@ public:
     }
     /// The same for one of several cursors, which pass `known` from one to the next.
     std::size_t pack(std::span<std::byte> out, std::size_t capacity, RecordRange& known);
+    /// pack() for a subscriber that lacks only the log's last record. Otherwise it returns 0, and does not move.
+    [[nodiscard]] std::size_t pack_last(std::span<std::byte> out);
+    /// pack() without trying that first.
+    std::size_t pack_any(std::span<std::byte> out, std::size_t capacity, RecordRange& known);
     /// Whether pack() may have something to write.
     [[nodiscard]] bool has_more() const;
     /// Whether it waits for a whole record at next_record(), so that the word there tells whether there is more.
@@ -105,7 +109,9 @@ private:
         std::uint32_t chosen = 0;     ///< entries of the scratch memory
     };
 
-    std::size_t pack_any(std::span<std::byte> out, std::size_t capacity, RecordRange& known);
+    std::size_t pack_last_selected(std::span<std::byte> out);
+    /// pack_last() of the record with that word, unless the word is 0.
+    std::size_t pack_lone(const std::byte* record, RecordWord word, std::uint8_t flags, std::span<std::byte> out);
     [[nodiscard]] std::size_t left_in_segment() const { return (~position_ & (log_.shape().segment_bytes() - 1)) + 1; }
     /// Each of these takes one step, and returns false if it needs more room or more messages.
     bool seek(std::span<std::byte>& out);
@@ -122,6 +128,11 @@ private:
     void fall_behind();
     /// Tells the numbers that it has left out, and why.
     void tell_passed(std::span<std::byte>& out);
+    void on_passed_told() {
+        passed_ = 0;
+        untold_bytes_ = 0;
+        told_activity_ = log_.activity();
+    }
     void begin_snapshot(std::uint64_t end);
     void choose_slots();
     [[nodiscard]] bool wants(const std::byte* record, RecordWord word) const;
@@ -184,7 +195,8 @@ inline const std::byte* TopicCursor::peek() {
 inline bool TopicCursor::take_lone(const std::byte* record, RecordWord word, std::span<std::byte> out) {
     const RacingReads racing;
     const std::size_t size = word.size();
-    if (!word.is_record() || size > out.size() || size >= left_in_segment() || load_word(record + size).value != 0) {
+    if (!word.is_record() || size > out.size() || (position_ ^ (position_ + size)) >= log_.shape().segment_bytes() ||
+        load_word(record + size).value != 0) {
         return false;
     }
     protocol::wire::store_le32(out.data(), word.value);
@@ -195,6 +207,28 @@ inline bool TopicCursor::take_lone(const std::byte* record, RecordWord word, std
     position_ += size;
     told_ = ++number_;
     return true;
+}
+
+inline std::size_t TopicCursor::pack_lone(const std::byte* record, RecordWord word, std::uint8_t flags,
+                                          std::span<std::byte> out) {
+    using protocol::topics::FrameKind;
+    if (!take_lone(record, word, out.subspan(protocol::topics::kFrameHeaderBytes))) {
+        return 0;
+    }
+    return protocol::topics::encode_frame_header(
+        {.kind = FrameKind::records, .flags = flags, .topic = topic_, .a = number_ - 1}, word.size(), out.data());
+}
+
+inline std::size_t TopicCursor::pack_last(std::span<std::byte> out) {
+    if (out.size() < kRoomMin || piece_at_ != 0) [[unlikely]] {
+        return 0;
+    }
+    if (state_ != State::reading) [[unlikely]] {
+        return pack_last_selected(out);
+    }
+    const RacingReads racing;
+    const std::byte* const record = next_record();
+    return pack_lone(record, load_word(record), 0, out);
 }
 
 }  // namespace bowline::dataplane::topics

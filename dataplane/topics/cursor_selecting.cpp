@@ -83,9 +83,22 @@ void TopicCursor::finish_selected(std::span<std::byte>& out, RecordWord word, st
     }
     position_ += finish_piece(out, number_, word, length) ? word.size() : 0;
     previous = is_whole ? frame : nullptr;
-    passed_ = 0;
-    untold_bytes_ = 0;
-    told_activity_ = log_.activity();
+    on_passed_told();
+}
+
+[[gnu::flatten, gnu::noinline]] std::size_t TopicCursor::pack_last_selected(std::span<std::byte> out) {
+    if (state_ != State::selecting || strips_stamps_) {
+        return 0;
+    }
+    const RacingReads racing;
+    const std::byte* const record = next_record();
+    const RecordWord word = load_word(record);
+    const std::size_t bytes =
+        word.size() < left_in_segment() && wants(record, word) ? pack_lone(record, word, passed_, out) : 0;
+    if (bytes != 0) {
+        on_passed_told();
+    }
+    return bytes;
 }
 
 [[gnu::noinline]] bool TopicCursor::read_selected(std::span<std::byte>& out, std::size_t capacity,

@@ -5,6 +5,7 @@
 #include <cstring>
 #include <utility>
 
+#include "dataplane/copy_message.hpp"
 #include "protocol/check.hpp"
 
 namespace bowline::dataplane::topics {
@@ -96,7 +97,7 @@ std::optional<std::uint32_t> TopicWriter::find_slot(std::uint64_t key) const {
     its_number.store(0, std::memory_order_relaxed);
     std::atomic_thread_fence(std::memory_order_release);
     word_at(copy).store(word.value, std::memory_order_relaxed);
-    std::memcpy(copy + RecordWord::kBytes, record + RecordWord::kBytes, word.size() - RecordWord::kBytes);
+    copy_message(copy + RecordWord::kBytes, record + RecordWord::kBytes, word.size() - RecordWord::kBytes);
     its_number.store(number, std::memory_order_release);
     if (!known) {
         add_to_index(slot);

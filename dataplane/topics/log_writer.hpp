@@ -11,6 +11,7 @@
 #include "dataplane/prefetch_for_writing.hpp"
 #include "dataplane/topics/activity_ring.hpp"
 #include "dataplane/topics/layout.hpp"
+#include "protocol/topics/records.hpp"
 
 namespace bowline::dataplane::topics {
 
@@ -25,6 +26,9 @@ public:
     [[nodiscard]] std::uint64_t next_number() const { return next_number_; }
 
     [[nodiscard]] bool has_room(RecordWord word) const { return static_cast<std::ptrdiff_t>(word.size()) < end_ - at_; }
+    [[nodiscard]] bool has_room(protocol::topics::RunSize run) const {
+        return static_cast<std::ptrdiff_t>(run.bytes) < end_ - at_;
+    }
     /// Every number below this one is gone after the next begin_segment().
     [[nodiscard]] std::uint64_t oldest_after_segment() const { return first_of_last(kSegments - 1); }
     [[nodiscard]] std::uint64_t middle_number() const { return view_.middle_number(); }
@@ -65,7 +69,7 @@ public:
     }
     /// commit() prefetches one cache line. After a message of `size` bytes, this prefetches the others.
     void prefetch_after(std::size_t size) const {
-        for (std::size_t at = 64; at < std::min(size, 2 * kPrefetchBytes); at += 64) {
+        for (std::size_t at = 64; at < size && at != 2 * kPrefetchBytes; at += 64) {
             prefetch_for_writing(at_ + kPrefetchBytes + at);
         }
     }

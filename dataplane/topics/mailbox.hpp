@@ -1,11 +1,14 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <span>
+#include <string_view>
+#include <type_traits>
 
 #include "dataplane/large_buffer.hpp"
 #include "dataplane/receive_ring.hpp"
@@ -28,6 +31,14 @@ struct TopicCommand {
         set_source,  ///< the peer's topic `frame.topic` is read, and has a channel from source `frame.a`; 0: no longer
     };
 
+    /// Makes it a `send`, which uses neither `log` nor `reading`.
+    void set_frame(const protocol::topics::Frame& header, std::string_view bytes) {
+        kind = Kind::send;
+        frame = {.kind = header.kind, .flags = header.flags, .topic = header.topic, .a = header.a, .b = header.b};
+        name_bytes = static_cast<std::uint8_t>(bytes.size());
+        std::copy_n(bytes.data(), bytes.size(), name.data());
+    }
+
     Kind kind = Kind::send;
     std::uint8_t name_bytes = 0;
     std::uint32_t generation = 0;  ///< a command for an earlier stream is void
@@ -45,6 +56,10 @@ struct TopicCommand {
 class Mailbox {
 public:
     struct State {
+        [[nodiscard]] std::uint32_t word() const {
+            return generation << 2U | (has_stopped ? 2U : 0U) | (is_up ? 1U : 0U);
+        }
+
         std::uint32_t generation = 0;
         bool is_up = false;
         bool has_stopped = false;  ///< the peer's process has said farewell
@@ -65,6 +80,8 @@ public:
         const std::uint32_t state = state_.load(std::memory_order_acquire);
         return {state >> 2U, (state & 1U) != 0, (state & 2U) != 0};
     }
+    /// Whether state() would return that word's.
+    [[nodiscard]] bool has_state(std::uint32_t word) const { return state_.load(std::memory_order_acquire) == word; }
     /// Of the peer's process, in that generation or a later one.
     [[nodiscard]] std::uint64_t incarnation() const { return incarnation_.load(std::memory_order_relaxed); }
     [[nodiscard]] std::uint64_t published() const { return ring.readable(); }
@@ -87,11 +104,8 @@ public:
         }
         return false;
     }
-    /// Gives back the packets before `position`. Returns whether the caller must ring the worker.
-    bool release(std::uint64_t position) {
-        ring.consume(position);
-        return !is_being_served;
-    }
+    /// Gives back the packets before `position`. The caller calls the worker.
+    void release(std::uint64_t position) { ring.consume(position); }
     /// Whether the peer has acknowledged the frames of all commands, or never will.
     [[nodiscard]] bool is_settled() const { return settled_.load(std::memory_order_acquire) == commands.pushed(); }
 
@@ -113,6 +127,7 @@ public:
     void for_each_barred(Visit&& visit) const {
         barred_.for_each(visit);
     }
+    [[nodiscard]] bool has_barred() const { return barred_.may_have_any(); }
     [[nodiscard]] bool has_recalls() const { return recalled_.may_have_any(); }
     template <typename Visit>
     void take_recalls(Visit&& visit) {
@@ -130,8 +145,7 @@ public:
     }
     void set_state(State state, std::uint64_t incarnation) {
         incarnation_.store(incarnation, std::memory_order_relaxed);
-        state_.store(state.generation << 2U | (state.has_stopped ? 2U : 0U) | (state.is_up ? 1U : 0U),
-                     std::memory_order_release);
+        state_.store(state.word(), std::memory_order_release);
     }
     /// Zeros at first, and aligned to a cache line.
     [[nodiscard]] std::byte* worker_memory() const { return memory_.bytes().data() + kEndsBytes; }
@@ -142,8 +156,8 @@ public:
     SpscRing<TopicCommand> commands{32};
     /// The application exchanges this before its last try at `commands`, and the worker after taking some.
     std::atomic<bool> wants_room{false};
-    /// The worker runs on the application's thread, and will look at the ring without being rung.
-    bool is_being_served = false;
+    /// The worker runs on the application's thread, and will look at this mailbox without being called.
+    const bool* is_being_served = &std::false_type::value;
 
 private:
     static constexpr std::size_t kEndsBytes = protocol::topics::kTopicsMax * sizeof(std::uint64_t);

@@ -104,6 +104,7 @@ TopicScheduler::TopicScheduler(SharedState& shared_state, std::uint16_t worker, 
 void TopicScheduler::note_change(PeerIndex peer) {
     if (peer < shared_state_.spread.peers() && !std::exchange(entries_[peer].has_changed, true)) {
         changed_.push_back(peer);
+        has_upkeep_ = true;
     }
 }
 
@@ -123,6 +124,10 @@ PeerIndex TopicScheduler::take_changed() {
     const protocol::ReceiveStream receiver(settings_, carve<std::uint64_t>(rest, (window + 63) / 64, false));
     entries_[peer].stream = new (mailbox.worker_memory())
         TopicStream({peer, {settings_, 0, storage}, receiver}, mailbox, counters_, storage);
+    if (TopicStream& stream = *entries_[peer].stream; ready_ != nullptr) {
+        mailbox.is_being_served = &stream.dirty;
+        stream.caller = multicast_ == nullptr ? &shared_state_.caller(peer) : nullptr;
+    }
     note_change(peer);
 }
 
@@ -133,7 +138,7 @@ void TopicScheduler::follow(Time now, const Peer& peer) {
         shared_state_.set_uses_no_topics(peer.index, peer.associated && !is_associated);
     }
     if (entries_[peer.index].stream == nullptr) {
-        return is_associated ? ring(peer.index) : void();  // for a mailbox
+        return is_associated ? call_application(peer.index) : void();  // for a mailbox
     }
     TopicStream& stream = *entries_[peer.index].stream;
     stream.activity = peer.activity;
@@ -151,7 +156,7 @@ void TopicScheduler::follow(Time now, const Peer& peer) {
     }
     stream.mailbox.set_state({stream.generation, is_up, peer.has_stopped},
                              is_associated ? peer.association.peer_incarnation : stream.mailbox.incarnation());
-    ring(stream.index);
+    call_application(stream.index);
     enlist(stream);
 }
 
@@ -218,7 +223,7 @@ TopicStream* TopicScheduler::receive(Time now, PeerIndex peer, const protocol::w
         if (segment.header.type == Type::cast_report) {
             multicast_->tracker.on_report(now, remote, segment);
         } else if (segment.header.type == Type::cast_repair && multicast_->dispatcher.on_repair(now, remote, segment)) {
-            ring(stream->index);
+            call_application(stream->index);
         }
     }
 }
@@ -245,7 +250,7 @@ std::size_t TopicScheduler::write_farewell(PeerIndex peer, TopicId& next, std::b
 
 // — a turn —
 
-[[gnu::flatten]] bool TopicScheduler::begin_turn(Time now) {
+[[gnu::flatten]] bool TopicScheduler::begin_turn_with_upkeep(Time now) {
     bells_.answer([&](PeerIndex peer) {
         if (entries_[peer].stream == nullptr) {
             adopt(peer);
@@ -259,19 +264,14 @@ std::size_t TopicScheduler::write_farewell(PeerIndex peer, TopicId& next, std::b
         enlist(stream);
     });
     if (ready_ != nullptr) {
-        ready_->take(ReadyTopics::Reader::scheduler, [this](TopicId topic) { look_at(topic); });
+        take_ready();
     } else {
         activity_ring_.take_news([this](TopicId topic) { watch(topic); });
     }
     watched_.keep_if([this](TopicId topic) { return topics_[topic].is_watched = look_at(topic); });
+    has_upkeep_ = ready_ == nullptr || multicast_ != nullptr || has_changed() || releases_inbox_;
     return (multicast_ == nullptr ? first_busy_ != nullptr : begin_multicast_turn(now)) || has_changed() ||
-           resources.wheel.due(now);
-}
-
-void TopicScheduler::watch(TopicId id) {
-    if (Topic& topic = topics_[id]; topic.first != nullptr && !std::exchange(topic.is_watched, true)) {
-        watched_.push(id);
-    }
+           releases_inbox_ || resources.wheel.due(now);
 }
 
 /// Returns whether to go on watching.
@@ -284,23 +284,11 @@ bool TopicScheduler::look_at(TopicId id) {
     const bool is_polled = ready_ == nullptr && log.is_polled();
     const bool is_active = log.is_active();
     if (ready_ != nullptr && !protocol::mutated(protocol::Mutant::r19_worker_not_told)) {
-        ready_->await(ReadyTopics::Reader::scheduler, id);
+        ready_->await(kReader, id);
     }
-    if (const std::uint64_t next = log.next_number(); std::exchange(topic.next_number, next) != next) {
-        for (PeerReader* reader = topic.first; reader != nullptr; reader = reader->next_in_topic) {
-            if (!reader->is_waiting) {  // otherwise its window is closed, or it is being served
-                reader->stream->queue(*reader);
-                enlist(*reader->stream);
-            }
-        }
-        if (PeerReader* const second = topic.first->next_in_topic;
-            second != nullptr) {  // another is first the next time
-            PeerReader* last = second;
-            for (; last->next_in_topic != nullptr; last = last->next_in_topic) {
-            }
-            last->next_in_topic = std::exchange(topic.first, second);
-            last->next_in_topic->next_in_topic = nullptr;
-        }
+    if (const std::uint64_t next = log.next_number();
+        std::exchange(topic.next_number, next) != next && (is_active || ready_ == nullptr)) {
+        wake_readers(topic);
     }
     for (PeerReader* reader = is_active ? nullptr : topic.first; reader != nullptr; reader = reader->next_in_topic) {
         if (!reader->is_waiting && reader->cursor.has_more()) {  // it has numbers to tell that it has filtered out
@@ -345,6 +333,7 @@ void TopicScheduler::check_invariants() const {
             received +=
                 stream->ring.published() - stream->ring.reclaimed() + stream->receive.window().out_of_order_pkts();
             BOWLINE_CHECK(!stream->is_quiet() || stream->send.is_lossless());
+            BOWLINE_CHECK(!stream->clear_to_send || (stream->is_quiet() && stream->send.may_send_at_once()));
             if (!stream->dirty && stream->is_flowing()) {
                 BOWLINE_CHECK(stream->send.drained() ? !stream->has_frames_to_pack()
                                                      : !resources.wheel.next().is_never());
@@ -356,24 +345,17 @@ void TopicScheduler::check_invariants() const {
 
 // — packing —
 
-[[gnu::flatten]] void TopicScheduler::fill(Time now, TopicStream& stream) {
+[[gnu::flatten]] void TopicScheduler::fill_from_backlogs(Time now, TopicStream& stream) {
     std::byte* const packet = stream.open.begin;
     const std::size_t capacity = stream.frames_bytes_max;
-    std::size_t bytes = 0;
-    if (stream.mailbox.commands.has_any()) {
-        bytes = run_commands(stream, {packet, capacity});
-        if (stream.mailbox.commands.has_any()) {  // no record may overtake a frame that did not fit (R42)
-            stream.open.at = packet + bytes;
-            return;
-        }
-    }
+    auto bytes = static_cast<std::size_t>(stream.open.at - packet);
     // Each waiting cursor gets at most one go. One that has more is then the last.
     for (const PeerReader* const last = stream.last_waiting;
          stream.first_waiting != nullptr && capacity - bytes >= TopicCursor::kRoomMin;) {
         PeerReader& reader = stream.take_waiting();
         const std::span<std::byte> room(packet + bytes, capacity - bytes);
         const std::size_t packed = reader.tracked != nullptr ? pack_for_tracked(now, reader, room, capacity)
-                                   : reader.is_running       ? reader.cursor.pack(room, capacity, last_packed_)
+                                   : reader.is_running       ? reader.cursor.pack_any(room, capacity, last_packed_)
                                                              : 0;
         const bool has_more = reader.is_linked && reader.cursor.has_more();
         bytes += packed;
@@ -388,7 +370,7 @@ void TopicScheduler::check_invariants() const {
         } else if (reader.cursor.is_replaying() && !std::exchange(reader.is_starved, true)) [[unlikely]] {
             // The application's thread wakes the journal's, which rings for this peer when it has read more.
             reader.next_starved = std::exchange(stream.first_starved, &reader);
-            ring(stream.index);
+            call_application(stream.index);
         }
         if (&reader == last) {
             break;
@@ -397,15 +379,16 @@ void TopicScheduler::check_invariants() const {
     stream.open.at = packet + bytes;
 }
 
-[[gnu::noinline]] std::size_t TopicScheduler::run_commands(TopicStream& stream, std::span<std::byte> out) {
-    std::size_t bytes = 0;
+[[gnu::flatten, gnu::noinline]] bool TopicScheduler::run_commands(TopicStream& stream) {
+    using protocol::topics::kFrameHeaderBytes;
+    Mailbox& mailbox = stream.mailbox;
     stream.has_unsettled_commands = true;
-    for (; const TopicCommand* const command = stream.mailbox.commands.front(); stream.mailbox.commands.pop()) {
-        if (command->generation != stream.generation) {
-            continue;
-        }
-        if (command->kind == TopicCommand::Kind::send || command->kind == TopicCommand::Kind::mark) {
-            if (protocol::topics::kFrameHeaderBytes + command->name_bytes > out.size() - bytes) {
+    while (const TopicCommand* const command = mailbox.commands.front()) {
+        const bool is_frame = command->kind == TopicCommand::Kind::send || command->kind == TopicCommand::Kind::mark;
+        if (command->generation == stream.generation && is_frame) [[likely]] {
+            const std::span<const std::byte> bytes = std::as_bytes(std::span(command->name)).first(command->name_bytes);
+            std::byte* const out = stream.open.at;
+            if (kFrameHeaderBytes + bytes.size() > stream.open.room()) [[unlikely]] {
                 break;
             }
             protocol::topics::Frame frame = command->frame;
@@ -413,17 +396,23 @@ void TopicScheduler::check_invariants() const {
                 !protocol::mutated(protocol::Mutant::r30_mark_at_told)) {
                 frame.a = stream.reader(frame.topic).cursor.number();
             }
-            std::memcpy(&out[bytes] + protocol::topics::kFrameHeaderBytes, command->name.data(), command->name_bytes);
-            bytes += protocol::topics::encode_frame_header(frame, command->name_bytes, &out[bytes]);
             stream.last_command = stream.next_packet();
-        } else if (command->kind == TopicCommand::Kind::cast || command->kind == TopicCommand::Kind::set_source) {
-            apply_multicast_command(stream, *command);
-        } else {
+            stream.open.at = out + protocol::topics::encode_frame_header(frame, bytes.size(), out);
+            copy_message(out + kFrameHeaderBytes, bytes.data(), bytes.size());
+        } else if (command->generation == stream.generation) {
             control_cursor(stream, *command);
         }
+        mailbox.commands.pop();
     }
+    if (ready_ == nullptr || mailbox.wants_room || mailbox.has_recalls() || mailbox.has_barred()) [[unlikely]] {
+        after_commands(stream);
+    }
+    return !mailbox.commands.has_any();
+}
+
+[[gnu::noinline]] void TopicScheduler::after_commands(TopicStream& stream) {
     if (stream.mailbox.wants_room.exchange(false, std::memory_order_acq_rel)) {
-        ring(stream.index);
+        call_application(stream.index);
     }
     stream.notice_recalls();  // or one that came before a `run` would take the new cursor's records too
     stream.mailbox.for_each_barred([&](TopicId id) {  // R29
@@ -431,11 +420,13 @@ void TopicScheduler::check_invariants() const {
             halt_reader(stream.reader(id));
         }
     });
-    return bytes;
 }
 
-/// `run` and `halt`.
-void TopicScheduler::control_cursor(TopicStream& stream, const TopicCommand& command) {
+/// The commands that send no frame.
+[[gnu::noinline]] void TopicScheduler::control_cursor(TopicStream& stream, const TopicCommand& command) {
+    if (command.kind == TopicCommand::Kind::cast || command.kind == TopicCommand::Kind::set_source) {
+        return apply_multicast_command(stream, command);
+    }
     const TopicId id = command.frame.topic;
     if (!stream.is_made[id]) {
         new (&stream.reader(id))

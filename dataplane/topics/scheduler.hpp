@@ -42,9 +42,14 @@ public:
         shared_state_.is_inline = true;
         shared_state_.short_cuts = short_cuts;
         ready_ = &shared_state_.ready;
+        shared_state_.inline_scheduler = this;
     }
     /// Has an inline worker find new messages as a dedicated one does, for the simulator. Call before its next turn.
-    void poll_logs() { ready_ = nullptr; }
+    void poll_logs() {
+        ready_ = nullptr;
+        shared_state_.inline_scheduler = nullptr;
+        has_upkeep_ = true;
+    }
     /// The peer's association or membership may have changed. The worker then answers take_changed() with
     /// follow().
     void note_change(PeerIndex peer);
@@ -61,26 +66,44 @@ public:
         if (multicast_ != nullptr) [[unlikely]] {
             multicast_->dispatcher.scan_stream(now, *multicast_->context.peer_state(stream.index), stream.mailbox);
         }
-        if (shared_state_.is_inline) {
-            stream.mailbox.is_being_served = true;
-        }
-        ring(stream.index);
+        call_application(stream.index);
     }
+    /// The peer's mailbox has news, or is needed.
+    void call_application(PeerIndex peer) {
+        if (ready_ != nullptr) [[likely]] {
+            return shared_state_.add_caller(peer);
+        }
+        shared_state_.application.ring(peer);
+        has_rung_ = true;
+    }
+    void add_caller(SharedState::Caller& caller) { shared_state_.callers.push(caller); }
+    /// Has the worker free the ingests' packets at the end of the next turn for topics, where no message waits for
+    /// that.
+    void release_inbox_soon() { has_upkeep_ = releases_inbox_ = true; }
+    [[nodiscard]] bool take_inbox_release() { return releases_inbox_ && std::exchange(releases_inbox_, false); }
     /// A datagram to the port of groups. Needs a multicast_endpoint().
     void receive_from_group(protocol::Time now, std::span<const std::byte> payload);
 
     /// Whether nothing has changed and begin_turn() would surely find nothing, as on a node whose subscribers all read
     /// its logs themselves.
     [[nodiscard]] bool is_idle(protocol::Time now) const {
-        return !(ready_ != nullptr ? ready_->has_any(ReadyTopics::Reader::scheduler) : activity_ring_.has_news()) &&
-               watched_.empty() && first_busy_ == nullptr && multicast_ == nullptr && changed_.empty() &&
-               !resources.wheel.due(now) && !bells_.may_have_rung();
+        return first_busy_ == nullptr && !has_upkeep_ && !ready_->has_any(kReader) && !resources.wheel.due(now) &&
+               !bells_.may_have_rung();
     }
+    /// Whether a turn may have more to do than to serve the streams, their timers and the topics that a send has named.
+    [[nodiscard]] bool has_upkeep() const { return has_upkeep_; }
     /// Looks at commands, logs and timers. Returns whether the worker has something to do.
-    bool begin_turn(protocol::Time now);
+    bool begin_turn(protocol::Time now) {
+        if (has_upkeep_ || bells_.may_have_rung()) [[unlikely]] {
+            return begin_turn_with_upkeep(now);
+        }
+        take_ready();
+        return has_upkeep_ ? begin_turn_with_upkeep(now) : first_busy_ != nullptr || resources.wheel.due(now);
+    }
     /// Has the worker serve the stream, after those that wait already.
     void enlist(TopicStream& stream) {
-        if (!std::exchange(stream.dirty, true)) {
+        if (!stream.dirty) {
+            stream.dirty = true;
             stream.next_busy = nullptr;
             (first_busy_ == nullptr ? first_busy_ : last_busy_->next_busy) = &stream;
             last_busy_ = &stream;
@@ -91,13 +114,25 @@ public:
         if (first_busy_ == nullptr) {
             return nullptr;
         }
-        if (first_busy_->mailbox.is_being_served) {
-            first_busy_->mailbox.is_being_served = false;
-        }
         return std::exchange(first_busy_, first_busy_->next_busy);
     }
+    [[nodiscard]] bool has_next_packet() const { return first_busy_ != nullptr && first_busy_->has_frames_to_pack(); }
     /// Packs commands and records into the stream's open packet. A peer's topics take turns.
-    void fill(protocol::Time now, TopicStream& stream);
+    void fill(protocol::Time now, TopicStream& stream) {
+        if (stream.mailbox.commands.has_any() && !run_commands(stream)) [[unlikely]] {
+            return;  // no record may overtake a frame that did not fit (R42)
+        }
+        while (PeerReader* const reader = stream.first_waiting) {
+            const std::size_t packed = reader->is_running && reader->tracked == nullptr
+                                           ? reader->cursor.pack_last({stream.open.at, stream.open.end})
+                                           : 0;
+            if (packed == 0) {
+                return fill_from_backlogs(now, stream);
+            }
+            stream.open.at += packed;
+            stream.take_waiting();
+        }
+    }
     /// Enlists the stream again if it `has_more` to send or can pack more, and returns whether it has done so.
     bool end_turn(TopicStream& stream, bool has_more) {
         if (stream.has_unsettled_commands && stream.is_acknowledged(stream.last_command)) [[unlikely]] {
@@ -145,7 +180,7 @@ private:
     /// The cursors in one of this node's topics.
     struct Topic {
         PeerReader* first = nullptr;
-        std::uint64_t next_number = 0;  ///< as last seen
+        std::uint64_t next_number = 0;  ///< at the last look_at()
         std::uint32_t dropped = 0;      ///< the serial of the last closed topic with this number
         bool is_watched = false;
     };
@@ -154,15 +189,52 @@ private:
         bool has_changed = false;
     };
 
-    void ring(PeerIndex peer) {
-        shared_state_.is_inline ? shared_state_.application.ring<false>(peer) : shared_state_.application.ring(peer);
-        has_rung_ = true;
+    static constexpr auto kReader = ReadyTopics::Reader::scheduler;
+
+    bool begin_turn_with_upkeep(protocol::Time now);
+    void take_ready() {
+        ready_->take(kReader, [this](protocol::topics::TopicId id) {
+            Topic& topic = topics_[id];
+            if (topic.first == nullptr || !topic.first->cursor.log().is_active()) [[unlikely]] {
+                return watch(id);
+            }
+            if (!protocol::mutated(protocol::Mutant::r19_worker_not_told)) {
+                ready_->await(kReader, id);
+            }
+            wake_readers(topic);
+        });
     }
+    /// The topic has readers, and new messages. Another reader is first the next time.
+    void wake_readers(Topic& topic) {
+        PeerReader* const first = topic.first;
+        PeerReader* last = first;
+        for (;; last = last->next_in_topic) {
+            if (!last->is_waiting) {  // otherwise its window is closed, or it is being served
+                last->stream->queue(*last);
+                enlist(*last->stream);
+            }
+            if (last->next_in_topic == nullptr) {
+                break;
+            }
+        }
+        if (last != first) {
+            topic.first = std::exchange(first->next_in_topic, nullptr);
+            last->next_in_topic = first;
+        }
+    }
+    void fill_from_backlogs(protocol::Time now, TopicStream& stream);
     void adopt(PeerIndex peer);
     void restart(protocol::Time now, TopicStream& stream, const Peer& peer);
-    void watch(protocol::topics::TopicId id);
+    void watch(protocol::topics::TopicId id) {
+        if (Topic& topic = topics_[id]; topic.first != nullptr && !topic.is_watched) {
+            topic.is_watched = has_upkeep_ = true;
+            watched_.push(id);
+        }
+    }
     bool look_at(protocol::topics::TopicId id);
-    [[nodiscard]] std::size_t run_commands(TopicStream& stream, std::span<std::byte> out);
+    /// Returns whether none is left.
+    [[nodiscard]] bool run_commands(TopicStream& stream);
+    void after_commands(TopicStream& stream);
     void control_cursor(TopicStream& stream, const TopicCommand& command);
     void link(PeerReader& reader);
     void unlink(PeerReader& reader);
@@ -183,6 +255,7 @@ private:
     std::vector<PeerIndex> changed_;
     TopicStream* first_busy_ = nullptr;  ///< those that may have something to send, in turn
     TopicStream* last_busy_ = nullptr;
+    bool has_upkeep_ = true;        ///< always without `ready_`, and with multicast
     ReadyTopics* ready_ = nullptr;  ///< replaces the next, if this is the publishing thread
     ActivityReader activity_ring_;
     PeerList<protocol::topics::TopicId> watched_;  ///< the logs that the next turn looks at
@@ -190,6 +263,7 @@ private:
     RecordRange last_packed_;
     const std::unique_ptr<multicast::MulticastEndpoint> multicast_;
     bool has_rung_ = false;
+    bool releases_inbox_ = false;
     Counters counters_;
 };
 

@@ -46,9 +46,9 @@ void TopicScheduler::reuse_channel(TopicId id, std::string_view name, const LogV
     }
 }
 
-void TopicScheduler::receive_from_group(protocol::Time now, std::span<const std::byte> payload) {
+[[gnu::flatten]] void TopicScheduler::receive_from_group(protocol::Time now, std::span<const std::byte> payload) {
     if (const std::optional<PeerIndex> publisher = multicast_->dispatcher.on_datagram(now, payload)) {
-        ring(*publisher);
+        call_application(*publisher);
     }
 }
 

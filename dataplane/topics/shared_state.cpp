@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "dataplane/topics/scheduler.hpp"
+
 namespace bowline::dataplane::topics {
 
 bool SharedState::reserve_mailbox(PeerIndex peer) {
@@ -23,6 +25,11 @@ Mailbox* SharedState::open_mailbox(PeerIndex peer) {
     mailboxes_[peer].store(owned_[peer].get(), std::memory_order_release);
     ring_worker(peer);
     return owned_[peer].get();
+}
+
+[[gnu::flatten]] void SharedState::call_worker(PeerIndex peer) {
+    TopicStream* const stream = inline_scheduler != nullptr ? inline_scheduler->stream_of(peer) : nullptr;
+    stream != nullptr ? inline_scheduler->enlist(*stream) : ring_worker(peer);
 }
 
 }  // namespace bowline::dataplane::topics

@@ -14,6 +14,7 @@
 #include "dataplane/stream.hpp"
 #include "dataplane/topics/cursor.hpp"
 #include "dataplane/topics/mailbox.hpp"
+#include "dataplane/topics/shared_state.hpp"
 #include "protocol/wire/header.hpp"
 #include "protocol/wire/plain_packet.hpp"
 
@@ -116,6 +117,10 @@ struct alignas(kCacheLine) TopicStream : Stream<TopicKind> {
     void take_recalls();
     /// Turns the packet's recalled frames into FrameKind::recalled. Nobody else may hold its buffer.
     void erase_recalled(std::uint64_t packet, std::span<std::byte> frames);
+    void defer(protocol::Time now, protocol::wire::PlainAck ack) {
+        deferred_ack = ack;
+        deferred_at = now;
+    }
     /// Ends the turn of a stream that does not flow. Nobody waits for its commands.
     void rest() {
         dirty = false;
@@ -130,6 +135,8 @@ struct alignas(kCacheLine) TopicStream : Stream<TopicKind> {
     PeerReader* last_waiting = nullptr;
     PeerReader* first_starved = nullptr;
     TopicStream* next_busy = nullptr;
+    /// Its peer's, if a packet needs nothing else: the worker is inline, and has no multicast.
+    SharedState::Caller* caller = nullptr;
     protocol::wire::PlainAck deferred_ack;  ///< present only while the stream is enlisted
     protocol::Time deferred_at;
     std::uint64_t last_command = 0;     ///< the packet with the latest command's frame

@@ -16,7 +16,8 @@ namespace bowline::dataplane::udp {
 /// Thread: the worker's. Pool and queue outlive it.
 class UdpPort : public PoolCache {
 public:
-    static constexpr PortTraits kTraits{.cuts_short = true, .keeps_arrivals = true, .unrefs_unshared = true};
+    static constexpr PortTraits kTraits{
+        .cuts_short = true, .keeps_arrivals = true, .unrefs_unshared = true, .calls_kernel = true};
 
     UdpPort(PacketPool& pool, Queue* queue) : PoolCache(pool), queue_(queue) {}
     UdpPort(PacketPool& pool, PacketLoop& loop) : PoolCache(pool), loop_(&loop) {}

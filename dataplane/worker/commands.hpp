@@ -33,6 +33,7 @@ void Worker<P>::apply_commands(protocol::Time now) {
 template <Port P>
 void Worker<P>::apply(protocol::Time now, Command& command) {
     core_.peers.expected = {};
+    core_.expected_topics = {};
     Peer* peer = core_.peers.find(command.peer);
     switch (command.kind) {
         case Command::Kind::adopt:

@@ -31,6 +31,8 @@ struct WorkerContext {
 
     [[nodiscard]] PeerIndex self() const { return config.peers; }
 
+    /// nullptr unless the node has live ingests.
+    [[nodiscard]] ingest::Inbox* ingest_inbox() const { return topics != nullptr ? topics->ingest_inbox : nullptr; }
     /// Network traffic may fill the ring, so it must leave room for the notices that control has to get.
     [[nodiscard]] bool has_spare_notices() { return notices.free() > std::size_t{kNoticesPerPeer} * config.peers; }
 
@@ -40,7 +42,8 @@ struct WorkerContext {
         }
     }
 
-    [[gnu::noinline]] void notify_topics(const Peer& peer) const {
+    [[gnu::noinline]] void notify_topics(const Peer& peer) {
+        expected_topics = {};
         if (topics != nullptr) {
             topics->note_change(peer.index);
         }
@@ -55,6 +58,11 @@ struct WorkerContext {
     WorkerRecorder recorder{turn_at};
     WorkerCounters counters;
     topics::TopicScheduler* topics = nullptr;
+    /// The stream that took the last plain TOPIC_DATA, and that packet's type, slot and tag. See PeerTable::expected.
+    struct {
+        std::uint64_t first_word = 0;
+        topics::TopicStream* stream = nullptr;
+    } expected_topics;
 };
 
 }  // namespace bowline::dataplane

@@ -8,6 +8,15 @@
 
 namespace bowline::dataplane {
 
+/// False if device_wait() is 0 for every packet.
+template <Port P>
+[[nodiscard]] bool measures_waits(P& port) {
+    if constexpr (P::kTraits.stamps_packets) {
+        return port.has_timestamps();
+    }
+    return false;
+}
+
 /// How long a received packet lay in the device, where the port has timestamps; otherwise 0. That part of a round trip
 /// says nothing about the network. A wait within the clocks' error counts as none.
 template <Port P>

@@ -90,17 +90,23 @@ template <Port P>
 bool Worker<P>::take_plain(protocol::Time now, Packet* packet, wire::PlainPacket plain) {
     // Type, slot and tag are one word. If it is that of the last DATA, all that depends on them is known.
     if (plain.first_word() != core_.peers.expected.first_word) [[unlikely]] {
+        if (plain.first_word() == core_.expected_topics.first_word) {
+            return TopicStreams<P>::take_expected(core_, now, packet, plain.content(), plain.content_bytes());
+        }
         if (!core_.peers.tags.is_in_use(plain.slot(), plain.tag())) {
             return false;
         }
+        if (!plain.is_data() && !plain.is_ack()) {
+            return core_.topics != nullptr &&
+                   TopicStreams<P>::take_plain_topic(core_, now, packet, plain.content(), plain.content_bytes());
+        }
         Peer& sender = core_.peers.prefetched(core_.peers[peer_of_slot(plain.slot())]);
-        if (plain.is_ack() && sender.send.is_open()) {
+        if (!plain.is_data() && sender.send.is_open()) {
             take_bare_ack(now, sender, packet, plain.ack());
             return true;
         }
         if (!plain.is_data() || !sender.takes_in_order()) {
-            return core_.topics != nullptr &&
-                   topic_streams_.take_plain_topic(now, packet, plain.content(), plain.content_bytes());
+            return false;
         }
         core_.peers.expected = {.first_word = plain.first_word(), .peer = &sender};
     }
@@ -142,10 +148,7 @@ void Worker<P>::take_bare_ack(protocol::Time now, Peer& peer, Packet* packet, wi
 template <Port P>
 template <typename S>
 bool Worker<P>::finish_turn(protocol::Time now, S& stream) {
-    if constexpr (S::kIsTopics) {
-        core_.pending.settle_ack(stream);
-        core_.buffers.take_back(stream);
-    } else {
+    if constexpr (!S::kIsTopics) {
         core_.pending.apply_deferred_ack(now);
         if (core_.has_application_thread) {
             inboxes_.serve_application(stream);  // this late because it touches the application core's cache lines

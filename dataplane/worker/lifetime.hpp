@@ -28,6 +28,9 @@ Worker<P>::Worker(P& port, const WorkerConfig& config, SpscRing<Command>& comman
 
 template <Port P>
 Worker<P>::~Worker() {
+    if (ingest::Inbox* const inbox = core_.ingest_inbox()) {
+        inbox->release_all(core_.port);
+    }
     for (Peer* const peer : core_.peers.own()) {
         core_.buffers.drop_packets(*peer, true);
         if (topics::TopicStream* const stream =
@@ -110,6 +113,11 @@ void Worker<P>::check_invariants() const {
     BOWLINE_CHECK(data_packets == core_.buffers.send_budget.used());
     BOWLINE_CHECK(received_packets == core_.buffers.receive_budget.used());
     core_.timers.wheel().check_invariants();
+    if (const topics::TopicStream* const stream = core_.expected_topics.stream) {
+        BOWLINE_CHECK(stream->up && stream->has_heard && stream->takes_in_order());
+        BOWLINE_CHECK(core_.expected_topics.first_word >> 32U == stream->association.local_tag);
+        BOWLINE_CHECK(core_.peers.tags.is_in_use(stream->association.local_slot, stream->association.local_tag));
+    }
 }
 
 }  // namespace bowline::dataplane

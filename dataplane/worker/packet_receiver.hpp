@@ -9,7 +9,6 @@
 #include <span>
 
 #include "dataplane/connection_snapshot.hpp"
-#include "dataplane/ingest/inbox.hpp"
 #include "dataplane/log/channel.hpp"
 #include "dataplane/worker/associations.hpp"
 #include "dataplane/worker/connections.hpp"
@@ -40,18 +39,6 @@ public:
           topic_streams_(topic_streams),
           associations_(associations),
           log_receiver_(log_receiver) {}
-    ~PacketReceiver() {
-        if (ingest::Inbox* const inbox = ingest_inbox()) {
-            inbox->release_all(core_.port);
-        }
-    }
-    PacketReceiver(const PacketReceiver&) = delete;
-    PacketReceiver& operator=(const PacketReceiver&) = delete;
-
-    /// nullptr unless the node has live ingests.
-    [[nodiscard]] ingest::Inbox* ingest_inbox() const {
-        return core_.topics != nullptr ? core_.topics->ingest_inbox : nullptr;
-    }
 
     void add_counters(WorkerSnapshot& out) const {
         std::ranges::transform(out.decode_errors, decode_errors_, out.decode_errors.begin(), std::plus());
@@ -145,14 +132,7 @@ private:
     [[gnu::always_inline]] bool is_our_datagram(Packet* packet, const RxFrame& frame, const wire::ParsedFrame& parsed) {
         if (parsed.kind == wire::FrameClass::udp) [[likely]] {
             if (parsed.dst_port != core_.config.udp_port || !core_.config.has_address(parsed.dst_ip)) {
-                if (!parsed.dst_ip.is_multicast() ||
-                    !(topic_streams_.on_group_datagram(parsed.dst_port, parsed.vlan, parsed.payload) ||
-                      topic_streams_.on_timed_group_datagram(packet, parsed.dst_port, parsed.vlan, parsed.payload))) {
-                    if (is_for_ingest(packet, parsed)) {
-                        return false;
-                    }
-                    ++core_.counters.rx_other_address;
-                }
+                ++core_.counters.rx_other_address;
             } else if ((parsed.vlan == 0 ? wire::kNoVlan : parsed.vlan) != core_.config.vlan) {
                 ++core_.counters.rx_wrong_vlan;  // a tag with id 0 carries a priority and no VLAN (IEEE 802.1Q)
             } else [[likely]] {
@@ -161,26 +141,11 @@ private:
         } else if (parsed.kind != wire::FrameClass::stray) {
             pass_to_control(Notice::Kind::frame, kNoPeer, packet, frame);
             return false;
-        } else if (is_for_ingest(packet, parsed)) {
-            return false;
         } else {
             ++strays_[static_cast<std::size_t>(parsed.stray)];
         }
         core_.port.free(packet);
         return false;
-    }
-
-    /// If so, the ingest has the packet now.
-    [[gnu::noinline]] bool is_for_ingest(Packet* packet, const wire::ParsedFrame& parsed) {
-        using Checksum = ingest::Inbox::Checksum;
-        ingest::Inbox* const inbox = ingest_inbox();
-        const RxFrame frame = core_.port.rx_frame(packet);
-        // find_envelope() leaves the checksum to the authentication tag, which an exchange's datagram lacks.
-        const Checksum checksum =
-            !needs_checksums(core_.config, frame) || frame.udp_checksum == RxChecksum::good ? Checksum::trusted
-            : core_.config.settings.security == protocol::Security::none ? Checksum::verified_by_parser
-                                                                         : Checksum::unverified;
-        return inbox != nullptr && inbox->take(core_.port, core_.turn_at, packet, parsed, checksum);
     }
 
     void on_segment(protocol::Time now, Packet* packet, const RxFrame& frame, const wire::Segment& segment) {
@@ -197,6 +162,7 @@ private:
                 break;
         }
         core_.peers.expected = {};
+        core_.expected_topics = {};
         if (!core_.peers.tags.is_known(header.slot, header.tag)) [[unlikely]] {
             ++core_.counters.rx_unknown_tag;
             core_.recorder.note(LogKind::unknown_tag, nullptr);

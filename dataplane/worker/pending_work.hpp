@@ -84,6 +84,7 @@ public:
     }
     void settle_ack(topics::TopicStream& stream) {
         if (stream.deferred_ack.is_present()) {
+            stream.clear_to_send = false;  // an ack may shrink the congestion window
             apply_plain_ack(stream.deferred_at, stream, std::exchange(stream.deferred_ack, {}));
         }
     }

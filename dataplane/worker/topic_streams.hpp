@@ -39,9 +39,6 @@ public:
         if (own_mac_) {
             note_own_mac(*own_mac_);
         }
-        if (core_.config.arrival_times && scheduler.multicast_endpoint() != nullptr) {
-            scheduler.multicast_endpoint()->untimed_port = multicast::MulticastEndpoint::kNoPort;
-        }
         if constexpr (requires { &P::steer_groups_by; }) {
             if (scheduler.multicast_endpoint() != nullptr) {
                 core_.port.steer_groups_by(scheduler.multicast_endpoint()->context.sources);
@@ -89,35 +86,38 @@ public:
     }
 
     /// take_plain() for a packet with a valid tag that is not for the stream of messages.
-    [[gnu::flatten, gnu::noinline]] bool take_plain_topic(protocol::Time now, Packet* packet, const std::byte* content,
-                                                          std::uint32_t bytes) {
+    [[gnu::flatten, gnu::noinline]] static bool take_plain_topic(WorkerCore<P>& core, protocol::Time now,
+                                                                 Packet* packet, const std::byte* content,
+                                                                 std::uint32_t bytes) {
         const wire::PlainPacket plain(content, content, bytes);
-        topics::TopicStream* const stream = core_.topics->stream_of(peer_of_slot(plain.slot()));
-        if (stream == nullptr || core_.topics->has_changed() || !stream->up || !stream->has_heard) [[unlikely]] {
+        topics::TopicStream* const stream = core.topics->stream_of(peer_of_slot(plain.slot()));
+        if (stream == nullptr || core.topics->has_changed() || !stream->up || !stream->has_heard) [[unlikely]] {
             return false;
         }
+        if (!plain.is_topic_data() || !stream->takes_in_order()) {
+            return plain.is_topic_ack() && take_bare_ack(core, now, packet, content, *stream);
+        }
+        core.expected_topics = {plain.first_word(), stream};
+        return take_expected(core, now, packet, content, bytes);
+    }
+    /// The same for a packet that has the first word of `expected_topics`. It makes no call but a tail call, so that it
+    /// saves few registers.
+    [[gnu::flatten, gnu::noinline]] static bool take_expected(WorkerCore<P>& core, protocol::Time now, Packet* packet,
+                                                              const std::byte* content, std::uint32_t bytes) {
+        const wire::PlainPacket plain(content, content, bytes);
+        topics::TopicStream& stream = *core.expected_topics.stream;
         const ReceiveRing::Slot* slot = nullptr;
-        const bool is_data = plain.is_topic_data() && stream->takes_in_order() &&
-                             core_.buffers.take_next(now, *stream, packet, plain, stream->generation, slot);
-        if (is_data) {
-            core_.topics->on_readable(now, *stream);
-        } else if (!plain.is_topic_ack()) {
+        if (!plain.holds_as_topic_data() ||
+            !core.buffers.take_next(now, stream, packet, plain, stream.generation, slot)) [[unlikely]] {
             return false;
         }
-        stream->counters.on_received();
-        stream->activity->last_heard_ns.store(now.ns(), std::memory_order_relaxed);
-        core_.pending.settle_ack(*stream);
-        if (const protocol::Duration waited = device_wait(core_.port, packet); waited.ns() != 0) {
-            core_.pending.apply_ack(now, *stream, plain.ack(), waited);
-        } else {  // as in PendingWork::defer_ack(), a reply leaves first
-            stream->deferred_ack = plain.ack();
-            stream->deferred_at = now;
+        topics::TopicScheduler& scheduler = *core.topics;
+        on_plain_packet(scheduler, now, stream);
+        if (stream.deferred_ack.is_present() || stream.caller == nullptr || measures_waits(core.port)) [[unlikely]] {
+            return finish_data(core, now, packet, content, stream);
         }
-        core_.topics->enlist(*stream);
-        if (!is_data) {
-            core_.pending.settle_ack(*stream);
-            core_.port.free(packet);
-        }
+        stream.defer(now, plain.ack());
+        scheduler.add_caller(*stream.caller);
         return true;
     }
 
@@ -165,26 +165,83 @@ public:
         return is_kept;
     }
 
-    /// False if this node has no groups at that port, or keeps times of arrival. Then call on_timed_group_datagram().
-    [[gnu::noinline]] bool on_group_datagram(std::uint16_t port, std::uint16_t vlan,
-                                             std::span<const std::byte> payload) {
-        const multicast::MulticastEndpoint* const endpoint = multicast_endpoint();
-        if (endpoint == nullptr || port != endpoint->untimed_port) {
+    /// Sends what goes before the streams: earlier packets, and multicast. False if the device takes nothing more.
+    [[gnu::noinline]] bool send_first(protocol::Time now) {
+        if (core_.topics->has_changed()) [[unlikely]] {
+            follow_peers(now);
+        }
+        if (!transmitter_.batch().drain()) [[unlikely]] {
             return false;
         }
-        receive_from_group(*endpoint, vlan, payload);
+        if (multicast_endpoint() != nullptr && multicast_endpoint()->deadline() <= now) {
+            send_multicast(now);
+        }
         return true;
     }
-    /// False if this node has no groups at that port.
-    [[gnu::noinline]] bool on_timed_group_datagram(Packet* packet, std::uint16_t port, std::uint16_t vlan,
-                                                   std::span<const std::byte> payload) {
-        multicast::MulticastEndpoint* const endpoint = multicast_endpoint();
-        if (endpoint == nullptr || port != endpoint->context.setup.port) {
+
+    /// Sends the stream's next packet, and returns whether it had one. The first of a turn leaves at once, unless it
+    /// can share a system call with the next.
+    bool send_next(WorkerCore<P>& core, Transmitter<P>& transmitter, protocol::Time now, topics::TopicStream& stream,
+                   bool is_first) {
+        if (!stream.is_flowing()) [[unlikely]] {
             return false;
         }
-        endpoint->dispatcher.set_arrival(payload, arrival_ns(packet));
-        receive_from_group(*endpoint, vlan, payload);
-        return true;
+        if ((!stream.clear_to_send || has_overdue_ack(now, stream)) && !find_clear_to_send(now, stream)) [[unlikely]] {
+            return send_topic_checked(now, stream);
+        }
+        return pack_topics(core, now, stream) &&
+               transmitter.send_open(core, now, stream,
+                                     is_first && transmitter.batch().empty() &&
+                                         !(P::kTraits.calls_kernel && core.topics->has_next_packet()));
+    }
+
+    /// Follows send_next(). `finish()` is Worker::finish_turn(). Returns whether the stream has more to send.
+    template <typename Finish>
+    bool end_turn(WorkerCore<P>& core, topics::TopicStream& stream, const Finish& finish) {
+        if (!stream.is_flowing()) [[unlikely]] {
+            rest(stream);
+            return false;
+        }
+        if (stream.deferred_ack.is_present() || stream.ring.consumed() != stream.ring.reclaimed()) {
+            settle(core, stream);
+        }
+        const bool has_more = finish();
+        stream.clear_to_send = stream.is_quiet() && stream.send.may_send_at_once();  // for the next message
+        return core.topics->end_turn(stream, has_more);
+    }
+
+private:
+    static void on_plain_packet(topics::TopicScheduler& scheduler, protocol::Time now, topics::TopicStream& stream) {
+        scheduler.enlist(stream);
+        stream.counters.on_received();
+        stream.activity->last_heard_ns.store(now.ns(), std::memory_order_relaxed);
+    }
+
+    /// Applies the ack that has waited, and frees the packets that the application has read.
+    [[gnu::flatten, gnu::noinline]] static void settle(WorkerCore<P>& core, topics::TopicStream& stream) {
+        core.pending.settle_ack(stream);
+        core.buffers.take_back(stream);
+    }
+
+    /// Ends the turn of a stream that does not flow.
+    [[gnu::noinline]] void rest(topics::TopicStream& stream) {
+        core_.pending.leave_fast_path(stream);
+        core_.buffers.take_back(stream);
+        publish_progress(stream, true);
+        stream.rest();
+    }
+
+    /// A reply's timer must not count from before a slow handler.
+    [[nodiscard]] static bool has_overdue_ack(protocol::Time now, const topics::TopicStream& stream) {
+        constexpr protocol::Duration kDeferralMax = protocol::Duration::us(5);
+        return now - stream.deferred_at > kDeferralMax && stream.deferred_ack.is_present();
+    }
+    [[gnu::flatten, gnu::noinline]] bool find_clear_to_send(protocol::Time now, topics::TopicStream& stream) {
+        if (has_overdue_ack(now, stream)) {
+            core_.pending.settle_ack(stream);
+        }
+        stream.clear_to_send = stream.is_quiet() && stream.send.may_send_at_once();
+        return stream.clear_to_send;
     }
 
     /// Opens a packet and lets the cursors fill it. False, with no packet open, if there is nothing to send.
@@ -194,7 +251,7 @@ public:
         }
         core.topics->fill(now, stream);
         if (!stream.open.has_frames()) [[unlikely]] {
-            core.buffers.releaser(stream)(std::exchange(stream.open, {}).packet);
+            drop_open(core, stream);
             return false;
         }
         return true;
@@ -218,7 +275,7 @@ public:
     }
 
     /// Sends a burst of packets to groups, reports and repairs. There are no envelopes with multicast.
-    [[gnu::noinline]] void send_multicast(protocol::Time now) {
+    [[gnu::flatten, gnu::noinline]] void send_multicast(protocol::Time now) {
         constexpr std::size_t header = wire::kHeaderBytes;
         multicast::MulticastEndpoint& endpoint = *core_.topics->multicast_endpoint();
         for (std::size_t sent = 0; sent < kBurst; ++sent) {
@@ -240,19 +297,39 @@ public:
         }
     }
 
-private:
     [[nodiscard]] multicast::MulticastEndpoint* multicast_endpoint() const {
         return core_.topics != nullptr ? core_.topics->multicast_endpoint() : nullptr;
     }
-    [[gnu::always_inline]] void receive_from_group(const multicast::MulticastEndpoint& endpoint, std::uint16_t vlan,
-                                                   std::span<const std::byte> payload) {
-        const auto& lines = endpoint.context.setup.lines;
-        vlan = vlan == 0 ? wire::kNoVlan : vlan;
-        if (vlan == lines.front().vlan || vlan == lines.back().vlan) {
-            core_.topics->receive_from_group(core_.turn_at, payload);
+    [[gnu::noinline]] static void drop_open(WorkerCore<P>& core, topics::TopicStream& stream) {
+        core.buffers.releaser(stream)(std::exchange(stream.open, {}).packet);
+    }
+
+    /// As in PendingWork::defer_ack(), a reply leaves first if it can.
+    static void take_ack(WorkerCore<P>& core, protocol::Time now, Packet* packet, const std::byte* content,
+                         topics::TopicStream& stream) {
+        const wire::PlainAck ack(content - wire::kHeaderBytes);
+        core.pending.settle_ack(stream);
+        if (const protocol::Duration waited = device_wait(core.port, packet); waited.ns() != 0) {
+            stream.clear_to_send = false;
+            core.pending.apply_ack(now, stream, ack, waited);
         } else {
-            ++core_.counters.rx_wrong_vlan;
+            stream.defer(now, ack);
         }
+    }
+    // These two return true, for a tail call.
+    [[gnu::flatten, gnu::noinline]] static bool finish_data(WorkerCore<P>& core, protocol::Time now, Packet* packet,
+                                                            const std::byte* content, topics::TopicStream& stream) {
+        core.topics->on_readable(now, stream);
+        take_ack(core, now, packet, content, stream);
+        return true;
+    }
+    [[gnu::flatten, gnu::noinline]] static bool take_bare_ack(WorkerCore<P>& core, protocol::Time now, Packet* packet,
+                                                              const std::byte* content, topics::TopicStream& stream) {
+        on_plain_packet(*core.topics, now, stream);
+        take_ack(core, now, packet, content, stream);
+        core.pending.settle_ack(stream);
+        core.port.free(packet);
+        return true;
     }
 
     [[nodiscard]] std::int64_t arrival_ns(Packet* packet) const {

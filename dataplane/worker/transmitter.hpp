@@ -365,7 +365,9 @@ private:
         Packet* const packet = stream.open.packet;
         std::byte* const bowline = port_.payload(packet) - wire::kHeaderBytes;
         write_quiet_header(now, stream, window, bowline);
-        if (!finish_data(stream, packet, bowline, wire::kHeaderBytes + bytes)) [[unlikely]] {
+        if (!finish_as(finish_, stream.headers, packet, bowline, wire::kHeaderBytes + bytes, wire::kHeaderBytes))
+            [[unlikely]] {
+            send_protected(stream, packet, {bowline, wire::kHeaderBytes + bytes}, true);
             if (at_once) {
                 flush_envelope();
             }
@@ -373,7 +375,7 @@ private:
         }
         Packet* kept = bytes <= kCopiedMost ? port_.alloc() : nullptr;
         if (kept != nullptr) [[likely]] {
-            copy_blocks(port_.payload(kept), bowline + wire::kHeaderBytes, bytes);
+            copy_blocks<S::kIsTopics ? 112 : 80>(port_.payload(kept), bowline + wire::kHeaderBytes, bytes);
         } else {
             port_.ref(kept = packet);
         }
@@ -448,7 +450,12 @@ private:
     /// it.
     bool finish_as(const Finish& finish, const wire::HeaderTemplate& headers, Packet* packet, std::byte* bowline,
                    std::size_t bowline_bytes) {
-        const auto header_bytes = static_cast<std::size_t>(port_.payload(packet) - bowline);
+        return finish_as(finish, headers, packet, bowline, bowline_bytes,
+                         static_cast<std::size_t>(port_.payload(packet) - bowline));
+    }
+    /// `header_bytes`: from `bowline` to the packet's payload.
+    bool finish_as(const Finish& finish, const wire::HeaderTemplate& headers, Packet* packet, std::byte* bowline,
+                   std::size_t bowline_bytes, std::size_t header_bytes) {
         const auto before = static_cast<std::uint32_t>(headers.size() + header_bytes);
         const auto after = static_cast<std::uint32_t>(bowline_bytes - header_bytes);
         if (finish.no_checksum || (headers.stays_on_host() && finish.is_final)) [[likely]] {

@@ -19,6 +19,7 @@
 #include "dataplane/worker/associations.hpp"
 #include "dataplane/worker/connections.hpp"
 #include "dataplane/worker/core.hpp"
+#include "dataplane/worker/datagram_receiver.hpp"
 #include "dataplane/worker/envelopes.hpp"
 #include "dataplane/worker/inboxes.hpp"
 #include "dataplane/worker/key_table.hpp"
@@ -92,7 +93,7 @@ public:
     /// False while the ingests' datagrams have to be taken first.
     [[nodiscard]] bool needs_several_turns() {
         return (burst_count_ == kBurst || was_cut_short(core_.port) || commands_.has_any()) &&
-               (receiver_.ingest_inbox() == nullptr || !receiver_.ingest_inbox()->is_half_full());
+               (core_.ingest_inbox() == nullptr || !core_.ingest_inbox()->is_half_full());
     }
     [[nodiscard]] bool due(protocol::Time now) const { return core_.timers.wheel().due(now); }
     [[gnu::flatten, gnu::noinline, gnu::hot]] void receive(protocol::Time now) {
@@ -110,7 +111,8 @@ public:
             core_.timers.on_full_burst();
         }
         if (count == lone_burst_) {
-            receive_one(now, burst_[0]);
+            ++core_.counters.rx_packets;
+            receive_next(now, std::span(burst_).first(1));
         } else if (count != 0) {
             receive_burst(now, count);
         }
@@ -378,54 +380,36 @@ public:
         topic_streams_.attach_topics(scheduler);
     }
     /// Call after send(), once a scheduler is attached. True if send_topics() has something to do.
-    [[nodiscard]] bool has_topic_work(protocol::Time now) {
-        return !core_.topics->is_idle(now) && core_.topics->begin_turn(now);
-    }
+    [[nodiscard]] bool has_topic_work(protocol::Time now) { return core_.topics->begin_turn(now); }
     /// False if the device or the pool took nothing more.
     /// Peers take turns with one packet each. This sends a burst at most, and only if the device has taken all earlier
     /// packets, so that no unicast message finds a long queue ahead of it.
     [[gnu::flatten, gnu::noinline]] bool send_topics(protocol::Time now) {
         topics::TopicScheduler& scheduler = *core_.topics;
         core_.turn_at = now;
-        if (scheduler.has_changed()) [[unlikely]] {
-            topic_streams_.follow_peers(now);
-        }
-        if (!transmitter_.batch().drain()) [[unlikely]] {
+        const std::uint64_t no_packet = core_.counters.no_packet;
+        if ((scheduler.has_upkeep() || !transmitter_.batch().empty()) && !topic_streams_.send_first(now)) [[unlikely]] {
             return false;
         }
-        const std::uint64_t no_packet = core_.counters.no_packet;
-        if (scheduler.multicast_endpoint() != nullptr && scheduler.multicast_endpoint()->deadline() <= now) {
-            topic_streams_.send_multicast(now);
-        }
         for (std::size_t sent = 0; sent < kBurst && transmitter_.batch().has_room();) {
-            topics::TopicStream* const stream = scheduler.take_busy();
-            if (stream == nullptr) {
-                if (!scheduler.resources.wheel.due(now)) [[likely]] {
-                    break;
-                }
+            if (topics::TopicStream* const stream = scheduler.take_busy()) {
+                const bool has_sent = topic_streams_.send_next(core_, transmitter_, now, *stream, sent == 0);
+                const bool has_more =
+                    topic_streams_.end_turn(core_, *stream, [&] { return finish_turn(now, *stream); });
+                sent += has_more || has_sent ? 1U : 0U;
+            } else if (scheduler.resources.wheel.due(now)) [[unlikely]] {
                 sender_.serve_topic_deadlines(now);  // after the data, so that timers do not delay a message
-            } else if (stream->is_flowing()) [[likely]] {
-                if (now - stream->deferred_at > kAckDeferralMax) {
-                    core_.pending.settle_ack(*stream);  // or the reply's timer would count from before a slow handler
-                }
-                stream->clear_to_send = stream->is_quiet() && stream->send.may_send_at_once();
-                const bool has_sent =
-                    stream->clear_to_send
-                        ? TopicStreams<P>::pack_topics(core_, now, *stream) &&
-                              transmitter_.send_open(core_, now, *stream, sent == 0 && transmitter_.batch().empty())
-                        : topic_streams_.send_topic_checked(now, *stream);
-                sent += scheduler.end_turn(*stream, finish_turn(now, *stream)) || has_sent ? 1U : 0U;
             } else {
-                core_.pending.leave_fast_path(*stream);
-                core_.buffers.take_back(*stream);
-                publish_progress(*stream, true);
-                stream->rest();
+                break;
             }
         }
         if (scheduler.resources.wheel.due(now)) [[unlikely]] {
             sender_.serve_topic_deadlines(now);
         }
         const bool is_drained = transmitter_.batch().drain();
+        if (scheduler.take_inbox_release()) {
+            scheduler.ingest_inbox->release_read(core_.port);
+        }
         if constexpr (P::kTraits.allocates_ahead) {
             core_.port.allocate_ahead();
         }
@@ -502,7 +486,6 @@ private:
     // the linker put the functions of a lone message side by side, on few pages, and `aligned` on few cache lines.
 
     static constexpr protocol::Duration kLongestSleep = protocol::Duration::ms(150);
-    static constexpr protocol::Duration kAckDeferralMax = protocol::Duration::us(5);
 
     [[gnu::flatten, gnu::noinline]] void reclaim_all() {
         for (Peer* const peer : core_.delivery.batch()) {
@@ -533,12 +516,17 @@ private:
         associations_.on_events_taken(peer);
     }
 
-    void receive_one(protocol::Time now, Packet* packet) {
-        ++core_.counters.rx_packets;
+    /// Takes at least the first packet, and returns how many.
+    std::size_t receive_next(protocol::Time now, std::span<Packet* const> packets) {
+        Packet* const packet = packets.front();
         core_.pending.settle_ack();
         if (!receive_plain(now, packet)) [[unlikely]] {
+            if (const std::size_t count = DatagramReceiver<P>::receive(core_, packets); count != 0) {
+                return count;
+            }
             envelopes_.is_on() ? receive_protected(now, packet) : receiver_.receive_packet(now, packet);
         }
+        return 1;
     }
 
     [[gnu::flatten, gnu::noinline]] void receive_burst(protocol::Time now, std::size_t count) {
@@ -549,11 +537,12 @@ private:
         for (std::size_t i = 1; i < count; ++i) {
             __builtin_prefetch(core_.port.rx_frame(burst_[i]).data);
         }
-        for (std::size_t i = 0; i < count; ++i) {
+        core_.counters.rx_packets += count;
+        for (std::size_t i = 0; i < count;) {
             const Peer* const next = has_many_peers && i + 1 < count
                                          ? core_.peers.prefetch_peer_of(core_.port.rx_frame(burst_[i + 1]))
                                          : nullptr;
-            receive_one(now, burst_[i]);
+            i += receive_next(now, {&burst_[i], count - i});
             if (next != nullptr) {
                 core_.peers.set_latest(next);  // or it would be prefetched again
             }

@@ -381,7 +381,7 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
     return {.status = SendStatus::accepted, .number = number};
 }
 
-SendResult Publisher::send_keyed(std::uint64_t key, std::span<const std::byte> bytes) {
+[[gnu::flatten]] SendResult Publisher::send_keyed(std::uint64_t key, std::span<const std::byte> bytes) {
     return send_to(state_, bytes, key);
 }
 

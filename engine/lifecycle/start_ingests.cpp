@@ -132,9 +132,9 @@ void IngestStart::add_inboxes() {
         parts_.inboxes.push_back(
             calls_.make_inbox({.entries = live_entries_,
                                .lines = parts_.lines.size(),
-                               .is_inline = config_.mode == Config::Mode::inline_,
                                .has_stamps = is_udp || config_.arrival_times == Config::ArrivalTimes::on,
-                               .is_on_sockets = is_udp}));
+                               .is_on_sockets = is_udp},
+                              config_.mode == Config::Mode::inline_));
     }
 }
 
@@ -150,7 +150,7 @@ void IngestStart::finish(const control::LogSink& log) {
         players.push_back(parts_.players.back().get());
     }
     calls_.begin({.wall_ns = os::unix_time_ns,
-                  .on_published = [&topics = topics_] { topics.poll.on_published(); },
+                  .on_published = topics_.poll.publication_hook(),
                   .close = [&topics = topics_](topics::Topic& topic) { topics.publisher_calls().close(topic); }},
                  std::move(parts_));
 

@@ -67,12 +67,12 @@ template <auto kKind>
 }
 
 template <auto kKind>
-bool PollPath<kKind>::send_topics(Poller& poller) {
+[[gnu::flatten]] bool PollPath<kKind>::send_topics(Poller& poller) {
     return poller_as<kKind>(poller).send_topics();
 }
 
 template <auto kKind>
-bool PollPath<kKind>::send_topics_early(Poller& poller) {
+[[gnu::flatten]] bool PollPath<kKind>::send_topics_early(Poller& poller) {
     return poller_as<kKind>(poller).send_topics_early();
 }
 

@@ -49,7 +49,7 @@ replicas::Replication& Replicas::use_replication() {
         topics_.manager.begin_replication(
             {.allocate = allocate,
              .adopt = [this, next](topics::Topic& topic) { topics_.publishers.adopt(topic, std::exchange(*next, {})); },
-             .wake = [this] { topics_.poll.on_published(); },
+             .wake = topics_.poll.publication_hook(),
              .ask_store = [this](replicas::StoreRequest request) { threads_->store->ask(std::move(request)); },
              .entropy = [] { return os::entropy(); },
              .wall_ns = [] { return os::unix_time_ns(); },

@@ -108,6 +108,13 @@ Event event_of(Event::Kind kind, const TopicItem& item, detail::PeerState& peer)
     parts_.logs.wake_readers();  // for what has left a stage
 }
 
+std::function<void()> TopicsPoller::publication_hook() {
+    if (is_inline()) {
+        return [this] { note_published(); };
+    }
+    return [this] { on_published(); };
+}
+
 std::size_t TopicsPoller::run_of(const detail::Opaque* buffer) const {
     return (std::bit_cast<std::uintptr_t>(buffer) - std::bit_cast<std::uintptr_t>(marks_.data())) / sizeof(RunMarks);
 }

@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <span>
 
 #include "engine/api/batch.hpp"
@@ -47,6 +48,8 @@ public:
         }
         return true;
     }
+    /// on_published() as a function object, which is compiled with the code that runs for each message.
+    [[nodiscard]] std::function<void()> publication_hook();
     /// Counts the polls that have found that a message which was held may fit now.
     [[nodiscard]] std::uint64_t rooms() const { return rooms_; }
     /// Any thread: the run behind a message's buffer, or nullptr if the message is a peer's.

@@ -76,6 +76,12 @@ struct Submission {
     return submission_of(message - RecordWord::of(0, is_keyed).message_offset()).value_or(Submission());
 }
 
+/// Whether `bytes` is exactly one well-formed record.
+[[nodiscard]] inline bool is_one_record(std::span<const std::byte> bytes) {
+    return bytes.size() >= RecordWord::kBytes && word_of(bytes.data()).is_record() &&
+           word_of(bytes.data()).size() == bytes.size();
+}
+
 /// Measures the whole, well-formed records with which `bytes` begins. It reads nothing behind record `count_max`.
 [[nodiscard]] inline RunSize measure_run(std::span<const std::byte> bytes, std::uint64_t count_max = UINT64_MAX) {
     RunSize run;
@@ -84,6 +90,9 @@ struct Submission {
         const std::size_t size = word.size();
         if (!word.is_record() || size > bytes.size() - run.bytes) {
             break;
+        }
+        if (size == bytes.size() - run.bytes) {
+            return {bytes.size(), run.count + 1};
         }
         do {  // among records of one size, no load waits for the one before
             run.bytes += size;

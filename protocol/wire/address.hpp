@@ -93,6 +93,11 @@ public:
     [[nodiscard]] bool shares_prefix(IpAddress other, unsigned prefix_bits) const;
 
     constexpr auto operator<=>(const IpAddress&) const = default;
+    /// The default would call memcmp().
+    constexpr bool operator==(const IpAddress& other) const {
+        return words_[3] == other.words_[3] && words_[2] == other.words_[2] && words_[1] == other.words_[1] &&
+               words_[0] == other.words_[0];
+    }
 
 private:
     Words words_ = {0, 0, 0xFFFF, 0};

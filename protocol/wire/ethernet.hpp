@@ -119,6 +119,12 @@ struct ParsedFrame {
 std::byte* encode_ethernet(MacAddress dst, MacAddress src, std::uint16_t vlan, std::uint16_t ether_type,
                            std::byte* out);
 
+/// For a datagram whose lengths have been checked, and that has a checksum.
+[[nodiscard, gnu::noinline, gnu::flatten]] inline bool udp_checksum_holds(const std::byte* ip, const std::byte* udp) {
+    const std::size_t udp_bytes = load_be16(udp + 4);
+    return checksum_fold(checksum_add(pseudo_header_sum(ip, udp_bytes), {udp, udp_bytes})) == 0xFFFF;
+}
+
 /// Verifies the UDP checksum of a frame of kind udp. An omitted checksum (0) passes.
 [[nodiscard]] inline bool udp_checksum_holds(const ParsedFrame& frame) {
     if (frame.udp_checksum == 0) return true;

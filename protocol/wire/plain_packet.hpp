@@ -61,9 +61,12 @@ public:
         return type() == Type::ack && (flags() | kFlagUnhandled) == kAckFlags && content_bytes_ == 0;
     }
     /// Valid TOPIC_DATA or TOPIC_ACK, with an ack and an echo.
-    [[nodiscard]] bool is_topic_data() const {
-        return type() == Type::topic_data && load_le16(header() + offset::kFlags) == (kFlagAck | kFlagEcho) &&
-               content_bytes_ >= detail::kControlContent[static_cast<std::size_t>(Type::topic_data)].min;
+    [[nodiscard]] bool is_topic_data() const { return type() == Type::topic_data && holds_as_topic_data(); }
+    [[nodiscard]] bool holds_as_topic_data() const {
+        if (load_le16(header() + offset::kFlags) != (kFlagAck | kFlagEcho)) [[unlikely]] {
+            return false;
+        }
+        return content_bytes_ >= detail::kControlContent[static_cast<std::size_t>(Type::topic_data)].min;
     }
     [[nodiscard]] bool is_topic_ack() const {
         return type() == Type::topic_ack && flags() == (kFlagAck | kFlagEcho) && content_bytes_ == 0;
@@ -115,11 +118,6 @@ private:
         static_assert(offset::kAckDelay == offset::kFlags + 1);
         return load_le16(header() + offset::kFlags) & ~kAckFlags;
     }
-    [[nodiscard, gnu::noinline, gnu::flatten]] static bool udp_checksum_holds(const std::byte* ip,
-                                                                              const std::byte* udp) {
-        const std::size_t udp_bytes = load_be16(udp + 4);
-        return checksum_fold(checksum_add(pseudo_header_sum(ip, udp_bytes), {udp, udp_bytes})) == 0xFFFF;
-    }
 
     const std::byte* frame_ = nullptr;  ///< kEthernetBytes before the IP header
     const std::byte* content_ = nullptr;
@@ -169,7 +167,10 @@ public:
             expect_tag(v6_head_, vlan);
         }
         dst_ip ? expect_v4(*dst_ip, dst_port) : v4_head_.match_nothing();
-        dst_ip6 ? expect_v6(*dst_ip6, dst_port) : v6_head_.match_nothing();
+        if (dst_ip6) {
+            expect_v6(*dst_ip6, dst_port);
+            v6_room_min_ = kIpv6Bytes - kIpv4Bytes;
+        }
         v4_tail_.expect(kUdp4At + kUdpBytes, 0xFF00, static_cast<std::uint16_t>(first_byte << 8U));
         v6_tail_.expect(kUdp6At + kUdpBytes, 0xFF00, static_cast<std::uint16_t>(first_byte << 8U));
     }
@@ -186,7 +187,7 @@ public:
             return if_lengths_agree(frame, kUdp4At, static_cast<std::uint16_t>(load_be16(at + kIpAt + 2) - kIpv4Bytes));
         }
         // A source with this third word might be IPv4-mapped, which parse_frame() refuses.
-        if (frame.size() < kUdp6At + kUdpBytes + kHeaderBytes || load_le32(at + kIpAt + 16) == 0xFFFF'0000U ||
+        if (room < v6_room_min_ || load_le32(at + kIpAt + 16) == 0xFFFF'0000U ||
             !all_match(v6_head_.compare(at), _mm_and_si128(v6_address_.compare(at), v6_tail_.compare(at)))) {
             return {};
         }
@@ -239,6 +240,7 @@ private:
 
     std::size_t tag_bytes_ = 0;
     std::ptrdiff_t headers_bytes_ = kContent4At;  ///< with the tag
+    std::ptrdiff_t v6_room_min_ = PTRDIFF_MAX;
     FramePattern<kIpAt - 6> v4_head_;
     FramePattern<kIpAt + 14> v4_tail_;
     FramePattern<kIpAt - 8> v6_head_;  ///< not the same bytes as v4_head_, or GCC would keep a copy of them

@@ -13,6 +13,7 @@
 
 #include "../dataplane/ingest/arbitration.hpp"
 #include "bowline/config.hpp"
+#include "dataplane/ingest/read_header.hpp"
 #include "protocol/printable.hpp"
 #include "target.hpp"
 

@@ -12,6 +12,7 @@
 #include "protocol/wire/listeners.hpp"
 #include "protocol/wire/peek.hpp"
 #include "protocol/wire/plain_packet.hpp"
+#include "protocol/wire/udp_frame.hpp"
 
 namespace bowline::fuzz {
 
@@ -188,6 +189,11 @@ void check_frame(ByteView bytes) {
     const std::uint32_t slot = wire::peek_slot(frame);
     BOWLINE_CHECK((parsed.kind == wire::FrameClass::stray) == (parsed.stray != wire::Stray::none));
     check_short_cut(frame, parsed);
+    const bool is_udp = wire::take_udp_frame(frame, [&](const wire::UdpFrame& udp) {
+        BOWLINE_CHECK(udp.is_padded || std::ranges::equal(udp.payload(), parsed.payload));
+        return !udp.is_padded;
+    });
+    BOWLINE_CHECK(is_udp == (parsed.kind == wire::FrameClass::udp));
     switch (parsed.kind) {
         case wire::FrameClass::udp:
             check_slot(slot, parsed.payload);

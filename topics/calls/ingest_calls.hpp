@@ -21,7 +21,9 @@ public:
                                         std::move(memory));
     }
     /// It supplies the bell.
-    [[nodiscard]] std::unique_ptr<dataplane::ingest::Inbox> make_inbox(dataplane::ingest::Inbox::Setup setup) const {
+    [[nodiscard]] std::unique_ptr<dataplane::ingest::Inbox> make_inbox(dataplane::ingest::Inbox::Setup setup,
+                                                                       bool is_inline) const {
+        setup.has_arrivals = is_inline ? &node_.agenda.has_datagrams : nullptr;
         setup.bell = &node_.agenda.news_bits();
         setup.bell_bit = static_cast<std::uint8_t>(News::ingests);
         return std::make_unique<dataplane::ingest::Inbox>(setup);

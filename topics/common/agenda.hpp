@@ -93,11 +93,13 @@ public:
     }
     /// Of any kind, or from the journal.
     [[nodiscard]] bool has_news() const {
-        return (news_.load(std::memory_order_relaxed) |
-                static_cast<std::uint8_t>(journal_.has_news.load(std::memory_order_relaxed))) != 0;
+        return news_.load(std::memory_order_relaxed) != 0 || journal_.has_news.load(std::memory_order_relaxed);
     }
 
     void check_invariants() const { BOWLINE_CHECK(earliest_ == std::ranges::min(due_)); }
+
+    bool has_datagrams = false;  ///< an inline worker's News::ingests
+    ReplicaMask advancing = 0;   ///< see Replication::advance()
 
 private:
     protocol::Time earliest_ = protocol::Time::never();

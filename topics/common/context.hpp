@@ -51,6 +51,15 @@ struct TopicContext {
     [[nodiscard]] PeerIndex self() const { return outbox.self(); }
     /// Whether items are waiting for the application.
     [[nodiscard]] bool has_items() const { return items.data() + first_item != items.data() + items.size(); }
+    /// While a poll hands out items: the only one, if that is a run. Otherwise nullptr.
+    [[nodiscard]] const Item* only_run() const {
+        BOWLINE_DCHECK(items.empty() || has_items());
+        return items.size() == 1 && items.front().is_message() ? &items.front() : nullptr;
+    }
+    /// The same if shortcuts are on.
+    [[nodiscard]] const Item* lone_run() const { return shared.short_cuts ? only_run() : nullptr; }
+    /// Whether an inline worker has left packets or datagrams, or an earlier poll has.
+    [[nodiscard]] bool has_arrivals() const { return agenda.has_datagrams || !shared.callers.empty(); }
 
     std::vector<Item> items;     ///< messages and events for the application
     std::size_t first_item = 0;  ///< the first that it has not had

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -24,6 +25,11 @@ public:
         }
     }
 
+    /// bytes() without a copy.
+    [[nodiscard]] static std::string_view in_place(std::span<const std::uint64_t> words) {
+        static_assert(std::endian::native == std::endian::little);
+        return {static_cast<const char*>(static_cast<const void*>(words.data())), 8 * std::min(words.size(), kMost)};
+    }
     [[nodiscard]] std::size_t count() const { return count_; }
     [[nodiscard]] std::string_view bytes() const { return {text_.data(), 8 * count_}; }
 

@@ -16,11 +16,9 @@ void Outbox::begin_generation(PeerIndex peer, std::uint32_t generation) {
     returning_.erase(peer);
 }
 
-void Outbox::send(PeerIndex peer, const protocol::topics::Frame& frame, std::string_view name) {
+[[gnu::noinline]] void Outbox::give_frame(PeerIndex peer, protocol::topics::Frame frame, std::string_view name) {
     TopicCommand command;
-    command.frame = frame;
-    command.name_bytes = static_cast<std::uint8_t>(name.size());
-    std::ranges::copy(name, command.name.begin());
+    command.set_frame(frame, name);
     give(peer, command);
 }
 
@@ -99,14 +97,14 @@ void Outbox::give(PeerIndex peer, TopicCommand command) {
             waiting_[peer].push_back(command);
         }
     } else if (backlog(peer) == 0 && shared_state_.mailbox(peer)->commands.try_push(command)) {
-        shared_state_.ring_worker(peer);
+        shared_state_.call_worker(peer);
     } else {
         waiting_[peer].push_back(command);
         retry(peer);
     }
 }
 
-void Outbox::retry(PeerIndex peer) {
+[[gnu::noinline]] void Outbox::retry(PeerIndex peer) {
     const auto found = waiting_.find(peer);
     if (found == waiting_.end()) {
         return;
@@ -117,13 +115,13 @@ void Outbox::retry(PeerIndex peer) {
     while (!commands.empty() && mailbox.commands.try_push(commands.front())) {
         commands.pop_front();
     }
-    shared_state_.ring_worker(peer);
+    shared_state_.call_worker(peer);
     if (commands.empty()) {
         waiting_.erase(found);
     }
 }
 
-std::size_t Outbox::backlog(PeerIndex peer) const {
+[[gnu::noinline]] std::size_t Outbox::count_waiting(PeerIndex peer) const {
     const auto found = waiting_.find(peer);
     return found == waiting_.end() ? 0 : found->second.size();
 }

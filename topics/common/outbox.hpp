@@ -71,9 +71,9 @@ public:
     void retry(PeerIndex peer);
 
     /// The commands that wait here.
-    [[nodiscard]] std::size_t backlog(PeerIndex peer) const;
+    [[nodiscard]] std::size_t backlog(PeerIndex peer) const { return has_backlog() ? count_waiting(peer) : 0; }
     [[nodiscard]] bool has_backlog() const { return !waiting_.empty(); }
-    [[nodiscard]] bool has_own() const { return has_backlog() && backlog(self()) != 0; }
+    [[nodiscard]] bool has_own() const { return has_backlog() && count_waiting(self()) != 0; }
     /// The next frame that the node has sent to itself. Needs has_own().
     [[nodiscard]] const TopicCommand& next_own() const { return waiting_.at(self()).front(); }
     void pop_own();
@@ -84,6 +84,8 @@ private:
     using Returning = std::pair<std::uint64_t, std::shared_ptr<const void>>;
 
     void give(PeerIndex peer, TopicCommand command);
+    void give_frame(PeerIndex peer, protocol::topics::Frame frame, std::string_view name);
+    [[nodiscard]] std::size_t count_waiting(PeerIndex peer) const;
     /// Call just before the command that ends the cursor.
     void take_back(PeerIndex peer, protocol::topics::TopicId topic);
     void free_returned(PeerIndex peer);
@@ -95,5 +97,19 @@ private:
     std::pmr::map<std::pair<PeerIndex, protocol::topics::TopicId>, std::shared_ptr<const void>> lent_;  ///< to cursors
     std::pmr::multimap<PeerIndex, Returning> returning_;
 };
+
+/// A command is large, and this kind needs little of it. So it is written in place, if it need not wait.
+inline void Outbox::send(PeerIndex peer, const protocol::topics::Frame& frame, std::string_view name) {
+    dataplane::topics::Mailbox* const mailbox =
+        peer != self() && !has_backlog() && returning_.empty() ? shared_state_.mailbox(peer) : nullptr;
+    TopicCommand* const command = mailbox != nullptr ? mailbox->commands.try_claim() : nullptr;
+    if (command == nullptr) [[unlikely]] {
+        return give_frame(peer, frame, name);
+    }
+    command->generation = generations_[peer];
+    command->set_frame(frame, name);
+    mailbox->commands.publish();
+    shared_state_.call_worker(peer, *mailbox);
+}
 
 }  // namespace bowline::topics

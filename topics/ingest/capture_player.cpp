@@ -58,14 +58,14 @@ Time CapturePlayer::play(Time now, std::span<const IngestLine> lines) {
             continue;
         }
         const bool fits = next->size <= next->bytes.size();
-        dataplane::ingest::Datagram datagram{.bytes = std::span(next->bytes).first(fits ? next->size : 0),
-                                             .header = {},
-                                             .at = next->at,
-                                             .stamp_ns = next->stamp_ns,
-                                             .line = to.line};
-        to.ingest->on_datagram(datagram, !fits, now, Ingest::Phase::after_reading);
+        const dataplane::ingest::Arrival arrival{.bytes = next->bytes.data(),
+                                                 .at = next->at,
+                                                 .stamp_ns = next->stamp_ns,
+                                                 .size = fits ? next->size : 0,
+                                                 .is_damaged = !fits};
+        to.ingest->on_datagram(arrival, to.line, now, Ingest::Phase::after_reading);
         next_wait_ends_ = earlier(next_wait_ends_, to.ingest->is_blocked() ? Time() : to.ingest->deadline());
-        played += datagram.bytes.size() + 64;
+        played += arrival.size + 64;
         queue_.pop();
         if (queue_.popped() % (queue_.capacity() / 2) == 0) {
             on_room();

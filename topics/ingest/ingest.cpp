@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "dataplane/copy_message.hpp"
+#include "dataplane/ingest/read_header.hpp"
 
 namespace bowline::topics {
 
@@ -12,6 +13,12 @@ namespace {
 
 /// While the application leaves this many items unread, an ingest adds no event, and so waits at its next gap.
 constexpr std::size_t kUnreadItemsMax = 1024;
+
+/// Its length is known to be short, which simplifies all that is computed from it.
+protocol::topics::RecordWord word_of_datagram(std::size_t size) {
+    static_assert(dataplane::ingest::kDatagramMax <= UINT16_MAX);
+    return protocol::topics::RecordWord::of(static_cast<std::uint16_t>(size), false, true);
+}
 
 }  // namespace
 
@@ -32,20 +39,41 @@ Ingest::Ingest(Time now, TopicContext& node, MessageWriter& writer, Topic& topic
     }
 }
 
-void Ingest::on_datagram(dataplane::ingest::Datagram& datagram, bool is_damaged, Time heard_at, Phase phase) {
-    dataplane::ingest::LineCounters& line = counters_.lines[datagram.line];
-    line.packets.add();
+bool Ingest::on_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_t line, const Time& heard_at,
+                         Phase phase) {
+    dataplane::ingest::LineCounters& counters = counters_.lines[line];
+    counters.packets.add();
     const std::optional<dataplane::ingest::Header> header =
-        is_damaged || datagram.bytes.size() > datagram_max_
+        arrival.is_damaged || arrival.size > datagram_max_
             ? std::nullopt
-            : dataplane::ingest::read_header(settings_.format, datagram.bytes);
+            : dataplane::ingest::read_header(settings_.format, {arrival.bytes, arrival.size});
     if (!header) [[unlikely]] {
-        return line.malformed.add();
+        counters.malformed.add();
+        return false;
     }
-    line.heard_at_ns.store(heard_at.ns(), std::memory_order_relaxed);
-    datagram.header = *header;
+    counters.heard_at_ns.store(heard_at.ns(), std::memory_order_relaxed);
+    // Made anew for each use, so that the usual datagram never stores one.
+    const auto datagram = [&] {
+        return dataplane::ingest::Datagram{
+            {arrival.bytes, arrival.size},
+            {header->session, header->number, header->count, header->is_retransmission, header->is_reset},
+            arrival.at,
+            arrival.stamp_ns,
+            line};
+    };
+    if (!topic_.writer.has_room(word_of_datagram(arrival.size)) || (arbiter_ && !arbiter_->take_if_next(datagram())))
+        [[unlikely]] {
+        return arbitrate(datagram(), phase);
+    }
+    counters.wins.add();
+    append({arrival.bytes, arrival.size}, arrival.stamp_ns, phase == Phase::reading);
+    return false;
+}
+
+[[gnu::noinline]] bool Ingest::arbitrate(const dataplane::ingest::Datagram& datagram, Phase phase) {
     if (!arbiter_) {
-        return (publish(datagram) ? line.wins : counters_.dropped).add();
+        (publish(datagram) ? counters_.lines[datagram.line].wins : counters_.dropped).add();
+        return false;
     }
     if (!arbiter_->on_datagram(datagram)) {
         if (arbiter_->has_waiting()) {
@@ -53,21 +81,57 @@ void Ingest::on_datagram(dataplane::ingest::Datagram& datagram, bool is_damaged,
         }
     } else if (publish(datagram)) [[likely]] {
         arbiter_->on_published(datagram);
+        return false;
     } else {
         arbiter_->keep(datagram);
         is_blocked_ = true;
     }
+    return arbiter_->has_waiting();
 }
 
-bool Ingest::publish(const dataplane::ingest::Datagram& datagram) {
-    const std::size_t size = datagram.bytes.size();
-    if ((!topic_.writer.has_room(topic_.word_for(size, false)) && is_next_segment_read()) ||
-        writer_.make_room(topic_, size, std::nullopt) != Refusal::none) [[unlikely]] {
+inline void Ingest::append(std::span<const std::byte> bytes, const std::int64_t& stamp_ns, bool may_add_item) {
+    const protocol::topics::RecordWord word = word_of_datagram(bytes.size());
+    Topic& topic = topic_;
+    std::byte* const to = topic.writer.message_of(word);
+    const std::size_t size = word.size();
+    protocol::wire::store_le64(to + bytes.size(), static_cast<std::uint64_t>(stamp_ns));
+    dataplane::copy_message(to, bytes.data(), bytes.size());
+    const std::uint64_t number = topic.writer.commit(word);
+    topic.writer.prefetch_after(bytes.size());
+    if (reader != nullptr &&
+        !(may_add_item && reader->next == number && add_item(*reader, to - word.message_offset(), size))) [[unlikely]] {
+        reader = nullptr;
+        node_.shared.ready.await(dataplane::topics::ReadyTopics::Reader::subscriptions, topic.id);
+    }
+    if (topic.gate.has_to_tell()) {
+        writer_.tell_readers(topic);
+    }
+}
+
+/// A feed that has been closed since has no cursor, and one that has been opened again is watched.
+inline bool Ingest::add_item(Feed& feed, const std::byte* record, std::size_t bytes) {
+    std::vector<Item>& items = node_.items;
+    if (!feed.log.cursor || feed.log.is_watched || feed.selection != nullptr || items.size() == items.capacity())
+        [[unlikely]] {
         return false;
     }
-    dataplane::copy_message(topic_.writer.message_of(topic_.word_for(size, false)), datagram.bytes.data(), size);
-    writer_.commit(topic_, size, std::nullopt, datagram.stamp_ns);
-    topic_.writer.prefetch_after(size);
+    BOWLINE_DCHECK(feed.log.cursor->next_record() == record && feed.log.cursor->told() == feed.next);
+    if (!items.empty() && items.back().bytes + items.back().size == record) {
+        feed.extend_run(items.back(), bytes);
+    } else {
+        feed.add_run(record, {bytes, 1}, items);
+    }
+    feed.log.cursor->skip({bytes, 1});
+    return true;
+}
+
+[[gnu::flatten]] bool Ingest::publish(const dataplane::ingest::Datagram& datagram) {
+    const std::size_t size = datagram.bytes.size();
+    if (!topic_.writer.has_room(word_of_datagram(size)) &&
+        (is_next_segment_read() || writer_.make_room(topic_, size, std::nullopt) != Refusal::none)) {
+        return false;
+    }
+    append(datagram.bytes, datagram.stamp_ns, false);
     return true;
 }
 
@@ -92,7 +156,7 @@ bool Ingest::publish(const dataplane::ingest::Datagram& datagram) {
             is_blocked_ = !publish(step.datagram);
         } else {
             is_blocked_ = node_.items.size() >= kUnreadItemsMax;
-            owes_event_ = !is_blocked_ && phase == Phase::before_reading && !arbiter_->is_nearly_full();
+            owes_event_ = !is_blocked_ && phase != Phase::after_reading && !arbiter_->is_nearly_full();
         }
         if (is_blocked_ || owes_event_) {
             return;

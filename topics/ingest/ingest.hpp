@@ -16,6 +16,7 @@
 #include "topics/common/context.hpp"
 #include "topics/ingest/figures.hpp"
 #include "topics/publish/message_writer.hpp"
+#include "topics/subscribe/feed.hpp"
 
 namespace bowline::topics {
 
@@ -43,6 +44,7 @@ public:
     /// When in a poll a call is made.
     enum class Phase : std::uint8_t {
         before_reading,  ///< an event would keep this poll from reading the topics, so it waits if it can
+        reading,         ///< the same, and a datagram may become an item at once
         after_reading,
     };
 
@@ -50,8 +52,9 @@ public:
     Ingest(Time now, TopicContext& node, MessageWriter& writer, Topic& topic, IngestSettings settings,
            dataplane::LargeBuffer memory);
 
-    /// Takes all of `datagram` but its header. `heard_at` is by the node's clock, which a capture's times are not.
-    void on_datagram(dataplane::ingest::Datagram& datagram, bool is_damaged, Time heard_at, Phase phase);
+    /// `arrival` has a timestamp. `line` is counted within this ingest. `heard_at` is by the node's clock, which a
+    /// capture's times are not. Returns whether it has left something waiting.
+    bool on_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_t line, const Time& heard_at, Phase phase);
     /// Publishes and reports what has waited long enough at `now`.
     void serve(Time now, Phase phase);
     /// Publishes all that waits. What the topic has no room for is reported as a gap.
@@ -74,7 +77,16 @@ public:
     /// Any thread.
     [[nodiscard]] IngestFigures figures(Time now) const;
 
+    /// This node's feed of the topic, while that has had every message. It gets the item of the next from here. If it
+    /// cannot, it is let go, and ReadyTopics tells it to read the log.
+    Feed* reader = nullptr;
+
 private:
+    /// on_datagram() for one that is not simply the next, or finds no room.
+    bool arbitrate(const dataplane::ingest::Datagram& datagram, Phase phase);
+    /// Needs room.
+    void append(std::span<const std::byte> bytes, const std::int64_t& stamp_ns, bool may_add_item);
+    [[nodiscard]] bool add_item(Feed& feed, const std::byte* record, std::size_t bytes);
     bool publish(const dataplane::ingest::Datagram& datagram);
     /// Whether items that wait for the application point into the part of the log that its next segment replaces.
     [[nodiscard]] bool is_next_segment_read() const;

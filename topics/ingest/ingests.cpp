@@ -6,55 +6,56 @@ namespace {
 
 /// A poll that finds this many datagrams may have left others in the device, such as the one that a hole waits for.
 constexpr std::size_t kCrowd = 8;
+/// So many datagrams cannot fill a log, so their items never keep an ingest from publishing the next.
+constexpr std::size_t kReadAtOnce = dataplane::topics::kSegments / 2;
 /// For how many such polls in a row a wait is extended.
 constexpr std::uint32_t kPollsPutOffMax = 64;
 
 }  // namespace
 
-[[gnu::flatten]] void Ingests::take_arrivals(Time now) {
+void Ingests::take_arrivals(Time now) {
     if (is_stopping_) [[unlikely]] {
         return;
     }
     std::size_t count = 0;
-    std::int64_t wall_ns = 0;
-    Time due = parts_.players.empty() ? Time::never() : now;
     for (const std::unique_ptr<dataplane::ingest::Inbox>& inbox : parts_.inboxes) {
-        auto& arrivals = inbox->arrivals();
-        // A dedicated worker goes on adding. It announces those, so a flood cannot keep this poll from ending.
-        for (std::size_t left = arrivals.capacity(); left != 0; --left, ++count) {
-            const dataplane::ingest::Inbox::Arrival* const arrival = arrivals.front();
-            if (arrival == nullptr) {
-                break;
-            }
-            if (arrival->stamp_ns == 0 && wall_ns == 0) {
-                wall_ns = host_.wall_ns();
-            }
-            const IngestLine& to = parts_.lines[arrival->line];
-            dataplane::ingest::Datagram datagram{
-                .bytes = {arrival->bytes, arrival->size},
-                .header = {},
-                .at = arrival->at,
-                .stamp_ns = arrival->stamp_ns != 0 ? arrival->stamp_ns : wall_ns - (now - arrival->at).ns(),
-                .line = to.line};
-            to.ingest->on_datagram(datagram, arrival->is_damaged, arrival->at, Ingest::Phase::before_reading);
-            arrivals.pop();
-            if (to.ingest->has_waiting()) [[unlikely]] {
-                due = earlier(due, due_of(*to.ingest, now));
-                if (!is_waiting_[to.ingest->topic().id]) {
-                    is_waiting_[to.ingest->topic().id] = true;
-                    waiting_.push_back(to.ingest);
-                }
-            }
-        }
-    }
-    if (count != 0) {
-        host_.on_published();
+        count += inbox->arrivals().look();
+        take_from(*inbox, now, Ingest::Phase::before_reading);
     }
     if (count >= kCrowd) {
         crowded_at_ = now;
     }
-    if (!due.is_never()) [[unlikely]] {
-        node_.agenda.advance(Task::ingests, due);
+    host_.on_published();
+    if (!parts_.players.empty()) {
+        node_.agenda.advance(Task::ingests, now);
+    }
+}
+
+/// A dedicated worker goes on adding. It announces those, so a flood cannot keep this poll from ending.
+[[gnu::flatten, gnu::noinline]] void Ingests::take_from(dataplane::ingest::Inbox& inbox, Time now,
+                                                        Ingest::Phase phase) {
+    if (const std::size_t count = inbox.arrivals().look(); count >= kCrowd) {
+        crowded_at_ = now;
+        phase = count <= kReadAtOnce ? phase : Ingest::Phase::before_reading;
+    }
+    std::int64_t origin_ns = 0;  // of the node's clock, since 1970
+    inbox.arrivals().pop_each([&](dataplane::ingest::Arrival& arrival) {
+        if (arrival.stamp_ns == 0) {
+            origin_ns = origin_ns != 0 ? origin_ns : host_.wall_ns() - now.ns();
+            arrival.stamp_ns = origin_ns + arrival.at.ns();
+        }
+        const IngestLine to = parts_.lines[arrival.line];
+        if (to.ingest->on_datagram(arrival, to.line, arrival.at, phase)) [[unlikely]] {
+            note_waiting(*to.ingest, now);
+        }
+    });
+}
+
+[[gnu::noinline]] void Ingests::note_waiting(Ingest& ingest, Time now) {
+    node_.agenda.advance(Task::ingests, due_of(ingest, now));
+    if (!is_waiting_[ingest.topic().id]) {
+        is_waiting_[ingest.topic().id] = true;
+        waiting_.push_back(&ingest);
     }
 }
 

@@ -24,7 +24,7 @@ namespace bowline::topics {
 class Ingests {
 public:
     struct Host {
-        std::function<std::int64_t()> wall_ns;
+        std::int64_t (*wall_ns)() = nullptr;
         std::function<void()> on_published;
         std::function<void(Topic&)> close;
     };
@@ -38,22 +38,26 @@ public:
 
     Ingests(TopicContext& node, Host host, Parts parts)
         : node_(node), host_(std::move(host)), parts_(std::move(parts)) {
-        for (const Ingest* const ingest : parts_.live) {
-            live_topics_.set(ingest->topic().id);
-        }
         waiting_.reserve(parts_.live.size());
     }
 
     /// Before a poll reads the topics: publishes what has arrived.
     void take_arrivals(Time now);
+    /// The same for Agenda::has_datagrams. The caller does what Host::on_published does. `is_reading`: no items of an
+    /// earlier poll are waiting.
+    void take_inline_arrivals(Time now, bool is_reading) {
+        if (!is_stopping_) [[likely]] {
+            take_from(*parts_.inboxes.front(), now,
+                      is_reading ? Ingest::Phase::reading : Ingest::Phase::before_reading);
+        }
+    }
     /// After that: ends the waits that are over, reports gaps, and plays captures.
     void serve(Time now);
     /// Publishes and reports what waits, and takes nothing more.
     void begin_stop();
 
-    /// By id. They are never closed, and this node's subscriptions may read them in place.
-    [[nodiscard]] const std::bitset<protocol::topics::kTopicsMax>& live_topics() const { return live_topics_; }
-
+    /// Their topics are never closed, and this node's subscriptions may read them in place.
+    [[nodiscard]] std::span<Ingest* const> live() const { return parts_.live; }
     /// Any thread. The list does not change.
     [[nodiscard]] std::span<const std::unique_ptr<Ingest>> all() const { return parts_.ingests; }
     /// Any thread.
@@ -63,12 +67,13 @@ private:
     [[nodiscard]] static Time due_of(const Ingest& ingest, Time now) {
         return ingest.owes_event() ? now : ingest.is_blocked() ? now + kIngestRetry : ingest.deadline();
     }
+    void take_from(dataplane::ingest::Inbox& inbox, Time now, Ingest::Phase phase);
+    void note_waiting(Ingest& ingest, Time now);
     Time play_captures(Time now);
 
     TopicContext& node_;
     const Host host_;
     const Parts parts_;
-    std::bitset<protocol::topics::kTopicsMax> live_topics_;
     std::vector<Ingest*> waiting_;                          ///< the live ones that may have datagrams waiting
     std::bitset<protocol::topics::kTopicsMax> is_waiting_;  ///< the same, by the id of the topic
     Time crowded_at_ = Time::never();  ///< the latest poll that may have left datagrams in the device

@@ -177,8 +177,8 @@ void Journal::serve(topics::JournalLink& link, const std::string& path, const da
     ++published_;
 }
 
-bool Journal::has_urgent_work() {
-    bool has_work = pacing_.has_jobs;
+bool Journal::has_awaited_messages() {
+    bool has_work = false;
     for (AwaitedLog& it : awaited_count_ <= kAwaitedLogsMax ? std::span(awaited_) : std::span<AwaitedLog>()) {
         if (!it.link->requests.is_ending) {  // otherwise its memory may be gone
             const std::uint64_t next = it.log.next_number();

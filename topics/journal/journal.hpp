@@ -86,7 +86,7 @@ public:
     /// From now on, no message waits for a round.
     void begin_stop() { pacing_.is_stopping = true; }
     /// Call after messages were published. Whether a job or a message has come that must not wait for a round.
-    [[nodiscard]] bool has_urgent_work();
+    [[nodiscard]] bool has_urgent_work() { return (!awaited_.empty() && has_awaited_messages()) || pacing_.has_jobs; }
     /// The program is going to sleep. It waits for the messages that it has seen as not synced.
     void request_seen_syncs() const;
     [[nodiscard]] const JournalSettings& settings() const { return settings_; }
@@ -134,6 +134,8 @@ public:
     void close(std::uint64_t wall_ns);
 
 private:
+    [[nodiscard]] bool has_awaited_messages();
+
     /// The most that a poll looks at.
     static constexpr std::size_t kAwaitedLogsMax = 16;
 

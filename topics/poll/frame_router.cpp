@@ -29,11 +29,17 @@ FrameRouter::FrameRouter(TopicContext& node, const dataplane::topics::SharedStat
 FrameRouter::~FrameRouter() = default;
 
 /// The logs of replicas and submitters are offered to nobody, so no feed reads them.
-[[gnu::noinline]] bool FrameRouter::on_private_data(PeerIndex peer, const Frame& frame) {
+bool FrameRouter::on_private_data(PeerIndex peer, const Frame& frame) {
     return replication_ == nullptr || replication_->on_data(peer, frame);
 }
 
-bool FrameRouter::on_control(Time now, PeerIndex peer, const Frame& frame) {
+void FrameRouter::advance_replicas(Time now) { replication_->advance(now); }
+
+bool FrameRouter::on_replication(Time now, PeerIndex peer, const Frame& frame) {
+    return replication_ == nullptr || replication_->on_frame(now, peer, frame);
+}
+
+[[gnu::noinline]] bool FrameRouter::on_control(Time now, PeerIndex peer, const Frame& frame) {
     switch (frame.kind) {
         case FrameKind::progress:
             return publishing_.subscribers.on_progress(peer, frame);
@@ -94,8 +100,7 @@ bool FrameRouter::on_control(Time now, PeerIndex peer, const Frame& frame) {
             return list_asking_->on_answer(peer, frame);
         default:
             // Of replication, or of a later version.
-            return replication_ == nullptr || !is_of_replication(frame.kind) ||
-                   replication_->on_frame(now, peer, frame);
+            return !is_of_replication(frame.kind) || on_replication(now, peer, frame);
     }
 }
 

@@ -37,6 +37,10 @@ public:
     }
     /// Any other frame. False if it is malformed.
     bool on_control(Time now, PeerIndex peer, const Frame& frame);
+    /// on_control() for a frame that is_of_replication().
+    bool on_replication(Time now, PeerIndex peer, const Frame& frame);
+    /// Call after a poll's frames, if Agenda::advancing is set.
+    void advance_replicas(Time now);
     /// The peer's stream has been replaced: by that of another process if `has_restarted`.
     void on_new_stream(Time now, PeerIndex peer, bool has_restarted);
     void on_liveness(Time now, PeerIndex peer, bool is_up);

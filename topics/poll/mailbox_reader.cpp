@@ -11,7 +11,6 @@ namespace bowline::topics {
 
 namespace {
 
-constexpr std::size_t kRefillPackets = 16;
 /// A peer that asks and takes no answers is not listened to. One that is only slow never has this many waiting.
 constexpr std::size_t kBacklogMax = 16 * protocol::topics::kTopicsMax;
 
@@ -19,101 +18,58 @@ constexpr std::size_t kBacklogMax = 16 * protocol::topics::kTopicsMax;
 
 MailboxReader::MailboxReader(TopicContext& node, dataplane::topics::SharedState& shared_state, Publishing& publishing,
                              Subscribing& subscribing, FrameRouter& router)
-    : ready_peers_(node.memory),
-      borrowed_(node.memory),
-      node_(node),
+    : node_(node),
       shared_state_(shared_state),
       publishing_(publishing),
       subscribing_(subscribing),
       router_(router),
       inputs_(node.self()) {
-    ready_peers_.reserve(inputs_.size());
-    borrowed_.reserve(2 * inputs_.size());  // a peer whose items were cancelled can be in it twice
-}
-
-void MailboxReader::list(PeerIndex peer) {
-    if (!std::exchange(inputs_[peer].is_listed, true)) {
-        ready_peers_.push_back(peer);
+    for (PeerIndex peer = 0; peer < inputs_.size(); ++peer) {
+        inputs_[peer].peer = peer;
+        inputs_[peer].source = &subscribing.feeds.source(peer);
     }
 }
 
-void MailboxReader::answer_bells() {
-    shared_state_.answer_workers([this](PeerIndex peer) { list(peer); });
+[[gnu::flatten, gnu::noinline]] void MailboxReader::answer_bells() {
+    shared_state_.application.answer([this](PeerIndex peer) { shared_state_.add_caller(peer); });
 }
 
-[[gnu::flatten, gnu::noinline]] void MailboxReader::read_or_list_callers() {
-    shared_state_.answer_workers([this](PeerIndex peer) {
-        if (!shared_state_.short_cuts || shared_state_.multicast_context != nullptr || !ready_peers_.empty() ||
-            !node_.items.empty() || !read_lone_frame(peer)) [[unlikely]] {
-            list(peer);
-        }
+[[gnu::flatten, gnu::noinline]] void MailboxReader::read_backlogs() {
+    constexpr std::size_t kRefillPackets = 16;
+    auto& callers = shared_state_.callers;
+    std::size_t count = 0;
+    callers.for_each([&](const auto& /*caller*/) { ++count; });
+    const std::size_t packets = count > 1 ? std::max<std::size_t>(kRefillPackets / count, 1) : kRefillPackets;
+    callers.keep_if([&](const auto& caller) {
+        return node_.items.size() >= kRefillItems || read_mailbox(inputs_[caller.peer], packets);
     });
+    if (count > 1 && !callers.empty()) {
+        callers.push(callers.pop());
+    }
 }
 
-/// The shortcut for read_mailbox(), if the peer's only news is one packet with one frame of records. Otherwise it does
-/// nothing, and returns false.
-inline bool MailboxReader::read_lone_frame(PeerIndex peer) {
-    const dataplane::topics::Mailbox* const mailbox = shared_state_.mailbox(peer);
-    if (mailbox == nullptr || node_.outbox.has_backlog()) [[unlikely]] {
-        return false;
+std::uint64_t MailboxReader::sum_of_borrowed() const {
+    std::uint64_t sum = 0;
+    for (const PeerInput* input = borrowed_; input != nullptr; input = input->next_borrowed) {
+        sum += input->read + input->multicast_read;
     }
-    PeerInput& input = inputs_[peer];
-    const std::uint32_t generation = node_.outbox.generation(peer);
-    if (input.differs_from(mailbox->state(), generation) || mailbox->published() != input.read + 1) [[unlikely]] {
-        return false;
-    }
-    auto [its_generation, frames] = mailbox->received(input.read);
-    if (its_generation != generation) [[unlikely]] {
-        return false;
-    }
-    const std::optional<Frame> frame = protocol::topics::take_frame(frames);
-    if (!frame || frame->kind != FrameKind::records ||
-        (!frames.empty() && !protocol::mutated(protocol::Mutant::short_frame_drops_rest))) [[unlikely]] {
-        return false;
-    }
-    if (!router_.on_data(peer, *frame)) [[unlikely]] {
-        ++malformed_;
-    }
-    ++input.read;
-    borrowed_.push_back(peer);
-    return true;
-}
-
-[[gnu::flatten, gnu::noinline]] void MailboxReader::read(Time now) {
-    const std::size_t packets =
-        ready_peers_.size() > 1 ? std::max<std::size_t>(kRefillPackets / ready_peers_.size(), 1) : kRefillPackets;
-    budget_.refill(now);
-    auto kept = ready_peers_.begin();
-    for (const PeerIndex peer : ready_peers_) {
-        if (node_.items.size() >= kRefillItems || read_mailbox(now, peer, packets)) {
-            *kept++ = peer;
-        } else {
-            inputs_[peer].is_listed = false;
-        }
-    }
-    ready_peers_.erase(kept, ready_peers_.end());
-    if (ready_peers_.size() > 1) {
-        std::rotate(ready_peers_.begin(), ready_peers_.begin() + 1, ready_peers_.end());
-    }
+    return sum;
 }
 
 bool MailboxReader::read_again(Time now) {
     answer_bells();
-    const std::size_t borrowed = borrowed_.size();
+    const std::uint64_t before = sum_of_borrowed();
     if (has_callers()) {
         read(now);
     }
-    const bool has_read = borrowed_.size() != borrowed;
-    std::ranges::sort(borrowed_);
-    borrowed_.erase(std::unique(borrowed_.begin(), borrowed_.end()), borrowed_.end());
-    return has_read;
+    return sum_of_borrowed() != before;
 }
 
 /// Takes only the words of progress, ahead of their turn. An application that waits for room in a topic may leave its
 /// items unread meanwhile, and a holder must not expire for that.
 void MailboxReader::skim() {
     answer_bells();
-    std::ranges::for_each(ready_peers_, [this](PeerIndex peer) { skim_mailbox(peer); });
+    shared_state_.callers.for_each([this](const auto& caller) { skim_mailbox(inputs_[caller.peer].peer); });
 }
 
 [[gnu::noinline]] void MailboxReader::skim_mailbox(PeerIndex peer) {
@@ -139,78 +95,83 @@ void MailboxReader::skim() {
         if (is_done && frames.empty() && !is_lent && input.read == input.skimmed) {
             input.read_bytes = 0;
             mailbox->release(++input.read);
-            shared_state_.ring_worker(peer);
+            shared_state_.call_worker(peer);
         }
     }
 }
 
 /// Returns whether there may be more.
-bool MailboxReader::read_mailbox(Time now, PeerIndex peer, std::size_t packets) {
-    dataplane::topics::Mailbox* const mailbox = shared_state_.mailbox(peer);
-    if (mailbox == nullptr) [[unlikely]] {
+inline bool MailboxReader::read_mailbox(PeerInput& input, std::size_t packets) {
+    const PeerIndex peer = input.peer;
+    input.mailbox = shared_state_.mailbox(peer);
+    if (input.mailbox == nullptr) [[unlikely]] {
         shared_state_.open_mailbox(peer);
         return false;
     }
-    node_.outbox.retry(peer);
-    PeerInput& input = inputs_[peer];
-    const dataplane::topics::Mailbox::State state = mailbox->state();
+    if (node_.outbox.has_backlog()) {
+        node_.outbox.retry(peer);
+    }
+    const dataplane::topics::Mailbox::State state = input.mailbox->state();
     const std::uint64_t begin = input.read;
-    std::uint64_t end = mailbox->published();
-    if (shared_state_.multicast_context != nullptr && read_multicast(peer, packets, end)) [[unlikely]] {
-        borrowed_.push_back(peer);
+    std::uint64_t end = input.mailbox->published();
+    const bool has_multicast = shared_state_.multicast_context != nullptr;
+    if (has_multicast && read_multicast(peer, packets, end)) {
+        borrow(input);
         return true;
     }
-    const std::uint32_t generation = node_.outbox.generation(peer);
+    const auto listens = [&] { return node_.outbox.backlog(peer) < kBacklogMax; };
     // What a stream has delivered comes before its end. A stream that began and ended unseen has only said hello.
-    for (; input.read != end && input.read - begin < packets && node_.outbox.backlog(peer) < kBacklogMax;
-         ++input.read) {
-        const std::uint32_t of = mailbox->received(input.read).generation;
-        if (of > generation || (of == generation && !read_packet(now, peer, mailbox->content(input.read)))) {
+    for (; input.read != end && input.read - begin < packets && listens(); ++input.read) {
+        const std::uint32_t of = input.mailbox->received(input.read).generation;
+        if (of > input.generation ||
+            (of == input.generation &&
+             !route_frames(input, input.mailbox->content(input.read).subspan(std::exchange(input.read_bytes, 0U))))) {
             break;
         }
     }
-    const bool has_offers = publishing_.offers.continue_offers(now, peer, budget_);
-    const bool is_stream_read = input.read == end || mailbox->received(input.read).generation > generation;
-    const bool has_changed = input.differs_from(state, generation);
-    if (input.read != begin) {
-        borrowed_.push_back(peer);
-        return input.read != end || has_changed || has_offers ||
-               shared_state_.multicast_context != nullptr;  // the application has these items before the change
+    const bool has_offers = publishing_.offers.continue_offers(now_, peer, budget());
+    const bool is_stream_read = input.read == end || input.mailbox->received(input.read).generation > input.generation;
+    const bool has_changed = state.word() != input.state;
+    input.needs_care = has_changed || has_offers || has_multicast || input.read_bytes != 0;
+    if (input.read != begin) {  // the application has these items before the change
+        borrow(input);
+        return input.read != end || has_changed || has_offers || has_multicast;
     }
     if (has_changed && is_stream_read) {
-        follow_state(now, peer, state);
+        follow_state(now_, peer, state);
         return true;
     }
-    return has_offers || (input.read != end && node_.outbox.backlog(peer) < kBacklogMax);
+    return has_offers || (input.read != end && listens());
 }
 
-/// Returns false if the rest of the packet has to wait for a later poll.
-bool MailboxReader::read_packet(Time now, PeerIndex peer, std::span<const std::byte> content) {
-    std::span<const std::byte> frames = content.subspan(std::exchange(inputs_[peer].read_bytes, 0U));
+/// `frames`: the rest of the packet at `input.read`. Returns false if some of that has to wait for a later poll.
+[[gnu::flatten, gnu::noinline]] bool MailboxReader::route_frames(PeerInput& input, std::span<const std::byte> frames) {
     bool is_sound = true;
-    for (std::size_t left = frames.size(); const std::optional<Frame> frame = protocol::topics::take_frame(frames);
-         left = frames.size()) {
-        if (frame->kind == FrameKind::records || frame->kind == FrameKind::part) [[likely]] {
-            is_sound = router_.on_data(peer, *frame) && is_sound;
-        } else if (const std::optional<bool> is_good = try_dispatch(now, peer, *frame)) {
-            is_sound = *is_good && is_sound;
-        } else {
+    while (!frames.empty()) {
+        const std::size_t left = frames.size();
+        const std::optional<Frame> frame = protocol::topics::take_frame(frames);
+        const Outcome outcome = frame ? dispatch(input, *frame) : Outcome::malformed;
+        if (outcome == Outcome::taken) [[likely]] {
+            continue;
+        }
+        if (outcome == Outcome::deferred) {
             const std::size_t unread =
                 protocol::mutated(protocol::Mutant::r16_deferred_frame_lost) ? frames.size() : left;
-            inputs_[peer].read_bytes = static_cast<std::uint32_t>(content.size() - unread);
-            malformed_ += is_sound ? 0 : 1;
+            input.read_bytes = static_cast<std::uint32_t>(input.mailbox->content(input.read).size() - unread);
+            input.needs_care = true;
             return false;
         }
-    }
-    if (!is_sound || !frames.empty()) [[unlikely]] {
-        ++malformed_;
+        malformed_ += std::exchange(is_sound, false) ? 1 : 0;
+        if (!frame) {
+            break;
+        }
     }
     return true;
 }
 
 /// Reads those packets of the peer's channels whose turn it is, and returns whether there were any. Lowers `end`, a
 /// position that its mailbox had reached before the call, to where the next of them lies in the stream (R24).
-[[gnu::noinline]] bool MailboxReader::read_multicast(PeerIndex peer, std::size_t packets, std::uint64_t& end) {
+inline bool MailboxReader::read_multicast(PeerIndex peer, std::size_t packets, std::uint64_t& end) {
     const dataplane::multicast::DeliveryQueue& queue = shared_state_.multicast_context->peer_state(peer)->queue;
     PeerInput& input = inputs_[peer];
     const std::uint64_t begin = input.multicast_read;
@@ -241,7 +202,9 @@ bool MailboxReader::read_packet(Time now, PeerIndex peer, std::span<const std::b
     }
     PeerInput& input = inputs_[peer];
     subscribing_.endings.take_ends(peer, *shared_state_.mailbox(peer), input.incarnation);
-    input.has_stopped = state.has_stopped;
+    input.state = state.word();
+    input.has_short_cuts = shared_state_.short_cuts;
+    input.generation = state.generation;
     if (state.generation != node_.outbox.generation(peer)) {
         const std::uint64_t incarnation = shared_state_.mailbox(peer)->incarnation();
         node_.outbox.begin_generation(peer, state.generation);
@@ -281,15 +244,26 @@ bool MailboxReader::read_packet(Time now, PeerIndex peer, std::span<const std::b
     }
 }
 
-/// It takes a copy, so that the caller can keep a frame of messages in registers.
-[[gnu::noinline]] std::optional<bool> MailboxReader::try_dispatch(Time now, PeerIndex peer, Frame frame) {
-    if (frame.kind == FrameKind::progress) {
-        return budget_.spend(WorkBudget::kProgress) ? std::optional(publishing_.subscribers.on_progress(peer, frame))
-                                                    : std::nullopt;
+inline MailboxReader::Outcome MailboxReader::dispatch(PeerInput& input, const Frame& frame) {
+    const auto outcome_of = [](bool is_sound) { return is_sound ? Outcome::taken : Outcome::malformed; };
+    if (frame.kind == FrameKind::records || frame.kind == FrameKind::part) {
+        return outcome_of(router_.on_data(input.peer, frame));
     }
     if (is_of_replication(frame.kind)) {
-        return budget_.spend(WorkBudget::kControl) ? std::optional(router_.on_control(now, peer, frame)) : std::nullopt;
+        return budget().spend(WorkBudget::kControl) ? outcome_of(router_.on_replication(now_, input.peer, frame))
+                                                    : Outcome::deferred;
     }
+    const std::optional<bool> is_sound = try_dispatch_other(input, frame);
+    return is_sound ? outcome_of(*is_sound) : Outcome::deferred;
+}
+
+[[gnu::noinline]] std::optional<bool> MailboxReader::try_dispatch_other(PeerInput& input, const Frame& frame) {
+    const PeerIndex peer = input.peer;
+    if (frame.kind == FrameKind::progress) {
+        return budget().spend(WorkBudget::kProgress) ? std::optional(publishing_.subscribers.on_progress(peer, frame))
+                                                     : std::nullopt;
+    }
+    input.needs_care = true;  // it may be owed offers afterwards
     if (frame.kind == FrameKind::offer && subscribing_.publishers.must_postpone(peer, frame)) {
         return std::nullopt;
     }
@@ -297,26 +271,24 @@ bool MailboxReader::read_packet(Time now, PeerIndex peer, std::span<const std::b
     const bool opens_feed = frame.kind == FrameKind::offer || frame.kind == FrameKind::start;
     const bool is_small = frame.kind == FrameKind::keys || frame.kind == FrameKind::value;
     const std::int64_t units = opens_feed ? WorkBudget::kOpen : is_small ? WorkBudget::kOffer : WorkBudget::kControl;
-    return lock && budget_.spend(units) ? std::optional(router_.on_control(now, peer, frame)) : std::nullopt;
+    return lock && budget().spend(units) ? std::optional(router_.on_control(now_, peer, frame)) : std::nullopt;
 }
 
 void MailboxReader::release() {
-    for (const PeerIndex peer : borrowed_) {
-        dataplane::topics::Mailbox& mailbox = *shared_state_.mailbox(peer);
-        const bool is_news = mailbox.release(inputs_[peer].read);
+    for (; borrowed_ != nullptr; borrowed_ = borrowed_->next_borrowed) {
+        PeerInput& input = *borrowed_;
+        input.is_borrowed = false;
+        input.mailbox->release(input.read);
         if (shared_state_.multicast_context != nullptr) [[unlikely]] {
-            shared_state_.multicast_context->peer_state(peer)->queue.release(inputs_[peer].multicast_read);
+            shared_state_.multicast_context->peer_state(input.peer)->queue.release(input.multicast_read);
         }
-        if (is_news) {
-            shared_state_.ring_worker(peer);
-        }
+        shared_state_.call_worker(input.peer, *input.mailbox);
     }
-    borrowed_.clear();
 }
 
 void MailboxReader::check_invariants() const {
     for (PeerIndex peer = 0; peer < inputs_.size(); ++peer) {
-        BOWLINE_CHECK(std::ranges::count(ready_peers_, peer) == (inputs_[peer].is_listed ? 1 : 0));
+        BOWLINE_CHECK(inputs_[peer].generation == node_.outbox.generation(peer));
         const dataplane::topics::Mailbox* const mailbox = shared_state_.mailbox(peer);
         BOWLINE_CHECK(mailbox == nullptr ||
                       (mailbox->consumed() <= inputs_[peer].read && inputs_[peer].read <= mailbox->published()));

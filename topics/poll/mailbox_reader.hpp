@@ -25,16 +25,15 @@ public:
 
     /// Takes note of the peers for which a worker has rung.
     void answer_bells();
-    /// The same, but reads a lone frame of records at once.
-    void read_or_list_callers();
-    [[nodiscard]] bool has_callers() const { return !ready_peers_.empty(); }
+    [[nodiscard]] bool has_callers() const { return !shared_state_.callers.empty(); }
+    /// Needs has_callers().
     void read(Time now);
     /// Returns whether it has read a packet. For a poll that reads more than once.
     bool read_again(Time now);
     void skim();
     void read_own(Time now);
     /// Whether items may point into packets.
-    [[nodiscard]] bool has_borrowed() const { return !borrowed_.empty(); }
+    [[nodiscard]] bool has_borrowed() const { return borrowed_ != nullptr; }
     /// Gives those packets back to the workers.
     void release();
 
@@ -47,34 +46,54 @@ public:
     void check_invariants() const;
 
 private:
+    enum class Outcome : std::uint8_t { taken, malformed, deferred };
     struct PeerInput {
-        /// `generation`: the one that the node follows.
-        [[nodiscard]] bool differs_from(dataplane::topics::Mailbox::State state, std::uint32_t generation) const {
-            return state.generation != generation || state.is_up != is_up || state.has_stopped != has_stopped;
-        }
-
+        dataplane::topics::Mailbox* mailbox = nullptr;
+        const Source* source = nullptr;
+        PeerInput* next_borrowed = nullptr;
         std::uint64_t read = 0;            ///< a position in its mailbox's ring
         std::uint64_t skimmed = 0;         ///< another, before which progress has been taken
         std::uint64_t multicast_read = 0;  ///< a position in its multicast queue
         std::uint64_t incarnation = 0;
         std::uint32_t read_bytes = 0;  ///< of the packet at `read`, if a poll has stopped inside it
+        std::uint32_t state = 0;       ///< the word of the mailbox's state that the node follows
+        std::uint32_t generation = 0;  ///< likewise
+        PeerIndex peer = 0;
         bool is_up = false;
-        bool has_stopped = false;
-        bool is_listed = false;
+        bool has_short_cuts = false;  ///< see WorkerConfig
+        bool is_borrowed = false;
+        bool needs_care = true;  ///< there may be more to do for it than to read its stream
     };
 
-    void list(PeerIndex peer);
-    bool read_lone_frame(PeerIndex peer);
+    /// For frames from peers. Most polls do not need it.
+    [[nodiscard]] WorkBudget& budget() {
+        if (!std::exchange(has_budget_, true)) {
+            budget_.refill(now_);
+        }
+        return budget_;
+    }
+    void borrow(PeerInput& input) {
+        if (!input.is_borrowed) {
+            input.is_borrowed = true;
+            input.next_borrowed = std::exchange(borrowed_, &input);
+        }
+    }
     void skim_mailbox(PeerIndex peer);
-    bool read_mailbox(Time now, PeerIndex peer, std::size_t packets);
-    bool read_packet(Time now, PeerIndex peer, std::span<const std::byte> content);
+    void read_backlogs();
+    bool read_mailbox(PeerInput& input, std::size_t packets);
+    bool read_lone_frame(const PeerInput& input, std::span<const std::byte> frames);
+    /// The sum of the positions of all peers that are borrowed.
+    [[nodiscard]] std::uint64_t sum_of_borrowed() const;
+    bool route_frames(PeerInput& input, std::span<const std::byte> frames);
     bool read_multicast(PeerIndex peer, std::size_t packets, std::uint64_t& end);
     void follow_state(Time now, PeerIndex peer, dataplane::topics::Mailbox::State state);
+    Outcome dispatch(PeerInput& input, const Frame& frame);
     /// Nothing if the frame has to wait for a later poll. Otherwise whether it was well-formed.
-    std::optional<bool> try_dispatch(Time now, PeerIndex peer, Frame frame);
+    std::optional<bool> try_dispatch_other(PeerInput& input, const Frame& frame);
 
-    std::pmr::vector<PeerIndex> ready_peers_;  ///< their mailboxes may have news
-    std::pmr::vector<PeerIndex> borrowed_;     ///< items point into their rings
+    PeerInput* borrowed_ = nullptr;  ///< a list of those into whose rings items point
+    Time now_;                       ///< of the last read()
+    bool has_budget_ = false;        ///< it has been refilled for that
     TopicContext& node_;
     dataplane::topics::SharedState& shared_state_;
     Publishing& publishing_;
@@ -82,8 +101,53 @@ private:
     FrameRouter& router_;
     std::vector<PeerInput> inputs_;
     std::atomic<std::uint64_t> malformed_{0};
-    WorkBudget budget_;      ///< for frames from peers
+    WorkBudget budget_;
     WorkBudget own_budget_;  ///< for frames from the node itself
 };
+
+/// While the node keeps up, a caller's only news is one packet. The first caller with more ends this loop.
+inline void MailboxReader::read(Time now) {
+    now_ = now;
+    has_budget_ = false;
+    do {
+        PeerInput& input = inputs_[shared_state_.callers.front()->peer];
+        const dataplane::topics::Mailbox* const mailbox = input.mailbox;
+        if (input.needs_care || node_.outbox.has_backlog() || !mailbox->has_state(input.state) ||
+            mailbox->published() != input.read + 1) [[unlikely]] {
+            return read_backlogs();
+        }
+        const dataplane::topics::Mailbox::Received packet = mailbox->received(input.read);
+        if (packet.generation != input.generation) [[unlikely]] {
+            return read_backlogs();
+        }
+        const bool is_lone = read_lone_frame(input, packet.frames);
+        if (!is_lone && !route_frames(input, packet.frames)) {
+            return read_backlogs();
+        }
+        ++input.read;
+        borrow(input);
+        if (!is_lone && input.needs_care) [[unlikely]] {
+            return read_backlogs();
+        }
+        shared_state_.callers.pop();
+    } while (!shared_state_.callers.empty() && node_.items.size() < kRefillItems);
+}
+
+/// The shortcut for route_frames(), if the packet has only the next message of a feed. Otherwise it does nothing, and
+/// returns false.
+inline bool MailboxReader::read_lone_frame(const PeerInput& input, std::span<const std::byte> frames) {
+    const std::optional<Frame> frame = protocol::topics::take_frame(frames);
+    if (!frame || frame->kind != FrameKind::records || !input.has_short_cuts ||
+        (!frames.empty() && !protocol::mutated(protocol::Mutant::short_frame_drops_rest))) {
+        return false;
+    }
+    Feed* const feed = input.source->feed_of(frame->topic);
+    if (feed == nullptr || feed->state != Feed::State::open || feed->log.shared || !feed->expects(frame->a) ||
+        !protocol::topics::is_one_record(frame->bytes) || node_.items.size() == node_.items.capacity()) [[unlikely]] {
+        return false;
+    }
+    feed->add_run(frame->bytes.data(), {frame->bytes.size(), 1}, node_.items);
+    return true;
+}
 
 }  // namespace bowline::topics

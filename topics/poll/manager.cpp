@@ -95,7 +95,9 @@ void TopicManager::begin_replication(replicas::Host host) {
 
 void TopicManager::begin_ingests(std::unique_ptr<Ingests> ingests) {
     ingests_ = std::move(ingests);
-    subscribing_.shared_logs.read_in_place(ingests_->live_topics());
+    for (Ingest* const ingest : ingests_->live()) {
+        subscribing_.shared_logs.read_in_place(ingest->topic().id, ingest->reader);
+    }
     shown_ingests_.store(ingests_.get(), std::memory_order_release);
 }
 
@@ -188,7 +190,8 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
             }
         }
         if (may_commit && node_.items.empty()) {
-            read_logs();  // this node's subscriptions get a message in the poll that commits it
+            subscribing_.read_logs(
+                copies_, kCopiesBytes);  // this node's subscriptions get a message in the poll that commits it
         }
         if (agenda.take_due(Task::ingests, now)) {
             ingests_->serve(now);
@@ -215,6 +218,10 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
     constexpr int kRoundsFiltered = 32;
     constexpr int kRoundsConflated = 1024;
     subscribing_.selector.select_items(now);
+    if (!subscribing_.selector.has_selected() && !subscribing_.has_selections_to_serve() && node_.has_items())
+        [[likely]] {
+        return;
+    }
     for (int round = 0; round < (subscribing_.selector.wants_all_read() ? kRoundsConflated
                                  : node_.has_items()                    ? 0
                                                                         : kRoundsFiltered) &&
@@ -236,11 +243,15 @@ bool TopicManager::read_more(Time now) {
     }
     const std::size_t before = node_.items.size();
     if (node_.items.empty()) {
-        read_logs();
+        subscribing_.read_logs(copies_, kCopiesBytes);
     } else if (subscribing_.log_reader.read_conflated(std::span(copies_).last(kCopiesBytes))) {
         return true;
     }
-    return mailboxes_.read_again(now) || node_.items.size() != before;
+    const bool has_read = mailboxes_.read_again(now);
+    if (node_.agenda.advancing != 0) {
+        router_.advance_replicas(now);
+    }
+    return has_read || node_.items.size() != before;
 }
 
 [[gnu::flatten]] void TopicManager::pass_items(Time now, std::size_t count) {
@@ -275,7 +286,7 @@ bool TopicManager::read_more(Time now) {
 
 bool TopicManager::has_work() {
     mailboxes_.answer_bells();
-    return node_.has_items() || mailboxes_.has_callers() || node_.outbox.has_own() || node_.agenda.has_news() ||
+    return node_.has_items() || node_.has_arrivals() || node_.outbox.has_own() || node_.agenda.has_news() ||
            subscribing_.shared_logs.has_own_news() || subscribing_.shared_logs.has_news() ||
            subscribing_.selector.has_selected();
 }

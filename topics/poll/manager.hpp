@@ -13,11 +13,10 @@
 
 #include "protocol/check.hpp"
 #include "topics/common/context.hpp"
+#include "topics/ingest/ingests.hpp"
 #include "topics/poll/mailbox_reader.hpp"
 
 namespace bowline::topics {
-
-class Ingests;
 
 namespace replicas {
 struct Host;
@@ -83,14 +82,20 @@ public:
     /// must not subscribe or publish a new topic. Their bytes are valid until confirm(), which must follow.
     template <typename Take>
     std::size_t collect(Time now, std::size_t limit, Take&& take) {
-        prepare(now);
+        bool has_published = false;
+        prepare(now, has_published);
         return hand_out(limit, take);
     }
-    /// Whether a poll has nothing to do but to look at the watched logs, and may use collect_lone() for that.
-    [[nodiscard, gnu::always_inline]] bool has_only_logs(Time now) const {
-        return !shared_state_.application.may_have_rung() && !node_.agenda.has_news() &&
-               !node_.agenda.is_any_due(now) && node_.items.empty() && !mailboxes_.has_callers() &&
+    /// Whether no work is left from earlier polls, or has come from the program or the journal. A poll asks this before
+    /// it reads the device, so that no message waits for these tests.
+    [[nodiscard, gnu::always_inline]] bool is_up_to_date() const {
+        return !node_.agenda.has_news() && node_.items.empty() && shared_state_.callers.empty() &&
                !node_.outbox.has_own() && !subscribing_.shared_logs.has_own_news() && shared_state_.short_cuts;
+    }
+    /// Whether such a poll, without arrivals, has nothing to do but to look at the watched logs. It may use
+    /// collect_lone() for that.
+    [[nodiscard, gnu::always_inline]] bool has_only_logs(Time now) const {
+        return !shared_state_.application.may_have_rung() && !node_.agenda.is_any_due(now);
     }
     /// The shortcut for collect(), if those logs have at most one message, for which it calls `take(message)`. If there
     /// is none, confirm() need not follow. Otherwise it does nothing, and returns false.
@@ -107,18 +112,14 @@ public:
     /// See SharedLogs.
     void prefetch_awaited() const { subscribing_.shared_logs.prefetch_awaited(); }
     /// The first half of collect(): reads new items if none is waiting, and serves the journal and the deadlines.
-    void prepare(Time now);
-    /// The second half. It changes nothing, so a caller may read lone_run() instead.
+    /// Sets `has_published` if it has taken datagrams from an inline worker.
+    void prepare(Time now, bool& has_published);
+    /// The part of prepare() that a poll needs which is_up_to_date(), and has arrivals.
+    /// Without `is_reading`, it adds no messages to the items.
+    void read_new(Time now, bool& has_published, bool is_reading = true);
+    /// The second half. It changes nothing, so a caller may read TopicContext::lone_run() instead.
     template <typename Take>
     std::size_t hand_out(std::size_t limit, Take&& take) const;
-    /// Between prepare() and confirm(): the queue's only item, if that is a run and shortcuts are on. Otherwise
-    /// nullptr.
-    [[nodiscard]] const Item* lone_run() const {
-        BOWLINE_DCHECK(node_.items.empty() || has_items());
-        return node_.items.size() == 1 && node_.items.front().is_message() && shared_state_.short_cuts
-                   ? &node_.items.front()
-                   : nullptr;
-    }
     /// The same as a list, which is valid until confirm().
     [[nodiscard]] std::span<const Item> collect(Time now, std::size_t limit);
     /// The run or the event with that index, which is below `limit`.
@@ -126,7 +127,7 @@ public:
     /// The application has had the first `count` of them. The others come again.
     void confirm(Time now, std::size_t count) {
         is_collected_ = false;
-        const Item* const run = count != 0 ? lone_run() : nullptr;
+        const Item* const run = count != 0 ? node_.lone_run() : nullptr;
         if (run != nullptr && (run->count == count || protocol::mutated(protocol::Mutant::short_run_drops_rest)) &&
             cancelled_.empty()) [[likely]] {
             subscribing_.progress.advance(now, subscribing_.feeds.at(run->label), run->number + run->count - 1);
@@ -134,8 +135,10 @@ public:
             if (mailboxes_.has_borrowed() || subscribing_.intake.needs_release()) {
                 release();
             }
-        } else if (!node_.items.empty() || mailboxes_.has_borrowed() || !cancelled_.empty()) {
+        } else if (!node_.items.empty() || !cancelled_.empty()) {
             pass_items(now, count);
+        } else if (mailboxes_.has_borrowed()) {
+            release();
         }
     }
     /// Whether a message that was held may fit now. Asking clears it.
@@ -167,14 +170,6 @@ private:
     bool read_more(Time now);
     void take_news(Time now);
     void take_permissions(Time now);
-    void read_logs() {
-        if (subscribing_.shared_logs.has_own_news()) {
-            subscribing_.shared_logs.take_own_news();
-        }
-        if (!subscribing_.shared_logs.is_empty() && subscribing_.shared_logs.has_news()) {
-            subscribing_.log_reader.read_all(std::span(copies_).first(kCopiesBytes));
-        }
-    }
     void release();
     void apply_cancels();
 
@@ -196,21 +191,34 @@ private:
     std::atomic<Ingests*> shown_ingests_{nullptr};
 };
 
-[[gnu::always_inline]] inline void TopicManager::prepare(Time now) {
+[[gnu::always_inline]] inline void TopicManager::prepare(Time now, bool& has_published) {
     if (node_.agenda.has_news()) [[unlikely]] {
         take_news(now);
     }
-    if (node_.items.empty() || !keep_items()) [[likely]] {
-        if (shared_state_.application.may_have_rung()) {
-            mailboxes_.read_or_list_callers();
-        }
-        if (mailboxes_.has_callers()) [[unlikely]] {
+    const bool is_reading = node_.items.empty() || !keep_items();
+    if (is_reading && shared_state_.application.may_have_rung()) {
+        mailboxes_.answer_bells();
+    }
+    read_new(now, has_published, is_reading);
+}
+
+[[gnu::always_inline]] inline void TopicManager::read_new(Time now, bool& has_published, bool is_reading) {
+    if (node_.agenda.has_datagrams) {
+        node_.agenda.has_datagrams = false;
+        has_published = true;
+        ingests_->take_inline_arrivals(now, is_reading);
+    }
+    if (is_reading) [[likely]] {
+        if (!node_.shared.callers.empty()) {
             mailboxes_.read(now);
+            if (node_.agenda.advancing != 0) {
+                router_.advance_replicas(now);
+            }
         }
         if (node_.outbox.has_own()) [[unlikely]] {
             mailboxes_.read_own(now);
         }
-        read_logs();
+        subscribing_.read_logs(copies_, kCopiesBytes);
     }
     if (node_.agenda.is_any_due(now)) [[unlikely]] {
         serve_deadlines(now);

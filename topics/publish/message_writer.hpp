@@ -79,6 +79,8 @@ public:
         activity_.on_message(topic);
         return number;
     }
+    /// For a caller that has committed a record to the topic's log itself.
+    void tell_readers(Topic& topic) { activity_.on_message(topic); }
     /// See TopicWriter::append(). There is room for the first.
     void append(Topic& topic, const std::byte* records, protocol::topics::RunSize run) {
         topic.writer.append({records, run.bytes}, run.count);

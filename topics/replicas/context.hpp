@@ -89,7 +89,7 @@ struct Context {
     /// `topic`: the hash of its name. `log`: the number of the sender's private topic, where the frame has one.
     void send(PeerIndex peer, FrameKind kind, std::uint64_t topic, std::uint64_t epoch,
               std::span<const std::uint64_t> words, protocol::topics::TopicId log = 0) const {
-        outbox.send(peer, {.kind = kind, .topic = log, .a = topic, .b = epoch}, topics::FrameWords(words).bytes());
+        outbox.send(peer, {.kind = kind, .topic = log, .a = topic, .b = epoch}, topics::FrameWords::in_place(words));
     }
     void send(PeerIndex peer, FrameKind kind, std::uint64_t topic, std::uint64_t epoch,
               std::initializer_list<std::uint64_t> words, protocol::topics::TopicId log = 0) const {
@@ -109,7 +109,7 @@ struct Context {
         }
     }
     /// Has a poll serve this unit by then: with Time(), the rest of this poll or the next.
-    void serve_by(Time time) {
+    [[gnu::noinline]] void serve_by(Time time) {
         if (time < due) {
             due = time;
             time == Time() ? common->ready.push_back(unit)
@@ -117,6 +117,9 @@ struct Context {
             agenda.advance(Task::replication, time);
         }
     }
+    /// While a poll reads the mailboxes: this unit's replicas have new messages, acknowledgements or commit marks, and
+    /// no other news.
+    void advance_soon() const { agenda.advancing |= mask; }
     void tell(topics::Item::Kind kind, topics::Label label, std::uint64_t first, std::uint64_t second) const {
         items.push_back({.number = first, .second = second, .label = label, .peer = self(), .kind = kind});
     }

@@ -59,8 +59,10 @@ struct Status {
     std::uint64_t log_end = 0;    ///< the number after its last message
 
     [[nodiscard]] bool has(std::uint64_t flag) const { return (flags & flag) != 0; }
-    [[nodiscard]] std::array<std::uint64_t, kWords> words() const {
-        return {flags, copy, version, number, round, settings, log_epoch, log_end};
+    /// Of its frame: the fields after `epoch`.
+    [[nodiscard]] std::string_view bytes() const {
+        static_assert(offsetof(Status, flags) == 8 && sizeof(Status) == 8 * (1 + kWords));
+        return {static_cast<const char*>(static_cast<const void*>(this)) + 8, 8 * kWords};
     }
     /// A heartbeat also says what the sender knows to be committed.
     [[nodiscard]] std::array<std::uint64_t, kWords + 3> words_with(const CommitPoint& point) const {

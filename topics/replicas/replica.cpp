@@ -163,7 +163,7 @@ void Replica::enter_epoch(Time now, std::uint64_t epoch) {
     leader_.step_down();
     follower_.stop();
     self_.enter_epoch(epoch);
-    follower_.on_new_epoch(now);
+    follower_.on_heard(now);
     candidate_.on_new_epoch();
     ++leader_changes_;
 }
@@ -194,8 +194,7 @@ void Replica::serve(Time now) {
         follower_.serve();
     }
     if (snapshots_.is_used()) [[unlikely]] {
-        snapshots_.serve(is_heartbeat);
-        self_.node().agenda.call_at_room(snapshots_.is_drained() ? 0 : self_.node().mask);  // for committed results
+        serve_snapshots(is_heartbeat);
     }
     commands_.serve(follower_.leader().has_value());
     candidate_.serve(follower_.leader_heard_at());
@@ -210,7 +209,7 @@ void Replica::serve(Time now) {
         log_.store_commit_point();
         trouble_.report();
     }
-    has_told_of_stop_ = self_.is_stopping();
+    course_ = self_.is_stopping() ? Course::has_told_of_stop : may_be_steady() ? Course::steady : Course::changing;
     if (self_.is_stopping()) {
         log_.shown().set_has_heir(has_heir());
         self_.node().agenda.call_at_room(self_.node().mask);
@@ -220,6 +219,68 @@ void Replica::serve(Time now) {
         share_figures();
     }
     self_.node().serve_by(heartbeat_at_);
+}
+
+[[gnu::noinline]] void Replica::serve_snapshots(bool is_heartbeat) {
+    snapshots_.serve(is_heartbeat);
+    self_.node().agenda.call_at_room(snapshots_.is_drained() ? 0 : self_.node().mask);  // for committed results
+}
+
+bool Replica::may_be_steady() const {
+    return log_.is_ready() && log_.shown().is_open() && set_.is_listed() && self_.is_permitted() &&
+           set_.own().has(Status::kIsInEpoch) && !set_.own().has(Status::kCannotStore) && !repair_.has_work() &&
+           repair_server_.is_idle() && commands_.is_idle() && (leads() ? leader_.is_steady() : follower_.is_steady());
+}
+
+[[gnu::flatten]] bool Replica::take_numbers(Time polled, PeerIndex peer, const Frame& frame) {
+    if (course_ != Course::steady || self_.node().due <= polled || frame.bytes.size() != 8 * Status::kWords)
+        [[unlikely]] {
+        return false;
+    }
+    const Status status = Status::of(frame);
+    const Other* const other = leads()                      ? leader_.awaited(peer)
+                               : follower_.leader() == peer ? &set_.followed()
+                                                            : nullptr;
+    if (other == nullptr || !set_.is_heard(*other) || status.number >= protocol::topics::kNumberLimit ||
+        !(status.has_state_of(*other->status) || protocol::mutated(protocol::Mutant::r33_state_taken_for_numbers)))
+        [[unlikely]] {
+        return false;
+    }
+    const Time now = std::max(polled, self_.now());
+    set_.on_numbers(now, *other, status);
+    if (!leads()) {
+        follower_.on_heard(now);
+    }
+    self_.node().advance_soon();
+    return true;
+}
+
+bool Replica::advance(Time polled) {
+    if (course_ != Course::steady) [[unlikely]] {
+        return false;
+    }
+    if (polled > self_.now()) {
+        self_.advance_time(polled);  // without a long pause, since no heartbeat is due
+    }
+    if (leads()) {
+        if (!leader_.may_advance(self_.now())) [[unlikely]] {
+            return false;
+        }
+        if (leader_.advance()) {
+            set_.send_mark();
+        }
+    } else {
+        if (set_.own().has(Status::kHasNoSubscribers) == log_.shown().has_subscribers()) [[unlikely]] {
+            return false;
+        }
+        set_.send_ack();
+        follower_.advance(*set_.followed().status);
+    }
+    shared_figures_.set_numbers(log_.last(), commit());
+    if (snapshots_.is_used()) {
+        serve_snapshots(false);
+    }
+    return true;
 }
 
 [[gnu::noinline]] void Replica::on_heartbeat() {
@@ -297,7 +358,7 @@ bool Replica::has_heir() const {
 bool Replica::is_drained() const {
     const bool is_copying = log_.shown().is_open() && log_.shown().last() < commit() && !has_heir() &&
                             (self_.is_leading_log() || follower_.is_following_log());
-    return has_told_of_stop_ && !is_copying && snapshots_.is_drained() &&
+    return course_ == Course::has_told_of_stop && !is_copying && snapshots_.is_drained() &&
            (!leads() || leader_.hand_over().best_successor() == nullptr);
 }
 
@@ -356,6 +417,11 @@ void Replica::describe(ReplicaFigures& figures) const {
 
 void Replica::check_invariants() const {
     BOWLINE_CHECK(!leads() || keeper_.record()->epoch == epoch());
+    if (course_ == Course::steady && self_.node().due != Time()) {
+        BOWLINE_CHECK(log_.is_ready() && log_.shown().is_open());
+        BOWLINE_CHECK(set_.own().epoch == epoch() && set_.own().has(Status::kLeads) == leads());
+        BOWLINE_CHECK(leads() ? leader_.awaits_in_sync_set() : follower_.is_following_log());
+    }
     self_.check_invariants();
     repair_.check_invariants();
     set_.check_invariants();

@@ -15,6 +15,10 @@ namespace bowline::topics::replicas {
 /// This node's replica of one topic. It sequences its parts, each of which uses only earlier ones. Frames only change
 /// their state, and serve() acts on that. Time decides when it tries something; the record and the epochs decide what
 /// is safe.
+///
+/// While it is *steady*, a message needs none of that. The leader appends it (Submissions::on_records()), a follower
+/// appends it (Follower::on_records()), and the leader counts the acknowledgement (take_numbers()). After each of
+/// those, advance() moves the numbers on and sends them.
 class Replica {
 public:
     /// Under the figures' lock.
@@ -45,6 +49,12 @@ public:
     [[nodiscard]] ReplicaFigures figures() const { return shared_figures_.copy(); }
 
     void serve(Time now);
+    /// The part of serve() that follows from new numbers alone. It needs a unit that is not due. False
+    /// unless the replica is steady.
+    [[nodiscard]] bool advance(Time polled);
+    /// on_frame() for a status that has only new numbers, and that a steady replica waits for. Otherwise it does
+    /// nothing, and returns false.
+    [[nodiscard]] bool take_numbers(Time polled, PeerIndex peer, const Frame& frame);
     void on_hello(PeerIndex peer) {
         set_.on_hello(peer);
         leader_.submissions().review();
@@ -80,9 +90,14 @@ public:
     void check_invariants() const;
 
 private:
+    /// As of the last serve(). Whatever changes more than numbers makes the unit due.
+    enum class Course : std::uint8_t { changing, steady, has_told_of_stop };
+
     bool on_status(Time now, const Other& other, const Frame& frame);
     void enter_epoch(Time now, std::uint64_t epoch);
     void serve_repair();
+    void serve_snapshots(bool is_heartbeat);
+    [[nodiscard]] bool may_be_steady() const;
     void on_heartbeat();
     /// Whether a follower keeps its acknowledgements back, so that it does not join the in-sync set yet (R44).
     [[nodiscard]] bool awaits_snapshot() const;
@@ -111,7 +126,7 @@ private:
     std::uint64_t slow_flags_ =
         Status::kRepairs | snapshots_.flags();  ///< of its status, which change only at a heartbeat
     std::uint64_t leader_changes_ = 0;
-    bool has_told_of_stop_ = false;
+    Course course_ = Course::changing;
 };
 
 }  // namespace bowline::topics::replicas

@@ -119,7 +119,7 @@ void ReplicaSet::excuse(Duration pause) {
     }
 }
 
-bool ReplicaSet::puts_off_mark(Other& other) const {
+[[gnu::noinline]] bool ReplicaSet::puts_off_mark(Other& other) const {
     if (!self_.leads() || self_.is_stopping() || !other.status ||
         !(other.status->has(Status::kHasNoSubscribers) || protocol::mutated(protocol::Mutant::r39_mark_always_waits))) {
         return false;
@@ -131,26 +131,56 @@ bool ReplicaSet::puts_off_mark(Other& other) const {
     return self_.now() < other.mark_due;
 }
 
-[[gnu::flatten]] void ReplicaSet::send(const Status& common, const std::string& successor,
-                                       std::optional<PeerIndex> leader) {
+void ReplicaSet::send(const Status& common, const std::string& successor, std::optional<PeerIndex> leader) {
+    own_ = common;
     for (Other& other : others_) {
-        Status status = common;
-        status.flags |=
+        other.extra_flags =
             (successor == other.name ? Status::kTakeOver : 0) | (other.is_permitted ? 0 : Status::kExcludes);
+        followed_ = leader == other.peer ? &other : followed_;
+        Status status = common;
+        status.flags |= other.extra_flags;
         const bool is_concerned = self_.leads() || leader == other.peer || status.flags != other.sent.flags;
         const bool has_news = is_concerned && (!status.has_state_of(other.sent) ||
                                                (status.number != other.sent.number && !puts_off_mark(other)));
-        if (!other.peer || !(other.owes_status || has_news) ||
-            self_.is_blocked(*other.peer, other.blocked_since)) {  // only the last one would count
-            continue;
+        if (other.owes_status || has_news) {
+            tell(other);
         }
-        const bool is_due = std::exchange(other.owes_status, false);
-        const auto words = status.words_with(is_due ? self_.log().commit_point() : CommitPoint());
-        self_.node().send(*other.peer, FrameKind::replica_status, self_.key(), status.epoch,
-                          std::span(words).first(is_due ? words.size() : Status::kWords));
-        other.sent = status;
-        other.mark_due = Time::never();
     }
+}
+
+void ReplicaSet::send_mark() {
+    own_.number = self_.commit();
+    for (Other& other : others_) {
+        if ((other.mark_due.is_never() || other.mark_due <= self_.now()) && !puts_off_mark(other)) {
+            tell(other);
+        }
+    }
+}
+
+void ReplicaSet::send_ack() {
+    if (const std::uint64_t stored = self_.log().stored(); std::exchange(own_.number, stored) != stored) {
+        tell(*followed_);
+    }
+}
+
+[[gnu::noinline]] void ReplicaSet::tell_with_commit_point(const Other& other) const {
+    self_.node().send(*other.peer, FrameKind::replica_status, self_.key(), own_.epoch,
+                      other.sent.words_with(self_.log().commit_point()));
+}
+
+[[gnu::flatten, gnu::noinline]] void ReplicaSet::tell(Other& other) {
+    if (!other.peer || self_.is_blocked(*other.peer, other.blocked_since)) {  // only the last one would count
+        return;
+    }
+    other.sent = own_;
+    other.sent.flags |= other.extra_flags;
+    other.sent.log_end = self_.log().next();
+    other.mark_due = Time::never();
+    if (std::exchange(other.owes_status, false)) [[unlikely]] {
+        return tell_with_commit_point(other);
+    }
+    self_.node().outbox.send(*other.peer, {.kind = FrameKind::replica_status, .a = self_.key(), .b = own_.epoch},
+                             other.sent.bytes());
 }
 
 void ReplicaSet::check_invariants() const {

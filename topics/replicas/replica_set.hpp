@@ -24,8 +24,9 @@ struct Other {
     std::optional<Status> status = {};   ///< the last, on the present stream
     CommitPoint committed = {};          ///< likewise
     Time heard_at = {};
-    Time advanced_at = {};     ///< when it last had everything, or acknowledged more
-    bool is_permitted = true;  ///< by this node's rules
+    Time advanced_at = {};          ///< when it last had everything, or acknowledged more
+    bool is_permitted = true;       ///< by this node's rules
+    std::uint64_t extra_flags = 0;  ///< in the statuses to this one
     Status sent = {};
     Time mark_due = Time::never();  ///< a commit mark that has been put off
     Time blocked_since = Time::never();
@@ -108,6 +109,15 @@ public:
     void on_rules();
     /// Needs at(peer). Returns whether that has become a partner.
     bool on_status(Time now, PeerIndex peer, const Status& status, const std::optional<CommitPoint>& committed);
+    /// The same for one of others() that is heard, and a status that has_state_of() its last.
+    void on_numbers(Time now, const Other& from, const Status& status) {
+        Other& other = others_[static_cast<std::size_t>(&from - others_.data())];
+        other.advanced_at =
+            std::exchange(other.status->number, status.number) != status.number ? now : other.advanced_at;
+        other.status->log_epoch = status.log_epoch;
+        other.status->log_end = status.log_end;
+        other.heard_at = now;
+    }
     void excuse(Duration pause);
     /// Sets `advanced_at` of those for which the predicate holds.
     template <typename Predicate>
@@ -122,16 +132,29 @@ public:
     /// To those for whom it is news, or due. `successor`: who is asked to take over. `leader`: whom this one follows.
     void send(const Status& common, const std::string& successor, std::optional<PeerIndex> leader);
 
+    /// These two do the same for a status that differs from own() only in its numbers.
+    void send_mark();
+    void send_ack();
+    /// The leader of the last send(), until the list changes.
+    [[nodiscard]] const Other& followed() const { return *followed_; }
+    /// This replica's latest status.
+    [[nodiscard]] const Status& own() const { return own_; }
+
     void check_invariants() const;
 
 private:
     /// Whether a leader's new commit mark waits for later ones, because nobody reads from that follower (R39).
     bool puts_off_mark(Other& other) const;
+    /// Sends own(), unless that has to wait.
+    void tell(Other& other);
+    void tell_with_commit_point(const Other& other) const;
 
     const LocalReplica& self_;
     GroupParts<ReplicaSet> group_{*this};
     std::vector<std::string> names_;
     std::vector<Other> others_;
+    Status own_;
+    Other* followed_ = nullptr;
     std::uint64_t hash_ = 0;
     const std::uint64_t group_hash_ = self_.is_in_group() ? hash_of(self_.record_name()) : 0;
     bool is_listed_ = false;

@@ -39,6 +39,7 @@ void Replication::add_to(Unit& unit, Time now, ReplicaSettings settings, journal
     replicas_.push_back(
         std::make_unique<Replica>(unit.node, std::move(settings), journal, std::move(opened), own, now));
     node_.common->replicas.push_back(&replicas_.back()->local());
+    units_by_replica_.push_back(&unit);
     unit.replicas.push_back(replicas_.back().get());
     replicas_by_key_.emplace(replicas_.back()->key(), replicas_.back().get());
 }
@@ -209,6 +210,21 @@ void Replication::serve(Time polled) {
     }
 }
 
+[[gnu::flatten]] void Replication::advance(Time polled) {
+    for (ReplicaMask& left = node_.agenda.advancing; left != 0;) {
+        Unit& unit =
+            *units_by_replica_[static_cast<std::size_t>(std::countr_zero(std::exchange(left, left & (left - 1))))];
+        for (Replica* const replica : unit.replicas) {
+            if (unit.node.due <= polled || !replica->advance(polled)) [[unlikely]] {
+                unit.node.serve_by(Time());
+            }
+        }
+        for (Submitter* const service : unit.services) {
+            service->serve(polled);
+        }
+    }
+}
+
 void Replication::serve(Unit& unit, Time now) {
     unit.node.due = Time::never();
     for (Replica* const replica : unit.replicas) {
@@ -270,7 +286,14 @@ void Replication::on_liveness(PeerIndex peer, bool is_up) {
     serve_all_soon();
 }
 
-bool Replication::on_frame(Time polled, PeerIndex peer, const Frame& frame) {
+[[gnu::flatten]] bool Replication::on_frame(Time polled, PeerIndex peer, const Frame& frame) {
+    const auto found =
+        frame.kind == FrameKind::replica_status ? replicas_by_key_.find(frame.a) : replicas_by_key_.end();
+    return (found != replicas_by_key_.end() && found->second->take_numbers(polled, peer, frame)) ||
+           route(polled, peer, frame);
+}
+
+[[gnu::noinline]] bool Replication::route(Time polled, PeerIndex peer, const Frame& frame) {
     if (!node_.outbox.knows_replicas(peer)) {
         return true;
     }
@@ -294,15 +317,21 @@ bool Replication::on_frame(Time polled, PeerIndex peer, const Frame& frame) {
     return found->second->on_frame(node_.clock.now(polled), peer, frame);
 }
 
-bool Replication::on_data(PeerIndex peer, const Frame& frame) {
-    std::pmr::vector<std::uint8_t>& routes = routes_[peer];
-    std::size_t index = frame.topic < routes.size() ? routes[frame.topic] : 0;
-    for (std::size_t tries = 0; tries != replicas_.size(); ++tries, index = (index + 1) % replicas_.size()) {
-        if (const std::optional<bool> is_sound = replicas_[index]->on_data(peer, frame)) [[likely]] {
-            if (tries != 0) [[unlikely]] {
-                routes.resize(std::max<std::size_t>(routes.size(), frame.topic + 1U));
-                routes[frame.topic] = static_cast<std::uint8_t>(index);
-            }
+[[gnu::flatten]] bool Replication::on_data(PeerIndex peer, const Frame& frame) {
+    if (const std::pmr::vector<std::uint8_t>& routes = routes_[peer]; frame.topic < routes.size()) [[likely]] {
+        if (const std::optional<bool> is_sound = replicas_[routes[frame.topic]]->on_data(peer, frame)) [[likely]] {
+            return *is_sound;
+        }
+    }
+    return find_route(peer, frame);
+}
+
+[[gnu::noinline]] bool Replication::find_route(PeerIndex peer, const Frame& frame) {
+    for (std::size_t index = 0; index != replicas_.size(); ++index) {
+        if (const std::optional<bool> is_sound = replicas_[index]->on_data(peer, frame)) {
+            std::pmr::vector<std::uint8_t>& routes = routes_[peer];
+            routes.resize(std::max<std::size_t>(routes.size(), frame.topic + 1U));
+            routes[frame.topic] = static_cast<std::uint8_t>(index);
             return *is_sound;
         }
     }

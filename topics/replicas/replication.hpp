@@ -55,6 +55,8 @@ public:
 
     /// Not under the lock.
     void serve(Time polled);
+    /// Call after reading frames, for Agenda::advancing. It serves nothing, but may make units due.
+    void advance(Time polled);
     void on_hello(PeerIndex peer);
     void on_new_stream(PeerIndex peer);
     void on_rules();
@@ -86,6 +88,10 @@ private:
     void add_to(Unit& unit, Time now, ReplicaSettings settings, journaling::Journal& journal, OpenedCopy opened);
     void serve(Unit& unit, Time now);
     void take_timers(Time now);
+    /// on_data() for records that the replica of their route has refused.
+    bool find_route(PeerIndex peer, const Frame& frame);
+    /// on_frame() for a frame that no steady replica has taken.
+    bool route(Time polled, PeerIndex peer, const Frame& frame);
     /// For a change that may concern any of them.
     void serve_all_soon();
     [[nodiscard]] Submitter* submitter_with(std::uint64_t key) const;
@@ -96,6 +102,7 @@ private:
     Context node_;
     std::vector<std::unique_ptr<Unit>> all_units_;  ///< by Context::unit
     std::vector<Unit*> units_;                      ///< without those of closed topics
+    std::vector<Unit*> units_by_replica_;
     std::vector<std::size_t> serving_;
     std::unordered_map<std::uint64_t, Replica*> replicas_by_key_;
     std::unordered_map<std::uint64_t, Submitter*> submitters_by_key_;

@@ -5,23 +5,10 @@
 
 namespace bowline::topics {
 
-using protocol::topics::measure_run;
-using protocol::topics::RunSize;
-
-bool Feed::take_records(std::uint64_t number, std::span<const std::byte> records, std::vector<Item>& items) {
-    if (number >= protocol::topics::kNumberLimit) [[unlikely]] {
-        return false;
-    }
-    if (number != next) [[unlikely]] {
-        skip_to(number, items);
-        // A cursor that has been opened again may begin with messages that were taken before.
-        records = records.subspan(measure_run(records, next - number).bytes);
-    }
-    const RunSize run = measure_run(records);
-    if (run.count != 0) [[likely]] {
-        add_run(records.data(), run, items);
-    }
-    return run.bytes == records.size();
+[[gnu::noinline]] std::size_t Feed::move_to(std::uint64_t number, std::span<const std::byte> records,
+                                            std::vector<Item>& items) {
+    skip_to(number, items);
+    return protocol::topics::measure_run(records, next - number).bytes;
 }
 
 [[gnu::noinline]] bool Feed::take_part(Frame frame, std::vector<Item>& items, std::pmr::vector<Bytes>& assembled) {

@@ -75,12 +75,15 @@ struct FeedProgress {
     std::uint64_t untold_bytes = 0;  ///< of the records that were read since it was told
 };
 
+struct Feed;
+
 /// A feed's log, if that is in this process's memory. SharedLogs and LogReader change it.
 struct FeedLog {
     /// The cursor's next record, if only a new word there, an overrun or the end of polling can give it work. Otherwise
     /// nullptr.
     const std::byte* awaited = nullptr;
     std::optional<dataplane::topics::TopicCursor> cursor;  ///< in `shared`
+    Feed** in_place = nullptr;                             ///< see SharedLogs::read_in_place()
     std::optional<SharedLog> shared;
     bool is_replaying = false;                ///< it is behind `shared`, so the publisher sends
     bool is_watched = false;                  ///< it is in the list of SharedLogs
@@ -193,13 +196,26 @@ struct Feed {
     bool take_part(Frame frame, std::vector<Item>& items, std::pmr::vector<Bytes>& assembled);
     /// Gives a run the next numbers, and adds its item.
     Item& add_run(const std::byte* records, protocol::topics::RunSize run, std::vector<Item>& items);
+    /// The same for one record that lies behind its last run.
+    void extend_run(Item& run, std::size_t bytes) {
+        run.size += static_cast<std::uint32_t>(bytes);
+        ++run.count;
+        ++next;
+        progress.untold_bytes += bytes;
+    }
     void skip_to(std::uint64_t number, std::vector<Item>& items);
+    /// skip_to() the first of those records. Returns the size of the ones that it has had: a cursor that has been
+    /// opened again may begin with such.
+    std::size_t move_to(std::uint64_t number, std::span<const std::byte> records, std::vector<Item>& items);
     /// Call before it passes over numbers that the publisher has left out as superseded.
     void doubt_values();
     /// See EpochHistory::leave(). It leaves at the application's position.
     std::uint64_t leave_epoch_for(std::uint64_t next_epoch);
     /// Call when the start of an open has come. See EpochHistory::find_fork().
     bool find_fork();
+    [[nodiscard]] bool expects(std::uint64_t number) const {
+        return number == next && number < protocol::topics::kNumberLimit;
+    }
     [[nodiscard]] bool has_started() const { return next != 0; }
     [[nodiscard]] bool keeps_hold_at_stop() const;
     /// Whether it has read so much since it told its progress that a publisher which it holds may soon lack room.
@@ -247,6 +263,20 @@ inline Item& Feed::add_run(const std::byte* records, protocol::topics::RunSize r
     item.count = static_cast<std::uint32_t>(run.count);
     progress.untold_bytes += run.bytes;
     return item;
+}
+
+inline bool Feed::take_records(std::uint64_t number, std::span<const std::byte> records, std::vector<Item>& items) {
+    if (number >= protocol::topics::kNumberLimit) [[unlikely]] {
+        return false;
+    }
+    if (number != next) [[unlikely]] {
+        records = records.subspan(move_to(number, records, items));
+    }
+    const protocol::topics::RunSize run = protocol::topics::measure_run(records);
+    if (run.count != 0) [[likely]] {
+        add_run(records.data(), run, items);
+    }
+    return run.bytes == records.size();
 }
 
 inline std::size_t Feed::take_run_from_log(std::span<std::byte> buffer, std::vector<Item>& items) {

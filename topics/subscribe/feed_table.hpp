@@ -32,6 +32,8 @@ struct Offer {
 struct Source {
     explicit Source(std::pmr::memory_resource* memory) : offers(memory), feeds(memory), by_name(memory) {}
 
+    /// That reads its topic with that number, or nullptr.
+    [[nodiscard]] Feed* feed_of(TopicId topic) const { return topic < feeds.size() ? feeds[topic] : nullptr; }
     [[nodiscard]] Feed* named(std::string_view name) const {
         const auto found = by_name.find(name);
         return found != by_name.end() ? found->second : nullptr;
@@ -65,11 +67,7 @@ public:
     [[nodiscard]] Feed& at(Label label) const { return *by_label_[label]; }
     [[nodiscard]] Source& source(PeerIndex peer) { return sources_[peer]; }
     [[nodiscard]] const Source& source(PeerIndex peer) const { return sources_[peer]; }
-    /// That reads the peer's topic with that number, or nullptr.
-    [[nodiscard]] Feed* feed_of(PeerIndex peer, TopicId topic) const {
-        const std::pmr::vector<Feed*>& feeds = sources_[peer].feeds;
-        return topic < feeds.size() ? feeds[topic] : nullptr;
-    }
+    [[nodiscard]] Feed* feed_of(PeerIndex peer, TopicId topic) const { return sources_[peer].feed_of(topic); }
     /// These two make the feed if there is none. nullptr, after an event, if there are too many.
     [[nodiscard]] Feed* feed_named(PeerIndex peer, std::string_view name);
     [[nodiscard]] Feed* replicated_feed(std::string_view name);

@@ -112,16 +112,38 @@ bool Selector::is_newest_taken(FeedSelection& own, std::uint64_t key, std::uint6
     }
 }
 
-void Selector::select_items(Time now) {
-    const auto is_new = [this](const Item& item) {
-        return !item.is_selected && item.label != 0 && item.label < kOwnLabel &&
-               feeds_.at(item.label).selection != nullptr;
-    };
-    const auto begin = std::ranges::find_if(node_.items.begin() + static_cast<std::ptrdiff_t>(node_.first_item),
-                                            node_.items.end(), is_new);
-    if (begin == node_.items.end()) {
-        return;
+inline bool Selector::is_new(const Item& item) const {
+    return !item.is_selected && item.label != 0 && item.label < kOwnLabel && feeds_.at(item.label).selection != nullptr;
+}
+
+/// That is the usual case, since the publisher filters too.
+inline bool Selector::stays_whole(const Item& item) const {
+    const FeedSelection& own = *feeds_.at(item.label).selection;
+    if (!item.is_message() || own.conflator || own.is_asking || !own.shared.keys) {
+        return false;
     }
+    const dataplane::topics::KeySet::Reader keys(*own.shared.keys);
+    for (const std::byte* record = item.bytes; record != item.bytes + item.size;
+         record += protocol::topics::word_of(record).size()) {
+        if (const std::optional<std::uint64_t> key = protocol::topics::key_of(record); key && !keys.contains(*key)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+[[gnu::flatten]] void Selector::select_items(Time now) {
+    for (auto it = node_.items.begin() + static_cast<std::ptrdiff_t>(node_.first_item); it != node_.items.end(); ++it) {
+        if (is_new(*it)) {
+            if (!stays_whole(*it)) {
+                return rebuild_from(now, it);
+            }
+            it->is_selected = true;
+        }
+    }
+}
+
+[[gnu::noinline]] void Selector::rebuild_from(Time now, std::vector<Item>::iterator begin) {
     unselected_.assign(begin, node_.items.end());
     node_.items.erase(begin, node_.items.end());
     for (const Item& item : unselected_) {

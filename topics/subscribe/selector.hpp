@@ -40,6 +40,9 @@ public:
 
 private:
     void note_passed(Feed& feed, std::uint64_t filtered, std::uint64_t conflated);
+    [[nodiscard]] bool is_new(const Item& item) const;
+    [[nodiscard]] bool stays_whole(const Item& item) const;
+    void rebuild_from(Time now, std::vector<Item>::iterator begin);
     void select_from_run(Time now, Feed& feed, const Item& run);
     void keep(Time now, Feed& feed, Item item);
     static bool is_newest_taken(FeedSelection& own, std::uint64_t key, std::uint64_t number);

@@ -23,6 +23,7 @@ void SharedLogs::share(Feed& feed, std::uint64_t snapshot_end) {
         dataplane::topics::Reading{feed.next, feed.opening.wants_latest, snapshot_end, wants_replay,
                                    own != nullptr ? &own->reader(feed.peer, node_.memory).queue : nullptr,
                                    feed.log.scratch});
+    feed.log.in_place = feed.peer == self_ && feed.topic < in_place_.size() ? in_place_[feed.topic] : nullptr;
     if (feed.peer != self_ && std::ranges::find(watches_, feed.peer, &Watch::peer) == watches_.end()) {
         watches_.push_back(
             {feed.peer, dataplane::topics::ActivityReader(*feed.log.shared->activity_ring), feed.log.shared->keep});
@@ -84,7 +85,7 @@ void SharedLogs::share(Feed& feed, std::uint64_t snapshot_end) {
         if (feed == nullptr || !feed->log.cursor) [[unlikely]] {
             return;
         }
-        if (in_place_[topic] && feed->selection == nullptr && feed->log.cursor->told() == feed->next) {
+        if (feed->log.in_place != nullptr && feed->selection == nullptr && feed->log.cursor->told() == feed->next) {
             add_in_place(*feed);
         }
         has_read_own(*feed) ? await(*feed) : watch(*feed);

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -40,8 +39,12 @@ public:
     [[nodiscard]] bool is_polled(const Feed& feed) const {
         return feed.peer != self_ && feed.log.cursor->log().is_polled();
     }
-    /// Items point into the logs of these topics of this node, whose writer does not overwrite what an item refers to.
-    void read_in_place(const std::bitset<protocol::topics::kTopicsMax>& own) { in_place_ = own; }
+    /// Items point into the log of that topic of this node, whose writer does not overwrite what an item refers to.
+    /// A feed that has read all of it waits in `reader`, instead of in ReadyTopics. See Ingest::reader.
+    void read_in_place(TopicId own, Feed*& reader) {
+        in_place_.resize(std::max<std::size_t>(in_place_.size(), own + 1U));
+        in_place_[own] = &reader;
+    }
     /// Whether this node has published to a feed that is not watched.
     [[nodiscard]] bool has_own_news() const { return ready_.has_any(kReader); }
     /// Reads those feeds in place, or watches them. Call before take_turns().
@@ -81,8 +84,10 @@ private:
         return feed.peer == self_ && feed.log.cursor && feed.log.cursor->is_in_log() && !feed.log.cursor->has_more();
     }
     /// For a feed that is not going to be watched.
-    void await(const Feed& feed) {
-        if (feed.peer == self_ && !protocol::mutated(protocol::Mutant::r19_own_feed_not_told)) {
+    void await(Feed& feed) {
+        if (feed.log.in_place != nullptr) {
+            *feed.log.in_place = &feed;
+        } else if (feed.peer == self_ && !protocol::mutated(protocol::Mutant::r19_own_feed_not_told)) {
             ready_.await(kReader, feed.topic);
         }
     }
@@ -104,7 +109,7 @@ private:
     const void* awaited_ = this;                     ///< always mapped, or a prefetch would be slow
     dataplane::topics::ReadyTopics& ready_ = node_.shared.ready;
     const PeerIndex self_ = node_.self();
-    std::bitset<protocol::topics::kTopicsMax> in_place_;
+    std::vector<Feed**> in_place_;  ///< by topic
 };
 
 template <typename Take>

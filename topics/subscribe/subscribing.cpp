@@ -102,7 +102,7 @@ void Subscribing::on_deadline(Time now) {
 }
 
 void Subscribing::serve_selections(Time now) {
-    if (!uploads.has_work() && requests.is_idle() && values.is_idle() && endings.is_idle()) [[likely]] {
+    if (!has_selections_to_serve()) [[likely]] {
         return;
     }
     if (const std::unique_lock lock(node_.lock, std::try_to_lock); lock) {

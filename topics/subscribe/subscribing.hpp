@@ -56,6 +56,15 @@ public:
         }
         return intake.take(feed, frame);
     }
+    /// Adds items for what is new in the logs in this process's memory. It may use the first `bytes` of `copies`.
+    void read_logs(std::vector<std::byte>& copies, std::size_t bytes) {
+        if (shared_logs.has_own_news()) [[unlikely]] {
+            shared_logs.take_own_news();
+        }
+        if (!shared_logs.is_empty() && shared_logs.has_news()) {
+            log_reader.read_all(std::span(copies).first(bytes));
+        }
+    }
     /// For Task::feeds and Task::feeds_left_over. It needs the figures' lock.
     void on_deadline(Time now);
     /// Whether Task::selecting has to stay due.
@@ -64,6 +73,9 @@ public:
     }
     /// For that task, once the new items have been selected.
     void serve_selections(Time now);
+    [[nodiscard]] bool has_selections_to_serve() const {
+        return uploads.has_work() || !requests.is_idle() || !values.is_idle() || !endings.is_idle();
+    }
     void check_invariants() const;
 
     Subscriptions subscriptions;

@@ -37,6 +37,10 @@ public:
         std::vector<std::byte> bytes(size);
         std::memcpy(bytes.data(), &mark, sizeof mark);
         const Datagram datagram{bytes, header, now, now.ns(), line};
+        if (!is_blocked && arbiter_.take_if_next(datagram)) {
+            counters.lines[line].wins.add();
+            return note(datagram);
+        }
         if (arbiter_.on_datagram(datagram)) {
             is_blocked ? arbiter_.keep(datagram) : (note(datagram), arbiter_.on_published(datagram));
         }

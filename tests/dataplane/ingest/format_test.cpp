@@ -1,11 +1,11 @@
-#include "dataplane/ingest/format.hpp"
-
 #include <cstddef>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include <gtest/gtest.h>
+
+#include "dataplane/ingest/read_header.hpp"
 
 namespace bowline::dataplane::ingest {
 namespace {

@@ -5,6 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "protocol/wire/header_template.hpp"
+#include "protocol/wire/udp_frame.hpp"
 
 namespace bowline::protocol::wire {
 namespace {
@@ -78,6 +79,43 @@ TEST(PlainPacket, WhateverItAcceptsDecodesTheSame) {
                 frame[at] = static_cast<std::byte>(value);
                 const PlainPacket plain = accepted(frame, vlan);
                 ASSERT_TRUE(!plain || agrees_with_decode(plain, frame, vlan)) << "byte " << at << " = " << value;
+            }
+        }
+    }
+}
+
+/// Whether take_udp_frame() finds exactly the datagram that parse_frame() finds, or one that is padded.
+bool finds_the_same(std::span<const std::byte> frame) {
+    const ParsedFrame parsed = parse_frame(frame, {.ip_checksum = false, .udp_checksum = false});
+    UdpFrame udp;
+    const bool is_usual = take_udp_frame<true>(frame, [](const UdpFrame& /*found*/) { return true; });
+    if (!take_udp_frame(frame, [&](const UdpFrame& found) { return udp = found, true; })) {
+        return parsed.kind != FrameClass::udp && !is_usual;
+    }
+    if (udp.is_padded) {
+        return parsed.stray == Stray::bad_length && udp.udp + udp.udp_bytes < frame.data() + frame.size();
+    }
+    return parsed.kind == FrameClass::udp && udp.src_ip() == parsed.src_ip && udp.dst_ip() == parsed.dst_ip &&
+           udp.dst_port() == parsed.dst_port && udp.vlan == (parsed.vlan == kNoVlan ? 0 : parsed.vlan) &&
+           udp.payload().data() == parsed.payload.data() && udp.payload().size() == parsed.payload.size() &&
+           is_usual == (parsed.ip.size() == kIpv4Bytes) &&
+           udp.ip_checksum_holds() == (parse_frame(frame, {.udp_checksum = false}).kind == FrameClass::udp);
+}
+
+TEST(UdpFrame, AgreesWithTheGeneralParserWhicheverByteChanges) {
+    std::vector<std::byte> with_options = frame_with(0);
+    with_options.insert(with_options.begin() + kEthernetBytes + kIpv4Bytes, 4, std::byte{1});
+    store_u8(&with_options[kEthernetBytes], 0x46);
+    store_be16(&with_options[kEthernetBytes + 2], static_cast<std::uint16_t>(with_options.size() - kEthernetBytes));
+    for (const std::vector<std::byte>& good :
+         {frame_with(0), with_options, frame_with(0, kOurs, 7), frame_with(0, kOurs6), frame_with(0, kOurs6, 7)}) {
+        ASSERT_TRUE(take_udp_frame(good, [](const UdpFrame& udp) { return udp.dst_port() == kPort; }));
+        for (std::size_t at = 0; at < good.size() - kHeaderBytes + 1; ++at) {
+            ASSERT_TRUE(finds_the_same(std::vector(good.data(), good.data() + at))) << "cut at " << at;
+            std::vector<std::byte> frame = good;
+            for (unsigned value = 0; value < 256; ++value) {
+                frame[at] = static_cast<std::byte>(value);
+                ASSERT_TRUE(finds_the_same(frame)) << "byte " << at << " = " << value;
             }
         }
     }

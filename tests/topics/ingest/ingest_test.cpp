@@ -24,8 +24,8 @@ TEST_F(IngestTest, AStopReportsWhatTheTopicHasNoRoomFor) {
     std::array<std::byte, 900> bytes{};
     for (std::uint32_t number = 1; number <= kDatagrams; ++number) {
         protocol::wire::store_le32(bytes.data(), number);
-        dataplane::ingest::Datagram datagram{.bytes = bytes, .header = {}, .at = now};
-        ingest.on_datagram(datagram, false, now, Ingest::Phase::after_reading);
+        ingest.on_datagram({.bytes = bytes.data(), .at = now, .size = bytes.size()}, 0, now,
+                           Ingest::Phase::after_reading);
     }
     ASSERT_TRUE(ingest.is_blocked());
     const std::uint64_t unpublished = topic.writer.next_number();

@@ -426,7 +426,7 @@ protected:
     void collect_lone(RecordWord word) {
         const std::uint64_t number = writer.commit(word);
         std::vector<Item> items;
-        ASSERT_TRUE(node.manager.has_only_logs(node.now));
+        ASSERT_TRUE(node.manager.is_up_to_date() && node.manager.has_only_logs(node.now));
         ASSERT_TRUE(node.manager.collect_lone([&](const Item& message) { items.push_back(message); }));
         ASSERT_EQ(items.size(), 1U);
         EXPECT_EQ(items[0].number, number);

@@ -48,7 +48,7 @@ TEST(ReplicaFrames, AStatusHasACommitPointOnlyIfAllItsWordsAreThere) {
     EXPECT_TRUE(point && point->history == 10 && point->number == 11 && point->epoch == 12);
     frame.bytes = frame.bytes.first(frame.bytes.size() - 1);
     EXPECT_FALSE(Status::commit_point_in(frame));
-    EXPECT_TRUE(Status::of(frame).epoch == 1 && Status::of(frame).words() == status.words());
+    EXPECT_TRUE(Status::of(frame).epoch == 1 && Status::of(frame).bytes() == status.bytes());
 }
 
 TEST(ReplicaFrames, ANameOfAnyLengthFollowsTheWords) {

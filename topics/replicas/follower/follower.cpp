@@ -66,12 +66,27 @@ void Follower::serve() {
         following.phase = Phase::opening;
         ask_leader(goal);
     }
-    const std::uint64_t commit =
-        protocol::mutated(protocol::Mutant::r39_shows_uncommitted) ? log_.next() - 1 : leader.number;
-    self_.raise_commit(std::min(commit, log_.next() - 1));
-    log_.show(self_.now(), std::max(commit, self_.commit()));
+    log_.show(self_.now(), take_mark(leader));
     if (!self_.has_caught_up() && log_.epoch() == self_.epoch() && log_.next() > leader.number) [[unlikely]] {
         self_.on_caught_up();
+    }
+}
+
+inline std::uint64_t Follower::take_mark(const Status& leader) {
+    const std::uint64_t mark = protocol::mutated(protocol::Mutant::r39_shows_uncommitted) ? log_.last() : leader.number;
+    self_.raise_commit(std::min(mark, log_.last()));
+    return std::max(mark, self_.commit());
+}
+
+bool Follower::is_steady() const {
+    return is_following_log() && following_->phase == Phase::reading && self_.has_caught_up() && hears_leader() &&
+           set_.is_partner(*set_.at(following_->leader)) &&
+           !set_.says(*set_.at(following_->leader), Status::kTakeOver | Status::kIsStopping);
+}
+
+void Follower::advance(const Status& leader) {
+    if (leader.number > self_.commit() || protocol::mutated(protocol::Mutant::r39_shows_uncommitted)) {
+        log_.show(self_.now(), take_mark(leader));
     }
 }
 
@@ -140,19 +155,34 @@ bool Follower::on_frame(const Frame& frame) {
     return true;
 }
 
-/// It stops at the end of an epoch, at a gap, and if the journal is too far behind. serve() then asks again.
 [[gnu::flatten]] bool Follower::on_records(const Frame& frame) {
-    Following& following = *following_;
     bool is_sound = from_leader_.take(frame);
+    const protocol::topics::RunSize run = from_leader_.rest();
+    if (is_sound && run.bytes - 1 < size_max_ && log_.is_ready() && log_.stage().writer.has_room(run) &&
+        from_leader_.number() + run.count <= following_->epoch_end) [[likely]] {
+        const std::byte* const first = from_leader_.record();
+        from_leader_.pop(run);
+        node_.publishing.writer.append(log_.stage(), first, run);
+    } else {
+        is_sound = append_in_pieces(is_sound);
+    }
+    node_.advance_soon();
+    node_.host.wake();
+    return is_sound;
+}
+
+/// It stops at the end of an epoch, at a gap, and if the journal is too far behind. serve() then asks again.
+[[gnu::flatten, gnu::noinline]] bool Follower::append_in_pieces(bool is_sound) {
+    Following& following = *following_;
     topics::Topic* const stage = log_.is_ready() ? &log_.stage() : nullptr;
-    const std::size_t size_max = self_.settings().history_bytes / dataplane::topics::kSegments - RecordWord::kBytes;
     while (from_leader_.has_next()) {
         const std::byte* const record = from_leader_.record();
         const RecordWord word = record != nullptr ? protocol::topics::word_of(record) : RecordWord();
-        is_sound = is_sound && word.size() <= size_max;
+        is_sound = is_sound && word.size() <= size_max_;
         const bool fits =
             stage != nullptr && record != nullptr && is_sound && from_leader_.number() < following.epoch_end;
         if (!fits || node_.publishing.writer.reserve(*stage, word) == nullptr) [[unlikely]] {
+            node_.serve_by(Time());
             following.phase = Phase::idle;
             if (record == nullptr && protocol::mutated(protocol::Mutant::r38_gap_forgets)) {
                 following.goal = from_leader_.gap_end();
@@ -164,11 +194,9 @@ bool Follower::on_frame(const Frame& frame) {
         }
         const protocol::topics::RunSize run = from_leader_.pop_while(
             {.bytes = stage->writer.room(), .count = following.epoch_end - from_leader_.number()},
-            [size_max](const std::byte* /*record*/, RecordWord next) { return next.size() <= size_max; });
+            [this](const std::byte* /*record*/, RecordWord next) { return next.size() <= size_max_; });
         node_.publishing.writer.append(*stage, record, run);
     }
-    node_.host.wake();
-    node_.serve_by(Time());
     return is_sound;
 }
 

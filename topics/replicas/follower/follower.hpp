@@ -38,8 +38,8 @@ public:
 
     /// That peer has said that it leads the present epoch.
     void on_leader(Time now, PeerIndex peer);
-    /// A new epoch's leader has `failover_after` from now.
-    void on_new_epoch(Time now) { heard_at_ = now; }
+    /// The leader has `failover_after` from now. That also goes for a new epoch's.
+    void on_heard(Time now) { heard_at_ = now; }
     void excuse(Duration pause) { self_.excuse(heard_at_, pause); }
     /// Follows nobody, and tells the leader.
     void stop();
@@ -54,6 +54,10 @@ public:
     void serve();
     bool on_frame(const Frame& frame);
     bool on_records(const Frame& frame);
+    /// Whether it only has to append, to acknowledge and to show what is committed.
+    [[nodiscard]] bool is_steady() const;
+    /// That part of serve().
+    void advance(const Status& leader);
 
     void check_invariants() const;
 
@@ -78,6 +82,9 @@ private:
 
     void ask_leader(std::uint64_t first);
     bool match_leader();
+    bool append_in_pieces(bool is_sound);
+    /// Takes the leader's commit mark, and returns how far to show messages.
+    std::uint64_t take_mark(const Status& leader);
 
     LocalReplica& self_;
     const ReplicaSet& set_;
@@ -86,6 +93,9 @@ private:
     ReplicaLog& log_ = self_.log();
     std::optional<Following> following_;
     RecordReader from_leader_{node_.memory};
+    /// Of a record.
+    const std::size_t size_max_ =
+        self_.settings().history_bytes / dataplane::topics::kSegments - protocol::topics::RecordWord::kBytes;
     Time heard_at_ = self_.now();
 };
 

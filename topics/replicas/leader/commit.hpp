@@ -50,32 +50,51 @@ public:
         first_ = first;
         awaited_ = 0;
         confirmed_round_ = 0;
-        has_committed_inherited_ = false;
+        is_steady_ = has_committed_inherited_ = false;
     }
     std::uint64_t begin_round() { return ++round_; }
     /// Needs LocalReplica::is_leading_log().
-    void advance() {
-        const Record& record = *keeper_.record();
-        std::uint64_t mark = self_.log().stored();
-        std::uint64_t round = round_;
-        const auto acknowledges = [&](const Member& member) {
-            const Status* const ack = in_sync_.ack_of(member);
-            mark = ack != nullptr ? std::min(mark, ack->number) : mark;
-            round = ack != nullptr ? std::min(round, ack->round) : round;
-            return ack != nullptr || member.name == self_.name();
-        };
-        if (record.in_sync.size() < set_.in_sync_min() || !std::ranges::all_of(record.in_sync, acknowledges) ||
-            (!protocol::mutated(protocol::Mutant::r33_joiner_not_awaited) &&
-             !std::ranges::all_of(in_sync_.asked(), acknowledges))) {
+    void serve() {
+        if (!find_awaited(others_)) {
+            is_steady_ = false;
             return;
         }
+        confirmed_round_ = round_;
+        for (const Other* const other : others_) {
+            confirmed_round_ = std::min(confirmed_round_, other->status->round);
+        }
         for (const Member& member : in_sync_.joining()) {
-            const Other* const other = set_.named(member.name);
-            mark = in_sync_.asked().empty() && other->member() == member ? std::min(mark, other->status->number) : mark;
+            if (const Other* const other = set_.named(member.name);
+                in_sync_.asked().empty() && other->member() == member) {
+                others_.push_back(other);
+            }
+        }
+        advance();
+        has_committed_inherited_ = self_.commit() + 1 >= first_;
+        is_steady_ = has_committed_inherited_ && in_sync_.is_settled();
+    }
+
+    // — until the record, or the state of another replica, changes —
+
+    /// Whether commits wait for the in-sync set alone, and all of that acknowledges.
+    [[nodiscard]] bool is_steady() const { return is_steady_ && in_sync_.is_settled(); }
+    /// Needs is_steady(). nullptr unless commits wait for that peer.
+    [[nodiscard]] const Other* awaited(PeerIndex peer) const {
+        const auto found = std::ranges::find_if(others_, [peer](const Other* it) { return it->peer == peer; });
+        return found != others_.end() ? *found : nullptr;
+    }
+    /// Needs is_steady(). Moves the mark by the latest acknowledgements.
+    void advance() {
+        std::uint64_t mark = self_.log().stored();
+        for (const Other* const other : others_) {
+            mark = std::min(mark, other->status->number);
         }
         self_.raise_commit(mark);
-        confirmed_round_ = round;
-        has_committed_inherited_ = self_.commit() + 1 >= first_;
+    }
+    /// For checks: whether advance() would ask the right replicas.
+    [[nodiscard]] bool is_up_to_date() const {
+        std::pmr::vector<const Other*> present;
+        return !is_steady() || (find_awaited(present) && present == others_);
     }
 
     void check_invariants() const {
@@ -84,10 +103,29 @@ public:
     }
 
 private:
+    /// Lists the followers that are in sync, or may be. False unless there are enough, and each acknowledges this
+    /// leader.
+    bool find_awaited(std::pmr::vector<const Other*>& found) const {
+        const auto acknowledges = [&](const Member& member) {
+            const Other* const other = in_sync_.acknowledging(member);
+            if (other != nullptr) {
+                found.push_back(other);
+            }
+            return other != nullptr || member.name == self_.name();
+        };
+        const std::vector<Member>& in_sync = keeper_.record()->in_sync;
+        found.clear();
+        return in_sync.size() >= set_.in_sync_min() && std::ranges::all_of(in_sync, acknowledges) &&
+               (protocol::mutated(protocol::Mutant::r33_joiner_not_awaited) ||
+                std::ranges::all_of(in_sync_.asked(), acknowledges));
+    }
+
     LocalReplica& self_;
     const ReplicaSet& set_;
     const RecordKeeper& keeper_;
     const InSyncSet& in_sync_;
+    std::pmr::vector<const Other*> others_{self_.node().memory};  ///< for which commits wait, as of the last serve()
+    bool is_steady_ = false;
     std::uint64_t first_ = 0;
     std::uint64_t round_ = keeper_.first_round();
     std::uint64_t confirmed_round_ = 0;

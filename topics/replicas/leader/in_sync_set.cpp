@@ -13,8 +13,8 @@ bool InSyncSet::is_failing(const Member& member) const {
 }
 
 bool InSyncSet::has_caught_up(const Member& member) const {
-    const Status* const ack = std::ranges::count(joining_, member) != 0 ? ack_of(member) : nullptr;
-    return ack != nullptr && ack->number >= self_.commit();
+    const Other* const other = std::ranges::count(joining_, member) != 0 ? acknowledging(member) : nullptr;
+    return other != nullptr && other->status->number >= self_.commit();
 }
 
 bool InSyncSet::is_failing_here(const Member& member) const {

@@ -21,11 +21,13 @@ public:
     [[nodiscard]] const std::vector<Member>& asked() const { return asked_; }
     /// Commits wait for these, so that they can reach the commit mark.
     [[nodiscard]] const std::vector<Member>& joining() const { return joining_; }
-    /// The status of a follower that acknowledges this leader with that copy, or nullptr.
-    [[nodiscard]] const Status* ack_of(const Member& member) const {
+    /// Whether nobody is joining.
+    [[nodiscard]] bool is_settled() const { return asked_.empty() && joining_.empty(); }
+    /// The follower that acknowledges this leader with that copy, or nullptr.
+    [[nodiscard]] const Other* acknowledging(const Member& member) const {
         const Other* const other = set_.find(
             [&](const Other& it) { return it.status && it.status->copy == member.copy && it.name == member.name; });
-        return other != nullptr ? ack_of(*other) : nullptr;
+        return other != nullptr && ack_of(*other) != nullptr ? other : nullptr;
     }
     [[nodiscard]] bool is_failing(const Member& member) const;
 

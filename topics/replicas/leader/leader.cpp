@@ -33,7 +33,7 @@ void Leader::serve(bool is_heartbeat) {
         begin_epoch();
     }
     if (self_.is_leading_log()) {
-        commit_.advance();
+        commit_.serve();
         log_.show(self_.now(), self_.commit());
         ShownTopic& shown = log_.shown();
         if (commit_.has_committed_inherited() && shown.is_open() && shown.last() + 1 >= commit_.first()) {
@@ -50,9 +50,27 @@ void Leader::serve(bool is_heartbeat) {
         const bool has_submitters = group_.any([](const Leader& it) { return it.submissions_.has_submitters(); });
         hand_over_.serve((has_submitters ? Status::kHasSubmitters : 0) | (has_gateways() ? Status::kHasGateways : 0));
     }
+    plan_review(reviews || self_.commit() != committed);
+}
+
+bool Leader::advance() {
+    const std::uint64_t committed = self_.commit();
+    commit_.advance();
+    const bool has_committed = self_.commit() != committed;
+    plan_review(has_committed);
+    if (has_committed) {
+        log_.show(self_.now(), self_.commit());
+    }
+    if (has_committed || submissions_.follows_each_message()) {
+        submissions_.serve();
+    }
+    return has_committed;
+}
+
+inline void Leader::plan_review(bool from_now) {
     if (self_.commit() + 1 == log_.next()) {
         review_at_ = Time::never();
-    } else if (reviews || self_.commit() != committed || review_at_ == Time::never()) {
+    } else if (from_now || review_at_ == Time::never()) {
         review_at_ = self_.now() + self_.slack();
     }
 }

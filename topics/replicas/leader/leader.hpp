@@ -45,6 +45,17 @@ public:
     /// Only while it leads. While messages are being committed without delay, it reviews the in-sync set and whether to
     /// hand over only at a heartbeat, or after review_soon().
     void serve(bool is_heartbeat);
+    /// Whether it only has to order, to commit and to tell the submitters. The next three need that.
+    [[nodiscard]] bool is_steady() const {
+        return self_.is_leading_log() && commit_.is_steady() && is_announced_ && hand_over_.successor().empty();
+    }
+    [[nodiscard]] const Other* awaited(PeerIndex peer) const { return commit_.awaited(peer); }
+    /// Another topic of its group may have asked for a follower to join since the last serve().
+    [[nodiscard]] bool may_advance(Time now) const { return now < review_at_ && commit_.is_steady(); }
+    /// The part of serve() that new messages and acknowledgements need. Returns whether it has committed more.
+    bool advance();
+    /// For checks.
+    [[nodiscard]] bool awaits_in_sync_set() const { return commit_.is_up_to_date(); }
     /// Something has happened besides submissions and their acknowledgements.
     void review_soon() { review_at_ = Time(); }
     /// Does nothing unless it leads.
@@ -66,6 +77,8 @@ private:
     };
 
     void begin_epoch();
+    /// Commits that stand still get a review soon.
+    void plan_review(bool from_now);
     void stop_serving(PeerIndex peer);
 
     LocalReplica& self_;

@@ -74,7 +74,7 @@ bool Submissions::on_frame(PeerIndex peer, const Frame& frame) {
     if (client.phase == Client::Phase::resumed && word == client.serial) {
         return frame.kind == FrameKind::submitter_skip
                    ? on_skip(client, frame)
-                   : frame.kind != FrameKind::submitter_start || on_start(client, frame);
+                   : frame.kind != FrameKind::submitter_start || on_start(peer, client, frame);
     } else if (client.phase != Client::Phase::reading) {
         return true;
     } else if (frame.kind == FrameKind::submitter_stop && word == client.serial) {
@@ -97,7 +97,19 @@ bool Submissions::on_skip(Client& client, const Frame& frame) {
     return true;
 }
 
-bool Submissions::on_start(Client& client, const Frame& frame) {
+Submissions::Origin Submissions::origin_of(PeerIndex peer, const Client& client) const {
+    const std::size_t node_at = client.terms.is_service() ? client.service.size() + 1 : 0;
+    const std::string_view node =
+        node_.name_of(peer).substr(0, Submission::kBytesMax - Submission::kNameOffset - node_at);
+    Origin origin{.size = Submission::bytes_for(node_at + node.size())};
+    protocol::wire::store_le64(&origin.bytes[8],
+                               client.epoch != 0 ? run_for_epoch(client.service, client.epoch) : client.run);
+    std::memcpy(&origin.bytes[Submission::kNameOffset], client.service.c_str(), node_at);
+    std::memcpy(&origin.bytes[Submission::kNameOffset + node_at], node.data(), node.size());
+    return origin;
+}
+
+bool Submissions::on_start(PeerIndex peer, Client& client, const Frame& frame) const {
     const std::uint64_t first = topics::word_in(frame.bytes, 1);
     const std::uint64_t epoch = topics::word_in(frame.bytes, 3);
     if (first == 0 || std::max(first, epoch) >= protocol::topics::kNumberLimit) {
@@ -111,6 +123,7 @@ bool Submissions::on_start(Client& client, const Frame& frame) {
     client.known_epoch = std::max(client.known_epoch, epoch);
     client.told.number = client.terms.is_service() ? 0 : first - 1;
     client.told.at = 0;
+    client.origin = origin_of(peer, client);
     client.reader.expect(first);
     std::reverse(client.skipped.begin(), client.skipped.end());
     return true;
@@ -151,7 +164,7 @@ void Submissions::end_leading() {
     }
 }
 
-void Submissions::serve() {
+[[gnu::flatten, gnu::noinline]] void Submissions::serve() {
     if (must_review_) [[unlikely]] {
         mark_all_busy();
     }
@@ -201,8 +214,8 @@ bool Submissions::serve(PeerIndex peer, Client& client) {
 
 [[gnu::noinline]] void Submissions::begin_waiting(PeerIndex peer, Client& client) {
     client.phase = Client::Phase::waiting;
-    client.round = commit_.begin_round();
-    client.mark = protocol::mutated(protocol::Mutant::r38_resumes_from_commit) ? 0 : log_.next() - 1;
+    client.wait.round = commit_.begin_round();
+    client.wait.mark = protocol::mutated(protocol::Mutant::r38_resumes_from_commit) ? 0 : log_.next() - 1;
     node_.serve_by(Time());  // it may be the only in-sync replica
     if (client.terms.is_service()) {
         const auto instance = std::ranges::find_if(clients_, [&](const auto& it) {
@@ -251,8 +264,8 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
     }
     const Summary& summary = log_.summary();
     if (client.phase == Client::Phase::waiting &&
-        (commit_.is_confirmed(client.round) || protocol::mutated(protocol::Mutant::r38_resumes_from_commit)) &&
-        summary.number() >= client.mark && log_.has_room() && !holds_back(client)) {
+        (commit_.is_confirmed(client.wait.round) || protocol::mutated(protocol::Mutant::r38_resumes_from_commit)) &&
+        summary.number() >= client.wait.mark && log_.has_room() && !holds_back(client)) {
         resume(peer, client);
     }
     if (client.phase != Client::Phase::reading) {
@@ -266,7 +279,9 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
     if (client.told.at == summary.number()) {
         return;
     }
-    if (const Summary::Latest latest = summary.latest(name_of(peer, client));
+    if (const Summary::Latest latest = client.service.empty() && summary.newest().run == client.run
+                                           ? summary.newest()
+                                           : summary.latest(name_of(peer, client));
         client.terms.is_service() ? latest.at > client.told.number
                                   : latest.run == client.run && latest.number > client.told.number) {
         if (self_.is_blocked(peer, client.told.blocked_since)) {  // only the last one would count
@@ -283,7 +298,7 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
     client.told.at = summary.number();
 }
 
-bool Submissions::holds_back(const Client& client) const {
+[[gnu::noinline]] bool Submissions::holds_back(const Client& client) const {
     return client.terms.expires() && commit_.is_stalled(client.terms.expire_after) &&
            !protocol::mutated(protocol::Mutant::r42_orders_stalled);
 }
@@ -344,27 +359,14 @@ Submissions::Step Submissions::step_for(Client& client, const RecordReader& read
 template <bool kHasTerms>
 bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reader, std::size_t bytes_max) {
     const bool is_result = kHasTerms && client.results != nullptr;
-    const std::size_t node_at = is_result ? client.service.size() + 1 : 0;
-    const std::string_view node =
-        node_.name_of(peer).substr(0, Submission::kBytesMax - Submission::kNameOffset - node_at);
     const std::int64_t now_ns = node_.host.wall_ns();
-    const std::uint32_t submission_bytes = Submission::bytes_for(node_at + node.size());
-    std::array<std::byte, RecordWord::kStampBytes + Submission::kBytesMax> trailer{};
-    std::byte* const submission = &trailer[RecordWord::kStampBytes];
-    protocol::wire::store_le64(trailer.data(), static_cast<std::uint64_t>(now_ns));
-    protocol::wire::store_le64(
-        submission + 8, kHasTerms && client.epoch != 0 ? run_for_epoch(client.service, client.epoch) : client.run);
-    std::memcpy(submission + Submission::kNameOffset, client.service.c_str(), node_at);
-    std::memcpy(submission + Submission::kNameOffset + node_at, node.data(), node.size());
     topics::Topic* const stage = self_.is_leading_log() && !(kHasTerms && holds_back(client)) ? &log_.stage() : nullptr;
-    const std::size_t message_max =
-        std::min(kMessageMax, self_.settings().history_bytes / dataplane::topics::kSegments - 128);
     bool is_sound = true;
     for (std::size_t bytes = 0; bytes < bytes_max && reader.has_next();) {
         const std::byte* const record = reader.record();
         const RecordWord given = record != nullptr ? protocol::topics::word_of(record) : RecordWord();
         const Step step = kHasTerms ? step_for(client, reader, now_ns) : record != nullptr ? Step::take : Step::refuse;
-        if (step == Step::refuse || given.length() > message_max) [[unlikely]] {
+        if (step == Step::refuse || given.length() > message_max_) [[unlikely]] {
             client.phase = Client::Phase::resumed;  // and no start has this serial, so nothing more is read
             client.serial = self_.next_serial();
             is_sound = false;
@@ -375,7 +377,7 @@ bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reade
             bytes += given.size();
             continue;
         }
-        const RecordWord word = RecordWord::of_submission(given.length(), given.is_keyed(), submission_bytes);
+        const RecordWord word = RecordWord::of_submission(given.length(), given.is_keyed(), client.origin.size);
         std::byte* const to =
             stage != nullptr && step == Step::take ? node_.publishing.writer.reserve(*stage, word) : nullptr;
         if (to == nullptr) [[unlikely]] {
@@ -386,8 +388,10 @@ bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reade
             is_result ? static_cast<std::uint64_t>(*protocol::topics::stamp_of(record)) : reader.number();
         const std::size_t trailer_at = word.message_offset() + given.length();
         protocol::wire::store_le32(to + word.size() - 4, 0);  // the padding
-        std::memcpy(to + RecordWord::kBytes, record + RecordWord::kBytes, trailer_at - RecordWord::kBytes);
-        std::memcpy(to + trailer_at, trailer.data(), word.trailer_bytes());
+        dataplane::copy_message(to + RecordWord::kBytes, record + RecordWord::kBytes, trailer_at - RecordWord::kBytes);
+        protocol::wire::store_le64(to + trailer_at, static_cast<std::uint64_t>(now_ns));
+        dataplane::copy_message(to + trailer_at + RecordWord::kStampBytes, client.origin.bytes.data(),
+                                client.origin.size);
         protocol::wire::store_le64(to + trailer_at + RecordWord::kStampBytes, number);
         node_.publishing.writer.commit_record(*stage, word, std::nullopt);
         if (is_result) {
@@ -401,13 +405,13 @@ bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reade
         mark_instances_busy(*client.results);
     }
     node_.host.wake();
-    node_.serve_by(Time());
+    client.phase == Client::Phase::reading&& peer != node_.self() ? node_.advance_soon() : node_.serve_by(Time());
     return is_sound;
 }
 
 void Submissions::check_invariants() const {
     for (const auto& [peer, client] : clients_) {
-        BOWLINE_CHECK((self_.leads() || client.phase == Client::Phase::joined) && client.round <= commit_.round());
+        BOWLINE_CHECK((self_.leads() || client.phase == Client::Phase::joined) && client.wait.round <= commit_.round());
         BOWLINE_CHECK(std::ranges::count(busy_, peer, &Entry::first) == (client.is_busy ? 1 : 0));
         BOWLINE_CHECK(client.is_busy || must_review_ || client.phase > Client::Phase::waiting);
     }

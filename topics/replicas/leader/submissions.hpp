@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -47,6 +48,8 @@ public:
     void review() { must_review_ = true; }
     /// Needs LocalReplica::is_leading_log().
     void serve();
+    /// Whether serve() has work although nothing more has been committed.
+    [[nodiscard]] bool follows_each_message() const { return has_terms_; }
     void end_leading();
 
     void check_invariants() const;
@@ -60,6 +63,16 @@ private:
         std::uint64_t at = 0;        ///< the summary's number when there was nothing more to tell
         std::uint64_t final_at = 0;  ///< no message of it lies further on in the log
         Time blocked_since = Time::never();
+    };
+    /// A submitter is told where to go on once this round is confirmed, and this number is committed.
+    struct Wait {
+        std::uint64_t round = 0;
+        std::uint64_t mark = 0;
+    };
+    /// The Submission in each record since a submitter's last start, apart from its number.
+    struct Origin {
+        std::array<std::byte, protocol::topics::Submission::kBytesMax> bytes{};
+        std::uint32_t size = 0;
     };
     /// A submitter that has joined.
     struct Client {
@@ -79,8 +92,8 @@ private:
         Phase phase = Phase::joined;
         std::optional<bool> is_permitted;  ///< nothing until the present rules have been asked
         bool is_busy = false;
-        std::uint64_t round = 0;  ///< it is told where to go on once this round is confirmed,
-        std::uint64_t mark = 0;   ///< and this number is committed
+        Wait wait;
+        Origin origin;
         std::uint64_t serial = 0;
         Told told;
         protocol::topics::TopicId log = 0;
@@ -114,7 +127,8 @@ private:
     bool serve(PeerIndex peer, Client& client);
     bool on_join(PeerIndex peer, const Frame& frame);
     static bool on_skip(Client& client, const Frame& frame);
-    static bool on_start(Client& client, const Frame& frame);
+    bool on_start(PeerIndex peer, Client& client, const Frame& frame) const;
+    [[nodiscard]] Origin origin_of(PeerIndex peer, const Client& client) const;
     /// Sends `words`, followed by a service's committed results.
     void answer(PeerIndex peer, const Client& client, FrameKind kind, std::initializer_list<std::uint64_t> words) const;
     /// `old`: the replica that cannot keep the client's terms; nullptr if the rules forbid it.
@@ -129,7 +143,8 @@ private:
                                           : append_run<true>(peer, client, reader, bytes_max));
     }
     template <bool kHasTerms>
-    [[gnu::flatten]] bool append_run(PeerIndex peer, Client& client, RecordReader& reader, std::size_t bytes_max);
+    [[gnu::flatten, gnu::noinline]] bool append_run(PeerIndex peer, Client& client, RecordReader& reader,
+                                                    std::size_t bytes_max);
     /// What a client's terms say about its next message at `now_ns` (R42, R43).
     [[nodiscard]] Step step_for(Client& client, const RecordReader& reader, std::int64_t now_ns);
     [[nodiscard]] Step step_for_result(Client& client, const std::byte* record);
@@ -143,6 +158,8 @@ private:
     const FindSubmitter own_submitter_;
     std::map<PeerIndex, Client> clients_;
     std::pmr::vector<Entry*> busy_{node_.memory};
+    const std::size_t message_max_ =
+        std::min(kMessageMax, self_.settings().history_bytes / dataplane::topics::kSegments - 128);
     bool must_review_ = false;
     bool has_terms_ = false;  ///< some client has, as of the last review
 };

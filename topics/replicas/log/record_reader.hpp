@@ -31,7 +31,7 @@ public:
             cursor_->end_replay();
         }
         cursor_.reset();
-        in_place_ = nullptr;
+        rest_ = {};
         feed_.next = first;
         feed_.parts.bytes.clear();
         clear();
@@ -44,30 +44,54 @@ public:
     }
     /// A `records` or `part` frame, whose bytes must last until its records have been popped. False if it is malformed.
     bool take(const protocol::topics::Frame& frame) {
-        return frame.kind == protocol::topics::FrameKind::records ? feed_.take_records(frame.a, frame.bytes, items_)
-                                                                  : feed_.take_part(frame, items_, assembled_);
+        if (frame.kind != protocol::topics::FrameKind::records || !feed_.expects(frame.a) || rest_.count != 0 ||
+            !items_.empty()) [[unlikely]] {
+            return queue(frame);
+        }
+        record_ = frame.bytes.data();
+        number_ = frame.a;
+        rest_ = protocol::topics::measure_run(frame.bytes);
+        feed_.next += rest_.count;
+        return rest_.bytes == frame.bytes.size();
     }
-
     /// The number after the last record that it has taken.
     [[nodiscard]] std::uint64_t taken_end() const { return feed_.next; }
-    /// Whether there is a record or a gap. The five that follow need that, and that its log has not been written since.
+    /// Whether there is a record or a gap. Those that follow need that, and that its log has not been written since.
     [[nodiscard]] bool has_next() {
-        return first_ != items_.size() || (cursor_ && (in_place_ = cursor_->peek()) != nullptr) || refill();
+        if (rest_.count != 0 || (!items_.empty() && take_item())) {
+            return true;
+        }
+        if (!cursor_) {
+            return false;
+        }
+        record_ = cursor_->peek();
+        number_ = cursor_->number();
+        return record_ != nullptr || refill();
     }
-    [[nodiscard]] std::uint64_t number() const {
-        return in_place_ != nullptr ? cursor_->number() : items_[first_].number;
-    }
+    [[nodiscard]] std::uint64_t number() const { return number_; }
     /// nullptr at a gap.
-    [[nodiscard]] const std::byte* record() const { return in_place_ != nullptr ? in_place_ : items_[first_].bytes; }
-    [[nodiscard]] std::uint64_t gap_end() const { return items_[first_].second + 1; }
+    [[nodiscard]] const std::byte* record() const { return record_; }
+    [[nodiscard]] std::uint64_t gap_end() const { return items_[taken_items_ - 1].second + 1; }
+    /// The records of a frame that lie side by side from record() on. No bytes at a gap, and while it reads in place.
+    [[nodiscard]] protocol::topics::RunSize rest() const { return rest_; }
+    /// At most rest(), unless it reads in place.
+    void pop(protocol::topics::RunSize run) {
+        if (rest_.count == 0) {
+            cursor_->skip(run);
+            feed_.next += run.count;
+            return;
+        }
+        record_ += run.bytes;
+        number_ += run.count;
+        rest_ = {rest_.bytes - run.bytes, rest_.count - run.count};
+    }
     /// `bytes`: the record's size.
     void pop(std::size_t bytes) { pop({.bytes = bytes, .count = 1}); }
     /// Pops the records that lie side by side, as long as they stay within `most` and `takes(record, word)` says so.
     template <typename Takes>
     protocol::topics::RunSize pop_while(protocol::topics::RunSize most, const Takes& takes) {
         const std::byte* const first = record();
-        const std::uint64_t count =
-            in_place_ != nullptr ? most.count : std::min<std::uint64_t>(most.count, items_[first_].count);
+        const std::uint64_t count = rest_.count == 0 ? most.count : std::min(most.count, rest_.count);
         protocol::topics::RunSize run;
         for (; run.count != count; ++run.count) {
             const protocol::topics::RecordWord word = protocol::topics::word_of(first + run.bytes);
@@ -83,44 +107,49 @@ public:
 private:
     static constexpr std::size_t kCopiesBytes = 32'768;
 
-    void pop(protocol::topics::RunSize run) {
-        if (in_place_ != nullptr) {
-            in_place_ = nullptr;
-            cursor_->skip(run);
-            feed_.next += run.count;
-            return;
+    [[gnu::noinline]] bool queue(const protocol::topics::Frame& frame) {
+        return frame.kind == protocol::topics::FrameKind::records ? feed_.take_records(frame.a, frame.bytes, items_)
+                                                                  : feed_.take_part(frame, items_, assembled_);
+    }
+    /// False if none is left.
+    [[gnu::noinline]] bool take_item() {
+        if (taken_items_ == items_.size()) {
+            clear();
+            return false;
         }
-        topics::Item& item = items_[first_];
-        item.bytes += run.bytes;
-        item.number += run.count;
-        item.count -= static_cast<std::uint32_t>(run.count);
-        first_ += item.count == 0 ? 1U : 0U;
+        const topics::Item& item = items_[taken_items_++];
+        record_ = item.bytes;
+        number_ = item.number;
+        rest_ = {item.size, item.count};
+        return true;
     }
     void clear() {
         items_.clear();
         assembled_.clear();
-        first_ = 0;
+        taken_items_ = 0;
     }
-    bool refill() {
+    [[gnu::noinline]] bool refill() {
         clear();
-        while (cursor_ && items_.empty() && cursor_->has_more()) {
+        while (items_.empty() && cursor_->has_more()) {
             std::span<const std::byte> frames = std::span(copies_).first(cursor_->pack(copies_, copies_.size()));
             if (frames.empty() && !cursor_->has_more()) {
                 break;
             }
             while (const std::optional<protocol::topics::Frame> frame = protocol::topics::take_frame(frames)) {
-                take(*frame);
+                queue(*frame);
             }
         }
-        return !items_.empty();
+        return take_item();
     }
 
+    const std::byte* record_ = nullptr;
+    std::uint64_t number_ = 0;
+    protocol::topics::RunSize rest_;
     topics::Feed feed_;
-    std::vector<topics::Item> items_;
-    std::size_t first_ = 0;
+    std::vector<topics::Item> items_;  ///< what follows `rest_`
+    std::size_t taken_items_ = 0;
     std::pmr::vector<topics::Feed::Bytes> assembled_;
     std::optional<dataplane::topics::TopicCursor> cursor_;
-    const std::byte* in_place_ = nullptr;  ///< the cursor's next record
     std::vector<std::byte> copies_;
 };
 

@@ -51,7 +51,7 @@ ReplicaLog::ReplicaLog(Context& node, const ReplicaSettings& settings, journalin
 std::uint64_t ReplicaLog::stored() const {
     return settings_.is_synced && !protocol::mutated(protocol::Mutant::r33_unsynced_acks)
                ? stage_->journal->synced.load()
-               : next() - 1;
+               : stage_->writer.next_number() - 1;
 }
 
 std::string ReplicaLog::trouble() const {
@@ -80,6 +80,7 @@ bool ReplicaLog::require(bool holds, const char* otherwise) {
         if (stage_ != nullptr && change_ == nullptr) {
             stage_->journal->keep_from = 0;
         }
+        node_.serve_by(Time());
         shown_.close();
     }
     return holds;
@@ -193,6 +194,7 @@ void ReplicaLog::continue_change() {
 
 void ReplicaLog::serve(Time now) {
     shown_.drop_closed();
+    shown_.renew_figures();
     next_ = next();
     keeper_.collect(now);
     if (!has_failed()) {
@@ -324,7 +326,7 @@ void ReplicaLog::run_cursor(PeerIndex peer, std::uint64_t first) const {
 
 // — the shown topic —
 
-void ReplicaLog::open_shown(Time now, std::uint64_t commit) {
+[[gnu::noinline]] void ReplicaLog::open_shown(Time now, std::uint64_t commit) {
     const std::uint64_t first = shown_.next_first(next());
     if (first == 0 || first > next()) {
         return;
@@ -347,7 +349,7 @@ void ReplicaLog::open_shown(Time now, std::uint64_t commit) {
     }
 }
 
-void ReplicaLog::show(Time now, std::uint64_t commit) {
+[[gnu::flatten, gnu::noinline]] void ReplicaLog::show(Time now, std::uint64_t commit) {
     committed_number_ = std::max(committed_number_, std::min(commit, next() - 1));
     if (!shown_.is_open()) [[unlikely]] {
         open_shown(now, commit);

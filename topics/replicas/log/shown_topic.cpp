@@ -45,10 +45,11 @@ void ShownTopic::detach(std::uint64_t end) {
     scan_.detach(end);
 }
 
-void ShownTopic::close() {
+[[gnu::noinline]] void ShownTopic::close() {
     if (is_open()) {
         committed_.expect(1);
         node_.publishing.table.close(*topic_);
+        node_.serve_by(Time());
     }
 }
 
@@ -83,8 +84,9 @@ std::vector<PeerIndex> ShownTopic::left_behind() const {
 }
 
 void ShownTopic::show(Time now, const Topic& stage, std::uint64_t commit) {
-    const std::uint64_t before = last();
-    topic_->journal->taken = stage.journal->written.load();
+    Topic& topic = *topic_;
+    const std::uint64_t before = topic.writer.next_number();
+    topic.journal->taken.store(stage.journal->written, std::memory_order_release);
     if (copy_committed(commit)) {
         node_.serve_by(Time());
     }
@@ -92,9 +94,12 @@ void ShownTopic::show(Time now, const Topic& stage, std::uint64_t commit) {
         return;
     }
     mirror_journal(*stage.journal);
-    if (last() != before) {
-        keeper_.count((last() - before) * (journal::kBatchHeaderBytes + 4));  // each may be a batch
+    if (const std::uint64_t count = topic.writer.next_number() - before; count != 0) {
+        keeper_.count(count * (journal::kBatchHeaderBytes + 4));  // each may be a batch
         node_.host.wake();
+        if (keeper_.has_much_unstored()) [[unlikely]] {
+            node_.serve_by(Time());
+        }
     }
     if (topic_->replica.is_withheld && last() >= offer_at_) {
         announce(now, 0);
@@ -145,7 +150,7 @@ std::size_t ShownTopic::copy_run(std::uint64_t commit, std::size_t bytes_max) {
     return run.bytes;
 }
 
-std::size_t ShownTopic::copy_keyed(std::byte* to) {
+[[gnu::flatten, gnu::noinline]] std::size_t ShownTopic::copy_keyed(std::byte* to) {
     Topic& topic = *topic_;
     const std::byte* const record = committed_.record();
     const RecordWord word = protocol::topics::word_of(record);
@@ -169,14 +174,17 @@ std::size_t ShownTopic::copy_keyed(std::byte* to) {
 
 /// The topic's link has no Appender, but operators and subscribers read these from it. Its `written` is how far
 /// subscribers may ask, and its `taken` is what is in the files.
-void ShownTopic::mirror_journal(const JournalLink& from) const {
+void ShownTopic::mirror_journal(const JournalLink& from) {
     JournalLink& to = *topic_->journal;
     const auto copy = [](const auto& source, auto& target) { target.store(source, std::memory_order_relaxed); };
-    copy(last(), to.written);
-    copy(std::min(last(), from.synced.load()), to.synced);
-    copy(from.write_figures.unsynced_since_ns, to.write_figures.unsynced_since_ns);
+    const std::uint64_t shown = topic_->writer.next_number() - 1;
+    copy(shown, to.written);
     copy(from.oldest, to.oldest);
-    to.write_figures.copy_from(from.write_figures);
+    copy(std::min(shown, from.synced.load()), to.synced);
+    if (std::exchange(owes_figures_, false)) {
+        copy(from.write_figures.unsynced_since_ns, to.write_figures.unsynced_since_ns);
+        to.write_figures.copy_from(from.write_figures);
+    }
 }
 
 void ShownTopic::restore_keys() {

@@ -54,6 +54,8 @@ public:
 
     /// Takes the next messages up to `commit`. Needs is_open().
     void show(Time now, const topics::Topic& stage, std::uint64_t commit);
+    /// The next show() also renews the journal's figures for operators.
+    void renew_figures() { owes_figures_ = true; }
     /// Goes on with giving a new topic the newest message of each key.
     void restore_keys();
     /// Offers it as its leader. Needs is_open().
@@ -71,7 +73,7 @@ private:
     /// These two need room for the next record, and return how many bytes they have copied.
     std::size_t copy_run(std::uint64_t commit, std::size_t bytes_max);
     std::size_t copy_keyed(std::byte* to);
-    void mirror_journal(const topics::JournalLink& from) const;
+    void mirror_journal(const topics::JournalLink& from);
 
     Context& node_;
     const ReplicaSettings& settings_;
@@ -84,6 +86,7 @@ private:
     std::uint64_t offer_at_ = 0;
     bool is_restoring_ = false;  ///< the scan has yet to give the topic its keys
     bool has_warned_of_keys_ = false;
+    bool owes_figures_ = true;
 };
 
 }  // namespace bowline::topics::replicas

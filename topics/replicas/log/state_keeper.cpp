@@ -73,7 +73,7 @@ void StateKeeper::collect(Time now) {
 void StateKeeper::store_if_due(Time now, const Summary& summary) {
     const bool has_changed = summary.number() != posted_number_;
     if (!state_posting_.is_pending() && !state_job_.is_running() && retry_at_ <= now &&
-        (store_at_ == Time() || (has_changed && (store_at_ <= now || unstored_bytes_ > bytes_per_store_)))) {
+        (store_at_ == Time() || (has_changed && (store_at_ <= now || has_much_unstored())))) {
         store_at_ = now + every_;
         copy_state(summary);
         state_posting_.start(files_.node.host.defers_work);

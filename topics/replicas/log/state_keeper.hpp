@@ -37,6 +37,7 @@ public:
     /// The summary has taken messages, which fill at most so much of the files.
     void count(std::uint64_t bytes) { unstored_bytes_ += bytes; }
 
+    [[nodiscard]] bool has_much_unstored() const { return unstored_bytes_ > bytes_per_store_; }
     /// Takes the outcome of the last attempt.
     void collect(Time now);
     void store_if_due(Time now, const Summary& summary);

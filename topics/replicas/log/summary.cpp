@@ -55,7 +55,7 @@ void Summary::forget_submitters(std::uint64_t end) {
     recent_ = nullptr;
 }
 
-void Summary::skip_to(std::uint64_t end) {
+[[gnu::noinline]] void Summary::skip_to(std::uint64_t end) {
     if (end > number_ + 1) {
         number_ = end - 1;
         forget_submitters(end);

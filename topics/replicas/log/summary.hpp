@@ -44,6 +44,8 @@ public:
     void clear_may_have_keys() { may_have_keys_ = false; }
     /// Zeros for a name that it does not know.
     [[nodiscard]] Latest latest(std::string_view submitter) const;
+    /// Of whoever has submitted the last message, without a search. Zeros if that is not at hand.
+    [[nodiscard]] Latest newest() const { return recent_ != nullptr ? *recent_ : Latest(); }
     /// `service`: its name as a submitter.
     [[nodiscard]] LastResults results_of(std::string_view service) const;
     [[nodiscard]] const Epochs& histories() const { return histories_; }

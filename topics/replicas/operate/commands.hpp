@@ -22,6 +22,7 @@ public:
     void take(Time now, std::shared_ptr<Command> command);
     /// `follows`: this replica has a leader.
     void serve(bool follows);
+    [[nodiscard]] bool is_idle() const { return command_ == nullptr; }
     [[nodiscard]] bool has_outcome() const { return outcome_.has_value(); }
     /// Tells that to the operator, who then reads the replica's figures.
     void answer();

@@ -41,6 +41,7 @@ public:
             answer();
         }
     }
+    [[nodiscard]] bool is_idle() const { return requests_.empty(); }
 
 private:
     struct Request {

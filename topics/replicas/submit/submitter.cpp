@@ -144,7 +144,7 @@ std::uint64_t Submitter::last_with(Verdict verdict) {
     }
 }
 
-void Submitter::serve(Time now) {
+[[gnu::noinline]] void Submitter::serve(Time now) {
     if (service_ != nullptr) [[unlikely]] {
         serve_service();
     }

@@ -20,7 +20,7 @@ TEST(Commit, IsTheLeastAcknowledgementOfTheInSyncCopies) {
     it.append(5);
     const auto after = [&](PeerIndex peer, const Status& status) {
         it.hear(set, peer, status);
-        commit.advance();
+        commit.serve();
         commit.check_invariants();
         return it.self.commit();
     };

@@ -24,7 +24,7 @@ TEST(Submissions, ResumesASubmitterOnlyAfterALaterRoundIsConfirmed) {
         EXPECT_TRUE(it.take_sent().empty());
         it.hear(set, LoneReplica::kB, ack);
         it.hear(set, LoneReplica::kC, ack);
-        commit.advance();
+        commit.serve();
         submissions.serve();
     }
     EXPECT_EQ(it.take_sent().at(0).kind, FrameKind::resume);

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-namespace bowline::dataplane::multicast {
+namespace bowline::dataplane {
 
 template <typename Item>
 struct QueueLink {
@@ -16,9 +16,12 @@ class IntrusiveQueue {
 public:
     [[nodiscard]] bool empty() const { return first_ == nullptr; }
 
+    /// nullptr if it is empty.
+    [[nodiscard]] Item* front() const { return first_; }
     /// Does nothing if the item is already in the queue.
     void push(Item& item) {
-        if (!std::exchange((item.*link).is_queued, true)) {
+        if (!(item.*link).is_queued) {
+            (item.*link).is_queued = true;
             (item.*link).next = nullptr;
             (first_ == nullptr ? first_ : (last_->*link).next) = &item;
             last_ = &item;
@@ -53,4 +56,4 @@ private:
     Item* last_ = nullptr;
 };
 
-}  // namespace bowline::dataplane::multicast
+}  // namespace bowline::dataplane

@@ -1,12 +1,15 @@
-#include "dataplane/ingest/format.hpp"
+#pragma once
 
 #include <algorithm>
+#include <optional>
+#include <span>
 
+#include "dataplane/ingest/format.hpp"
 #include "protocol/wire/bytes.hpp"
 
 namespace bowline::dataplane::ingest {
 
-namespace {
+namespace formats {
 
 using protocol::wire::load_be16;
 using protocol::wire::load_be32;
@@ -16,11 +19,11 @@ using protocol::wire::load_le64;
 using protocol::wire::load_u8;
 
 /// Odd, so that multiplying by it loses no bit of a session that is wider than 8 bytes.
-constexpr std::uint64_t kSessionFactor = 0x9E37'79B9'7F4A'7C15;
+inline constexpr std::uint64_t kSessionFactor = 0x9E37'79B9'7F4A'7C15;
 
 /// Nasdaq, MoldUDP64 1.00: a session of 10 bytes, the first message's number and a count, all big-endian. Each message
 /// follows its length. The count 0 is a heartbeat, and 0xFFFF ends the session; both state the next number.
-std::optional<Header> read_moldudp64(std::span<const std::byte> datagram) {
+inline std::optional<Header> read_moldudp64(std::span<const std::byte> datagram) {
     constexpr std::size_t kBytes = 20;
     constexpr std::uint16_t kEndOfSession = 0xFFFF;
     if (datagram.size() < kBytes) {
@@ -43,7 +46,7 @@ std::optional<Header> read_moldudp64(std::span<const std::byte> datagram) {
 
 /// IEX-TP version 1, little-endian: channel and session at 4, the payload's length at 12, the count at 14, and the
 /// first message's number at 24. A heartbeat has no message, and states the next number.
-std::optional<Header> read_iex_tp(std::span<const std::byte> datagram) {
+inline std::optional<Header> read_iex_tp(std::span<const std::byte> datagram) {
     constexpr std::size_t kBytes = 40;
     const std::byte* const at = datagram.data();
     if (datagram.size() < kBytes || load_u8(at) != 1 || load_le16(at + 12) > datagram.size() - kBytes ||
@@ -56,7 +59,7 @@ std::optional<Header> read_iex_tp(std::span<const std::byte> datagram) {
 /// OPRA's binary output, big-endian: the block's size at 1, `V` for a retransmission at 4, the session at 5, and the
 /// block's number at 6. A control message (category `H`) is alone in its block. Line Integrity (`N`) repeats the number
 /// of the last block, and `K` resets the numbers.
-std::optional<Header> read_opra(std::span<const std::byte> datagram) {
+inline std::optional<Header> read_opra(std::span<const std::byte> datagram) {
     constexpr std::size_t kBytes = 21;
     const std::byte* const at = datagram.data();
     if (datagram.size() < kBytes || load_be16(at + 1) > datagram.size()) {
@@ -72,11 +75,12 @@ std::optional<Header> read_opra(std::span<const std::byte> datagram) {
 }
 
 /// For the formats that number their packets with 4 little-endian bytes, heartbeats included.
-std::optional<Header> read_packet_number(std::span<const std::byte> datagram, std::size_t at, std::size_t least) {
+inline std::optional<Header> read_packet_number(std::span<const std::byte> datagram, std::size_t at,
+                                                std::size_t least) {
     return datagram.size() >= least ? std::optional(Header{.number = load_le32(&datagram[at])}) : std::nullopt;
 }
 
-std::uint64_t read_field(const Field& field, std::span<const std::byte> datagram, std::uint64_t factor = 256) {
+inline std::uint64_t read_field(const Field& field, std::span<const std::byte> datagram, std::uint64_t factor = 256) {
     std::uint64_t value = 0;
     for (std::size_t i = 0; i < field.width; ++i) {
         value = value * factor + load_u8(&datagram[field.offset + (field.is_big_endian ? i : field.width - 1 - i)]);
@@ -84,7 +88,7 @@ std::uint64_t read_field(const Field& field, std::span<const std::byte> datagram
     return value;
 }
 
-std::optional<Header> read_custom(const Format& format, std::span<const std::byte> datagram) {
+inline std::optional<Header> read_custom(const Format& format, std::span<const std::byte> datagram) {
     const auto end_of = [](const Field& field) { return std::size_t{field.offset} + field.width; };
     if (datagram.size() < std::max({end_of(format.number), end_of(format.count), end_of(format.session)})) {
         return std::nullopt;
@@ -98,7 +102,7 @@ std::optional<Header> read_custom(const Format& format, std::span<const std::byt
                   .count = static_cast<std::uint32_t>(count)};
 }
 
-std::optional<Header> read_any_header(const Format& format, std::span<const std::byte> datagram) {
+inline std::optional<Header> read_any_header(const Format& format, std::span<const std::byte> datagram) {
     switch (format.kind) {
         case Format::Kind::none:
             return Header();
@@ -118,10 +122,11 @@ std::optional<Header> read_any_header(const Format& format, std::span<const std:
     return std::nullopt;
 }
 
-}  // namespace
+}  // namespace formats
 
-std::optional<Header> read_header(const Format& format, std::span<const std::byte> datagram) {
-    std::optional<Header> header = read_any_header(format, datagram);
+/// Nothing if the datagram is too short, or contradicts its own lengths. Safe on any bytes.
+[[nodiscard]] inline std::optional<Header> read_header(const Format& format, std::span<const std::byte> datagram) {
+    std::optional<Header> header = formats::read_any_header(format, datagram);
     if (header && header->number > kNumberMax) [[unlikely]] {
         header.reset();
     }
