@@ -1,10 +1,12 @@
 // A submitter and three replicas in memory mode, on `host` in one thread, for commit_instructions_test.py to count.
-// With cases, it counts those for costs_test.py. Usage: commit-host FOLDER [CASE...]
+// With cases, it counts those for costs_test.py. Those with `udp` need an etcd at $COSTS_ETCD.
+// Usage: commit-host FOLDER [CASE...]
 #include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <cstdlib>
 #include <ctime>
 #include <string>
 #include <vector>
@@ -22,18 +24,104 @@ namespace {
 
 thread_local bool has_still_clock = false;
 
+constexpr std::array kNodes = {"gateway", "r1", "r2", "r3"};
+
+/// A loopback address of this process's own, so that no other program has its port.
+std::string address_of(std::size_t node) {
+    return "127." + std::to_string(64 + getpid() / 256 % 128) + "." + std::to_string(getpid() % 256) + "." + std::to_string(node + 1);
+}
+
+Config config_of(const Case& wanted, const std::string& name, std::size_t node) {
+    Config config;
+    config.name = name;
+    config.device = wanted.has("udp") ? "udp" : "host:" + wanted.path("group");
+    wanted.configure(config);
+    if (wanted.has("udp")) {
+        const char* const etcd = std::getenv("COSTS_ETCD");  // NOLINT(concurrency-mt-unsafe): nobody changes it
+        config.address = address_of(node);
+        config.port = 24'727;
+        config.views = Config::Views::etcd;
+        config.etcd = {etcd != nullptr ? etcd : ""};
+        config.cluster = "costs" + std::to_string(getpid());
+    }
+    return config;
+}
+
+/// Counts single commits, with the nodes polled in the order in which the message reaches them. `poll(node)` adds to
+/// `received` when it is back.
+template <typename Send, typename Poll>
+bool count_single(const Case& wanted, std::size_t nodes, std::size_t leader, const std::size_t& received, const Send& send, const Poll& poll) {
+    constexpr std::size_t kCommits = 32;
+    const std::array<std::size_t, 6> way = {0, leader, leader % 3 + 1, (leader + 1) % 3 + 1, leader, 0};
+    const auto round = [&] {
+        const std::size_t before = received;
+        const Counted counted;
+        for (std::size_t i = 0; i < kCommits && send(); ++i) {
+            for (int laps = 0; received <= before + i && laps < 64; ++laps) {
+                for (const std::size_t node : way) {
+                    poll(node);
+                    now_ns += 500;
+                }
+            }
+        }
+        return received == before + kCommits;
+    };
+    has_still_clock = true;
+    for (int i = 0; i < 72; ++i) {  // a node stops polling an idle neighbour after about 2,000 polls
+        round();
+        for (std::size_t node = 0; node < nodes; ++node) {
+            poll(node);
+        }
+    }
+    return count_rounds(wanted.name(), kCommits, round);
+}
+
+/// The six packets of a commit as unicast messages, which store nothing.
+[[noreturn]] void count_hops(const Case& wanted) {
+    std::vector<Engine> nodes;
+ nodes.reserve(kNodes.size());
+    for (const char* const name : kNodes) {
+        nodes.push_back(take(Engine::start(config_of(wanted, name, nodes.size()))));
+    }
+    std::size_t ups = 0;
+    const auto poll_all = [&] {
+        for (Engine& node : nodes) {
+            node.poll(kIgnore, [&](const Event& event) { ups += event.kind == Event::Kind::peer_up ? 1 : 0; });
+        }
+    };
+    await("the peers", 100'000, [&] { return poll_all(), ups == nodes.size() * (nodes.size() - 1); });
+    settle(poll_all);
+    Peer leader = take(nodes[0].peer("r1"));
+    Peer gateway = take(nodes[1].peer("gateway"));
+    std::array followers = {take(nodes[1].peer("r2")), take(nodes[1].peer("r3"))};
+    const std::vector<std::byte> order = make_message();
+    std::size_t acks = 0;
+    std::size_t received = 0;
+    const auto poll = [&](std::size_t node) {
+        nodes[node].poll([&](const Message& message) {
+            if (node == 0) {
+                ++received;
+            } else if (node != 1) {
+                message.peer().send("ack");
+            } else if (message.peer() == gateway) {
+                std::ranges::for_each(followers, [&](Peer& follower) { follower.send(message.bytes()); });
+            } else if (++acks % followers.size() == 0) {
+                gateway.send(order);
+            }
+        });
+    };
+    finish(wanted, count_single(wanted, nodes.size(), 1, received, [&] { return leader.send(order).accepted(); }, poll));
+}
+
 class Desk {
 public:
     bool start(const Case& wanted) {
-        std::vector<std::string> names = {"gateway", "r1", "r2", "r3"};
+        std::vector<std::string> names(kNodes.begin(), kNodes.end());
         for (std::size_t i = 1; i < wanted.number("submitters"); ++i) {
             names.push_back("gateway" + std::to_string(i));
         }
         for (const std::string& name : names) {
-            Config config;
-            config.name = name;
-            config.device = "host:" + wanted.path("group");
-            wanted.configure(config);
+Config config = config_of(wanted, name, nodes_.size());
             for (std::size_t i = 0; i < wanted.number("idle"); ++i) {
                 config.replicas.push_back("idle" + std::to_string(i) + "=r1,r2,r3");
             }
@@ -78,35 +166,14 @@ public:
         return received_ == goal;
     }
 
-    /// Counts single commits, with the nodes polled in the order in which the message reaches them.
     bool count_case(const Case& wanted) {
-        constexpr std::size_t kCommits = 32;
         open_idle_submitters(wanted);
         settle([this] { poll_all(); });
         const Peer leading = orders_.submitter_status().leader;
         require(static_cast<bool>(leading), "the topic has no leader");
         const auto leader = static_cast<std::size_t>(leading.name().back() - '0');
-        const std::array<std::size_t, 6> way = {0, leader, leader % 3 + 1, (leader + 1) % 3 + 1, leader, 0};
-        const auto round = [&] {
-            const std::size_t before = received_;
-            const Counted counted;
-            for (std::size_t i = 0; i < kCommits && orders_.send(message_).accepted(); ++i) {
-                for (int laps = 0; received_ <= before + i && laps < 64; ++laps) {
-                    for (const std::size_t node : way) {
-                        poll(node);
-                        now_ns += 500;
-                    }
-                }
-            }
-            return received_ == before + kCommits;
-        };
-        has_still_clock = true;
-        for (int i = 0; i < 72; ++i) {  // a node stops polling an idle neighbour after about 2,000 polls
-            round();
-            poll_all();
-        }
-        return count_rounds(wanted.name(), kCommits, round);
-    }
+return count_single(wanted, nodes_.size(), leader, received_, [this] { return orders_.send(message_).accepted(); }, [this](std::size_t node) { poll(node); });
+}
 
     /// For comparison: the leader's node publishes an ordinary topic with a journal, which the gateway reads.
     bool open_plain_topic() {
@@ -211,6 +278,9 @@ int main(int argc, char** argv) {
     tests::Desk desk;
     if (argc > 2) {
         return tests::fork_cases(argv[1], {argv + 2, argv + argc}, [&](const tests::Case& wanted) {
+if (wanted.has("hops")) {
+ tests::count_hops(wanted);
+}
             tests::finish(wanted, desk.start(wanted) && desk.count_case(wanted));
         });
     }

@@ -10,9 +10,9 @@ import tempfile
 
 # Instructions and system calls, for the release build of g++ 12. Lower them with every gain.
 BOUNDS = {
-    "commit, all nodes": (32000, 0.05),
-    "commit, leader": (14500, 0.05),
-    "flood, leader": (530, 0.05),
+    "commit, all nodes": (21000, 0.05),
+    "commit, leader": (9000, 0.05),
+    "flood, leader": (410, 0.05),
     "flood, publisher with a journal": (90, 0.05),
 }
 

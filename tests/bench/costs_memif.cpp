@@ -1,6 +1,7 @@
 // One end of a conversation over memif, for costs_test.py to count. Usage: costs-memif FOLDER CASE...
 // FOLDER has a.key, b.key and all.keys, and a link `bowline` to the command.
 // Each case has up to three counts: CASE as in packet_path.hpp, CASE/poll for the whole poll, and CASE/empty.
+// An ingest also has CASE/burst, for each datagram of a poll that finds a whole burst.
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
@@ -30,9 +31,10 @@ using Bytes = std::span<const std::byte>;
 constexpr std::size_t kTrips = 32;
 constexpr std::uint64_t kRoundTripNs = 2000;
 constexpr std::uint64_t kKey = 2;
+constexpr std::size_t kBurst = 32;
 
 /// What the other end does before it polls.
-enum Task : std::uint8_t { only_poll, ask, send_other_feeds };
+enum Task : std::uint8_t { only_poll, ask, send_other_feeds, send_burst };
 
 Config shared_config(const Case& wanted, const std::string& device, bool is_asker) {
     Config config = config_of_end(device, is_asker);
@@ -100,6 +102,9 @@ int be_asker(const Case& wanted, const std::string& link) {
         for (std::size_t feed = 1; task == send_other_feeds && feed <= wanted.number("feeds"); ++feed) {
             require(feeds.send(feed), "cannot send a datagram");
         }
+        for (std::size_t i = 0; task == send_burst && i < kBurst; ++i) {
+ require(feeds.send(0), "cannot send a burst");
+}
         engine.poll([&](const Message& /*message*/) { ++had; },
                     [&](const Event& event) { had += event.kind == Event::Kind::topic_started ? 1 : 0; });
         return had;
@@ -168,7 +173,7 @@ public:
     }
 
     void count() {
-        if (case_.has("ingest")) {
+        if (!replies_) {
             count([](Bytes /*datagram*/) {
                 if (stage == Stage::replying) {
                     CALLGRIND_TOGGLE_COLLECT;
@@ -177,7 +182,7 @@ public:
             });
         } else if (case_.has("unicast") && case_.has("sender")) {
             count([this](Bytes bytes) { sender_->send(bytes); });
-        } else if (case_.has("unicast")) {
+        } else if (case_.has("unicast") || case_.has("trade")) {
             count([this](Bytes bytes) { peer_.send(bytes); });
         } else if (case_.has("keys")) {
             count([this](Bytes bytes) { topic_.send_keyed(kKey, bytes); });
@@ -244,7 +249,7 @@ private:
     template <typename Handler>
     [[gnu::noinline]] void trip(Part part, const Handler& handler) {
         topic_ = answers_.empty() ? topic_ : answers_[due_ % answers_.size()];
-        due_ += case_.has("ingest") ? 0U : 1U;
+        due_ += replies_ ? 1U : 0U;
         static_cast<void>(asker_.order(ask));
         if (part == Part::path) {
             stage = Stage::awaiting;
@@ -290,6 +295,8 @@ private:
             dump_rounds(case_.name(), kTrips, [&] { return trips(Part::path, kTrips); });
         }
         dump_rounds(case_.name() + "/poll", 1, [&] { return trips(Part::poll, 1); });
+        const auto burst = [&] { return static_cast<void>(asker_.order(send_burst)), counted_poll(handler) == kBurst; };
+        require(replies_ || dump_rounds(case_.name() + "/burst", kBurst, burst), "a poll has not had the whole burst");
         const bool were_empty = dump_rounds(case_.name() + "/empty", kTrips, [&] {
             std::size_t items = 0;
             for (std::size_t i = 0; i < kTrips; ++i) {
@@ -304,6 +311,7 @@ private:
     const Case& case_;
     /// Whether a packet is there as soon as the other end has sent it, and no other thread takes it.
     const bool is_in_step_ = !case_.has("share") && !case_.has("dedicated");
+    const bool replies_ = !case_.has("ingest") || case_.has("trade");
     Engine engine_;
     Peer peer_;
     EchoProcess asker_;

@@ -6,6 +6,7 @@ the row `baseline`. `measured` is the count that the manual shows. All are for t
 
 import argparse
 import concurrent.futures
+import contextlib
 import fnmatch
 import json
 import math
@@ -22,9 +23,26 @@ from topic_instructions_test import least_counts
 
 TABLE = pathlib.Path(__file__).with_name("costs.json")
 PROGRAMS = {"unicast": "costs-memif", "topic": "costs-memif", "ingest": "costs-memif",
-            "host-unicast": "costs-host", "host-topic": "costs-host", "commit": "commit-host"}
+            "host-unicast": "costs-host", "host-topic": "costs-host", "commit": "commit-host", "hops": "commit-host"}
 SPARE = 1.04  # for the C library's choice of memcpy, and the timing of the engines' other threads
 OUT_OF_DATE = 0.9  # of the count in the manual
+
+
+@contextlib.contextmanager
+def own_etcd():
+    """On a loopback address of this process's own. The nodes wait until it answers."""
+    at = f"http://127.200.{os.getpid() // 250 % 250}.{os.getpid() % 250 + 1}"
+    clients, peers = f"{at}:24728", f"{at}:24729"
+    with tempfile.TemporaryDirectory(prefix="bowline-costs.") as folder, subprocess.Popen(
+            ["etcd", "--data-dir", folder, "--listen-client-urls", clients, "--advertise-client-urls", clients,
+             "--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers, f"--initial-cluster=default={peers}",
+             "--heartbeat-interval=10", "--election-timeout=100", "--unsafe-no-fsync"],
+            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as etcd:
+        os.environ["COSTS_ETCD"] = clients
+        try:
+            yield
+        finally:
+            etcd.kill()
 
 
 def count(kind, cases, options):
@@ -101,7 +119,8 @@ def main():
 
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(most, 4096), most))  # each shared log takes a descriptor
-    is_sound, counts = count_all(rows, options)
+    with own_etcd() if any("+udp" in name for name in names) else contextlib.nullcontext():
+        is_sound, counts = count_all(rows, options)
     if options.update and is_sound:
         for row in rows:
             row["measured"] = counts[row["name"]]

@@ -8,7 +8,7 @@ from topic_instructions_test import counts_of
 
 # For the release build of g++ 12, with up to 3% to spare for the C library's choice of memcpy.
 # Lower them with every gain.
-BOUNDS = {"send": 720, "send_now": 750, "claim": 780, "topic": 1510}
+BOUNDS = {"send": 720, "send_now": 750, "claim": 780, "topic": 1100}
 
 
 def main(program):

@@ -35,8 +35,8 @@ def main(host, remote):
     figures = [
         *((name, count[name], bound) for name, bound in [
             ("host round trip", 1930), ("host flood", 156), ("publisher, 1 local", 77),
-            ("remote round trip", 3950), ("remote flood", 183), ("publisher, 1 remote", 123),
-            ("multicast round trip", 6290), ("multicast flood", 230), ("publisher, 1 by multicast", 138)]),
+            ("remote round trip", 3320), ("remote flood", 183), ("publisher, 1 remote", 123),
+            ("multicast round trip", 5670), ("multicast flood", 230), ("publisher, 1 by multicast", 138)]),
         ("each further remote subscriber", (count["publisher, 17 remote"] - count["publisher, 1 remote"]) / 16, 54),
         *((f"{more} / {less}", count[more] / count[less], bound) for more, less, bound in [
             ("publisher, 64 local", "publisher, 1 local", 1.2),

@@ -256,10 +256,9 @@ std::string replica_status_of(const topics::Frame& frame) {
     using bowline::topics::replicas::Status;
     const Status status = Status::of(frame);
     const auto point = Status::commit_point_in(frame);
-    const auto again =
-        point ? bowline::topics::FrameWords(status.words_with(*point)) : bowline::topics::FrameWords(status.words());
+    const std::string again(point ? bowline::topics::FrameWords(status.words_with(*point)).bytes() : status.bytes());
     // A later version may append words.
-    EXPECT_TRUE(std::ranges::equal(view_of(again.bytes().substr(0, frame.bytes.size())), frame.bytes));
+    EXPECT_TRUE(std::ranges::equal(view_of(std::string_view(again).substr(0, frame.bytes.size())), frame.bytes));
     const std::vector<std::pair<std::uint64_t, const char*>> flags = {{Status::kLeads, " leads"},
                                                                       {Status::kIsInEpoch, " in_epoch"},
                                                                       {Status::kHearsLeader, " hears_leader"},
