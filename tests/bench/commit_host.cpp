@@ -28,7 +28,8 @@ constexpr std::array kNodes = {"gateway", "r1", "r2", "r3"};
 
 /// A loopback address of this process's own, so that no other program has its port.
 std::string address_of(std::size_t node) {
-    return "127." + std::to_string(64 + getpid() / 256 % 128) + "." + std::to_string(getpid() % 256) + "." + std::to_string(node + 1);
+    return "127." + std::to_string(64 + getpid() / 256 % 128) + "." + std::to_string(getpid() % 256) + "." +
+           std::to_string(node + 1);
 }
 
 Config config_of(const Case& wanted, const std::string& name, std::size_t node) {
@@ -50,7 +51,8 @@ Config config_of(const Case& wanted, const std::string& name, std::size_t node) 
 /// Counts single commits, with the nodes polled in the order in which the message reaches them. `poll(node)` adds to
 /// `received` when it is back.
 template <typename Send, typename Poll>
-bool count_single(const Case& wanted, std::size_t nodes, std::size_t leader, const std::size_t& received, const Send& send, const Poll& poll) {
+bool count_single(const Case& wanted, std::size_t nodes, std::size_t leader, const std::size_t& received,
+                  const Send& send, const Poll& poll) {
     constexpr std::size_t kCommits = 32;
     const std::array<std::size_t, 6> way = {0, leader, leader % 3 + 1, (leader + 1) % 3 + 1, leader, 0};
     const auto round = [&] {
@@ -79,7 +81,7 @@ bool count_single(const Case& wanted, std::size_t nodes, std::size_t leader, con
 /// The six packets of a commit as unicast messages, which store nothing.
 [[noreturn]] void count_hops(const Case& wanted) {
     std::vector<Engine> nodes;
- nodes.reserve(kNodes.size());
+    nodes.reserve(kNodes.size());
     for (const char* const name : kNodes) {
         nodes.push_back(take(Engine::start(config_of(wanted, name, nodes.size()))));
     }
@@ -110,7 +112,8 @@ bool count_single(const Case& wanted, std::size_t nodes, std::size_t leader, con
             }
         });
     };
-    finish(wanted, count_single(wanted, nodes.size(), 1, received, [&] { return leader.send(order).accepted(); }, poll));
+    finish(wanted, count_single(
+                       wanted, nodes.size(), 1, received, [&] { return leader.send(order).accepted(); }, poll));
 }
 
 class Desk {
@@ -121,7 +124,7 @@ public:
             names.push_back("gateway" + std::to_string(i));
         }
         for (const std::string& name : names) {
-Config config = config_of(wanted, name, nodes_.size());
+            Config config = config_of(wanted, name, nodes_.size());
             for (std::size_t i = 0; i < wanted.number("idle"); ++i) {
                 config.replicas.push_back("idle" + std::to_string(i) + "=r1,r2,r3");
             }
@@ -172,8 +175,10 @@ Config config = config_of(wanted, name, nodes_.size());
         const Peer leading = orders_.submitter_status().leader;
         require(static_cast<bool>(leading), "the topic has no leader");
         const auto leader = static_cast<std::size_t>(leading.name().back() - '0');
-return count_single(wanted, nodes_.size(), leader, received_, [this] { return orders_.send(message_).accepted(); }, [this](std::size_t node) { poll(node); });
-}
+        return count_single(
+            wanted, nodes_.size(), leader, received_, [this] { return orders_.send(message_).accepted(); },
+            [this](std::size_t node) { poll(node); });
+    }
 
     /// For comparison: the leader's node publishes an ordinary topic with a journal, which the gateway reads.
     bool open_plain_topic() {
@@ -278,9 +283,9 @@ int main(int argc, char** argv) {
     tests::Desk desk;
     if (argc > 2) {
         return tests::fork_cases(argv[1], {argv + 2, argv + argc}, [&](const tests::Case& wanted) {
-if (wanted.has("hops")) {
- tests::count_hops(wanted);
-}
+            if (wanted.has("hops")) {
+                tests::count_hops(wanted);
+            }
             tests::finish(wanted, desk.start(wanted) && desk.count_case(wanted));
         });
     }

@@ -103,8 +103,8 @@ int be_asker(const Case& wanted, const std::string& link) {
             require(feeds.send(feed), "cannot send a datagram");
         }
         for (std::size_t i = 0; task == send_burst && i < kBurst; ++i) {
- require(feeds.send(0), "cannot send a burst");
-}
+            require(feeds.send(0), "cannot send a burst");
+        }
         engine.poll([&](const Message& /*message*/) { ++had; },
                     [&](const Event& event) { had += event.kind == Event::Kind::topic_started ? 1 : 0; });
         return had;
