@@ -282,6 +282,10 @@ Result<void> print_and_write(const Json& report, const BenchOptions& options) {
 }
 
 Result<void> measure(const BenchOptions& options, const BenchPrograms& programs, BenchSetup setup) {
+    if (!can_write_report(options.output)) {
+        return usage_error(fmt::format("--output '{}': must be a directory that this user may create or write to",
+                                       protocol::printable(options.output)));
+    }
     BenchContext context;
     context.when = fmt::format("{:%Y-%m-%d %H:%M:%S} UTC", fmt::gmtime(std::time(nullptr)));
     context.quick = options.quick;
@@ -381,7 +385,9 @@ Result<void> check_only(const BenchOptions& options) {
     }
     return options.only.empty() || !options.between_hosts()
                ? Result<void>()
-               : usage_error("--only chooses among the media of one machine; between two hosts there is only --device");
+               : usage_error(
+                     "--only chooses among the media of one machine; "
+                     "--device, --config, -o and the other options of a node apply only between two hosts");
 }
 
 Result<void> check_trial(const BenchOptions& options) {

@@ -7,7 +7,9 @@
 #include <fstream>
 #include <set>
 
+#include <fcntl.h>
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include "bench/command/core_distance.hpp"
 #include "bench/command/distribution.hpp"
@@ -24,6 +26,24 @@ namespace fs = std::filesystem;
 
 constexpr std::size_t kPairsAdvised = 5;
 
+/// Names the rows of a side-by-side case that have no figures although nothing has failed, and percentiles that rest on
+/// too few orders.
+void warn_about_rows(const BenchSeries& one, std::vector<std::string>& warnings) {
+    constexpr std::uint64_t kOrdersAdvised = 1000;
+    for (const Json& peer : case_report(one).value("peers", Json::array())) {
+        if (peer.at("samples") == 0 && !peer.contains("failure")) {
+            warnings.push_back(fmt::format(
+                "left out: {}: {}: the CPUs were moved or in use during its samples; run it again on an idle machine",
+                one.bench_case.name(), peer.at("name").get<std::string>()));
+        }
+    }
+    const auto has_few = [](const BenchPair& pair) { return pair.engine.figures.value("count", 0U) < kOrdersAdvised; };
+    if (one.bench_case.suite == BenchCase::Suite::tick_to_trade && std::ranges::any_of(one.pairs, has_few)) {
+        warnings.push_back(fmt::format("{}: a sample has timed fewer than {} orders, too few for p99.9; raise --time",
+                                       one.bench_case.name(), kOrdersAdvised));
+    }
+}
+
 std::vector<std::string> warnings_about(const std::vector<BenchSeries>& series) {
     std::vector<std::string> warnings;
     std::set<std::string> failed_peers;
@@ -38,6 +58,9 @@ std::vector<std::string> warnings_about(const std::vector<BenchSeries>& series) 
                 warnings.push_back(
                     fmt::format("{}: {} failed: {}", one.bench_case.name(), peer.peer.name, peer.failure));
             }
+        }
+        if (one.bench_case.is_side_by_side() && !one.pairs.empty()) {
+            warn_about_rows(one, warnings);
         }
         too_few += one.comparable() < kPairsAdvised ? 1U : 0U;
     }
@@ -157,6 +180,17 @@ std::vector<const Json*> all_results(const Json& report) {
         }
     }
     return results;
+}
+
+bool can_write_report(const std::string& folder) {
+    std::error_code ignored;
+    const fs::path file = fs::absolute(fs::path(folder) / "report.json", ignored);
+    fs::path nearest = file;
+    while (nearest.has_relative_path() && !fs::exists(nearest, ignored)) {
+        nearest = nearest.parent_path();
+    }
+    return fs::is_directory(nearest, ignored) == (nearest != file) &&
+           faccessat(AT_FDCWD, nearest.c_str(), W_OK, AT_EACCESS) == 0;
 }
 
 Result<void> write_json(const Json& report, const std::string& folder, const std::string& name) {

@@ -36,4 +36,7 @@ Result<void> write_json(const nlohmann::ordered_json& report, const std::string&
 /// Writes report.json, index.html and the .hgrm files of a cold start to `folder`, creating it if needed.
 Result<void> write_report(const nlohmann::ordered_json& report, const std::string& folder);
 
+/// Whether write_report() is likely to succeed. Creates nothing.
+[[nodiscard]] bool can_write_report(const std::string& folder);
+
 }  // namespace bowline::tools

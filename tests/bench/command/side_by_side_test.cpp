@@ -1,6 +1,7 @@
 #include "bench/command/side_by_side.hpp"
 
 #include <algorithm>
+#include <filesystem>
 
 #include <gtest/gtest.h>
 
@@ -67,6 +68,30 @@ TEST(BenchSideBySide, TickToTradeHasAPlainRowAndADeskRowAgainstTheRawDevice) {
     for (const char* part : {"virtio tick to trade", "plain", "raw device: 1.50", "desk", "raw device: 2.00"}) {
         EXPECT_NE(text.find(part), std::string::npos) << text;
     }
+}
+
+TEST(BenchSideBySide, ARowAtAnotherDistanceAndFewOrdersGetWarnings) {
+    const auto warnings_with = [](double desk_distance, unsigned orders) {
+        BenchSeries series = side_by_side_series(BenchCase::Suite::tick_to_trade, {}, {}, {}).front();
+        series.pairs.assign(5, {0, cold_sample(200), cold_sample(300), {}, {cold_sample(400, desk_distance)}});
+        for (BenchPair& pair : series.pairs) {
+            pair.engine.figures["count"] = orders;
+        }
+        return bench_report({series}, {}).at("warnings").dump();
+    };
+    EXPECT_EQ(warnings_with(200, 1000), "[]");
+    EXPECT_NE(warnings_with(600, 1000).find("left out: memif tick to trade 64 B: desk"), std::string::npos);
+    EXPECT_NE(warnings_with(200, 999).find("fewer than 1000 orders"), std::string::npos);
+}
+
+TEST(BenchSideBySide, AnUnusableFolderIsFoundWithoutCreatingAnything) {
+    const TemporaryFolder folder("bowline-test");
+    EXPECT_TRUE(can_write_report(folder.path() + "/new/deeper"));
+    EXPECT_TRUE(std::filesystem::is_empty(folder.path()));
+    ASSERT_TRUE(write_json({}, folder.path(), "report.json"));
+    EXPECT_TRUE(can_write_report(folder.path()));
+    EXPECT_FALSE(can_write_report(folder.path() + "/report.json"));
+    EXPECT_FALSE(can_write_report(folder.path() + "/report.json/below"));
 }
 
 TEST(BenchSideBySide, EveryContestantStartsColdAtTheSameRate) {
