@@ -26,9 +26,10 @@ void CopyOracle::watch_disks(NodeId node, const topics::replicas::Replica& repli
     const bool is_full = log.is_ready() && replica.local().settings().is_synced &&
                          log.stage().journal->state == topics::JournalLink::State::full;
     copy.full_since = is_full ? earlier(copy.full_since, now) : Time::never();
+    // Only until its last poll: a replica may stop, and get room meanwhile.
     const auto is_needed_and_full = [&](const auto& it) {
-        return it.second.full_since <= now && it.second.full_since + to_hear <= now && record != nullptr &&
-               record->epoch == replica.epoch() &&
+        return it.second.full_since <= now && it.second.full_since + to_hear <= it.second.polled_at &&
+               record != nullptr && record->epoch == replica.epoch() &&
                std::ranges::count(record->in_sync, world_.names[it.first], &topics::replicas::Member::name) != 0;
     };
     const bool is_blocked = replica.leads() && (is_full || std::ranges::any_of(copies_, is_needed_and_full));

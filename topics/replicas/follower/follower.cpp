@@ -109,10 +109,15 @@ bool Follower::match_leader() {
     if (protocol::mutated(protocol::Mutant::r38_table_not_sent)) {
         following.summary.emplace().begin_history(history_of(self_.epoch()), 1, 1, 1);
     }
+    // The summary of another history may be behind this replica's, for which retention has removed messages (R43).
+    const std::uint64_t uncovered = following.summary->number() + 1;
+    const bool lacks_uncovered = following.summary->history() != log_.summary().history() &&
+                                 uncovered < std::min(log_.whole_from(), agreed) &&
+                                 !protocol::mutated(protocol::Mutant::r43_forced_forgets);
     log_.adopt(*std::move(following.summary));
     following.summary.reset();
     const std::uint64_t gap_end = std::exchange(following.gap_end, 0);
-    following.goal = agreed == log_.next() ? std::max(agreed, gap_end) : agreed;
+    following.goal = lacks_uncovered ? uncovered : agreed == log_.next() ? std::max(agreed, gap_end) : agreed;
     if (protocol::mutated(protocol::Mutant::r36_no_truncation)) {
         following.goal = log_.next();
     }
