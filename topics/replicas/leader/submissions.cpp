@@ -405,7 +405,7 @@ bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reade
         mark_instances_busy(*client.results);
     }
     node_.host.wake();
-    client.phase == Client::Phase::reading&& peer != node_.self() ? node_.advance_soon() : node_.serve_by(Time());
+    (client.phase == Client::Phase::reading && peer != node_.self()) ? node_.advance_soon() : node_.serve_by(Time());
     return is_sound;
 }
 
