@@ -414,6 +414,14 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     ingest_one_line_passes,  ///< a hole is given up as soon as one line has passed it
     ingest_drops_overlap,    ///< a datagram that begins with known numbers is taken for a copy
     ingest_believes_wild,    ///< a datagram far ahead is believed, although its line does not go on from there
+    ingest_late_line_restarts,  ///< a line that brings only known numbers for a while is taken for a restart
+    ingest_old_sender_counts,  ///< after a failover, a datagram of the old sender is taken for the new one's
+    ingest_unsequenced_twice,  ///< each line's copy of an unsequenced datagram is published
+    ingest_ends_holding,  ///< a datagram that is held at the end is neither published nor reported
+    ingest_resume_repeats,  ///< after a restart of the node, the journal's numbers are published again
+    ingest_gap_before_retransmission,  ///< a hole that all lines have passed does not wait for a retransmission
+    ingest_requests_unpaced,  ///< requests ignore `request_rate`
+    ingest_requests_once,  ///< a request that gets no answer is not repeated
     // Shortcuts, which stay on for these alone
     short_packet_drops_rest,  ///< the only packet of a poll counts as one message, although it has several
     short_glance_repeats,     ///< a glance does not move past the message that it has delivered

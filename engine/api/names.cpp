@@ -125,6 +125,8 @@ KindNames names_of_kind(Event::Kind kind) {
             return {"ResultsMissing", "results_missing"};
         case Event::Kind::results_differ:
             return {"ResultsDiffer", "results_differ"};
+        case Event::Kind::ingest_failed:
+            return {"IngestFailed", "ingest_failed"};
     }
     return {"unknown", "unknown"};
 }

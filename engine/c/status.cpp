@@ -164,6 +164,7 @@ static_assert(BOWLINE_EVENT_INGEST_RESTARTED == static_cast<int>(Event::Kind::in
 static_assert(BOWLINE_EVENT_SUBMISSIONS_DROPPED == static_cast<int>(Event::Kind::submissions_dropped));
 static_assert(BOWLINE_EVENT_RESULTS_MISSING == static_cast<int>(Event::Kind::results_missing));
 static_assert(BOWLINE_EVENT_RESULTS_DIFFER == static_cast<int>(Event::Kind::results_differ));
+static_assert(BOWLINE_EVENT_INGEST_FAILED == static_cast<int>(Event::Kind::ingest_failed));
 static_assert(BOWLINE_UNCERTAIN == static_cast<int>(Certainty::uncertain));
 static_assert(BOWLINE_DOWN_EXCLUDED == static_cast<int>(Event::Down::excluded));
 
@@ -176,11 +177,11 @@ const char* bowline_last_error() { return bowline::c_abi::last_error_text; }
 const char* bowline_version() { return BOWLINE_VERSION; }
 
 const char* bowline_event_kind_text(uint32_t kind) {
-    return kind <= BOWLINE_EVENT_RESULTS_DIFFER ? to_string(static_cast<Event::Kind>(kind)) : "unknown";
+    return kind <= BOWLINE_EVENT_INGEST_FAILED ? to_string(static_cast<Event::Kind>(kind)) : "unknown";
 }
 
 const char* bowline_event_kind_name(uint32_t kind) {
-    return kind <= BOWLINE_EVENT_RESULTS_DIFFER ? Event::name_of(static_cast<Event::Kind>(kind)) : "unknown";
+    return kind <= BOWLINE_EVENT_INGEST_FAILED ? Event::name_of(static_cast<Event::Kind>(kind)) : "unknown";
 }
 
 const char* bowline_down_name(uint32_t down) {

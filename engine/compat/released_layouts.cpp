@@ -152,6 +152,23 @@ struct ConfigV4 : ConfigV3 {
     std::uint32_t replica_keys_max;
 };
 
+/// Never changes; version 0.5.0 has it.
+struct OldIngestConfig {
+    std::string topic;
+    std::string format;
+    std::vector<std::string> lines;
+    std::int64_t wait_ns;
+    std::string number;
+    std::string count;
+    std::string session;
+    std::string capture;
+    double speed;
+    std::uint32_t wait_for;
+    std::uint32_t history_bytes;
+    std::uint32_t buffer_bytes;
+    std::string node;
+};
+
 /// Never changes.
 struct ConfigV5 : ConfigV3 {
     Config::Prefault prefault;
@@ -167,7 +184,7 @@ struct ConfigV5 : ConfigV3 {
     std::int64_t journal_write_delay_ns;
     std::int64_t journal_sync_delay_ns;
     std::string background_cpus;
-    std::vector<IngestConfig> ingests;
+    std::vector<OldIngestConfig> ingests;
     std::vector<std::string> replica_groups;
     Config::ReplicaPriority replica_priority;
     std::vector<std::string> journal_retain_since_snapshot;
@@ -226,7 +243,7 @@ auto fields_added_in_v4(Layout& c) {
 /// The permissions count as new, because their layout is.
 template <typename Layout>
 auto fields_added_in_v5(Layout& c) {
-    return std::tie(c.permissions, c.journal_write_delay_ns, c.journal_sync_delay_ns, c.background_cpus, c.ingests,
+    return std::tie(c.permissions, c.journal_write_delay_ns, c.journal_sync_delay_ns, c.background_cpus,
                     c.replica_groups, c.replica_priority, c.journal_retain_since_snapshot);
 }
 
@@ -265,6 +282,18 @@ void swap_fields(Config& config, ConfigV4& old) {
     fields_added_in_v4(config).swap(added);
 }
 
+template <typename To, typename From>
+std::vector<To> copy_ingests(const std::vector<From>& ingests) {
+    std::vector<To> copies;
+    copies.reserve(ingests.size());
+    for (const From& it : ingests) {
+        copies.push_back({it.topic, it.format, it.lines, it.wait_ns, it.number, it.count, it.session, it.capture,
+                          it.speed, it.wait_for, it.history_bytes, it.buffer_bytes, it.node});
+    }
+    return copies;
+}
+
+/// Except for the ingests, whose layout differs.
 void swap_fields(Config& config, ConfigV5& old) {
     swap_fields(config, static_cast<ConfigV3&>(old));
     auto earlier = fields_added_in_v4(old);
@@ -302,6 +331,7 @@ Config from_v5(const ConfigV5& old) {
     Config config = from_v3(old);
     fields_added_in_v4(config) = fields_added_in_v4(old);
     fields_added_in_v5(config) = fields_added_in_v5(old);
+    config.ingests = copy_ingests<IngestConfig>(old.ingests);
     return config;
 }
 
@@ -314,6 +344,12 @@ Error lacking(const std::string& release, const char* feature) {
 Result<void> check_fits_v5(const Config& config, const char* release) {
     if (config.on_undelivered != Config::OnUndelivered::proceed) {
         return lacking(release, "key 'on_undelivered'");
+    }
+    if (config.rx_descriptors != 0) {
+        return lacking(release, "key 'rx_descriptors'");
+    }
+    if (copy_ingests<IngestConfig>(config.ingests) != config.ingests) {
+        return lacking(release, "retransmissions and lists of captures for an ingest");
     }
     return {};
 }
@@ -442,6 +478,7 @@ Result<ConfigV4> to_v4(Result<Config> config) {
 Result<ConfigV5> to_v5(Result<Config> config) {
     BOWLINE_TRY(config ? check_fits_v5(*config, "0.5.0") : config.error());
     ConfigV5 old{};
+    old.ingests = copy_ingests<OldIngestConfig>(config->ingests);
     swap_fields(*config, old);
     return old;
 }
@@ -789,10 +826,14 @@ Result<ConfigV5> parse(std::string_view text, const std::string& source) { retur
 
 Result<void> set(ConfigV5& self, std::string_view key, std::string_view value) {
     Config config;
+    config.ingests = copy_ingests<IngestConfig>(self.ingests);
     swap_fields(config, self);
     const Result<void> done = config.set(key, value);
     swap_fields(config, self);
     const Result<void> fits = check_fits_v5(config, "0.5.0");
+    if (fits) {
+        self.ingests = copy_ingests<OldIngestConfig>(config.ingests);
+    }
     return fits ? done : fits;
 }
 

@@ -74,6 +74,8 @@ std::optional<Event::Kind> event_kind_of(TopicItem::Kind kind) {
             return Event::Kind::results_missing;
         case TopicItem::Kind::results_differ:
             return Event::Kind::results_differ;
+        case TopicItem::Kind::ingest_failed:
+            return Event::Kind::ingest_failed;
         case TopicItem::Kind::message:
         case TopicItem::Kind::keyed_message:
         case TopicItem::Kind::initial_value:

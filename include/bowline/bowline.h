@@ -254,10 +254,10 @@ typedef enum bowline_event_kind {
      * BOWLINE_UNCERTAIN, some values may be missing. Only after bowline_subscription_report_initial_values().
      */
     BOWLINE_EVENT_INITIAL_VALUES_COMPLETE = 29,
-    /** No line of this node's ingest for the topic has brought the exchange's numbers `first` to `last`. */
+    /** No line of the ingest for the topic has brought the exchange's numbers `first` to `last`. */
     BOWLINE_EVENT_INGEST_GAP = 30,
     /**
-     * The exchange has begun a new session, or its numbers have restarted, in this node's ingest for the topic. `first`
+     * The exchange has begun a new session, or its numbers have restarted, in the ingest for the topic. `first`
      * is the first of the new numbers, and `last` the last of the old ones.
      */
     BOWLINE_EVENT_INGEST_RESTARTED = 31,
@@ -275,7 +275,9 @@ typedef enum bowline_event_kind {
      * Two instances of this node's service have sent different results for the cause `first`. The topic keeps the
      * result that came first.
      */
-    BOWLINE_EVENT_RESULTS_DIFFER = 34
+    BOWLINE_EVENT_RESULTS_DIFFER = 34,
+    /** The capture that the ingest for the topic has played is incomplete. The publisher's diagnostic log says why. */
+    BOWLINE_EVENT_INGEST_FAILED = 35
 } bowline_event_kind;
 
 /** What the sender knows about a message that was reported to it as possibly lost. */

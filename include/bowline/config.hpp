@@ -43,9 +43,9 @@ struct [[gnu::abi_tag("v2")]] TopicPermission {
 };
 
 /// An *ingest*: an exchange's UDP feed that this node publishes as a topic. `docs/learn/INGEST.md` explains it.
-struct IngestConfig {
+struct [[gnu::abi_tag("v2")]] IngestConfig {
     std::string topic = {};   ///< the name of the topic
-    std::string format = {};  ///< `moldudp64`, `mdp3`, `eobi`, `opra`, `iex-tp`, `custom` or `none`
+    std::string format = {};  ///< such as `moldudp64`, `pitch` or `custom`
     /// Where the copies of the feed arrive, such as `233.54.12.111:26477`. `/source=ADDRESS`, `/vlan=ID` and
     /// `/interface=NAME` may follow.
     std::vector<std::string> lines = {};
@@ -56,13 +56,21 @@ struct IngestConfig {
     std::string count = {};    ///< likewise, of the count of messages; empty: each datagram has one number
     std::string session = {};  ///< the offset and width of the session, such as `0:10`; empty: there is none
 
-    std::string capture = {};    ///< a pcap or pcapng file to read instead of the network; empty: none
+    std::string capture = {};    ///< a capture to read instead of the network: a path, a pattern or `-`; empty: none
     double speed = 1;            ///< of the capture, as a factor; 0: as fast as the subscribers read
     std::uint32_t wait_for = 0;  ///< how many subscribers must have joined before the capture is played
 
     std::uint32_t history_bytes = 16U << 20U;  ///< see PublishOptions::history_bytes
     std::uint32_t buffer_bytes = 4U << 20U;    ///< the room for datagrams that wait
     std::string node = {};                     ///< the name of the node that runs it; empty: any node
+
+    std::vector<std::string> more_captures = {};  ///< like `capture`, with which they are merged by time
+    /// Where the exchange's retransmissions arrive, written like `lines`. Their datagrams only fill holes.
+    std::vector<std::string> retransmission_lines = {};
+    /// With the format `moldudp64`: the addresses and ports of the exchange's request servers.
+    std::vector<std::string> request_servers = {};
+    std::uint32_t request_rate = 1000;                  ///< the most requests that are sent in a second
+    std::int64_t retransmission_wait_ns = 200'000'000;  ///< how long later datagrams wait for a retransmission
 
     /// Whether two ingests are the same.
     friend bool operator==(const IngestConfig&, const IngestConfig&) = default;
@@ -360,6 +368,7 @@ struct [[gnu::abi_tag("v6")]] Config {
     std::vector<std::string> journal_retain_since_snapshot = {};
 
     OnUndelivered on_undelivered = OnUndelivered::proceed;  ///< whether a send may overtake a report
+    std::uint32_t rx_descriptors = 0;  ///< how many packets a receive queue of the device holds; 0: automatic
 
     /// `failover_after_ns` as a duration.
     [[nodiscard]] std::chrono::nanoseconds failover_after() const {

@@ -203,11 +203,11 @@ struct Event {
         /// number that Subscription::add_keys() has returned, or 0 for the keys with which reading has started. If
         /// `certainty` is `uncertain`, some values may be missing. Only after Subscription::report_initial_values().
         initial_values_complete,
-        /// No line of this node's ingest for topic() has brought the exchange's numbers `first` to `last`. The event
-        /// comes before the topic's next message. `peer` is this node.
+        /// No line of the ingest for topic() has brought the exchange's numbers `first` to `last`. The event
+        /// reaches every subscriber at its place among the messages. `peer` is the publisher.
         ingest_gap,
-        /// The exchange has begun a new session, or its numbers have restarted, in this node's ingest for topic().
-        /// `first` is the first of the new numbers, and `last` the last of the old ones. `peer` is this node.
+        /// The exchange has begun a new session, or its numbers have restarted, in the ingest for topic().
+        /// `first` is the first of the new numbers, and `last` the last of the old ones. It comes like `ingest_gap`.
         ingest_restarted,
         /// The messages `first` to `last` that this node has submitted to topic() have expired or were withdrawn. They
         /// are not in the topic, and never will be. See PublishOptions::expire_after and Publisher::withdraw().
@@ -218,6 +218,10 @@ struct Event {
         /// Two instances of this node's service have sent different results for the cause `first`. topic() keeps the
         /// result that came first.
         results_differ,
+        /// The capture that the ingest for topic() has played is incomplete: it is cut off or damaged, has packets
+        /// that were not captured in full, or has none of the lines. The event comes before `topic_ended`, and the
+        /// diagnostic log of `peer` has the reason.
+        ingest_failed,
     };
     /// Why a peer is down.
     enum class Down : std::uint8_t {

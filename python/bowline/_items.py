@@ -49,11 +49,12 @@ class EventKind(enum.Enum):
     LEADER_DOWN = 27  # this node reads the replicated topic or submits to it, and has reached no leader for a second
     LEADER_UP = 28  # the replicated topic has a leader again, which is the peer
     INITIAL_VALUES_COMPLETE = 29  # those of add_keys() call `last`, or 0 at the start; `uncertain`: some may be missing
-    INGEST_GAP = 30  # no line of this node's ingest has brought the exchange's numbers `first` to `last`
+    INGEST_GAP = 30  # no line of the topic's ingest has brought the exchange's numbers `first` to `last`
     INGEST_RESTARTED = 31  # the exchange's numbers begin anew with `first`, after `last`
     SUBMISSIONS_DROPPED = 32  # its submissions `first` to `last` have expired or were withdrawn, and are not in it
     RESULTS_MISSING = 33  # the topic may lack the service's results for causes `first` to `last`, after a forced leader
     RESULTS_DIFFER = 34  # two instances have sent different results for the cause `first`; the topic keeps the earlier
+    INGEST_FAILED = 35  # the capture that the topic's ingest has played is incomplete; the publisher's log says why
     UNKNOWN = -1  # from a library that is newer than this package
 
     @classmethod

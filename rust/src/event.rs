@@ -71,9 +71,9 @@ library_enum! {
         /// The initial values have been delivered, and `first` is the topic's next number. If the event is uncertain,
         /// some may be missing. See [`report_initial_values`](crate::Subscription::report_initial_values).
         InitialValuesComplete = 29,
-        /// No line of this node's ingest for the topic has brought the exchange's numbers `first` to `last`.
+        /// No line of the ingest for the topic has brought the exchange's numbers `first` to `last`.
         IngestGap = 30,
-        /// The exchange has begun a new session, or its numbers have restarted, in this node's ingest for the topic.
+        /// The exchange has begun a new session, or its numbers have restarted, in the ingest for the topic.
         /// `first` is the first of the new numbers, and `last` the last of the old ones.
         IngestRestarted = 31,
         /// This node's submissions `first` to `last` have expired or were withdrawn, and are not in the topic.
@@ -84,6 +84,8 @@ library_enum! {
         /// Two instances of this node's service have sent different results for the cause `first`. The topic keeps the
         /// result that came first.
         ResultsDiffer = 34,
+        /// The capture that the ingest for the topic has played is incomplete. The publisher's diagnostic log says why.
+        IngestFailed = 35,
     }
 }
 

@@ -95,6 +95,8 @@ std::string describe(const Event& event) {
             return fmt::format("'{}' may lack the results of causes {}..{}", topic, event.first, event.last);
         case Event::Kind::results_differ:
             return fmt::format("two instances have sent different results of cause {} to '{}'", event.first, topic);
+        case Event::Kind::ingest_failed:
+            return fmt::format("the capture that was played on '{}' is incomplete", topic);
         case Event::Kind::leader_down:
             return fmt::format("'{}' has no leader", topic);
         case Event::Kind::leader_up:

@@ -50,9 +50,10 @@ struct Item {
         initial_value,     ///< one record like a run, which does not move the position
         ingest_gap,        ///< the exchange's numbers, up to `second`
         ingest_restarted,  ///< `number`: the first of the new run. `second`: the last of the old
-        dropped,           ///< submissions up to `second`
-        results_missing,   ///< of the causes up to `second`
-        results_differ,    ///< `number` and `second`: the cause
+        ingest_failed,
+        dropped,          ///< submissions up to `second`
+        results_missing,  ///< of the causes up to `second`
+        results_differ,   ///< `number` and `second`: the cause
     };
 
     [[nodiscard]] bool is_message() const { return kind <= Kind::keyed_message; }

@@ -15,7 +15,9 @@ struct IngestFigures {
         std::uint64_t lost = 0;
         std::uint64_t malformed = 0;
         std::int64_t lead_ns = 0;
-        std::int64_t silent_ns = 0;  ///< since its last packet, or since the start
+        std::int64_t silent_ns = 0;        ///< since its last packet, or since the start
+        std::uint64_t device_dropped = 0;  ///< datagrams for which its socket had no room
+        bool is_for_retransmissions = false;
     };
 
     std::string topic;
@@ -30,6 +32,9 @@ struct IngestFigures {
     std::uint64_t restarts = 0;
     std::uint64_t wild = 0;
     std::uint64_t dropped = 0;
+    std::uint64_t requests = 0;        ///< sent to the request servers
+    std::uint64_t device_dropped = 0;  ///< packets for which the device had no room
+    std::string failure = {};          ///< why its capture is incomplete
     std::vector<Line> lines = {};
 };
 

@@ -13,6 +13,10 @@ constexpr std::uint32_t kPollsPutOffMax = 64;
 
 }  // namespace
 
+void take_inline_arrivals(Ingests& ingests, Time now, bool is_reading) {
+    ingests.take_inline_arrivals(now, is_reading);
+}
+
 void Ingests::take_arrivals(Time now) {
     if (is_stopping_) [[unlikely]] {
         return;

@@ -14,6 +14,7 @@
 #include "topics/ingest/capture_player.hpp"
 #include "topics/ingest/figures.hpp"
 #include "topics/ingest/ingest.hpp"
+#include "topics/ingest/inline_arrivals.hpp"
 
 namespace bowline::topics {
 

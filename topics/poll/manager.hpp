@@ -13,7 +13,7 @@
 
 #include "protocol/check.hpp"
 #include "topics/common/context.hpp"
-#include "topics/ingest/ingests.hpp"
+#include "topics/ingest/inline_arrivals.hpp"
 #include "topics/poll/mailbox_reader.hpp"
 
 namespace bowline::topics {
@@ -206,7 +206,7 @@ private:
     if (node_.agenda.has_datagrams) {
         node_.agenda.has_datagrams = false;
         has_published = true;
-        ingests_->take_inline_arrivals(now, is_reading);
+        take_inline_arrivals(*ingests_, now, is_reading);
     }
     if (is_reading) [[likely]] {
         if (!node_.shared.callers.empty()) {

@@ -115,10 +115,10 @@ public enum EventKind {
      * {@code uncertain}, some values may be missing. Only after {@link Subscription#reportInitialValues}.
      */
     INITIAL_VALUES_COMPLETE,
-    /** No line of this node's ingest for the topic has brought the exchange's numbers {@code first} to {@code last}. */
+    /** No line of the ingest for the topic has brought the exchange's numbers {@code first} to {@code last}. */
     INGEST_GAP,
     /**
-     * The exchange has begun a new session, or its numbers have restarted, in this node's ingest for the topic.
+     * The exchange has begun a new session, or its numbers have restarted, in the ingest for the topic.
      * {@code first} is the first of the new numbers, and {@code last} the last of the old ones.
      */
     INGEST_RESTARTED,
@@ -134,6 +134,8 @@ public enum EventKind {
      * result that came first.
      */
     RESULTS_DIFFER,
+    /** The capture that the ingest for the topic has played is incomplete. The publisher's diagnostic log says why. */
+    INGEST_FAILED,
     /** A kind that is newer than this jar. */
     UNKNOWN
 }
