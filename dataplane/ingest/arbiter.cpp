@@ -17,11 +17,24 @@ constexpr protocol::Duration kUselessMax = protocol::Duration::s(2);
 
 }  // namespace
 
-Arbiter::Arbiter(protocol::Duration wait, std::span<std::byte> memory, IngestCounters& counters)
-    : wait_(wait), counters_(counters), waiting_(memory.subspan(counters.lines.size() * kDatagramMax)) {
+Arbiter::Arbiter(const Settings& settings, std::span<std::byte> memory, IngestCounters& counters)
+    : wait_(settings.wait),
+      hole_wait_(settings.retransmission_lines != 0 ? std::max(wait_, settings.retransmission_wait) : wait_),
+      regular_(counters.lines.size() - settings.retransmission_lines),
+      counters_(counters),
+      waiting_(memory.subspan(counters.lines.size() * kDatagramMax)) {
     for (LineCounters& line : counters.lines) {
         lines_.emplace_back(memory.subspan(lines_.size() * kDatagramMax, kDatagramMax), line);
     }
+}
+
+void Arbiter::resume(const Datagram& last, std::uint64_t next) {
+    run_ = newest_ = 1;
+    place_ = {last.header.session, next};
+    newest_session_ = last.header.session;
+    newest_at_ = last.at;
+    resumed_from_ns_ = last.stamp_ns;
+    counters_.next.store(next, std::memory_order_relaxed);
 }
 
 // — what a datagram says about its line —
@@ -29,6 +42,19 @@ Arbiter::Arbiter(protocol::Duration wait, std::span<std::byte> memory, IngestCou
 [[gnu::flatten]] bool Arbiter::on_datagram(const Datagram& datagram) {
     const Header& header = datagram.header;
     LineTracker& line = lines_[datagram.line];
+    if (datagram.line >= regular_) [[unlikely]] {
+        if (run_ == 0 || header.is_heartbeat() || header.session != place_.session || waiting_.empty() ||
+            is_known(header, run_) || header.number >= high_of(run_)) {
+            counters_.duplicates.add();
+        } else {
+            store(datagram, run_);
+        }
+        return false;
+    }
+    if (header.is_unsequenced) [[unlikely]] {
+        unsequenced_.admit(datagram) ? store(datagram, run_) : counters_.duplicates.add();
+        return false;
+    }
     if (header.is_retransmission) [[unlikely]] {
         if (run_ == 0 || line.run() != run_ || header.session != place_.session || header.end() > high_of(run_)) {
             counters_.duplicates.add();
@@ -85,6 +111,16 @@ std::uint64_t Arbiter::high_of(Run run) const {
             line.enter(run_ - 1, datagram);
         }
         return;
+    }
+    if (line.run() == 0 && newest_ == 1 && resumed_from_ns_) {
+        if (header.session != 0 || header.number >= place_.next ||
+            datagram.stamp_ns - *resumed_from_ns_ < protocol::Duration::s(60).ns()) {
+            line.enter(newest_, datagram);
+            return line.advance(datagram);
+        }
+        newest_at_ = datagram.at;
+        line.enter(++newest_, datagram);
+        return line.advance(datagram);
     }
     if (line.run() != 0 && line.session() == header.session) {
         // Only the numbers tell the two runs apart.
@@ -145,6 +181,7 @@ bool Arbiter::takes_gap_back(const LineTracker& line, const Header& header) cons
         return false;
     }
     line.hold(datagram, doubt);
+    is_holding_ = true;
     lone_due_ = doubt == Doubt::restart ? earlier(lone_due_, datagram.at + wait_) : lone_due_;
     return true;
 }
@@ -204,6 +241,9 @@ bool Arbiter::is_known(const Header& header, Run run) const {
 void Arbiter::on_published(const Datagram& datagram) {
     const Header& header = datagram.header;
     counters_.lines[datagram.line].wins.add();
+    if (header.is_unsequenced) [[unlikely]] {
+        return;
+    }
     if (header.is_heartbeat()) [[unlikely]] {
         lines_[datagram.line].count_heartbeat(header.number);
         ++heartbeats_;
@@ -224,7 +264,7 @@ bool Arbiter::have_all_passed(const ReorderBuffer::Entry& lowest) const {
     if (protocol::mutated(protocol::Mutant::ingest_one_line_passes)) {
         return std::ranges::any_of(lines_, has_passed);
     }
-    return (!is_hole || lines_.size() > 1) && std::ranges::all_of(lines_, has_passed);
+    return (!is_hole || regular_ > 1) && std::ranges::all_of(std::span(lines_).first(regular_), has_passed);
 }
 
 std::uint64_t Arbiter::first_of_run(const Header& lowest) const {
@@ -235,7 +275,7 @@ std::uint64_t Arbiter::first_of_run(const Header& lowest) const {
         (lowest.number >= kLowNumbers || lowest.session != place_.session) && left_.next != 0) {
         return left_.next;
     }
-    return lowest.number <= kSkipMax ? std::min<std::uint64_t>(lowest.number, 1) : lowest.number;
+    return lowest.number <= kSkipMax || resumed_from_ns_ ? std::min<std::uint64_t>(lowest.number, 1) : lowest.number;
 }
 
 void Arbiter::begin_run(std::uint64_t first) {
@@ -245,6 +285,7 @@ void Arbiter::begin_run(std::uint64_t first) {
     counters_.next.store(first, std::memory_order_relaxed);
     run_ = lowest.run;
     gap_end_ = 0;
+    resumed_from_ns_.reset();
     heartbeats_ = 0;
 }
 
@@ -252,9 +293,23 @@ Arbiter::Step Arbiter::poll(protocol::Time now) {
     if (!lone_due_.is_never() && lone_due_ <= now) {
         believe_lone(now);
     }
+    polled_at_ = std::max(polled_at_, now);
+    is_holding_ = false;
+    for (LineTracker& line : lines_) {
+        if (now.is_never() && line.doubt() == Doubt::jump) {
+            believe(line, line.held().at);
+        } else if (now.is_never() && line.doubt() == Doubt::restart) {
+            counters_.wild.add();
+            line.release();
+        }
+        is_holding_ = is_holding_ || line.doubt() != Doubt::none;
+    }
     while (!waiting_.empty()) {
         const ReorderBuffer::Entry& lowest = waiting_.lowest();
         const Header& header = lowest.header;
+        if (header.is_unsequenced) {
+            return {.kind = Step::Kind::publish, .datagram = lowest.datagram()};
+        }
         const bool is_next = lowest.run == run_ && header.number <= place_.next;
         // Heartbeats have no number of their own, so a line's third at one place is the other lines' third.
         const bool is_repeated =
@@ -283,6 +338,9 @@ Arbiter::Step Arbiter::poll(protocol::Time now) {
             }
         }
         if (lowest.run == run_) {
+            if (regular_ != lines_.size() && waiting_.oldest().at + hole_wait_ > now && !waiting_.is_nearly_full()) {
+                break;
+            }
             return {.kind = Step::Kind::gap, .first = place_.next, .last = header.number - 1};
         }
         if (run_ != 0) {
@@ -293,6 +351,23 @@ Arbiter::Step Arbiter::poll(protocol::Time now) {
         begin_run(header.number);  // what came before this node listened is no gap
     }
     return {};
+}
+
+std::optional<Arbiter::Hole> Arbiter::hole(protocol::Time now) const {
+    if (waiting_.empty() || regular_ == lines_.size()) {
+        return std::nullopt;
+    }
+    const ReorderBuffer::Entry& lowest = waiting_.lowest();
+    if (lowest.run != run_ || lowest.header.number <= place_.next ||
+        (waiting_.oldest().at + wait_ > now && !have_all_passed(lowest))) {
+        return std::nullopt;
+    }
+    return Hole{place_.next, lowest.header.number - 1, lowest.datagram().bytes};
+}
+
+protocol::Time Arbiter::deadline() const {
+    return waiting_.empty() ? lone_due_
+                            : earlier(lone_due_, waiting_.oldest().at + (hole(polled_at_) ? hole_wait_ : wait_));
 }
 
 void Arbiter::take(const Step& step) {

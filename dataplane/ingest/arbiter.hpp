@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <vector>
 
@@ -10,6 +11,7 @@
 #include "dataplane/ingest/lead_meter.hpp"
 #include "dataplane/ingest/line_tracker.hpp"
 #include "dataplane/ingest/reorder_buffer.hpp"
+#include "dataplane/ingest/unsequenced_filter.hpp"
 #include "protocol/time.hpp"
 
 namespace bowline::dataplane::ingest {
@@ -24,6 +26,19 @@ namespace bowline::dataplane::ingest {
 /// Thread: one. Pure; allocates only in the constructor.
 class Arbiter {
 public:
+    struct Settings {
+        protocol::Duration wait = {};
+        /// How long a hole waits in all, from when it was seen, if there are retransmission lines. At least `wait`.
+        protocol::Duration retransmission_wait = {};
+        std::size_t retransmission_lines = 0;  ///< the last of the counters' lines, which can only fill holes
+        Format format = {};                    ///< says where the datagrams have their send time
+    };
+    /// Numbers that only a retransmission can still bring.
+    struct Hole {
+        std::uint64_t first = 0;
+        std::uint64_t last = 0;
+        std::span<const std::byte> next = {};  ///< the datagram that waits behind it; valid until the arbiter changes
+    };
     struct Step {
         enum class Kind : std::uint8_t {
             none,
@@ -42,7 +57,11 @@ public:
         return lines * kDatagramMax + buffer_bytes;
     }
     /// `memory`: bytes_for() the lines of `counters`, aligned to a cache line. Both outlive this.
-    Arbiter(protocol::Duration wait, std::span<std::byte> memory, IngestCounters& counters);
+    Arbiter(const Settings& settings, std::span<std::byte> memory, IngestCounters& counters);
+
+    /// Goes on where an earlier process has stopped. Before any datagram. `last`: the last datagram that it published,
+    /// apart from unsequenced ones, with its `stamp_ns` of then and the `at` of now. `next`: the number it expected.
+    void resume(const Datagram& last, std::uint64_t next);
 
     /// on_datagram() and on_published() for a datagram that continues both its line and the sequence, while nothing
     /// waits. The caller publishes it, and counts the line's win. False, with nothing changed, for any other.
@@ -65,19 +84,20 @@ public:
     void keep(const Datagram& datagram) { store(datagram, run_); }
 
     /// What is to be done next, again and again until take(). Only waits that have ended by `now` count as over.
+    /// Time::never() says that nothing more will arrive, and also settles the datagrams that are held.
     [[nodiscard]] Step poll(protocol::Time now);
     void take(const Step& step);
     /// Replaces take() for a datagram that will never be published. Returns the gap that stands for it and for all that
     /// waits in its run, which is then to be taken. A heartbeat needs none.
     [[nodiscard]] Step give_up(const Step& publish);
+    /// The lowest hole, if the regular lines will not fill it any more and it still waits. Ask after poll().
+    [[nodiscard]] std::optional<Hole> hole(protocol::Time now) const;
     /// Whether poll() can have a step at all.
-    [[nodiscard]] bool has_waiting() const { return !waiting_.empty() || !lone_due_.is_never(); }
+    [[nodiscard]] bool has_waiting() const { return !waiting_.empty() || is_holding_; }
     /// The next datagrams are dropped unless steps are taken.
     [[nodiscard]] bool is_nearly_full() const { return waiting_.is_nearly_full(); }
-    /// When poll() has a step, if it has none now.
-    [[nodiscard]] protocol::Time deadline() const {
-        return waiting_.empty() ? lone_due_ : earlier(lone_due_, waiting_.oldest().at + wait_);
-    }
+    /// When poll() has a step, if it has none now, or when there is a hole() that was none at the last poll().
+    [[nodiscard]] protocol::Time deadline() const;
 
     void check_invariants() const;
 
@@ -117,7 +137,13 @@ private:
     std::uint32_t heartbeats_ = 0;  ///< published since the last progress
     protocol::Time progress_at_;
     protocol::Time lone_due_ = protocol::Time::never();  ///< a held datagram may be believed without a second
+    bool is_holding_ = false;
     const protocol::Duration wait_;
+    const protocol::Duration hole_wait_;
+    const std::size_t regular_;
+    protocol::Time polled_at_;
+    std::optional<std::int64_t> resumed_from_ns_;
+    UnsequencedFilter unsequenced_;
     std::vector<LineTracker> lines_;
     IngestCounters& counters_;
     LeadMeter lead_;

@@ -35,6 +35,7 @@ struct Header {
     std::uint32_t count = 1;         ///< 0: a heartbeat, which says that `number` comes next
     bool is_retransmission = false;  ///< it says nothing about where its line has got to
     bool is_reset = false;           ///< the numbers begin anew with this one
+    bool is_unsequenced = false;     ///< it is outside the sequence. Its number and count are 0
 
     [[nodiscard]] std::uint64_t end() const { return number + count; }
     [[nodiscard]] bool is_heartbeat() const { return count == 0; }

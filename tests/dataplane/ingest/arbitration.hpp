@@ -30,7 +30,7 @@ public:
                          std::size_t buffer_bytes = 1U << 20U)
         : counters(lines),
           memory_(Arbiter::bytes_for(lines, buffer_bytes)),
-          arbiter_(wait, memory_.bytes(), counters) {}
+          arbiter_({.wait = wait}, memory_.bytes(), counters) {}
 
     /// The datagram's bytes are its `mark`, so two with one mark are copies.
     void receive(std::uint16_t line, const Header& header, std::uint64_t mark, std::size_t size = 8) {
