@@ -32,7 +32,8 @@ Ingest::Ingest(Time now, TopicContext& node, MessageWriter& writer, Topic& topic
       counters_(settings_.lines.size()),
       memory_(std::move(memory)) {
     if (settings_.format.kind != dataplane::ingest::Format::Kind::none) {
-        arbiter_.emplace(settings_.wait, memory_.bytes(), counters_);
+        arbiter_.emplace(dataplane::ingest::Arbiter::Settings{.wait = settings_.wait, .format = settings_.format},
+                         memory_.bytes(), counters_);
     }
     for (dataplane::ingest::LineCounters& line : counters_.lines) {
         line.heard_at_ns = now.ns();
@@ -54,12 +55,12 @@ bool Ingest::on_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_
     counters.heard_at_ns.store(heard_at.ns(), std::memory_order_relaxed);
     // Made anew for each use, so that the usual datagram never stores one.
     const auto datagram = [&] {
-        return dataplane::ingest::Datagram{
-            {arrival.bytes, arrival.size},
-            {header->session, header->number, header->count, header->is_retransmission, header->is_reset},
-            arrival.at,
-            arrival.stamp_ns,
-            line};
+        return dataplane::ingest::Datagram{{arrival.bytes, arrival.size},
+                                           {header->session, header->number, header->count, header->is_retransmission,
+                                            header->is_reset, header->is_unsequenced},
+                                           arrival.at,
+                                           arrival.stamp_ns,
+                                           line};
     };
     if (!topic_.writer.has_room(word_of_datagram(arrival.size)) || (arbiter_ && !arbiter_->take_if_next(datagram())))
         [[unlikely]] {
