@@ -15,6 +15,7 @@
 #include "journal/reader.hpp"
 #include "journal/segment.hpp"
 #include "journal/tail.hpp"
+#include "protocol/topics/notices.hpp"
 
 namespace bowline::journal {
 namespace {
@@ -243,6 +244,23 @@ Outcome<std::uint64_t> drop_cache_of(Disk& disk, const std::string& path) {
     return size ? *size : std::uint64_t{0};
 }
 
+namespace {
+
+void count_notices(Bytes records, Verdict& verdict) {
+    for (; !records.empty(); records = records.subspan(protocol::topics::word_of(records.data()).size())) {
+        if (!protocol::topics::Notices::are_in(records.data())) {
+            continue;
+        }
+        for (const protocol::topics::Notice& notice : protocol::topics::Notices::of(records.data())) {
+            const bool is_gap = notice.kind == protocol::topics::Notice::Kind::gap;
+            ++(is_gap ? verdict.ingest_gaps : verdict.ingest_restarts);
+            verdict.ingest_missed += is_gap ? notice.last - notice.first + 1 : 0;
+        }
+    }
+}
+
+}  // namespace
+
 Outcome<Verdict> verify(Disk& disk, const std::string& path, const std::function<void(std::uint64_t bytes)>& on_batch) {
     const auto files = list_log_files(disk, path);
     BOWLINE_TRY(files);
@@ -262,6 +280,9 @@ Outcome<Verdict> verify(Disk& disk, const std::string& path, const std::function
             verdict.messages += item->count;
             ++verdict.batches;
             verdict.bytes += item->records.size();
+            if ((*reader)->head().has_send_times) {
+                count_notices(item->records, verdict);
+            }
             if (on_batch) {
                 on_batch(item->records.size());
             }

@@ -54,6 +54,10 @@ struct Verdict {
     std::uint64_t batches = 0;
     std::uint64_t bytes = 0;  ///< of the records
     std::vector<Gap> gaps;
+    // Of an exchange's feed. They are no harm.
+    std::uint64_t ingest_gaps = 0;
+    std::uint64_t ingest_missed = 0;  ///< the exchange's numbers in those
+    std::uint64_t ingest_restarts = 0;
     /// Harm that has cost no message, and files in the place of a segment: a printable line each.
     std::vector<std::string> remarks;
     /// The paths of other programs' files in the log's folder. They do no harm.

@@ -403,6 +403,12 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r45_copy_of_one_topic,   ///< a group's copy keeps its id although one of its topics may have lost messages
     r45_low_claims,          ///< a replica of low priority takes over like any other
     r45_low_stays,           ///< it goes on leading when another replica could
+    // R46: an ingest's gaps and restarts
+    r46_notices_stay_local,   ///< an ingest leaves them out of its records
+    r46_notices_unread,       ///< a subscriber makes no events of them
+    r46_notices_unrecorded,   ///< a recorder leaves them out of its copy
+    r46_journal_ignored,      ///< a restarted ingest begins with the first number that it receives
+    r46_unknown_start_untold, ///< one that cannot read its journal's last datagram says nothing of that
     // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor

@@ -103,6 +103,7 @@ traffic_lib = static_library('bowline-traffic',
 session_lib = static_library('bowline-session',
   files(
     'journal/log_text.cpp',
+    'traffic/ingest_tally.cpp',
     'session/absence_warning.cpp',
     'session/peer_watch.cpp',
     'session/session.cpp',

@@ -66,7 +66,7 @@ bool TopicCursor::has_more_elsewhere() const {
                : state_ < State::stranded;
 }
 
-[[gnu::flatten]] protocol::topics::RunSize TopicCursor::take_run(std::span<std::byte> out) {
+[[gnu::flatten]] protocol::topics::RunSize TopicCursor::take_run(std::span<std::byte> out, bool takes_submissions) {
     if (state_ != State::reading || piece_at_ != 0) {
         return {};
     }
@@ -81,7 +81,8 @@ bool TopicCursor::has_more_elsewhere() const {
     if (!log_.has_kept(position_) && !protocol::mutated(protocol::Mutant::r15_overrun_unchecked)) [[unlikely]] {
         return {};
     }
-    run = measure_run(out.first(run.bytes));  // another process can change the log, but not the copy
+    // Another process can change the log, but not the copy.
+    run = measure_run(out.first(run.bytes), UINT64_MAX, takes_submissions);
     position_ += run.bytes;
     told_ = number_ += run.count;
     return run;

@@ -68,7 +68,7 @@ public:
     [[nodiscard]] bool take_lone(const std::byte* record, RecordWord word, std::span<std::byte> out);
     /// The same for as many records as fit. It takes none if they reach the end of a segment. The copies that both
     /// functions make are well-formed, whatever the writer does meanwhile.
-    [[nodiscard]] protocol::topics::RunSize take_run(std::span<std::byte> out);
+    [[nodiscard]] protocol::topics::RunSize take_run(std::span<std::byte> out, bool takes_submissions = true);
     /// For the thread that writes the log: the next record, which stays in place until that thread writes again.
     /// nullptr if there is none, or if only pack() can go on.
     [[nodiscard]] const std::byte* peek();

@@ -20,6 +20,7 @@
 #include "os/memory_limit.hpp"
 #include "os/wall_clock.hpp"
 #include "protocol/printable.hpp"
+#include "protocol/topics/notices.hpp"
 #include "protocol/topics/records.hpp"
 
 namespace bowline {
@@ -155,6 +156,7 @@ Result<void> JournalRecorder::attach(Subscription subscription) {
 void JournalRecorder::on_message(const Message& message) {
     static_cast<void>(with_recorder(state_, [&] {  // the next write() returns a failure
         if (const std::string_view topic = message.topic(); !topic.empty() && !message.is_initial_value()) {
+            using protocol::topics::Notices;
             using protocol::topics::Submission;
             const auto sent = message.send_time();
             const std::optional<std::uint64_t> key = message.key();
@@ -162,7 +164,8 @@ void JournalRecorder::on_message(const Message& message) {
                 sent ? protocol::topics::submission_behind(message.bytes().data(), key.has_value()) : Submission();
             state_->recorder.on_message({message.peer().name(), topic}, message.number(), key, message.bytes(),
                                         sent ? std::optional(sent->time_since_epoch().count()) : std::nullopt,
-                                        submission);
+                                        submission,
+                                        sent ? Notices::behind(message.bytes().data(), key.has_value()) : Notices());
         }
         return Result<void>();
     }));

@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "dataplane/copy_message.hpp"
+#include "engine/api/send_with_notices.hpp"
 #include "engine/api/use_topics.hpp"
 #include "engine/errors.hpp"
 #include "engine/state.hpp"
@@ -275,6 +276,21 @@ SendResult detail::publish_queued(PublisherState& state, std::span<const std::by
         return {.status = status_of_refusal(state, refusal), .number = 0};
     }
     return copy_to(state, bytes, key, stamp);
+}
+
+SendResult engine::send_with_notices(const Publisher& publisher, std::span<const std::byte> bytes,
+                                     const protocol::topics::Notices& notices) {
+    PublisherState* const state = detail::Access::pointer(publisher);
+    const SendStatus status = make_topic_room(state, bytes.size() + protocol::topics::Notices::kBytes, std::nullopt);
+    if (status != SendStatus::accepted) {
+        return {.status = status, .number = 0};
+    }
+    const std::uint64_t number =
+        state->topics.publisher_calls().commit_with_notices(state->topic, bytes, stamp_for(*state), notices);
+    if (!state->topics.poll.on_published()) {
+        wake_for_topics(state->engine);
+    }
+    return {.status = status, .number = number};
 }
 
 // — Engine —

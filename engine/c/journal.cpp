@@ -17,6 +17,7 @@ using bowline::c_abi::status_of;
 
 static_assert(BOWLINE_JOURNAL_STATE_UNREADABLE == static_cast<int>(bowline::JournalLog::State::unreadable));
 static_assert(BOWLINE_ENTRY_RESTARTED == static_cast<int>(bowline::JournalEntry::Kind::restarted));
+static_assert(BOWLINE_ENTRY_INGEST_RESTARTED == static_cast<int>(bowline::JournalEntry::Kind::ingest_restarted));
 static_assert(BOWLINE_CAUSE_FOREIGN == static_cast<int>(bowline::JournalEntry::Cause::foreign));
 static_assert(BOWLINE_JOURNAL_HAS_KEY == bowline::JournalBatch::kHasKey);
 static_assert(BOWLINE_JOURNAL_HAS_SEND_TIME == bowline::JournalBatch::kHasSendTime);
@@ -211,6 +212,11 @@ bowline_status bowline_journal_reader_seek_time(bowline_journal_reader* reader, 
     return seek_reader(reader, std::chrono::system_clock::time_point(std::chrono::nanoseconds(time_ns)));
 }
 
+bowline_status bowline_journal_reader_report_ingest_events(bowline_journal_reader* reader) {
+    BOWLINE_RETURN_IF_NULL(reader);
+    return status_of(reader->reader.report_ingest_events());
+}
+
 bowline_status bowline_journal_reader_log(const bowline_journal_reader* reader, bowline_on_journal_log on_log,
                                           void* context) {
     BOWLINE_RETURN_IF_NULL(reader);
@@ -268,6 +274,11 @@ bowline_status bowline_merged_reader_seek(bowline_merged_reader* reader, uint64_
 
 bowline_status bowline_merged_reader_seek_time(bowline_merged_reader* reader, int64_t time_ns) {
     return seek_reader(reader, std::chrono::system_clock::time_point(std::chrono::nanoseconds(time_ns)));
+}
+
+bowline_status bowline_merged_reader_report_ingest_events(bowline_merged_reader* reader) {
+    BOWLINE_RETURN_IF_NULL(reader);
+    return status_of(reader->reader.report_ingest_events());
 }
 
 bowline_status bowline_merged_reader_logs(const bowline_merged_reader* reader, bowline_on_journal_log on_log,

@@ -22,6 +22,7 @@
 #include "bowline/topic.hpp"
 #include "engine/errors.hpp"
 #include "engine/journal_reader/batch_builder.hpp"
+#include "engine/journal_reader/ingest_events.hpp"
 #include "engine/journal_reader/logs.hpp"
 #include "engine/journal_reader/merge_track.hpp"
 #include "journal/listing.hpp"
@@ -60,6 +61,7 @@ struct detail::MergedReaderState {
     /// After the tracks have moved. It needs no memory.
     void restart() {
         turns.clear();
+        ingest_events.on_moved();
         unplaced.clear();
         for (std::uint32_t index = 0; index < tracks.size(); ++index) {
             if (!continues_topic(index)) {
@@ -103,6 +105,7 @@ struct detail::MergedReaderState {
         const std::uint32_t index = turns.front().second;
         Track& track = tracks[index];
         track.pop();
+        ingest_events.on_moved();
         if (!skip_unwanted(track)) {
             std::ranges::pop_heap(turns, std::greater());
             turns.pop_back();
@@ -129,6 +132,10 @@ struct detail::MergedReaderState {
         }
         JournalEntry entry = tracks[turns.front().second].entry();
         entry.log_index = turns.front().second;
+        if (const std::byte* const record = tracks[entry.log_index].record();
+            record != nullptr && ingest_events.is_due(record)) {
+            return ingest_events.take(record, entry);
+        }
         pop();
         return entry;
     }
@@ -141,11 +148,12 @@ struct detail::MergedReaderState {
                     return engine::system_error(placed.fault().message);
                 }
             }
-            if (turns.empty() || tracks[turns.front().second].record() == nullptr) {
+            const std::byte* const record = turns.empty() ? nullptr : tracks[turns.front().second].record();
+            if (record == nullptr || ingest_events.is_due(record)) {
                 break;
             }
             const auto [time_ns, index] = turns.front();
-            if (!builder.add(tracks[index].record(), tracks[index].number(), time_ns, index)) {
+            if (!builder.add(record, tracks[index].number(), time_ns, index)) {
                 return os::no_memory();
             }
             pop();
@@ -163,6 +171,7 @@ struct detail::MergedReaderState {
     std::vector<std::uint32_t> unplaced;             ///< the tracks that must read before their turn is known
     std::vector<std::byte> scratch;
     engine::journal_reader::BatchBuilder builder;
+    engine::journal_reader::IngestEvents ingest_events;
 };
 
 Result<void> detail::MergedReaderState::open(std::vector<JournalLog> given) {
@@ -310,6 +319,16 @@ Result<void> MergedJournalReader::seek(std::uint64_t number) try {
     for (engine::journal_reader::MergeTrack& track : state_->tracks) {
         track.seek(number);
     }
+    return {};
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+Result<void> MergedJournalReader::report_ingest_events() try {
+    if (state_ == nullptr) {
+        return moved_merge_error();
+    }
+    state_->ingest_events.report();
     return {};
 } catch (const std::bad_alloc&) {
     return os::no_memory();

@@ -18,6 +18,7 @@
 #include "bowline/journal.hpp"
 #include "engine/errors.hpp"
 #include "engine/journal_reader/batch_builder.hpp"
+#include "engine/journal_reader/ingest_events.hpp"
 #include "engine/journal_reader/logs.hpp"
 #include "engine/journal_reader/successor.hpp"
 #include "journal/listing.hpp"
@@ -71,22 +72,32 @@ struct detail::JournalReaderState {
         return {};
     }
 
-    JournalEntry take_message() {
-        JournalEntry entry = engine::journal_reader::entry_of_record(rest.data(), number++);
+    /// The next of `rest`.
+    JournalEntry take_entry() {
+        JournalEntry entry = engine::journal_reader::entry_of_record(rest.data(), number);
         entry.epoch = item.epoch;
         entry.time = engine::journal_reader::time_of(item.time_ns);
-        rest = rest.subspan(protocol::topics::word_of(rest.data()).size());
+        if (ingest_events.is_due(rest.data())) {
+            return ingest_events.take(rest.data(), entry);
+        }
+        pop();
         return entry;
     }
 
-    /// Moves messages from `rest` into the batch. False without memory.
+    void pop() {
+        rest = rest.subspan(protocol::topics::word_of(rest.data()).size());
+        ++number;
+        ingest_events.on_moved();
+    }
+
+    /// Moves messages from `rest` into the batch. False without memory, and before an ingest's event.
     bool move_to_batch() {
         const std::int64_t batch_ns = engine::journal_reader::time_of(item.time_ns).time_since_epoch().count();
-        for (; !rest.empty() && !builder.is_full(); ++number) {
-            if (!builder.add(rest.data(), number, protocol::topics::stamp_of(rest.data()).value_or(batch_ns), 0)) {
+        for (; !rest.empty() && !builder.is_full(); pop()) {
+            if (ingest_events.is_due(rest.data()) ||
+                !builder.add(rest.data(), number, protocol::topics::stamp_of(rest.data()).value_or(batch_ns), 0)) {
                 return false;
             }
-            rest = rest.subspan(protocol::topics::word_of(rest.data()).size());
         }
         return true;
     }
@@ -184,6 +195,7 @@ struct detail::JournalReaderState {
     void seek(std::uint64_t to) {
         rest = {};
         pending.reset();
+        ingest_events.on_moved();
         reader->seek(to);
     }
 
@@ -197,6 +209,7 @@ struct detail::JournalReaderState {
     std::uint64_t number = 0;             ///< of the first of those
     std::optional<JournalEntry> pending;  ///< what has ended the last batch
     engine::journal_reader::BatchBuilder builder;
+    engine::journal_reader::IngestEvents ingest_events;
     std::chrono::nanoseconds nap = kJournalNapMin;
 };
 
@@ -237,7 +250,7 @@ Result<JournalEntry> JournalReader::next(std::chrono::nanoseconds timeout) try {
             return entry;
         }
     }
-    return state_->take_message();
+    return state_->take_entry();
 } catch (const std::bad_alloc&) {
     return os::no_memory();
 }
@@ -252,6 +265,9 @@ Result<JournalBatch> JournalReader::next_batch(std::size_t messages_max, std::ch
         if (entry->kind != JournalEntry::Kind::message) {
             return engine::journal_reader::BatchBuilder::batch_of(*entry);
         }
+    }
+    if (state_->ingest_events.is_due(state_->rest.data())) {
+        return engine::journal_reader::BatchBuilder::batch_of(state_->take_entry());
     }
     state_->builder.begin(messages_max);
     state_->fill_batch();
@@ -282,6 +298,16 @@ Result<void> JournalReader::seek(std::chrono::system_clock::time_point time) try
         return Error{Error::Kind::system, number.fault().message};
     }
     state_->seek(*number);
+    return {};
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+Result<void> JournalReader::report_ingest_events() try {
+    if (state_ == nullptr) {
+        return moved_reader_error();
+    }
+    state_->ingest_events.report();
     return {};
 } catch (const std::bad_alloc&) {
     return os::no_memory();

@@ -57,7 +57,7 @@ private:
         std::vector<topics::Ingest*> ingests = {};
     };
 
-    Result<topics::Topic*> publish(const IngestConfig& ingest);
+    Result<topics::Topic*> publish(const IngestConfig& ingest, topics::FeedTail& tail);
     void add_inboxes();
 
     detail::EngineState& engine_;
@@ -69,15 +69,24 @@ private:
     std::map<std::string, CaptureInput> captures_;  ///< by path
 };
 
-Result<topics::Topic*> IngestStart::publish(const IngestConfig& ingest) {
+Result<topics::Topic*> IngestStart::publish(const IngestConfig& ingest, topics::FeedTail& tail) {
+    // A smaller log is doubled, so that a datagram of a 64th of `history` has room for notices too.
+    constexpr std::uint32_t kHistoryForAnyDatagram = 1U << 20U;
     topics::TopicSettings settings;
-    settings.shape = {.history_bytes = ingest.history_bytes,
+    settings.shape = {.history_bytes = ingest.history_bytes * (ingest.history_bytes < kHistoryForAnyDatagram ? 2 : 1),
                       .keys_max = 0,
                       .keyed_message_max = protocol::topics::RecordWord::kStampBytes};
     settings.hold_for_all = ingest.speed == 0;
     settings.has_timestamps = true;
+    const auto read_tail = [&](journal::Disk& disk, const std::string& path,
+                               std::uint64_t end) -> journal::Outcome<void> {
+        const journal::Outcome<topics::FeedTail> found = topics::read_feed_tail(disk, path, end, format_of(ingest));
+        BOWLINE_TRY(found);
+        tail = *found;
+        return {};
+    };
     const Result<detail::PublisherState*> made =
-        topics_.publishers.publish({.name = ingest.topic, .settings = settings});
+        topics_.publishers.publish({.name = ingest.topic, .settings = settings, .read_journal = read_tail});
     BOWLINE_TRY(made);
     return &(*made)->topic;
 }
@@ -88,7 +97,8 @@ Result<void> IngestStart::add(const IngestConfig& ingest) {
         BOWLINE_TRY(reader);
         captures_.emplace(ingest.capture, CaptureInput{*std::move(reader), ingest.speed});
     }
-    const Result<topics::Topic*> topic = publish(ingest);
+    topics::FeedTail tail;
+    const Result<topics::Topic*> topic = publish(ingest, tail);
     BOWLINE_TRY(topic);
     topics::IngestSettings settings{.format = format_of(ingest),
                                     .wait = protocol::Duration::ns(ingest.wait_ns),
@@ -115,6 +125,7 @@ Result<void> IngestStart::add(const IngestConfig& ingest) {
     }
     parts_.ingests.push_back(calls_.make_ingest(engine_.clock.now(), **topic, std::move(settings), std::move(memory)));
     topics::Ingest* const added = parts_.ingests.back().get();
+    added->go_on_from(std::move(tail));
     (ingest.capture.empty() ? parts_.live : captures_.at(ingest.capture).ingests).push_back(added);
     for (std::size_t line = 0; line < ingest.lines.size(); ++line) {
         parts_.lines.push_back({added, static_cast<std::uint16_t>(line)});

@@ -125,14 +125,18 @@ Result<topics::Topic*> Publishers::publish_journaled(Wanted wanted, Memories& me
     memories[0] = *std::move(memory);
     const auto restore = [&] {
         const journal::Outcome<void> restored = journal::repeat_while_busy([&] {
-            return journal.journal().restore_latest(**log, wanted.name, shape, {memories[0].bytes, memories[1].bytes});
+            return wanted.read_journal
+                       ? wanted.read_journal(journal.journal().disk(), (*log)->writer->path(), (*log)->link->first)
+                       : journal.journal().restore_latest(**log, wanted.name, shape,
+                                                          {memories[0].bytes, memories[1].bytes});
         });
         if (!restored) {
             static_cast<void>((*log)->writer->close());  // or the next attempt would begin a new epoch
         }
         return restored;
     };
-    if (const auto restored = wanted.restores_latest ? run_with_heartbeats(engine_, restore) : journal::Outcome<void>();
+    if (const auto restored = wanted.restores_latest || wanted.read_journal ? run_with_heartbeats(engine_, restore)
+                                                                            : journal::Outcome<void>();
         !restored) {
         return error_of(restored.fault());
     }

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -12,6 +13,7 @@
 #include "bowline/config.hpp"
 #include "bowline/engine.hpp"
 #include "engine/topics/own_logs.hpp"
+#include "journal/disk.hpp"
 #include "topics/calls/publisher_calls.hpp"
 #include "topics/replicas/submit/terms.hpp"
 
@@ -58,6 +60,9 @@ public:
         bool delivers_synced = false;
         bool restores_latest = false;
         topics::replicas::Terms terms = {};
+        /// If the topic has a journal, this may read its log at `path`, which ends before `end`.
+        std::function<journal::Outcome<void>(journal::Disk&, const std::string& path, std::uint64_t end)> read_journal =
+            {};
     };
 
     /// The memory of a topic's log, and that of its stage if it has one.

@@ -85,7 +85,11 @@ typedef enum bowline_entry_kind {
      * continues with message `number` of the recorder's next journal log. A reader from
      * bowline_journal_reader_open_log() stays in its journal log, and never returns this entry.
      */
-    BOWLINE_ENTRY_RESTARTED = 4
+    BOWLINE_ENTRY_RESTARTED = 4,
+    /** The topic's ingest has missed the exchange's numbers `number` to `last`. Only for a reader that has asked. */
+    BOWLINE_ENTRY_INGEST_GAP = 5,
+    /** The exchange's numbers begin anew with `number`, after `last`. Only for a reader that has asked. */
+    BOWLINE_ENTRY_INGEST_RESTARTED = 6
 } bowline_entry_kind;
 
 /** Why messages cannot be read. */
@@ -184,6 +188,11 @@ bowline_status bowline_journal_reader_next_batch(bowline_journal_reader* reader,
 bowline_status bowline_journal_reader_seek(bowline_journal_reader* reader, uint64_t number);
 /** Moves to the first stored message that was sent, or else journaled, at or after `time_ns`, or to the end. */
 bowline_status bowline_journal_reader_seek_time(bowline_journal_reader* reader, int64_t time_ns);
+/**
+ * From now on, the reader also returns BOWLINE_ENTRY_INGEST_GAP and BOWLINE_ENTRY_INGEST_RESTARTED, at their place
+ * among the messages. Call this if you read an exchange's feed.
+ */
+bowline_status bowline_journal_reader_report_ingest_events(bowline_journal_reader* reader);
 /** Calls `on_log` once, with the current journal log as it was when the reader opened it. */
 bowline_status bowline_journal_reader_log(const bowline_journal_reader* reader, bowline_on_journal_log on_log,
                                           void* context);
@@ -216,6 +225,8 @@ bowline_status bowline_merged_reader_next_batch(bowline_merged_reader* reader, s
 bowline_status bowline_merged_reader_seek(bowline_merged_reader* reader, uint64_t number);
 /** Moves every journal log to its first message that was sent, or else journaled, at or after `time_ns`. */
 bowline_status bowline_merged_reader_seek_time(bowline_merged_reader* reader, int64_t time_ns);
+/** Like bowline_journal_reader_report_ingest_events(). */
+bowline_status bowline_merged_reader_report_ingest_events(bowline_merged_reader* reader);
 /** Calls `on_log` for each journal log of the reader, in the order of `log_index`. */
 bowline_status bowline_merged_reader_logs(const bowline_merged_reader* reader, bowline_on_journal_log on_log,
                                           void* context);

@@ -73,6 +73,10 @@ struct [[gnu::abi_tag("v2")]] JournalEntry {
         /// The journal log has ended with message `last`, because the publisher's sequence numbers started over. The
         /// reader continues with message `number` of the recorder's next journal log.
         restarted,
+        /// The topic's ingest has missed the exchange's numbers `number` to `last`. Only after report_ingest_events().
+        ingest_gap,
+        /// The exchange's numbers begin anew with `number`, after `last`. Only after report_ingest_events().
+        ingest_restarted,
     };
     /// Why messages cannot be read.
     enum class Cause : std::uint8_t {
@@ -188,6 +192,10 @@ public:
     /// Moves to the first stored message whose time is at or after `time`, or to the end if there is none. That is its
     /// send time if it has one, and otherwise the time at which it was journaled.
     Result<void> seek(std::chrono::system_clock::time_point time);
+
+    /// From now on, the reader also returns the entries `ingest_gap` and `ingest_restarted`, at their place among the
+    /// messages. Call this if you read an exchange's feed.
+    Result<void> report_ingest_events();
 
     /// Describes the journal log as it was when the reader opened it. A `restarted` entry replaces the description.
     [[nodiscard]] const JournalLog& log() const;

@@ -79,6 +79,9 @@ public:
     /// Moves every journal log to its message `number`. Messages that are no longer kept are returned as gaps.
     Result<void> seek(std::uint64_t number);
 
+    /// See JournalReader::report_ingest_events().
+    Result<void> report_ingest_events();
+
     /// The journal logs, sorted by topic, publisher and age.
     [[nodiscard]] const std::vector<JournalLog>& logs() const;
 

@@ -30,13 +30,15 @@ void LogCopy::start(std::uint64_t epoch, std::uint64_t first, std::uint64_t floo
 }
 
 void LogCopy::add(std::uint64_t number, std::optional<std::uint64_t> key, std::span<const std::byte> message,
-                  std::optional<std::int64_t> sent_ns, const protocol::topics::Submission& submission) {
+                  std::optional<std::int64_t> sent_ns, const protocol::topics::Submission& submission,
+                  const protocol::topics::Notices& notices) {
     using protocol::topics::RecordWord;
     // Damage costs a whole batch, and a segment should take several.
     const std::size_t batch_max = std::min<std::size_t>(256 * 1024, options_.segment_bytes / 4);
-    const RecordWord word = submission.name.empty()
+    const std::uint32_t behind_stamp = submission.bytes() + notices.bytes();
+    const RecordWord word = behind_stamp == 0
                                 ? RecordWord::of(message.size(), key.has_value(), sent_ns.has_value())
-                                : RecordWord::of_submission(message.size(), key.has_value(), submission.bytes());
+                                : RecordWord::of_submission(message.size(), key.has_value(), behind_stamp);
     if (queue_.empty() || queue_.back().kind != Step::Kind::messages || queue_.back().end != number ||
         queue_.back().records.size() + word.size() > batch_max) {
         queue_.push_back({.kind = Step::Kind::messages, .first = number});
@@ -54,6 +56,9 @@ void LogCopy::add(std::uint64_t number, std::optional<std::uint64_t> key, std::s
         protocol::wire::store_le64(record + word.message_offset() + message.size(),
                                    static_cast<std::uint64_t>(*sent_ns));
         batch.has_send_times = true;
+    }
+    if (!notices.empty() && !protocol::mutated(protocol::Mutant::r46_notices_unrecorded)) {
+        notices.store(record + word.message_offset() + message.size() + RecordWord::kStampBytes);
     }
     if (!submission.name.empty()) {
         std::byte* const to = record + word.message_offset() + message.size() + RecordWord::kStampBytes;

@@ -15,6 +15,7 @@
 #include "journal/log.hpp"
 #include "journal/writer.hpp"
 #include "journal/writer_group.hpp"
+#include "protocol/topics/notices.hpp"
 #include "protocol/topics/records.hpp"
 
 namespace bowline::journal {
@@ -40,9 +41,10 @@ public:
     /// `floor`. `epochs` is the publisher's list. Unless it ends with `epoch`, that epoch begins at `first`.
     void start(std::uint64_t epoch, std::uint64_t first, std::uint64_t floor, std::vector<Epoch> epochs = {});
     /// After start(), with rising numbers. Those between are recorded as a gap. A submission with a name needs
-    /// `sent_ns`.
+    /// `sent_ns`, and so do notices. A message has at most one of the two.
     void add(std::uint64_t number, std::optional<std::uint64_t> key, std::span<const std::byte> message,
-             std::optional<std::int64_t> sent_ns = std::nullopt, const protocol::topics::Submission& submission = {});
+             std::optional<std::int64_t> sent_ns = std::nullopt, const protocol::topics::Submission& submission = {},
+             const protocol::topics::Notices& notices = {});
     void skip_to(std::uint64_t number);
 
     /// If the queue starts the topic's first log, opens a Writer for it, and leaves the files to a WriterGroup.

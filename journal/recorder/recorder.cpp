@@ -131,18 +131,19 @@ void Recorder::on_started(Source source, Epoch start, std::uint64_t floor, std::
 }
 
 void Recorder::on_message(Source source, std::uint64_t number, std::optional<std::uint64_t> key, Bytes message,
-                          std::optional<std::int64_t> sent_ns, const protocol::topics::Submission& submission) {
+                          std::optional<std::int64_t> sent_ns, const protocol::topics::Submission& submission,
+                          const protocol::topics::Notices& notices) {
     Topic* const topic = started_topic(source);
     if (topic == nullptr) {
         return;
     }
     advance(*topic, number + 1);
-    const std::size_t bytes =
-        protocol::topics::RecordWord::of(message.size(), true, sent_ns.has_value()).size() + submission.bytes();
+    const std::size_t bytes = protocol::topics::RecordWord::of(message.size(), true, sent_ns.has_value()).size() +
+                              submission.bytes() + notices.bytes();
     topic->unreleased_bytes += bytes;
     note_if_blocking(*topic);
     if (topic->copy && number >= topic->floor) {
-        queue_of(*topic).add(number, key, message, sent_ns, submission);
+        queue_of(*topic).add(number, key, message, sent_ns, submission, notices);
         queued_bytes_ += bytes;
     }
 }

@@ -19,6 +19,7 @@
 #include "journal/folder_retention.hpp"
 #include "journal/log.hpp"
 #include "journal/recorder/log_copy.hpp"
+#include "protocol/topics/notices.hpp"
 
 namespace bowline::journal {
 
@@ -66,7 +67,7 @@ public:
     void on_started(Source source, Epoch start, std::uint64_t floor, std::vector<Epoch> epochs);
     void on_message(Source source, std::uint64_t number, std::optional<std::uint64_t> key, Bytes message,
                     std::optional<std::int64_t> sent_ns = std::nullopt,
-                    const protocol::topics::Submission& submission = {});
+                    const protocol::topics::Submission& submission = {}, const protocol::topics::Notices& notices = {});
     /// The messages before `end` will not come.
     void on_gap(Source source, std::uint64_t end);
     /// Ends the recording: nothing more is queued, written or reported as stored. The first fault stays.

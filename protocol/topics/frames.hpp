@@ -132,7 +132,8 @@ inline constexpr std::uint8_t kKeysDrop = 2;  ///< the whole set
 /// The last frame of a change or of a request. In `keys`, `b` is then the set's version, and otherwise how many keys of
 /// the change are left.
 inline constexpr std::uint8_t kKeysLast = 4;
-inline constexpr std::uint8_t kEndGone = 1;  ///< nothing more will be sent, and the topic's number may be reused
+inline constexpr std::uint8_t kEndGone = 1;    ///< nothing more will be sent, and the topic's number may be reused
+inline constexpr std::uint8_t kEndFailed = 2;  ///< the topic's ingest has played an incomplete capture
 /// In one topic, and in all key sets of one subscriber together.
 inline constexpr std::uint32_t kKeysMax = 1U << 21U;
 
@@ -246,6 +247,11 @@ struct RecordWord {
     [[nodiscard]] constexpr bool is_stamped_record() const {
         return (value & ~(kKeyed | kSubmissionMask | kLengthMask)) == (kPresent | kStamped) &&
                (value & kLengthMask) >= trailer_bytes();
+    }
+
+    /// is_record(), and without room for Notices. `takes_submissions`: that room has a Submission in this topic.
+    [[nodiscard]] constexpr bool is_plain_record(bool takes_submissions) const {
+        return is_unstamped_record() || (is_stamped_record() && ((value & kSubmissionMask) == 0 || takes_submissions));
     }
 
     std::uint32_t value = 0;  ///< 0 in a log: nothing has been written here yet

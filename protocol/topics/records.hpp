@@ -77,18 +77,20 @@ struct Submission {
 }
 
 /// Whether `bytes` is exactly one well-formed record.
-[[nodiscard]] inline bool is_one_record(std::span<const std::byte> bytes) {
-    return bytes.size() >= RecordWord::kBytes && word_of(bytes.data()).is_record() &&
+[[nodiscard]] inline bool is_one_record(std::span<const std::byte> bytes, bool takes_submissions = true) {
+    return bytes.size() >= RecordWord::kBytes && word_of(bytes.data()).is_plain_record(takes_submissions) &&
            word_of(bytes.data()).size() == bytes.size();
 }
 
 /// Measures the whole, well-formed records with which `bytes` begins. It reads nothing behind record `count_max`.
-[[nodiscard]] inline RunSize measure_run(std::span<const std::byte> bytes, std::uint64_t count_max = UINT64_MAX) {
+/// For `takes_submissions`, see RecordWord::is_plain_record().
+[[nodiscard]] inline RunSize measure_run(std::span<const std::byte> bytes, std::uint64_t count_max = UINT64_MAX,
+                                         bool takes_submissions = true) {
     RunSize run;
     while (run.count != count_max && bytes.size() - run.bytes >= RecordWord::kBytes) {
         const RecordWord word{wire::load_le32(&bytes[run.bytes])};
         const std::size_t size = word.size();
-        if (!word.is_record() || size > bytes.size() - run.bytes) {
+        if (!word.is_plain_record(takes_submissions) || size > bytes.size() - run.bytes) {
             break;
         }
         if (size == bytes.size() - run.bytes) {

@@ -9,10 +9,11 @@ from ctypes import c_char_p, c_int64, c_size_t, c_uint32, c_uint64, c_void_p
 from datetime import datetime
 from typing import NamedTuple
 
+from ._journal_logs import JournalLog
 from ._library import bytes_at
 from ._times import datetime_of
 
-END, MESSAGE, GAP, RESTARTED = 0, 1, 2, 4  # kinds of entries
+END, MESSAGE, GAP, RESTARTED, INGEST_GAP, INGEST_RESTARTED = 0, 1, 2, 4, 5, 6  # kinds of entries
 
 
 class GapCause(enum.Enum):
@@ -92,7 +93,24 @@ class JournalRestarted(NamedTuple):
     epoch: int  # the epoch of `first`
 
 
-JournalItem = JournalMessage | JournalGap | JournalRewound | JournalRestarted
+class JournalIngestGap(NamedTuple):
+    """The topic's ingest has missed the exchange's numbers `first` to `last`. Only with `report_ingest_events`."""
+
+    first: int
+    last: int
+    log: JournalLog
+
+
+class JournalIngestRestarted(NamedTuple):
+    """The exchange's numbers begin anew with `first`, after `last`. Only with `report_ingest_events`."""
+
+    first: int
+    last: int
+    log: JournalLog
+
+
+IngestEvent = JournalIngestGap | JournalIngestRestarted
+JournalItem = JournalMessage | JournalGap | JournalRewound | JournalRestarted | IngestEvent
 
 
 class EntryStruct(ctypes.Structure):
@@ -122,6 +140,11 @@ class EntryStruct(ctypes.Structure):
     def message(self) -> JournalMessage:
         return JournalMessage(self.number, bytes_at(*self._payload), self.epoch, self.key if self.has_key else None,
                               self.stamped_time() if self.has_send_time else self.time_ns)
+
+    def ingest_event(self, log: JournalLog) -> IngestEvent:
+        if self.kind == INGEST_GAP:
+            return JournalIngestGap(self.number, self.last, log)
+        return JournalIngestRestarted(self.number, self.last, log)
 
     def gap(self) -> JournalGap:
         return JournalGap(self.number, self.last, GapCause(self.cause), self.file and os.fsdecode(self.file))

@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from ._gather import gather
 from ._journal_batch import DEFAULT_MESSAGES, JournalBatch
-from ._journal_items import GAP, GapCause
+from ._journal_items import GAP, INGEST_GAP, INGEST_RESTARTED, GapCause, IngestEvent
 from ._journal_logs import JournalLog, LogStruct, log_of
 from ._journal_reading import Reading
 from ._library import c_string, check, library, new_handle
@@ -68,7 +68,10 @@ class MergedRewound(NamedTuple):
     log: JournalLog
 
 
-class MergedJournalReader(Reading[MergedMessage, MergedGap | MergedRewound]):
+_Report = MergedGap | MergedRewound | IngestEvent
+
+
+class MergedJournalReader(Reading[MergedMessage, _Report]):
     """A loop over it gives the messages of many journal logs, ordered by time and always in the same order.
 
     A message's time is its send time, or else the time at which it was journaled. Each topic stays in its own order.
@@ -77,11 +80,13 @@ class MergedJournalReader(Reading[MergedMessage, MergedGap | MergedRewound]):
     """
 
     def __init__(self, source: str | os.PathLike[str] | Iterable[JournalLog], pattern: str | None = None, /, *,
-                 keys: Iterable[Key] | None = None, start: int | datetime | None = None) -> None:
+                 keys: Iterable[Key] | None = None, start: int | datetime | None = None,
+                 report_ingest_events: bool = False) -> None:
         """Takes a folder and a pattern of topics, by default all of them, or some logs of list_journal().
 
         With `keys`, which are numbers or symbols, messages that have another message key are passed over. `start` is
         as for seek(). Raises ConfigurationError if there is no such folder, or if no topic matches.
+        With `report_ingest_events`, an exchange's feed also gives JournalIngestGap and JournalIngestRestarted.
         """
         wanted = [] if keys is None else [*map(as_key, several_keys(keys))]
         array = None if keys is None else (c_uint64 * (len(wanted) + 1))(*wanted)  # an empty one is not NULL
@@ -98,16 +103,18 @@ class MergedJournalReader(Reading[MergedMessage, MergedGap | MergedRewound]):
         super().__init__(handle)
         # Sorted by topic, publisher and age.
         self.logs = tuple(gather(self._library.bowline_merged_reader_logs, handle, LogStruct, log_of))
+        if report_ingest_events:
+            check(self._library.bowline_merged_reader_report_ingest_events(handle))
         if start is not None:
             self.seek(start)
 
     def __repr__(self) -> str:
         return f"<MergedJournalReader of {len(self.logs)} journal logs>"
 
-    def __iter__(self) -> Iterator[MergedMessage | MergedGap | MergedRewound]:
+    def __iter__(self) -> Iterator[MergedMessage | _Report]:
         return self._items(self._look, 0)
 
-    def batches(self, messages_max: int = DEFAULT_MESSAGES) -> Iterator[JournalBatch | MergedGap | MergedRewound]:
+    def batches(self, messages_max: int = DEFAULT_MESSAGES) -> Iterator[JournalBatch | _Report]:
         """Like a loop over the reader, but the messages come in batches of up to `messages_max`."""
         return self._batches(messages_max, 0)
 
@@ -130,6 +137,8 @@ class MergedJournalReader(Reading[MergedMessage, MergedGap | MergedRewound]):
                              entry.stamped_time() if entry.submitter_length else entry.time_ns,
                              entry.send_time_ns if entry.has_send_time else None, self.logs[entry.log_index])
 
-    def _report(self, handle: c_void_p) -> MergedGap | MergedRewound:
+    def _report(self, handle: c_void_p) -> _Report:
         entry, log = self._entry, self.logs[self._entry.log_index]
+        if entry.kind in (INGEST_GAP, INGEST_RESTARTED):
+            return entry.ingest_event(log)
         return MergedGap(*entry.gap(), log) if entry.kind == GAP else MergedRewound(entry.number, entry.last, log)

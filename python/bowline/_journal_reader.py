@@ -12,8 +12,8 @@ from ._deadline import Deadline
 from ._gather import gather
 from ._interrupts import MAY_DROP_RESULTS, watched_tuple
 from ._journal_batch import DEFAULT_MESSAGES, JournalBatch
-from ._journal_items import (END, GAP, RESTARTED, JournalGap, JournalItem, JournalMessage, JournalRestarted,
-                             JournalRewound)
+from ._journal_items import (END, GAP, INGEST_GAP, INGEST_RESTARTED, RESTARTED, IngestEvent, JournalGap, JournalItem,
+                             JournalMessage, JournalRestarted, JournalRewound)
 from ._journal_logs import JournalLog, LogStruct, log_of
 from ._journal_reading import Reading
 from ._library import c_string, check, library, new_handle
@@ -21,7 +21,7 @@ from ._library import c_string, check, library, new_handle
 _SHORTEST_NAP, _LONGEST_NAP = 0.001, 0.02  # seconds between two looks from an event loop
 _ITEMS_A_TURN = 256  # of an event loop
 
-_Report = JournalGap | JournalRewound | JournalRestarted
+_Report = JournalGap | JournalRewound | JournalRestarted | IngestEvent
 
 
 class JournalReader(Reading[JournalMessage, _Report]):
@@ -33,11 +33,13 @@ class JournalReader(Reading[JournalMessage, _Report]):
     """
 
     def __init__(self, source: str | os.PathLike[str] | JournalLog, topic: str | None = None, /, *,
-                 publisher: str | None = None, start: int | datetime | None = None) -> None:
+                 publisher: str | None = None, start: int | datetime | None = None,
+                 report_ingest_events: bool = False) -> None:
         """Takes a folder and a topic, of which it opens the newest log, or one of list_journal().
 
         Only a reader of a folder and a topic continues in a recorder's next log, after a JournalRestarted.
         `publisher` is needed if several have the topic. `start` is as for seek(), and None is the oldest message.
+        With `report_ingest_events`, an exchange's feed also gives JournalIngestGap and JournalIngestRestarted.
         Raises ConfigurationError if there is no such folder or log.
         """
         self._library, handle = library(), new_handle("journal_reader_close")
@@ -50,6 +52,8 @@ class JournalReader(Reading[JournalMessage, _Report]):
                 c_string(source), c_string(topic), c_string(publisher or ""), byref(handle)))
         super().__init__(handle)
         self.log = gather(self._library.bowline_journal_reader_log, handle, LogStruct, log_of)[0]  # as it was then
+        if report_ingest_events:
+            check(self._library.bowline_journal_reader_report_ingest_events(handle))
         if start is not None:
             self.seek(start)
 
@@ -72,7 +76,7 @@ class JournalReader(Reading[JournalMessage, _Report]):
         return self._items(self._look, timeout)
 
     def batches(self, messages_max: int = DEFAULT_MESSAGES,
-                timeout: float | None = 0) -> Iterator[JournalBatch | JournalGap | JournalRewound | JournalRestarted]:
+                timeout: float | None = 0) -> Iterator[JournalBatch | _Report]:
         """Like follow(), but the messages come in batches of up to `messages_max`. By default it does not wait."""
         return self._batches(messages_max, timeout)
 
@@ -117,6 +121,8 @@ class JournalReader(Reading[JournalMessage, _Report]):
 
     def _report(self, handle: c_void_p) -> _Report:
         entry = self._entry
+        if entry.kind in (INGEST_GAP, INGEST_RESTARTED):
+            return entry.ingest_event(self.log)
         if entry.kind == RESTARTED:
             self.log = gather(self._library.bowline_journal_reader_log, handle, LogStruct, log_of)[0]
             return JournalRestarted(entry.number, entry.last, entry.epoch)

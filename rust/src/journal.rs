@@ -146,6 +146,20 @@ pub enum Entry<'a> {
         /// The first message of the next log.
         next: u64,
     },
+    /// The topic's ingest has missed some of the exchange's numbers. See [`JournalReader::report_ingest_events`].
+    #[non_exhaustive]
+    IngestGap {
+        /// The exchange's numbers.
+        numbers: RangeInclusive<u64>,
+    },
+    /// The exchange's numbers begin anew. See [`JournalReader::report_ingest_events`].
+    #[non_exhaustive]
+    IngestRestarted {
+        /// The last of the old numbers.
+        last: u64,
+        /// The first of the new ones.
+        next: u64,
+    },
 }
 
 /// Returns the entry that `call` reads, and the index of its log.
@@ -177,6 +191,8 @@ unsafe fn read_entry<'a>(
         2 => Entry::Gap { numbers: raw.number..=raw.last, cause: GapCause::from_raw(raw.cause), file },
         3 => Entry::Rewound { numbers: raw.number..=raw.last },
         4 => Entry::Restarted { last: raw.last, next: raw.number },
+        5 => Entry::IngestGap { numbers: raw.number..=raw.last },
+        6 => Entry::IngestRestarted { last: raw.last, next: raw.number },
         kind => {
             return Err(Error::new(
                 ErrorKind::Internal,
@@ -239,6 +255,12 @@ impl JournalReader {
         check(unsafe { sys::bowline_journal_reader_seek_time(self.raw, unix_ns(time)) })
     }
 
+    /// From now on, it also reads [`Entry::IngestGap`] and [`Entry::IngestRestarted`]. Call this for an exchange's feed.
+    pub fn report_ingest_events(&mut self) -> Result<()> {
+        // SAFETY: the handle is valid.
+        check(unsafe { sys::bowline_journal_reader_report_ingest_events(self.raw) })
+    }
+
     /// The current log, as it was when the reader opened it.
     pub fn log(&self) -> Result<JournalLog> {
         // SAFETY: the handle is valid.
@@ -292,6 +314,12 @@ impl MergedJournalReader {
     pub fn seek_time(&mut self, time: SystemTime) -> Result<()> {
         // SAFETY: the handle is valid.
         check(unsafe { sys::bowline_merged_reader_seek_time(self.raw, unix_ns(time)) })
+    }
+
+    /// From now on, it also reads [`Entry::IngestGap`] and [`Entry::IngestRestarted`]. Call this for an exchange's feed.
+    pub fn report_ingest_events(&mut self) -> Result<()> {
+        // SAFETY: the handle is valid.
+        check(unsafe { sys::bowline_merged_reader_report_ingest_events(self.raw) })
     }
 
     /// The logs that are being read.

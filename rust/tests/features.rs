@@ -86,7 +86,20 @@ fn an_ingest_reports_the_gap_of_the_exchange() {
     let capture = folder.0.join("gap.pcap"); // has the numbers 1, 2 and 5
     std::fs::copy(concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/bindings/gap.pcap"), &capture).unwrap();
     let ingest = format!("x format=custom number=0:2:big lines=233.1.1.1:5000 capture={}", capture.display());
-    assert_eq!(await_event(&folder.start("a", &[("ingest", &ingest)]), EventKind::IngestGap), (3, 4));
+    let journal = folder.0.join("feed");
+    let engine = folder.start("a", &[("ingest", &ingest), ("journal", journal.to_str().unwrap())]);
+    assert_eq!(await_event(&engine, EventKind::IngestGap), (3, 4));
+    drop(engine);
+
+    let mut reader = JournalReader::open(&journal, "x", None).unwrap();
+    reader.seek(3).unwrap();
+    reader.report_ingest_events().unwrap();
+    assert!(matches!(reader.read(), Ok(Some(Entry::IngestGap { numbers, .. })) if numbers == (3..=4)));
+    assert!(matches!(reader.read(), Ok(Some(Entry::Message(it))) if it.number == 3));
+    let mut merged = MergedJournalReader::open(&journal, ">", None).unwrap();
+    merged.seek(3).unwrap();
+    merged.report_ingest_events().unwrap();
+    assert!(matches!(merged.read(), Ok(Some((0, Entry::IngestGap { .. })))));
 }
 
 #[test]

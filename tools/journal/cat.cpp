@@ -30,6 +30,7 @@
 #include "tools/session/session.hpp"
 #include "tools/support/system.hpp"
 #include "tools/support/text.hpp"
+#include "tools/traffic/ingest_tally.hpp"
 #include "tools/traffic/output_stream.hpp"
 #include "tools/traffic/time_text.hpp"
 #include "tools/traffic/topic_text.hpp"
@@ -69,7 +70,7 @@ public:
     }
 
     Result<void> run() {
-        Result<void> well;
+        Result<void> well = reader_.report_ingest_events();
         while (well && !is_done_) {
             const Result<void> filled = fill_batch();
             well = write_batch();  // also what was read before a failure
@@ -77,8 +78,12 @@ public:
             well = well && !is_done_ ? look_around() : well;
         }
         if (options_.json) {
-            nlohmann::ordered_json summary = {
-                {"messages", messages_}, {"bytes", bytes_}, {"gaps", gaps_}, {"missed", missed_}};
+            nlohmann::ordered_json summary = {{"messages", messages_},
+                                              {"bytes", bytes_},
+                                              {"gaps", gaps_},
+                                              {"missed", missed_},
+                                              {"ingest_gaps", ingests_.gaps},
+                                              {"ingest_missed", ingests_.missed}};
             if (!kIsMerged) {
                 summary["next"] = next_;
             }
@@ -137,6 +142,9 @@ private:
                 add(*entry);
             } else if (Result<void> written = write_batch(); !written) {  // so that a terminal shows both in order
                 return written;
+            } else if (const auto notice = notice_in(*entry)) {
+                const JournalLog& log = logs()[entry->log_index];
+                say("{}\n", ingests_.add(*notice, log.publisher, log.topic, options_.json));
             } else if (entry->kind == JournalEntry::Kind::restarted) {
                 report_restart(*entry);
             } else {
@@ -258,6 +266,7 @@ private:
     std::uint64_t gaps_ = 0;
     std::uint64_t missed_ = 0;
     std::uint64_t next_ = 0;
+    IngestTally ingests_;
 };
 
 Result<JournalReader> open_chosen_log(const JournalCatOptions& options) {
@@ -429,7 +438,8 @@ void bind_journal_cat(Command& command, JournalCatOptions& options) {
     bind_json(command, options.json);
     command.footer(
         "Gaps are reported on standard error, with their sequence numbers and cause. Exits with 1 if there was a\n"
-        "gap, or if the journal log ends before --from or --count is reached.");
+        "gap, or if the journal log ends before --from or --count is reached. A gap in an exchange's numbers is\n"
+        "reported and counted too, but does not change the exit status.");
 }
 
 }  // namespace

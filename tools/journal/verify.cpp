@@ -189,7 +189,10 @@ nlohmann::ordered_json json_of_verdict(const JournalLog& log, const journal::Ver
                   {"messages", verdict.messages},
                   {"gaps", gaps},
                   {"faults", verdict.remarks},
-                  {"other_files", verdict.other_files}});
+                  {"other_files", verdict.other_files},
+                  {"ingest_gaps", verdict.ingest_gaps},
+                  {"ingest_missed", verdict.ingest_missed},
+                  {"ingest_restarts", verdict.ingest_restarts}});
     return about;
 }
 
@@ -208,6 +211,11 @@ void print_verdict(const JournalLog& log, const journal::Verdict& verdict) {
     }
     for (const journal::Gap& gap : verdict.gaps) {
         fmt::print("  {}\n", journal_gap_text(log, entry_of(gap)));
+    }
+    if (verdict.ingest_gaps != 0) {
+        fmt::print(
+            "  its ingest has missed {} of the exchange's numbers, in {} {}; `bowline journal cat` shows which\n",
+            verdict.ingest_missed, verdict.ingest_gaps, verdict.ingest_gaps == 1 ? "gap" : "gaps");
     }
     for (const std::string& remark : verdict.remarks) {
         fmt::print("  {}\n", protocol::printable(remark));

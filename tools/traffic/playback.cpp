@@ -8,6 +8,7 @@
 
 #include "bowline/engine.hpp"
 #include "bowline/topic.hpp"
+#include "protocol/check.hpp"
 #include "tools/cli/errors.hpp"
 #include "tools/cli/options.hpp"
 #include "tools/output/json_object.hpp"
@@ -16,6 +17,7 @@
 #include "tools/session/disk_thread.hpp"
 #include "tools/session/session.hpp"
 #include "tools/support/text.hpp"
+#include "tools/traffic/ingest_tally.hpp"
 #include "tools/traffic/replay_pace.hpp"
 #include "tools/traffic/time_text.hpp"
 #include "tools/traffic/topic_limits.hpp"
@@ -110,6 +112,7 @@ Result<MergedJournalReader> Playback::open_reader(std::vector<JournalLog> logs) 
     if (!reader) {
         return reader;
     }
+    BOWLINE_TRY(reader->report_ingest_events());
     const Result<void> placed = options_->from_time          ? reader->seek(*options_->from_time)
                                 : options_->from_number != 0 ? reader->seek(options_->from_number)
                                                              : Result<void>();
@@ -134,6 +137,10 @@ Result<void> Playback::measure(JournalLog& log, const Deadline& deadline) {
         if (batch->entry.kind == JournalEntry::Kind::end || batch->entry.kind == JournalEntry::Kind::rewound) {
             log.newest = last;
             return {};
+        }
+        if (notice_in(batch->entry)) {
+            needs.has_notices = true;
+            continue;
         }
         last = batch->size() != 0 ? batch->numbers.back() : batch->entry.last;
         for (std::size_t i = 0; i < batch->size(); ++i) {
@@ -165,7 +172,8 @@ Result<void> Playback::send(Publication& publication, const Publisher& publisher
                             std::size_t index, Publication::Clock::time_point due, bool json) {
     const auto key =
         (batch.flags[index] & JournalBatch::kHasKey) != 0 ? std::optional(batch.keys[index]) : std::nullopt;
-    Result<SendStatus> sent = publication.send_at(due, publisher, key, batch.payload(index));
+    Result<SendStatus> sent =
+        publication.send_at(due, publisher, key, batch.payload(index), std::exchange(notices_, {}));
     // Several publishers, or several runs of one, can together have used more keys than a topic may have.
     if (sent && *sent == SendStatus::too_many_keys) {
         if (topics_out_of_keys_.emplace(publisher.name()).second) {
@@ -213,6 +221,12 @@ Result<std::vector<std::uint64_t>> Playback::play(Publication& publication, std:
         }
         if (batch->entry.kind == JournalEntry::Kind::gap) {
             report_gap(reader->logs()[batch->entry.log_index], batch->entry, json);
+        } else if (const auto notice = notice_in(batch->entry)) {
+            const JournalLog& log = reader->logs()[batch->entry.log_index];
+            say("{}\n", IngestTally().add(*notice, log.publisher, log.topic, json));
+            if (!publication.topics()[places[batch->entry.log_index]].submits()) {
+                notices_.add(*notice);
+            }
         }
         for (std::size_t i = 0; i < batch->size(); ++i) {
             if (!pace) {

@@ -192,7 +192,8 @@ void bind_sub(Command& command, SubOptions& options) {
         "Gaps are reported on standard error with their sequence numbers. Exits with 1 if there was a gap, if\n"
         "the publisher rolled messages back, or if the publisher stopped while it still had messages to\n"
         "deliver. Messages that --key or --conflate-after leave out are counted, and are not a gap. A recorder\n"
-        "(--journal) defaults to `--from first`, and uses the settings whose names begin with journal_.");
+        "(--journal) defaults to `--from first`, and uses the settings whose names begin with journal_.\n"
+        "A gap in an exchange's numbers is reported and counted too, but does not change the exit status.");
 }
 
 }  // namespace bowline::tools

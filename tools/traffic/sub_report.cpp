@@ -78,6 +78,11 @@ void SubReport::ingest(const Event& event) {
     lines_ += json_ ? json_about_log(event.name(), event, {{"first", event.first}, {"last", event.last}}) : "";
 }
 
+void SubReport::ingest_notice(const Event& event, bool is_logged) {
+    const std::string line = ingests_.add(*notice_in(event), event.peer.name(), event.topic(), json_);
+    lines_ += json_ || !is_logged ? line + '\n' : "";
+}
+
 void SubReport::refused(const Event& event) {
     lines_ += json_ ? json_about_log("topic_refused", event, nlohmann::ordered_json::object())
                     : fmt::format("'{}' of '{}' has no room for another subscriber: waiting for one to leave\n",
@@ -140,13 +145,16 @@ void SubReport::summary(const Totals& totals, const std::vector<TopicPosition>& 
                                          {"positions", places},
                                          {"initial_values", totals.initial_values},
                                          {"filtered", totals.filtered},
-                                         {"conflated", totals.conflated}};
+                                         {"conflated", totals.conflated},
+                                         {"ingest_gaps", ingests_.gaps},
+                                         {"ingest_missed", ingests_.missed}};
     const auto part = [](std::uint64_t count, const char* what) {
         return count == 0 ? "" : fmt::format(", {} {}", count, what);
     };
     const std::string others = part(totals.initial_values, totals.initial_values == 1 ? "of them an initial value"
                                                                                       : "of them initial values") +
-                               part(totals.filtered, "filtered out") + part(totals.conflated, "conflated");
+                               part(totals.filtered, "filtered out") + part(totals.conflated, "conflated") +
+                               part(ingests_.missed, "of the exchange's numbers missing");
     lines_ += json_ ? json_summary(line) + '\n'
                     : fmt::format("received {} in {} messages{}{}\n", human_bytes(static_cast<double>(totals.bytes)),
                                   totals.messages, others,

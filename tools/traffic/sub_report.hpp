@@ -7,6 +7,7 @@
 #include "bowline/engine.hpp"
 #include "bowline/recorder.hpp"
 #include "bowline/topic.hpp"
+#include "tools/traffic/ingest_tally.hpp"
 
 namespace bowline::tools {
 
@@ -34,6 +35,8 @@ public:
     void deferred(const Event& event, std::uint64_t first);
     void ended(const Event& event);
     void values_complete(const Event& event);
+    /// `is_logged`: the ingest is this node's, so the engine has logged a warning for people.
+    void ingest_notice(const Event& event, bool is_logged);
     void ingest(const Event& event);
     void refused(const Event& event);
     /// `subscription_denied` and `publisher_denied`.
@@ -59,6 +62,7 @@ private:
     std::uint64_t gaps_ = 0;
     std::uint64_t missed_ = 0;
     std::uint64_t taken_back_ = 0;
+    IngestTally ingests_;
 };
 
 }  // namespace bowline::tools

@@ -109,6 +109,12 @@ std::uint64_t TopicFeed::floor_of(Peer publisher, std::string_view topic) const 
     return beginning_.number != 0 ? logs_.at({std::string(publisher.name()), std::string(topic)}).floor : 0;
 }
 
+/// Whether the message that follows the event is one of those.
+bool TopicFeed::is_skipping(const Event& event) const {
+    const auto log = logs_.find({std::string(event.peer.name()), std::string(event.topic())});
+    return log != logs_.end() && log->second.next < log->second.floor;
+}
+
 bool TopicFeed::take(const Message& message) {
     if (message.topic().empty()) {
         return false;
@@ -120,6 +126,7 @@ bool TopicFeed::take(const Message& message) {
     if (options_.initial_values && message.is_initial_value()) {
         ++totals_.initial_values;
     } else if (message.number() < floor_of(message.peer(), message.topic())) {
+        logs_.at({std::string(message.peer().name()), std::string(message.topic())}).next = message.number() + 1;
         return false;
     }
     totals_.bytes += message.bytes().size();
@@ -152,7 +159,9 @@ void TopicFeed::on_event(const Event& event) {
     } else if (event.kind == Kind::initial_values_complete) {
         report_.values_complete(event);
     } else if (event.kind == Kind::ingest_gap || event.kind == Kind::ingest_restarted) {
-        report_.ingest(event);
+        if (!is_skipping(event)) {
+            report_.ingest_notice(event, event.peer.name() == own_name_);
+        }
     } else if (event.kind == Kind::topic_refused) {
         report_.refused(event);
     } else if (event.kind == Kind::subscription_denied || event.kind == Kind::publisher_denied) {
@@ -181,6 +190,10 @@ void TopicFeed::lift_denials(Peer publisher, std::string_view topic) {
 }
 
 void TopicFeed::on_range(const Event& event) {
+    if (const auto log = logs_.find({std::string(event.peer.name()), std::string(event.topic())});
+        log != logs_.end() && event.kind == Event::Kind::topic_gap) {
+        log->second.next = event.last + 1;
+    }
     const std::uint64_t first = std::max(event.first, floor_of(event.peer, event.topic()));
     if (first <= event.last && event.kind == Event::Kind::topic_gap) {
         report_.gap(event, first, event.last);
@@ -200,7 +213,7 @@ void TopicFeed::on_started(const Event& event) {
                                                 Log{.epoch = event.last, .floor = beginning_.number});
     // A journal goes on in another epoch with the numbers that it had.
     const bool replaces = at->second.epoch != event.last && event.first == 1;
-    at->second = {.epoch = event.last, .floor = replaces ? 0 : at->second.floor};
+    at->second = {.epoch = event.last, .floor = replaces ? 0 : at->second.floor, .next = event.first};
     const std::uint64_t floor = std::max<std::uint64_t>(at->second.floor, beginning_.is_resumed ? 1 : 0);
     const bool is_too_late = is_new && floor != 0 && event.first > floor;
     report_.started(event, is_too_late ? floor : std::max(floor, event.first), replaces);

@@ -88,6 +88,7 @@ private:
     struct Log {
         std::uint64_t epoch = 0;
         std::uint64_t floor = 0;  ///< `--from NUMBER`, unless the log had a position or has replaced another
+        std::uint64_t next = 0;   ///< only kept up to `floor`
     };
     struct Source {
         bool publishes = false;
@@ -99,6 +100,7 @@ private:
     [[nodiscard]] bool has_count() const { return options_.count != 0 && totals_.messages >= options_.count; }
     /// Whether --count is reached, if the messages that were missed or conflated are included.
     [[nodiscard]] bool accounts_for_count() const;
+    [[nodiscard]] bool is_skipping(const Event& event) const;
     void note_what_is_left_out();
     Result<void> check_for_a_stop();
     void on_started(const Event& event);

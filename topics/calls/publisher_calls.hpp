@@ -52,6 +52,11 @@ public:
                                                            std::optional<std::uint64_t> key, std::int64_t stamp) const {
         return side_.writer.commit(topic, size, key, stamp);
     }
+    [[nodiscard]] std::uint64_t commit_with_notices(Topic& topic, std::span<const std::byte> message,
+                                                    std::int64_t stamp,
+                                                    const protocol::topics::Notices& notices) const {
+        return side_.writer.commit_with_notices(topic, message, stamp, notices);
+    }
     [[nodiscard]] std::uint64_t commit_draft(Topic& topic, std::byte* record, std::size_t size,
                                              std::optional<std::uint64_t> key, std::int64_t stamp) const {
         return side_.writer.commit_draft(topic, record, size, key, stamp);

@@ -5,6 +5,7 @@
 
 #include "dataplane/control_messages.hpp"
 #include "protocol/topics/frames.hpp"
+#include "protocol/topics/notices.hpp"
 #include "protocol/wire/bytes.hpp"
 
 namespace bowline::topics {
@@ -56,6 +57,11 @@ struct Item {
         results_differ,   ///< `number` and `second`: the cause
     };
 
+    [[nodiscard]] static Kind kind_of(const protocol::topics::Notice& notice) {
+        return notice.kind == protocol::topics::Notice::Kind::gap ? Kind::ingest_gap : Kind::ingest_restarted;
+    }
+    /// Its numbers are an exchange's.
+    [[nodiscard]] bool is_notice() const { return kind == Kind::ingest_gap || kind == Kind::ingest_restarted; }
     [[nodiscard]] bool is_message() const { return kind <= Kind::keyed_message; }
     [[nodiscard]] bool has_records() const { return is_message() || kind == Kind::initial_value; }
     /// The message in one record of this run. `word` is the record's.

@@ -6,6 +6,7 @@
 
 #include "dataplane/copy_message.hpp"
 #include "dataplane/ingest/read_header.hpp"
+#include "protocol/mutant.hpp"
 
 namespace bowline::topics {
 
@@ -20,6 +21,12 @@ protocol::topics::RecordWord word_of_datagram(std::size_t size) {
     return protocol::topics::RecordWord::of(static_cast<std::uint16_t>(size), false, true);
 }
 
+protocol::topics::Notice notice_of(const dataplane::ingest::Arbiter::Step& step) {
+    using Kind = protocol::topics::Notice::Kind;
+    return {step.kind == dataplane::ingest::Arbiter::Step::Kind::gap ? Kind::gap : Kind::restart, step.first,
+            step.last};
+}
+
 }  // namespace
 
 Ingest::Ingest(Time now, TopicContext& node, MessageWriter& writer, Topic& topic, IngestSettings settings,
@@ -28,7 +35,7 @@ Ingest::Ingest(Time now, TopicContext& node, MessageWriter& writer, Topic& topic
       writer_(writer),
       topic_(topic),
       settings_(std::move(settings)),
-      datagram_max_(std::min(dataplane::ingest::kDatagramMax, topic.message_max)),
+      datagram_max_(std::min(dataplane::ingest::kDatagramMax, topic.message_max - protocol::topics::Notices::kBytes)),
       counters_(settings_.lines.size()),
       memory_(std::move(memory)) {
     if (settings_.format.kind != dataplane::ingest::Format::Kind::none) {
@@ -76,6 +83,9 @@ bool Ingest::on_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_
         (publish(datagram) ? counters_.lines[datagram.line].wins : counters_.dropped).add();
         return false;
     }
+    if (tail_.state == FeedTail::State::found) [[unlikely]] {
+        resume(datagram);
+    }
     if (!arbiter_->on_datagram(datagram)) {
         if (arbiter_->has_waiting()) {
             serve(Time::at_ns(-1), phase);  // the device may have more, so no wait is over yet
@@ -88,6 +98,18 @@ bool Ingest::on_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_
         is_blocked_ = true;
     }
     return arbiter_->has_waiting();
+}
+
+/// A capture that does not begin after the journal's end is played whole, as a new run of numbers.
+[[gnu::noinline]] void Ingest::resume(const dataplane::ingest::Datagram& first) {
+    const std::optional<dataplane::ingest::Header> header =
+        dataplane::ingest::read_header(settings_.format, tail_.datagram);
+    if (header && (settings_.capture.empty() || first.stamp_ns > tail_.stamp_ns)) {
+        arbiter_->resume({tail_.datagram, *header, first.at, tail_.stamp_ns}, tail_.next);
+        tail_.state = FeedTail::State::none;
+    } else {
+        tail_.state = FeedTail::State::unknown;
+    }
 }
 
 inline void Ingest::append(std::span<const std::byte> bytes, const std::int64_t& stamp_ns, bool may_add_item) {
@@ -127,12 +149,27 @@ inline bool Ingest::add_item(Feed& feed, const std::byte* record, std::size_t by
 }
 
 [[gnu::flatten]] bool Ingest::publish(const dataplane::ingest::Datagram& datagram) {
-    const std::size_t size = datagram.bytes.size();
+    if (!datagram.header.is_unsequenced) {
+        tail_.lacks_later = false;
+        if (std::exchange(tail_.state, FeedTail::State::none) == FeedTail::State::unknown &&
+            !protocol::mutated(protocol::Mutant::r46_unknown_start_untold)) [[unlikely]] {
+            counters_.restarts.add();
+            report({protocol::topics::Notice::Kind::restart, datagram.header.number, 0}, !is_read_here());
+        }
+    }
+    const std::size_t size = datagram.bytes.size() + notices_.bytes();
     if (!topic_.writer.has_room(word_of_datagram(size)) &&
         (is_next_segment_read() || writer_.make_room(topic_, size, std::nullopt) != Refusal::none)) {
         return false;
     }
-    append(datagram.bytes, datagram.stamp_ns, false);
+    if (notices_.empty()) [[likely]] {
+        append(datagram.bytes, datagram.stamp_ns, false);
+        return true;
+    }
+    if (std::exchange(reader, nullptr) != nullptr) {
+        node_.shared.ready.await(dataplane::topics::ReadyTopics::Reader::subscriptions, topic_.id);
+    }
+    writer_.commit_with_notices(topic_, datagram.bytes, datagram.stamp_ns, std::exchange(notices_, {}));
     return true;
 }
 
@@ -151,19 +188,24 @@ inline bool Ingest::add_item(Feed& feed, const std::byte* record, std::size_t by
     while (arbiter_) {
         const Step step = arbiter_->poll(now);
         if (step.kind == Step::Kind::none) {
+            if (!notices_.empty()) {
+                topic_.writer.end_segment();  // so that on_datagram() does not append a datagram without them
+            }
             return;
         }
         if (step.kind == Step::Kind::publish) {
             is_blocked_ = !publish(step.datagram);
-        } else {
+        } else if (!is_read_here()) {
+            // A frame of the node to itself may be opening a subscription, which would then get the event twice.
             is_blocked_ = node_.items.size() >= kUnreadItemsMax;
-            owes_event_ = !is_blocked_ && phase != Phase::after_reading && !arbiter_->is_nearly_full();
+            owes_event_ = !is_blocked_ && (phase != Phase::after_reading || node_.outbox.has_own()) &&
+                          !arbiter_->is_nearly_full();
         }
         if (is_blocked_ || owes_event_) {
             return;
         }
         if (step.kind != Step::Kind::publish) {
-            report(step);
+            report(notice_of(step), !is_read_here());
         }
         arbiter_->take(step);
     }
@@ -178,20 +220,30 @@ void Ingest::stop() {
             step = arbiter_->give_up(step);
         }
         if (step.kind == Step::Kind::gap || step.kind == Step::Kind::restart) {
-            report(step);
+            report(notice_of(step), true);  // the subscriptions have ended
         }
         arbiter_->take(step);
     }
 }
 
-void Ingest::report(const dataplane::ingest::Arbiter::Step& step) {
-    const bool is_gap = step.kind == dataplane::ingest::Arbiter::Step::Kind::gap;
-    node_.items.push_back({.number = step.first,
-                           .second = step.last,
-                           .label = topic_.label,
-                           .peer = node_.self(),
-                           .kind = is_gap ? Item::Kind::ingest_gap : Item::Kind::ingest_restarted});
-    static_cast<void>(reports_.try_push({is_gap, step.first, step.last}));
+bool Ingest::is_read_here() const {
+    const auto own = topic_.subscribers.find(node_.self());
+    return own != topic_.subscribers.end() && own->second.is_listed;
+}
+
+[[gnu::noinline]] void Ingest::report(const protocol::topics::Notice& notice, bool adds_event) {
+    if (!protocol::mutated(protocol::Mutant::r46_notices_stay_local)) {
+        notices_.add(notice);
+    }
+    if (adds_event) {
+        node_.items.push_back({.number = notice.first,
+                               .second = notice.last,
+                               .label = topic_.label,
+                               .peer = node_.self(),
+                               .kind = Item::kind_of(notice)});
+    }
+    static_cast<void>(
+        reports_.try_push({notice.kind == protocol::topics::Notice::Kind::gap, notice.first, notice.last}));
 }
 
 bool Ingest::has_room_for(std::size_t size) {

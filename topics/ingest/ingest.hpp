@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "dataplane/ingest/arbiter.hpp"
@@ -13,7 +14,9 @@
 #include "dataplane/ingest/format.hpp"
 #include "dataplane/large_buffer.hpp"
 #include "dataplane/spsc_ring.hpp"
+#include "protocol/topics/notices.hpp"
 #include "topics/common/context.hpp"
+#include "topics/ingest/feed_tail.hpp"
 #include "topics/ingest/figures.hpp"
 #include "topics/publish/message_writer.hpp"
 #include "topics/subscribe/feed.hpp"
@@ -30,7 +33,8 @@ struct IngestSettings {
     std::vector<std::string> lines;
 };
 
-/// Publishes the datagrams of one feed on its topic, in the order that its Arbiter gives them.
+/// Publishes the datagrams of one feed on its topic, in the order that its Arbiter gives them. Gaps and restarts
+/// become Notices in the record of the next datagram (R46).
 ///
 /// Thread: the application's, unless noted. Pure; allocates only in the constructor.
 class Ingest {
@@ -51,6 +55,9 @@ public:
     /// `topic` has timestamps. `memory`: Arbiter::bytes_for() the lines, unless the format is `none`.
     Ingest(Time now, TopicContext& node, MessageWriter& writer, Topic& topic, IngestSettings settings,
            dataplane::LargeBuffer memory);
+
+    /// Before the first datagram.
+    void go_on_from(FeedTail tail) { tail_ = std::move(tail); }
 
     /// `arrival` has a timestamp. `line` is counted within this ingest. `heard_at` is by the node's clock, which a
     /// capture's times are not. Returns whether it has left something waiting.
@@ -90,7 +97,11 @@ private:
     bool publish(const dataplane::ingest::Datagram& datagram);
     /// Whether items that wait for the application point into the part of the log that its next segment replaces.
     [[nodiscard]] bool is_next_segment_read() const;
-    void report(const dataplane::ingest::Arbiter::Step& step);
+    /// Tells the arbiter of `tail_`, before it gets its `first` datagram.
+    void resume(const dataplane::ingest::Datagram& first);
+    /// Whether this node's application gets the notices with the messages. Otherwise it needs events of its own.
+    [[nodiscard]] bool is_read_here() const;
+    void report(const protocol::topics::Notice& notice, bool adds_event);
 
     TopicContext& node_;
     MessageWriter& writer_;
@@ -104,6 +115,8 @@ private:
     dataplane::LargeBuffer memory_;
     std::optional<dataplane::ingest::Arbiter> arbiter_;  ///< unless the format is `none`
     dataplane::SpscRing<Report> reports_{16};
+    protocol::topics::Notices notices_;  ///< for the next message
+    FeedTail tail_;                      ///< until the first numbered datagram is published
 };
 
 /// Where the datagrams of a line go.

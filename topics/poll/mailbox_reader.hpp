@@ -143,7 +143,8 @@ inline bool MailboxReader::read_lone_frame(const PeerInput& input, std::span<con
     }
     Feed* const feed = input.source->feed_of(frame->topic);
     if (feed == nullptr || feed->state != Feed::State::open || feed->log.shared || !feed->expects(frame->a) ||
-        !protocol::topics::is_one_record(frame->bytes) || node_.items.size() == node_.items.capacity()) [[unlikely]] {
+        !protocol::topics::is_one_record(frame->bytes, feed->is_replicated) ||
+        node_.items.size() == node_.items.capacity()) [[unlikely]] {
         return false;
     }
     feed->add_run(frame->bytes.data(), {frame->bytes.size(), 1}, node_.items);

@@ -106,7 +106,7 @@ bool Closer::is_read_to_end(const Topic& topic) const {
 
 void Closer::tell_gone(Time now, Topic& topic) {
     const Frame gone{.kind = FrameKind::end,
-                     .flags = protocol::topics::kEndGone,
+                     .flags = static_cast<std::uint8_t>(protocol::topics::kEndGone | topic.closing.flags),
                      .topic = topic.id,
                      .a = topic.epoch,
                      .b = topic.writer.next_number()};

@@ -1,5 +1,7 @@
 #include "topics/publish/message_writer.hpp"
 
+#include <algorithm>
+
 #include "protocol/mutant.hpp"
 
 namespace bowline::topics {
@@ -42,6 +44,17 @@ namespace bowline::topics {
     }
     topic.begin_segment();
     return grant();
+}
+
+[[gnu::noinline]] std::uint64_t MessageWriter::commit_with_notices(Topic& topic, std::span<const std::byte> message,
+                                                                   std::int64_t stamp,
+                                                                   const protocol::topics::Notices& notices) {
+    const RecordWord word = RecordWord::of_submission(message.size(), false, protocol::topics::Notices::kBytes);
+    BOWLINE_DCHECK(topic.is_stamped && topic.writer.has_room(word));
+    std::byte* const end = std::ranges::copy(message, topic.writer.message_of(word)).out;
+    protocol::wire::store_le64(end, static_cast<std::uint64_t>(stamp));
+    notices.store(end + RecordWord::kStampBytes);
+    return commit_record(topic, word, std::nullopt);
 }
 
 bool MessageWriter::begin_segment(Topic& topic) {

@@ -3,8 +3,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 
 #include "protocol/check.hpp"
+#include "protocol/topics/notices.hpp"
 #include "topics/publish/activity.hpp"
 #include "topics/publish/subscribers.hpp"
 #include "topics/publish/topic_table.hpp"
@@ -67,6 +69,10 @@ public:
         append(topic, record, {word.size(), 1});
         return number;
     }
+    /// Copies and commits a message of a topic with timestamps. make_room() must have counted Notices::kBytes too.
+    std::uint64_t commit_with_notices(Topic& topic, std::span<const std::byte> message, std::int64_t stamp,
+                                      const protocol::topics::Notices& notices);
+
     /// For a replica: where a whole record goes, to be followed by commit_record(). nullptr while the topic is held.
     [[nodiscard]] std::byte* reserve(Topic& topic, RecordWord word) {
         return topic.writer.has_room(word) || begin_segment(topic)

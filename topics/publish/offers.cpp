@@ -149,7 +149,9 @@ void Offers::tell_end(Topic& topic, PeerIndex peer) {
     const std::uint64_t end = topic.writer.next_number();
     if (node_.outbox.knows_symbols(peer)) {
         topic.peers.unaware.insert(peer);
-        node_.outbox.send(peer, {.kind = FrameKind::end, .topic = topic.id, .a = topic.epoch, .b = end});
+        node_.outbox.send(
+            peer,
+            {.kind = FrameKind::end, .flags = topic.closing.flags, .topic = topic.id, .a = topic.epoch, .b = end});
     } else if (topic.subscribers.contains(peer)) {
         node_.outbox.send(peer, {.kind = FrameKind::ask, .topic = topic.id, .a = end});
     }

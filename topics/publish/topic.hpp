@@ -105,6 +105,7 @@ struct Topic {
     struct Closing {
         protocol::Time gone_at;  ///< at the latest, once it is ending
         std::uint64_t last = 0;  ///< its last number, once it is not open
+        std::uint8_t flags = 0;  ///< of its `end` frames
     };
     /// Only replicas and submitters change these.
     struct OfReplica {

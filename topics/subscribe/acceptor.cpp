@@ -28,7 +28,7 @@ void Acceptor::accept(Feed& feed, TopicId topic, std::uint64_t subscription) {
         return;
     }
     if (offer.ends_at != 0) {
-        endings_.expect_end(feed, offer.ends_at);
+        endings_.expect_end(feed, offer.ends_at, offer.has_failed);
     }
     opener_.open(feed);
 }

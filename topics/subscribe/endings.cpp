@@ -25,9 +25,11 @@ bool Endings::on_end(PeerIndex peer, const Frame& frame) {
         return false;
     }
     const bool is_gone = (frame.flags & protocol::topics::kEndGone) != 0;
+    const bool has_failed = (frame.flags & protocol::topics::kEndFailed) != 0;
     std::pmr::vector<Offer>& offers = feeds_.source(peer).offers;
     if (frame.topic < offers.size() && offers[frame.topic].epoch == frame.a) {
         offers[frame.topic].ends_at = frame.b;
+        offers[frame.topic].has_failed = has_failed;
         if (is_gone) {
             offers[frame.topic].name.clear();
             feeds_.choose_all_soon();
@@ -37,7 +39,7 @@ bool Endings::on_end(PeerIndex peer, const Frame& frame) {
     if (feed != nullptr && feed->epoch == frame.a && feed->is_replicated) {
         detach(*feed);
     } else if (feed != nullptr && feed->epoch == frame.a) {
-        expect_end(*feed, frame.b);
+        expect_end(*feed, frame.b, has_failed);
         if (!is_gone) {
             feed->end.owes_ack = true;
             return true;
@@ -75,7 +77,8 @@ void Endings::take_ends(PeerIndex peer, const dataplane::topics::Mailbox& mailbo
     }
 }
 
-void Endings::expect_end(Feed& feed, std::uint64_t end) {
+void Endings::expect_end(Feed& feed, std::uint64_t end, bool has_failed) {
+    feed.end.has_failed = has_failed;
     feed.end.stops_at = end;
     feed.progress.is_prompt = true;
     if (std::exchange(feed.end.closes_at, end) == 0) {
@@ -109,6 +112,9 @@ void Endings::tell_end(Feed& feed) {
     }
     values_.tell(feed, true);
     feed.end.is_told = true;
+    if (feed.end.has_failed) {
+        node_.items.push_back(feed.event(Item::Kind::ingest_failed, 0, 0));
+    }
     node_.items.push_back(feed.event(Item::Kind::ended, 0, feed.end.closes_at - 1));
 }
 

@@ -32,7 +32,7 @@ public:
     void on_ask(PeerIndex peer, const Frame& frame);
     /// Takes note of where that process of the peer has said that its topics end.
     void take_ends(PeerIndex peer, const dataplane::topics::Mailbox& mailbox, std::uint64_t incarnation);
-    void expect_end(Feed& feed, std::uint64_t end);
+    void expect_end(Feed& feed, std::uint64_t end, bool has_failed);
     void forget_end(Feed& feed);
     void end_log(Feed& feed);
     void detach(Feed& feed);

@@ -2,6 +2,7 @@
 
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
+#include "protocol/topics/notices.hpp"
 
 namespace bowline::topics {
 
@@ -9,6 +10,20 @@ namespace bowline::topics {
                                             std::vector<Item>& items) {
     skip_to(number, items);
     return protocol::topics::measure_run(records, next - number).bytes;
+}
+
+[[gnu::noinline]] bool Feed::take_with_notices(std::span<const std::byte> records, std::vector<Item>& items) {
+    using protocol::topics::measure_run;
+    while (const std::size_t first_bytes = measure_run(records, 1).bytes) {
+        for (const protocol::topics::Notice& notice : protocol::topics::Notices::of(records.data())) {
+            if (!protocol::mutated(protocol::Mutant::r46_notices_unread)) {
+                items.push_back(event(Item::kind_of(notice), notice.first, notice.last));
+            }
+        }
+        const protocol::topics::RunSize rest = measure_run(records.subspan(first_bytes), UINT64_MAX, false);
+        records = records.subspan(add_run(records.data(), {first_bytes + rest.bytes, 1 + rest.count}, items).size);
+    }
+    return records.empty();
 }
 
 [[gnu::noinline]] bool Feed::take_part(Frame frame, std::vector<Item>& items, std::pmr::vector<Bytes>& assembled) {

@@ -143,6 +143,7 @@ struct FeedChannel {
 struct FeedEnd {
     std::uint64_t stops_at = 0;   ///< the number after the last, once the publisher has said that it is stopping
     std::uint64_t closes_at = 0;  ///< the same, once it has said that the topic is closed
+    bool has_failed = false;      ///< see kEndFailed
     bool owes_ack = false;
     bool is_told = false;      ///< the application has an item that says so
     bool is_detached = false;  ///< its topic is gone, so any offer of its name is a new topic
@@ -190,6 +191,8 @@ struct Feed {
 
     /// Takes a `records` frame. False if it is malformed; what is left out then becomes a gap.
     bool take_records(std::uint64_t number, std::span<const std::byte> records, std::vector<Item>& items);
+    /// take_records() for the next records, some of which may have Notices. Each becomes an event before its message.
+    bool take_with_notices(std::span<const std::byte> records, std::vector<Item>& items);
     /// Copies the next records straight from its log to `buffer`. Returns their size, or 0 if it has taken none.
     std::size_t take_run_from_log(std::span<std::byte> buffer, std::vector<Item>& items);
     /// Takes a `part` frame. A record that is complete is moved to `assembled`, where its item points.
@@ -272,18 +275,18 @@ inline bool Feed::take_records(std::uint64_t number, std::span<const std::byte> 
     if (number != next) [[unlikely]] {
         records = records.subspan(move_to(number, records, items));
     }
-    const protocol::topics::RunSize run = protocol::topics::measure_run(records);
+    const protocol::topics::RunSize run = protocol::topics::measure_run(records, UINT64_MAX, is_replicated);
     if (run.count != 0) [[likely]] {
         add_run(records.data(), run, items);
     }
-    return run.bytes == records.size();
+    return run.bytes == records.size() || take_with_notices(records.subspan(run.bytes), items);
 }
 
 inline std::size_t Feed::take_run_from_log(std::span<std::byte> buffer, std::vector<Item>& items) {
     if (!log.cursor || log.cursor->told() != next) [[unlikely]] {
         return 0;
     }
-    const protocol::topics::RunSize run = log.cursor->take_run(buffer);
+    const protocol::topics::RunSize run = log.cursor->take_run(buffer, is_replicated);
     if (run.count != 0) [[likely]] {
         add_run(buffer.data(), run, items);
     }

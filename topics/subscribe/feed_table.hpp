@@ -24,6 +24,7 @@ struct Offer {
     Time born = {};  ///< on our clock, and not before the truth
     bool is_journaled = false;
     std::uint64_t ends_at = 0;  ///< the number after its last, if it is closed
+    bool has_failed = false;    ///< with `ends_at`; see kEndFailed
     bool is_replicated = false;
     std::uint64_t leader_epoch = 0;  ///< in which the peer leads the topic; 0: it does not
 };

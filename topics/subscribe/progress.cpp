@@ -56,7 +56,7 @@ void Progress::on_handled(Time now, const Item& item, std::size_t count) {
     } else if (item.kind == Item::Kind::rewound) {
         feed.progress.known_next = item.number;
     } else if (feed.selection != nullptr && item.kind != Item::Kind::keys_added &&
-               item.kind != Item::Kind::values_complete && !item.has_records()) {
+               item.kind != Item::Kind::values_complete && !item.has_records() && !item.is_notice()) {
         // An event that stops the reading names the next number, and covers what was left out before that.
         const std::uint64_t next = item.kind == Item::Kind::ended ? feed.next : std::min(item.number, feed.next);
         if (next > feed.progress.handled + 1) {

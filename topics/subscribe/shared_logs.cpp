@@ -96,13 +96,17 @@ void SharedLogs::add_in_place(Feed& feed) {
     constexpr std::uint64_t kRunMax = 256;
     const std::byte* const first = feed.log.cursor->peek();
     protocol::topics::RunSize run;
+    protocol::topics::RecordWord any;
     for (const std::byte* record = first; record != nullptr && record == first + run.bytes && run.count < kRunMax;
          record = feed.log.cursor->peek()) {
         const std::size_t bytes = protocol::topics::word_of(record).size();
+        any.value |= protocol::topics::word_of(record).value;
         feed.log.cursor->skip({bytes, 1});
         run = {run.bytes + bytes, run.count + 1};
     }
-    if (run.count != 0) {
+    if (any.submission_bytes() != 0) [[unlikely]] {
+        feed.take_with_notices({first, run.bytes}, node_.items);
+    } else if (run.count != 0) {
         feed.add_run(first, run, node_.items);
     }
 }

@@ -148,7 +148,7 @@ template <typename Take>
     if ((word.value & ~kShortMask) == kPlain) [[likely]] {
         return take_record(*found, record, {kPlain | (word.value & kShortMask)}, buffer, take);
     }
-    return take_record(*found, record, word, buffer, take);
+    return (word.submission_bytes() == 0 || found->is_replicated) && take_record(*found, record, word, buffer, take);
 }
 
 template <typename Take>

@@ -429,10 +429,21 @@ final class Tests {
 
     void testAnIngestReportsTheGapOfTheExchange() {
         final String ingest = "x format=custom number=0:2:big lines=233.1.1.1:5000 capture=gap.pcap"; // has 1, 2 and 5
-        try (Node feed = new Node(config(folder, "feed").set("ingest", ingest))) {
+        final Path journal = folder.resolve("ingested");
+        try (Node feed = new Node(config(folder, "feed").set("ingest", ingest).set("journal", journal.toString()))) {
             Node.until(() -> feed.has(EventKind.INGEST_GAP), feed);
             final Event gap = feed.events(EventKind.INGEST_GAP).get(0);
             expect(List.of(gap.topic(), gap.first(), gap.last()), List.of("x", 3L, 4L));
+        }
+        try (JournalReader reader = JournalReader.open(journal, "x");
+             MergedJournalReader merged = MergedJournalReader.open(journal, ">")) {
+            reader.reportIngestEvents();
+            merged.reportIngestEvents();
+            for (final String due : List.of("MESSAGE 1 1", "MESSAGE 2 2", "INGEST_GAP 3 4", "MESSAGE 3 3")) {
+                for (final JournalEntry entry : List.of(reader.next(), merged.next())) {
+                    expect(entry.kind() + " " + entry.number() + " " + entry.last(), due);
+                }
+            }
         }
     }
 

@@ -36,6 +36,10 @@ public final class JournalEntry extends Payload {
         REWOUND,
         /** The journal log has ended with {@code last}, and the recorder's next one begins with {@code number}. */
         RESTARTED,
+        /** The exchange's numbers {@code number} to {@code last} are missing. Needs {@code reportIngestEvents()}. */
+        INGEST_GAP,
+        /** The exchange's numbers begin anew with {@code number}, after {@code last}. Needs the same call. */
+        INGEST_RESTARTED,
         /** A kind that is newer than this jar. */
         UNKNOWN
     }

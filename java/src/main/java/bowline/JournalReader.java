@@ -60,6 +60,11 @@ public final class JournalReader implements AutoCloseable {
         return Struct.list(each -> Native.readerLog(reading.enter(), each), JournalLog::read).get(0);
     }
 
+    /** From now on, it also returns the gaps and restarts of an exchange's feed, at their place among the messages. */
+    public void reportIngestEvents() {
+        Native.check(Native.readerReportIngestEvents(reading.enter()));
+    }
+
     /** Closes the files. A second close does nothing. */
     @Override
     public void close() {

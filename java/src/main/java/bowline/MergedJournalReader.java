@@ -40,6 +40,11 @@ public final class MergedJournalReader implements AutoCloseable {
         return Struct.list(each -> Native.mergedLogs(reading.enter(), each), JournalLog::read);
     }
 
+    /** From now on, it also returns the gaps and restarts of an exchange's feed, at their place among the messages. */
+    public void reportIngestEvents() {
+        Native.check(Native.mergedReportIngestEvents(reading.enter()));
+    }
+
     /** Closes the files. A second close does nothing. */
     @Override
     public void close() {

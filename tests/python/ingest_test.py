@@ -1,0 +1,243 @@
+"""An exchange's gaps and restarts, as subscribers, journal readers and the commands get them.
+
+With OLD_BOWLINE, that released command reads the topic and the journal too.
+"""
+
+import contextlib
+import json
+import os
+import pathlib
+import socket
+import struct
+import subprocess
+import tempfile
+import time
+import unittest
+
+import bowline
+
+PATIENCE = 60  # seconds
+QUIET = {"control_socket": "none", "suspect_after": "60s", "give_up": "120s", "log_level": "error"}
+
+
+def mold(number, session=1, size=30):
+    return b"SESSION%03d" % session + struct.pack(">QHH", number, 1, size - 22) + bytes(size - 22)
+
+
+# What every reader must get. The long datagram fills a 64th of the history.
+DAY = [*map(mold, range(1, 101)), ("gap", 101, 110), mold(111, size=1000), ("gap", 112, 112), mold(113), mold(114),
+       ("restarted", 1, 114), ("gap", 1, 2), mold(3, 2), mold(4, 2)]
+DATAGRAMS = [it for it in DAY if isinstance(it, bytes)]
+EVENTS = [it for it in DAY if isinstance(it, tuple)]
+KINDS = {bowline.EventKind.INGEST_GAP: "gap", bowline.EventKind.INGEST_RESTARTED: "restarted",
+         bowline.JournalIngestGap: "gap", bowline.JournalIngestRestarted: "restarted"}
+
+
+def story_of(items):
+    story = []
+    for item in items:
+        if isinstance(item, bowline.JournalBatch):
+            story += map(item.payload, range(len(item)))
+        elif hasattr(item, "data"):
+            story.append(bytes(item.data))
+        elif kind := KINDS.get(getattr(item, "kind", type(item))):
+            story.append((kind, item.first, item.last))
+    return story
+
+
+def events_in(text):
+    lines = [json.loads(line) for line in text.splitlines() if line.startswith(b"{")]
+    return [(it["event"].removeprefix("ingest_"), it["first"], it["last"])
+            for it in lines if it.get("event", "").startswith("ingest_")]
+
+
+class Ingest(unittest.TestCase):
+    def setUp(self):
+        self.stack = contextlib.ExitStack()
+        self.addCleanup(self.stack.close)
+        self.folder = pathlib.Path(self.stack.enter_context(tempfile.TemporaryDirectory()))
+        self.journal = self.folder / "journal"
+        sockets = [self.stack.enter_context(socket.socket(type=socket.SOCK_DGRAM)) for _ in range(4)]
+        for it in sockets:
+            it.bind(("127.0.0.1", 0))
+        self.exchange = sockets.pop()
+        self.line = sockets[2].getsockname()
+        self.addresses = {name: "%s:%d" % it.getsockname() for name, it in zip(("feed", "desk"), sockets)}
+        for it in sockets:
+            it.close()
+        self.items = {}
+
+    def node(self, name, on_host=False, **settings):
+        peer = "desk" if name == "feed" else "feed"
+        place = ({"device": f"host:{self.folder}/group"} if on_host else
+                 {"device": "udp", "address": self.addresses[name], "peers": {peer: self.addresses[peer]}})
+        engine = self.stack.enter_context(bowline.Engine(name=name, **place, **QUIET, **settings))
+        self.items[engine] = []
+        return engine
+
+    def live_feed(self, **settings):
+        ingest = "x format=moldudp64 history=64KiB lines=%s:%d" % self.line
+        return self.node("feed", journal=self.journal, ingest=[ingest], **settings)
+
+    def played_feed(self, datagrams, second=0, keys="", cut=0, on_host=True):
+        content = struct.pack("<IHH4I", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 101)
+        for index, it in enumerate(datagrams):
+            packet = struct.pack(">BBHIBBH8B4H", 0x45, 0, 28 + len(it), 0, 9, 17, 0, 10, 0, 0, 9, 239, 1, 1, 1,
+                                 9, 5000, 8 + len(it), 0) + it
+            content += struct.pack("<4I", 1_700_000_000 + second, 1000 * index, len(packet), len(packet)) + packet
+        (self.folder / "day.pcap").write_bytes(content[:len(content) - cut])
+        ingest = f"x format=moldudp64 lines=239.1.1.1:5000 capture={self.folder}/day.pcap speed=max {keys}"
+        return self.node("feed", on_host, journal=self.journal, ingest=[ingest])
+
+    def until(self, condition):
+        deadline = time.monotonic() + PATIENCE
+        while not condition():
+            self.assertLess(time.monotonic(), deadline, self.items)
+            for engine, items in self.items.items():
+                items += engine.poll(0.001)
+
+    def kinds(self, engine):
+        return [it.kind.name for it in self.items[engine] if isinstance(it, bowline.TopicEvent)]
+
+    def expect(self, engine, story):
+        self.until(lambda: story[-1] in story_of(self.items[engine]))
+        self.assertEqual(story_of(self.items[engine]), story)
+
+    def subscribe(self, engine, **options):
+        engine.subscribe("x", **options)
+        self.until(lambda: "TOPIC_STARTED" in self.kinds(engine))
+        return engine
+
+    def send(self, datagrams):
+        for it in datagrams:
+            self.exchange.sendto(it, self.line)
+
+    def stop(self, engine):
+        del self.items[engine]
+        engine.stop(0)
+
+    def play(self, datagrams, second=0):
+        feed = self.played_feed(datagrams, second)
+        self.until(lambda: "TOPIC_CLOSED" in self.kinds(feed))
+        self.stop(feed)
+
+    def stored(self, folder=None):
+        return story_of(bowline.JournalReader(folder or self.journal, "x", report_ingest_events=True))
+
+    def command(self, *words, program="BOWLINE"):
+        """Returns its output and its errors."""
+        with tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as errors:
+            process = subprocess.Popen([os.environ[program], *map(str, words)], stdout=out, stderr=errors)
+            self.addCleanup(process.kill)
+            self.until(lambda: process.poll() is not None) if self.items else process.wait(PATIENCE)
+            said = [os.pread(it.fileno(), 1 << 20, 0) for it in (out, errors)]
+        self.assertEqual(process.returncode, 0, said[1])
+        return said
+
+    def as_desk(self, on_host=True):
+        return ["--name", "desk", "--device", *([f"host:{self.folder}/group"] if on_host else [
+            "udp", "--address", self.addresses["desk"], "--peer", f"feed={self.addresses['feed']}"])]
+
+    def test_events_keep_their_place_on_both_nodes(self):
+        for mode in "inline", "dedicated":
+            with self.subTest(mode):
+                self.journal = self.folder / mode
+                feed = self.subscribe(self.live_feed(mode=mode, idle_sleep="100us"))
+                desk = self.subscribe(self.node("desk"))
+                self.send(DATAGRAMS)
+                for engine in desk, feed:
+                    self.expect(engine, DAY)
+                    self.stop(engine)
+
+    def test_a_lone_message_brings_its_event(self):
+        self.live_feed()
+        desk, story = self.subscribe(self.node("desk"), keys=[7], conflate_after=0.001), []
+        for number in range(1, 12, 2):
+            story += [("gap", number - 1, number - 1)] * (number > 1) + [mold(number)]
+            self.send(story[-1:])
+            self.expect(desk, story)
+
+    def test_a_reader_of_shared_memory_gets_them_and_the_ingests_node_only_once(self):
+        feed = self.played_feed(DATAGRAMS, keys="wait_for=1")
+        self.expect(self.subscribe(self.node("desk", True)), DAY)
+        self.expect(feed, EVENTS)
+
+    def test_a_subscriber_learns_that_the_capture_is_incomplete(self):
+        self.played_feed(DATAGRAMS[:5], keys="wait_for=1", cut=3, on_host=False)
+        desk = self.subscribe(self.node("desk"))
+        self.until(lambda: "TOPIC_ENDED" in self.kinds(desk))
+        self.assertEqual(self.kinds(desk), ["TOPIC_STARTED", "INGEST_FAILED", "TOPIC_ENDED"])
+
+    def test_journal_readers_get_them_if_they_ask(self):
+        self.play(DATAGRAMS)
+        for reader in bowline.JournalReader, bowline.MergedJournalReader:
+            self.assertEqual([(it.data, it.submitter) for it in reader(self.journal, "x")],
+                             [(it, None) for it in DATAGRAMS])
+            asking = reader(self.journal, "x", report_ingest_events=True)
+            self.assertEqual(story_of(asking), DAY)
+            for most in 1, 7, 1000:
+                asking.seek(104)
+                self.assertEqual(next(iter(asking)).log.topic, "x")
+                asking.seek(101)
+                self.assertEqual(story_of(asking.batches(most)), DAY[100:])
+
+    def test_the_commands_report_record_and_replay_them(self):
+        self.played_feed(DATAGRAMS, keys="wait_for=1")
+        copy = self.folder / "copy"
+        said = self.command("sub", "x", "--until-end", "--json", "--journal", copy, *self.as_desk())[1]
+        self.assertEqual(events_in(said), EVENTS)
+        self.assertIn(b'"ingest_gaps":3,"ingest_missed":13', said)
+        self.assertEqual(self.stored(copy), DAY)
+        out, said = self.command("journal", "cat", copy, "x")
+        self.assertEqual(out, b"".join(DATAGRAMS))
+        self.assertIn(b"ingest gap: 'x' from 'feed' lacks the exchange's numbers 101..110", said)
+        self.assertIn(b"missed 13 of the exchange's numbers, in 3 gaps", self.command("journal", "verify", copy)[0])
+        self.stop(*self.items)
+        backtest = self.node("backtest", True)
+        backtest.subscribe("x")
+        said = self.command("pub", "x", "--replay", copy, "--speed", "max", "--wait-for", 1, "--history", "64KiB",
+                            "--json", *self.as_desk())[1]
+        self.assertEqual(events_in(said), EVENTS)
+        self.expect(backtest, DAY)
+
+    def test_sub_reports_none_from_before_its_start(self):
+        self.played_feed(DATAGRAMS, keys="wait_for=1")
+        said = self.command("sub", "x", "--until-end", "--json", "--from", 102, *self.as_desk())[1]
+        self.assertEqual(events_in(said), EVENTS[1:])
+
+    def test_a_restarted_ingest_reports_what_it_has_missed_and_repeats_nothing(self):
+        whole = []
+        for sent, story in (([mold(500), mold(501)], [mold(500), mold(501)]),
+                            ([mold(500), mold(501), mold(502)], [mold(502)]),
+                            ([mold(90_000), mold(90_001)], [("gap", 503, 89_999), mold(90_000), mold(90_001)]),
+                            ([mold(7, 2), mold(8, 2)],
+                             [("restarted", 1, 90_001), ("gap", 1, 6), mold(7, 2), mold(8, 2)])):
+            feed = self.subscribe(self.live_feed())
+            self.send(sent)
+            self.expect(feed, story)
+            self.stop(feed)
+            whole += story
+        self.assertEqual(self.stored(), whole)
+        self.live_feed()
+        self.expect(self.subscribe(self.node("desk"), start="first"), whole)
+
+    def test_a_later_capture_continues_the_journal_and_an_earlier_one_begins_anew(self):
+        self.play([mold(1), mold(2)])
+        self.play([mold(2), mold(5)], second=1)
+        self.play([mold(1)])
+        self.assertEqual(self.stored(), [mold(1), mold(2), ("gap", 3, 4), mold(5), ("restarted", 1, 0), mold(1)])
+
+    if "OLD_BOWLINE" in os.environ:
+        def test_a_release_gets_the_same_messages_and_numbers(self):
+            due = b"".join(b"feed x %d %s\n" % it for it in enumerate(DATAGRAMS, 1))
+            for on_host in True, False:
+                self.journal = self.folder / str(on_host)
+                feed = self.played_feed([*DATAGRAMS, mold(5, 2)], keys="wait_for=1", cut=1, on_host=on_host)
+                for words in ["sub", "x", "--until-end", *self.as_desk(on_host)], ["journal", "cat", self.journal, "x"]:
+                    self.assertEqual(self.command(*words, "--lines", "--label", program="OLD_BOWLINE")[0], due)
+                    self.until(lambda: "TOPIC_CLOSED" in self.kinds(feed))
+                self.stop(feed)
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "dataplane/ingest/format.hpp"
+#include "journal/disk.hpp"
+#include "journal/fault.hpp"
+
+namespace bowline::topics {
+
+/// Where an earlier process has left a feed in the journal (R46).
+struct FeedTail {
+    enum class State : std::uint8_t {
+        none,  ///< there is nothing to go on from
+        found,
+        unknown,  ///< the topic has had messages, but none that can be read has a number of the exchange
+    };
+
+    State state = State::none;
+    bool lacks_later = false;              ///< the journal lacks later messages, which subscribers may have had
+    std::vector<std::byte> datagram = {};  ///< the last that has a number
+    std::int64_t stamp_ns = 0;
+    std::uint64_t next = 0;  ///< the exchange's
+};
+
+/// Searches the journal log at `path` backwards from the number `end`. Returns only faults that may pass.
+journal::Outcome<FeedTail> read_feed_tail(journal::Disk& disk, const std::string& path, std::uint64_t end,
+                                          const dataplane::ingest::Format& format);
+
+}  // namespace bowline::topics
