@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <span>
@@ -119,6 +120,8 @@ public:
     /// Lines for the log: what has gone wrong, or right again, since the last call. One thread at a time.
     [[nodiscard]] virtual std::vector<std::string> take_news() = 0;
     [[nodiscard]] virtual DeviceStats stats() const = 0;
+    /// If the ingests' lines have queues of their own: their parts of `rx_missed`, by Line::to_string().
+    [[nodiscard]] virtual std::map<std::string, std::uint64_t> missed_by_line() const { return {}; }
 
     /// A queue's port for code that is in no hurry. A queue has one port at a time.
     [[nodiscard]] virtual std::unique_ptr<AnyPort> make_port(std::uint16_t queue) = 0;

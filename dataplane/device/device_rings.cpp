@@ -7,6 +7,21 @@
 
 namespace bowline::dataplane {
 
+std::uint32_t rx_descriptors_most(const DeviceSpec& spec) {
+    switch (spec.first_port().kind) {
+        case DeviceKind::af_packet:
+        case DeviceKind::af_xdp:
+            return UINT32_MAX;
+        case DeviceKind::memif:
+            return 1U << 14U;
+        case DeviceKind::tap:
+        case DeviceKind::pcap:
+            return kUsualDescriptors;  // their packets wait in the kernel, whatever the driver is told
+        default:
+            return spec.first_port().is_vdev("net_af_xdp") ? kUsualDescriptors : kDriverDescriptorsMost;
+    }
+}
+
 XdpQueues XdpQueues::of(const DeviceSpec& spec, std::uint16_t workers) {
     if (spec.option("start_queue") == nullptr && spec.option("queue_count") == nullptr) {
         return {.first = 0, .count = ethtool::queues(spec.target).rx};
@@ -23,13 +38,15 @@ std::uint32_t XdpQueues::packets(std::uint32_t descriptors) const {
     return count * (ring_packets(descriptors) + kXdpKernelPackets);
 }
 
-std::uint32_t packets_in_rings(const DeviceSpec& spec, std::uint16_t workers, std::uint32_t descriptors) {
+std::uint32_t packets_in_rings(const DeviceSpec& spec, std::uint16_t workers, std::uint32_t rx_descriptors,
+                               std::uint32_t tx_descriptors) {
+    const std::uint32_t rx = std::min(rx_descriptors, rx_descriptors_most(spec));
     std::uint32_t packets = 0;
     for (const DeviceSpec& port : spec.ports()) {
         if (port.kind == DeviceKind::af_xdp) {
-            packets += XdpQueues::of(port, workers).packets(descriptors) + workers * descriptors;
+            packets += XdpQueues::of(port, workers).packets(rx) + workers * tx_descriptors;
         } else if (port.holds_packets()) {
-            packets += 3 * workers * descriptors;
+            packets += workers * (2 * rx + tx_descriptors);
         }
     }
     return packets;

@@ -211,7 +211,7 @@ void add_af_packet_defaults(std::vector<std::pair<std::string, std::string>>& ar
 void add_vdev_defaults(std::vector<std::pair<std::string, std::string>>& args, const DeviceSpec& spec,
                        const DriverNeeds& needs) {
     if (spec.is_vdev("net_virtio_user")) {
-        constexpr std::uint16_t kRingMost = 1024;  // more than QEMU's limit may be untried in a switch
+        constexpr std::uint32_t kRingMost = 1024;  // more than QEMU's limit may be untried in a switch
         add_default(args, "queues", std::to_string(needs.queue_pairs));
         add_default(args, "queue_size", std::to_string(std::min(needs.descriptors, kRingMost)));
         if (!needs.mac.empty()) {

@@ -39,7 +39,7 @@ struct DriverNeeds {
     std::uint32_t frame_bytes = 1518;   ///< largest frame, with Ethernet header and VLAN tag, without FCS
     std::uint32_t buffer_bytes = 2048;  ///< frame capacity of one packet buffer
     std::uint16_t queue_pairs = 1;
-    std::uint16_t descriptors = 2048;       ///< per ring, a power of two
+    std::uint32_t descriptors = 2048;       ///< per ring, a power of two
     MemifRole role = MemifRole::automatic;  ///< the resolved role, if the specification leaves it open
     std::string mac;                        ///< for a device that has none; empty: the driver draws one
 };

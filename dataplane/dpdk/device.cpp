@@ -1,5 +1,6 @@
 #include "dataplane/dpdk/device.hpp"
 
+#include <bit>
 #include <chrono>
 #include <new>
 #include <utility>
@@ -39,6 +40,32 @@ Result<void> check_memif_owner(const DeviceSpec& spec) {
         }
     }
     return {};
+}
+
+/// Empty unless a long receive queue is wanted, and the device has a shorter one.
+std::string shortfall_of_queue(const DeviceSpec& port, std::uint32_t wanted, const DeviceInfo& info) {
+    if (wanted <= kUsualDescriptors) {
+        return {};
+    }
+    if (port.kind == DeviceKind::tap || port.kind == DeviceKind::pcap) {
+        return "'rx_descriptors' does not lengthen its receive queue: use af_packet or af_xdp";
+    }
+    if (port.kind == DeviceKind::memif && info.memif_role == MemifRole::server) {
+        return "the client of a memif sizes its rings: set 'rx_descriptors' there, or give this end role=client";
+    }
+    if (info.rx_descriptors >= wanted) {
+        return {};
+    }
+    const std::string granted = std::to_string(info.rx_descriptors);
+    return "a receive queue holds " + granted + " packets instead of " + std::to_string(wanted) +
+           (port.kind == DeviceKind::af_xdp
+                ? ", because the interface has more than four: raise 'rx_descriptors' for longer ones"
+            : port.kind != DeviceKind::af_packet
+                ? ", because its driver takes no more: set rx_descriptors = " +
+                      std::to_string(std::bit_floor(info.rx_descriptors)) + " to save memory"
+            : port.option("framecnt") != nullptr
+                ? ": leave out the option framecnt"
+                : ", because its rings must fit into 2 GiB and the limit on locked memory (ulimit -l)");
 }
 
 }  // namespace
@@ -112,6 +139,10 @@ Result<std::unique_ptr<Device>> Device::open(const DeviceSpec& spec, const Devic
     BOWLINE_TRY(*opened);
     DeviceInfo& info = state->info;
     info = keeper->port().info;
+    if (const std::string shortfall = shortfall_of_queue(spec.first_port(), options.rx_descriptors, info);
+        !shortfall.empty()) {
+        info.warnings.push_back("device '" + spec.text + "': " + shortfall);
+    }
     info.may_have_other_hosts =
         !spec.shares_memory() && spec.kind != DeviceKind::null && spec.option("rx_pcap") == nullptr;
     info.description = info.driver + ", MTU " + std::to_string(info.mtu) + ", " + std::to_string(info.rx_descriptors) +

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "bowline/result.hpp"
+#include "dataplane/device/device_rings.hpp"
 #include "dataplane/device/device_spec.hpp"
 #include "dataplane/dpdk/cards/flow_rules.hpp"
 #include "dataplane/dpdk/memif/memif_rings.hpp"
@@ -31,8 +32,8 @@ using MacBytes = std::array<std::uint8_t, 6>;
 struct DeviceOptions {
     std::uint32_t mtu = 1500;  ///< bytes, the largest IP packet
     std::uint16_t queue_pairs = 1;
-    std::uint16_t rx_descriptors = 2048;  ///< per queue
-    std::uint16_t tx_descriptors = 2048;
+    std::uint32_t rx_descriptors = kUsualDescriptors;  ///< per queue
+    std::uint16_t tx_descriptors = kUsualDescriptors;
     std::uint32_t pool_packets = 16384;    ///< total for all queue pairs; the rings' packets are extra
     bool checksum_offload = true;          ///< if the device supports it
     bool promiscuous = false;              ///< for addresses not configured on the device
@@ -59,7 +60,7 @@ struct DeviceInfo : TransportInfo {
     std::string mode;       ///< for a person: how af_xdp runs
     int numa_node = -1;     ///< -1: unknown or none
     std::uint16_t queue_pairs = 0;
-    std::uint16_t rx_descriptors = 0;
+    std::uint32_t rx_descriptors = 0;
     std::uint16_t tx_descriptors = 0;
     std::uint32_t pool_packets = 0;
     bool tx_checksum_offload = false;  ///< UDP

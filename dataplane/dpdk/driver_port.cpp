@@ -45,6 +45,7 @@ constexpr std::uint32_t kBufferLeast = 2048;  // some drivers refuse less
 constexpr std::uint32_t kSlotMost = 32'768;
 constexpr std::uint32_t kXdpSafeMtu = 3000;  // above about a page, many kernel drivers refuse XDP
 constexpr std::uint16_t kDescriptorsLeast = 64;
+constexpr std::uint64_t kPacketRingsMost = 2ULL << 30U;  // af_packet's driver counts their bytes in 32 bits
 constexpr const char* kPortNumberTaken = "another device of this process has taken its port number: close that one";
 
 /// The largest frame plus headroom for any header, rounded up to whole cache lines.
@@ -127,6 +128,7 @@ std::string vfio_advice(const DeviceSpec& spec) {
 
 DriverPort::DriverPort(DeviceSpec device, const DeviceOptions& wanted)
     : spec(std::move(device)), options(wanted), pool(wanted.pool), mac_(random_mac()), mtu_wanted_(wanted.mtu) {
+    options.rx_descriptors = std::min(options.rx_descriptors, rx_descriptors_most(spec));
     devices_open.fetch_add(1);
 }
 
@@ -293,7 +295,8 @@ Result<void> DriverPort::check() {
                           " to " + std::to_string(kMtuMost),
                       Error::Kind::configuration);
     }
-    if (options.queue_pairs == 0 || std::min(options.rx_descriptors, options.tx_descriptors) < kDescriptorsLeast) {
+    if (options.queue_pairs == 0 ||
+        std::min<std::uint32_t>(options.rx_descriptors, options.tx_descriptors) < kDescriptorsLeast) {
         return failed("at least one queue pair and 64 descriptors are needed", Error::Kind::configuration);
     }
     if (const std::uint32_t most = driver_mtu(spec); options.mtu > most) {
@@ -318,15 +321,18 @@ Result<void> DriverPort::create_vdev() {
     needs.frame_bytes = options.mtu + kEthernetBytes;
     needs.buffer_bytes = buffer_bytes;
     needs.queue_pairs = options.queue_pairs;
-    needs.descriptors = std::bit_floor(std::max(options.rx_descriptors, options.tx_descriptors));
+    needs.descriptors = std::bit_floor(options.rx_descriptors);
     needs.role = info.memif_role;
     needs.mac = mac_;
     if (spec.kind == DeviceKind::af_packet) {
         // The rings are locked in memory, and with jumbo frames they outgrow the usual limit.
         const std::uint64_t each = std::uint64_t{2} * needs.queue_pairs * af_packet_slot_bytes(spec, needs.frame_bytes);
-        while (needs.descriptors > kDescriptorsLeast && each * needs.descriptors > os::lockable_bytes()) {
+        while (needs.descriptors > kDescriptorsLeast &&
+               each * needs.descriptors > std::min(os::lockable_bytes(), kPacketRingsMost)) {
             needs.descriptors /= 2;
-            options.rx_descriptors = options.tx_descriptors = needs.descriptors;
+            options.rx_descriptors = needs.descriptors;
+            options.tx_descriptors =
+                static_cast<std::uint16_t>(std::min<std::uint32_t>(options.tx_descriptors, needs.descriptors));
         }
         if (const std::string shortage = os::locked_memory_shortage(each * needs.descriptors);
             !shortage.empty() && spec.option("framecnt") == nullptr) {
@@ -400,7 +406,8 @@ Result<void> DriverPort::find_card() {
 Result<void> DriverPort::find_port() {
     switch (spec.kind) {
         case DeviceKind::ring: {
-            const auto end = ring_.open(spec.target, options.queue_pairs, std::bit_floor(options.rx_descriptors));
+            const auto end = ring_.open(spec.target, options.queue_pairs,
+                                        static_cast<std::uint16_t>(std::bit_floor(options.rx_descriptors)));
             BOWLINE_TRY(end);
             port_id = *end;
             have_port = true;
@@ -456,7 +463,7 @@ DeviceStats DriverPort::stats() const {
             .rx_bytes = counted.ibytes,
             .tx_packets = counted.opackets,
             .tx_bytes = counted.obytes,
-            .rx_missed = counted.imissed,
+            .rx_missed = counted.imissed + (interface ? interface->count_drops() : 0),
             .rx_errors = counted.ierrors,
             .tx_errors = counted.oerrors,
             .rx_no_buffer = counted.rx_nombuf};

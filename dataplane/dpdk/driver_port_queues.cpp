@@ -59,6 +59,12 @@ Result<void> DriverPort::bring_up() {
         return configured ? start() : configured;
     };
     Result<void> first = attempt(Offloads::wanted);
+    // Some drivers state no maximum, and the card's NUMA node may lack the memory.
+    while (!first && !started_ && !has_run_ && spec.acts_as_card() && info.rx_descriptors > kUsualDescriptors &&
+           options.rx_descriptors > kUsualDescriptors) {
+        options.rx_descriptors = std::bit_ceil(std::min(options.rx_descriptors, info.rx_descriptors)) / 2;
+        first = attempt(Offloads::wanted);
+    }
     if (!first && traits_.doubles_queues && !std::has_single_bit(options.queue_pairs)) {
         return Error{first.error().kind, first.error().message +
                                              ": the number of its queues must be a power of two, so set workers = " +
@@ -138,7 +144,7 @@ Result<void> DriverPort::make_pool() {
     const os::PrefaultScope scope(options.prefaults);
     const std::uint32_t in_rings =
         spec.kind == DeviceKind::af_xdp
-            ? packets_in_rings(spec, options.queue_pairs, options.rx_descriptors)
+            ? packets_in_rings(spec, options.queue_pairs, options.rx_descriptors, options.tx_descriptors)
             : options.queue_pairs * (traits_.rx_rings * info.rx_descriptors + info.tx_descriptors);
     info.pool_packets = options.pool_packets + (spec.holds_packets() ? in_rings : 0U);
     const bool trims = spec.is_vdev("net_af_xdp");
@@ -178,14 +184,17 @@ Result<void> DriverPort::make_pool() {
 }
 
 Result<void> DriverPort::make_queues(const rte_eth_dev_info& dev, const rte_eth_conf& conf) {
-    std::uint16_t rx = options.rx_descriptors;
+    auto rx = static_cast<std::uint16_t>(std::min(options.rx_descriptors, kDriverDescriptorsMost));
     std::uint16_t tx = options.tx_descriptors;
     if (const int result = rte_eth_dev_adjust_nb_rx_tx_desc(port_id, &rx, &tx); result != 0) {
         return failed_with_log("the driver refuses rings of " + std::to_string(options.rx_descriptors) + " and " +
                                    std::to_string(options.tx_descriptors) + " descriptors",
                                result);
     }
-    info.rx_descriptors = rx;
+    info.rx_descriptors = spec.kind == DeviceKind::af_packet ? spec.number("framecnt", options.rx_descriptors)
+                          : spec.kind == DeviceKind::af_xdp
+                              ? XdpQueues::of(spec, options.queue_pairs).ring_packets(options.rx_descriptors)
+                              : rx;
     info.tx_descriptors = tx;
     info.queue_pairs = options.queue_pairs;
     BOWLINE_TRY(pool == nullptr ? make_pool() : Result<void>());

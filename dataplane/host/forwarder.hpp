@@ -24,12 +24,12 @@ public:
     static constexpr std::uint32_t kLinksMax = 1024;
     static constexpr std::uint32_t kBacklogPackets = 8192;
 
-    /// Receives on all `queues` of the device and sends on the first.
-    Forwarder(std::span<P> queues, LinkPoller& link_poller)
+    /// Receives on all `queues` of the device and sends on the first. `backlog_packets` can wait for members.
+    Forwarder(std::span<P> queues, LinkPoller& link_poller, std::uint32_t backlog_packets = kBacklogPackets)
         : queues_(queues),
           port_(queues.front()),
           link_poller_(link_poller),
-          ring_io_(port_, link_poller, kBacklogPackets) {}
+          ring_io_(port_, link_poller, backlog_packets) {}
     ~Forwarder() { drop_outgoing(); }
     Forwarder(const Forwarder&) = delete;
     Forwarder& operator=(const Forwarder&) = delete;

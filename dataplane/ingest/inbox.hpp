@@ -19,12 +19,12 @@
 namespace bowline::dataplane::ingest {
 
 /// Takes the datagrams of the ingests' lines from one worker to the owner thread. They stay in their packets, of which
-/// the pool has kPackets for each inbox. So a flood takes no packet from the node's own traffic.
+/// the pool has enough for each inbox. So a flood takes no packet from the node's own traffic.
 ///
 /// Thread: the worker's, unless noted. Pure; allocates only in the constructor.
 class Inbox {
 public:
-    static constexpr std::uint32_t kPackets = 4096;
+    static constexpr std::uint32_t kPacketsLeast = 4096;
 
     struct Setup {
         std::span<const LineTable::Entry> entries;
@@ -36,10 +36,11 @@ public:
         bool has_stamps = false;  ///< the packets have their times of arrival
         /// The headers are made up, and the destination MAC ends in the line's segment. Otherwise that is the VLAN.
         bool is_on_sockets = false;
+        std::uint32_t packets = kPacketsLeast;  ///< how many it holds, a power of two
     };
 
     explicit Inbox(const Setup& setup)
-        : setup_(setup), table_(setup.entries), packets_(kPackets), dropped_(setup.lines) {}
+        : ring_(setup.packets), setup_(setup), table_(setup.entries), packets_(setup.packets), dropped_(setup.lines) {}
 
     /// LineTable::kNoLine if the datagram is of none. `mac`: the frame's destination.
     [[nodiscard]] std::uint16_t line_of(const protocol::wire::UdpFrame& frame, const std::byte* mac) const {
@@ -48,7 +49,7 @@ public:
                            [&] { return frame.src_ip(); });
     }
     /// How many more packets it takes before release_read().
-    [[nodiscard]] std::size_t room() const { return kPackets - (ring_.pushed() - released_); }
+    [[nodiscard]] std::size_t room() const { return full_at_ - ring_.pushed(); }
     void count_dropped(std::uint16_t line) { dropped_[line].add(); }
     /// Needs room(). The packet belongs to the inbox from now on. end_burst() must follow.
     template <Port P>
@@ -76,7 +77,7 @@ public:
     /// Frees the packets that the owner has read.
     template <Port P>
     void release_read(P& port) {
-        release(port, ring_.pushed() + ring_.free() - kPackets);
+        release(port, ring_.pushed() + ring_.free() - ring_.capacity());
     }
     /// A dedicated worker calls this after each turn. True if the owner has to be woken.
     [[nodiscard]] bool announce() {
@@ -86,7 +87,7 @@ public:
         setup_.bell->fetch_or(setup_.bell_bit);
         return true;
     }
-    [[nodiscard]] bool is_half_full() { return ring_.free() <= kPackets / 2; }
+    [[nodiscard]] bool is_half_full() { return ring_.free() <= ring_.capacity() / 2; }
     /// When the worker ends. The owner must not read any more.
     template <Port P>
     void release_all(P& port) {
@@ -103,19 +104,21 @@ private:
 
     template <Port P>
     [[gnu::noinline]] void release(P& port, std::uint64_t end) {
+        full_at_ = end + ring_.capacity();
         while (released_ != end) {
-            const std::uint64_t first = released_ % kPackets;
-            const std::uint64_t count = std::min(end - released_, kPackets - first);
+            const std::uint64_t first = released_ & (ring_.capacity() - 1);
+            const std::uint64_t count = std::min(end - released_, ring_.capacity() - first);
             port.free_bulk(&packets_[first], static_cast<std::uint32_t>(count));
             released_ += count;
         }
     }
 
-    SpscRing<Arrival> ring_{kPackets};
+    SpscRing<Arrival> ring_;
     const Setup setup_;  ///< its entries are not used after the constructor
     const LineTable table_;
     std::vector<Packet*> packets_;  ///< of the arrivals, until they are freed
     std::uint64_t released_ = 0;
+    std::uint64_t full_at_ = ring_.capacity();  ///< `released_` plus the capacity
     bool has_unannounced_ = false;
     bool* const has_arrivals_ = setup_.has_arrivals != nullptr ? setup_.has_arrivals : &has_unannounced_;
     std::vector<Count> dropped_;

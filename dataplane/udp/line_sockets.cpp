@@ -100,6 +100,7 @@ Result<void> open_line_sockets(std::span<const ingest::Line> lines, const Socket
         Result<Socket> socket = open_line_socket({line.ip, line.port}, options);
         BOWLINE_TRY(socket);
         socket->line_segment = segment_of(lines, i);
+        socket->line = line.to_string();
         memberships.add(socket->fd.get(), line, own);
         sockets.push_back(*std::move(socket));
     }

@@ -51,7 +51,7 @@ KernelRoute RoutingTable::route_to(IpAddress to) const {
     if (bytes < before_attributes || answer.header.nlmsg_type != RTM_NEWROUTE) {
         return {};
     }
-    KernelRoute route{.bits = answer.route.rtm_dst_len, .is_local = answer.route.rtm_type == RTN_LOCAL};
+    KernelRoute route{.bits = answer.route.rtm_dst_len, .is_local = answer.route.rtm_type == RTN_LOCAL, .exists = true};
     const auto end = static_cast<std::size_t>(bytes - before_attributes);
     rtattr attribute{};
     for (std::size_t at = 0; at + sizeof attribute + sizeof(int) <= end;

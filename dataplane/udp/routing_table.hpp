@@ -16,6 +16,7 @@ struct KernelRoute {
     unsigned bits = 0;      ///< the length of its prefix
     bool is_local = false;  ///< it leads to an address of this machine
     bool has_gateway = false;
+    bool exists = false;
 };
 
 /// Thread: one at a time.

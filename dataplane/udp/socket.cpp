@@ -1,6 +1,7 @@
 #include "dataplane/udp/socket.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
 #include <climits>
 #include <cstring>
@@ -8,6 +9,7 @@
 #include <system_error>
 #include <utility>
 
+#include <linux/sock_diag.h>
 #include <netinet/in.h>
 #include <netinet/udp.h>
 #include <sys/socket.h>
@@ -191,18 +193,19 @@ Result<Socket> open_group_socket(IpAddress any, const SocketOptions& options) {
 }
 
 Result<Socket> open_line_socket(const protocol::wire::UdpAddress& address, SocketOptions options) {
-    // An exchange does not slow down or retransmit, so the buffer has to cover the longest pause of this node.
-    constexpr int kBufferBytes = 8 << 20;
     Socket socket;
     socket.address = address.ip;
     socket.port = address.port;
     socket.is_for_groups = true;
     options.timestamps = true;
-    options.buffer_bytes = kBufferBytes;
+    options.buffer_bytes = options.line_buffer_bytes;
     const SocketAddress own = SocketAddress::of(address.ip, address.port);
     if (create(socket, options) && (!address.ip.is_multicast() || set_option(socket.fd, SOL_SOCKET, SO_REUSEADDR, 1)) &&
         bind(socket.fd.get(), &own.any, own.size()) == 0) {
-        set_option(socket.fd, SOL_SOCKET, SO_RCVBUFFORCE, kBufferBytes);  // with the privilege, beyond rmem_max
+        // With the privilege, beyond rmem_max.
+        if (set_option(socket.fd, SOL_SOCKET, SO_RCVBUFFORCE, static_cast<int>(options.buffer_bytes))) {
+            socket.rmem_bytes = static_cast<std::uint32_t>(options.buffer_bytes);
+        }
         return socket;
     }
     const int error = errno;
@@ -213,6 +216,13 @@ Result<Socket> open_line_socket(const protocol::wire::UdpAddress& address, Socke
                       : error == EMFILE   ? "; each line takes a descriptor: raise the limit (ulimit -n)"
                       : error == EINVAL && address.ip.is_v6() ? "; udp cannot take a group whose scope is one link"
                                                               : "")};
+}
+
+std::uint32_t drops_of(const Socket& socket) {
+    std::array<std::uint32_t, SK_MEMINFO_VARS> figures{};
+    socklen_t size = sizeof figures;
+    getsockopt(socket.fd.get(), SOL_SOCKET, SO_MEMINFO, figures.data(), &size);
+    return figures[SK_MEMINFO_DROPS];
 }
 
 std::optional<bool> machine_has(IpAddress address) {

@@ -2,9 +2,11 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <vector>
 
 #include "bowline/result.hpp"
+#include "dataplane/udp/socket_buffer.hpp"
 #include "os/descriptor.hpp"
 #include "protocol/wire/address.hpp"
 
@@ -30,6 +32,7 @@ struct Socket {
     bool has_timestamps = false;  ///< the kernel says when each datagram arrived
     /// Set if it is an ingest's line: see segment_of(). It only receives, and is_for_groups is set too.
     std::optional<std::uint16_t> line_segment;
+    std::string line;  ///< that line, as in a configuration
 };
 
 struct SocketOptions {
@@ -39,6 +42,7 @@ struct SocketOptions {
     std::uint64_t buffer_bytes = 0;  ///< to ask for, in each direction
     Offloads offloads;
     bool timestamps = false;  ///< ask for SO_TIMESTAMPNS. It turns UDP_GRO off, because a train has only one timestamp
+    std::uint64_t line_buffer_bytes = line_rmem_bytes(0, 0);  ///< replaces `buffer_bytes` for a line
 };
 
 /// For each queue, a socket for each address. All have one port, which no other program can then take. An address need
@@ -53,6 +57,9 @@ struct SocketOptions {
 /// A socket for one line of an ingest, at a group or at an address of this machine. Only a group is shared with other
 /// processes. It has timestamps if the kernel gives any.
 [[nodiscard]] Result<Socket> open_line_socket(const protocol::wire::UdpAddress& address, SocketOptions options);
+
+/// What the kernel has dropped for want of room, modulo 2^32. It also counts long datagrams with a wrong checksum.
+[[nodiscard]] std::uint32_t drops_of(const Socket& socket);
 
 /// Whether an interface has this address, ready for use. Nullopt if the kernel cannot be asked.
 [[nodiscard]] std::optional<bool> machine_has(protocol::wire::IpAddress address);

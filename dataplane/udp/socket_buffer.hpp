@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <bit>
 #include <cstdint>
 
@@ -20,6 +21,11 @@ namespace bowline::dataplane::udp {
 /// The least net.core.rmem_max with which `packets` fit.
 [[nodiscard]] constexpr std::uint64_t rmem_bytes_for(std::uint64_t packets, std::uint32_t mtu) {
     return (2 * packets * charge_bytes(mtu) + 2) / 3;
+}
+
+/// For the socket of an ingest's line. An exchange does not slow down, so it has to cover the node's longest pause.
+[[nodiscard]] constexpr std::uint64_t line_rmem_bytes(std::uint32_t rx_descriptors, std::uint32_t mtu) {
+    return std::clamp<std::uint64_t>(rmem_bytes_for(rx_descriptors, mtu), 8U << 20U, 1000U << 20U);
 }
 
 }  // namespace bowline::dataplane::udp

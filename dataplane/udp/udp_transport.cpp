@@ -1,7 +1,6 @@
 #include "dataplane/udp/udp_transport.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <iterator>
 #include <optional>
@@ -9,7 +8,6 @@
 #include <string_view>
 #include <utility>
 
-#include <linux/sock_diag.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
@@ -65,14 +63,6 @@ std::string absence_of(protocol::wire::IpAddress address) {
            ": nothing is sent or received on it until one does (ip address shows them)";
 }
 
-/// What the kernel has dropped for want of room, modulo 2^32.
-std::uint32_t drops_of(const Socket& socket) {
-    std::array<std::uint32_t, SK_MEMINFO_VARS> figures{};
-    socklen_t size = sizeof figures;
-    getsockopt(socket.fd.get(), SOL_SOCKET, SO_MEMINFO, figures.data(), &size);
-    return figures[SK_MEMINFO_DROPS];
-}
-
 }  // namespace
 
 SocketOptions socket_options(const DeviceSpec& spec, const Options& options) {
@@ -82,7 +72,8 @@ SocketOptions socket_options(const DeviceSpec& spec, const Options& options) {
         .queues = options.queues,
         .buffer_bytes = std::max(rmem_bytes_for(kWindowsInBuffer * options.window_pkts, options.mtu), kBufferBytesMin),
         .offloads = {.gso = is_wanted(spec, "gso"), .gro = is_wanted(spec, "gro")},
-        .timestamps = options.arrival_times};
+        .timestamps = options.arrival_times,
+        .line_buffer_bytes = line_rmem_bytes(options.line_pkts, options.mtu)};
 }
 
 Result<std::unique_ptr<UdpTransport>> UdpTransport::open(const DeviceSpec& spec, const Options& options) {
@@ -263,6 +254,16 @@ DeviceStats UdpTransport::stats() const {
     known_.drops += drops - static_cast<std::uint32_t>(known_.drops);
     stats.rx_missed = known_.drops;
     return stats;
+}
+
+std::map<std::string, std::uint64_t> UdpTransport::missed_by_line() const {
+    std::map<std::string, std::uint64_t> missed;
+    for (const Socket& socket : queues_.front()->sockets()) {
+        if (socket.line_segment) {
+            missed[socket.line] += drops_of(socket);
+        }
+    }
+    return missed;
 }
 
 std::unique_ptr<AnyPort> UdpTransport::make_port(std::uint16_t queue) {

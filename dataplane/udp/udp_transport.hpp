@@ -2,6 +2,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <span>
@@ -37,6 +38,7 @@ struct Options {
     std::uint16_t group_port = 0;               ///< at which it hears those that it joins; 0: it joins none
     bool arrival_times = false;                 ///< see PoolCache::arrival_ns()
     std::vector<ingest::Line> lines = {};       ///< of ingests; their datagrams arrive on the first queue
+    std::uint32_t line_pkts = 0;                ///< see line_rmem_bytes()
 };
 
 /// What the sockets of a transport are opened with.
@@ -58,6 +60,7 @@ public:
     [[nodiscard]] std::vector<std::string> take_news() override;
     void trim() override { pool_->trim(); }
     [[nodiscard]] DeviceStats stats() const override;
+    [[nodiscard]] std::map<std::string, std::uint64_t> missed_by_line() const override;
     [[nodiscard]] std::unique_ptr<AnyPort> make_port(std::uint16_t queue) override;
     [[nodiscard]] std::unique_ptr<DeviceAlarm> make_alarm(int epoll) override;
     Result<void> set_tap(FrameTap* tap) override;

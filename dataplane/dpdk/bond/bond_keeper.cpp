@@ -13,7 +13,8 @@ Result<void> BondKeeper::open(const DeviceSpec& spec, const DeviceOptions& optio
     DeviceOptions each = options;
     each.is_bond_member = true;
     each.rx_interrupts = false;
-    each.pool_packets += packets_in_rings(spec.members.back(), options.queue_pairs, options.rx_descriptors);
+    each.pool_packets +=
+        packets_in_rings(spec.members.back(), options.queue_pairs, options.rx_descriptors, options.tx_descriptors);
     BOWLINE_TRY(members_[0].open(spec.members.front(), each));
     each.pool = members_[0].port().pool;
     each.mtu = members_[0].port().info.mtu;
@@ -48,6 +49,7 @@ Result<void> BondKeeper::open_front(const DeviceOptions& options) {
     info.mode += first.info.mode == second.info.mode ? "" : " and " + second.info.mode;
     info.shared_interface += second.info.shared_interface.empty() ? "" : " and " + second.info.shared_interface;
     info.mtu = std::min(info.mtu, second.info.mtu);
+    info.rx_descriptors = std::min(info.rx_descriptors, second.info.rx_descriptors);
     info.tx_checksum_offload = info.tx_checksum_offload && second.info.tx_checksum_offload;
     info.rx_checksum_offload = info.rx_checksum_offload && second.info.rx_checksum_offload;
     info.rx_timestamps = info.rx_timestamps && second.info.rx_timestamps;

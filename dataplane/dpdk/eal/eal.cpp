@@ -420,6 +420,10 @@ Result<EalInfo> start_eal(const EalOptions& options, std::span<const DeviceSpec>
 
 bool eal_running() { return this_process().running; }
 
+std::optional<EalFootprint> eal_footprint() {
+    return eal_running() ? std::optional(this_process().footprint) : std::nullopt;
+}
+
 std::string dpdk_version_built() { return version::built(); }
 
 std::string dpdk_version_found() {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 
@@ -18,6 +19,9 @@ struct EalFootprint {
     std::string file_prefix;  ///< with telemetry
     bool pci = false;         ///< EAL scans the PCI bus
 };
+
+/// Nullopt until DPDK runs. Any thread.
+[[nodiscard]] std::optional<EalFootprint> eal_footprint();
 
 /// Checks that the running DPDK suits a later start, with `hugepage_bytes` free. An error names the configuration key
 /// that differs, with its current and requested values.

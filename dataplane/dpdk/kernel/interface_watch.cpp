@@ -65,6 +65,17 @@ InterfaceState InterfaceWatch::state() const {
     return if_indextoname(static_cast<unsigned>(index_), name) != nullptr ? interface_state(name) : InterfaceState{};
 }
 
+std::uint64_t InterfaceWatch::count_drops() const {
+    for (const int fd : descriptors_) {
+        tpacket_stats counted{};
+        socklen_t size = sizeof(counted);
+        if (kind_ == DeviceKind::af_packet && getsockopt(fd, SOL_PACKET, PACKET_STATISTICS, &counted, &size) == 0) {
+            drops_ += counted.tp_drops;
+        }
+    }
+    return drops_;
+}
+
 void InterfaceWatch::unblock_senders() {
     bool full = false;
     for (const int fd : descriptors_) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,9 @@ public:
     /// The af_packet and pcap drivers wait without a timeout when their socket's buffer is full. If it stays full from
     /// one call to the next, this enlarges it, and the worker wakes up.
     void unblock_senders();
+    /// The frames that have found af_packet's rings full, which older drivers do not count. Reading resets the kernel's
+    /// count, so these are never among the driver's. Any thread, one at a time.
+    [[nodiscard]] std::uint64_t count_drops() const;
     [[nodiscard]] const std::vector<int>& descriptors() const { return descriptors_; }
 
 private:
@@ -38,6 +42,7 @@ private:
     int index_ = 0;
     std::vector<int> earlier_;  ///< somebody else's
     std::vector<int> descriptors_;
+    mutable std::uint64_t drops_ = 0;
     bool gone_ = false;
     bool was_full_ = false;
 };

@@ -384,6 +384,25 @@ TEST_F(Card, AFailedProbeQuotesTheDriver) {
     EXPECT_PRED_FORMAT2(IsSubstring, probe_error, open());
 }
 
+TEST_F(Card, ALongReceiveQueueIsCutToTheDriversMaximum) {
+    descriptors.nb_max = 4096;
+    options.rx_descriptors = 65'536;
+    ASSERT_EQ(open(), "");
+    EXPECT_EQ(request.rx_descriptors, 4096);
+    ASSERT_EQ(device->info().warnings.size(), 1U);
+    EXPECT_PRED_FORMAT2(IsSubstring, "set rx_descriptors = 4096", device->info().warnings.front());
+}
+
+TEST_F(Card, ALongReceiveQueueIsHalvedUntilTheDriverTakesIt) {
+    refuses = [](CardStep step, const CardRequest& asked) {
+        return step == CardStep::rx_queue && asked.rx_descriptors > 4096;
+    };
+    options.rx_descriptors = 32'768;
+    ASSERT_EQ(open(), "");
+    EXPECT_EQ(device->info().rx_descriptors, 4096U);
+    EXPECT_TRUE(device->info().rx_checksum_offload);
+}
+
 TEST_F(Card, ThePoolCoversBothRingsOfVmxnet3) {
     driver = "net_vmxnet3";
     ASSERT_EQ(open(), "");
