@@ -228,6 +228,15 @@ const std::array kKeys = {
          "the library listen in the [default directory](../operate/OPERATING.md#reaching-a-node), and other "
          "subcommands do not listen. A path: the engine listens there, in any subcommand or program. `none`: the "
          "engine does not listen."),
+    shared({.name = "rx_descriptors",
+            .kind = ValueKind::number,
+            .min = 256,
+            .max = 262144,
+            .zero_allowed = true,
+            .power_of_two = true},
+           &Config::rx_descriptors,
+           "How many packets a receive queue of the device holds while the node does not poll. 0: 2048, or up to 32768 "
+           "on a node with live ingests; see [room for a burst](../operate/DEVICES.md#room-for-a-burst)."),
     choice("rx_interrupts", &Config::rx_interrupts, kOffOn,
            "Whether the NIC's interrupt wakes a program that waits in inline mode. If not, the NIC is polled every "
            "millisecond. `on` requires vfio-pci and a driver that supports receive interrupts."),

@@ -10,8 +10,28 @@
 
 namespace bowline::engine {
 
-IngestLog::IngestLog(const topics::Ingests& ingests, const Clock& clock, control::LogSink log)
-    : ingests_(ingests), clock_(clock), log_(std::move(log)), told_(ingests.all().size()) {
+namespace {
+
+constexpr protocol::Duration kDeadAfter = protocol::Duration::s(5);
+
+std::int64_t least_silence_ns(const topics::IngestFigures& figures) {
+    std::int64_t least_ns = INT64_MAX;
+    for (const topics::IngestFigures::Line& line : figures.lines) {
+        least_ns = line.is_for_retransmissions ? least_ns : std::min(least_ns, line.silent_ns);
+    }
+    return least_ns;
+}
+
+}  // namespace
+
+IngestLog::IngestLog(const topics::Ingests& ingests, const Clock& clock, const dataplane::Transport& transport,
+                     DeviceDrops& drops, control::LogSink log)
+    : ingests_(ingests),
+      clock_(clock),
+      transport_(transport),
+      drops_(drops),
+      log_(std::move(log)),
+      told_(ingests.all().size()) {
     thread_ = os::start_thread([this] {
         for (bool is_last = false; !is_last;) {
             alarm_.arm();
@@ -31,10 +51,15 @@ IngestLog::~IngestLog() {
 }
 
 void IngestLog::look() {
+    if (!ingests_.live().empty()) {
+        drops_.look_at(transport_);
+    }
     const std::vector<topics::IngestFigures> all = ingests_.figures(clock_.now());
     for (std::size_t i = 0; i < all.size(); ++i) {
         tell_reports(*ingests_.all()[i], all[i], told_[i]);
         tell_lines(all[i], told_[i]);
+        tell_deafness(all[i], told_[i]);
+        tell_drops(all[i], told_[i]);
         tell_wrong_format(all[i], told_[i]);
     }
 }
@@ -66,25 +91,20 @@ void IngestLog::tell_wrong_format(const topics::IngestFigures& figures, Told& to
     }
     if (figures.duplicates > kCopiesMax * (published + 1) && !std::exchange(told.doubts_format, true)) {
         log_(control::LogLevel::warning,
-             fmt::format("ingest '{}' has published {} datagrams, and dropped {} whose numbers were known: check that "
+             fmt::format("ingest '{}' has published {} datagrams, and ignored {} whose numbers were known: check that "
                          "the feed has the format {}",
                          figures.topic, published, figures.duplicates, figures.format));
     }
 }
 
 void IngestLog::tell_lines(const topics::IngestFigures& figures, Told& told) {
-    constexpr protocol::Duration kDeadAfter = protocol::Duration::s(5);
-    constexpr protocol::Duration kBadAgainAfter = protocol::Duration::s(10);
-    const std::int64_t least_ns =
-        std::ranges::min(figures.lines, {}, &topics::IngestFigures::Line::silent_ns).silent_ns;
-    std::uint64_t malformed = 0;
+    const std::int64_t least_ns = least_silence_ns(figures);
     told.is_silent.resize(figures.lines.size());
     for (std::size_t i = 0; i < figures.lines.size(); ++i) {
         const topics::IngestFigures::Line& line = figures.lines[i];
-        malformed += line.malformed;
         // Without numbers the lines are no copies of each other, and a feed may be silent all night.
-        const bool is_silent =
-            figures.format != "none" && least_ns < kDeadAfter.ns() / 5 && line.silent_ns > kDeadAfter.ns();
+        const bool is_silent = figures.format != "none" && !line.is_for_retransmissions &&
+                               least_ns < kDeadAfter.ns() / 5 && line.silent_ns > kDeadAfter.ns();
         if (told.is_silent[i] ? line.silent_ns < kDeadAfter.ns() : is_silent) {
             told.is_silent[i] = is_silent;
             log_(control::LogLevel::warning,
@@ -92,16 +112,60 @@ void IngestLog::tell_lines(const topics::IngestFigures& figures, Told& told) {
                              is_silent ? "is silent, while another is not" : "is heard again"));
         }
     }
-    const protocol::Time now = clock_.now();
-    if (const std::uint64_t bad = malformed + figures.wild + figures.dropped;
-        bad != told.bad && now >= told.bad_again_at) {
-        told.bad = bad;
-        told.bad_again_at = now + kBadAgainAfter;
+}
+
+void IngestLog::tell_deafness(const topics::IngestFigures& figures, Told& told) {
+    const bool is_deaf = figures.capture.empty() && least_silence_ns(figures) > kDeadAfter.ns() &&
+                         std::ranges::all_of(figures.lines, [](const topics::IngestFigures::Line& line) {
+                             return line.packets == 0 || line.is_for_retransmissions;
+                         });
+    if (std::exchange(told.is_deaf, is_deaf) != is_deaf) {
         log_(control::LogLevel::warning,
-             fmt::format("ingest '{}' has dropped datagrams: {} that are damaged, too long for 'history' or not of the "
-                         "format {}, {} with a "
-                         "wild number, and {} for lack of room",
-                         figures.topic, malformed, figures.format, figures.wild, figures.dropped));
+             fmt::format("ingest '{}' {}", figures.topic,
+                         is_deaf ? "has heard none of its lines yet: if the exchange is sending, check their "
+                                   "addresses, interfaces and VLANs, and run 'bowline doctor'"
+                                 : "hears a line now"));
+    }
+}
+
+bool IngestLog::is_news(std::uint64_t count, Growth& told) const {
+    const protocol::Time now = clock_.now();
+    if (count <= told.count || (now < told.again_at && !is_ending_)) {
+        return false;
+    }
+    told = {count, now + protocol::Duration::s(10)};
+    return true;
+}
+
+void IngestLog::tell_drops(const topics::IngestFigures& figures, Told& told) {
+    constexpr const char* kAdvice = "poll more often, or raise 'rx_descriptors'";
+    std::uint64_t malformed = 0;
+    std::uint64_t by_sockets = 0;
+    for (const topics::IngestFigures::Line& line : figures.lines) {
+        malformed += line.malformed;
+        by_sockets += line.device_dropped;
+    }
+    if (is_news(malformed + figures.wild, told.bad)) {
+        log_(control::LogLevel::warning,
+             fmt::format("ingest '{}' has ignored {} malformed datagrams (damaged, too long for 'history' or not of "
+                         "the format {}), and {} with a wild number",
+                         figures.topic, malformed, figures.format, figures.wild));
+    }
+    if (is_news(figures.dropped, told.dropped)) {
+        log_(control::LogLevel::warning, fmt::format("ingest '{}' has dropped {} datagrams for lack of room: {} in "
+                                                     "dedicated mode; if its topic was held up, raise its 'buffer'",
+                                                     figures.topic, figures.dropped, kAdvice));
+    }
+    if (is_news(by_sockets, told.socket_dropped)) {
+        log_(control::LogLevel::warning, fmt::format("ingest '{}': the sockets of its lines have dropped {} datagrams "
+                                                     "that had reached this machine: {} and net.core.rmem_max",
+                                                     figures.topic, by_sockets, kAdvice));
+    }
+    if (is_news(figures.device_dropped - by_sockets, device_dropped_)) {
+        log_(control::LogLevel::warning,
+             fmt::format(
+                 "the device has dropped {} packets that had reached this machine, so the ingests may have gaps: {}",
+                 device_dropped_.count, kAdvice));
     }
 }
 

@@ -6,6 +6,8 @@
 #include <vector>
 
 #include "control/log.hpp"
+#include "dataplane/transport.hpp"
+#include "engine/ingest/device_drops.hpp"
 #include "engine/threads/clock.hpp"
 #include "engine/threads/futex_alarm.hpp"
 #include "topics/ingest/ingests.hpp"
@@ -16,19 +18,27 @@ namespace bowline::engine {
 /// looks a few times a second, which also limits the lines, and once more when it ends.
 class IngestLog {
 public:
-    /// The first two outlive this. Throws as os::start_thread() does.
-    IngestLog(const topics::Ingests& ingests, const Clock& clock, control::LogSink log);
+    /// The first four outlive this, which keeps `drops` up to date. Throws as os::start_thread() does.
+    IngestLog(const topics::Ingests& ingests, const Clock& clock, const dataplane::Transport& transport,
+              DeviceDrops& drops, control::LogSink log);
     ~IngestLog();
     IngestLog(const IngestLog&) = delete;
     IngestLog& operator=(const IngestLog&) = delete;
 
 private:
+    /// A count that is logged when it has grown, but not too often.
+    struct Growth {
+        std::uint64_t count = 0;
+        protocol::Time again_at;
+    };
     /// What has been said about one ingest.
     struct Told {
         std::uint64_t gaps = 0;
-        std::uint64_t bad = 0;  ///< datagrams
-        protocol::Time bad_again_at;
+        Growth bad;
+        Growth dropped;
+        Growth socket_dropped;
         std::vector<bool> is_silent;  ///< by line
+        bool is_deaf = false;
         bool doubts_format = false;
     };
 
@@ -36,10 +46,16 @@ private:
     void tell_reports(topics::Ingest& ingest, const topics::IngestFigures& figures, Told& told);
     void tell_wrong_format(const topics::IngestFigures& figures, Told& told);
     void tell_lines(const topics::IngestFigures& figures, Told& told);
+    void tell_deafness(const topics::IngestFigures& figures, Told& told);
+    void tell_drops(const topics::IngestFigures& figures, Told& told);
+    [[nodiscard]] bool is_news(std::uint64_t count, Growth& told) const;
 
     const topics::Ingests& ingests_;
     const Clock& clock_;
+    const dataplane::Transport& transport_;
+    DeviceDrops& drops_;
     const control::LogSink log_;
+    Growth device_dropped_;
     std::vector<Told> told_;
     FutexAlarm alarm_;
     std::atomic<bool> is_ending_{false};

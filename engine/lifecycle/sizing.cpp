@@ -16,13 +16,13 @@ namespace {
 
 /// For the device rings on both sides, and bursts in progress.
 constexpr std::uint32_t kDevicePkts = 8192;
-constexpr std::uint32_t kRingPkts = 2048;
 /// Per additional worker: packets in its thread's pool cache, and packets being handed over to it.
 constexpr std::uint32_t kWorkerPkts = 2048;
 /// With a driver that copies, this many packets lie on huge pages: the full windows of two peers.
 constexpr std::uint32_t kBusyPkts = 8192;
 
-std::uint32_t dpdk_memory_mb(const Config& config, std::uint32_t pool_pkts, bool hugepages) {
+std::uint32_t dpdk_memory_mb(const Config& config, std::uint32_t pool_pkts, std::uint32_t rx_descriptors,
+                             bool hugepages) {
     if (config.memory_mb != 0) {
         return config.memory_mb;
     }
@@ -38,8 +38,10 @@ std::uint32_t dpdk_memory_mb(const Config& config, std::uint32_t pool_pkts, bool
         return megabytes(std::min(pool_pkts, kBusyPkts)) + 16;
     }
     // A bond, or af_xdp on many queues, has more rings than one card.
-    const std::uint64_t in_rings = device ? dataplane::packets_in_rings(*device, config.workers, kRingPkts) : 0;
-    return megabytes(pool_pkts + std::max(in_rings + kRingPkts, std::uint64_t{kDevicePkts} * config.workers)) + 48;
+    const std::uint64_t in_rings = device ? dataplane::packets_in_rings(*device, config.workers, rx_descriptors) : 0;
+    return megabytes(pool_pkts +
+                     std::max(in_rings + dataplane::kUsualDescriptors, std::uint64_t{kDevicePkts} * config.workers)) +
+           48;
 }
 
 /// Most pools cost only the packets in use. A card's pool is allocated at once, so there topics get what fits into the
@@ -55,9 +57,28 @@ std::uint32_t topic_pkts_max(const Config& config, std::uint32_t pool_pkts) {
     return is_fixed ? 0 : kDevicePkts / 8 + pool_pkts / 16;
 }
 
+/// Whether the device drops what its queue has no room for, and the length of that queue is ours to choose. The sender
+/// on a memif notices a full ring, and longer rings would slow both directions.
+bool wants_long_queue(const dataplane::DeviceSpec& device) {
+    const dataplane::DeviceSpec& port = device.first_port();
+    return device.needs_pci() || port.kind == dataplane::DeviceKind::af_xdp ||
+           (port.kind == dataplane::DeviceKind::af_packet && port.option("framecnt") == nullptr);
+}
+
+/// An inline worker reads the device only as fast as its inbox is emptied. A dedicated one does not wait for the owner,
+/// so its inbox takes the full queues of lines A and B.
+std::uint32_t inbox_pkts(const Config& config, const dataplane::DeviceSpec& device, std::uint32_t queue_pkts) {
+    using dataplane::DeviceKind;
+    const bool has_two =
+        device.kind == DeviceKind::udp || device.kind == DeviceKind::bond ||
+        (device.kind == DeviceKind::af_xdp && dataplane::XdpQueues::of(device, config.workers).count > config.workers);
+    return std::max(dataplane::ingest::Inbox::kPacketsLeast,
+                    config.mode == Config::Mode::dedicated ? queue_pkts * (has_two ? 2U : 1U) : 0U);
+}
+
 }  // namespace
 
-Result<Sizing> size_engine(const Config& config) {
+Result<Sizing> size_engine(const Config& config, std::uint32_t burst_pkts) {
     const auto peers = static_cast<std::uint32_t>(std::max<std::size_t>({config.peers_max, expected_peers(config), 1}));
     // Reserved separately from the windows: packets that the application holds, or borrows to fill.
     const auto places = static_cast<std::uint32_t>(places_for_peers(config));
@@ -85,7 +106,13 @@ Result<Sizing> size_engine(const Config& config) {
         sizing.backlog_pkts = 1024 + 2 * shares.window_pkts;
         sizing.host_pkts = config.workers * dataplane::host::extra_packets(sizing.backlog_pkts);
     }
-    sizing.ingest_pkts = live_lines(config).empty() ? 0 : config.workers * dataplane::ingest::Inbox::kPackets;
+    const Result<dataplane::DeviceSpec> parsed = dataplane::parse_device_spec(config.device);
+    const dataplane::DeviceSpec device = parsed ? *parsed : dataplane::DeviceSpec();
+    const bool is_set = config.rx_descriptors != 0;
+    const std::uint32_t queue_pkts =
+        is_set ? config.rx_descriptors : std::max(burst_pkts, dataplane::kUsualDescriptors);
+    sizing.rx_descriptors = is_set || wants_long_queue(device) ? queue_pkts : dataplane::kUsualDescriptors;
+    sizing.ingest_pkts = live_lines(config).empty() ? 0 : config.workers * inbox_pkts(config, device, queue_pkts);
     const std::uint32_t added_max = topic_pkts_max(config, shares.pool_pkts);
     // Workers get equal parts, which must suffice for the one with the most peers.
     sizing.topic_pkts = dataplane::topic_share(peers + config.workers - 1U, shares.window_pkts, added_max);
@@ -94,8 +121,8 @@ Result<Sizing> size_engine(const Config& config) {
         sizing.topic_pkts = std::min(shares.data_pkts_max / 4, peers * (shares.window_pkts + 1));
     }
     const std::uint32_t pooled = has_host_device(config) ? 0 : shares.pool_pkts + sizing.host_pkts + sizing.ingest_pkts;
-    sizing.memory_mb = dpdk_memory_mb(config, pooled, true);
-    sizing.ordinary_memory_mb = dpdk_memory_mb(config, pooled, false);
+    sizing.memory_mb = dpdk_memory_mb(config, pooled, sizing.rx_descriptors, true);
+    sizing.ordinary_memory_mb = dpdk_memory_mb(config, pooled, sizing.rx_descriptors, false);
     return sizing;
 }
 

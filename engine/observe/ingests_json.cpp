@@ -16,7 +16,9 @@ nlohmann::ordered_json ingests_answer(const TopicsReport& report) {
                              {"lost", line.lost},
                              {"malformed", line.malformed},
                              {"lead_ns", line.lead_ns},
-                             {"silent_ns", line.silent_ns}});
+                             {"silent_ns", line.silent_ns},
+                             {"device_dropped", line.device_dropped},
+                             {"for_retransmissions", line.is_for_retransmissions}});
         }
         ingests.push_back({{"topic", ingest.topic},
                            {"format", ingest.format},
@@ -30,6 +32,9 @@ nlohmann::ordered_json ingests_answer(const TopicsReport& report) {
                            {"overlaps", ingest.overlaps},
                            {"wild", ingest.wild},
                            {"dropped", ingest.dropped},
+                           {"device_dropped", ingest.device_dropped},
+                           {"requests", ingest.requests},
+                           {"failure", ingest.failure},
                            {"lines", std::move(lines)}});
     }
     return {{"ok", true}, {"node", report.node}, {"ingests", std::move(ingests)}};

@@ -9,6 +9,7 @@
 #include "dataplane/dpdk/dpdk_port.hpp"
 #include "dataplane/dpdk/eal/dpdk_log.hpp"
 #include "dataplane/dpdk/eal/eal.hpp"
+#include "dataplane/dpdk/eal/eal_reuse.hpp"
 #include "dataplane/dpdk/eal/fork_guard.hpp"
 #include "dataplane/dpdk/eal/telemetry.hpp"
 #include "engine/errors.hpp"
@@ -120,6 +121,11 @@ Result<OpenedTransport> open(const Config& config, const dataplane::DeviceSpec& 
     opened.transport = *std::move(transport);
     opened.make_workers = [&device](const WorkerSetup& setup) { return make_dpdk_workers(setup, device); };
     return opened;
+}
+
+std::optional<Memory> running_memory() {
+    const std::optional<dpdk::EalFootprint> running = dpdk::eal_footprint();
+    return running ? std::optional(Memory{running->hugepages, running->memory_mb}) : std::nullopt;
 }
 
 void route_log(const control::LogSink& sink) {

@@ -46,6 +46,7 @@ dataplane::dpdk::DeviceOptions device_options(const Config& config, const Sizing
     options.mtu_may_shrink = config.mtu == 0;
     options.vlan = config.vlan;
     options.queue_pairs = config.workers;
+    options.rx_descriptors = sizing.rx_descriptors;
     options.pool_packets = sizing.all_pkts();
     options.rx_interrupts = config.rx_interrupts == Config::RxInterrupts::on;
     options.tx_checksum_offload = config.tx_checksum_offload == Config::TxChecksumOffload::on;

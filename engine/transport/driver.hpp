@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 
 #include "bowline/config.hpp"
 #include "bowline/result.hpp"
@@ -28,5 +29,12 @@ void ref(protocol::Packet* packet);
 void release(protocol::Packet* packet);
 /// See DpdkPort::arrival_ns().
 std::int64_t arrival_ns(protocol::Packet* packet);
+
+struct Memory {
+    bool hugepages = false;
+    std::uint32_t megabytes = 0;
+};
+/// What DPDK has taken, if this process has started it.
+std::optional<Memory> running_memory();
 
 }  // namespace bowline::engine::driver

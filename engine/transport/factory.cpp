@@ -71,6 +71,7 @@ Result<OpenedTransport> open_udp(const Config& config, const dataplane::DeviceSp
         }
     }
     options.lines = live_lines(config);
+    options.line_pkts = config.rx_descriptors;
     auto udp = dataplane::udp::UdpTransport::open(spec, options);
     BOWLINE_TRY(udp);
     dataplane::udp::UdpTransport& sockets = **udp;
@@ -113,6 +114,9 @@ Result<OpenedTransport> open_transport(const Config& config, const Sizing& sizin
     }
     for (const std::string& warning : opened->transport->info().warnings) {
         log(control::LogLevel::warning, warning);
+    }
+    if (!sizing.burst_shortage.empty()) {
+        log(control::LogLevel::warning, sizing.burst_shortage);
     }
     for (const MulticastWarning& warning : multicast_warnings(config)) {
         log(control::LogLevel::warning, fmt::format("key '{}': {}: {}", warning.key, warning.problem, warning.remedy));

@@ -1,6 +1,8 @@
 #include "engine/transport/kernel_paths.hpp"
 
 #include <algorithm>
+#include <iterator>
+#include <set>
 #include <utility>
 
 #include <fmt/format.h>
@@ -9,8 +11,10 @@
 #include "dataplane/device/sysfs.hpp"
 #include "dataplane/udp/group_routes.hpp"
 #include "dataplane/udp/routing_table.hpp"
+#include "dataplane/udp/socket.hpp"
 #include "engine/config/address.hpp"
 #include "engine/config/device.hpp"
+#include "engine/config/ingest.hpp"
 #include "protocol/multicast/prefix.hpp"
 #include "protocol/printable.hpp"
 
@@ -27,6 +31,7 @@ public:
     explicit KernelPaths(const Config& config);
 
     [[nodiscard]] const std::optional<MtuLimit>& limit() const { return limit_; }
+    [[nodiscard]] const std::vector<IpAddress>& own() const { return own_; }
     [[nodiscard]] std::uint32_t automatic_mtu() const;
     [[nodiscard]] std::optional<MulticastWarning> check_rp_filter(const MulticastRange& range) const;
 
@@ -125,32 +130,70 @@ int rp_filter_of(const std::string& interface) {
     return dataplane::sysfs::read(fmt::format("/proc/sys/net/ipv4/conf/{}/rp_filter", interface), 0);
 }
 
+/// The reverse-path filter of an interface.
+struct PathFilter {
+    PathFilter(const std::string& interface, const std::vector<InterfaceAddress>& machine)
+        : name(protocol::printable(interface)),
+          mode(std::max(rp_filter_of("all"), rp_filter_of(interface))),
+          has_address(std::ranges::any_of(machine, [&](const InterfaceAddress& address) {
+              return address.interface == interface && !address.ip.is_v6();
+          })) {}
+
+    /// On an interface without an IPv4 address, the kernel treats loose mode like strict mode.
+    [[nodiscard]] bool is_strict() const { return mode == 1 || (mode != 0 && !has_address); }
+    [[nodiscard]] std::string sysctl_to(int value) const {
+        std::string in_sysctl = name;
+        std::ranges::replace(in_sysctl, '.', '/');
+        return fmt::format("sysctl -w {}net.ipv4.conf.{}.rp_filter={}",
+                           rp_filter_of("all") > value ? "net.ipv4.conf.all.rp_filter=0 " : "", in_sysctl, value);
+    }
+
+    std::string name;
+    int mode;
+    bool has_address;
+};
+
+/// A line without a source may have any sender, so the default route decides.
+std::optional<MulticastWarning> check_line_filter(const dataplane::ingest::Line& line, const std::string& interface,
+                                                  const dataplane::udp::RoutingTable& table) {
+    constexpr protocol::wire::Ipv4Address kAnybody{0xC633'6401};  // reserved for documentation
+    const bool has_source = !line.source.is_unspecified();
+    const PathFilter filter(interface, dataplane::udp::interface_addresses());
+    const KernelRoute back = table.route_to(has_source ? line.source : IpAddress(kAnybody));
+    const bool leads_elsewhere =
+        back.interface != 0 && !back.is_local && dataplane::udp::interface_name(back.interface) != interface;
+    if (filter.mode == 0 || (back.exists && !(filter.is_strict() && leads_elsewhere))) {
+        return std::nullopt;
+    }
+    const char* const route = filter.is_strict() ? "route through that interface" : "route";
+    return MulticastWarning{
+        "ingest",
+        fmt::format(
+            "rp_filter on '{}' drops the line {}{}", filter.name, protocol::printable(line.to_string()),
+            has_source
+                ? fmt::format(", because no {} leads to its source", route)
+                : fmt::format(" unless a {} leads to its sender (add /source=ADDRESS to have that checked)", route)),
+        filter.sysctl_to(back.exists && filter.has_address ? 2 : 0)};
+}
+
 std::optional<MulticastWarning> KernelPaths::check_rp_filter(const MulticastRange& range) const {
-    constexpr int kStrict = 1;
     const std::string interface = interface_of(range);
     const auto other =
         std::ranges::find_if(ipv4_interfaces_, [&](const std::string& to_peer) { return to_peer != interface; });
     if (range.groups.first.is_v6() || interface.empty() || other == ipv4_interfaces_.end()) {
         return std::nullopt;
     }
-    const int mode = std::max(rp_filter_of("all"), rp_filter_of(interface));
-    // On an interface without an IPv4 address, the kernel treats loose mode like strict mode.
-    const bool has_address = std::ranges::any_of(machine_, [&](const InterfaceAddress& address) {
-        return address.interface == interface && !address.ip.is_v6();
-    });
-    if (mode == 0 || (mode != kStrict && has_address)) {
+    const PathFilter filter(interface, machine_);
+    if (!filter.is_strict()) {
         return std::nullopt;
     }
-    const std::string name = protocol::printable(interface);
-    std::string in_sysctl = name;
-    std::ranges::replace(in_sysctl, '.', '/');
     return MulticastWarning{
         range.key,
         fmt::format("these groups arrive on '{0}', but the route to a peer uses '{1}', so rp_filter drops the "
                     "multicast packets that come from that peer's address",
-                    name, protocol::printable(*other)),
-        fmt::format("{}sysctl -w net.ipv4.conf.{}.rp_filter=2",
-                    has_address ? "" : fmt::format("give '{}' an IPv4 address, and run ", name), in_sysctl)};
+                    filter.name, protocol::printable(*other)),
+        (filter.has_address ? "" : fmt::format("give '{}' an IPv4 address, and run ", filter.name)) +
+            filter.sysctl_to(2)};
 }
 
 }  // namespace
@@ -162,6 +205,38 @@ std::uint32_t mtu_of(const Config& config) {
 
 std::optional<MtuLimit> udp_mtu_limit(const Config& config) { return KernelPaths(config).limit(); }
 
+std::vector<MulticastWarning> line_warnings(std::span<const dataplane::ingest::Line> lines,
+                                            std::span<const IpAddress> own, std::uint64_t buffer_bytes) {
+    std::vector<MulticastWarning> warnings;
+    if (lines.empty()) {
+        return warnings;
+    }
+    const dataplane::udp::RoutingTable table;
+    std::set<std::pair<std::string, IpAddress>> checked;
+    for (const dataplane::ingest::Line& line : lines) {
+        const std::string interface = !line.interface.empty() ? line.interface : dataplane::udp::interface_name(
+            line.ip.is_multicast() ? dataplane::udp::interface_for_group(table, line.ip, own) : table.route_to(line.ip).interface);
+        const bool is_filtered = table.is_readable() && !line.ip.is_v6() && !interface.empty() && interface != "lo";
+        if (is_filtered && checked.emplace(interface, line.source).second) {
+            if (auto warning = check_line_filter(line, interface, table)) {
+                warnings.push_back(*std::move(warning));
+            }
+        }
+    }
+    // A trial on a free port also works in a container that does not show net.core.rmem_max.
+    dataplane::udp::SocketOptions options;
+    options.line_buffer_bytes = buffer_bytes;
+    if (const auto trial = dataplane::udp::open_line_socket({lines.front().ip, 0}, options);
+        trial && trial->rmem_bytes < buffer_bytes) {
+        warnings.push_back(
+            {"ingest",
+             fmt::format("net.core.rmem_max cuts each line's buffer from {} to {} bytes, so a burst may not fit",
+                         buffer_bytes, trial->rmem_bytes),
+             fmt::format("sysctl -w net.core.rmem_max={}", buffer_bytes)});
+    }
+    return warnings;
+}
+
 std::vector<MulticastWarning> multicast_warnings(const Config& config) {
     std::vector<MulticastWarning> warnings;
     for (const MulticastRange& range : multicast_ranges(config)) {
@@ -171,6 +246,11 @@ std::vector<MulticastWarning> multicast_warnings(const Config& config) {
         if (auto warning = has_udp_device(config) ? KernelPaths(config).check_rp_filter(range) : std::nullopt) {
             warnings.push_back(*std::move(warning));
         }
+    }
+    if (has_udp_device(config) && !config.ingests.empty()) {
+        std::ranges::move(line_warnings(live_lines(config), KernelPaths(config).own(),
+                                        dataplane::udp::line_rmem_bytes(config.rx_descriptors, mtu_of(config))),
+                          std::back_inserter(warnings));
     }
     return warnings;
 }

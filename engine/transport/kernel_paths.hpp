@@ -2,10 +2,12 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
 #include "bowline/config.hpp"
+#include "dataplane/ingest/line.hpp"
 #include "engine/config/multicast.hpp"
 
 /// What the kernel's routes and interfaces mean for a valid configuration. Each call asks the kernel. Any thread.
@@ -21,7 +23,13 @@ struct MtuLimit {
 /// For `udp`: the smallest MTU among the interfaces and routes that the node is known to use, if any is known.
 std::optional<MtuLimit> udp_mtu_limit(const Config& config);
 
-/// The warnings about the multicast ranges, and on `udp` about each line whose packets `rp_filter` would drop.
+/// What keeps kernel sockets from receiving all of these lines of ingests: `rp_filter`, once for each interface and
+/// sender, and an `rmem_max` below `buffer_bytes`. `own`: the node's addresses.
+std::vector<MulticastWarning> line_warnings(std::span<const dataplane::ingest::Line> lines,
+                                            std::span<const protocol::wire::IpAddress> own, std::uint64_t buffer_bytes);
+
+/// The warnings about the multicast ranges. On `udp`, also about each one whose packets `rp_filter` would drop, and
+/// line_warnings().
 std::vector<MulticastWarning> multicast_warnings(const Config& config);
 
 }  // namespace bowline::engine

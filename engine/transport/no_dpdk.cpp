@@ -37,6 +37,8 @@ Result<OpenedTransport> driver::open(const Config& config, const dataplane::Devi
     return no_device(config);
 }
 
+std::optional<driver::Memory> driver::running_memory() { return std::nullopt; }
+
 // Only what follows an open() comes here.
 void driver::route_log(const control::LogSink& /*sink*/) {}
 void driver::ref(protocol::Packet* /*packet*/) {}

@@ -28,6 +28,7 @@
 #include "engine/security/key_files.hpp"
 #include "engine/transport/factory.hpp"
 #include "engine/transport/kernel_paths.hpp"
+#include "engine/transport/machine_sizing.hpp"
 #include "os/cgroup.hpp"
 #include "os/cpus.hpp"
 #include "os/wall_clock.hpp"
@@ -72,11 +73,6 @@ bool on_interface(DeviceKind kind) {
 }
 
 bool uses_dpdk(DeviceKind kind) { return kind != DeviceKind::host && kind != DeviceKind::udp; }
-
-Result<engine::Sizing> size_for(Config config) {
-    config.mtu = engine::mtu_of(config);
-    return engine::size_engine(config);
-}
 
 // DPDK's memory requirement: the engine's estimate, but at least what EAL needs to start.
 std::uint64_t memory_mb(const engine::Sizing& sizing) { return std::max(sizing.memory_mb, 64U); }
@@ -146,10 +142,13 @@ Finding look_for_stale_files(bool remove) {
 /// `runs`: the node is running, so it already has its resources.
 void look_at_machine(const Config& config, const DoctorOptions& options, const DeviceSpec& spec, bool runs,
                      Diagnosis& diagnosis) {
-    const Result<engine::Sizing> sizing = size_for(config);
+    const Result<engine::Sizing> sizing = engine::size_for_machine(config);
     if (!sizing) {
         diagnosis.add({"memory", Verdict::stops, sizing.error().message, ""});
         return;
+    }
+    if (!runs && !sizing->burst_shortage.empty()) {
+        diagnosis.add({"ingest", Verdict::slows, sizing->burst_shortage, ""});
     }
     const std::uint64_t needed = runs ? 0 : memory_mb(*sizing);
     if (uses_dpdk(spec.kind)) {
@@ -234,7 +233,7 @@ void look_at_device(const Config& config, const DoctorOptions& options, const De
 
 /// Opens the device as an engine would, with the one queue that the probe polls.
 Result<engine::OpenedTransport> open_device(Config config, const DeviceSpec& spec, Diagnosis& diagnosis) {
-    const Result<engine::Sizing> sizing = size_for(config);
+    const Result<engine::Sizing> sizing = engine::size_for_machine(config);
     config.workers = 1;
     config.telemetry = Config::Telemetry::off;
     config.log_level = "error";

@@ -18,6 +18,11 @@ Findings check_driver(const Config& config, const dataplane::Transport& transpor
                           : both                        ? "the device computes UDP checksums"
                                                         : "UDP checksums are computed in software",
                           ""}};
+    if (!config.ingests.empty() || config.rx_descriptors != 0) {
+        findings.push_back({"receive queue",
+                            info.rx_descriptors < config.rx_descriptors ? Verdict::slows : Verdict::good,
+                            fmt::format("has {} descriptors", info.rx_descriptors), ""});
+    }
     if (!info.shared_interface.empty()) {
         findings.push_back(
             {"isolation", Verdict::good,

@@ -15,23 +15,31 @@ std::string ingests_text(const nlohmann::ordered_json& answer) {
         return (is_negative ? "-" : "") +
                engine::duration_text(static_cast<std::int64_t>(is_negative ? 0 - bits : bits));
     };
-    Table ingests({"TOPIC", "FORMAT", "INPUT", "NEXT", "GAPS", "MISSED", "RESTARTS", "DUPLICATES", "WILD", "DROPPED"});
-    Table lines({"TOPIC", "LINE", "PACKETS", "WINS", "LOST", "MALFORMED", "LEAD", "SILENT"});
+    Table ingests({"TOPIC", "FORMAT", "INPUT", "NEXT", "GAPS", "MISSED", "RESTARTS", "DUPLICATES", "WILD", "DROPPED",
+                   "OVERFLOW", "REQUESTS"});
+    Table lines({"TOPIC", "LINE", "PACKETS", "WINS", "LOST", "MALFORMED", "LEAD", "SILENT", "OVERFLOW", "USE"});
+    std::string failures;
     for (const nlohmann::ordered_json& it : list(answer, "ingests")) {
-        const std::string input = cell(it, "ended") == "yes"   ? "ended"
+        const bool has_failed = cell(it, "failure") != "-";
+        if (has_failed) {
+            failures += '\n' + cell(it, "topic") + ": " + cell(it, "failure") + '\n';
+        }
+        const std::string input = has_failed                   ? "failed"
+                                  : cell(it, "ended") == "yes" ? "ended"
                                   : cell(it, "capture") == "-" ? "live"
                                                                : "capture";
         ingests.add({cell(it, "topic"), cell(it, "format"), input, cell(it, "next"), cell(it, "gaps"),
                      cell(it, "missed"), cell(it, "restarts"), cell(it, "duplicates"), cell(it, "wild"),
-                     cell(it, "dropped")});
+                     cell(it, "dropped"), cell(it, "device_dropped"), cell(it, "requests")});
         for (const nlohmann::ordered_json& line : list(it, "lines")) {
             lines.add({cell(it, "topic"), cell(line, "line"), cell(line, "packets"), cell(line, "wins"),
                        cell(line, "lost"), cell(line, "malformed"),
-                       count(line, "lead_ns") != 0 ? signed_time(line, "lead_ns") : "",
-                       signed_time(line, "silent_ns")});
+                       count(line, "lead_ns") != 0 ? signed_time(line, "lead_ns") : "", signed_time(line, "silent_ns"),
+                       cell(line, "device_dropped"),
+                       cell(line, "for_retransmissions") == "yes" ? "retransmissions" : "feed"});
         }
     }
-    return ingests.empty() ? "this node has no ingest\n" : ingests.text() + '\n' + lines.text();
+    return ingests.empty() ? "this node has no ingest\n" : ingests.text() + '\n' + lines.text() + failures;
 }
 
 }  // namespace bowline::tools

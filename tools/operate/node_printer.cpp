@@ -144,6 +144,10 @@ void NodePrinter::on_event(const Event& event) {
         on_view(event.first);
         return;
     }
+    if (!json() && (event.kind == Event::Kind::ingest_gap || event.kind == Event::Kind::ingest_restarted) &&
+        session_.config.log_level != "error") {
+        return;  // the diagnostic log has it
+    }
     Json fields = {{"event", to_string(event.kind)}, {"peer", event.peer.name()}};
     if (event.kind == Event::Kind::peer_down) {
         fields["down"] = to_string(event.down);
