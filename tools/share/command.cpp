@@ -41,7 +41,7 @@ void print_share_event(const ShareOptions& options, const char* event, const std
 
 namespace {
 
-/// The keys that DPDK's errors advise, read as a node reads them.
+/// The keys that its errors and warnings advise, read as a node reads them.
 Result<Config> memory_settings(const ShareOptions& options) {
     Config config;
     std::vector<std::string> settings = options.settings;
@@ -49,8 +49,9 @@ Result<Config> memory_settings(const ShareOptions& options) {
     for (const std::string& setting : settings) {
         const std::size_t equals = setting.find('=');
         const std::string key = protocol::lower_case(setting.substr(0, equals));
-        if (equals == std::string::npos || (key != "hugepages" && key != "memory")) {
-            return usage_error(fmt::format("-o '{}': expected hugepages=VALUE or memory=SIZE", setting));
+        if (equals == std::string::npos || (key != "hugepages" && key != "memory" && key != "rx_descriptors")) {
+            return usage_error(
+                fmt::format("-o '{}': expected hugepages=VALUE, memory=SIZE or rx_descriptors=N", setting));
         }
         if (const Result<void> set = config.set(key, setting.substr(equals + 1)); !set) {
             return set.error();
@@ -93,7 +94,7 @@ Result<void> share(const ShareOptions& options) {
         return config.error();
     }
     if (spec->kind == dataplane::DeviceKind::udp) {
-        return share_sockets(options, *spec);
+        return share_sockets(options, *spec, *config);
     }
     if constexpr (kBuiltWithDpdk) {
         return share_device(options, *spec, *config);
@@ -136,7 +137,9 @@ void bind(Command& command, ShareOptions& options) {
     command.add_option("--hugepages", options.hugepages, "auto, on or off, like a node's `hugepages` setting")
         .type_name("WHEN")
         .capture_default_str();
-    command.add_option("-o", options.settings, "change the setting `hugepages` or `memory`, as for a node")
+    command
+        .add_option("-o", options.settings,
+                    "change the setting `hugepages`, `memory` or `rx_descriptors`, as for a node")
         .type_name("KEY=VALUE")
         .one_each_time();
     command.add_option("--cpu", options.cpu, "CPU to pin the polling thread to").type_name("N");

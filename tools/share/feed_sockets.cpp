@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <iterator>
 
+#include "engine/transport/kernel_paths.hpp"
 #include "os/descriptor.hpp"
 
 namespace bowline::tools {
@@ -19,6 +20,7 @@ std::vector<std::string> FeedSockets::set(const Wanted& wanted) {
                            (entry.second.joined.empty() || takes_all(entry.second.joined) || !takes_all(found->second));
         if (!stays && entry.second.queue != nullptr) {
             port_.erase(entry.first);
+            missed_by_closed_ += dataplane::udp::drops_of(entry.second.queue->sockets().front());
         }
         return !stays;
     });
@@ -35,13 +37,27 @@ std::vector<std::string> FeedSockets::set(const Wanted& wanted) {
             const bool takes_all = !feed.joined.empty() && feed.joined.begin()->first.is_unspecified();
             if (const Wish wish{takes_all ? feed.joined.begin()->first : source, member};
                 feed.joined.insert(wish).second) {
-                feed.memberships.add(feed.queue->sockets().front().fd.get(),
-                                     {.ip = endpoint.first, .port = endpoint.second, .source = wish.first}, {member});
+                const dataplane::ingest::Line line{.ip = endpoint.first, .port = endpoint.second, .source = wish.first};
+                feed.memberships.add(feed.queue->sockets().front().fd.get(), line, {member});
+                for (const auto& warning :
+                     engine::line_warnings({&line, 1}, {&member, 1}, options_.line_buffer_bytes)) {
+                    if (told_remedies_.insert(warning.remedy).second) {
+                        warnings.push_back(warning.problem + ": " + warning.remedy);
+                    }
+                }
             }
         }
         std::ranges::move(feed.memberships.join(), std::back_inserter(warnings));
     }
     return warnings;
+}
+
+std::uint64_t FeedSockets::missed() const {
+    std::uint64_t missed = missed_by_closed_;
+    for (const auto& [endpoint, feed] : feeds_) {
+        missed += feed.queue != nullptr ? dataplane::udp::drops_of(feed.queue->sockets().front()) : 0;
+    }
+    return missed;
 }
 
 std::string FeedSockets::open(const MemberSockets::Endpoint& endpoint, Feed& feed) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <memory>
 #include <set>
@@ -24,11 +25,15 @@ public:
     using Wanted = std::map<MemberSockets::Endpoint, std::set<Wish>>;
 
     /// `port` reads the sockets, and outlives this object.
-    FeedSockets(MemberSockets& port, dataplane::udp::SocketOptions options)
-        : port_(port), options_(std::move(options)) {}
+    FeedSockets(MemberSockets& port, dataplane::udp::SocketOptions options, std::uint64_t buffer_bytes)
+        : port_(port), options_(std::move(options)) {
+        options_.line_buffer_bytes = buffer_bytes;
+    }
 
     /// Closes the others, and tries those again that have been refused. Returns warnings.
     [[nodiscard]] std::vector<std::string> set(const Wanted& wanted);
+    /// The datagrams that the sockets have dropped.
+    [[nodiscard]] std::uint64_t missed() const;
 
 private:
     struct Feed {
@@ -44,6 +49,8 @@ private:
     MemberSockets& port_;
     dataplane::udp::SocketOptions options_;
     std::map<MemberSockets::Endpoint, Feed> feeds_;
+    std::uint64_t missed_by_closed_ = 0;
+    std::set<std::string> told_remedies_;
 };
 
 }  // namespace bowline::tools

@@ -43,6 +43,7 @@ public:
     [[nodiscard]] std::unique_ptr<dataplane::PortThread> enter_thread() { return transport_.enter_thread(); }
     [[nodiscard]] std::unique_ptr<dataplane::DeviceAlarm> make_alarm(int epoll) { return transport_.make_alarm(epoll); }
     [[nodiscard]] static std::uint64_t unsent() { return 0; }
+    [[nodiscard]] std::uint64_t missed() const { return transport_.stats().rx_missed; }
 
     void add(const dataplane::host::Routes::Route& route) {
         dpdk::UdpEndpoint endpoint = dpdk::UdpEndpoint::of(route.ip, route.port);
@@ -93,14 +94,15 @@ Result<void> share_device(const ShareOptions& options, const dataplane::DeviceSp
     wanted.mtu = options.mtu;
     wanted.vlan = static_cast<std::uint16_t>(options.vlan);
     wanted.queue_pairs = static_cast<std::uint16_t>(options.queues);
-    wanted.pool_packets = dataplane::host::Forwarder<dpdk::DpdkPort>::kBacklogPackets + 2048;
+    wanted.pool_packets = Sharer<DeviceUplink>::backlog_packets(config) + 2048;
+    wanted.rx_descriptors = config.rx_descriptors != 0 ? config.rx_descriptors : dataplane::kUsualDescriptors;
     wanted.checksum_offload = false;  // the members compute them, which spreads the work
     wanted.all_multicast = true;
     const auto memory_mb = [&](bool hugepages) {
         // Drivers hold up to three rings a queue, and may round their buffers up to a power of two.
         const std::uint64_t packets =
             wanted.pool_packets +
-            std::max(3U * wanted.queue_pairs * wanted.rx_descriptors,
+            std::max(3U * wanted.queue_pairs * dataplane::kUsualDescriptors,
                      dataplane::packets_in_rings(spec, wanted.queue_pairs, wanted.rx_descriptors));
         const std::uint64_t bytes =
             dataplane::packet_memory_bytes(packets, std::bit_ceil(std::max(options.mtu, 1500U) + 256), hugepages);
@@ -123,7 +125,7 @@ Result<void> share_device(const ShareOptions& options, const dataplane::DeviceSp
         std::ranges::for_each(warnings, [&](const std::string& line) { print_share_event(options, "warning", line); });
     }
     DeviceUplink uplink(**transport, static_cast<std::uint16_t>(options.multicast_port));
-    return Sharer<DeviceUplink>::run(uplink, options);
+    return Sharer<DeviceUplink>::run(uplink, options, config);
 }
 
 }  // namespace bowline::tools

@@ -52,13 +52,14 @@ class SocketUplink {
 public:
     using Port = MemberSockets;
 
-    SocketUplink(const dataplane::DeviceSpec& spec, const ShareOptions& options, dataplane::PacketPool& pool,
-                 os::Descriptor epoll)
+    SocketUplink(const dataplane::DeviceSpec& spec, const ShareOptions& options, const Config& config,
+                 dataplane::PacketPool& pool, os::Descriptor epoll)
         : spec_(spec),
           mtu_(options.mtu),
           port_(pool, std::move(epoll)),
           groups_(port_, socket_options(spec, options_at({}, static_cast<std::uint16_t>(options.multicast_port)))),
-          feeds_(port_, socket_options(spec, options_at({}, 0))) {}
+          feeds_(port_, socket_options(spec, options_at({}, 0)),
+                 dataplane::udp::line_rmem_bytes(config.rx_descriptors, mtu_)) {}
 
     [[nodiscard]] std::span<Port> ports() { return {&port_, 1}; }
     [[nodiscard]] std::uint32_t mtu() const { return mtu_; }
@@ -70,6 +71,7 @@ public:
         return std::make_unique<MemberSocketsAlarm>(port_, epoll);
     }
     [[nodiscard]] std::uint64_t unsent() const { return port_.unsent() + refused_; }
+    [[nodiscard]] std::uint64_t missed() const { return feeds_.missed(); }
 
     void add(const dataplane::host::Routes::Route& route) {
         auto& [endpoint, member] = *members_.try_emplace({route.ip, route.port}).first;
@@ -207,11 +209,11 @@ private:
 
 }  // namespace
 
-Result<void> share_sockets(const ShareOptions& options, const dataplane::DeviceSpec& spec) {
-    constexpr std::uint32_t kPackets = dataplane::host::Forwarder<MemberSockets>::kBacklogPackets + 256;
+Result<void> share_sockets(const ShareOptions& options, const dataplane::DeviceSpec& spec, const Config& config) {
+    const std::uint32_t packets = Sharer<SocketUplink>::backlog_packets(config) + 256;
     constexpr std::uint32_t kBeyondMtu =
         dataplane::kTxHeadroom + protocol::wire::kEthernetBytes + protocol::wire::kVlanBytes;
-    const auto pool = dataplane::PacketPool::make(kPackets, options.mtu + kBeyondMtu, 1);
+    const auto pool = dataplane::PacketPool::make(packets, options.mtu + kBeyondMtu, 1);
     if (!pool) {
         return pool.error();
     }
@@ -219,8 +221,8 @@ Result<void> share_sockets(const ShareOptions& options, const dataplane::DeviceS
     if (!epoll) {
         return system_error(os::explain_errno(errno));
     }
-    SocketUplink uplink(spec, options, **pool, std::move(epoll));
-    return Sharer<SocketUplink>::run(uplink, options);
+    SocketUplink uplink(spec, options, config, **pool, std::move(epoll));
+    return Sharer<SocketUplink>::run(uplink, options, config);
 }
 
 }  // namespace bowline::tools

@@ -33,9 +33,8 @@ struct ShareOptions {
 void print_share_event(const ShareOptions& options, const char* event, const std::string& text,
                        const std::vector<Counter>& counters = {});
 
-/// Each runs until a stop is requested. The first is only in builds with DPDK, and reads the keys on memory in
-/// `config`.
+/// Each runs until a stop is requested, and reads the keys of `-o` in `config`. The first is only in builds with DPDK.
 Result<void> share_device(const ShareOptions& options, const dataplane::DeviceSpec& spec, const Config& config);
-Result<void> share_sockets(const ShareOptions& options, const dataplane::DeviceSpec& spec);
+Result<void> share_sockets(const ShareOptions& options, const dataplane::DeviceSpec& spec, const Config& config);
 
 }  // namespace bowline::tools

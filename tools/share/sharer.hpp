@@ -1,6 +1,8 @@
 #pragma once
 
+#include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -41,16 +43,22 @@ namespace bowline::tools {
 ///   listen(listeners)         the multicast groups of all members, and the lines of their ingests
 ///   tend()                    completes those changes, and returns warnings; called at least every 50 ms
 ///   unsent()                  frames that it has taken and dropped
+///   missed()                  frames that the device, or the socket of a line, had no room for
 template <typename Uplink>
 class Sharer {
 public:
+    /// How many frames can wait for members that do not poll. The uplink's pool needs them.
+    static std::uint32_t backlog_packets(const Config& config) {
+        return std::max(Forwarder::kBacklogPackets, config.rx_descriptors);
+    }
+
     /// Runs until stop_requested().
-    static Result<void> run(Uplink& uplink, const ShareOptions& options) {
+    static Result<void> run(Uplink& uplink, const ShareOptions& options, const Config& config) {
         Result<dataplane::host::SharedBells> bells = dataplane::host::SharedBells::make();
         if (!bells) {
             return bells.error();
         }
-        const std::unique_ptr<Sharer> sharer(new Sharer(uplink, *std::move(bells), options));
+        const std::unique_ptr<Sharer> sharer(new Sharer(uplink, *std::move(bells), options, config));
         if (Result<void> joined = sharer->join_group(); !joined) {
             return joined;
         }
@@ -66,7 +74,7 @@ private:
     using Forwarder = dataplane::host::Forwarder<typename Uplink::Port>;
     using Connection = dataplane::host::Connection;
 
-    Sharer(Uplink& uplink, dataplane::host::SharedBells bells, const ShareOptions& options)
+    Sharer(Uplink& uplink, dataplane::host::SharedBells bells, const ShareOptions& options, const Config& config)
         : uplink_(uplink),
           options_(options),
           folder_(options.group),
@@ -75,7 +83,7 @@ private:
           sleep_(epoll_create1(EPOLL_CLOEXEC)),
           link_(uplink.link()),
           link_poller_(Forwarder::kLinksMax, bells_.mapping.as<dataplane::host::BellWord>()),
-          forwarder_(uplink.ports(), link_poller_) {}
+          forwarder_(uplink.ports(), link_poller_, backlog_packets(config)) {}
 
     static bool listen_to(const os::Descriptor& epoll, int fd, std::uint32_t events, std::uint32_t id = 0) {
         epoll_event event{.events = events, .data = {.u32 = id}};
@@ -135,6 +143,7 @@ private:
         while (!stop_requested()) {
             follow_members();
             follow_uplink();
+            tell_drops();
             control_alarm_.arm();
             control_alarm_.sleep(protocol::Duration::ms(mesh_->has_changes()         ? 0
                                                         : link_manager_.is_waiting() ? 1
@@ -145,6 +154,7 @@ private:
 
     void follow_uplink() {
         if (auto listeners = forwarder_.take_listeners()) {
+            has_lines_ = std::ranges::any_of(*listeners, [](const auto& listener) { return listener.port != 0; });
             uplink_.listen(dataplane::host::without_reports_of_lines(*listeners));
         }
         for (const std::string& line : uplink_.tend()) {
@@ -154,6 +164,24 @@ private:
         if (const dataplane::LinkStatus link = uplink_.link(); link.epoch != link_.epoch) {
             link_ = link;
             mesh_->start_over({link.mac});
+        }
+    }
+
+    /// A peer sends again what is dropped here, but an exchange does not.
+    void tell_drops() {
+        const auto now = std::chrono::steady_clock::now();
+        if (!has_lines_ || now < look_for_drops_at_) {
+            return;
+        }
+        const std::uint64_t missed = uplink_.missed();
+        const std::uint64_t unread = link_poller_.counters.tx_dropped.get();
+        const bool has_grown = std::exchange(told_drops_, missed + unread) < missed + unread;
+        look_for_drops_at_ = now + std::chrono::milliseconds(has_grown ? 10'000 : 250);
+        if (has_grown) {
+            print_share_event(
+                options_, "warning",
+                std::to_string(missed) + " frames were dropped by the device, and " + std::to_string(unread) +
+                    " because a member did not take them, so ingests may have gaps: raise -o rx_descriptors");
         }
     }
 
@@ -201,7 +229,8 @@ private:
                 {"for_nobody", forwarder_.for_nobody.get()},
                 {"refused", links.rx_forged.get()},
                 {"dropped_for_members", links.tx_dropped.get()},
-                {"dropped_by_device", forwarder_.unsent.get() + uplink_.unsent()}};
+                {"dropped_by_device", forwarder_.unsent.get() + uplink_.unsent()},
+                {"missed_by_device", uplink_.missed()}};
     }
 
     Uplink& uplink_;
@@ -217,6 +246,9 @@ private:
     dataplane::host::LinkPoller link_poller_;
     Forwarder forwarder_;
     std::unique_ptr<dataplane::host::Mesh> mesh_;
+    bool has_lines_ = false;  ///< a member has a live ingest
+    std::uint64_t told_drops_ = 0;
+    std::chrono::steady_clock::time_point look_for_drops_at_;
 };
 
 }  // namespace bowline::tools
