@@ -292,13 +292,30 @@ groups:
             min_over_time(bowline_ingest_line_silence_seconds[15m]) < 5
               and increase(bowline_ingest_line_packets_total[15m]) > 0
             or bowline_ingest_line_silence_seconds
-              and ignoring (line) min without (line) (bowline_ingest_line_silence_seconds) < 5
+              and ignoring (line) min without (line) (
+                bowline_ingest_line_silence_seconds unless bowline_ingest_line_for_retransmissions == 1
+              ) < 5
           )
+          unless bowline_ingest_line_for_retransmissions == 1
         labels:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} hears nothing on the line {{ $labels.line }} of {{ $labels.topic }}."
           runbook: docs/operate/MONITORING.md#bowlineingestlinedead
+
+      - alert: BowlineIngestDeaf
+        expr: |
+          sum without (line) (
+            bowline_ingest_line_packets_total - bowline_ingest_line_malformed_total
+            unless bowline_ingest_line_for_retransmissions == 1
+          ) == 0
+          and bowline_ingest_topic_live == 1
+        for: 15m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has never heard a line of {{ $labels.topic }}."
+          runbook: docs/operate/MONITORING.md#bowlineingestdeaf
 
       - alert: BowlineIngestGap
         expr: increase(bowline_ingest_topic_gaps_total[5m]) > 0

@@ -150,6 +150,10 @@ tests:
       - {series: 'bowline_ingest_line_silence_seconds{instance="feed",topic="itch",line="b"}', values: 0+15x40 0x79}
       - {series: 'bowline_ingest_line_packets_total{instance="feed",topic="itch",line="a"}', values: 0x40 9+9x79}
       - {series: 'bowline_ingest_line_packets_total{instance="feed",topic="itch",line="b"}', values: 0x40 9+9x79}
+      - {series: 'bowline_ingest_line_malformed_total{instance="feed",topic="itch",line="a"}', values: 0x120}
+      - {series: 'bowline_ingest_line_silence_seconds{instance="feed",topic="itch",line="r"}', values: 0+15x120}
+      - {series: 'bowline_ingest_line_for_retransmissions{instance="feed",topic="itch",line="r"}', values: 1x120}
+      - {series: 'bowline_ingest_topic_live{instance="feed",topic="itch"}', values: 1x120}
       - {series: 'bowline_ingest_topic_gaps_total{instance="feed",topic="itch"}', values: 0x120}
     promql_expr_test:
       - expr: group by (alertname, instance) (last_over_time(ALERTS{alertstate="firing"}[1h]))

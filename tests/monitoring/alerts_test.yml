@@ -559,6 +559,28 @@ tests:
         alertname: BowlineIngestLineDead
         exp_alerts: [*dead_line]
 
+  - name: BowlineIngestDeaf
+    interval: 1m
+    input_series:
+      - {series: 'bowline_ingest_line_packets_total{instance="feed",topic="itch",line="a"}', values: 0x20}
+      - {series: 'bowline_ingest_line_malformed_total{instance="feed",topic="itch",line="a"}', values: 0x20}
+      - {series: 'bowline_ingest_topic_live{instance="feed",topic="itch"}', values: 1x20}
+      - {series: 'bowline_ingest_line_packets_total{instance="feed",topic="night",line="a"}', values: 9x20}
+      - {series: 'bowline_ingest_line_malformed_total{instance="feed",topic="night",line="a"}', values: 0x20}
+      - {series: 'bowline_ingest_topic_live{instance="feed",topic="night"}', values: 1x20}
+      - {series: 'bowline_ingest_line_packets_total{instance="feed",topic="capture",line="a"}', values: 0x20}
+      - {series: 'bowline_ingest_line_malformed_total{instance="feed",topic="capture",line="a"}', values: 0x20}
+      - {series: 'bowline_ingest_topic_live{instance="feed",topic="capture"}', values: 0x20}
+    alert_rule_test:
+      - {eval_time: 14m, alertname: BowlineIngestDeaf, exp_alerts: []}
+      - eval_time: 16m
+        alertname: BowlineIngestDeaf
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: feed, topic: itch}
+            exp_annotations:
+              summary: "feed has never heard a line of itch."
+              runbook: docs/operate/MONITORING.md#bowlineingestdeaf
+
   - name: BowlineIngestGap
     interval: 15s
     input_series:

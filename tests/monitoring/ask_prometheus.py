@@ -17,9 +17,10 @@ import urllib.request
 BUILT_IN = {"__rate_interval": "1m"}
 # Only a node that uses etcd has it. tests/e2e/etcd/members_test.py reads it.
 NOT_ON_THIS_DESK = {"bowline_etcd_connected"}
-# Only a node with an ingest has these. tests/e2e/ingest/ingest_test.py reads them.
+# Only a node with an ingest has these. The tests in tests/e2e/ingest/ read them.
 NOT_ON_THIS_DESK |= {"bowline_ingest_line_silence_seconds", "bowline_ingest_line_packets_total",
-                     "bowline_ingest_topic_gaps_total"}
+                     "bowline_ingest_line_malformed_total", "bowline_ingest_line_for_retransmissions",
+                     "bowline_ingest_topic_gaps_total", "bowline_ingest_topic_live"}
 # Only a node on a bond has it. tests/e2e/devices/bond.sh reads it.
 NOT_ON_THIS_DESK |= {"bowline_bond_member_up"}
 
