@@ -36,7 +36,7 @@
 #include "engine/operate/metrics_socket.hpp"
 #include "engine/operate/serving.hpp"
 #include "engine/state.hpp"
-#include "engine/transport/kernel_paths.hpp"
+#include "engine/transport/machine_sizing.hpp"
 #include "os/limits.hpp"
 #include "os/memory_limit.hpp"
 #include "os/prefault.hpp"
@@ -152,9 +152,7 @@ Result<void> Start::open_journal() {
 
 Result<void> Start::size() {
     BOWLINE_TRY(check_cpus(config_, log_));
-    Config sized = config_;
-    sized.mtu = mtu_of(config_);
-    Result<Sizing> sizing = size_engine(sized);
+    Result<Sizing> sizing = size_for_machine(config_);
     BOWLINE_TRY(sizing);
     state_.sizing = *sizing;
     if (sizing->warning) {

@@ -144,7 +144,8 @@ void IngestStart::add_inboxes() {
             calls_.make_inbox({.entries = live_entries_,
                                .lines = parts_.lines.size(),
                                .has_stamps = is_udp || config_.arrival_times == Config::ArrivalTimes::on,
-                               .is_on_sockets = is_udp},
+                               .is_on_sockets = is_udp,
+                               .packets = engine_.sizing.ingest_pkts / config_.workers},
                               config_.mode == Config::Mode::inline_));
     }
 }
@@ -160,9 +161,11 @@ void IngestStart::finish(const control::LogSink& log) {
         parts_.players.push_back(std::make_unique<topics::CapturePlayer>(std::move(capture.ingests), capture.speed));
         players.push_back(parts_.players.back().get());
     }
+    const auto drops = std::make_shared<DeviceDrops>();
     calls_.begin({.wall_ns = os::unix_time_ns,
                   .on_published = topics_.poll.publication_hook(),
-                  .close = [&topics = topics_](topics::Topic& topic) { topics.publisher_calls().close(topic); }},
+                  .close = [&topics = topics_](topics::Topic& topic) { topics.publisher_calls().close(topic); },
+                  .add_device_drops = [drops](topics::IngestFigures& figures) { drops->add_to(figures); }},
                  std::move(parts_));
 
     // Only now does anything refer to the parts, which last as long as the topics.
@@ -179,7 +182,7 @@ void IngestStart::finish(const control::LogSink& log) {
     }
     const auto threads = std::make_shared<IngestThreads>();
     engine_.runtime->ingest_threads = threads;
-    threads->log.emplace(*topics_.manager.ingests(), engine_.clock, log);
+    threads->log.emplace(*topics_.manager.ingests(), engine_.clock, engine_.runtime->transport(), *drops, log);
     const auto wake = [calls = calls_, &alarm = *engine_.owner.alarm] {
         calls.on_captured();
         alarm.ring();

@@ -45,6 +45,7 @@ e2e_folders = {
   'ingest': {
     'ingest': 400,
     'ingest_release': 1800,
+    'ingest_queues': 400,
   },
   'install': {
     'clang': 600,

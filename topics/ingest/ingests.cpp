@@ -114,6 +114,7 @@ std::vector<IngestFigures> Ingests::figures(Time now) const {
     std::size_t line = 0;
     for (const std::unique_ptr<Ingest>& ingest : parts_.ingests) {
         IngestFigures& figures = all.emplace_back(ingest->figures(now));
+        host_.add_device_drops(figures);
         for (const std::size_t end = line + figures.lines.size(); line < end; ++line) {
             for (const std::unique_ptr<dataplane::ingest::Inbox>& inbox : parts_.inboxes) {
                 figures.dropped += inbox->dropped(line);

@@ -28,6 +28,7 @@ public:
         std::int64_t (*wall_ns)() = nullptr;
         std::function<void()> on_published;
         std::function<void(Topic&)> close;
+        std::function<void(IngestFigures&)> add_device_drops = [](IngestFigures& /*figures*/) {};  ///< any thread
     };
     struct Parts {
         std::vector<std::unique_ptr<Ingest>> ingests;
