@@ -15,6 +15,7 @@
 
 #include "../control/address_drills.hpp"
 #include "../dataplane/ingest/arbitration.hpp"
+#include "../dataplane/ingest/requesting.hpp"
 #include "../journal/histories.hpp"
 #include "../sim/journal_sequences.hpp"
 #include "../sim/key_drills.hpp"
@@ -172,6 +173,9 @@ std::string what_notices(Mutant mutant) {
     }
     if (std::string_view(name_of(mutant)).starts_with("store_")) {
         return with_mutant(mutant, [] { return journal::test::first_failing_history(kHistories); });
+    }
+    if (std::string_view(name_of(mutant)).starts_with("ingest_requests_")) {
+        return with_mutant(mutant, dataplane::ingest::test::fault_of_requests);
     }
     if (std::string_view(name_of(mutant)).starts_with("ingest_")) {
         return with_mutant(mutant, [] { return dataplane::ingest::test::first_failing_feed(100); });

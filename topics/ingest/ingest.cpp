@@ -32,8 +32,14 @@ Ingest::Ingest(Time now, TopicContext& node, MessageWriter& writer, Topic& topic
       counters_(settings_.lines.size()),
       memory_(std::move(memory)) {
     if (settings_.format.kind != dataplane::ingest::Format::Kind::none) {
-        arbiter_.emplace(dataplane::ingest::Arbiter::Settings{.wait = settings_.wait, .format = settings_.format},
+        arbiter_.emplace(dataplane::ingest::Arbiter::Settings{.wait = settings_.wait,
+                                                              .retransmission_wait = settings_.retransmissions.wait,
+                                                              .retransmission_lines = settings_.retransmissions.lines,
+                                                              .format = settings_.format},
                          memory_.bytes(), counters_);
+    }
+    if (const IngestSettings::Retransmissions& it = settings_.retransmissions; !it.requests.servers.empty()) {
+        requester_ = std::make_unique<dataplane::ingest::Requester>(it.requests, it.wait - settings_.wait, counters_);
     }
     for (dataplane::ingest::LineCounters& line : counters_.lines) {
         line.heard_at_ns = now.ns();
@@ -151,6 +157,9 @@ inline bool Ingest::add_item(Feed& feed, const std::byte* record, std::size_t by
     while (arbiter_) {
         const Step step = arbiter_->poll(now);
         if (step.kind == Step::Kind::none) {
+            if (requester_) {
+                requester_->follow(now, *arbiter_);
+            }
             return;
         }
         if (step.kind == Step::Kind::publish) {
@@ -216,7 +225,8 @@ IngestFigures Ingest::figures(Time now) const {
                           .missed = counters_.missed.get(),
                           .restarts = counters_.restarts.get(),
                           .wild = counters_.wild.get(),
-                          .dropped = counters_.dropped.get()};
+                          .dropped = counters_.dropped.get(),
+                          .requests = requester_ ? requester_->count() : 0};
     for (const dataplane::ingest::LineCounters& line : counters_.lines) {
         figures.lines.push_back({.address = settings_.lines[figures.lines.size()],
                                  .packets = line.packets.get(),
@@ -225,6 +235,8 @@ IngestFigures Ingest::figures(Time now) const {
                                  .malformed = line.malformed.get(),
                                  .lead_ns = line.lead_ns,
                                  .silent_ns = std::max<std::int64_t>(now.ns() - line.heard_at_ns, 0)});
+        figures.lines.back().is_for_retransmissions =
+            figures.lines.size() + settings_.retransmissions.lines > counters_.lines.size();
     }
     return figures;
 }

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -11,6 +12,7 @@
 #include "dataplane/ingest/arbiter.hpp"
 #include "dataplane/ingest/counters.hpp"
 #include "dataplane/ingest/format.hpp"
+#include "dataplane/ingest/requester.hpp"
 #include "dataplane/large_buffer.hpp"
 #include "dataplane/spsc_ring.hpp"
 #include "topics/common/context.hpp"
@@ -21,6 +23,12 @@
 namespace bowline::topics {
 
 struct IngestSettings {
+    struct Retransmissions {
+        std::size_t lines = 0;  ///< the last of the ingest's
+        Duration wait = {};
+        dataplane::ingest::Requester::Settings requests = {};  ///< without servers, nothing is requested
+    };
+
     dataplane::ingest::Format format;
     Duration wait;
     std::uint32_t wait_for = 0;  ///< subscribers, before a capture is played
@@ -28,6 +36,8 @@ struct IngestSettings {
     std::string format_name;
     std::string capture;
     std::vector<std::string> lines;
+
+    Retransmissions retransmissions = {};
 };
 
 /// Publishes the datagrams of one feed on its topic, in the order that its Arbiter gives them.
@@ -60,7 +70,10 @@ public:
     /// Publishes all that waits. What the topic has no room for is reported as a gap.
     void stop();
     /// By the clock of the datagrams.
-    [[nodiscard]] Time deadline() const { return arbiter_ ? arbiter_->deadline() : Time::never(); }
+    [[nodiscard]] Time deadline() const {
+        return earlier(arbiter_ ? arbiter_->deadline() : Time::never(),
+                       requester_ ? requester_->deadline() : Time::never());
+    }
     [[nodiscard]] bool has_waiting() const { return arbiter_ && arbiter_->has_waiting(); }
     /// It has something to publish, and the topic or the application has no room. Only serve() tries again.
     [[nodiscard]] bool is_blocked() const { return is_blocked_; }
@@ -74,6 +87,8 @@ public:
 
     /// One other thread reads these. They are left out while it does not keep up.
     [[nodiscard]] dataplane::SpscRing<Report>& reports() { return reports_; }
+    /// nullptr without request servers. The host sends its requests().
+    [[nodiscard]] dataplane::ingest::Requester* requester() { return requester_.get(); }
     /// Any thread.
     [[nodiscard]] IngestFigures figures(Time now) const;
 
@@ -103,6 +118,7 @@ private:
     dataplane::ingest::IngestCounters counters_;
     dataplane::LargeBuffer memory_;
     std::optional<dataplane::ingest::Arbiter> arbiter_;  ///< unless the format is `none`
+    std::unique_ptr<dataplane::ingest::Requester> requester_;
     dataplane::SpscRing<Report> reports_{16};
 };
 
