@@ -50,6 +50,22 @@ std::optional<Parties> parties_of(std::span<const std::byte> frame) {
     return is_icmp ? std::optional(Parties{Parties::Kind::icmp, from, to}) : std::nullopt;
 }
 
+std::uint16_t vlan_of_frame(std::span<const std::byte> frame) {
+    const bool is_tagged = wire::ip_offset(frame.data()) != wire::kEthernetBytes;
+    const auto vlan =
+        static_cast<std::uint16_t>(is_tagged ? wire::load_be16(&frame[wire::kEthernetBytes]) & 0x0FFFU : 0U);
+    return vlan == 0 ? wire::kNoVlan : vlan;
+}
+
+/// Whether an ingest of that link has a line at the port, and no other process would get the answers to its requests.
+bool has_line_alone(std::uint32_t link, std::uint16_t port, std::span<const Routes::Route> holders,
+                    std::span<const Listeners::Listener> listeners) {
+    const auto is_own = [&](const Listeners::Listener& it) { return it.port == port && it.link == link; };
+    const auto is_rival = [&](const auto& it) { return it.port == port && it.link != link; };
+    return port != 0 && !holders.empty() && std::ranges::any_of(listeners, is_own) &&
+           std::ranges::none_of(listeners, is_rival) && std::ranges::none_of(holders, is_rival);
+}
+
 }  // namespace
 
 std::span<const Routes::Route> Routes::holders(const wire::IpAddress& ip) const {
@@ -77,10 +93,7 @@ std::span<const std::uint32_t> Routes::receivers(std::span<const std::byte> fram
         return {};
     }
     const auto add_listeners = [&] {
-        const bool is_tagged = wire::ip_offset(frame.data()) != wire::kEthernetBytes;
-        const auto vlan =
-            static_cast<std::uint16_t>(is_tagged ? wire::load_be16(&frame[wire::kEthernetBytes]) & 0x0FFFU : 0U);
-        for (const Listeners::Listener& listener : listeners_.of(parties->to, vlan == 0 ? wire::kNoVlan : vlan)) {
+        for (const Listeners::Listener& listener : listeners_.of(parties->to, vlan_of_frame(frame))) {
             if ((receivers_.empty() || receivers_.back() != listener.link) &&
                 (listener.port == parties->to_port || (listener.port == 0 && parties->to.is_multicast()))) {
                 receivers_.push_back(listener.link);
@@ -121,9 +134,12 @@ bool Routes::may_send(std::uint32_t link, std::span<const std::byte> frame) cons
     const bool is_udp = parties->kind == Parties::Kind::udp;
     // Address probes have no source, and MLD reports have a link-local one.
     return (!is_udp && (parties->from.is_unspecified() || parties->from.is_link_local())) ||
-           std::ranges::any_of(holders(parties->from), [&](const Route& route) {
-               return route.link == link && (!is_udp || route.port == parties->from_port);
-           });
+           std::ranges::any_of(holders(parties->from),
+                               [&](const Route& route) {
+                                   return route.link == link && (!is_udp || route.port == parties->from_port);
+                               }) ||
+           (is_udp && has_line_alone(link, parties->from_port, holders(parties->from),
+                                     listeners_.of(parties->from, vlan_of_frame(frame))));
 }
 
 }  // namespace bowline::dataplane::host

@@ -50,6 +50,7 @@ std::string FeedSockets::open(const MemberSockets::Endpoint& endpoint, Feed& fee
     if (!socket) {
         return socket.error().message;
     }
+    socket->is_for_groups = endpoint.first.is_multicast();  // a unicast line may also send requests
     std::vector<dataplane::udp::Socket> sockets;
     sockets.push_back(*std::move(socket));
     Result<std::unique_ptr<dataplane::udp::Queue>> queue = dataplane::udp::Queue::make(std::move(sockets), nullptr);

@@ -9,6 +9,7 @@
 #include "dataplane/host/routes.hpp"
 #include "protocol/random.hpp"
 #include "protocol/wire/group.hpp"
+#include "protocol/wire/line_notice.hpp"
 #include "protocol/wire/listeners.hpp"
 #include "station.hpp"
 
@@ -295,6 +296,22 @@ TEST_F(Sharing, AMemberSendsInItsOwnNameOnly) {
     EXPECT_FALSE(routes.may_send(20, udp(1, 9, 7727)));
     EXPECT_TRUE(routes.may_send(20, arp(2, 9)));
     EXPECT_FALSE(routes.may_send(20, arp(1, 9)));
+}
+
+TEST_F(Sharing, AMemberSendsFromAUnicastLineThatItHasAlone) {
+    const auto add_line = [&](std::uint32_t link) {
+        Frame notice(128);
+        notice.resize(wire::encode_line_notice({address_of(1), 7727}, {}, notice.data()));
+        EXPECT_FALSE(routes.listeners().on_sent(link, notice));
+    };
+    add_line(12);
+    EXPECT_FALSE(routes.may_send(12, udp(1, 9, 7727)));
+    routes.remove(10);
+    routes.remove(11);
+    EXPECT_TRUE(routes.may_send(12, udp(1, 9, 7727)));
+    EXPECT_FALSE(routes.may_send(20, udp(1, 9, 7727)));
+    add_line(13);
+    EXPECT_FALSE(routes.may_send(12, udp(1, 9, 7727)));
 }
 
 TEST_F(Sharing, AGroupReachesThoseWhoHaveReportedItAndIsLeftWithTheLast) {
