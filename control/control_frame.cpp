@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <array>
 #include <cstring>
+#include <utility>
 
 #include "protocol/check.hpp"
+#include "protocol/wire/checksum.hpp"
 #include "protocol/wire/control_body.hpp"
 #include "protocol/wire/header.hpp"
 
@@ -92,6 +94,20 @@ ControlFrame make_response_frame(const protocol::KeyMessage& response, const wir
     });
     frame.hello_at = static_cast<std::uint16_t>(frame.udp_payload_at + hello_at);
     frame.key_place = static_cast<std::uint8_t>(key_place);
+    return frame;
+}
+
+ControlFrame make_foreign_frame(std::span<const std::byte> payload, const wire::Endpoints& endpoints) {
+    BOWLINE_CHECK(payload.size() <= ControlFrame::kBytesMax);
+    ControlFrame frame = make_frame(endpoints, dataplane::kNoPeer, [&](std::byte* to) {
+        std::ranges::copy(payload, to);
+        return payload.size();
+    });
+    std::byte* const bytes = frame.bytes.data();
+    const std::span datagram(bytes + std::exchange(frame.udp_payload_at, 0) - wire::kUdpBytes, bytes + frame.length);
+    const std::uint64_t pseudo = wire::pseudo_header_sum(bytes + wire::ip_offset(bytes), datagram.size());
+    const auto sum = static_cast<std::uint16_t>(~wire::checksum_fold(wire::checksum_add(pseudo, datagram)));
+    wire::store_le16(&datagram[6], sum == 0 ? std::uint16_t{0xFFFF} : sum);
     return frame;
 }
 

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <span>
 
 #include "dataplane/control_messages.hpp"
 #include "protocol/handshake.hpp"
@@ -35,6 +37,10 @@ namespace bowline::control {
                                                           const protocol::wire::Hello& hello, std::size_t key_place,
                                                           const protocol::wire::Endpoints& endpoints,
                                                           dataplane::PeerIndex peer);
+
+/// Builds a datagram of another protocol, with its checksum. The worker sends it as it is, also on a node with keys.
+[[nodiscard]] dataplane::ControlFrame make_foreign_frame(std::span<const std::byte> payload,
+                                                         const protocol::wire::Endpoints& endpoints);
 
 /// Builds an ARP or neighbour discovery frame addressed to `to`. In IPv6, broadcast means the proper multicast group.
 [[nodiscard]] dataplane::ControlFrame make_arp_frame(const protocol::wire::Arp& arp, protocol::wire::MacAddress to,

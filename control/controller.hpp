@@ -80,10 +80,8 @@ public:
     void set_own_mac(protocol::wire::MacAddress mac);
     /// The link is up again, and either end may have another MAC address. Needs takes_notice().
     void on_link_back(protocol::Time now);
-    /// The multicast groups that this node listens to from now on, until it stops. At any time.
-    void set_groups(protocol::Time now, std::span<const protocol::wire::Group> groups) {
-        link_->set_groups(now, groups);
-    }
+    /// For what concerns no peer: set_groups() at any time, and send_to_server(), which needs takes_notice().
+    [[nodiscard]] LinkLayer& link() { return *link_; }
     /// Sends CLOSE to every associated peer and stops starting or answering handshakes. A CLOSE waits for a handshake
     /// that is half open, for Handshake::kHalfOpen at most. stop_said() is true once the worker has all the commands.
     void begin_stop(protocol::Time now);

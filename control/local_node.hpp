@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <vector>
 
 #include "control/own_address.hpp"
 #include "dataplane/routing.hpp"
@@ -22,6 +23,8 @@ struct LocalNode {
     bool is_found_by_name = false;  ///< all addresses are made up, and only host links lead to peers
     /// Where peers reach this node, if it has the setting `advertise`. The IP address of a host name is unspecified.
     std::optional<protocol::wire::UdpAddress> advertised{};
+    /// Hosts that are no peers, for LinkLayer::send_to_server().
+    std::vector<protocol::wire::IpAddress> servers{};
 };
 
 }  // namespace bowline::control

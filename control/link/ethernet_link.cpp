@@ -23,9 +23,15 @@ EthernetLink::EthernetLink(const LocalNode& local, const Options& options, const
       owner_(owner),
       random_(random),
       counters_(counters),
-      next_hops_(own_, options.peers, random, counters),
+      next_hops_(own_, options.peers + local.servers.size(), random, counters),
       greeted_from_(options.peers),
-      groups_(own_, vlan_, random, counters) {}
+      groups_(own_, vlan_, random, counters) {
+    std::size_t place = options.peers;
+    for (const wire::IpAddress server : local.servers) {
+        next_hops_.set(place, {.ip = server, .static_mac = std::nullopt});
+        if (const NextHops::Hop hop = next_hops_.hop_of(place++); hop != NextHops::kNoHop) server_hops_.push_back(hop);
+    }
+}
 
 // — peers —
 
@@ -86,6 +92,23 @@ void EthernetLink::on_hop_changed(Time now, NextHops::Hop hop) {
     } else {
         for (const PeerIndex peer : addresses_.peers_at(ip)) redirect(peer);
     }
+}
+
+// — other hosts —
+
+bool EthernetLink::send_to_server(std::uint16_t from_port, const wire::UdpAddress& to,
+                                  std::span<const std::byte> payload) {
+    const NextHops::Hop hop = next_hops_.find(own_.next_hop(to.ip, false).value_or(to.ip));
+    const std::optional<wire::MacAddress> mac = hop != NextHops::kNoHop ? next_hops_.mac_of(hop) : std::nullopt;
+    if (!mac || probe_) return false;
+    owner_.transmit(make_foreign_frame(payload, {.src_mac = own_.mac,
+                                                 .dst_mac = *mac,
+                                                 .src_ip = own_.source_for(to.ip),
+                                                 .dst_ip = to.ip,
+                                                 .src_port = from_port,
+                                                 .dst_port = to.port,
+                                                 .vlan = vlan_}));
+    return true;
 }
 
 // — frames and timers —
@@ -150,6 +173,7 @@ void EthernetLink::claim_addresses(Time now) {
     groups_.join(now, !probe_);
     report_groups(now);
     if (probe_) return probe_->start(now);
+    for (const NextHops::Hop hop : server_hops_) next_hops_.want(now, hop);
     for (const Subnet& subnet : own_.subnets) {
         broadcast(wire::make_arp_announcement(own_.mac, subnet.ip));
     }

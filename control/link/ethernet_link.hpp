@@ -48,6 +48,9 @@ public:
     [[nodiscard]] std::optional<Route> route_to(dataplane::PeerIndex peer) const override;
     void want_route(protocol::Time now, dataplane::PeerIndex peer) override;
 
+    [[nodiscard]] bool send_to_server(std::uint16_t from_port, const protocol::wire::UdpAddress& to,
+                                      std::span<const std::byte> payload) override;
+
     void on_greeted(protocol::Time now, dataplane::PeerIndex peer, const Route& back) override;
     [[nodiscard]] std::optional<Route> route_of_answer(dataplane::PeerIndex peer) const override;
     void end_greeting(dataplane::PeerIndex peer) override { greeted_from_[peer] = {}; }
@@ -78,7 +81,8 @@ private:
     LinkOwner& owner_;
     protocol::Random& random_;
     Counters& counters_;
-    NextHops next_hops_;
+    NextHops next_hops_;  ///< the servers have the places after the peers
+    std::vector<NextHops::Hop> server_hops_;
     /// By peer: the source MAC of the HELLO being answered; zero if none.
     std::vector<protocol::wire::MacAddress> greeted_from_;
     std::optional<AddressProbe> probe_;  ///< until the address is ours

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
@@ -81,6 +82,15 @@ public:
     [[nodiscard]] virtual std::optional<Route> route_to(dataplane::PeerIndex peer) const = 0;
     /// Starts to find a route that is unknown.
     virtual void want_route(protocol::Time /*now*/, dataplane::PeerIndex /*peer*/) {}
+
+    // — other hosts —
+
+    /// Sends a short datagram of another protocol to one of LocalNode::servers. The owner must have room for a frame.
+    /// False while the route is unknown, and always where the kernel routes: use a socket there.
+    [[nodiscard]] virtual bool send_to_server(std::uint16_t /*from_port*/, const protocol::wire::UdpAddress& /*to*/,
+                                              std::span<const std::byte> /*payload*/) {
+        return false;
+    }
 
     // — what the peers' packets teach —
 

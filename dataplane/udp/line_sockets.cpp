@@ -46,6 +46,19 @@ std::string why_line_is_not_joined(const ingest::Line& line, int error) {
     return "cannot join the line " + line.to_string() + ": " + why + ". It is tried again every second";
 }
 
+Result<Socket> open_wildcard_line(const ingest::Line& line, const SocketOptions& options) {
+    Result<Socket> socket = open_line_socket({line.ip, line.port}, options);
+    if (!socket) {
+        return Error{socket.error().kind, socket.error().message +
+                                              ". A request server answers there, unless 'retransmission_lines' has an "
+                                              "address of this machine with another port"};
+    }
+    const int off = 0;
+    const bool is_v6 = line.ip.is_v6();
+    setsockopt(socket->fd.get(), is_v6 ? SOL_IPV6 : SOL_IP, is_v6 ? IPV6_RECVPKTINFO : IP_PKTINFO, &off, sizeof off);
+    return socket;
+}
+
 }  // namespace
 
 std::uint16_t segment_of(std::span<const ingest::Line> lines, std::size_t index) {
@@ -97,13 +110,23 @@ Result<void> open_line_sockets(std::span<const ingest::Line> lines, const Socket
         if (!line.ip.is_multicast() && std::ranges::any_of(lines.first(i), is_at_its_port)) {
             continue;  // they differ in their source, and only one socket would get the datagrams
         }
-        Result<Socket> socket = open_line_socket({line.ip, line.port}, options);
+        Result<Socket> socket = line.ip.is_unspecified() ? open_wildcard_line(line, options)
+                                                         : open_line_socket({line.ip, line.port}, options);
         BOWLINE_TRY(socket);
         socket->line_segment = segment_of(lines, i);
         memberships.add(socket->fd.get(), line, own);
         sockets.push_back(*std::move(socket));
     }
     return {};
+}
+
+int send_from_line(std::span<const Socket> sockets, const protocol::wire::UdpAddress& own,
+                   const protocol::wire::UdpAddress& to, std::span<const std::byte> payload) {
+    const auto socket = std::ranges::find_if(
+        sockets, [&](const Socket& it) { return it.line_segment && it.address == own.ip && it.port == own.port; });
+    BOWLINE_CHECK(socket != sockets.end());
+    const SocketAddress address = SocketAddress::of(to.ip, to.port);
+    return sendto(socket->fd.get(), payload.data(), payload.size(), 0, &address.any, address.size()) >= 0 ? 0 : errno;
 }
 
 }  // namespace bowline::dataplane::udp

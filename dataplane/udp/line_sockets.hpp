@@ -40,9 +40,14 @@ private:
     std::vector<Entry> entries_;
 };
 
-/// Appends a socket for each line to `sockets`, and their groups to `memberships`.
+/// Appends a socket for each line to `sockets`, and their groups to `memberships`. The datagrams of a line at a
+/// wildcard address appear with that as their destination.
 [[nodiscard]] Result<void> open_line_sockets(std::span<const ingest::Line> lines, const SocketOptions& options,
                                              const std::vector<protocol::wire::IpAddress>& own,
                                              std::vector<Socket>& sockets, LineMemberships& memberships);
+
+/// Sends from the socket of the unicast line at `own`, beside its reader. Returns errno, or 0.
+[[nodiscard]] int send_from_line(std::span<const Socket> sockets, const protocol::wire::UdpAddress& own,
+                                 const protocol::wire::UdpAddress& to, std::span<const std::byte> payload);
 
 }  // namespace bowline::dataplane::udp

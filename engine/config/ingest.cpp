@@ -11,6 +11,7 @@
 #include "dataplane/topics/layout.hpp"
 #include "engine/config/address.hpp"
 #include "engine/config/device.hpp"
+#include "engine/config/ingest_lines.hpp"
 #include "engine/config/keys.hpp"
 #include "engine/config/multicast.hpp"
 #include "engine/config/permissions.hpp"
@@ -106,27 +107,30 @@ bool share_a_node(const IngestConfig& a, const IngestConfig& b) {
     return a.node == b.node || a.node.empty() || b.node.empty();
 }
 
-FeedProblem fault_of_lines(std::span<const IngestConfig> earlier, const IngestConfig& ingest) {
-    if (ingest.lines.empty()) {
+FeedProblem fault_of_lines(std::span<const IngestConfig> earlier, const IngestConfig& ingest,
+                           const std::vector<std::string>& lines) {
+    if (lines.empty()) {
         return R"(is missing: list where the feed arrives, such as ["233.54.12.111:26477"])";
     }
-    std::size_t count = ingest.lines.size();
+    std::size_t count = lines.size() + ingest.request_servers.size();
     for (const IngestConfig& other : earlier) {
-        count += share_a_node(other, ingest) ? other.lines.size() : 0;
+        count += share_a_node(other, ingest)
+                     ? other.lines.size() + other.retransmission_lines.size() + other.request_servers.size()
+                     : 0;
     }
     if (count > dataplane::ingest::kLinesMax) {
         return "a node has at most " + std::to_string(dataplane::ingest::kLinesMax) + " lines: use several nodes";
     }
     std::vector<std::pair<FeedLine, const IngestConfig*>> taken;
     for (const IngestConfig& other : earlier) {
-        for (const std::string& text : other.lines) {
+        for (const std::string& text : written_lines(other)) {
             if (Result<FeedLine> line = parse_line(text);
                 line && share_a_node(other, ingest) && other.capture == ingest.capture) {
                 taken.emplace_back(*std::move(line), &other);
             }
         }
     }
-    for (const std::string& text : ingest.lines) {
+    for (const std::string& text : lines) {
         Result<FeedLine> line = parse_line(text);
         if (!line) {
             return line.error().message;
@@ -225,13 +229,13 @@ FeedProblem fault_on_node(const Config& config, const IngestConfig& ingest) {
                             [&](std::string_view entry) { return take_until(entry, '=') == ingest.topic; })) {
         return "that is a replicated topic: choose another name";
     }
-    for (const std::string& text : ingest.lines) {
+    for (const std::string& text : written_lines(ingest)) {
         if (const FeedProblem fault =
                 ingest.capture.empty() ? fault_on_device(config, *parse_line(text)) : std::nullopt) {
             return "the line " + quoted_excerpt(text) + ' ' + *fault;
         }
     }
-    return std::nullopt;
+    return fault_of_way_to_servers(config, ingest);
 }
 
 }  // namespace
@@ -276,10 +280,14 @@ std::optional<IngestFault> fault_of_ingest(std::span<const IngestConfig> earlier
     if (std::optional<IngestFault> fault = fault_of_format(ingest)) {
         return fault;
     }
-    if (FeedProblem fault = fault_of_lines(earlier, ingest)) {
+    if (FeedProblem fault = fault_of_lines(earlier, ingest, ingest.lines)) {
         return IngestFault{"lines", *std::move(fault)};
     }
-    return fault_of_amounts(ingest);
+    if (FeedProblem fault = fault_of_lines(earlier, ingest, written_lines(ingest))) {
+        return IngestFault{"retransmission_lines", *std::move(fault)};
+    }
+    const std::optional<IngestFault> fault = fault_of_amounts(ingest);
+    return fault ? fault : fault_of_retransmissions(ingest);
 }
 
 FeedProblem check_ingests(const Config& config) {
@@ -311,8 +319,8 @@ FeedFormat format_of(const IngestConfig& ingest) {
 std::vector<FeedLine> live_lines(const Config& config) {
     std::vector<FeedLine> lines;
     for (const IngestConfig& ingest : own_ingests(config)) {
-        for (const std::string& text : ingest.capture.empty() ? ingest.lines : std::vector<std::string>()) {
-            lines.push_back(*parse_line(text));
+        if (ingest.capture.empty()) {
+            std::ranges::move(lines_of(config, ingest).all, std::back_inserter(lines));
         }
     }
     return lines;

@@ -38,17 +38,19 @@ bool set_ingest_amount(IngestConfig& ingest, std::string_view text) {
     return amount.has_value();
 }
 
-bool add_ingest_lines(IngestConfig& ingest, std::string_view text) {
+template <std::vector<std::string> IngestConfig::*kField>
+bool add_to_ingest_list(IngestConfig& ingest, std::string_view text) {
     while (!text.empty()) {
-        ingest.lines.emplace_back(text.substr(0, text.find(',')));
-        text.remove_prefix(std::min(ingest.lines.back().size() + 1, text.size()));
+        (ingest.*kField).emplace_back(text.substr(0, text.find(',')));
+        text.remove_prefix(std::min((ingest.*kField).back().size() + 1, text.size()));
     }
     return true;
 }
 
+template <std::int64_t IngestConfig::*kField>
 bool set_ingest_wait(IngestConfig& ingest, std::string_view text) {
     const std::optional<protocol::Duration> wait = protocol::parse_duration(text);
-    ingest.wait_ns = wait.value_or(protocol::Duration()).ns();
+    ingest.*kField = wait.value_or(protocol::Duration()).ns();
     return wait.has_value();
 }
 
@@ -65,11 +67,22 @@ constexpr std::array kIngestKeys = {
               "The topic on which the datagrams are published."},
     IngestKey{"format", set_ingest_text<&IngestConfig::format>, "moldudp64, mdp3, eobi, opra, iex-tp, custom or none",
               "required", "Where a datagram has its sequence number, its count and its session."},
-    IngestKey{"lines", add_ingest_lines, "a list such as [\"233.54.12.111:26477\"]", "required",
+    IngestKey{"lines", add_to_ingest_list<&IngestConfig::lines>, "a list such as [\"233.54.12.111:26477\"]", "required",
               "Where the copies of the feed arrive: a group or this node's address, and a port. `/source=ADDRESS`, "
               "`/vlan=ID` and `/interface=NAME` may follow."},
-    IngestKey{"wait", set_ingest_wait, "a duration of 0 to 1s, such as \"5ms\"", "`10ms`",
+    IngestKey{"wait", set_ingest_wait<&IngestConfig::wait_ns>, "a duration of 0 to 1s, such as \"5ms\"", "`10ms`",
               "How long later datagrams wait for a missing one."},
+    IngestKey{"request_servers", add_to_ingest_list<&IngestConfig::request_servers>,
+              "a list such as [\"10.0.0.9:26478\"]", "none",
+              "The servers that a `moldudp64` ingest asks for [retransmissions](details/RETRANSMISSIONS.md)."},
+    IngestKey{"request_rate", set_ingest_amount<&IngestConfig::request_rate, protocol::parse_count>, "1 to 100000",
+              "`1000`", "How many requests the ingest may send in a second."},
+    IngestKey{"retransmission_lines", add_to_ingest_list<&IngestConfig::retransmission_lines>,
+              "a list such as [\"233.54.12.112:26477\"]", "none",
+              "Where retransmissions arrive, written like `lines`. Their datagrams only fill holes."},
+    IngestKey{"retransmission_wait", set_ingest_wait<&IngestConfig::retransmission_wait_ns>,
+              "a duration of up to 10s, such as \"500ms\"", "`200ms`",
+              "How long later datagrams wait for a retransmission. It includes `wait`."},
     IngestKey{"number", set_ingest_text<&IngestConfig::number>, "OFFSET:WIDTH:ORDER, such as \"10:8:big\"", "none",
               "The sequence number of a `custom` format. The order is `big` or `little`."},
     IngestKey{"count", set_ingest_text<&IngestConfig::count>, "OFFSET:WIDTH:ORDER, such as \"18:2:big\"", "none",
@@ -130,8 +143,14 @@ private:
     std::array<bool, kIngestKeys.size()> is_set_{};
 };
 
+bool takes_ingest_list(std::string_view key) {
+    return std::ranges::any_of(kIngestKeys, [key](const IngestKey& it) {
+        return protocol::same_word(key, it.name) && it.shape.starts_with("a list");
+    });
+}
+
 std::optional<std::string> text_of_ingest_value(std::string_view key, const toml::node& node) {
-    if (const toml::array* const list = node.as_array(); list != nullptr && protocol::same_word(key, "lines")) {
+    if (const toml::array* const list = node.as_array(); list != nullptr && takes_ingest_list(key)) {
         std::string text;
         for (const toml::node& element : *list) {
             if (!element.is_string()) {

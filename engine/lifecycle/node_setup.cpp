@@ -11,6 +11,7 @@
 #include "engine/config/address.hpp"
 #include "engine/config/cpu_list.hpp"
 #include "engine/config/device.hpp"
+#include "engine/config/ingest_lines.hpp"
 #include "engine/config/peer.hpp"
 #include "engine/members/roster.hpp"
 #include "engine/security/key_files.hpp"
@@ -67,6 +68,7 @@ std::unique_ptr<control::Controller> make_controller(const Config& config, const
     local.udp_port = config.port;
     local.vlan = config.vlan == 0 ? wire::kNoVlan : config.vlan;
     local.max_packet = worker.packet_bytes_max;
+    local.servers = request_hosts(config);
     local.is_found_by_name = is_found_by_name(config);
     if (const std::optional<PeerAddress> advertised = advertised_address(config)) {
         local.advertised = {advertised->ip, advertised->port};

@@ -26,6 +26,7 @@ struct Runtime {
     std::unique_ptr<CrashDump> crash_dump;
     std::shared_ptr<void> telemetry;
     std::shared_ptr<void> ingest_threads;  ///< see start_ingests()
+    std::shared_ptr<void> request_sender;  ///< likewise, but it outlives the control thread
 
     [[nodiscard]] dataplane::Transport& transport() const { return *opened.transport; }
 };

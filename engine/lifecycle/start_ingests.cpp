@@ -14,11 +14,14 @@
 
 #include "dataplane/udp/line_sockets.hpp"
 #include "dataplane/udp/socket.hpp"
+#include "dataplane/udp/udp_transport.hpp"
 #include "engine/api/use_topics.hpp"
 #include "engine/config/device.hpp"
 #include "engine/config/ingest.hpp"
+#include "engine/config/ingest_lines.hpp"
 #include "engine/ingest/capture_thread.hpp"
 #include "engine/ingest/ingest_log.hpp"
+#include "engine/ingest/request_sender.hpp"
 #include "engine/state.hpp"
 #include "os/memory_limit.hpp"
 #include "os/wall_clock.hpp"
@@ -59,6 +62,9 @@ private:
 
     Result<topics::Topic*> publish(const IngestConfig& ingest);
     void add_inboxes();
+    [[nodiscard]] topics::IngestSettings::Retransmissions retransmissions_of(const IngestConfig& ingest,
+                                                                             const IngestLines& lines) const;
+    void send_requests(const control::LogSink& log);
 
     detail::EngineState& engine_;
     const Config& config_;
@@ -66,7 +72,8 @@ private:
     const topics::IngestCalls calls_;
     topics::Ingests::Parts parts_;
     Entries live_entries_;
-    std::map<std::string, CaptureInput> captures_;  ///< by path
+    std::vector<std::pair<topics::Ingest*, IngestLines>> askers_;  ///< those with request servers
+    std::map<std::string, CaptureInput> captures_;                 ///< by path
 };
 
 Result<topics::Topic*> IngestStart::publish(const IngestConfig& ingest) {
@@ -96,18 +103,18 @@ Result<void> IngestStart::add(const IngestConfig& ingest) {
                                     .format_name = protocol::lower_case(ingest.format),
                                     .capture = ingest.capture,
                                     .lines = {}};
+    const IngestLines lines = lines_of(config_, ingest);
+    settings.retransmissions = retransmissions_of(ingest, lines);
     dataplane::LargeBuffer memory;
     if (settings.format.kind != dataplane::ingest::Format::Kind::none) {
-        memory =
-            dataplane::LargeBuffer(dataplane::ingest::Arbiter::bytes_for(ingest.lines.size(), ingest.buffer_bytes));
+        memory = dataplane::LargeBuffer(dataplane::ingest::Arbiter::bytes_for(lines.all.size(), ingest.buffer_bytes));
         if (memory.bytes().empty()) {
             return Error{Error::Kind::system,
                          std::string("no address space for its 'buffer': ") + os::kRaiseMemoryLimit};
         }
     }
     Entries& entries = ingest.capture.empty() ? live_entries_ : captures_.at(ingest.capture).entries;
-    for (const std::string& text : ingest.lines) {
-        const dataplane::ingest::Line line = *parse_line(text);
+    for (const dataplane::ingest::Line& line : lines.all) {
         const auto number = static_cast<std::uint16_t>(parts_.lines.size() + settings.lines.size());
         entries.push_back(
             {line.ip, line.source, line.port, line.vlan.value_or(ingest.capture.empty() ? config_.vlan : 0), number});
@@ -116,10 +123,43 @@ Result<void> IngestStart::add(const IngestConfig& ingest) {
     parts_.ingests.push_back(calls_.make_ingest(engine_.clock.now(), **topic, std::move(settings), std::move(memory)));
     topics::Ingest* const added = parts_.ingests.back().get();
     (ingest.capture.empty() ? parts_.live : captures_.at(ingest.capture).ingests).push_back(added);
-    for (std::size_t line = 0; line < ingest.lines.size(); ++line) {
+    for (std::size_t line = 0; line < lines.all.size(); ++line) {
         parts_.lines.push_back({added, static_cast<std::uint16_t>(line)});
     }
+    if (!lines.servers.empty()) {
+        askers_.emplace_back(added, lines);
+    }
     return {};
+}
+
+topics::IngestSettings::Retransmissions IngestStart::retransmissions_of(const IngestConfig& ingest,
+                                                                        const IngestLines& lines) const {
+    dataplane::ingest::Requester::Settings requests{.rate = ingest.request_rate};
+    for (const IngestLines::Server& server : lines.servers) {
+        requests.servers.push_back(server.line);
+    }
+    if (config_.prefault == Config::Prefault::off) {  // or a poll must make no system call
+        requests.wake = [&control = *engine_.control] { control.wake(); };
+    }
+    return {.lines = lines.all.size() - ingest.lines.size(),
+            .wait = protocol::Duration::ns(ingest.retransmission_wait_ns),
+            .requests = std::move(requests)};
+}
+
+void IngestStart::send_requests(const control::LogSink& log) {
+    if (askers_.empty()) {
+        return;
+    }
+    RequestSender::Setup setup{*engine_.runtime->controller, {}, config_.prefault == Config::Prefault::off, log};
+    if (auto* const udp = dynamic_cast<dataplane::udp::UdpTransport*>(&engine_.runtime->transport())) {
+        setup.sockets = udp->queue(0)->sockets();
+    }
+    const auto sender = std::make_shared<RequestSender>(std::move(setup));
+    for (const auto& [ingest, lines] : askers_) {
+        sender->add(ingest->topic().name, *ingest->requester(), lines);
+    }
+    engine_.runtime->request_sender = sender;
+    engine_.control->follow(*sender);
 }
 
 void IngestStart::add_inboxes() {
@@ -166,6 +206,7 @@ void IngestStart::finish(const control::LogSink& log) {
                                      .source = line.source,
                                      .tells_share = has_host_device(config_)});
     }
+    send_requests(log);
     const auto threads = std::make_shared<IngestThreads>();
     engine_.runtime->ingest_threads = threads;
     threads->log.emplace(*topics_.manager.ingests(), engine_.clock, log);

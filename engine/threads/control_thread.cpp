@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "engine/ingest/request_sender.hpp"
 #include "engine/members/discovery.hpp"
 #include "engine/members/host_group.hpp"
 #include "engine/members/host_names.hpp"
@@ -121,11 +122,11 @@ bool ControlThread::step(Time now) {
     if (groups_.has_changed()) {
         const std::vector<protocol::wire::Group> groups = groups_.take();
         transport_.set_groups(groups);
-        controller_.set_groups(now, groups);
+        controller_.link().set_groups(now, groups);
     }
-    if (trim_at_ <= now) {
-        trim_at_ = now + kTrimEvery;
-        trim_();
+    if (trim_.at <= now) {
+        trim_.at = now + kTrimEvery;
+        trim_.run();
     }
     if (!stopping_ && stop_asked_.load(std::memory_order_acquire)) {
         stopping_ = true;
@@ -142,6 +143,9 @@ bool ControlThread::step(Time now) {
     if (controller_.next_deadline() <= now) {
         controller_.on_deadline(now);
         worked = true;
+    }
+    if (RequestSender* const sender = request_sender_.load(std::memory_order_acquire)) {
+        sender->tend(now);
     }
     snapshots_.collect(
         [this](Answer& answer) { give_report(answer, [this] { return make_report_(&snapshots_.snapshot()); }); });
@@ -205,9 +209,10 @@ void ControlThread::follow_members(Time now) {
 
 void ControlThread::sleep(Time now) {
     alarm_.arm();
+    const RequestSender* const sender = request_sender_.load(std::memory_order_seq_cst);
     const bool awaits_farewell = stopping_ && controller_.stop_said() && !farewell_said();
     const bool asked = end_.load(std::memory_order_seq_cst) || inbox_.has_posted() || groups_.has_changed() ||
-                       (host_ != nullptr && host_->has_news()) ||
+                       (host_ != nullptr && host_->has_news()) || (sender != nullptr && sender->has_requests()) ||
                        (!stopping_ && stop_asked_.load(std::memory_order_seq_cst));
     if (has_command_ || awaits_farewell) {
         alarm_.sleep(kCommandWaits);
@@ -215,8 +220,9 @@ void ControlThread::sleep(Time now) {
         alarm_.disarm();
     } else {
         const Time notices_at = polls_notices_ ? now + kPollNotices : Time::never();
-        const Duration idle =
-            std::max(std::min({controller_.next_deadline(), tend_at_, members_at_, notices_at}) - now, kSleepMin);
+        const Time sender_at = sender != nullptr ? sender->next_deadline(now) : Time::never();
+        const Duration idle = std::max(
+            std::min({controller_.next_deadline(), tend_at_, members_at_, notices_at, sender_at}) - now, kSleepMin);
         const bool awaits_link = host_ != nullptr && host_->is_waiting(controller_);
         alarm_.sleep(snapshots_.awaited() ? std::min(idle, kSnapshot) : awaits_link ? kSleepMin : idle);
     }

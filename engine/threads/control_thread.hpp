@@ -31,6 +31,7 @@ class Alarm;
 class Discovery;
 class HostGroup;
 class HostNames;
+class RequestSender;
 class Roster;
 
 /// The thread that drives the Controller: notices of the workers in, commands out, deadlines; follows the link; and
@@ -70,8 +71,15 @@ public:
     void follow(HostNames& names) { host_names_ = &names; }
     /// Before start().
     void follow(const Roster& roster) { roster_ = &roster; }
+    /// Any thread, once.
+    void follow(RequestSender& sender) {
+        request_sender_.store(&sender, std::memory_order_seq_cst);
+        wake();
+    }
+    /// Any thread: the RequestSender has work.
+    void wake() { alarm_.ring(); }
     /// Before start(). `trim` is called every few seconds, to give back memory that has been idle meanwhile.
-    void trim_with(std::function<void()> trim) { trim_ = std::move(trim); }
+    void trim_with(std::function<void()> trim) { trim_.run = std::move(trim); }
     /// Before start(), instead of trim_with(). `prefault` is called before a new peer's commands reach a worker. An
     /// inline worker then makes no system call to wake this thread, which looks for notices every few milliseconds.
     void prefault_with(std::function<void()> prefault) {
@@ -156,6 +164,11 @@ public:
     }
 
 private:
+    struct Chore {
+        std::function<void()> run = [] {};
+        protocol::Time at;
+    };
+
     void run();
     [[nodiscard]] bool await_memory() const;
     void fail();
@@ -208,9 +221,9 @@ private:
     std::uint64_t link_epoch_ = 0;  ///< that the controller knows; 0: it has not begun, since the link was never up
     bool stopping_ = false;
     protocol::Time tend_at_;
-    std::function<void()> trim_ = [] {};
+    Chore trim_;
     std::function<void()> prefault_ = [] {};
-    protocol::Time trim_at_;
+    std::atomic<RequestSender*> request_sender_{nullptr};
     HostGroup* host_ = nullptr;
     Discovery* discovery_ = nullptr;
     HostNames* host_names_ = nullptr;

@@ -55,7 +55,7 @@ void MulticastEnd::tend(Time local, control::Controller& controller) {
     }
     std::vector<wire::Group> groups;
     std::ranges::unique_copy(groups_, std::back_inserter(groups));
-    controller.set_groups(local, groups);
+    controller.link().set_groups(local, groups);
     if (network_.stations().of(node_).has_kernel()) {
         network_.groups().set(node_, groups);
     }

@@ -165,7 +165,7 @@ protected:
     NodeInGroups() {
         const std::vector<wire::Group> groups = {
             {ip("239.9.0.1"), 7726}, {ip("239.9.0.1"), 7000}, {ip("239.9.1.1"), 7726, 20}, {ip("ff15::1"), 7726}};
-        bench_.controller().set_groups(bench_.now, groups);
+        bench_.controller().link().set_groups(bench_.now, groups);
     }
     Said said_within(Duration duration) {
         bench_.drain();
