@@ -44,6 +44,8 @@ e2e_folders = {
   },
   'ingest': {
     'ingest': 400,
+    'nassau': 300,
+    'retransmissions': 200,
   },
   'install': {
     'clang': 600,
@@ -148,7 +150,7 @@ e2e_slow = ['clang', 'goodput_under_loss', 'multicast', 'multicast_switch', 'obs
   'observe_topics', 'tutorial', 'udp_loopback', 'udp_network']
 e2e_other_suite = {'install': 'packages', 'packages': 'packages', 'udp_released': 'old-releases',
   'symbols_released': 'old-releases', 'replicas_released': 'old-releases', 'replicas_upgrade': 'old-releases',
-  'replicas_upgrade_service': 'old-releases', 'desk_manifests': 'manifests'}
+  'replicas_upgrade_service': 'old-releases', 'desk_manifests': 'manifests', 'nassau': 'nassau'}
 # These scripts try many variants of one feature. They are slow, and the quick tests run them with these arguments.
 e2e_quick_part = {
   'bond': ['stream', 'a', 'b', 'af_xdp'],

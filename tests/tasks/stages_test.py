@@ -30,7 +30,7 @@ foreach name, suites : {
   'some-seeds': ['explore'], 'every-order': ['mutants', 'slow'], 'api': ['tsan-api'], 'old': ['old-releases'],
   'interpreter': ['pythons'], 'packages': ['packages'], 'faults': ['chaos'], 'timed': ['timing'],
   'tidy': ['tidy'], 'compose': ['manifests'], 'more-seeds': ['explore', 'slow'], 'new-seeds': ['new-seeds'],
-  'languages': ['bindings'], 'outside': ['new-projects'],
+  'languages': ['bindings'], 'outside': ['new-projects'], 'exchange': ['nassau'],
 }
   test(name, note, args: name, suite: suites, depends: program, is_parallel: name not in ['device', 'guest'])
 endforeach
@@ -55,7 +55,7 @@ CI = ["bounds", "languages", "mutant", "plain", "some-seeds", "threads", "thread
 # The stage `searches` runs "plain" and "threads" again, with all of UBSan's checks.
 SLOW = sorted(CI + ["api", "device", "every-order", "faults", "feed", "guest", "interpreter", "lean", "nodes", "old",
                     "packages", "parser", "plain", "promises", "scripts", "seeds", "threads", "tidy", "timed",
-                    "compose", "more-seeds", "new-seeds", "outside"])
+                    "compose", "more-seeds", "new-seeds", "outside", "exchange"])
 
 
 class Stages(unittest.TestCase):
