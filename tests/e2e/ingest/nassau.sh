@@ -5,11 +5,11 @@ source "$(dirname "$0")/../helpers/pub_sub.sh"
 need_bowline
 need_root "a network namespace"
 need_command mvn java javac
-version=1.0.0
-export CLASSPATH=$build_root/nassau/nassau-core-$version.jar
-if [[ ! -f $CLASSPATH ]]; then
-    mvn -B -q dependency:copy "-Dartifact=com.paritytrading.nassau:nassau-core:$version" \
-        "-DoutputDirectory=${CLASSPATH%/*}" >"$work/maven.err" 2>&1 || fail "Maven could not fetch Nassau"
+if [[ -z ${in_own_network:-} ]]; then
+    mvn -B -q -f "$(dirname "$0")/pom.xml" dependency:build-classpath "-Dmdep.outputFile=$work/class-path" \
+        >"$work/maven.err" 2>&1 || fail "Maven could not fetch Nassau"
+    CLASSPATH=$(<"$work/class-path")
+    export CLASSPATH
 fi
 enter_own_network "$@"
 BOWLINE=$BOWLINE TMPDIR=$work python3 "$(dirname "$0")/nassau_test.py" "$@"
