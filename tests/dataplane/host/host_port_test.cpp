@@ -301,7 +301,7 @@ TEST_F(Sharing, AMemberSendsInItsOwnNameOnly) {
 TEST_F(Sharing, AMemberSendsFromAUnicastLineThatItHasAlone) {
     const auto add_line = [&](std::uint32_t link) {
         Frame notice(128);
-        notice.resize(wire::encode_line_notice({address_of(1), 7727}, {}, notice.data()));
+        notice.resize(wire::encode_line_notice({address_of(1), 7727, 7}, {}, notice.data()));
         EXPECT_FALSE(routes.listeners().on_sent(link, notice));
     };
     add_line(12);
