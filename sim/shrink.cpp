@@ -153,7 +153,7 @@ private:
         for (Statement& statement : candidate.statements) {
             if (auto* action = std::get_if<Action>(&statement.what)) {
                 std::erase(action->members, last);
-                std::erase(action->topic.hold_for, last);
+                std::erase(action->topic.hold.nodes, last);
             }
         }
         return attempt(std::move(candidate));

@@ -5,6 +5,7 @@
 
 #include "journal/folder.hpp"
 #include "journal/reader.hpp"
+#include "sim/ingest/ingest_end.hpp"
 
 namespace bowline::sim {
 
@@ -38,7 +39,7 @@ bool JournalEnd::open_folder(const std::string& name) {
 }
 
 topics::Topic* JournalEnd::publish(Time local, const TopicDeed& deed, topics::TopicSettings settings,
-                                   std::span<std::byte> memory) {
+                                   std::span<std::byte> memory, topics::FeedTail* tail) {
     const std::string& name = deed.name;
     const bool delivers_synced = deed.delivers_synced;
     if (has_died() || (journal_ == nullptr && !open_folder(name))) {
@@ -60,6 +61,13 @@ topics::Topic* JournalEnd::publish(Time local, const TopicDeed& deed, topics::To
         return nullptr;
     }
     const std::string path = (*log)->writer->path();
+    if (tail != nullptr) {
+        const auto found = topics::read_feed_tail(parts_.machine.disk(), path, (*log)->link->first, IngestEnd::kFormat);
+        if (!found || has_died()) {
+            return nullptr;
+        }
+        *tail = *found;
+    }
     topics::Topic& topic =
         journal_->publish(local, parts_.manager, *std::move(log), name, std::move(settings), memory, stage);
     kept_.push_back({parts_.oracle.on_recovery(parts_.node, topic, path), path, topic.journal});

@@ -15,6 +15,7 @@
 #include "sim/journal/machine.hpp"
 #include "sim/topics/deed.hpp"
 #include "sim/topics/topic_oracle.hpp"
+#include "topics/ingest/feed_tail.hpp"
 #include "topics/journal/journal.hpp"
 #include "topics/poll/manager.hpp"
 
@@ -40,9 +41,9 @@ public:
     explicit JournalEnd(Parts parts) : parts_(std::move(parts)) {}
 
     /// Recovers the topic's log, has the oracle read it back, and publishes it. nullptr if the disk does not allow
-    /// that.
+    /// that. With `tail`, the topic is an ingest's.
     topics::Topic* publish(Time local, const TopicDeed& deed, topics::TopicSettings settings,
-                           std::span<std::byte> memory);
+                           std::span<std::byte> memory, topics::FeedTail* tail = nullptr);
     /// nullptr if the disk does not allow it.
     topics::journaling::Journal* for_replicas(Time local, const std::string& name);
     /// The topic has been closed and freed.

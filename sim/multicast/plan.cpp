@@ -91,8 +91,8 @@ private:
     void feed(NodeId publisher, const char* name) {
         TopicDeed& topic = act(Duration(), Action::Kind::topic, publisher, name);
         topic.history_bytes = one_in(2) ? 256U << 10U : topic.history_bytes;
-        topic.hold_for_all = one_in(3);
-        topic.hold_limit = Duration::ms(500);
+        topic.hold.is_for_all = one_in(3);
+        topic.hold.limit = Duration::ms(500);
         const std::uint32_t longest = topic.history_bytes / 64 - 16;
         for (NodeId node = 0; node < nodes_; ++node) {
             if (!one_in(5)) {

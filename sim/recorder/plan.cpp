@@ -5,6 +5,7 @@
 #include <iterator>
 
 #include "protocol/random.hpp"
+#include "sim/ingest/plan.hpp"
 #include "sim/journal/plan.hpp"
 
 namespace bowline::sim {
@@ -31,9 +32,12 @@ void remove_first_journal(TopicPlan& plan) {
 
 TopicPlan plan_recording(std::uint64_t seed, NodeId nodes, const std::vector<Action>& others, Duration active) {
     protocol::Random random(seed ^ 0x5265636F7264);  // "Record"
-    if (random.below(16) != 0) {
-        return {};
-    }
+    return random.below(16) == 0 ? plan_any_recording(random, nodes, others, active)
+                                 : plan_ingest(seed, nodes, others, active);
+}
+
+TopicPlan plan_any_recording(protocol::Random& random, NodeId nodes, const std::vector<Action>& others,
+                             Duration active) {
     TopicPlan plan = plan_any_journals(random.next(), nodes, others, active, kRecordingNode + 1);
     std::erase_if(plan.actions, disturbs_recording);
     std::erase_if(plan.finale, disturbs_recording);

@@ -83,7 +83,10 @@ void SimulatedRecorder::on_item(const std::string& publisher, const topics::Feed
     if (item.is_message()) {
         parts_.machine.recording().on_message({std::string(feed.name), publisher}, feed.epoch, item.number);
         const auto key = item.kind == Kind::keyed_message ? std::optional(item.second) : std::nullopt;
-        recorder_->on_message(source, item.number, key, {item.bytes, item.size});
+        const std::byte* const record =
+            item.bytes - protocol::topics::RecordWord::of(0, key.has_value()).message_offset();
+        recorder_->on_message(source, item.number, key, {item.bytes, item.size}, protocol::topics::stamp_of(record), {},
+                              protocol::topics::Notices::of(record));
     } else if (item.kind == Kind::gap) {
         recorder_->on_gap(source, item.second + 1);
     } else if (item.kind == Kind::started) {

@@ -108,6 +108,9 @@ AppEvent event_for(const topics::Item& item) {
     using Kind = topics::Item::Kind;
     static_assert(static_cast<int>(Kind::keys_added) - static_cast<int>(Kind::started) ==
                   static_cast<int>(AppEvent::topic_keys_added) - static_cast<int>(AppEvent::topic_started));
+    if (item.is_notice()) {
+        return item.kind == Kind::ingest_gap ? AppEvent::ingest_gap : AppEvent::ingest_restarted;
+    }
     if (item.kind >= Kind::dropped) {
         return static_cast<AppEvent>(static_cast<int>(AppEvent::submissions_dropped) + static_cast<int>(item.kind) -
                                      static_cast<int>(Kind::dropped));

@@ -601,8 +601,10 @@ void Parser::expect_event(Expectation& expectation) {
                                "initial_values_complete",
                                "submissions_dropped",
                                "results_missing",
-                               "results_differ"});
-    static_assert(kAppEvents == 33, "each event has both spellings, in the same order");
+                               "results_differ",
+                               "ingest_gap",
+                               "ingest_restarted"});
+    static_assert(kAppEvents == 35, "each event has both spellings, in the same order");
     const auto found = protocol::find_word(known, word);
     if (found == known.end()) {
         return in_.fail_unknown("event", word, known);

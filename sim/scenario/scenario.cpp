@@ -181,7 +181,9 @@ const char* name_of(AppEvent event) {
                                          "InitialValuesComplete",
                                          "SubmissionsDropped",
                                          "ResultsMissing",
-                                         "ResultsDiffer"};
+                                         "ResultsDiffer",
+                                         "IngestGap",
+                                         "IngestRestarted"};
     static_assert(names.size() == kAppEvents);
     return names[static_cast<std::size_t>(event)];
 }

@@ -132,6 +132,7 @@ struct Action {
         add_keys,
         remove_keys,
         replicas,
+        ingest,
     };
     When when = When::at;
     Duration time;
@@ -156,12 +157,13 @@ struct Action {
 };
 /// The action keywords in scenario files.
 inline constexpr std::array kActionWords = {
-    "send",    "drop",      "dup",         "corrupt", "delay",  "hold",      "release",  "clear",       "cut",
-    "heal",    "link",      "view",        "close",   "forget", "rotate",    "rekey",    "scribble",    "tear",
-    "pause",   "resume",    "stall",       "unstall", "crash",  "restart",   "stop",     "exhaust",     "restore",
-    "exit",    "die",       "withdraw",    "remove",  "add",    "replace",   "return",   "disk",        "topic",
-    "publish", "subscribe", "unsubscribe", "list",    "permit", "unpublish", "add_keys", "remove_keys", "replicas"};
-static_assert(kActionWords.size() == static_cast<std::size_t>(Action::Kind::replicas) + 1);
+    "send",     "drop",      "dup",      "corrupt",     "delay",    "hold",      "release",     "clear",
+    "cut",      "heal",      "link",     "view",        "close",    "forget",    "rotate",      "rekey",
+    "scribble", "tear",      "pause",    "resume",      "stall",    "unstall",   "crash",       "restart",
+    "stop",     "exhaust",   "restore",  "exit",        "die",      "withdraw",  "remove",      "add",
+    "replace",  "return",    "disk",     "topic",       "publish",  "subscribe", "unsubscribe", "list",
+    "permit",   "unpublish", "add_keys", "remove_keys", "replicas", "ingest"};
+static_assert(kActionWords.size() == static_cast<std::size_t>(Action::Kind::ingest) + 1);
 [[nodiscard]] inline const char* name_of(Action::Kind kind) { return kActionWords[static_cast<std::size_t>(kind)]; }
 /// Nothing for an action that does not concern topics.
 [[nodiscard]] inline std::optional<TopicDeed::Kind> deed_of(Action::Kind kind) {
@@ -221,9 +223,11 @@ enum class AppEvent : std::uint8_t {
     initial_values_complete,
     submissions_dropped,
     results_missing,
-    results_differ
+    results_differ,
+    ingest_gap,
+    ingest_restarted
 };
-inline constexpr std::size_t kAppEvents = 33;
+inline constexpr std::size_t kAppEvents = 35;
 [[nodiscard]] const char* name_of(AppEvent event);
 
 /// A condition that must hold at its position in the script.

@@ -7,6 +7,7 @@
 
 #include "protocol/topics/permissions.hpp"
 #include "sim/clock.hpp"
+#include "sim/ingest/exchange_script.hpp"
 #include "sim/replicas/deed.hpp"
 
 namespace bowline::sim {
@@ -23,7 +24,14 @@ struct TopicDeed {
         unpublish,
         add_keys,
         remove_keys,
-        replicas
+        replicas,
+        ingest
+    };
+    struct Hold {
+        std::vector<NodeId> nodes = {};
+        bool is_for_all = false;
+        Duration limit = Duration::s(10);
+        bool operator==(const Hold&) const = default;
     };
     static constexpr std::uint32_t kKeysMax = 256;
     static constexpr std::uint32_t kHistoryBytesMax = 16U << 20U;
@@ -33,9 +41,7 @@ struct TopicDeed {
 
     // open
     std::uint32_t history_bytes = 64U << 10U;
-    std::vector<NodeId> hold_for = {};
-    bool hold_for_all = false;
-    Duration hold_limit = Duration::s(10);
+    Hold hold = {};
     std::uint32_t subscribers_max = 1024;
     bool delivers_synced = false;  ///< only counts with a journal
     bool restores_latest = false;  ///< the same
@@ -68,6 +74,7 @@ struct TopicDeed {
     std::vector<protocol::topics::PermissionRule> rules = {};  ///< they replace the node's earlier ones
 
     ReplicaDeed replicas = {};
+    ExchangeScript exchange = {};  ///< for ingest
 
     bool operator==(const TopicDeed&) const = default;
 };

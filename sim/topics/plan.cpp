@@ -108,11 +108,11 @@ private:
         const char* const name = any_of(kNames);
         TopicDeed& topic = act(at, Action::Kind::topic, node, name);
         topic.history_bytes = one_in(6) ? 256U << 10U : topic.history_bytes;
-        topic.hold_for_all = one_in(4);
+        topic.hold.is_for_all = one_in(4);
         if (one_in(3)) {
-            topic.hold_for.push_back(any_node());
+            topic.hold.nodes.push_back(any_node());
         }
-        topic.hold_limit = one_in(2) ? up_to(active_) : Duration::ms(200);
+        topic.hold.limit = one_in(2) ? up_to(active_) : Duration::ms(200);
         topic.subscribers_max = one_in(6) ? 1 : topic.subscribers_max;
         const std::uint32_t longest = topic.history_bytes / 64 - 16;
         for (std::uint64_t bursts = 1 + random_.below(3); bursts > 0; --bursts) {

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "protocol/topics/notices.hpp"
 #include "sim/clock.hpp"
 #include "sim/content.hpp"
 #include "sim/journal/deed.hpp"
@@ -28,8 +29,17 @@ struct WriteRecord {
     std::uint64_t wall_ns = 0;  ///< what the system clock showed
 };
 
+/// A message that an ingest has published.
+struct DatagramRecord {
+    std::vector<std::byte> bytes;
+    protocol::topics::Notices notices;
+};
+
 struct MessageRecord {
     [[nodiscard]] std::vector<std::byte> content(std::uint64_t number) const {
+        if (datagram != nullptr) {
+            return datagram->bytes;
+        }
         std::vector<std::byte> bytes(size);
         fill_content({.incarnation = log, .number = number}, bytes);
         return bytes;
@@ -43,6 +53,7 @@ struct MessageRecord {
     bool is_excused = false;  ///< the journal has left it out, or removed it, with a right to
     bool is_written = false;  ///< `write` has succeeded
     bool is_stamped = false;  ///< with the true time of day at `published`
+    std::shared_ptr<const DatagramRecord> datagram = {};
 };
 
 /// The system clock of a machine.

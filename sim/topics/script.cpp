@@ -77,11 +77,11 @@ void parse_topic_option(TopicDeed& deed, LineReader& in, const std::function<Nod
             in.fail("'history' must be a power of two, at least 64KiB");
         }
     } else if (key == "hold_for" && in.take("*")) {
-        deed.hold_for_all = true;
+        deed.hold.is_for_all = true;
     } else if (key == "hold_for") {
-        deed.hold_for.push_back(node());
+        deed.hold.nodes.push_back(node());
     } else if (key == "hold_limit") {
-        deed.hold_limit = in.duration(key);
+        deed.hold.limit = in.duration(key);
     } else if (key == "subscribers") {
         deed.subscribers_max = parse_up_to(in, key, 1024);
     } else {
@@ -210,6 +210,9 @@ TopicDeed parse_deed(TopicDeed::Kind kind, LineReader& in, const std::function<N
     if (kind == Kind::permit) {
         return parse_rules(in);
     }
+    if (kind == Kind::ingest) {
+        return {.kind = kind, .name = parse_topic_name(in), .exchange = parse_exchange_script(in)};
+    }
     if (kind == Kind::replicas) {
         return {.kind = kind, .name = parse_topic_name(in), .replicas = parse_replica_deed(in, node)};
     }
@@ -237,6 +240,9 @@ std::string format(const TopicDeed& deed, const std::vector<std::string>& nodes)
     if (deed.kind == TopicDeed::Kind::replicas) {
         return deed.name + ' ' + format(deed.replicas, nodes);
     }
+    if (deed.kind == TopicDeed::Kind::ingest) {
+        return deed.name + ' ' + format(deed.exchange);
+    }
     const TopicDeed usual;
     std::string text = deed.name;
     const auto add = [&text](bool is_said, const std::string& words) { text += is_said ? ' ' + words : ""; };
@@ -248,11 +254,11 @@ std::string format(const TopicDeed& deed, const std::vector<std::string>& nodes)
         text += rule.services ? " services=" + format_node_list(*rule.services) : "";
     }
     add(deed.history_bytes != usual.history_bytes, "history=" + protocol::format_size(deed.history_bytes));
-    add(deed.hold_for_all, "hold_for=*");
-    for (const NodeId node : deed.hold_for) {
+    add(deed.hold.is_for_all, "hold_for=*");
+    for (const NodeId node : deed.hold.nodes) {
         add(true, "hold_for=" + nodes[node]);
     }
-    add(deed.hold_limit != usual.hold_limit, "hold_limit=" + protocol::format_duration(deed.hold_limit));
+    add(deed.hold.limit != usual.hold.limit, "hold_limit=" + protocol::format_duration(deed.hold.limit));
     add(deed.subscribers_max != usual.subscribers_max, fmt::format("subscribers={}", deed.subscribers_max));
     add(deed.delivers_synced, "synced");
     add(deed.kind == TopicDeed::Kind::publish, std::to_string(deed.count));

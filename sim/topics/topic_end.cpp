@@ -8,6 +8,7 @@
 #include "protocol/mutant.hpp"
 #include "protocol/topics/names.hpp"
 #include "sim/content.hpp"
+#include "sim/ingest/ingest_end.hpp"
 #include "sim/replicas/replica_end.hpp"
 #include "topics/calls/replica_calls.hpp"
 #include "topics/calls/subscriber_calls.hpp"
@@ -37,7 +38,7 @@ TopicEnd::TopicEnd(TopicWorld& world, SimPoller& peers, Options options, const p
 
 TopicEnd::~TopicEnd() {
     for (const auto& [pattern, id] : subscriptions_) {
-        if (!store_delays_.contains(id)) {
+        if (!storing_.delays.contains(id)) {
             store_positions(id);
         }
     }
@@ -88,11 +89,14 @@ bool TopicEnd::before_poll(Time local) {
     if (has_died()) {
         return false;
     }
-    if (store_at_ <= local) {
+    if (storing_.at <= local) {
         store_delayed_positions();
     }
     if (replicas_ != nullptr) {
         replicas_->take_answers();
+    }
+    if (ingest_ != nullptr) {
+        ingest_->receive(local);
     }
     return has_room_to_read() && handler_.free_at <= local;
 }
@@ -105,6 +109,10 @@ void TopicEnd::answer() {
 
 void TopicEnd::send() {
     const Time local = turn_at_;
+    if (ingest_ != nullptr) {
+        ingest_->observe();
+        ingest_->check_progress();
+    }
     const bool has_room = poller_.take_room() || manager_.take_room();
     if (replicas_ != nullptr) {
         replicas_->submit(local, has_room);
@@ -122,7 +130,13 @@ void TopicEnd::send() {
 }
 
 void TopicEnd::carry_out(Time local, const TopicDeed& deed) {
+    const bool writes = deed.kind == TopicDeed::Kind::publish || deed.kind == TopicDeed::Kind::unpublish;
+    if (writes && ingest_ != nullptr && ingest_->topic().name == deed.name) {
+        return;
+    }
     switch (deed.kind) {
+        case TopicDeed::Kind::ingest:
+            return begin_ingest(local, deed);
         case TopicDeed::Kind::open:
             open(local, deed);
             return;
@@ -153,14 +167,14 @@ void TopicEnd::carry_out(Time local, const TopicDeed& deed) {
             }
             while (const auto subscription = subscriptions_.extract(deed.name)) {
                 store_positions(subscription.mapped());
-                store_delays_.erase(subscription.mapped());
+                storing_.delays.erase(subscription.mapped());
                 manager_.cancel(subscription.mapped());
                 world_.oracle.on_cancel(options_.node, subscription.mapped());
             }
     }
 }
 
-const TopicEnd::Own* TopicEnd::open(Time local, const TopicDeed& deed) {
+const TopicEnd::Own* TopicEnd::open(Time local, const TopicDeed& deed, topics::FeedTail* tail) {
     if (const auto found = topics_.find(deed.name); found != topics_.end()) {
         return found->second.topic->phase == topics::Topic::Phase::open ? &found->second : nullptr;
     }
@@ -169,18 +183,18 @@ const TopicEnd::Own* TopicEnd::open(Time local, const TopicDeed& deed) {
     }
     topics::TopicSettings settings;
     settings.shape = {.history_bytes = deed.history_bytes, .keys_max = TopicDeed::kKeysMax, .keyed_message_max = 4096};
-    for (const NodeId node : deed.hold_for) {
+    for (const NodeId node : deed.hold.nodes) {
         settings.hold_for.push_back(world_.names[node]);
     }
-    settings.hold_for_all = deed.hold_for_all;
-    settings.hold_limit = deed.hold_limit;
+    settings.hold_for_all = deed.hold.is_for_all;
+    settings.hold_limit = deed.hold.limit;
     settings.subscribers_max = deed.subscribers_max;
     settings.has_timestamps = deed.has_timestamps;
     const auto buffer = std::make_shared<dataplane::LargeBuffer>(settings.shape.bytes());
     if (buffer->bytes().empty() || !manager_.publishing().table.next_id()) {
         throw std::runtime_error("no room for the simulated topic " + deed.name);
     }
-    topics::Topic* const topic = journal_ ? journal_->publish(local, deed, std::move(settings), buffer->bytes())
+    topics::Topic* const topic = journal_ ? journal_->publish(local, deed, std::move(settings), buffer->bytes(), tail)
                                           : &manager_.publish(local, deed.name, std::move(settings), buffer->bytes(),
                                                               world_.oracle.next_epoch());
     if (topic == nullptr) {
@@ -191,6 +205,19 @@ const TopicEnd::Own* TopicEnd::open(Time local, const TopicDeed& deed) {
     const LogId id =
         journal_ ? world_.oracle.id_of(options_.node, deed.name) : world_.oracle.on_open(options_.node, *topic);
     return &(topics_[deed.name] = {topic, logs_[topic->label] = id});
+}
+
+void TopicEnd::begin_ingest(Time local, const TopicDeed& deed) {
+    if (ingest_ != nullptr || topics_.contains(deed.name)) {
+        return;
+    }
+    topics::FeedTail tail;
+    if (const Own* const own =
+            open(local, {.name = deed.name, .history_bytes = 128U << 10U, .has_timestamps = true}, &tail)) {
+        ingest_ = std::make_unique<IngestEnd>(IngestEnd::Parts{world_.clock, world_.oracle, manager_, *own->topic,
+                                                               own->id, [this] { poller_.on_published(); }},
+                                              local, deed.exchange, std::move(tail), protocol::Random(random_.next()));
+    }
 }
 
 ReplicaEnd& TopicEnd::use_replicas() {
@@ -294,7 +321,7 @@ void TopicEnd::subscribe(Time local, const TopicDeed& deed) {
     const std::uint64_t id = manager_.subscribe(local, interest);
     if (deed.stores_after) {
         manager_.subscribing().progress.hold_until_stored(id);
-        store_delays_[id] = *deed.stores_after;
+        storing_.delays[id] = *deed.stores_after;
         interest.holds_until_stored = true;
     }
     world_.oracle.on_subscribe(options_.node, id, interest);
@@ -321,7 +348,7 @@ void TopicEnd::store_positions(std::uint64_t subscription) {
             continue;  // it only hands back what it was given
         }
         world_.positions[options_.node][{position.publisher, position.topic}] = position;
-        if (store_delays_.contains(subscription)) {
+        if (storing_.delays.contains(subscription)) {
             world_.oracle.on_stored(options_.node, position);
             manager_.subscribing().progress.mark_stored(subscription, position);
         }
@@ -329,8 +356,8 @@ void TopicEnd::store_positions(std::uint64_t subscription) {
 }
 
 void TopicEnd::store_delayed_positions() {
-    store_at_ = Time::never();
-    for (const auto& [id, delay] : store_delays_) {
+    storing_.at = Time::never();
+    for (const auto& [id, delay] : storing_.delays) {
         store_positions(id);
     }
 }
@@ -382,6 +409,9 @@ void TopicEnd::wake_neighbours() const {
 }
 
 void TopicEnd::on_read(std::span<const SimItem> items) {
+    if (ingest_ != nullptr) {
+        ingest_->observe();
+    }
     for (const auto& [name, own] : topics_) {
         world_.oracle.on_shown(own.id);
         world_.oracle.on_holders(own.id);
@@ -421,8 +451,8 @@ void TopicEnd::after_poll() {
         positions += feed.progress.handled;
     }
     if (std::exchange(handler_.positions, positions) != positions || handled != 0) {
-        for (const auto& [id, delay] : store_delays_) {
-            store_at_ = protocol::earlier(store_at_, local + delay);
+        for (const auto& [id, delay] : storing_.delays) {
+            storing_.at = protocol::earlier(storing_.at, local + delay);
         }
     }
 }
@@ -467,7 +497,7 @@ void TopicEnd::close_journal() {
 void TopicEnd::begin_stop() {
     is_stopping_ = true;
     jobs_.clear();
-    store_at_ = Time::never();
+    storing_.at = Time::never();
     if (recorder_) {
         recorder_->close(true);
     }
@@ -477,8 +507,16 @@ void TopicEnd::begin_stop() {
     if (journal_) {
         journal_->begin_stop();
     }
+    if (ingest_ != nullptr) {
+        ingest_->begin_stop();
+    }
     manager_.begin_stop();
     world_.oracle.on_stop(options_.node);
+}
+
+bool TopicEnd::is_busy() const {
+    return is_due_ || !deeds_.empty() || !jobs_.empty() || (journal_ && journal_->is_busy()) ||
+           (recorder_ && recorder_->is_busy()) || (ingest_ != nullptr && ingest_->is_busy());
 }
 
 Time TopicEnd::deadline(Time local, bool polls) {
@@ -492,8 +530,9 @@ Time TopicEnd::deadline(Time local, bool polls) {
     const Time poll_at = is_due_ ? handler_.free_at : std::max(handler_.free_at, manager_.deadline());
     Time next =
         protocol::earlier(poller_.needs_flush(local) ? local : scheduler_.deadline(), polls ? poll_at : Time::never());
-    next = std::min(
-        {next, journal_at, recorder_at, store_at_, replicas_ != nullptr ? replicas_->deadline(local) : Time::never()});
+    next = std::min({next, journal_at, recorder_at, storing_.at,
+                     replicas_ != nullptr ? replicas_->deadline(local) : Time::never()});
+    next = ingest_ != nullptr ? protocol::earlier(next, ingest_->deadline(local)) : next;
     for (const Job& job : jobs_) {
         next = job.is_held ? next : protocol::earlier(next, job.due);
     }

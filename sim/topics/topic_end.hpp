@@ -31,6 +31,7 @@
 
 namespace bowline::sim {
 
+class IngestEnd;
 class ReplicaEnd;
 class TopicEnd;
 struct ReplicaWorld;
@@ -123,10 +124,7 @@ public:
     /// When the next turn is due, unless something arrives.
     [[nodiscard]] Time deadline(Time local, bool polls);
     /// As of the last deadline(), or since.
-    [[nodiscard]] bool is_busy() const {
-        return is_due_ || !deeds_.empty() || !jobs_.empty() || (journal_ && journal_->is_busy()) ||
-               (recorder_ && recorder_->is_busy());
-    }
+    [[nodiscard]] bool is_busy() const;
 
 private:
     /// It stays while a neighbour reads it.
@@ -146,6 +144,11 @@ private:
         bool is_held = false;  ///< it goes on only when the topic manager says that there is room
     };
 
+    /// See TopicDeed::stores_after.
+    struct Storing {
+        std::map<std::uint64_t, Duration> delays;  ///< by subscription
+        Time at = Time::never();
+    };
     struct Handler {
         Duration time;                    ///< for each item
         Time free_at;                     ///< it does not poll before this
@@ -160,7 +163,8 @@ private:
     }
     void carry_out(Time local, const TopicDeed& deed);
     /// nullptr if the journal or the permissions refuse.
-    const Own* open(Time local, const TopicDeed& deed);
+    const Own* open(Time local, const TopicDeed& deed, topics::FeedTail* tail = nullptr);
+    void begin_ingest(Time local, const TopicDeed& deed);
     ReplicaEnd& use_replicas();
     void unpublish(const TopicDeed& deed);
     void release(const topics::Topic& topic);
@@ -195,12 +199,12 @@ private:
     std::optional<JournalEnd> journal_;
     std::optional<SimulatedRecorder> recorder_;
     std::unique_ptr<ReplicaEnd> replicas_;
+    std::unique_ptr<IngestEnd> ingest_;
     std::map<std::string, Own, std::less<>> topics_;
     std::map<topics::Label, LogId> logs_;                      ///< also of closed topics
     std::multimap<std::string, std::uint64_t> subscriptions_;  ///< ids, by pattern
-    std::map<std::uint64_t, Duration> store_delays_;           ///< by id; see TopicDeed::stores_after
     Time turn_at_;                                             ///< of the present turn, or the last
-    Time store_at_ = Time::never();
+    Storing storing_;
     Handler handler_;
     std::deque<TopicDeed> deeds_;
     std::vector<Job> jobs_;

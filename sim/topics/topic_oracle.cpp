@@ -8,6 +8,7 @@
 #include "protocol/topics/names.hpp"
 #include "protocol/topics/records.hpp"
 #include "sim/content.hpp"
+#include "sim/ingest/ingest_oracle.hpp"
 #include "sim/trace.hpp"
 
 namespace bowline::sim {
@@ -302,6 +303,9 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
     const bool was_kept_out = reading.is_denied || reading.is_refused;  // so it may have missed the end of a topic
     reading.is_denied =
         reading.is_denied && (item.kind == Item::Kind::keys_added || item.kind == Item::Kind::values_complete);
+    if (wrong = IngestOracle::on_item(log, reading.notices, item); !wrong.empty() || item.is_notice()) {
+        return wrong;
+    }
     note_lag(node, log, reading, item);
     if (item.kind == Item::Kind::refused) {
         reading.is_refused = true;
@@ -437,6 +441,12 @@ std::string TopicOracle::check_next(NodeId node, const LogRecord& log, const Rea
 std::string TopicOracle::check_message(const LogRecord& log, std::uint64_t number, std::optional<std::uint64_t> key,
                                        std::span<const std::byte> bytes) {
     const auto sent = log.messages.find(number);
+    if (const DatagramRecord* const datagram = sent != log.messages.end() ? sent->second.datagram.get() : nullptr) {
+        return !key && std::ranges::equal(bytes, datagram->bytes) &&
+                       protocol::topics::Notices::behind(bytes.data(), false) == datagram->notices
+                   ? ""
+                   : fmt::format("datagram {} or its notices are not as they were published", number);
+    }
     const bool is_same = sent != log.messages.end() && bytes.size() == sent->second.size && key == sent->second.key &&
                          holds_content({.incarnation = sent->second.log, .number = number}, bytes);
     return is_same ? "" : fmt::format("message {} is not as it was published", number);

@@ -33,7 +33,8 @@ public:
         std::vector<NumberRange> messages;
         std::vector<NumberRange> gaps;
         std::vector<NumberRange> initial_values;
-        std::vector<NumberRange> rewound;  ///< as told since the last start
+        std::vector<NumberRange> rewound;   ///< as told since the last start
+        protocol::topics::Notices notices;  ///< as told since the last message
         std::uint64_t epoch = 0;
         LogId started_in = 0;
         std::uint64_t next = 0;
@@ -156,6 +157,7 @@ public:
     [[nodiscard]] const std::string& violation() const { return violation_; }
 
 private:
+    friend class IngestOracle;     // adds the datagrams to those records
     friend class RecordingOracle;  // compares a recording with the records of what was published
 
     struct Subscription {
@@ -211,6 +213,7 @@ private:
     [[nodiscard]] std::string check_gap(NodeId node, const LogRecord& log, const Reading& reading,
                                         NumberRange gap) const;
     [[nodiscard]] static bool is_epoch_list_of(const LogRecord& log, std::span<const topics::JournalLink::Epoch> told);
+    /// `bytes` are in their record.
     [[nodiscard]] static std::string check_message(const LogRecord& log, std::uint64_t number,
                                                    std::optional<std::uint64_t> key, std::span<const std::byte> bytes);
     [[nodiscard]] std::string check_recovery(const LogRecord& before, const LogRecord& log) const;

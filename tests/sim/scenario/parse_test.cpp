@@ -347,9 +347,9 @@ TopicDeed any_deed(TopicDeed::Kind kind, NodeId node) {
     TopicDeed deed{.kind = kind, .name = "md.x"};
     if (kind == TopicDeed::Kind::open) {
         deed.history_bytes <<= *any_of(0U, 8U);
-        deed.hold_for.resize(*any_of<std::size_t>(0, 2), node);
-        deed.hold_for_all = *rc::gen::arbitrary<bool>();
-        deed.hold_limit = *any_duration();
+        deed.hold.nodes.resize(*any_of<std::size_t>(0, 2), node);
+        deed.hold.is_for_all = *rc::gen::arbitrary<bool>();
+        deed.hold.limit = *any_duration();
         deed.subscribers_max = *any_of(1U, 1024U);
         deed.delivers_synced = *rc::gen::arbitrary<bool>();
     } else if (kind == TopicDeed::Kind::publish) {
@@ -363,6 +363,9 @@ TopicDeed any_deed(TopicDeed::Kind kind, NodeId node) {
             ReplicaDeed{.kind = ReplicaDeed::Kind::submit, .count = 9, .size = 1, .keys = 3, .every = Duration::us(5)},
             ReplicaDeed{.kind = ReplicaDeed::Kind::hand_over, .nodes = {node}},
             ReplicaDeed{.kind = ReplicaDeed::Kind::store_mute, .delay = Duration::ms(4)});
+    } else if (kind == TopicDeed::Kind::ingest) {
+        deed.exchange = *rc::gen::element(ExchangeScript(),
+                                          ExchangeScript{9, 100, 4, 3, 20, Duration::ms(1), Duration::us(5), true});
     } else if (kind == TopicDeed::Kind::permit) {
         deed.name.clear();
         deed.rules.resize(*any_of<std::size_t>(0, 2), {"md.>", {"A", "B*"}, {}});
