@@ -17,10 +17,11 @@ struct Field {
     std::uint16_t offset = 0;
     std::uint8_t width = 0;  ///< bytes; 0: there is no such field. Only a session is wider than 8
     bool is_big_endian = false;
+    bool is_from_one = false;  ///< of a number: 0 marks a datagram that is outside the sequence
 };
 
 struct Format {
-    enum class Kind : std::uint8_t { none, custom, moldudp64, mdp3, eobi, opra, iex_tp };
+    enum class Kind : std::uint8_t { none, custom, moldudp64, mdp3, eobi, opra, iex_tp, pitch, xdp, miax, memx };
 
     Kind kind = Kind::none;
     Field number = {};  ///< with `custom`, like the next two

@@ -23,8 +23,10 @@ std::optional<Header> header_in(const Format& format, std::string digits) {
 std::string numbers_in(const Format& format, const std::string& digits) {
     const std::optional<Header> header = header_in(format, digits);
     return !header ? "malformed"
-                   : std::to_string(header->number) + "+" + std::to_string(header->count) +
-                         (header->is_reset ? " reset" : "") + (header->is_retransmission ? " again" : "");
+           : header->is_unsequenced
+               ? "unsequenced"
+               : std::to_string(header->number) + "+" + std::to_string(header->count) +
+                     (header->is_reset ? " reset" : "") + (header->is_retransmission ? " again" : "");
 }
 
 TEST(IngestFormat, MoldUdp64) {
@@ -59,14 +61,76 @@ TEST(IngestFormat, Mdp3AndEobiNumberTheirPackets) {
     EXPECT_EQ(numbers_in({Format::Kind::eobi}, eobi), "malformed");
 }
 
-TEST(IngestFormat, OpraNumbersItsBlocks) {
+TEST(IngestFormat, OnlyTheFirstPacketOfAnEobiSenderIsAReset) {
+    const std::string rest = "01000000 0101010000000000 1111111111111111";
+    EXPECT_EQ(numbers_in({Format::Kind::eobi}, "2000ca32ffffffff 01000000" + rest), "1+1 reset");
+    EXPECT_EQ(numbers_in({Format::Kind::eobi}, "2000ca32ffffffff 03000000" + rest), "3+1");
+}
+
+TEST(IngestFormat, OpraNumbersItsMessagesSinceVersion6) {
     const Format opra{Format::Kind::opra};
-    const std::string rest = "00 00000102 03 1111111111111111 0000";
-    EXPECT_EQ(numbers_in(opra, "06 0018 4f 20" + rest + "436b20"), "258+1");
-    EXPECT_EQ(numbers_in(opra, "06 0018 4f 56" + rest + "436b20"), "258+1 again");
-    EXPECT_EQ(numbers_in(opra, "06 0018 4f 20" + rest + "4f484e"), "259+0");
-    EXPECT_EQ(numbers_in(opra, "06 0018 4f 20" + rest + "4f484b"), "258+1 reset");
-    EXPECT_EQ(numbers_in(opra, "06 0019 4f 20" + rest + "436b20"), "malformed");
+    const std::string rest = "1111111111111111 0000";
+    EXPECT_EQ(numbers_in(opra, "06 0018 4f 20 00 00000102 03" + rest + "436b20"), "258+3");
+    EXPECT_EQ(numbers_in(opra, "05 0018 4f 20 00 00000102 03" + rest + "436b20"), "258+1");
+    EXPECT_EQ(numbers_in(opra, "06 0018 4f 56 00 00000102 03" + rest + "436b20"), "258+3 again");
+    EXPECT_EQ(numbers_in(opra, "06 0018 4f 20 00 00000102 01" + rest + "4f484e"), "259+0");
+    EXPECT_EQ(numbers_in(opra, "06 0018 4f 20 00 00000102 01" + rest + "4f484b"), "258+1 reset");
+    EXPECT_EQ(numbers_in(opra, "06 0018 4f 20 00 00000000 01" + rest + "4f4843"), "0+1 reset");
+    EXPECT_EQ(numbers_in(opra, "06 0019 4f 20 00 00000102 03" + rest + "436b20"), "malformed");
+    // At night, byte 5 changes within one sequence.
+    EXPECT_EQ(header_in(opra, "06 0015 4f 20 58 00000102 01" + rest).value_or(Header{.session = 1}).session, 0U);
+}
+
+TEST(IngestFormat, Pitch) {
+    const Format pitch{Format::Kind::pitch};
+    EXPECT_EQ(numbers_in(pitch, "0c00 02 01 02010000 0220 0220"), "258+2");
+    EXPECT_EQ(numbers_in(pitch, "0800 00 01 02010000"), "258+0");
+    EXPECT_EQ(numbers_in(pitch, "0a00 01 01 00000000 02bb"), "unsequenced");
+    EXPECT_EQ(numbers_in(pitch, "0800 00 00 00000000"), "unsequenced");
+    EXPECT_EQ(numbers_in(pitch, "0a00 02 01 02010000 0220"), "malformed");
+    EXPECT_EQ(numbers_in(pitch, "0b00 01 01 02010000 0220"), "malformed");
+}
+
+TEST(IngestFormat, Xdp) {
+    const Format xdp{Format::Kind::xdp};
+    const std::string time = "1111111111111111";
+    EXPECT_EQ(numbers_in(xdp, "1800 0b 02 02010000" + time + "04006400 04006400"), "258+2");
+    EXPECT_EQ(numbers_in(xdp, "1000 01 00 02010000" + time), "258+0");
+    EXPECT_EQ(numbers_in(xdp, "1400 0a 01 01000000" + time + "04000100"), "1+1 reset");
+    EXPECT_EQ(numbers_in(xdp, "1400 0a 01 02000000" + time + "04000300"), "2+1");
+    EXPECT_EQ(numbers_in(xdp, "1400 0f 01 02010000" + time + "04006400"), "258+1 again");
+    EXPECT_EQ(numbers_in(xdp, "1400 15 01 02010000" + time + "04001f00"), "unsequenced");
+    EXPECT_EQ(numbers_in(xdp, "1000 0b 01 02010000" + time), "malformed");
+}
+
+TEST(IngestFormat, MiaxHasAHeaderForEachMessage) {
+    const Format miax{Format::Kind::miax};
+    const std::string data = "0201000000000000 0d00 03 01 41";
+    EXPECT_EQ(numbers_in(miax, data + "0301000000000000 0d00 03 01 42"), "258+2");
+    EXPECT_EQ(numbers_in(miax, data + "0201000000000000 0c00 02 01"), "258+1");
+    EXPECT_EQ(numbers_in(miax, "0201000000000000 0c00 00 01"), "259+0");
+    EXPECT_EQ(numbers_in(miax, "0000000000000000 0c00 01 01"), "1+0");
+    EXPECT_EQ(numbers_in(miax, "0000000000000000 0c00 00 00"), "unsequenced");
+    EXPECT_EQ(numbers_in(miax, data + data), "malformed");
+    EXPECT_EQ(numbers_in(miax, data + "0301000000000000 0000 03 01"), "malformed");
+    EXPECT_EQ(numbers_in(miax, "ffffffffffffffff 0c00 00 01"), "malformed");
+}
+
+TEST(IngestFormat, Memx) {
+    const Format memx{Format::Kind::memx};
+    const std::string rest = "12 0000000000000007 0000000000000102";
+    EXPECT_EQ(numbers_in(memx, "02" + rest + "0002 0001 41 0001 42"), "258+2");
+    EXPECT_EQ(numbers_in(memx, "00" + rest), "259+0");
+    EXPECT_EQ(numbers_in(memx, "01" + rest), "259+0");
+    EXPECT_EQ(numbers_in(memx, "02" + rest), "malformed");
+    EXPECT_EQ(numbers_in(memx, "02" + rest + "0002 0001 41"), "malformed");
+    EXPECT_EQ(numbers_in(memx, "00 12 0000000000000007 ffffffffffffffff"), "malformed");
+}
+
+TEST(IngestFormat, ACustomZeroIsANumberUnlessTheFeedCountsFromOne) {
+    EXPECT_EQ(numbers_in({Format::Kind::custom, {0, 2, true}}, "0000"), "0+1");
+    EXPECT_EQ(numbers_in({Format::Kind::custom, {0, 2, true, true}}, "0000"), "unsequenced");
+    EXPECT_EQ(numbers_in({Format::Kind::custom, {0, 2, true}, {2, 1}}, "0000 00"), "unsequenced");
 }
 
 TEST(IngestFormat, CustomFields) {
