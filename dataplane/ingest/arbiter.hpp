@@ -4,13 +4,14 @@
 #include <cstdint>
 #include <optional>
 #include <span>
-#include <vector>
 
 #include "dataplane/ingest/counters.hpp"
 #include "dataplane/ingest/datagram.hpp"
 #include "dataplane/ingest/lead_meter.hpp"
 #include "dataplane/ingest/line_tracker.hpp"
+#include "dataplane/ingest/progress.hpp"
 #include "dataplane/ingest/reorder_buffer.hpp"
+#include "dataplane/ingest/run_finder.hpp"
 #include "dataplane/ingest/unsequenced_filter.hpp"
 #include "protocol/time.hpp"
 
@@ -21,7 +22,7 @@ namespace bowline::dataplane::ingest {
 ///
 /// The first copy of a datagram wins. Those behind a hole wait until it is filled, until every line has passed it, or
 /// until the oldest of them has waited its time. A new run of numbers waits in the same way for the rest of the old
-/// one. docs/reference/details/INGEST.md has the rules.
+/// one. docs/reference/details/FEED_FORMATS.md has the rules.
 ///
 /// Thread: one. Pure; allocates only in the constructor.
 class Arbiter {
@@ -31,7 +32,7 @@ public:
         /// How long a hole waits in all, from when it was seen, if there are retransmission lines. At least `wait`.
         protocol::Duration retransmission_wait = {};
         std::size_t retransmission_lines = 0;  ///< the last of the counters' lines, which can only fill holes
-        Format format = {};                    ///< says where the datagrams have their send time
+        Format format = {};                    ///< for what headers do not have, such as the send time
     };
     /// Numbers that only a retransmission can still bring.
     struct Hole {
@@ -58,6 +59,8 @@ public:
     }
     /// `memory`: bytes_for() the lines of `counters`, aligned to a cache line. Both outlive this.
     Arbiter(const Settings& settings, std::span<std::byte> memory, IngestCounters& counters);
+    Arbiter(const Arbiter&) = delete;
+    Arbiter& operator=(const Arbiter&) = delete;
 
     /// Goes on where an earlier process has stopped. Before any datagram. `last`: the last datagram that it published,
     /// apart from unsequenced ones, with its `stamp_ns` of then and the `at` of now. `next`: the number it expected.
@@ -67,8 +70,8 @@ public:
     /// waits. The caller publishes it, and counts the line's win. False, with nothing changed, for any other.
     [[nodiscard]] bool take_if_next(const Datagram& datagram) {
         const Header& header = datagram.header;
-        LineTracker& line = lines_[datagram.line];
-        if (header.number != place_.next || line.run() != run_ || run_ != newest_ || !line.is_continued_by(header) ||
+        LineTracker& line = runs_.line(datagram.line);
+        if (header.number != progress_.place.next || line.run() != progress_.run || !line.is_continued_by(header) ||
             header.is_heartbeat() || !waiting_.empty()) [[unlikely]] {
             return false;
         }
@@ -81,7 +84,7 @@ public:
     [[nodiscard]] bool on_datagram(const Datagram& datagram);
     void on_published(const Datagram& datagram);
     /// It cannot be published now. poll() offers it again.
-    void keep(const Datagram& datagram) { store(datagram, run_); }
+    void keep(const Datagram& datagram) { store(datagram, progress_.run); }
 
     /// What is to be done next, again and again until take(). Only waits that have ended by `now` count as over.
     /// Time::never() says that nothing more will arrive, and also settles the datagrams that are held.
@@ -93,7 +96,7 @@ public:
     /// The lowest hole, if the regular lines will not fill it any more and it still waits. Ask after poll().
     [[nodiscard]] std::optional<Hole> hole(protocol::Time now) const;
     /// Whether poll() can have a step at all.
-    [[nodiscard]] bool has_waiting() const { return !waiting_.empty() || is_holding_; }
+    [[nodiscard]] bool has_waiting() const { return !waiting_.empty() || runs_.is_holding(); }
     /// The next datagrams are dropped unless steps are taken.
     [[nodiscard]] bool is_nearly_full() const { return waiting_.is_nearly_full(); }
     /// When poll() has a step, if it has none now, or when there is a hole() that was none at the last poll().
@@ -102,56 +105,36 @@ public:
     void check_invariants() const;
 
 private:
-    using Doubt = LineTracker::Doubt;
-    struct Place {
-        std::uint64_t session = 0;
-        std::uint64_t next = 0;
-    };
-
-    [[nodiscard]] std::uint64_t high_of(Run run) const;
-    void follow_newest(LineTracker& line, const Datagram& datagram);
-    [[nodiscard]] Doubt doubt_about(const LineTracker& line, const Datagram& datagram) const;
-    [[nodiscard]] bool takes_gap_back(const LineTracker& line, const Header& header) const;
-    /// Returns whether the datagram is held now.
-    bool settle_doubt(LineTracker& line, const Datagram& datagram, Doubt doubt);
-    void believe(LineTracker& line, protocol::Time at);
-    void believe_lone(protocol::Time now);
-    [[nodiscard]] bool is_known(const Header& header, Run run) const;
+    [[nodiscard]] bool on_any_datagram(const Datagram& datagram);
+    [[nodiscard]] bool may_fill_hole(const Datagram& retransmission) const;
     void store(const Datagram& datagram, Run run);
+    [[nodiscard]] bool drop_if_known(const ReorderBuffer::Entry& lowest);
+    [[nodiscard]] bool has_retransmission_lines() const {
+        return runs_.regular_lines().size() != counters_.lines.size();
+    }
+    [[nodiscard]] bool is_over(protocol::Duration wait, protocol::Time now) const;
     [[nodiscard]] bool have_all_passed(const ReorderBuffer::Entry& lowest) const;
-    [[nodiscard]] std::uint64_t first_of_run(const Header& lowest) const;
     void move_past(const Datagram& datagram) {
-        place_.next = datagram.header.end();
+        progress_.place.next = datagram.header.end();
         heartbeats_ = 0;
-        if (progress_at_ < datagram.at) {
-            progress_at_ = datagram.at;
+        if (progress_.at < datagram.at) {
+            progress_.at = datagram.at;
         }
         lead_.on_published(datagram);
-        counters_.next.store(place_.next, std::memory_order_relaxed);
+        counters_.next.store(progress_.place.next, std::memory_order_relaxed);
     }
     void begin_run(std::uint64_t first);
 
-    Run run_ = 0;     ///< that is being published
-    Run newest_ = 0;  ///< that any line has reached
-    Place place_;
+    Progress progress_;
     std::uint32_t heartbeats_ = 0;  ///< published since the last progress
-    protocol::Time progress_at_;
-    protocol::Time lone_due_ = protocol::Time::never();  ///< a held datagram may be believed without a second
-    bool is_holding_ = false;
-    const protocol::Duration wait_;
-    const protocol::Duration hole_wait_;
-    const std::size_t regular_;
-    protocol::Time polled_at_;
-    std::optional<std::int64_t> resumed_from_ns_;
-    UnsequencedFilter unsequenced_;
-    std::vector<LineTracker> lines_;
     IngestCounters& counters_;
     LeadMeter lead_;
     ReorderBuffer waiting_;
-    std::uint64_t newest_session_ = 0;
-    protocol::Time newest_at_;
-    Place left_;                 ///< where the last gap or restart has left the numbers, in case they return
-    std::uint64_t gap_end_ = 0;  ///< the number after the last gap of this run; 0: none
+    RunFinder runs_;
+    const protocol::Duration wait_;
+    const protocol::Duration retransmission_wait_;
+    protocol::Time polled_at_;
+    UnsequencedFilter unsequenced_;
 };
 
 }  // namespace bowline::dataplane::ingest

@@ -28,7 +28,7 @@ struct Datagram {
     std::uint16_t line = 0;     ///< counted within its ingest
 };
 
-/// Counts the times that the exchange's numbers have begun anew: a *run* of numbers. 0: before the first.
-using Run = std::uint32_t;
+/// Names a *run*: the exchange's numbers until they begin anew. A later run has a larger name. 0: none.
+using Run = std::uint64_t;
 
 }  // namespace bowline::dataplane::ingest

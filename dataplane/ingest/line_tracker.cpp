@@ -11,7 +11,8 @@ namespace {
 /// More than a network reorders.
 constexpr std::uint32_t kSteadyDatagrams = 8;
 
-/// FNV-1a, and never 0.
+}  // namespace
+
 std::uint32_t fingerprint_of(std::span<const std::byte> bytes) {
     std::uint32_t hash = 0x811C'9DC5;
     for (const std::byte byte : bytes) {
@@ -20,20 +21,29 @@ std::uint32_t fingerprint_of(std::span<const std::byte> bytes) {
     return hash | 1U;
 }
 
-}  // namespace
-
 void LineTracker::enter(Run run, const Datagram& first) {
     run_ = run;
     session_ = first.header.session;
     latest_ = latest_end_ = high_ = 0;
-    below_high_ = heartbeats_ = 0;
+    below_high_ = 0;
+    first_ = top_ = {};
+    skip_ = {};
+    heartbeats_ = {};
     low_until_ = first.header.number < 2 * kLowNumbers ? first.at + kCopyWithin : protocol::Time::at_ns(-1);
     useless_since = {};
     fingerprints_ = {};
 }
 
-void LineTracker::advance_any(const Datagram& datagram) {
+void LineTracker::advance(const Datagram& datagram, const Mark& mark) {
     const Header& header = datagram.header;
+    heard_at = datagram.at;
+    if (high_ == 0) {
+        first_ = top_ = mark;
+    } else if (header.number > latest_end_ + kReorderMax) {
+        skip_ = {high_, header.number};
+    } else if (mark.end >= top_.end) {
+        top_ = mark;
+    }
     if (header.number < kLowNumbers && !header.is_heartbeat()) {
         fingerprints_[header.number] = fingerprint_of(datagram.bytes);
     }
@@ -63,6 +73,12 @@ bool LineTracker::has_withdrawn(std::uint64_t number) {
         below_high_ = 0;
     }
     return number > high_;
+}
+
+void LineTracker::forget_skip(const Header& header) {
+    if (latest_ == skip_.second && header.number >= skip_.first && header.number + kReorderMax < latest_) {
+        latest_ = latest_end_ = high_ = skip_.first;
+    }
 }
 
 void LineTracker::hold(const Datagram& datagram, Doubt doubt) {

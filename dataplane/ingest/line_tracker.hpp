@@ -3,7 +3,9 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
+#include <utility>
 
 #include "dataplane/ingest/counters.hpp"
 #include "dataplane/ingest/datagram.hpp"
@@ -19,6 +21,22 @@ inline constexpr std::uint64_t kReorderMax = 64;
 inline constexpr std::uint64_t kLowNumbers = 64;
 /// How late a copy of a datagram may come.
 inline constexpr protocol::Duration kCopyWithin = protocol::Duration::s(1);
+
+/// FNV-1a, and never 0.
+[[nodiscard]] std::uint32_t fingerprint_of(std::span<const std::byte> bytes);
+
+/// A datagram's numbers, and when the exchange sent it. Within a run, both rise together.
+struct Mark {
+    std::uint64_t number = 0;
+    std::uint64_t end = 0;
+    std::uint64_t sent_ns = 0;  ///< 0: unknown
+
+    [[nodiscard]] bool is_after(const Mark& other) const { return other.sent_ns != 0 && sent_ns > other.sent_ns; }
+    /// Whether the numbers have gone back since `other`, by more than a wrong number or clock would explain.
+    [[nodiscard]] bool begins_anew_after(const Mark& other) const {
+        return is_after(other) && number + (number < kLowNumbers ? 0 : kReorderMax) < other.end;
+    }
+};
 
 /// Where one line has got to in the exchange's numbers. It also holds the one datagram that does not fit there, until
 /// the next shows whether the line has moved on or the datagram was wild, like the probation of RFC 3550 §A.1.
@@ -41,21 +59,19 @@ public:
     [[nodiscard]] std::uint64_t latest() const { return latest_; }
     /// The largest end of a datagram in this run; 0 if it has had none.
     [[nodiscard]] std::uint64_t high() const { return high_; }
+    [[nodiscard]] bool is_below_high() const { return latest_end_ < high_; }
+    /// The first and the highest datagram that advance() has had in this run. One that skips far does not count.
+    [[nodiscard]] const Mark& first() const { return first_; }
+    [[nodiscard]] const Mark& top() const { return top_; }
 
     /// Whether the datagram begins where the line has got to, beyond the first numbers, and nothing is in doubt.
     [[nodiscard]] bool is_continued_by(const Header& header) const {
-        return header.number == high_ && header.number >= kLowNumbers && header.session == session_ &&
+        return header.number == high_ && header.number >= plain_from && header.session == session_ &&
                doubt_ == Doubt::none && !header.is_retransmission;
     }
     /// Before the first advance() in that run.
     void enter(Run run, const Datagram& first);
-    void advance(const Datagram& datagram) {
-        const Header& header = datagram.header;
-        if (header.number != high_ || header.number < kLowNumbers) [[unlikely]] {
-            return advance_any(datagram);
-        }
-        continue_with(header);
-    }
+    void advance(const Datagram& datagram, const Mark& mark);
     /// advance() for a datagram that begins at high(), beyond the first numbers.
     void continue_with(const Header& header) {
         latest_ = header.number;
@@ -72,13 +88,12 @@ public:
     [[nodiscard]] bool is_copy(const Datagram& datagram) const;
     /// Whether the line has once had `number`, but has since gone on steadily, or far, below it. It then forgets that.
     [[nodiscard]] bool has_withdrawn(std::uint64_t number);
+    /// Forgets the latest datagram, if it has skipped far and this one goes on from before it.
+    void forget_skip(const Header& header);
     /// Counts a heartbeat. Those that state the same number are counted from 1.
-    void count_heartbeat(std::uint64_t number) {
-        heartbeats_ = heartbeats_at(number) + 1;
-        heartbeat_number_ = number;
-    }
+    void count_heartbeat(std::uint64_t number) { heartbeats_ = {number, heartbeats_at(number) + 1}; }
     [[nodiscard]] std::uint32_t heartbeats_at(std::uint64_t number) const {
-        return number == heartbeat_number_ ? heartbeats_ : 0;
+        return number == heartbeats_.first ? heartbeats_.second : 0;
     }
 
     // — the datagram in doubt —
@@ -91,11 +106,14 @@ public:
     /// Whether the datagram goes on from the one that is held. `its`: the doubt about the datagram itself.
     [[nodiscard]] bool confirms(const Datagram& datagram, Doubt its) const;
 
-    /// The first time since the ingest's last progress at which the line has brought only what was known.
+    /// While is_below_high(): since when, but not from before the ingest's last progress.
     protocol::Time useless_since;
+    protocol::Time heard_at;  ///< not counting the datagrams of Arbiter::take_if_next()
+    /// When it was first heard, if that was with a low number long after its run had passed those.
+    std::optional<protocol::Time> early_at;
+    std::uint64_t plain_from = kLowNumbers;  ///< is_continued_by() no lower number
 
 private:
-    void advance_any(const Datagram& datagram);
     [[nodiscard]] std::uint32_t fingerprint_at(const Datagram& datagram) const {
         const Header& header = datagram.header;
         return header.number < kLowNumbers && !header.is_heartbeat() ? fingerprints_[header.number] : 0;
@@ -108,9 +126,11 @@ private:
     std::uint64_t latest_ = 0;
     std::uint64_t latest_end_ = 0;
     std::uint64_t high_ = 0;
-    std::uint64_t heartbeat_number_ = 0;
-    std::uint32_t heartbeats_ = 0;
-    protocol::Time low_until_;  ///< until then, a low number may be a late copy
+    Mark first_;
+    Mark top_;
+    std::pair<std::uint64_t, std::uint64_t> skip_;        ///< the last far one: from and to
+    std::pair<std::uint64_t, std::uint32_t> heartbeats_;  ///< the number that they state, and how many
+    protocol::Time low_until_;                            ///< until then, a low number may be a late copy
     Datagram held_;
     std::span<std::byte> slot_;
     LineCounters* counters_;

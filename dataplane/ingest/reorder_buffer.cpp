@@ -84,6 +84,10 @@ void ReorderBuffer::free_entry(std::uint32_t index) {
         head_ = tail_ = 0;
         return;
     }
+    // Otherwise the datagrams that fill a long hole would use up the ring, although none of them stays.
+    if (const Entry& entry = entry_at(index); entry.position + bytes_of_entry(entry.size) == head_) {
+        head_ = entry.position;
+    }
     while (oldest().is_removed) {
         tail_ += bytes_of_entry(oldest().size);
     }

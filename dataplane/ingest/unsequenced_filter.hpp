@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -11,30 +12,42 @@
 
 namespace bowline::dataplane::ingest {
 
-/// Recognizes the copies of datagrams that have no number, by their bytes.
+/// Recognizes the copies of datagrams that have no number, by their bytes. An exchange may send the same bytes again,
+/// so a datagram that was admitted stands for only one on each other line.
 ///
 /// Thread: one. Pure; allocates only in the constructor.
 class UnsequencedFilter {
 public:
-    /// Whether no other line has brought it.
+    /// False for a copy.
     [[nodiscard]] bool admit(const Datagram& datagram) {
         const std::uint64_t hash = std::hash<std::string_view>()(
             {static_cast<const char*>(static_cast<const void*>(datagram.bytes.data())), datagram.bytes.size()});
-        Seen& seen = seen_[hash % seen_.size()];
-        if (seen.hash == hash && seen.line != datagram.line) {
-            return false;
+        const std::uint64_t line = std::uint64_t{1} << (datagram.line % 64U);
+        Bucket& bucket = buckets_[hash % kBuckets];
+        for (Seen& seen : bucket) {
+            if (seen.hash == hash && (seen.lines & line) == 0 && datagram.at < seen.until) {
+                seen.lines |= line;
+                return false;
+            }
         }
-        seen = {hash, datagram.line};
+        std::copy(bucket.begin() + 1, bucket.end(), bucket.begin());
+        bucket.back() = {hash, line, datagram.at + kRememberFor};
         return true;
     }
 
 private:
     struct Seen {
         std::uint64_t hash = 0;
-        std::uint16_t line = 0;
+        std::uint64_t lines = 0;  ///< a bit for each that has brought it
+        protocol::Time until;
     };
+    using Bucket = std::array<Seen, 16>;  ///< the oldest first
 
-    std::vector<Seen> seen_ = std::vector<Seen>(4096);
+    static constexpr std::size_t kBuckets = 256;
+    /// Less than the minute after which Cboe repeats its instrument definitions.
+    static constexpr protocol::Duration kRememberFor = protocol::Duration::s(30);
+
+    std::vector<Bucket> buckets_ = std::vector<Bucket>(kBuckets);
 };
 
 }  // namespace bowline::dataplane::ingest

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -16,6 +17,10 @@ namespace {
 
 constexpr std::uint16_t kA = 0;
 constexpr std::uint16_t kB = 1;
+constexpr std::uint16_t kAgain = 2;
+constexpr Arbiter::Settings kWithRetransmissions{protocol::Duration::ms(10), protocol::Duration::ms(100), 1};
+
+Arbiter::Settings reading(Format::Kind kind) { return {.wait = protocol::Duration::ms(10), .format = {kind}}; }
 
 class Lines : public Arbitration {
 public:
@@ -33,6 +38,18 @@ public:
         for (std::uint64_t number = first; number <= last; ++number) {
             send(line, {number});
         }
+    }
+    void send_timed(std::uint16_t line, const Header& header, std::uint64_t sent_ns) {
+        run_until(now + protocol::Duration::us(10));
+        receive_bytes(line, header, timed_bytes(header.number, sent_ns));
+    }
+    void resume(const Header& last, std::uint64_t next, std::int64_t age_s, std::uint64_t sent_ns = 0) {
+        arbiter().resume({timed_bytes(last.number, sent_ns), last, now, (now - protocol::Duration::s(age_s)).ns()},
+                         next);
+    }
+    std::string hole() {
+        const std::optional<Arbiter::Hole> found = arbiter().hole(now);
+        return found ? std::to_string(found->first) + "-" + std::to_string(found->last) : "";
     }
     void pause(std::int64_t ms) { run_until(now + protocol::Duration::ms(ms)); }
     /// The decisions since the last call. `4+` is a heartbeat, and `4-6` a datagram of three messages.
@@ -259,6 +276,232 @@ TEST(Arbiter, WhatAFullTopicMakesItDropIsAGap) {
     lines.send(kA, {1001});
     lines.pause(10);
     EXPECT_EQ(lines.news(), "gap(" + std::to_string(kept + 1) + ",1000) 1001");
+}
+
+TEST(Arbiter, ALateLineMakesNoRestart) {
+    Lines lines(2);
+    lines.send(kA, {100, 5'000'000});
+    lines.send_range(kA, 5'000'001, 5'000'100);
+    lines.pause(10);
+    lines.decisions.clear();
+    for (const std::uint64_t number : {100U, 101U, 103U, 102U, 104U, 900U, 105U, 106U, 107U, 108U, 109U, 110U}) {
+        lines.pause(1500);
+        lines.send(kB, {number});
+    }
+    lines.finish();
+    EXPECT_EQ(lines.news(), "");
+}
+
+TEST(Arbiter, ALineThatIsFirstHeardInAnUnknownSessionDoesNotDisplaceALiveOne) {
+    Lines lines(2);
+    lines.send(kA, {1, 2}, 8);
+    lines.send(kB, {900, 901, 902}, 7);
+    lines.pause(20);
+    lines.send(kB, {1, 2, 3}, 8);
+    EXPECT_EQ(lines.news(), "1 2 3");
+}
+
+TEST(Arbiter, ALineThatWasOutDuringRestartsJoinsTheNewestRun) {
+    for (const std::uint64_t before : {100U, 9000U}) {
+        Lines lines(2);
+        lines.send(kB, {before});
+        lines.send(kA, {before});
+        for (int day = 0; day < 3; ++day) {
+            lines.pause(5000);
+            lines.send_range(kA, 1, 2000);
+        }
+        lines.decisions.clear();
+        lines.send(kB, {2001, 2002});
+        EXPECT_EQ(lines.news(), "2001 2002");
+    }
+}
+
+TEST(Arbiter, ALineThatIsFirstHeardOnANewDayServesThatDay) {
+    Lines faster(2);
+    faster.send(kA, {9000});
+    faster.pause(5000);
+    faster.send(kB, {1, 2});
+    faster.send(kA, {1, 2});
+    faster.send(kB, {3, 4});
+    EXPECT_EQ(faster.news(), "9000 restart(1,9000) 1 2 3 4");
+
+    Lines alone(2);
+    alone.send(kA, {9000});
+    alone.pause(8'000'000);
+    alone.send(kB, {100, 101, 102});
+    alone.pause(10);
+    EXPECT_EQ(alone.news(), "9000 restart(1,9000) gap(1,99) 100 101 102");
+}
+
+TEST(Arbiter, RecoversFromWildDatagramsOnADeadLine) {
+    for (const std::uint64_t session : {0U, 9U}) {
+        Lines lines(2);
+        lines.send(kA, {100});
+        lines.send(kB, {100});
+        lines.send(kB, {5'000'000, 5'000'001}, session);
+        for (std::uint64_t number = 101; number < 200; ++number) {
+            lines.pause(100);
+            lines.send(kA, {number});
+        }
+        EXPECT_TRUE(lines.news().ends_with("198 199"));
+    }
+}
+
+TEST(Arbiter, TellsTheSendersOfAFailoverApartByTheirTimes) {
+    Lines lines(1, reading(Format::Kind::eobi));
+    lines.send_timed(kA, {.number = 500'000}, 10);
+    lines.send_timed(kA, {.number = 1, .is_reset = true}, 20);
+    lines.send_timed(kA, {.number = 500'001}, 11);
+    lines.send_timed(kA, {.number = 2}, 21);
+    lines.send_timed(kA, {.number = 500'002}, 12);
+    lines.send_timed(kA, {.number = 500'003}, 13);
+    lines.send_timed(kA, {.number = 3}, 22);
+    lines.finish();
+    EXPECT_EQ(lines.news(), "500000 500001 restart(1,500001) 1 2 3");
+}
+
+TEST(Arbiter, LinesMayHaveSendTimesOfTheirOwn) {
+    Lines lines(2, reading(Format::Kind::mdp3));
+    std::uint64_t sent_ns = 0;
+    for (const std::uint64_t number : {1U, 2U, 3U, 1U, 2U, 3U, 1U, 2U}) {
+        lines.send_timed(kA, {.number = number}, ++sent_ns);
+        lines.send_timed(kB, {.number = number}, ++sent_ns);
+    }
+    EXPECT_EQ(lines.news(), "1 2 3 restart(1,3) 1 2 3 restart(1,3) 1 2");
+}
+
+TEST(Arbiter, ADayThatIsSentAgainWithItsOldTimesIsARestart) {
+    Lines lines(2, reading(Format::Kind::mdp3));
+    for (int day = 0; day < 3; ++day) {
+        lines.pause(5000);
+        for (std::uint64_t number = 1; number <= 200; ++number) {
+            lines.send_timed(number % 2 == 0 || number < 9 ? kA : kB, {.number = number}, number);
+            lines.send_timed(kB, {.number = number}, number);
+        }
+    }
+    EXPECT_EQ(lines.counters.restarts.get(), 2U);
+    EXPECT_EQ(lines.decisions.size(), 602U);
+}
+
+TEST(Arbiter, AResetThatIsAnnouncedSeveralTimesIsOneRestart) {
+    Lines lines(1);
+    lines.send(kA, {700});
+    for (std::uint64_t mark = 1; mark <= 3; ++mark) {
+        lines.receive(kA, {.number = 1, .is_reset = true}, mark);
+        lines.pause(1000);
+    }
+    lines.send(kA, {2});
+    EXPECT_EQ(lines.news(), "700 restart(1,700) 1 2");
+}
+
+TEST(Arbiter, NumbersThatWrapWithinADatagramLeaveNoGap) {
+    Lines lines(1, Arbiter::Settings{.format = {Format::Kind::custom, {0, 2}}});
+    lines.receive(kA, {.number = 65'534, .count = 5}, 0);
+    lines.send(kA, {3, 4});
+    EXPECT_EQ(lines.news(), "65534-65538 restart(3,65538) 3 4");
+}
+
+TEST(Arbiter, ASecondSessionOnALineIsCountedAsWildOrReportedAsRestarts) {
+    Lines lines(1);
+    for (std::uint64_t number = 100; number < 103; ++number) {
+        lines.send(kA, {number}, 7);
+        lines.send(kA, {number + 50'000}, 8);
+    }
+    lines.send(kA, {50'103}, 8);
+    lines.send(kA, {103, 104}, 7);
+    EXPECT_EQ(lines.counters.wild.get(), 2U);
+    EXPECT_EQ(lines.news(), "100 101 102 restart(50102,102) 50102 50103 restart(103,50103) 103 104");
+}
+
+TEST(Arbiter, AnUnsequencedDatagramIsPublishedAsOftenAsItWasSent) {
+    Lines lines(2);
+    for (const std::uint16_t line : {kA, kA, kB, kA, kB, kB, kB}) {
+        lines.receive(line, {.count = 0, .is_unsequenced = true}, 7);
+    }
+    lines.send(kA, {21'134});
+    lines.finish();
+    EXPECT_EQ(lines.unsequenced.size(), 4U);
+    EXPECT_EQ(lines.news(), "21134");
+}
+
+TEST(Arbiter, SettlesWhatItHoldsAtTheEnd) {
+    Lines outage(2);
+    outage.send(kA, {1, 50'100});
+    outage.send(kB, {1, 50'100});
+    outage.finish();
+    EXPECT_EQ(outage.news(), "1 gap(2,50099) 50100");
+
+    Lines wild(1);
+    wild.send(kA, {1, kNumberMax});
+    wild.finish();
+    EXPECT_EQ(wild.news(), "1");
+    EXPECT_EQ(wild.counters.wild.get(), 1U);
+}
+
+TEST(Arbiter, AHoleWaitsForItsRetransmission) {
+    Lines lines(3, kWithRetransmissions);
+    lines.send(kA, {1, 4});
+    EXPECT_EQ(lines.hole(), "");
+    lines.send(kB, {1, 4});
+    EXPECT_EQ(lines.hole(), "2-3");
+    lines.send(kAgain, {3, 4}, 9);
+    lines.send(kAgain, {1, 2, 5, 6, 90'000, 90'001});
+    lines.pause(99);
+    EXPECT_EQ(lines.hole(), "3-3");
+    lines.pause(1);
+    EXPECT_EQ(lines.news(), "1 2 gap(3,3) 4");
+
+    lines.receive(kA, {.number = 6, .count = 0}, 0);
+    EXPECT_EQ(lines.arbiter().deadline(), lines.now + protocol::Duration::ms(10));
+    lines.pause(10);
+    EXPECT_EQ(lines.hole(), "5-5");
+    EXPECT_EQ(lines.arbiter().deadline(), lines.now + protocol::Duration::ms(90));
+    lines.send(kAgain, {5});
+    EXPECT_EQ(lines.news(), "5 6+");
+}
+
+TEST(Arbiter, AHoleCanBeLargerThanTheBuffer) {
+    Lines lines(3, kWithRetransmissions, ReorderBuffer::kBytesMin);
+    lines.send(kA, {1, 5000});
+    lines.send_range(kAgain, 2, 4999);
+    EXPECT_EQ(lines.decisions.size(), 5000U);
+    EXPECT_EQ(lines.counters.gaps.get(), 0U);
+}
+
+TEST(Arbiter, ResumesWithinASession) {
+    Lines lines(2, reading(Format::Kind::moldudp64));
+    lines.resume({.session = 7, .number = 100}, 103, 600);
+    lines.send(kB, {1, 2, 100, 101, 102}, 7);
+    lines.send(kA, {9'000'000}, 7);
+    lines.pause(10);
+    EXPECT_EQ(lines.news(), "gap(103,8999999) 9000000");
+}
+
+TEST(Arbiter, ResumesInANewRun) {
+    const auto news_of = [](Format::Kind kind, std::uint64_t session, std::int64_t age_s, std::uint64_t sent_ns) {
+        Lines lines(1, reading(kind));
+        lines.resume({.number = 60'000}, 60'001, age_s, 500);
+        lines.send_timed(kA, {.session = session, .number = 50'000}, sent_ns);
+        lines.send_timed(kA, {.session = session, .number = 50'001}, sent_ns + 1);
+        lines.pause(10);
+        return lines.news();
+    };
+    const std::string anew = "restart(1,60000) gap(1,49999) 50000 50001";
+    EXPECT_EQ(news_of(Format::Kind::moldudp64, 8, 1, 0), anew);
+    EXPECT_EQ(news_of(Format::Kind::mdp3, 0, 1, 600), anew);
+    EXPECT_EQ(news_of(Format::Kind::mdp3, 0, 600, 400), "");
+    EXPECT_EQ(news_of(Format::Kind::pitch, 0, 600, 0), anew);
+    EXPECT_EQ(news_of(Format::Kind::pitch, 0, 1, 0), "");
+}
+
+TEST(Arbiter, NumbersThatNeverReachTheResumedOnesAreANewRun) {
+    Lines lines(1, reading(Format::Kind::pitch));
+    lines.resume({.number = 900}, 901, 1);
+    lines.send(kA, {100, 101});
+    lines.pause(60'000);
+    lines.send(kA, {102, 103});
+    lines.pause(10);
+    EXPECT_EQ(lines.news(), "restart(1,900) gap(1,101) 102 103");
 }
 
 }  // namespace
