@@ -31,8 +31,8 @@ using FeedLine = dataplane::ingest::Line;
 using FeedProblem = std::optional<std::string>;
 
 /// In the order of Format::Kind.
-constexpr std::array<std::string_view, 7> kFeedFormats = {"none", "custom", "moldudp64", "mdp3",
-                                                          "eobi", "opra",   "iex-tp"};
+constexpr std::array<std::string_view, 11> kFeedFormats = {"none",   "custom", "moldudp64", "mdp3", "eobi", "opra",
+                                                           "iex-tp", "pitch",  "xdp",       "miax", "memx"};
 
 std::string quoted_excerpt(std::string_view text) { return "'" + protocol::excerpt(text) + "'"; }
 
@@ -67,7 +67,17 @@ std::optional<FeedField> parse_feed_field(std::string_view text, std::int64_t le
     return FeedField{static_cast<std::uint16_t>(*offset), static_cast<std::uint8_t>(*width), is_big};
 }
 
-std::optional<FeedField> number_field(const IngestConfig& it) { return parse_feed_field(it.number, 2, 8, true); }
+std::optional<FeedField> number_field(const IngestConfig& it) {
+    const std::string_view text = it.number;
+    const std::size_t colon = text.rfind(':');
+    const bool is_from_one = colon != 0 && protocol::same_word(text.substr(colon + 1), "from1");
+    std::optional<FeedField> field = parse_feed_field(is_from_one ? text.substr(0, colon) : text, 2, 8, true);
+    if (field) {
+        field->is_from_one = is_from_one;
+    }
+    return field;
+}
+
 std::optional<FeedField> count_field(const IngestConfig& it) { return parse_feed_field(it.count, 1, 4, true); }
 std::optional<FeedField> session_field(const IngestConfig& it) { return parse_feed_field(it.session, 1, 32, false); }
 
@@ -149,7 +159,7 @@ FeedProblem fault_of_lines(std::span<const IngestConfig> earlier, const IngestCo
 std::optional<IngestFault> fault_of_format(const IngestConfig& ingest) {
     const std::optional<FeedFormat::Kind> kind = kind_of_format(ingest.format);
     if (!kind) {
-        const std::string choices = "moldudp64, mdp3, eobi, opra, iex-tp, custom or none";
+        const std::string choices = "moldudp64, mdp3, eobi, opra, iex-tp, pitch, xdp, miax, memx, custom or none";
         return IngestFault{"format", ingest.format.empty()
                                          ? "is missing: it must be " + choices
                                          : "must be " + choices + ", not " + quoted_excerpt(ingest.format)};

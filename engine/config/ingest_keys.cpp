@@ -65,8 +65,9 @@ bool set_ingest_speed(IngestConfig& ingest, std::string_view text) {
 constexpr std::array kIngestKeys = {
     IngestKey{"topic", set_ingest_text<&IngestConfig::topic>, "a topic's name", "required",
               "The topic on which the datagrams are published."},
-    IngestKey{"format", set_ingest_text<&IngestConfig::format>, "moldudp64, mdp3, eobi, opra, iex-tp, custom or none",
-              "required", "Where a datagram has its sequence number, its count and its session."},
+    IngestKey{"format", set_ingest_text<&IngestConfig::format>,
+              "moldudp64, mdp3, eobi, opra, iex-tp, pitch, xdp, miax, memx, custom or none", "required",
+              "Where a datagram has its sequence number, its count and its session."},
     IngestKey{"lines", add_to_ingest_list<&IngestConfig::lines>, "a list such as [\"233.54.12.111:26477\"]", "required",
               "Where the copies of the feed arrive: a group or this node's address, and a port. `/source=ADDRESS`, "
               "`/vlan=ID` and `/interface=NAME` may follow."},
@@ -84,7 +85,8 @@ constexpr std::array kIngestKeys = {
               "a duration of up to 10s, such as \"500ms\"", "`200ms`",
               "How long later datagrams wait for a retransmission. It includes `wait`."},
     IngestKey{"number", set_ingest_text<&IngestConfig::number>, "OFFSET:WIDTH:ORDER, such as \"10:8:big\"", "none",
-              "The sequence number of a `custom` format. The order is `big` or `little`."},
+              "The sequence number of a `custom` format. The order is `big` or `little`. If `:from1` follows, a "
+              "datagram with the number 0 is outside the sequence."},
     IngestKey{"count", set_ingest_text<&IngestConfig::count>, "OFFSET:WIDTH:ORDER, such as \"18:2:big\"", "none",
               "Its count of messages, which is 0 in a heartbeat. Without it, each datagram has one number."},
     IngestKey{"session", set_ingest_text<&IngestConfig::session>, "OFFSET:WIDTH, such as \"0:10\"", "none",
