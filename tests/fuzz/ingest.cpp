@@ -1,5 +1,6 @@
 // The input is the text form of an ingest on one line, followed by datagrams. Each has a byte that chooses its line and
-// the time before it, and a byte with its size.
+// the time before it, and a byte with its size. A third or later line carries retransmissions. If the first byte is
+// odd, the first numbered datagram is the last of a journal.
 
 #include "engine/config/ingest.hpp"
 
@@ -21,8 +22,7 @@ namespace bowline::dataplane::ingest {
 namespace {
 
 /// Whatever arrives, each number of a run is in one datagram or gap, in order.
-void check_decisions(const std::vector<test::Arbitration::Decision>& decisions) {
-    std::optional<std::uint64_t> next;
+void check_decisions(const std::vector<test::Arbitration::Decision>& decisions, std::optional<std::uint64_t> next) {
     for (const test::Arbitration::Decision& it : decisions) {
         if (it.kind == Arbiter::Step::Kind::publish) {
             BOWLINE_CHECK(!next || (it.first <= *next && (it.first == it.last ? it.last == *next : it.last > *next)));
@@ -35,8 +35,13 @@ void check_decisions(const std::vector<test::Arbitration::Decision>& decisions) 
 }
 
 void try_datagrams(const IngestConfig& ingest, std::span<const std::byte> rest) {
-    test::Arbitration arbitration(ingest.lines.size(), protocol::Duration::ns(ingest.wait_ns),
+    const protocol::Duration wait = protocol::Duration::ns(ingest.wait_ns);
+    const Format format = engine::format_of(ingest);
+    const std::size_t lines = ingest.lines.size();
+    test::Arbitration arbitration(lines, {wait, wait * 4, lines - std::min<std::size_t>(lines, 2), format},
                                   ReorderBuffer::kBytesMin);
+    bool is_resuming = !rest.empty() && std::to_integer<int>(rest[0]) % 2 != 0;
+    std::optional<std::uint64_t> resumed_at;
     while (rest.size() >= 2) {
         const auto choice = std::to_integer<std::size_t>(rest[0]);
         const std::span<const std::byte> bytes =
@@ -44,14 +49,27 @@ void try_datagrams(const IngestConfig& ingest, std::span<const std::byte> rest) 
         const std::vector<std::byte> datagram(bytes.begin(), bytes.end());  // so that a read beyond it is noticed
         rest = rest.subspan(2 + bytes.size());
         arbitration.run_until(arbitration.now + protocol::Duration::us(std::int64_t{1} << (choice / 11)));
-        if (const std::optional<Header> header = read_header(engine::format_of(ingest), datagram)) {
-            BOWLINE_CHECK(header->number <= kNumberMax && header->count <= std::max<std::size_t>(datagram.size(), 1));
-            arbitration.receive(static_cast<std::uint16_t>(choice % ingest.lines.size()), *header,
-                                header->number ^ (choice & 2U));
+        const std::optional<Header> header = read_header(format, datagram);
+        if (!header) {
+            continue;
         }
+        BOWLINE_CHECK(header->number <= kNumberMax && header->count <= std::max<std::size_t>(datagram.size(), 1));
+        BOWLINE_CHECK(!header->is_unsequenced || header->end() == 0);
+        if (is_resuming && !header->is_unsequenced) {
+            is_resuming = false;
+            resumed_at = header->end() + choice % 3;
+            arbitration.arbiter().resume({datagram, *header, arbitration.now, -(std::int64_t{1} << (choice / 5))},
+                                         *resumed_at);
+            continue;
+        }
+        arbitration.receive_bytes(static_cast<std::uint16_t>(choice % lines), *header, datagram);
+        const std::optional<Arbiter::Hole> hole = arbitration.arbiter().hole(arbitration.now);
+        BOWLINE_CHECK(!hole || (hole->first <= hole->last &&
+                                read_header(format, hole->next).value_or(Header()).number == hole->last + 1));
+        BOWLINE_CHECK(arbitration.arbiter().deadline() > arbitration.now);
     }
-    arbitration.run_until(arbitration.now + protocol::Duration::s(2));
-    check_decisions(arbitration.decisions);
+    arbitration.finish();
+    check_decisions(arbitration.decisions, resumed_at);
 }
 
 }  // namespace
