@@ -93,12 +93,13 @@ transports_lib = static_library('bowline-transports',
   kwargs: transports_options)
 transports_dep = declare_dependency(link_with: transports_lib, dependencies: dataplane_dep)
 
-capture_reader_sources = files('capture/capture_reader.cpp', 'capture/capture_timeline.cpp', 'capture/gzip_input.cpp',
-  'capture/ip_reassembly.cpp', 'capture/pcap_source.cpp', 'capture/pcapng_source.cpp', 'capture/udp_payload.cpp')
+capture_reader_sources = files('capture/capture_input.cpp', 'capture/capture_reader.cpp', 'capture/capture_timeline.cpp',
+  'capture/ip_reassembly.cpp', 'capture/packet_source.cpp', 'capture/pcap_source.cpp', 'capture/pcapng_source.cpp',
+  'capture/udp_payload.cpp')
 capture_reader_lib = static_library('bowline-capture-reader',
-  capture_reader_sources,
+  capture_reader_sources, files('capture/capture_files.cpp', 'capture/merged_source.cpp'),
   override_options: hot,
-  kwargs: transports_options + {'dependencies': [protocol, fmt, zlib]})
+  kwargs: transports_options + {'dependencies': [protocol, os_dep, fmt, zlib, zstd]})
 
 if dpdk.found()
   subdir('dpdk')

@@ -5,9 +5,9 @@ run_command('sh', '-c', 'mkdir -p "$1/bench" && ln -sfn "$2/tools" "$1/tools" &&
 # The subcommands that send and receive messages use only the public API. Besides that and tools/, their include path
 # has these general-purpose headers, which tools/support/ wraps. None of them may know about nodes, topics or journals.
 general_headers = [
+  'dataplane/capture/capture_input.hpp',
   'dataplane/capture/capture_reader.hpp',
   'dataplane/capture/capture_timeline.hpp',
-  'dataplane/capture/gzip_input.hpp',
   'dataplane/capture/ip_reassembly.hpp',
   'dataplane/capture/packet_source.hpp',
   'dataplane/capture/udp_payload.hpp',
@@ -53,13 +53,13 @@ tools_options = {
     '-DBOWLINE_HELPERS_FROM_PREFIX="' + helpers_dir + '"'],
   'implicit_include_directories': false,
 }
-without_engine = tools_options + {'dependencies': [config, cli11, fmt, journal_dep, json, threads, zlib]}
+without_engine = tools_options + {'dependencies': [config, cli11, fmt, journal_dep, json, threads, zlib, zstd]}
 with_few_headers = without_engine + {'cpp_args': tools_options['cpp_args'] + few_headers}
 with_engine = tools_options + {'dependencies': [inline_engine_dep, fmt, json, ncurses]}
 on_public_api = {
   'cpp_args': public_api_args,
   'include_directories': public_include,
-  'dependencies': [cli11, fmt, json, threads, zlib],
+  'dependencies': [cli11, fmt, json, threads, zlib, zstd],
   'implicit_include_directories': false,
 }
 on_public_api_with_few_headers = on_public_api + {'cpp_args': public_api_args + few_headers}

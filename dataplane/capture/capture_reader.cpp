@@ -1,15 +1,8 @@
 #include "dataplane/capture/capture_reader.hpp"
 
-#include <cerrno>
-#include <cstring>
-
 namespace bowline::dataplane {
 
 namespace {
-
-Error capture_error(const std::string& path, const std::string& why) {
-    return {Error::Kind::system, "'" + path + "': " + why};
-}
 
 /// The numbers are those of draft-ietf-opsawg-pcaplinktype.
 std::optional<LinkType> link_of(int number) {
@@ -38,36 +31,19 @@ std::string unreadable_link(int number) {
            "; Ethernet, IP, loopback and Linux cooked captures can be read";
 }
 
-Error read_failed(const std::string& path, const std::string& why) {
-    return capture_error(path, why.ends_with(std::strerror(EBADMSG)) ? "the gzip data is damaged or truncated" : why);
-}
-
 }  // namespace
 
-Result<CaptureReader> CaptureReader::open(UniqueFile file, const std::string& path) {
-    constexpr int pcapng_first_byte = 0x0A;
-    file = decompressed(std::move(file));
-    if (file == nullptr) {
-        return capture_error(path, std::strerror(errno));
-    }
-    const auto open_format = peek(file.get()) == pcapng_first_byte ? open_pcapng : open_pcap;
-    Result<std::unique_ptr<PacketSource>> source = open_format(std::move(file));
-    if (!source) {
-        return read_failed(path, source.error().message);
-    }
-    return CaptureReader(path, *std::move(source));
-}
-
-Result<std::optional<CaptureReader::Datagram>> CaptureReader::next() {
+Result<std::optional<CaptureReader::Datagram>> CaptureReader::next(const OnPartial& on_partial) {
     for (;;) {
         const Result<std::optional<CapturedPacket>> read = source_->next();
         if (!read) {
-            return read_failed(path_, read.error().message);
+            return read.error();
         }
         if (!read->has_value()) {
             if (unknown_link_ && !saw_known_link_) {
                 return capture_error(path_, unreadable_link(*unknown_link_));
             }
+            reassembly_.finish(on_partial);
             return std::optional<Datagram>();
         }
         const CapturedPacket& packet = **read;
@@ -78,14 +54,15 @@ Result<std::optional<CaptureReader::Datagram>> CaptureReader::next() {
         } else {
             unknown_link_ = packet.link;
         }
-        if (udp.skip == PacketSkip::fragment) {
-            const std::optional<UdpPayload> complete = reassembly_.add(packet.time_ns, udp.fragment, udp.bytes);
+        while (udp.skip == PacketSkip::fragment) {  // a mirrored fragment may itself have come in fragments
+            const std::optional<UdpPayload> complete = reassembly_.add(packet.time_ns, udp, on_partial);
             if (!complete) {
-                continue;
+                break;
             }
-            const UdpFlow flow = udp.flow;
             udp = *complete;
-            udp.flow = {flow.source, flow.destination, udp.flow.port, flow.vlan};
+        }
+        if (udp.skip == PacketSkip::truncated && on_partial) {
+            on_partial(udp.flow, udp.skip);
         }
         if (udp.skip == PacketSkip::none) {
             return std::optional(Datagram{packet.time_ns, udp.bytes, udp.flow});

@@ -9,18 +9,18 @@
 #include <utility>
 
 #include "bowline/result.hpp"
-#include "dataplane/capture/gzip_input.hpp"
 #include "dataplane/capture/ip_reassembly.hpp"
 #include "dataplane/capture/packet_source.hpp"
 #include "dataplane/capture/udp_payload.hpp"
 
 namespace bowline::dataplane {
 
-/// Reads the UDP datagrams of a capture, pcap or pcapng, plain or gzip. A fragmented one comes with its last fragment.
+/// Reads the UDP datagrams of a capture. A fragmented one comes with its last fragment.
 class CaptureReader {
 public:
-    /// `path` names the file in errors. Fails if `file` is null, with the reason in errno, or if it is not a capture.
-    static Result<CaptureReader> open(UniqueFile file, const std::string& path);
+    /// `path` names the capture in errors.
+    CaptureReader(std::string path, std::unique_ptr<PacketSource> source)
+        : path_(std::move(path)), source_(std::move(source)) {}
 
     struct Datagram {
         std::int64_t time_ns = 0;            ///< capture timestamp, since 1970
@@ -28,8 +28,8 @@ public:
         UdpFlow flow = {};
     };
     /// Returns the next datagram, or nullopt at end of file. Fails if the file is corrupt, or has only link types
-    /// that find_udp_payload() does not support.
-    Result<std::optional<Datagram>> next();
+    /// that find_udp_payload() does not support. Tells `on_partial` of the datagrams of which it has only a part.
+    Result<std::optional<Datagram>> next(const OnPartial& on_partial = {});
 
     /// Counts skipped packets, by reason.
     [[nodiscard]] std::uint64_t skipped(PacketSkip why) const {
@@ -37,9 +37,6 @@ public:
     }
 
 private:
-    CaptureReader(std::string path, std::unique_ptr<PacketSource> source)
-        : path_(std::move(path)), source_(std::move(source)) {}
-
     std::string path_;
     std::unique_ptr<PacketSource> source_;
     IpReassembly reassembly_;

@@ -38,8 +38,23 @@ bool IpReassembly::Partial::insert(const IpFragment& fragment, std::span<const s
     return true;
 }
 
-std::optional<UdpPayload> IpReassembly::add(std::int64_t time_ns, const IpFragment& fragment,
-                                            std::span<const std::byte> bytes) {
+void IpReassembly::give_up(std::list<Partial>::iterator partial, const OnPartial& on_partial) {
+    if (on_partial) {
+        on_partial(partial->flow, PacketSkip::fragment);
+    }
+    partials_.erase(partial);
+}
+
+void IpReassembly::finish(const OnPartial& on_partial) {
+    while (!partials_.empty()) {
+        give_up(partials_.begin(), on_partial);
+    }
+}
+
+std::optional<UdpPayload> IpReassembly::add(std::int64_t time_ns, const UdpPayload& packet,
+                                            const OnPartial& on_partial) {
+    const IpFragment& fragment = packet.fragment;
+    const std::span<const std::byte> bytes = packet.bytes;
     ++seen_;
     if (bytes.empty() || fragment.offset + bytes.size() > kDatagramMax) {
         return std::nullopt;
@@ -51,17 +66,20 @@ std::optional<UdpPayload> IpReassembly::add(std::int64_t time_ns, const IpFragme
             std::abs(time_ns - partial->started_ns) > kTimeoutNs || seen_ - partial->started_at > kDistanceMax;
         // Either way the id has been reused, and this fragment starts a new datagram.
         if (expired || !partial->insert(fragment, bytes)) {
-            partials_.erase(partial);
+            give_up(partial, on_partial);
             partial = partials_.end();
         }
     }
     if (partial == partials_.end()) {
         if (partials_.size() == kPartialsMax) {
-            partials_.pop_back();
+            give_up(std::prev(partials_.end()), on_partial);
         }
         partials_.push_front({.key = fragment.key, .started_ns = time_ns, .started_at = seen_});
         partial = partials_.begin();
         partial->insert(fragment, bytes);
+    }
+    if (fragment.offset == 0) {
+        partial->flow = packet.flow;
     }
     if (partial->bytes != partial->total) {
         return std::nullopt;
@@ -71,7 +89,7 @@ std::optional<UdpPayload> IpReassembly::add(std::int64_t time_ns, const IpFragme
         datagram_.insert(datagram_.end(), piece.begin(), piece.end());
     }
     used_ += partial->pieces.size();
-    const UdpPayload payload = find_reassembled_payload(datagram_, partial->protocol);
+    const UdpPayload payload = find_reassembled_payload(datagram_, partial->protocol, partial->flow);
     partials_.erase(partial);
     return payload;
 }

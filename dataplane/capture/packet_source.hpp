@@ -7,7 +7,7 @@
 #include <span>
 
 #include "bowline/result.hpp"
-#include "dataplane/capture/gzip_input.hpp"
+#include "dataplane/capture/capture_input.hpp"
 
 namespace bowline::dataplane {
 
@@ -18,7 +18,7 @@ struct CapturedPacket {
     std::span<const std::byte> bytes;  ///< valid until the next packet is read
 };
 
-/// The packets of a capture in one file format. Errors do not name the file.
+/// The packets of a capture. Errors name the file.
 class PacketSource {
 public:
     virtual ~PacketSource() = default;
@@ -26,9 +26,11 @@ public:
     virtual Result<std::optional<CapturedPacket>> next() = 0;
 };
 
+/// Reads pcap or pcapng, plain or compressed. Null if the input has no bytes and `may_be_empty`.
+Result<std::unique_ptr<PacketSource>> open_packets(std::unique_ptr<CaptureInput> input, bool may_be_empty = false);
 /// Reads pcap (draft-ietf-opsawg-pcap).
-Result<std::unique_ptr<PacketSource>> open_pcap(UniqueFile file);
+Result<std::unique_ptr<PacketSource>> open_pcap(std::unique_ptr<CaptureInput> input);
 /// Reads pcapng (draft-ietf-opsawg-pcapng), also with interfaces of several link types.
-Result<std::unique_ptr<PacketSource>> open_pcapng(UniqueFile file);
+Result<std::unique_ptr<PacketSource>> open_pcapng(std::unique_ptr<CaptureInput> input);
 
 }  // namespace bowline::dataplane

@@ -1,6 +1,4 @@
 #include <algorithm>
-#include <cerrno>
-#include <cstring>
 #include <string>
 #include <utility>
 #include <vector>
@@ -8,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "dataplane/capture/packet_source.hpp"
+#include "protocol/check.hpp"
 
 namespace bowline::dataplane {
 
@@ -29,7 +28,7 @@ constexpr Wide kSecond = 1'000'000'000;
 
 class PcapngSource final : public PacketSource {
 public:
-    explicit PcapngSource(UniqueFile file) : file_(std::move(file)) {}
+    explicit PcapngSource(std::unique_ptr<CaptureInput> input) : input_(std::move(input)) {}
 
     Result<std::optional<CapturedPacket>> next() override;
     Result<void> read_block();
@@ -56,11 +55,11 @@ private:
     }
     [[nodiscard]] std::size_t body_end() const { return block_.size() - 4; }
     [[nodiscard]] Error damaged(std::string_view what) const {
-        return {Error::Kind::system, fmt::format("the pcapng block at byte {} {}", position_, what)};
+        return input_->error(fmt::format("the pcapng block at byte {} {}", position_, what));
     }
 
-    UniqueFile file_;
-    std::vector<std::byte> block_;
+    std::unique_ptr<CaptureInput> input_;
+    std::span<const std::byte> block_;
     std::uint64_t position_ = 0;
     bool big_endian_ = false;
     std::vector<Interface> interfaces_;
@@ -68,18 +67,16 @@ private:
 };
 
 Result<void> PcapngSource::read_up_to(std::size_t size) {
-    const std::size_t have = block_.size();
-    block_.resize(size);
-    if (std::fread(block_.data() + have, 1, size - have, file_.get()) == size - have) {
-        return {};
+    const Result<std::span<const std::byte>> bytes = input_->peek(size);
+    BOWLINE_TRY(bytes);
+    if (bytes->size() < size) {
+        return damaged("is truncated");
     }
-    return damaged(std::ferror(file_.get()) != 0 ? fmt::format("cannot be read: {}", std::strerror(errno))
-                                                 : "is truncated");
+    block_ = bytes->first(size);
+    return {};
 }
 
 Result<void> PcapngSource::read_block() {
-    position_ += block_.size();
-    block_.clear();
     if (Result<void> head = read_up_to(kBlockMin); !head) {
         return head;
     }
@@ -89,7 +86,7 @@ Result<void> PcapngSource::read_block() {
         interfaces_.clear();
     }
     if (starts_section ? field(8, 4) != kByteOrderMagic : position_ == 0) {
-        return Error{Error::Kind::system, "unknown file format"};
+        return input_->error("unknown file format");
     }
     const std::size_t length = field(4, 4);
     if (length < kBlockMin || length > kBlockMax || length % 4 != 0) {
@@ -168,11 +165,18 @@ Result<std::optional<CapturedPacket>> PcapngSource::packet(std::uint64_t type) {
         return damaged("is too short for its packet");
     }
     return std::optional(
-        CapturedPacket{time_ns_, interface.link, captured >= original, std::span(block_).subspan(data_at, captured)});
+        CapturedPacket{time_ns_, interface.link, captured >= original, block_.subspan(data_at, captured)});
 }
 
 Result<std::optional<CapturedPacket>> PcapngSource::next() {
-    while (peek(file_.get()) != EOF || std::ferror(file_.get()) != 0) {
+    for (;;) {
+        position_ += block_.size();
+        input_->skip(std::exchange(block_, {}).size());
+        const Result<std::span<const std::byte>> rest = input_->peek(1);
+        BOWLINE_TRY(rest);
+        if (rest->empty()) {
+            return std::optional<CapturedPacket>();
+        }
         if (const Result<void> read = read_block(); !read) {
             return read.error();
         }
@@ -186,13 +190,12 @@ Result<std::optional<CapturedPacket>> PcapngSource::next() {
             }
         }
     }
-    return std::optional<CapturedPacket>();
 }
 
 }  // namespace
 
-Result<std::unique_ptr<PacketSource>> open_pcapng(UniqueFile file) {
-    auto source = std::make_unique<PcapngSource>(std::move(file));
+Result<std::unique_ptr<PacketSource>> open_pcapng(std::unique_ptr<CaptureInput> input) {
+    auto source = std::make_unique<PcapngSource>(std::move(input));
     if (const Result<void> header = source->read_block(); !header) {
         return header.error();
     }

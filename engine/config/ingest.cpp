@@ -117,6 +117,11 @@ bool share_a_node(const IngestConfig& a, const IngestConfig& b) {
     return a.node == b.node || a.node.empty() || b.node.empty();
 }
 
+bool have_same_input(const IngestConfig& a, const IngestConfig& b) {
+    return a.more_captures.empty() && b.more_captures.empty() ? a.capture == b.capture
+                                                              : captures_of(a) == captures_of(b);
+}
+
 FeedProblem fault_of_lines(std::span<const IngestConfig> earlier, const IngestConfig& ingest,
                            const std::vector<std::string>& lines) {
     if (lines.empty()) {
@@ -135,7 +140,7 @@ FeedProblem fault_of_lines(std::span<const IngestConfig> earlier, const IngestCo
     for (const IngestConfig& other : earlier) {
         for (const std::string& text : written_lines(other)) {
             if (Result<FeedLine> line = parse_line(text);
-                line && share_a_node(other, ingest) && other.capture == ingest.capture) {
+                line && share_a_node(other, ingest) && have_same_input(other, ingest)) {
                 taken.emplace_back(*std::move(line), &other);
             }
         }
@@ -197,6 +202,9 @@ std::optional<IngestFault> fault_of_amounts(const IngestConfig& ingest) {
     }
     if (!std::isfinite(ingest.speed) || ingest.speed < 0) {
         return IngestFault{"speed", "must be a factor above 0, or 0 for as fast as possible"};
+    }
+    if (!ingest.more_captures.empty() && captures_of(ingest).front().empty()) {
+        return IngestFault{"capture", "one of its paths is empty: leave that out"};
     }
     if (ingest.capture.empty() && (ingest.speed != 1 || ingest.wait_for != 0)) {
         return IngestFault{ingest.wait_for != 0 ? "wait_for" : "speed", "is only for a 'capture': leave it out"};
@@ -281,7 +289,7 @@ std::optional<IngestFault> fault_of_ingest(std::span<const IngestConfig> earlier
             return IngestFault{"topic",
                                "another ingest has '" + ingest.topic + "': choose another, or merge their lines"};
         }
-        if (share_a_node(other, ingest) && !ingest.capture.empty() && other.capture == ingest.capture &&
+        if (share_a_node(other, ingest) && !ingest.capture.empty() && have_same_input(other, ingest) &&
             other.speed != ingest.speed) {
             return IngestFault{"speed",
                                "the ingest for '" + other.topic + "' plays this capture too: give both one speed"};
@@ -320,6 +328,13 @@ std::vector<IngestConfig> own_ingests(const Config& config) {
     std::ranges::copy_if(config.ingests, std::back_inserter(own),
                          [&](const IngestConfig& it) { return it.node.empty() || it.node == config.name; });
     return own;
+}
+
+std::vector<std::string> captures_of(const IngestConfig& ingest) {
+    std::vector<std::string> names = ingest.more_captures;
+    names.push_back(ingest.capture);
+    std::ranges::sort(names);
+    return names;
 }
 
 FeedFormat format_of(const IngestConfig& ingest) {

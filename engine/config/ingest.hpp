@@ -32,6 +32,8 @@ std::optional<std::string> check_ingests(const Config& config);
 
 /// Those that this node runs.
 std::vector<IngestConfig> own_ingests(const Config& config);
+/// `capture` and `more_captures`, sorted. Ingests for which these are equal share a reader.
+std::vector<std::string> captures_of(const IngestConfig& ingest);
 /// These two need a valid configuration.
 dataplane::ingest::Format format_of(const IngestConfig& ingest);
 /// The lines of own_ingests() that have no capture, in order.

@@ -91,8 +91,10 @@ constexpr std::array kIngestKeys = {
               "Its count of messages, which is 0 in a heartbeat. Without it, each datagram has one number."},
     IngestKey{"session", set_ingest_text<&IngestConfig::session>, "OFFSET:WIDTH, such as \"0:10\"", "none",
               "Its session."},
-    IngestKey{"capture", set_ingest_text<&IngestConfig::capture>, "a path", "none",
-              "A pcap or pcapng file, plain or gzip, to read instead of the network."},
+    IngestKey{"capture", set_ingest_text<&IngestConfig::capture>, "a path, a pattern, \"-\", or a list of those",
+              "none",
+              "[Captures](details/CAPTURES.md) to read instead of the network. On the command line, repeat the key for "
+              "a list."},
     IngestKey{"speed", set_ingest_speed, "a factor such as \"1x\" or \"0.5x\", or \"max\"", "`1x`",
               "How fast the capture is played."},
     IngestKey{"wait_for", set_ingest_amount<&IngestConfig::wait_for, protocol::parse_count>, "0 to 1024", "`0`",
@@ -116,6 +118,10 @@ public:
             return explain_unknown(name);
         }
         if (std::exchange(is_set_[static_cast<std::size_t>(known - kIngestKeys.begin())], true)) {
+            if (name == "capture" && text) {
+                ingest.more_captures.push_back(*text);
+                return std::nullopt;
+            }
             return "is given twice: keep only one";
         }
         if (!text || !known->set(ingest, *text)) {
@@ -169,6 +175,18 @@ std::optional<std::string> text_of_ingest_value(std::string_view key, const toml
     return node.is_integer() ? std::to_string(node.as_integer()->get()) : node.value_exact<std::string>();
 }
 
+/// A list of captures is the key, repeated. No separator would do, since a path can have any.
+std::optional<std::string> set_ingest_value(IngestBuilder& builder, std::string_view key, const toml::node& node) {
+    const toml::array* const list = node.as_array();
+    if (list == nullptr || !protocol::same_word(key, "capture") || !list->is_homogeneous(toml::node_type::string)) {
+        return builder.set(key, text_of_ingest_value(key, node));
+    }
+    for (const toml::node& path : *list) {
+        builder.set(key, path.value_exact<std::string>());
+    }
+    return std::nullopt;
+}
+
 /// Removes the first word from `text`. Double quotes keep spaces in it. Empty if there is none.
 std::string take_ingest_word(std::string_view& text) {
     constexpr std::string_view kBlanks = " \t\r\n";
@@ -197,8 +215,7 @@ Result<void> read_ingest_tables(const toml::node& node, const std::string& sourc
         IngestBuilder builder;
         std::map<std::string, toml::source_region, std::less<>> places;
         for (const auto& [key, value] : *table.as_table()) {
-            if (const std::optional<std::string> wrong =
-                    builder.set(key.str(), text_of_ingest_value(key.str(), value))) {
+            if (const std::optional<std::string> wrong = set_ingest_value(builder, key.str(), value)) {
                 return error(key.source(), key.str(), *wrong);
             }
             places[protocol::lower_case(key.str())] = key.source();

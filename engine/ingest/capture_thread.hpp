@@ -2,29 +2,41 @@
 
 #include <atomic>
 #include <functional>
+#include <memory>
+#include <span>
 #include <string>
 #include <thread>
+#include <vector>
 
 #include "bowline/result.hpp"
 #include "control/log.hpp"
+#include "dataplane/capture/capture_files.hpp"
 #include "dataplane/capture/capture_reader.hpp"
-#include "dataplane/ingest/line_table.hpp"
+#include "engine/ingest/capture_audit.hpp"
 #include "engine/threads/futex_alarm.hpp"
 #include "topics/ingest/capture_player.hpp"
 
 namespace bowline::engine {
 
-/// Opens the capture of an ingest. It must be a regular file, since a stop could not end a read from a pipe.
-Result<dataplane::CaptureReader> open_ingest_capture(const std::string& path);
+struct IngestCapture {
+    std::unique_ptr<dataplane::PipeWait> wait;
+    dataplane::CaptureReader reader;
+};
 
-/// Reads a capture file ahead of its CapturePlayer, so that no poll waits for a disk.
+/// Opens the capture of an ingest, without waiting for a pipe. `pipes` collects those of the node's captures, since
+/// two readers cannot share one.
+Result<IngestCapture> open_ingest_capture(std::span<const std::string> names,
+                                          std::vector<dataplane::CaptureFile>& pipes);
+/// The same as a trial, which leaves pipes alone.
+Result<void> check_ingest_capture(std::span<const std::string> names);
+
+/// Reads a capture ahead of its CapturePlayer, so that no poll waits for a disk or a pipe.
 class CaptureThread {
 public:
     struct Setup {
-        std::string path;
-        dataplane::CaptureReader reader;
-        dataplane::ingest::LineTable lines;  ///< their segment is their VLAN
-        std::function<void()> wake;          ///< has the player called
+        IngestCapture capture;
+        CaptureAudit audit;
+        std::function<void()> wake;  ///< has the player called
         control::LogSink log;
     };
 
@@ -35,7 +47,8 @@ public:
     CaptureThread& operator=(const CaptureThread&) = delete;
 
 private:
-    void read_file();
+    Result<void> read_all();
+    void give_verdicts(const Result<void>& ending);
     /// nullptr if the thread is to end.
     topics::CapturePlayer::Captured* await_room();
 

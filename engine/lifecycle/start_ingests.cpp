@@ -25,6 +25,7 @@
 #include "engine/state.hpp"
 #include "os/memory_limit.hpp"
 #include "os/wall_clock.hpp"
+#include "protocol/joined.hpp"
 #include "protocol/letter_case.hpp"
 #include "protocol/printable.hpp"
 #include "topics/calls/ingest_calls.hpp"
@@ -54,7 +55,7 @@ public:
 private:
     using Entries = std::vector<dataplane::ingest::LineTable::Entry>;
     struct CaptureInput {
-        dataplane::CaptureReader reader;
+        IngestCapture reader;
         double speed = 1;
         Entries entries = {};
         std::vector<topics::Ingest*> ingests = {};
@@ -73,7 +74,8 @@ private:
     topics::Ingests::Parts parts_;
     Entries live_entries_;
     std::vector<std::pair<topics::Ingest*, IngestLines>> askers_;  ///< those with request servers
-    std::map<std::string, CaptureInput> captures_;                 ///< by path
+    std::map<std::vector<std::string>, CaptureInput> captures_;    ///< by captures_of()
+    std::vector<dataplane::CaptureFile> pipes_;
 };
 
 Result<topics::Topic*> IngestStart::publish(const IngestConfig& ingest, topics::FeedTail& tail) {
@@ -99,10 +101,11 @@ Result<topics::Topic*> IngestStart::publish(const IngestConfig& ingest, topics::
 }
 
 Result<void> IngestStart::add(const IngestConfig& ingest) {
-    if (!ingest.capture.empty() && !captures_.contains(ingest.capture)) {
-        Result<dataplane::CaptureReader> reader = open_ingest_capture(ingest.capture);
+    const std::vector<std::string> files = captures_of(ingest);
+    if (!ingest.capture.empty() && !captures_.contains(files)) {
+        Result<IngestCapture> reader = open_ingest_capture(files, pipes_);
         BOWLINE_TRY(reader);
-        captures_.emplace(ingest.capture, CaptureInput{*std::move(reader), ingest.speed});
+        captures_.emplace(files, CaptureInput{*std::move(reader), ingest.speed});
     }
     topics::FeedTail tail;
     const Result<topics::Topic*> topic = publish(ingest, tail);
@@ -111,7 +114,7 @@ Result<void> IngestStart::add(const IngestConfig& ingest) {
                                     .wait = protocol::Duration::ns(ingest.wait_ns),
                                     .wait_for = ingest.wait_for,
                                     .format_name = protocol::lower_case(ingest.format),
-                                    .capture = ingest.capture,
+                                    .capture = protocol::joined(files, ", "),
                                     .lines = {}};
     const IngestLines lines = lines_of(config_, ingest);
     settings.retransmissions = retransmissions_of(ingest, lines);
@@ -123,7 +126,7 @@ Result<void> IngestStart::add(const IngestConfig& ingest) {
                          std::string("no address space for its 'buffer': ") + os::kRaiseMemoryLimit};
         }
     }
-    Entries& entries = ingest.capture.empty() ? live_entries_ : captures_.at(ingest.capture).entries;
+    Entries& entries = ingest.capture.empty() ? live_entries_ : captures_.at(files).entries;
     for (const dataplane::ingest::Line& line : lines.all) {
         const auto number = static_cast<std::uint16_t>(parts_.lines.size() + settings.lines.size());
         entries.push_back(
@@ -133,7 +136,7 @@ Result<void> IngestStart::add(const IngestConfig& ingest) {
     parts_.ingests.push_back(calls_.make_ingest(engine_.clock.now(), **topic, std::move(settings), std::move(memory)));
     topics::Ingest* const added = parts_.ingests.back().get();
     added->go_on_from(std::move(tail));
-    (ingest.capture.empty() ? parts_.live : captures_.at(ingest.capture).ingests).push_back(added);
+    (ingest.capture.empty() ? parts_.live : captures_.at(files).ingests).push_back(added);
     for (std::size_t line = 0; line < lines.all.size(); ++line) {
         parts_.lines.push_back({added, static_cast<std::uint16_t>(line)});
     }
@@ -202,6 +205,7 @@ void IngestStart::finish(const control::LogSink& log) {
         players.push_back(parts_.players.back().get());
     }
     const auto drops = std::make_shared<DeviceDrops>();
+    const std::vector<topics::IngestLine> all_lines = parts_.lines;
     calls_.begin({.wall_ns = os::unix_time_ns,
                   .on_published = topics_.poll.publication_hook(),
                   .close = [&topics = topics_](topics::Topic& topic) { topics.publisher_calls().close(topic); },
@@ -230,9 +234,10 @@ void IngestStart::finish(const control::LogSink& log) {
     };
     auto player = players.begin();
     for (auto& [path, capture] : captures_) {
-        threads->captures.emplace_back(CaptureThread::Setup{path, std::move(capture.reader),
-                                                            dataplane::ingest::LineTable(capture.entries), wake, log},
-                                       **player++);
+        threads->captures.emplace_back(
+            CaptureThread::Setup{
+                std::move(capture.reader), {dataplane::ingest::LineTable(capture.entries), all_lines}, wake, log},
+            **player++);
     }
 }
 
@@ -280,8 +285,8 @@ Result<void> start_ingests(detail::EngineState& engine, const control::LogSink& 
 }
 
 Result<void> check_capture(const IngestConfig& ingest) {
-    const Result<dataplane::CaptureReader> reader = open_ingest_capture(ingest.capture);
-    return reader ? Result<void>() : ingest_error(ingest, reader.error());
+    const Result<void> checked = check_ingest_capture(captures_of(ingest));
+    return checked ? checked : ingest_error(ingest, checked.error());
 }
 
 }  // namespace bowline::engine

@@ -43,6 +43,7 @@ e2e_folders = {
     'host': 400,
   },
   'ingest': {
+    'captures': 300,
     'ingest': 400,
     'ingest_release': 1800,
     'ingest_queues': 400,

@@ -1,4 +1,4 @@
-// The input is a capture file: pcap or pcapng, plain or gzip.
+// The input is a capture file: pcap or pcapng, plain, gzip or zstd.
 
 #include "tools/support/captures.hpp"
 
@@ -12,6 +12,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 #include <zlib.h>
+#include <zstd.h>
 
 #include "os/descriptor.hpp"
 #include "protocol/printable.hpp"
@@ -79,6 +80,26 @@ std::string gzip(std::string plain) {
     return packed;
 }
 
+std::string zstd(std::string_view plain) {
+    std::string packed(ZSTD_compressBound(plain.size()), 0);
+    packed.resize(ZSTD_compress(packed.data(), packed.size(), plain.data(), plain.size(), 1));
+    return packed;
+}
+
+/// Whether a zstd frame may ask for more than 8 MiB (RFC 8878 §3.1.1.1). The reader grants 2 GiB, and libFuzzer does
+/// not.
+bool has_large_window(std::string_view bytes) {
+    constexpr std::string_view kMagic = "\x28\xB5\x2F\xFD";
+    for (std::size_t at = bytes.find(kMagic); at < bytes.size() && at + 5 < bytes.size();
+         at = bytes.find(kMagic, at + 1)) {
+        const auto flags = static_cast<std::uint8_t>(bytes[at + 4]);
+        if ((flags & 0x20U) != 0 ? flags >= 0x80 : static_cast<std::uint8_t>(bytes[at + 5]) > 13 * 8) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /// A replay never goes back in time, nor waits longer than it was told.
 void check_times(const std::vector<Datagram>& datagrams, std::int64_t gap_max_ns) {
     CaptureTimeline timeline(gap_max_ns);
@@ -105,6 +126,9 @@ void check_round_trip(std::vector<Datagram> datagrams, const std::string& path) 
 }
 
 void check_capture(std::string_view bytes) {
+    if (has_large_window(bytes)) {
+        return;
+    }
     static const MemoryFile file;
     file.assign(bytes);
     const Contents contents = read_capture(file.path());
@@ -116,9 +140,12 @@ void check_capture(std::string_view bytes) {
     check_times(contents.datagrams, 1'000'000'000);
     check_times(contents.datagrams, INT64_MAX);
     check_round_trip(contents.datagrams, file.path());
-    if (const bool is_gzip = bytes.starts_with('\x1f'); !is_gzip) {
+    if (const bool is_plain = bytes[0] == '\n' || bytes[0] == '\xA1' || bytes[3] == '\xA1';
+        is_plain && bytes[0] != '\x1f') {
         const std::size_t half = bytes.size() / 2;
         file.assign(gzip(std::string(bytes.substr(0, half))) + gzip(std::string(bytes.substr(half))));
+        BOWLINE_CHECK(read_capture(file.path()) == contents);
+        file.assign(zstd(bytes.substr(0, half)) + zstd(bytes.substr(half)));
         BOWLINE_CHECK(read_capture(file.path()) == contents);
     }
 }

@@ -16,7 +16,7 @@ fuzz_targets = {
   # Not from tools_lib, which is not optimized here and has no traced comparisons.
   'captures': {
     'sources': capture_reader_sources + files('../../tools/traffic/capture_file.cpp', '../../tools/session/disk_thread.cpp'),
-    'dependencies': [protocol, os_dep, fmt, zlib],
+    'dependencies': [protocol, os_dep, fmt, zlib, zstd],
   },
   # report_lib is not optimized either. A search makes up for half a minute of compiling, and a test does not.
   'control_requests': (get_option('fuzz_search') ?

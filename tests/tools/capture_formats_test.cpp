@@ -7,9 +7,13 @@
 #include <vector>
 
 #include <gtest/gtest.h>
+#include <sys/eventfd.h>
+#include <sys/stat.h>
 #include <zlib.h>
+#include <zstd.h>
 
 #include "../bad_input.hpp"
+#include "dataplane/capture/merged_source.hpp"
 #include "scratch_folder.hpp"
 #include "tools/traffic/capture_file.hpp"
 
@@ -84,6 +88,17 @@ std::string gzip(std::string plain) {
     return packed;
 }
 
+std::string zstd(const std::string& plain) {
+    std::string packed(ZSTD_compressBound(plain.size()), 0);
+    packed.resize(ZSTD_compress(packed.data(), packed.size(), plain.data(), plain.size(), 1));
+    return packed;
+}
+
+std::string ethernet(const std::string& ip, const std::string& tags = "") {
+    return std::string(12, 2) + tags + be(0x0800, 2) + ip;
+}
+std::string gre(const std::string& body, unsigned flags = 0) { return ipv4(body, 0, flags).replace(9, 1, be(47, 1)); }
+
 class CaptureFormats : public testing::Test {
 protected:
     struct Contents {
@@ -141,6 +156,89 @@ TEST_F(CaptureFormats, GzipIsReadAsFarAsItGoes) {
     }
 }
 
+TEST_F(CaptureFormats, ZstdMayHaveSeveralAndSkippableFrames) {
+    const std::string skippable = be(0x5E2A4D1803000000, 8) + "abc";
+    const std::string plain = pcap(Strings(5000, ipv4(udp(text))));
+    const Contents contents =
+        read(skippable + zstd(plain.substr(0, 50)) + zstd("") + zstd(plain.substr(50)) + skippable);
+    EXPECT_EQ(contents.error, "");
+    EXPECT_EQ(contents.payloads, Strings(5000, text));
+}
+
+TEST_F(CaptureFormats, AZstdFrameThatIsCutOffAnywhereIsAnError) {
+    const std::string frame = zstd(mixed_pcapng());
+    for (std::size_t size = 1; size < frame.size(); ++size) {
+        const Contents cut = read(frame + frame.substr(0, size));
+        ASSERT_EQ(cut.payloads.size(), 4U);
+        ASSERT_TRUE(cut.error.ends_with("the zstd data is damaged or truncated")) << size;
+    }
+}
+
+TEST_F(CaptureFormats, ZstdMayHaveALongWindow) {
+    const std::string frame = be(0x28B52FFD00, 5) + be((28U - 10) << 3U, 1);  // libzstd's default limit is 2^27
+    const std::string last_raw_block_of_69 = be(0x290200, 3);
+    EXPECT_EQ(read(frame + last_raw_block_of_69 + pcap({ipv4(udp("a"))})).payloads, Strings({"a"}));
+}
+
+TEST_F(CaptureFormats, NasdaqsItchFileIsRecognized) {
+    const std::string itch = be(12, 2) + "S" + std::string(10, 0) + "O";
+    for (const std::string& file : {itch, gzip(itch), be(0, 2) + itch.substr(2)}) {
+        EXPECT_NE(read(file).error.find("Nasdaq's ITCH messages"), std::string::npos);
+    }
+}
+
+TEST_F(CaptureFormats, MirroredAndStampedFramesAreUnwrapped) {
+    const std::string ip = ipv4(udp(text));
+    const std::string type_1 = be(0x88BE, 4);
+    const std::string type_3 = be(0x100022EB00000001, 8) + be(0x2007, 2) + be(0, 8);
+    const std::string tag = be(0x81000007, 4);
+    for (const std::string& frame :
+         {ethernet(gre(type_1 + ethernet(ip, tag))),
+          ethernet(gre(be(0x100088BE00000001, 8) + be(0x1007, 2) + be(0, 6) + ethernet(ip))),
+          ethernet(gre(type_3 + be(0, 2) + ethernet(ip)), be(0x81000009, 4)),
+          ethernet(gre(type_3 + be(1, 2) + be(0, 8) + ethernet(ip))), ethernet(gre(type_3 + be(0x0800, 2) + ip)),
+          ethernet(ip, be(0xD28B00010010, 6) + be(5, 8) + tag), ethernet(ip, tag + be(0xD28B00010121, 6) + be(5, 6))}) {
+        const std::span<const std::byte> bytes = std::as_bytes(std::span(frame));
+        const dataplane::UdpPayload found = find_udp_payload(bytes, dataplane::LinkType::ethernet);
+        EXPECT_TRUE(std::ranges::equal(found.bytes, bytes.last(text.size())));
+        EXPECT_EQ(found.flow.vlan, 7);
+        for (auto end = bytes.begin(); end != bytes.end(); ++end) {
+            EXPECT_NE(find_udp_payload(std::vector(bytes.begin(), end), dataplane::LinkType::ethernet).skip,
+                      PacketSkip::none);
+        }
+    }
+    const std::string mirrored = type_1 + ethernet(ipv4(head, 1, kMore));
+    EXPECT_EQ(read(pcap({gre(mirrored.substr(0, 48), kMore), gre(mirrored.substr(48), 6),
+                         gre(type_1 + ethernet(ipv4(tail, 1, 2)))}))
+                  .payloads,
+              Strings({text}))
+        << "fragments in fragments";
+}
+
+TEST(MergedCaptures, AFileThatIsOverwrittenBeforeItsTurnIsAnError) {
+    const ScratchFolder folder;
+    std::ofstream(folder / "ring0") << section() + interface(kRawIp) + packet(0, 1, "a");
+    std::ofstream(folder / "ring1") << section() + interface(kRawIp) + packet(0, 2, "b");
+    const dataplane::PipeWait wait;
+    const auto source = open_merged(*dataplane::find_capture_files(Strings({folder / "ring?"})), wait);
+    ASSERT_TRUE(source);
+    EXPECT_TRUE((*source)->next());
+    std::ofstream(folder / "ring1") << section() + interface(kRawIp) + packet(0, 9, "c");
+    EXPECT_NE((*source)->next().error().message.find("ring1': the file has been overwritten"), std::string::npos);
+}
+
+TEST(MergedCaptures, APipeWithoutAWriterIsReportedAndCanBeStopped) {
+    const ScratchFolder folder;
+    const std::string fifo = folder / "fifo";
+    ASSERT_EQ(::mkfifo(fifo.c_str(), 0600), 0);
+    dataplane::PipeWait wait{.stop = os::Descriptor(::eventfd(0, EFD_CLOEXEC)),
+                             .patience = std::chrono::milliseconds(1)};
+    wait.on_silent = [&](const std::string&) { ::eventfd_write(wait.stop.get(), 1); };
+    const auto source = open_merged(*dataplane::find_capture_files(Strings({fifo})), wait);
+    ASSERT_TRUE(source);
+    EXPECT_EQ((*source)->next().error().message, "'" + fifo + "': reading was stopped");
+}
+
 TEST_F(CaptureFormats, OffloadLeavesLengthsAtZero) {
     const std::string ip_only = be(0x45000000, 4) + ipv4(udp(text)).substr(4);
     const std::string udp_too = ip_only.substr(0, 20) + be(0, 8) + text;
@@ -181,7 +279,7 @@ TEST_F(CaptureFormats, OnlyTheLatestIncompleteDatagramsAreKept) {
 TEST_F(CaptureFormats, ADamagedFileIsReadOrRefusedByName) {
     const std::string fragments =
         pcap({ipv4(head, 1, kMore), ipv6_fragment(tail, 16), ipv4(tail, 1, 2), ipv6_fragment(head, 1)});
-    for (const std::string& good : {mixed_pcapng(), fragments, gzip(fragments)}) {
+    for (const std::string& good : {mixed_pcapng(), fragments, gzip(fragments), zstd(fragments)}) {
         for (std::uint32_t seed = 0; seed < 3000; ++seed) {
             const Contents contents = read(bad_input::damaged(good, seed));
             ASSERT_TRUE(contents.error.empty() || contents.error.find("/capture': ") != std::string::npos) << seed;

@@ -35,7 +35,7 @@ tools_tests = executable('tools-tests',
     'traffic/topic_text_test.cpp',
   ),
   link_with: [capture_files_lib, operate_lib],
-  dependencies: [config, control_dep, topics_dep, fmt, json, gtest, rapidcheck, sim_disk_dep, threads, zlib],
+  dependencies: [config, control_dep, topics_dep, fmt, json, gtest, rapidcheck, sim_disk_dep, threads, zlib, zstd],
   cpp_args: tools_args + ['-DBOWLINE_SOURCE_DIR="' + meson.project_source_root() + '"'],
   override_options: unoptimized,
   implicit_include_directories: false)

@@ -1,5 +1,6 @@
 #include "tools/session/absence_warning.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <map>
 #include <utility>
@@ -31,6 +32,13 @@ std::string advice_on_absence(const Engine& node, const Config& config) {
         own_address_text(config));
 }
 
+/// A node that plays a capture without waiting for subscribers needs no peer.
+bool is_backtest(const Config& config) {
+    return std::ranges::any_of(config.ingests, [&](const IngestConfig& it) {
+        return !it.capture.empty() && it.wait_for == 0 && (it.node.empty() || it.node == config.name);
+    });
+}
+
 std::string list_of_absent(const std::map<std::string, std::string>& absent) {
     constexpr std::size_t kListedMax = 16;
     std::string list;
@@ -51,7 +59,7 @@ AbsenceWarning::AbsenceWarning(Engine& engine, const Config& config, std::string
     : engine_(engine),
       only_(std::move(only)),
       advice_(advice_on_absence(engine, config) + advice_on_shared_interface(config, ". ")),
-      discovers_(discovers_peers(config)),
+      expects_company_(discovers_peers(config) && !is_backtest(config)),
       thread_(start_thread([this, ended = warns_at_end_.get_future().share()] {
           if (ended.wait_for(kWarnOfAbsenceAfter) == std::future_status::timeout || ended.get()) {
               try_allocating([this] { warn(); });
@@ -80,7 +88,7 @@ void AbsenceWarning::warn() const {
     } else if (!absent.empty()) {
         engine_.log(Config::LogLevel::warning,
                     fmt::format("peers {} have not come up. {}", list_of_absent(absent), advice));
-    } else if (discovers_ && !health->has_seen_peer &&
+    } else if (expects_company_ && !health->has_seen_peer &&
                std::chrono::steady_clock::now() - start_ >= kWarnOfNobodyAfter) {
         engine_.log(Config::LogLevel::warning, fmt::format("no peer has come up. {}", advice));
     }

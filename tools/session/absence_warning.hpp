@@ -32,7 +32,7 @@ private:
     const Engine& engine_;
     const std::string only_;
     const std::string advice_;
-    const bool discovers_;
+    const bool expects_company_;
     const std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
     std::promise<bool> warns_at_end_;
     std::thread thread_;

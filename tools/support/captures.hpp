@@ -6,9 +6,11 @@
 /// Reading pcap and pcapng files.
 namespace bowline::tools {
 
+using dataplane::capture_error;
+using dataplane::CaptureInput;
 using dataplane::CaptureReader;
 using dataplane::CaptureTimeline;
+using dataplane::open_packets;
 using dataplane::PacketSkip;
-using dataplane::UniqueFile;
 
 }  // namespace bowline::tools

@@ -14,7 +14,7 @@ deps_of_transports="libacl1-dev libenet-dev libfabric-dev libiceoryx-posh-dev li
 declare -gA deps=(
     [build]="g++ meson ninja-build pkg-config python3 libdpdk-dev libtbb-dev libtomlplusplus-dev libcli11-dev
              libspdlog-dev libfmt-dev nlohmann-json3-dev libcurl4-openssl-dev libssl-dev libipsec-mb-dev
-             libisal-dev libncurses-dev prometheus-cpp-dev zlib1g-dev dpkg-dev"
+             libisal-dev libncurses-dev prometheus-cpp-dev zlib1g-dev libzstd-dev dpkg-dev"
     [demo]="iproute2 nftables ethtool"
     [clang]="clang-N"
     [test]="$deps_to_compile_tests clang-N libclang-rt-N-dev mold iputils-ping tshark dpdk-dev curl man-db systemd

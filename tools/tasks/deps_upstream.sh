@@ -23,6 +23,7 @@ declare -gA upstream=(
     [libncurses-dev]="pkg-config ncurses - ncurses"
     [prometheus-cpp-dev]="pkg-config prometheus-cpp-pull - prometheus-cpp"
     [zlib1g-dev]="pkg-config zlib - zlib"
+    [libzstd-dev]="pkg-config libzstd 1.4 Zstandard"
 
     [iproute2]="command ip,tc,bridge - iproute2"
     [nftables]="command nft - nftables"

@@ -1,7 +1,6 @@
 #include "tools/traffic/capture_file.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cerrno>
 #include <cstring>
 
@@ -19,10 +18,6 @@ namespace {
 
 constexpr std::uint16_t kLinkRawIp = 101;
 constexpr std::size_t kWrittenUdpBytes = 8;
-
-Error failed(const std::string& path, std::string_view why) {
-    return {Error::Kind::system, fmt::format("'{}': {}", path, why)};
-}
 
 // Blocks use host byte order, which the file's first block declares.
 void append_u16(std::vector<std::byte>& block, std::uint16_t value) {
@@ -87,30 +82,23 @@ void end_block(std::vector<std::byte>& block) {
     std::memcpy(block.data() + 4, block.data() + block.size() - 4, 4);
 }
 
-struct DiskInput {
-    UniqueFile file;
-    std::array<char, 65536> buffer{};
-};
+class ReplayInput final : public CaptureInput {
+public:
+    ReplayInput(std::string name, UniqueFile file) : CaptureInput(std::move(name)), file_(std::move(file)) {}
 
-/// Returns a stream that reads `file` through read_from_disk(), or null if there is no memory.
-UniqueFile as_disk_input(UniqueFile file) {
-    const auto read_input = [](void* cookie, char* out, std::size_t size) {
-        return read_from_disk(::fileno(static_cast<DiskInput*>(cookie)->file.get()),
-                              std::as_writable_bytes(std::span(out, size)));
-    };
-    const auto close_input = [](void* cookie) {
-        delete static_cast<DiskInput*>(cookie);
-        return 0;
-    };
-    auto* const input = new DiskInput{.file = std::move(file)};
-    UniqueFile stream(::fopencookie(input, "r", {read_input, nullptr, nullptr, close_input}));
-    if (stream == nullptr) {
-        close_input(input);
-    } else {
-        std::setvbuf(stream.get(), input->buffer.data(), _IOFBF, input->buffer.size());
+private:
+    Result<std::size_t> read_some(std::span<std::byte> into) override {
+        const ssize_t got = is_on_disk_ ? read_from_disk(fd_, into) : ::read(fd_, into.data(), into.size());
+        if (got < 0) {
+            return error(std::string("cannot be read: ") + std::strerror(errno));
+        }
+        return static_cast<std::size_t>(got);
     }
-    return stream;
-}
+
+    UniqueFile file_;
+    int fd_ = ::fileno(file_.get());
+    bool is_on_disk_ = is_on_disk(fd_);
+};
 
 }  // namespace
 
@@ -119,10 +107,14 @@ UniqueFile as_disk_input(UniqueFile file) {
 Result<CaptureReader> open_capture(const std::string& path) {
     UniqueFile file(path == "-" ? ::fdopen(::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0), "rb")
                                 : std::fopen(path.c_str(), "rbe"));
-    if (file != nullptr && is_on_disk(::fileno(file.get()))) {
-        file = as_disk_input(std::move(file));
+    if (file == nullptr) {
+        return capture_error(path, std::strerror(errno));
     }
-    return CaptureReader::open(std::move(file), path);
+    auto source = open_packets(std::make_unique<ReplayInput>(path, std::move(file)));
+    if (!source) {
+        return source.error();
+    }
+    return CaptureReader(path, *std::move(source));
 }
 
 // — writing —
@@ -130,7 +122,7 @@ Result<CaptureReader> open_capture(const std::string& path) {
 Result<CaptureWriter> CaptureWriter::create(const std::string& path) {
     UniqueFile file(std::fopen(path.c_str(), "wbe"));
     if (file == nullptr) {
-        return failed(path, std::strerror(errno));
+        return capture_error(path, std::strerror(errno));
     }
     CaptureWriter writer(path, std::move(file));
     writer.is_on_disk_ = is_on_disk(::fileno(writer.file_.get()));
@@ -206,7 +198,7 @@ Result<void> CaptureWriter::close() {
     if (std::fclose(file_.release()) != 0 && error_ == 0) {
         error_ = errno;
     }
-    return error_ == 0 ? Result<void>() : failed(path_, fmt::format("cannot write: {}", std::strerror(error_)));
+    return error_ == 0 ? Result<void>() : capture_error(path_, fmt::format("cannot write: {}", std::strerror(error_)));
 }
 
 }  // namespace bowline::tools

@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
+#include <memory>
 #include <span>
 #include <string>
 #include <utility>
@@ -14,7 +15,12 @@
 
 namespace bowline::tools {
 
-/// `-` is standard input. A file on a disk is read through read_from_disk(). Fails as CaptureReader::open() does.
+struct CloseFile {
+    void operator()(std::FILE* file) const { std::fclose(file); }
+};
+using UniqueFile = std::unique_ptr<std::FILE, CloseFile>;
+
+/// `-` is standard input. A file on a disk is read through read_from_disk(). Fails as open_packets() does.
 Result<CaptureReader> open_capture(const std::string& path);
 
 /// Writes messages as UDP datagrams into a pcapng file (draft-ietf-opsawg-pcapng), with times in nanoseconds.

@@ -21,6 +21,7 @@
 #include "tools/traffic/capture_addresses.hpp"
 #include "tools/traffic/capture_file.hpp"
 #include "tools/traffic/deferred_messages.hpp"
+#include "tools/traffic/ingest_failure.hpp"
 
 namespace bowline::tools {
 
@@ -140,7 +141,8 @@ public:
     TopicRecorder(Session& session, Recording& recording, const CaptureWriter::Flow& flow, const RecordOptions& options)
         : session_(session), recording_(recording), flow_(flow), options_(options) {}
 
-    /// Runs until the publishers have gone, a stop is requested, or a write fails.
+    /// Runs until the publishers have gone, a stop is requested, or a write fails. After an ingest has failed, it is
+    /// enough that the topics have ended, since their publisher may be this node.
     Result<void> run() {
         if (const Result<Subscription> subscription = session_.engine.subscribe(*options_.pattern); !subscription) {
             return subscription.error();
@@ -160,7 +162,8 @@ public:
                 const auto gone = gone_at_.find(entry.first);
                 return gone != gone_at_.end() && gone->second <= now;
             };
-            if (!flows_.empty() && std::ranges::all_of(flows_, is_gone)) {
+            if (!flows_.empty() &&
+                (std::ranges::all_of(flows_, is_gone) || (!ingest_failure_.empty() && open_topics_ == 0))) {
                 break;
             }
             nap(*descriptor, kNoDescriptor, kNapMax);
@@ -169,7 +172,7 @@ public:
         for (const Event& event : deferred_.outstanding()) {
             miss(event);
         }
-        return {};
+        return ingest_failure_.empty() ? Result<void>() : system_error(ingest_failure_);
     }
 
     void on_event(const Event& event) {
@@ -180,6 +183,11 @@ public:
         }
         if (event.kind == Event::Kind::topic_started) {
             learn_addresses(flows_.try_emplace(event.peer, flow_).first->second, session_, event.peer);
+            ++open_topics_;
+        } else if (event.kind == Event::Kind::topic_ended) {
+            --open_topics_;
+        } else if (event.kind == Event::Kind::ingest_failed) {
+            ingest_failure_ = describe_ingest_failure(event);
         } else if (event.kind == Event::Kind::topic_gap) {
             miss(event);
         } else if (event.kind == Event::Kind::topic_rewound) {
@@ -218,6 +226,8 @@ private:
     CaptureWriter::Flow flow_;  ///< of a publisher without an address
     const RecordOptions& options_;
     DeferredMessages deferred_;
+    std::string ingest_failure_;
+    std::int64_t open_topics_ = 0;
     std::unordered_map<Peer, CaptureWriter::Flow> flows_;  ///< by publisher
     std::unordered_map<Peer, Clock::time_point> gone_at_;  ///< of any peer that is down: its topic may start after that
 };
@@ -287,7 +297,7 @@ void bind(Command& command, RecordOptions& options) {
         "Each message is stored as a UDP datagram with its arrival time, in a file that `bowline replay` can read.\n"
         "With --from, the command replies to each message so that `replay` can measure latency, and runs until the\n"
         "peer has stopped. With --topic, it sends no replies, runs until the publishers have stopped, and exits\n"
-        "with 1 if there was a gap. SIGINT or SIGTERM also ends it.");
+        "with 1 if there was a gap or an ingest has failed. SIGINT or SIGTERM also ends it.");
 }
 
 }  // namespace

@@ -342,7 +342,7 @@ Result<void> run(const ReplayOptions& options) {
 }
 
 void bind(Command& command, ReplayOptions& options) {
-    command.add_option("FILE", options.file, "the capture file: pcap or pcapng, plain or gzip; -: standard input")
+    command.add_option("FILE", options.file, "the capture file: pcap or pcapng, plain, gzip or zstd; -: standard input")
         .required();
     Command target = command.add_option_group("Destination", "give one of these options");
     target.add_option("--to", options.peer, "the peer that runs `bowline record` or `bowline echo`").type_name("PEER");

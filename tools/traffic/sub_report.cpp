@@ -73,9 +73,9 @@ void SubReport::values_complete(const Event& event) {
                                   is_uncertain ? "have come, but some may be missing" : "are complete");
 }
 
-/// For people, the engine has logged a warning.
-void SubReport::ingest(const Event& event) {
-    lines_ += json_ ? json_about_log(event.name(), event, {{"first", event.first}, {"last", event.last}}) : "";
+/// For people, the command ends with an error.
+void SubReport::ingest_failed(const Event& event) {
+    lines_ += json_ ? json_about_log(event.name(), event, nlohmann::ordered_json::object()) : "";
 }
 
 void SubReport::ingest_notice(const Event& event, bool is_logged) {

@@ -37,7 +37,7 @@ public:
     void values_complete(const Event& event);
     /// `is_logged`: the ingest is this node's, so the engine has logged a warning for people.
     void ingest_notice(const Event& event, bool is_logged);
-    void ingest(const Event& event);
+    void ingest_failed(const Event& event);
     void refused(const Event& event);
     /// `subscription_denied` and `publisher_denied`.
     void denied(const Event& event);

@@ -11,6 +11,7 @@
 #include "tools/session/nap.hpp"
 #include "tools/session/session.hpp"
 #include "tools/support/text.hpp"
+#include "tools/traffic/ingest_failure.hpp"
 
 namespace bowline::tools {
 
@@ -162,6 +163,9 @@ void TopicFeed::on_event(const Event& event) {
         if (!is_skipping(event)) {
             report_.ingest_notice(event, event.peer.name() == own_name_);
         }
+    } else if (event.kind == Kind::ingest_failed) {
+        report_.ingest_failed(event);
+        ingest_failure_ = describe_ingest_failure(event);
     } else if (event.kind == Kind::topic_refused) {
         report_.refused(event);
     } else if (event.kind == Kind::subscription_denied || event.kind == Kind::publisher_denied) {
@@ -310,6 +314,9 @@ Result<void> TopicFeed::finish(const Result<void>& outcome, const std::vector<To
     report_.summary(totals_, positions);
     report_.flush();
     std::vector<std::string> losses;
+    if (!ingest_failure_.empty()) {
+        losses.push_back(ingest_failure_);
+    }
     if (report_.gaps() != 0) {
         losses.push_back(fmt::format("missed {} messages, in {} {}", report_.missed(), report_.gaps(),
                                      report_.gaps() == 1 ? "gap" : "gaps"));

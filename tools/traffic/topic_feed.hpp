@@ -116,6 +116,7 @@ private:
     /// Refusals after which nothing has been read: the publisher, or "" for any, and the topic or pattern.
     std::set<std::pair<std::string, std::string>> denials_;
     const std::string own_name_ = engine_.view().self;
+    std::string ingest_failure_;
     DeferredMessages deferred_;
     int descriptor_ = -1;
     std::vector<Subscription> subscriptions_;

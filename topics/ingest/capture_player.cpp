@@ -36,6 +36,9 @@ Time CapturePlayer::play(Time now, std::span<const IngestLine> lines) {
         if (!std::ranges::all_of(ingests_, &Ingest::has_subscribers)) {
             return now + kIngestRetry * 10;
         }
+        if (!is_read_.load(std::memory_order_acquire) && queue_.front() == nullptr) {
+            return Time::never();  // or a pipe that begins late would be played in a burst
+        }
         began_at_ = now;
     }
     for (std::size_t played = 0; played < kPlayedBytesMax;) {
@@ -43,6 +46,11 @@ Time CapturePlayer::play(Time now, std::span<const IngestLine> lines) {
         const Captured* const next = queue_.front();
         if (next == nullptr) {
             is_over_ = is_read && serve_until(Time::never());
+            for (std::size_t i = 0; is_over_ && i < ingests_.size(); ++i) {
+                if (!failures_[i].empty()) {
+                    ingests_[i]->fail(std::exchange(failures_[i], {}));
+                }
+            }
             return is_read && !is_over_ ? now + kIngestRetry : Time::never();
         }
         // Waits end in the order of the capture's time, also between two datagrams.

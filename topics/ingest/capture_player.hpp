@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 #include <span>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -35,6 +36,8 @@ public:
 
     /// The reading thread fills this, calls end() after the last datagram, and then has play() called.
     [[nodiscard]] dataplane::SpscRing<Captured>& queue() { return queue_; }
+    /// Why each of ingests() fails at the end; empty if it does not. The reading thread's, until it calls end().
+    [[nodiscard]] std::span<std::string> failures() { return failures_; }
     void end() { is_read_.store(true, std::memory_order_release); }
 
     /// Plays a little of what is due. Returns when it is to be called again, unless the reading thread says so.
@@ -52,6 +55,7 @@ private:
 
     dataplane::SpscRing<Captured> queue_{256};
     const std::vector<Ingest*> ingests_;
+    std::vector<std::string> failures_ = std::vector<std::string>(ingests_.size());
     const double speed_;
     std::optional<Time> began_at_;
     Time next_wait_ends_ = Time::never();  ///< by the capture's clock; no ingest's deadline is earlier

@@ -255,6 +255,15 @@ bool Ingest::is_read_here() const {
         reports_.try_push({notice.kind == protocol::topics::Notice::Kind::gap, notice.first, notice.last}));
 }
 
+void Ingest::fail(std::string why) {
+    failure_ = std::move(why);
+    has_failed_ = true;
+    topic_.closing.flags = protocol::topics::kEndFailed;
+    if (!is_read_here()) {
+        node_.items.push_back({.label = topic_.label, .peer = node_.self(), .kind = Item::Kind::ingest_failed});
+    }
+}
+
 bool Ingest::has_room_for(std::size_t size) {
     return arbiter_ ? !is_blocked_
                     : size > datagram_max_ || writer_.make_room(topic_, size, std::nullopt) == Refusal::none;
@@ -290,6 +299,7 @@ IngestFigures Ingest::figures(Time now) const {
         figures.lines.back().is_for_retransmissions =
             figures.lines.size() + settings_.retransmissions.lines > counters_.lines.size();
     }
+    figures.failure = has_failed_ ? failure_ : "";
     return figures;
 }
 

@@ -76,6 +76,8 @@ public:
     void serve(Time now, Phase phase);
     /// Publishes all that waits. What the topic has no room for is reported as a gap.
     void stop();
+    /// Reports that its capture is incomplete. At most once, before the topic is closed.
+    void fail(std::string why);
     /// By the clock of the datagrams.
     [[nodiscard]] Time deadline() const {
         return earlier(arbiter_ ? arbiter_->deadline() : Time::never(),
@@ -133,6 +135,8 @@ private:
     dataplane::SpscRing<Report> reports_{16};
     protocol::topics::Notices notices_;  ///< for the next message
     FeedTail tail_;                      ///< until the first numbered datagram is published
+    std::string failure_;
+    std::atomic<bool> has_failed_{false};  ///< any thread may read `failure_`
 };
 
 /// Where the datagrams of a line go.

@@ -305,7 +305,7 @@ class Capture(Nodes):
         self.assertNotEqual(self.play(""), 0)
         self.assertIn("the ingest for 'x': 'day.pcap.gz': No such file", self.said("feed"))
         exchange.write_capture(self.work / "day.pcap.gz", [(0, frame("233.9.9.9:99", segment(1, 1)))], 0)
-        self.assertEqual(self.play(""), 0)
+        self.assertEqual(self.play(""), 1)
         self.assertIn("its first goes to 233.9.9.9:99", self.said("feed"))
 
 
