@@ -119,7 +119,6 @@ struct Access {
     static EngineState* pointer(const Engine& engine) { return engine.state_.get(); }
     static Group* pointer(const PeerGroup& group) { return group.group_.get(); }
     static PeerState* pointer(const Peer& peer) { return peer.state_; }
-    static PublisherState* pointer(const Publisher& publisher) { return publisher.state_; }
 };
 
 // engine.cpp

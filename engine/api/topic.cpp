@@ -11,7 +11,6 @@
 #include <fmt/format.h>
 
 #include "dataplane/copy_message.hpp"
-#include "engine/api/send_with_notices.hpp"
 #include "engine/api/use_topics.hpp"
 #include "engine/errors.hpp"
 #include "engine/state.hpp"
@@ -19,6 +18,7 @@
 #include "os/memory_limit.hpp"
 #include "os/wall_clock.hpp"
 #include "protocol/printable.hpp"
+#include "protocol/topics/notices.hpp"
 #include "protocol/topics/records.hpp"
 #include "protocol/wire/control_body.hpp"
 #include "topics/replicas/replication.hpp"
@@ -278,21 +278,6 @@ SendResult detail::publish_queued(PublisherState& state, std::span<const std::by
     return copy_to(state, bytes, key, stamp);
 }
 
-SendResult engine::send_with_notices(const Publisher& publisher, std::span<const std::byte> bytes,
-                                     const protocol::topics::Notices& notices) {
-    PublisherState* const state = detail::Access::pointer(publisher);
-    const SendStatus status = make_topic_room(state, bytes.size() + protocol::topics::Notices::kBytes, std::nullopt);
-    if (status != SendStatus::accepted) {
-        return {.status = status, .number = 0};
-    }
-    const std::uint64_t number =
-        state->topics.publisher_calls().commit_with_notices(state->topic, bytes, stamp_for(*state), notices);
-    if (!state->topics.poll.on_published()) {
-        wake_for_topics(state->engine);
-    }
-    return {.status = status, .number = number};
-}
-
 // — Engine —
 
 Result<Publisher> Engine::publish(std::string_view name) { return publish(name, {}); }
@@ -375,6 +360,41 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
 }
 
 // — Publisher —
+
+Result<SendResult> Publisher::send_with_ingest_events(std::span<const std::byte> bytes,
+                                                      std::span<const Event> events) try {
+    using protocol::topics::Notice;
+    using protocol::topics::Notices;
+    Notices notices;
+    for (const Event& event : events) {
+        if (event.kind == Event::Kind::ingest_restarted) {
+            notices.add({Notice::Kind::restart, event.first, event.last});
+        } else if (event.kind == Event::Kind::ingest_gap && event.first <= event.last) {
+            notices.add({Notice::Kind::gap, event.first, event.last});
+        }
+    }
+    if (notices.empty() || notices.size() != events.size()) {
+        return Error{
+            Error::Kind::misuse,
+            "give 1 to 4 events, each an ingest_restarted, or an ingest_gap whose first is not above its last"};
+    }
+    if (state_ != nullptr && (!state_->topic.is_stamped || state_->topic.is_replicated())) {
+        return Error{Error::Kind::misuse,
+                     in_quotes(state_->topic.name) +
+                         " cannot have ingest events: publish it with timestamps, and without submit"};
+    }
+    SendResult sent{.status = make_topic_room(state_, bytes.size() + Notices::kBytes, std::nullopt), .number = 0};
+    if (sent.status == SendStatus::accepted) {
+        sent.number =
+            state_->topics.publisher_calls().commit_with_notices(state_->topic, bytes, stamp_for(*state_), notices);
+        if (!state_->topics.poll.on_published()) {
+            wake_for_topics(state_->engine);
+        }
+    }
+    return sent;
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
 
 /// A short message makes no call but a tail call, and so saves no registers.
 [[gnu::flatten]] SendResult Publisher::send(std::span<const std::byte> bytes) {

@@ -342,6 +342,14 @@ public:
     /// Handles are equal if they refer to the same topic of the same engine.
     bool operator==(const Publisher&) const = default;
 
+    /// Like send(), for a program that relays or replays an exchange's feed. Every reader gets `events` right before
+    /// this message, as it would from an ingest. Only their `kind`, `first` and `last` are used. They count as 96
+    /// bytes of the message.
+    ///
+    /// Fails unless they are one to four events `ingest_gap` or `ingest_restarted`, and the topic has
+    /// PublishOptions::timestamps and is not replicated.
+    Result<SendResult> send_with_ingest_events(std::span<const std::byte> bytes, std::span<const Event> events);
+
 private:
     friend class Engine;
     friend struct detail::Access;

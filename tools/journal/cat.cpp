@@ -142,9 +142,9 @@ private:
                 add(*entry);
             } else if (Result<void> written = write_batch(); !written) {  // so that a terminal shows both in order
                 return written;
-            } else if (const auto notice = notice_in(*entry)) {
+            } else if (const auto event = ingest_event_of(*entry)) {
                 const JournalLog& log = logs()[entry->log_index];
-                say("{}\n", ingests_.add(*notice, log.publisher, log.topic, options_.json));
+                say("{}\n", ingests_.add(*event, log.publisher, log.topic, options_.json));
             } else if (entry->kind == JournalEntry::Kind::restarted) {
                 report_restart(*entry);
             } else {

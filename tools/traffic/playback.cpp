@@ -8,7 +8,6 @@
 
 #include "bowline/engine.hpp"
 #include "bowline/topic.hpp"
-#include "protocol/check.hpp"
 #include "tools/cli/errors.hpp"
 #include "tools/cli/options.hpp"
 #include "tools/output/json_object.hpp"
@@ -112,7 +111,9 @@ Result<MergedJournalReader> Playback::open_reader(std::vector<JournalLog> logs) 
     if (!reader) {
         return reader;
     }
-    BOWLINE_TRY(reader->report_ingest_events());
+    if (const Result<void> asked = reader->report_ingest_events(); !asked) {
+        return asked.error();
+    }
     const Result<void> placed = options_->from_time          ? reader->seek(*options_->from_time)
                                 : options_->from_number != 0 ? reader->seek(options_->from_number)
                                                              : Result<void>();
@@ -138,8 +139,8 @@ Result<void> Playback::measure(JournalLog& log, const Deadline& deadline) {
             log.newest = last;
             return {};
         }
-        if (notice_in(batch->entry)) {
-            needs.has_notices = true;
+        if (ingest_event_of(batch->entry)) {
+            needs.has_ingest_events = true;
             continue;
         }
         last = batch->size() != 0 ? batch->numbers.back() : batch->entry.last;
@@ -173,7 +174,7 @@ Result<void> Playback::send(Publication& publication, const Publisher& publisher
     const auto key =
         (batch.flags[index] & JournalBatch::kHasKey) != 0 ? std::optional(batch.keys[index]) : std::nullopt;
     Result<SendStatus> sent =
-        publication.send_at(due, publisher, key, batch.payload(index), std::exchange(notices_, {}));
+        publication.send_at(due, publisher, key, batch.payload(index), std::exchange(ingest_events_, {}));
     // Several publishers, or several runs of one, can together have used more keys than a topic may have.
     if (sent && *sent == SendStatus::too_many_keys) {
         if (topics_out_of_keys_.emplace(publisher.name()).second) {
@@ -221,11 +222,11 @@ Result<std::vector<std::uint64_t>> Playback::play(Publication& publication, std:
         }
         if (batch->entry.kind == JournalEntry::Kind::gap) {
             report_gap(reader->logs()[batch->entry.log_index], batch->entry, json);
-        } else if (const auto notice = notice_in(batch->entry)) {
+        } else if (const auto event = ingest_event_of(batch->entry)) {
             const JournalLog& log = reader->logs()[batch->entry.log_index];
-            say("{}\n", IngestTally().add(*notice, log.publisher, log.topic, json));
+            say("{}\n", IngestTally().add(*event, log.publisher, log.topic, json));
             if (!publication.topics()[places[batch->entry.log_index]].submits()) {
-                notices_.add(*notice);
+                ingest_events_.push_back(*event);
             }
         }
         for (std::size_t i = 0; i < batch->size(); ++i) {

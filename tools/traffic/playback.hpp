@@ -11,7 +11,6 @@
 #include "bowline/journal.hpp"
 #include "bowline/merged_journal.hpp"
 #include "bowline/result.hpp"
-#include "protocol/topics/notices.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/session/deadline.hpp"
 #include "tools/support/text.hpp"
@@ -70,7 +69,7 @@ private:
     std::unordered_set<std::uint64_t> keys_;  // of the last topic, while the logs are measured
     std::unordered_set<std::string> topics_out_of_keys_;
     std::uint64_t missed_ = 0;
-    protocol::topics::Notices notices_;  // of the next message
+    std::vector<Event> ingest_events_;  // of the next message
 };
 
 }  // namespace bowline::tools

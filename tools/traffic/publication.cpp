@@ -10,7 +10,6 @@
 
 #include <fmt/format.h>
 
-#include "engine/api/send_with_notices.hpp"
 #include "tools/support/text.hpp"
 #include "tools/traffic/topic_limits.hpp"
 
@@ -36,9 +35,8 @@ std::optional<double> parse_speed(const std::string& text) {
 }
 
 PublishOptions enlarged_for(const TopicNeeds& needs, PublishOptions settings) {
-    settings.timestamps = settings.timestamps || needs.has_notices;
-    const std::size_t message_bytes = needs.message_bytes +
-                                      (needs.has_notices ? protocol::topics::Notices::kBytes : 0) +
+    settings.timestamps = settings.timestamps || needs.has_ingest_events;
+    const std::size_t message_bytes = needs.message_bytes + (needs.has_ingest_events ? kIngestEventsBytes : 0) +
                                       (settings.timestamps ? kTopicTimestampBytes : 0);
     while (topic_message_max(settings.history_bytes) < message_bytes && settings.history_bytes < kTopicHistoryMax) {
         settings.history_bytes *= 2;
@@ -281,7 +279,7 @@ Result<void> Publication::turn(std::chrono::nanoseconds length, pollfd other) {
 }
 
 Result<SendStatus> Publication::send_at(Clock::time_point due, Publisher publisher, std::optional<std::uint64_t> key,
-                                        std::span<const std::byte> message, const protocol::topics::Notices& notices) {
+                                        std::span<const std::byte> message, std::span<const Event> ingest_events) {
     // A sleep may last longer than asked, so the end of each wait is spent polling.
     constexpr std::chrono::nanoseconds kAwake = std::chrono::milliseconds(1);
     // Also one that is never early has to poll.
@@ -291,11 +289,14 @@ Result<SendStatus> Publication::send_at(Clock::time_point due, Publisher publish
         if (const Clock::time_point now = Clock::now(); now < due) {
             sleep = due - now - kAwake;
         } else if (sent_since_turn_ < kTimedSendsPerTurn) {
-            const SendStatus status = (key               ? publisher.send_keyed(*key, message)
-                                       : notices.empty() ? publisher.send(message)
-                                                         : engine::send_with_notices(publisher, message, notices))
-                                          .status;
-            if (status != SendStatus::back_pressured) {
+            const Result<SendResult> sent = key ? publisher.send_keyed(*key, message)
+                                            : ingest_events.empty()
+                                                ? publisher.send(message)
+                                                : publisher.send_with_ingest_events(message, ingest_events);
+            if (!sent) {
+                return sent.error();
+            }
+            if (const SendStatus status = sent->status; status != SendStatus::back_pressured) {
                 ++sent_since_turn_;
                 return status;
             }

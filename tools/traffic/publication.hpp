@@ -15,7 +15,6 @@
 #include "bowline/engine.hpp"
 #include "bowline/result.hpp"
 #include "bowline/topic.hpp"
-#include "protocol/topics/notices.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/options.hpp"
 #include "tools/session/deadline.hpp"
@@ -31,7 +30,7 @@ struct TopicNeeds {
     std::size_t message_bytes = 0;
     std::size_t keyed_message_bytes = 0;
     std::size_t keys = 0;
-    bool has_notices = false;  ///< they need timestamps
+    bool has_ingest_events = false;  ///< they need timestamps
 };
 
 /// The options of a command that publishes a topic.
@@ -81,7 +80,7 @@ public:
     Result<void> turn(std::chrono::nanoseconds length = {}, pollfd other = kNoDescriptor);
     /// Polls until `due`, and sends the message once the topic takes it. Any other refusal is the value.
     Result<SendStatus> send_at(Clock::time_point due, Publisher publisher, std::optional<std::uint64_t> key,
-                               std::span<const std::byte> message, const protocol::topics::Notices& notices = {});
+                               std::span<const std::byte> message, std::span<const Event> ingest_events = {});
     /// Waits until all that was sent is committed or synced, and until the subscribers have it. Fails if one for which
     /// a topic holds may not have.
     Result<void> finish();

@@ -21,7 +21,7 @@
 #include "tools/traffic/capture_addresses.hpp"
 #include "tools/traffic/capture_file.hpp"
 #include "tools/traffic/deferred_messages.hpp"
-#include "tools/traffic/ingest_failure.hpp"
+#include "tools/traffic/ingest_tally.hpp"
 
 namespace bowline::tools {
 
@@ -186,6 +186,8 @@ public:
             ++open_topics_;
         } else if (event.kind == Event::Kind::topic_ended) {
             --open_topics_;
+        } else if (event.kind == Event::Kind::ingest_gap || event.kind == Event::Kind::ingest_restarted) {
+            say("bowline record: {}\n", IngestTally().add(event, event.peer.name(), event.topic(), false));
         } else if (event.kind == Event::Kind::ingest_failed) {
             ingest_failure_ = describe_ingest_failure(event);
         } else if (event.kind == Event::Kind::topic_gap) {

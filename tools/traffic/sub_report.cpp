@@ -79,7 +79,7 @@ void SubReport::ingest_failed(const Event& event) {
 }
 
 void SubReport::ingest_notice(const Event& event, bool is_logged) {
-    const std::string line = ingests_.add(*notice_in(event), event.peer.name(), event.topic(), json_);
+    const std::string line = ingests_.add(event, event.peer.name(), event.topic(), json_);
     lines_ += json_ || !is_logged ? line + '\n' : "";
 }
 

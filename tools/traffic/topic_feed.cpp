@@ -11,7 +11,7 @@
 #include "tools/session/nap.hpp"
 #include "tools/session/session.hpp"
 #include "tools/support/text.hpp"
-#include "tools/traffic/ingest_failure.hpp"
+#include "tools/traffic/ingest_tally.hpp"
 
 namespace bowline::tools {
 

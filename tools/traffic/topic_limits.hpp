@@ -11,6 +11,7 @@ inline constexpr std::size_t kTopicHistoryMax = std::size_t{1} << 30U;
 inline constexpr std::size_t kTopicKeysMax = 2'097'152;  ///< of a topic, and of a subscription
 inline constexpr std::size_t kTopicKeyedMessageMax = 65'536;
 inline constexpr std::size_t kTopicTimestampBytes = 8;
+inline constexpr std::size_t kIngestEventsBytes = 96;
 inline constexpr std::size_t kSubmissionMax = 262'016;
 inline constexpr std::size_t kKeyedSubmissionMax = 1024;
 

@@ -1,8 +1,10 @@
 #include "bowline/recorder.hpp"
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
 #include <tuple>
+#include <vector>
 
 #include <gtest/gtest.h>
 
@@ -51,6 +53,25 @@ TEST_P(RecordedTopics, ASecondRecorderContinuesTheRecording) {
         EXPECT_EQ(timeline.time_of(entry), entry.time);
     }
     EXPECT_EQ(reader.next()->kind, JournalEntry::Kind::end);
+}
+
+TEST_P(RecordedTopics, IngestEventsThatAProgramRelaysAreRecordedAtTheirPlace) {
+    b->limit = 0;
+    const Event gap{.kind = Event::Kind::ingest_gap, .first = 7, .last = 9};
+    EXPECT_FALSE(a->engine.publish("plain")->send_with_ingest_events({}, {&gap, 1})) << "it has no timestamps";
+    topic = *a->engine.publish("md.x", {.hold_for_all = true, .timestamps = true});
+    for (const auto& wrong : {std::vector<Event>(), std::vector<Event>(1), std::vector(5, gap)}) {
+        EXPECT_FALSE(topic.send_with_ingest_events({}, wrong));
+    }
+    EXPECT_EQ(topic.send_with_ingest_events(std::vector<std::byte>(topic.message_max()), {&gap, 1})->status,
+              SendStatus::too_large);
+    EXPECT_EQ(topic.send_with_ingest_events({}, {&gap, 1})->number, 1U);
+    ASSERT_NO_FATAL_FAILURE(record_all());
+    JournalReader reader = *JournalReader::open(disk.path(), "md.x");
+    ASSERT_TRUE(reader.report_ingest_events());
+    const JournalEntry entry = *reader.next();
+    EXPECT_EQ(std::tuple(entry.kind, entry.number, entry.last), std::tuple(JournalEntry::Kind::ingest_gap, 7U, 9U));
+    EXPECT_EQ(reader.next()->kind, JournalEntry::Kind::message);
 }
 
 TEST_P(RecordedTopics, ASubscriptionMustContinueTheRecording) {
