@@ -79,14 +79,14 @@ class Ingest(unittest.TestCase):
         ingest = "x format=moldudp64 history=64KiB lines=%s:%d" % self.line
         return self.node("feed", journal=self.journal, ingest=[ingest], **settings)
 
-    def played_feed(self, datagrams, second=0, keys="", cut=0, on_host=True):
+    def played_feed(self, datagrams, second=0, keys="", cut=0, on_host=True, kind="moldudp64"):
         content = struct.pack("<IHH4I", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 101)
         for index, it in enumerate(datagrams):
             packet = struct.pack(">BBHIBBH8B4H", 0x45, 0, 28 + len(it), 0, 9, 17, 0, 10, 0, 0, 9, 239, 1, 1, 1,
                                  9, 5000, 8 + len(it), 0) + it
             content += struct.pack("<4I", 1_700_000_000 + second, 1000 * index, len(packet), len(packet)) + packet
         (self.folder / "day.pcap").write_bytes(content[:len(content) - cut])
-        ingest = f"x format=moldudp64 lines=239.1.1.1:5000 capture={self.folder}/day.pcap speed=max {keys}"
+        ingest = f"x format={kind} lines=239.1.1.1:5000 capture={self.folder}/day.pcap speed=max {keys}"
         return self.node("feed", on_host, journal=self.journal, ingest=[ingest])
 
     def until(self, condition):
@@ -116,8 +116,8 @@ class Ingest(unittest.TestCase):
         del self.items[engine]
         engine.stop(0)
 
-    def play(self, datagrams, second=0):
-        feed = self.played_feed(datagrams, second)
+    def play(self, datagrams, second=0, **options):
+        feed = self.played_feed(datagrams, second, **options)
         self.until(lambda: "TOPIC_CLOSED" in self.kinds(feed))
         self.stop(feed)
 
@@ -226,6 +226,14 @@ class Ingest(unittest.TestCase):
         self.play([mold(2), mold(5)], second=1)
         self.play([mold(1)])
         self.assertEqual(self.stored(), [mold(1), mold(2), ("gap", 3, 4), mold(5), ("restarted", 1, 0), mold(1)])
+
+    def test_the_journal_is_searched_past_its_unsequenced_datagrams(self):
+        def pitch(number, tag=0):
+            return struct.pack("<HBBIBBQ", 18, 1, 1, number, 10, 0x20, tag)
+        morning = [pitch(1), pitch(2), *(pitch(0, tag) for tag in range(50))]
+        self.play(morning, kind="pitch")
+        self.play([pitch(5), pitch(6)], second=1, kind="pitch")
+        self.assertEqual(self.stored(), [*morning, ("gap", 3, 4), pitch(5), pitch(6)])
 
     if "OLD_BOWLINE" in os.environ:
         def test_a_release_gets_the_same_messages_and_numbers(self):

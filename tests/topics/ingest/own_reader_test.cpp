@@ -91,6 +91,30 @@ TEST_F(OwnReaderTest, EachDatagramIsDeliveredByThePollThatPublishesIt) {
     }
 }
 
+// Guards R46.
+TEST_F(OwnReaderTest, EachGapComesOnceRightBeforeTheNextDatagram) {
+    protocol::Random random(81);
+    catch_up();
+    std::uint64_t due = 1;
+    std::uint64_t gaps = 0;
+    for (int step = 0; step < 1100 && !HasFailure(); ++step) {
+        for (std::uint64_t left = step < 1000 ? random.below(step % 16 == 0 ? 60 : 3) : 0; left != 0; --left) {
+            sent += sent != 0 && random.below(20) == 0 ? 3U : 1U;
+            arrive(sent);
+        }
+        node.now = node.now + Duration::s(40);
+        const std::span<const Item> items = node.manager.collect(node.now, random.below(3) == 0 ? 1 : SIZE_MAX);
+        for (const Item& item : items) {
+            EXPECT_EQ(item.is_message() ? protocol::wire::load_le32(item.bytes) : item.number, due);
+            due = item.is_message() ? due + 1 : item.second + 1;
+            gaps += item.kind == Item::Kind::ingest_gap ? 1 : 0;
+        }
+        node.manager.confirm(node.now, items.size());
+    }
+    EXPECT_EQ(due, sent + 1);
+    EXPECT_GT(gaps, 100U);
+}
+
 TEST_F(OwnReaderTest, BurstsHolesShortPollsAndNewSubscriptionsLoseNothing) {
     protocol::Random random(80);
     catch_up();
