@@ -113,12 +113,7 @@ ControlFrame make_foreign_frame(std::span<const std::byte> payload, const wire::
 
 ControlFrame make_arp_frame(const wire::Arp& arp, wire::MacAddress to, std::uint16_t vlan) {
     ControlFrame frame;
-    if (arp.target_ip.is_v6()) {
-        frame.length = static_cast<std::uint16_t>(wire::encode_neighbour_discovery(arp, to, vlan, frame.bytes.data()));
-        return frame;
-    }
-    frame.length = static_cast<std::uint16_t>(wire::encode_arp_frame(arp, vlan, frame.bytes.data()));
-    to.store(frame.bytes.data());
+    frame.length = static_cast<std::uint16_t>(wire::encode_resolution(arp, to, vlan, frame.bytes.data()));
     return frame;
 }
 

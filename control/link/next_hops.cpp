@@ -120,6 +120,10 @@ void NextHops::want(Time now, Hop hop) {
     deadlines_.set(hop, now);
 }
 
+void NextHops::set_own_mac(MacAddress mac) {
+    if (mac != own_.mac) former_mac_ = std::exchange(own_.mac, mac);
+}
+
 void NextHops::expire_all(Time now) {
     for (Hop hop = 0; hop < entries_.size(); ++hop) {
         Entry& entry = entries_[hop];
@@ -196,7 +200,9 @@ void NextHops::learn_from(Time now, const Arp& arp, Outcome& outcome) {
     }
     Entry& entry = entries_[hop];
     if (!arp.overrides && entry.known && entry.mac != arp.sender_mac && entry.expires > now) return;
-    const bool is_previous = arp.sender_mac == entry.previous;
+    // A host that names the address that it replaces has moved, as a bond does. A rival would not.
+    const bool has_moved = arp.operation == ArpOperation::request && arp.target_mac == entry.mac;
+    const bool is_previous = arp.sender_mac == entry.previous && !has_moved;
     if (is_previous && entry.defended && entry.expires > now) {
         // The holder may defend only every 10 s, so we side with it in between, as long as it answers when asked.
         entry.expires = earlier(entry.expires, now + kRefreshBefore);
@@ -230,6 +236,7 @@ bool NextHops::poll_request(Time now, Request& request) {
         // An expired MAC stays in use until it is replaced: a wrong address is no worse than none, and it may still be
         // right.
         request.to = MacAddress::broadcast();
+        request.arp.target_mac = former_mac_;
         const Duration interval = retry_interval(now, entry.asked);
         deadlines_.set(thing, now + interval);
         entry.asked = interval < kRetryMax ? static_cast<std::uint8_t>(entry.asked + 1)

@@ -58,7 +58,8 @@ public:
     /// Starts resolving the hop, unless it is already known or being resolved.
     void want(protocol::Time now, Hop hop);
 
-    void set_own_mac(protocol::wire::MacAddress mac) { own_.mac = mac; }
+    /// Broadcast requests name the former address from now on, so that peers see no conflict in the change.
+    void set_own_mac(protocol::wire::MacAddress mac);
     /// Asks again for every learned address until its owner answers. The requests also tell the owners ours.
     void expire_all(protocol::Time now);
 
@@ -104,6 +105,7 @@ private:
     [[nodiscard]] bool learn(protocol::Time now, Hop hop, protocol::wire::MacAddress mac);
 
     OwnAddress own_;
+    protocol::wire::MacAddress former_mac_;
     protocol::Random* random_;
     Counters* counters_;
     std::vector<Entry> entries_;

@@ -127,6 +127,13 @@ std::size_t encode_arp_frame(const Arp& arp, std::uint16_t vlan, std::byte* out)
     return kEthernetFrameMin;
 }
 
+std::size_t encode_resolution(const Arp& arp, MacAddress to, std::uint16_t vlan, std::byte* out) {
+    if (arp.target_ip.is_v6()) return encode_neighbour_discovery(arp, to, vlan, out);
+    const std::size_t bytes = encode_arp_frame(arp, vlan, out);
+    to.store(out);
+    return bytes;
+}
+
 std::size_t turn_into_echo_reply(std::span<std::byte> frame, MacAddress own_mac) {
     const std::size_t ip_at = ip_offset(frame.data());
     BOWLINE_CHECK(frame.size() >= ip_at + kIpv4Bytes + kIcmpEchoBytes);

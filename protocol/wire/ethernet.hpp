@@ -228,7 +228,7 @@ struct Arp {
     ArpOperation operation = ArpOperation::request;
     MacAddress sender_mac;
     IpAddress sender_ip;
-    MacAddress target_mac;  ///< zero in a request
+    MacAddress target_mac;  ///< in a request: zero, or the address that `sender_mac` replaces
     IpAddress target_ip;
     bool overrides = true;  ///< if not, `sender_mac` must not replace a MAC that works; always true in IPv4
 
@@ -252,6 +252,9 @@ struct Arp {
 /// Writes a zero-padded frame of kEthernetFrameMin bytes at `out` and returns that size. A request is broadcast; a
 /// reply goes to its target. `vlan` is a VLAN id or kNoVlan. IPv4 only.
 std::size_t encode_arp_frame(const Arp& arp, std::uint16_t vlan, std::byte* out);
+
+/// The same for either family, in a frame addressed to `to`. In IPv6, broadcast means the proper multicast group.
+std::size_t encode_resolution(const Arp& arp, MacAddress to, std::uint16_t vlan, std::byte* out);
 
 /// Rewrites a frame that parse_frame() classified as icmp_echo_request into its reply, in place, with source `own_mac`
 /// and new checksums. Returns the length to send, based on the IP length and excluding the request's padding.

@@ -125,6 +125,9 @@ std::optional<Arp> parse_neighbour_discovery(const ParsedFrame& frame) {
         if (frame.src_ip.is_unspecified() && (mac || frame.dst_ip != solicited_node_group(target))) return std::nullopt;
         Arp request = make_arp_request(mac.value_or(frame.src_mac), frame.src_ip, target);
         request.overrides = mac.has_value();
+        std::optional<MacAddress> replaced;
+        read_mac_option(message.subspan(kDiscoveryBytes), kTargetMacOption, replaced);
+        request.target_mac = replaced.value_or(MacAddress());
         return request;
     }
     const std::uint8_t flags = load_u8(message.data() + 4);
@@ -140,7 +143,9 @@ std::optional<Arp> parse_neighbour_discovery(const ParsedFrame& frame) {
 std::size_t encode_neighbour_discovery(const Arp& arp, MacAddress to, std::uint16_t vlan, std::byte* out) {
     const bool solicits = arp.operation == ArpOperation::request;
     const IpAddress dst = solicits && to.is_multicast() ? solicited_node_group(arp.target_ip) : arp.target_ip;
-    const std::size_t bytes = kDiscoveryBytes + (arp.is_probe() ? 0 : kOptionUnit);
+    // Other hosts ignore a target's link-layer address in a solicitation (RFC 4861 §4.6.1).
+    const bool replaces = solicits && !arp.target_mac.is_zero();
+    const std::size_t bytes = kDiscoveryBytes + (arp.is_probe() ? 0 : kOptionUnit) + (replaces ? kOptionUnit : 0);
     std::byte* const ip =
         encode_ethernet(dst.is_multicast() ? multicast_mac(dst) : to, arp.sender_mac, vlan, kEtherTypeIpv6, out);
     std::byte* const message =
@@ -154,6 +159,12 @@ std::size_t encode_neighbour_discovery(const Arp& arp, MacAddress to, std::uint1
         store_u8(message + kDiscoveryBytes, solicits ? kSourceMacOption : kTargetMacOption);
         store_u8(message + kDiscoveryBytes + 1, 1);
         arp.sender_mac.store(message + kDiscoveryBytes + 2);
+    }
+    if (replaces) {
+        std::byte* const option = message + bytes - kOptionUnit;
+        store_u8(option, kTargetMacOption);
+        store_u8(option + 1, 1);
+        arp.target_mac.store(option + 2);
     }
     fill_icmpv6_checksum(ip, {message, bytes});
     return static_cast<std::size_t>(message - out) + bytes;

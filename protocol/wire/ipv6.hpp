@@ -18,7 +18,7 @@ inline constexpr std::uint8_t kNextHopByHop = 0;
 inline constexpr std::uint8_t kIcmpv6EchoRequest = 128;
 inline constexpr std::uint8_t kIcmpv6EchoReply = 129;
 /// The most that encode_neighbour_discovery() writes.
-inline constexpr std::size_t kDiscoveryFrameMax = 94;
+inline constexpr std::size_t kDiscoveryFrameMax = 98;
 
 /// The multicast group in which an address is asked for (RFC 4291 §2.7.1).
 [[nodiscard]] constexpr IpAddress solicited_node_group(IpAddress address) {

@@ -84,5 +84,19 @@ TEST_F(AddressConflict, APeerThatHasDefendedKeepsItsAddressWhileItAnswers) {
     EXPECT_EQ(peer_mac(), mac(9));
 }
 
+TEST_F(AddressConflict, APeerThatNamesItsFormerMacHasMoved) {
+    for (const int member : {2, 9, 2}) hear(static_cast<std::uint8_t>(member), "10.0.0.2", "10.0.0.2");
+    wire::Arp request = wire::make_arp_request(mac(9), ip("10.0.0.2"), ip("10.0.0.1"));
+    request.target_mac = mac(2);
+    bench_.notice(Notice::Kind::frame, bench_.arp_frame(request));
+    bench_.run_for(Duration());
+    EXPECT_EQ(peer_mac(), mac(9));
+
+    bench_.controller().set_own_mac(mac(7));
+    bench_.controller().on_link_back(bench_.now);
+    bench_.run_for(Duration());
+    EXPECT_EQ(bench_.frames.back().arp.value().target_mac, mac(1));
+}
+
 }  // namespace
 }  // namespace bowline::control
