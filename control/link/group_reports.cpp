@@ -6,6 +6,7 @@
 #include "protocol/wire/ipv6.hpp"
 #include "protocol/wire/line_notice.hpp"
 #include "protocol/wire/listeners.hpp"
+#include "protocol/wire/member_mark.hpp"
 
 namespace bowline::control {
 
@@ -44,7 +45,7 @@ void GroupReports::tell_listeners(Time now) {
         if (!has_addresses_ || own_.subnet_for(group.ip) == nullptr) continue;
         if (group.tells_share) notices_.push_back(group);
         if (!group.ip.is_multicast()) continue;
-        const Segment segment{group.vlan, group.ip.is_v6()};
+        const Segment segment{group.vlan, group.ip.is_v6(), group.member, group.reporter};
         std::vector<wire::IpAddress>& groups = wanted[segment];
         group.source.is_unspecified() ? groups.push_back(group.ip)
                                       : void(channels[segment].emplace_back(group.ip, group.source));
@@ -60,18 +61,23 @@ void GroupReports::tell_listeners(Time now) {
 
 void GroupReports::on_frame(Time now, const wire::ParsedFrame& frame) {
     const std::uint16_t vlan = frame.vlan == 0 ? wire::kNoVlan : frame.vlan;  // such a tag carries only a priority
-    const auto found = listeners_.find({vlan, frame.dst_ip.is_v6()});
-    if (found == listeners_.end()) return counters_.add(vlan == vlan_ ? Counter::not_for_us : Counter::wrong_vlan);
-    MulticastListener& listener = found->second;
+    bool is_our_vlan = vlan == vlan_;
     bool is_ours = false;
-    if (frame.kind == wire::FrameClass::listener_query) {
-        is_ours = listener.on_query(now, wire::parse_listener_query(frame));
-    } else if (frame.src_mac == own_.mac) {
-        return counters_.add(Counter::own_frame);
-    } else if (const std::optional<wire::ListenerReport> report = wire::read_report(frame)) {
-        is_ours = listener.on_others_report(now, report->records.front().group);
+    for (auto& [segment, listener] : listeners_) {
+        if (segment.vlan != vlan || segment.is_v6 != frame.dst_ip.is_v6()) continue;
+        is_our_vlan = true;
+        if (frame.kind == wire::FrameClass::listener_query) {
+            // Each member's network has its own querier, which may speak another version.
+            const std::optional<wire::MemberMark> mark = wire::MemberMark::of(frame.src_mac);
+            if (mark && segment.member.value_or(mark->member) != mark->member) continue;
+            is_ours = listener.on_query(now, wire::parse_listener_query(frame)) || is_ours;
+        } else if (frame.src_mac == own_.mac) {
+            return counters_.add(Counter::own_frame);
+        } else if (const std::optional<wire::ListenerReport> report = wire::read_report(frame)) {
+            is_ours = listener.on_others_report(now, report->records.front().group) || is_ours;
+        }
     }
-    if (!is_ours) counters_.add(Counter::not_for_us);
+    if (!is_ours) counters_.add(is_our_vlan ? Counter::not_for_us : Counter::wrong_vlan);
 }
 
 std::optional<dataplane::ControlFrame> GroupReports::poll(Time now) {
@@ -85,7 +91,13 @@ std::optional<dataplane::ControlFrame> GroupReports::poll(Time now) {
     for (auto& [segment, listener] : listeners_) {
         if (const std::optional<wire::ListenerReport> report = listener.poll(now)) {
             counters_.add(segment.is_v6 ? Counter::mld_reports_sent : Counter::igmp_reports_sent);
-            return make_listener_frame(*report, own_.mac, own_.source_for(report->records.front().group), segment.vlan);
+            const wire::IpAddress from =
+                segment.reporter ? wire::IpAddress(*segment.reporter) : own_.source_for(report->records.front().group);
+            dataplane::ControlFrame frame = make_listener_frame(*report, own_.mac, from, segment.vlan);
+            if (segment.member) {
+                wire::MemberMark{*segment.member, segment.reporter.has_value()}.mac().store(frame.bytes.data() + 6);
+            }
+            return frame;
         }
     }
     return std::nullopt;

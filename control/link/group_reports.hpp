@@ -46,6 +46,8 @@ private:
     struct Segment {
         std::uint16_t vlan = protocol::wire::kNoVlan;
         bool is_v6 = false;
+        std::optional<std::uint8_t> member = {};  ///< as in Group, like the next
+        std::optional<protocol::wire::Ipv4Address> reporter = {};
 
         auto operator<=>(const Segment&) const = default;
     };

@@ -29,7 +29,12 @@ void MulticastListener::set_groups(Time now, std::span<const wire::IpAddress> gr
         if (entry.is_joined && !is_wanted) entry = {.change_at = now};
     }
     const auto join = [&](const Channel& channel) {
-        if (Entry& entry = groups_[channel]; !entry.is_joined) entry = {.is_joined = true, .change_at = now};
+        if (std::exchange(groups_[channel].is_joined, true)) return;
+        // A group's sources are reported together, so they keep the same times.
+        for (auto it = groups_.lower_bound({channel.first, wire::IpAddress::from_words({})});
+             it != groups_.end() && it->first.first == channel.first; ++it) {
+            if (it->second.is_joined) it->second = {.is_joined = true, .change_at = now};
+        }
     };
     for (const wire::IpAddress group : groups) {
         // Every host listens to these, and none says so.
@@ -106,10 +111,15 @@ std::optional<ListenerReport> MulticastListener::poll_joined(Time now) {
         const auto& [group, source] = channel;
         const bool joins = entry.change_at <= now;
         if (!entry.is_joined || (!joins && now < entry.answer_at)) continue;
-        room_used += source.is_unspecified() ? 1U : 2U;
-        if (room_used > ListenerReport::kRecordsMax) break;
-        report.records[report.count++] = {group, joins ? ListenerRecord::Kind::joined : ListenerRecord::Kind::listening,
-                                          source};
+        const ListenerRecord* const last = report.count != 0 ? &report.records[report.count - 1] : nullptr;
+        const auto kind = joins ? ListenerRecord::Kind::joined : ListenerRecord::Kind::listening;
+        const bool continues = last != nullptr && last->group == group && last->kind == kind;
+        if (last != nullptr && !continues && room_used + room_for(channel) > ListenerReport::kRecordsMax) break;
+        if (!continues || !last->source.is_unspecified()) {  // or all sources have been asked for already
+            room_used += source.is_unspecified() || continues ? 1U : 2U;
+            if (room_used > ListenerReport::kRecordsMax) break;
+            report.records[report.count++] = {group, kind, source};
+        }
         if (joins) {
             // A solicited-node group is one host's, so there is no crowd to keep apart.
             const bool is_alone = group == wire::solicited_node_group(group);
@@ -121,6 +131,13 @@ std::optional<ListenerReport> MulticastListener::poll_joined(Time now) {
         if (report.count == most) break;
     }
     return report.count != 0 ? std::optional(report) : std::nullopt;
+}
+
+/// In a report, for this channel and the later ones of its group.
+std::size_t MulticastListener::room_for(const Channel& channel) const {
+    std::size_t room = 1;
+    for (auto it = groups_.find(channel); it != groups_.end() && it->first.first == channel.first; ++it) ++room;
+    return channel.second.is_unspecified() ? 1 : room;
 }
 
 /// The older versions let a host leave in silence if another has reported last. `bowline share` needs to hear it.

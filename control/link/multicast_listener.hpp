@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -51,6 +52,7 @@ private:
     [[nodiscard]] protocol::Duration delay_within(std::uint32_t most_ms);
     [[nodiscard]] std::optional<protocol::wire::ListenerReport> poll_leave(protocol::Time now);
     [[nodiscard]] std::optional<protocol::wire::ListenerReport> poll_joined(protocol::Time now);
+    [[nodiscard]] std::size_t room_for(const Channel& channel) const;
     void find_deadline();
 
     protocol::Random random_;

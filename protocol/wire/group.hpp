@@ -2,6 +2,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <optional>
 
 #include "protocol/wire/address.hpp"
 #include "protocol/wire/ethernet.hpp"
@@ -21,8 +22,11 @@ struct Group {
     std::uint16_t port = 0;
     std::uint16_t vlan = kNoVlan;
     // The line of an ingest is a Group too, even if its `ip` is the node's own.
-    IpAddress source = {};     ///< the only sender that is wanted; unspecified: any
-    bool tells_share = false;  ///< `bowline share` has to be sent a line notice for it
+    IpAddress source = {};        ///< the only sender that is wanted; unspecified: any
+    bool tells_share = false;     ///< `bowline share` has to be sent a line notice for it
+    bool wants_one_copy = false;  ///< its reader cannot recognize the copy that a bond's other member brings
+    std::optional<std::uint8_t> member = {};   ///< the only member of a bond on which it is joined
+    std::optional<Ipv4Address> reporter = {};  ///< the source of its IGMP reports, if not the node's address
 
     constexpr auto operator<=>(const Group&) const = default;
 };

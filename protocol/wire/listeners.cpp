@@ -121,29 +121,51 @@ bool names_source(const ListenerRecord& record) {
     return !record.source.is_unspecified() && record.kind != ListenerRecord::Kind::left;
 }
 
-std::size_t bytes_of_record(const ListenerRecord& record, const ListenerDialect& dialect) {
-    return kListenerRecordBytes + (names_source(record) ? 2 : 1) * dialect.address_bytes;
+/// Whether the record only adds a source to the one before it.
+bool continues_record(const ListenerReport& report, std::size_t index) {
+    if (index == 0) return false;
+    const ListenerRecord& before = report.records[index - 1];
+    const ListenerRecord& record = report.records[index];
+    return names_source(before) && names_source(record) && before.group == record.group && before.kind == record.kind;
 }
 
-/// To listen to all is to exclude no source, and to leave is to include none. A router adds the sources of the other
-/// two types to those that it has (RFC 3376 §6.4), so each source can have a record of its own.
+std::size_t bytes_of_records(const ListenerReport& report, const ListenerDialect& dialect) {
+    std::size_t bytes = 0;
+    for (std::size_t i = 0; i < report.count; ++i) {
+        bytes += continues_record(report, i) ? 0 : kListenerRecordBytes + dialect.address_bytes;
+        bytes += names_source(report.records[i]) ? dialect.address_bytes : 0;
+    }
+    return bytes;
+}
+
+/// To listen to all is to exclude no source, and to leave is to include none. Some switches keep only a host's latest
+/// record of a group, so that has all sources. `message` is zeroed.
 void encode_listener_records(const ListenerReport& report, const ListenerDialect& dialect, std::byte* message) {
+    const auto count_one = [](std::byte* field) {
+        store_be16(field, static_cast<std::uint16_t>(load_be16(field) + 1));
+    };
     store_u8(message, dialect.report);
-    store_be16(message + 6, static_cast<std::uint16_t>(report.count));
     std::byte* at = message + kListenerHeaderBytes;
-    for (const ListenerRecord& record : report.said()) {
+    std::byte* head = at;
+    for (std::size_t i = 0; i < report.count; ++i) {
+        const ListenerRecord& record = report.records[i];
         const bool joins = record.kind == ListenerRecord::Kind::joined;
-        record.group.store(at + kListenerRecordBytes);
-        if (names_source(record)) {
-            store_u8(at, joins ? kAllowSources : kModeIsInclude);
-            store_be16(at + 2, 1);
-            record.source.store(at + kListenerRecordBytes + dialect.address_bytes);
-        } else {
-            store_u8(at, joins                                       ? kChangeToExclude
-                         : record.kind == ListenerRecord::Kind::left ? kChangeToInclude
-                                                                     : kModeIsExclude);
+        if (!continues_record(report, i)) {
+            count_one(message + 6);
+            head = at;
+            record.group.store(at + kListenerRecordBytes);
+            at += kListenerRecordBytes + dialect.address_bytes;
         }
-        at += bytes_of_record(record, dialect);
+        if (names_source(record)) {
+            store_u8(head, joins ? kAllowSources : kModeIsInclude);
+            count_one(head + 2);
+            record.source.store(at);
+            at += dialect.address_bytes;
+        } else {
+            store_u8(head, joins                                       ? kChangeToExclude
+                           : record.kind == ListenerRecord::Kind::left ? kChangeToInclude
+                                                                       : kModeIsExclude);
+        }
     }
 }
 
@@ -220,9 +242,10 @@ std::size_t encode_listener_report(const ListenerReport& report, MacAddress own_
     const bool leaves = first.kind == ListenerRecord::Kind::left;
     const ListenerDialect& dialect = dialect_of(first.group);
     const IpAddress to = is_current ? dialect.current_routers : leaves ? dialect.routers : first.group;
-    std::size_t bytes = is_current ? kListenerHeaderBytes : dialect.older_bytes();
-    for (const ListenerRecord& record : report.said()) bytes += is_current ? bytes_of_record(record, dialect) : 0;
-    BOWLINE_CHECK(bytes <= kListenerHeaderBytes + ListenerReport::kRecordsMax * bytes_of_record({}, kMld));
+    const std::size_t bytes =
+        is_current ? kListenerHeaderBytes + bytes_of_records(report, dialect) : dialect.older_bytes();
+    BOWLINE_CHECK(bytes <=
+                  kListenerHeaderBytes + ListenerReport::kRecordsMax * (kListenerRecordBytes + kMld.address_bytes));
 
     std::fill_n(out, kEthernetFrameMin, std::byte{0});
     std::byte* const ip =

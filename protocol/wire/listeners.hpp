@@ -46,8 +46,8 @@ struct ListenerRecord {
     bool operator==(const ListenerRecord&) const = default;
 };
 
-/// Its records are of one family. There is at least one, and before the current version only one. A record with
-/// a source takes the room of two.
+/// Its records are of one family. There is at least one, and before the current version only one. Neighbours that
+/// differ only in their source become one record on the wire. They take the room of one more than they are.
 struct ListenerReport {
     static constexpr std::size_t kRecordsMax = 16;
 

@@ -64,6 +64,33 @@ protected:
     MulticastListener listener_{protocol::Random(7)};
 };
 
+TEST_F(GroupListener, KeepsTheSourcesOfAGroupInOneRecord) {
+    std::vector<MulticastListener::Channel> channels;
+    const auto add = [&](const char* group, std::uint32_t count) {
+        while (count-- != 0) {
+            const auto host = static_cast<std::uint32_t>(channels.size());
+            channels.emplace_back(ip(group), wire::IpAddress::from_words({0xFD00'0000, 0, 0, host}));
+        }
+        listener_.set_groups(now_, {}, channels);
+    };
+    const auto expect_record = [&](std::size_t sources) {
+        std::vector<std::byte> frame(wire::kListenerFrameMax);
+        frame.resize(wire::encode_listener_report(listener_.poll(now_).value(), mac(1), {}, 7, frame.data()));
+        const wire::ParsedFrame parsed = wire::parse_frame(frame, {});
+        EXPECT_EQ(wire::read_report(parsed).value().count, 1U);
+        EXPECT_EQ(parsed.payload.size(), 28 + 16 * sources);
+    };
+    add("ff3e::1", 10);
+    add("ff3e::2", 14);
+    expect_record(10);
+    expect_record(14);
+    add("ff3e::2", 1);
+    expect_record(15);
+    add("ff3e::2", 1);
+    expect_record(15);
+    expect_record(1);
+}
+
 TEST_F(GroupListener, TellsAChangeAtOnceAndAgainWithinASecond) {
     set({"224.0.0.1", "239.9.0.1", "239.9.0.2"});
     EXPECT_EQ(said_within({}), Said{"v3 +239.9.0.1 +239.9.0.2"});
