@@ -428,6 +428,13 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     ingest_gap_before_retransmission,  ///< a hole that all lines have passed does not wait for a retransmission
     ingest_requests_unpaced,  ///< requests ignore `request_rate`
     ingest_requests_once,  ///< a request that gets no answer is not repeated
+    // Bonds (docs/PROTOCOL.md)
+    bond_only_listens,          ///< a member that receives counts as working, although it cannot send
+    bond_silence_switches,      ///< the backup takes over although nobody has answered there
+    bond_first_answer_wins,     ///< a neighbour that comes back while the backup is asked causes a switch-over
+    bond_overrun_is_death,      ///< probes that the member has dropped itself count as lost
+    bond_returns_at_once,       ///< the preferred member does not wait for the up-delay
+    bond_backup_never_answers,  ///< a bond that is cut off leaves another bond's question on its backup unanswered
     // Shortcuts, which stay on for these alone
     short_packet_drops_rest,  ///< the only packet of a poll counts as one message, although it has several
     short_glance_repeats,     ///< a glance does not move past the message that it has delivered

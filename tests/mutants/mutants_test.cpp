@@ -14,6 +14,7 @@
 #include <gtest/gtest.h>
 
 #include "../control/address_drills.hpp"
+#include "../dataplane/bond/network.hpp"
 #include "../dataplane/ingest/arbitration.hpp"
 #include "../dataplane/ingest/requesting.hpp"
 #include "../journal/histories.hpp"
@@ -179,6 +180,9 @@ std::string what_notices(Mutant mutant) {
     }
     if (std::string_view(name_of(mutant)).starts_with("ingest_")) {
         return with_mutant(mutant, [] { return dataplane::ingest::test::first_failing_feed(100); });
+    }
+    if (std::string_view(name_of(mutant)).starts_with("bond_")) {
+        return with_mutant(mutant, [] { return dataplane::bond::test::first_failing_network(40); });
     }
     if (std::string_view(name_of(mutant)).starts_with("members_")) {
         return lying_source_that_notices(mutant);

@@ -1,0 +1,151 @@
+#include "dataplane/bond/choice.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "protocol/check.hpp"
+#include "protocol/mutant.hpp"
+
+namespace bowline::dataplane::bond {
+
+using protocol::Mutant;
+using protocol::mutated;
+using protocol::Time;
+
+namespace {
+
+/// How long the backup alone is tried. If the members took turns at once, a neighbour would see an address conflict.
+constexpr std::uint64_t kTrialRounds = 6;
+/// A question through a backup that only sends would misdirect the neighbours, so one that is down waits so much
+/// longer.
+constexpr std::uint64_t kRoundsBeforeDeadBackup = 8;
+/// Once a fault is known, rounds take so many intervals: switches limit the rate of ARP.
+constexpr std::int64_t kSlowRound = 5;
+/// While nobody answers, the backup gets one in so many questions.
+constexpr std::uint64_t kBackupShare = 4;
+
+}  // namespace
+
+Choice::Choice(const Settings& settings)
+    : primary_(settings.primary),
+      up_delay_(settings.up_delay),
+      interval_(settings.interval),
+      missed_max_(settings.missed_max),
+      active_(settings.primary.value_or(0)) {}
+
+void Choice::follow_links(Time now, std::array<bool, kMembers> links) {
+    if (links[0] != sides_[0].has_link || links[1] != sides_[1].has_link) {
+        sides_ = {Side{.has_link = links[0]}, Side{.has_link = links[1]}};
+        is_in_round_ = false;
+        round_at_ = now;
+        forget_questions();
+    }
+    for (Side& side : sides_) {
+        const bool is_good = side.has_link && (side.path == Path::up || interval_.ns() == 0);
+        side.good_since = is_good ? earlier(side.good_since, now) : Time::never();
+    }
+    const Member backup = other(active_);
+    const protocol::Duration delay = mutated(Mutant::bond_returns_at_once) ? protocol::Duration() : up_delay_;
+    if (!links[active_] && links[backup]) {
+        switch_to(backup, Cause::link);
+    } else if (preferred() == backup && !misses_beacons() && now >= sides_[backup].good_since + delay) {
+        switch_to(backup, Cause::preference);
+    }
+    check_invariants();
+}
+
+std::optional<Choice::Question> Choice::begin_round(Time now, std::array<bool, kMembers> is_overrun) {
+    if (std::exchange(is_in_round_, true)) {
+        end_round(mutated(Mutant::bond_overrun_is_death) ? std::array{false, false} : is_overrun);
+    }
+    const std::optional<Question> question = misses_beacons() ? std::optional(next_question()) : std::nullopt;
+    const Path backup = path(other(active_));
+    round_at_ = now + interval_ * (backup == Path::down || backup == Path::suspect ? kSlowRound : 1);
+    return question;
+}
+
+void Choice::end_round(std::array<bool, kMembers> is_overrun) {
+    if (sides_[0].has_heard && sides_[1].has_heard) {
+        set_paths(Path::up, Path::up);
+    }
+    for (Member member = 0; member < kMembers; ++member) {
+        Side& side = sides_[member];
+        side.missed = std::exchange(side.has_heard, false) ? 0 : side.missed + (is_overrun[member] ? 0 : 1);
+    }
+    if (!misses_beacons()) {
+        forget_questions();
+    } else if (awaits_answer_ && !is_overrun[active_]) {
+        ++unanswered_;
+    }
+}
+
+Choice::Question Choice::next_question() {
+    awaits_answer_ = true;
+    const Member backup = other(active_);
+    const bool is_backup_dead = path(backup) == Path::down;
+    if (are_apart() && unanswered_ >= missed_max_ + (is_backup_dead ? kRoundsBeforeDeadBackup : kTrialRounds)) {
+        if (mutated(Mutant::bond_silence_switches)) {
+            switch_to(backup, Cause::path);
+        }
+        set_paths(Path::suspect, Path::suspect);
+    }
+    const bool tries_backup = are_apart() && !is_backup_dead && unanswered_ >= missed_max_ &&
+                              (path(backup) != Path::suspect || unanswered_ % kBackupShare == 0);
+    has_tried_backup_ = has_tried_backup_ || tries_backup;
+    return {.through = tries_backup ? backup : active_, .is_repeated = unanswered_ != 0};
+}
+
+void Choice::on_answer(Member at) {
+    if (at != active_ && !has_tried_backup_) {
+        return;
+    }
+    if (at != active_ && path(at) == Path::suspect && !mutated(Mutant::bond_first_answer_wins)) {
+        // The neighbour may just have come back, so the active member gets its chance first.
+        set_paths(Path::unknown, Path::unknown);
+    } else if (are_apart()) {
+        switch_to(at, Cause::path);
+        set_paths(Path::up, Path::down);
+    }
+    forget_questions();
+}
+
+bool Choice::order(Member member) {
+    if (!sides_[member].has_link || path(member) == Path::down) {
+        return false;
+    }
+    ordered_ = member;
+    switch_to(member, Cause::order);
+    return true;
+}
+
+std::uint64_t Choice::missed() const {
+    return mutated(Mutant::bond_only_listens) ? sides_[active_].missed : std::max(sides_[0].missed, sides_[1].missed);
+}
+
+bool Choice::are_apart() const { return missed() > missed_max_; }
+
+void Choice::set_paths(Path of_active, Path of_backup) {
+    sides_[active_].path = of_active;
+    sides_[other(active_)].path = of_backup;
+}
+
+void Choice::switch_to(Member member, Cause cause) {
+    if (std::exchange(active_, member) != member) {
+        cause_ = cause;
+        forget_questions();
+    }
+}
+
+void Choice::forget_questions() {
+    unanswered_ = 0;
+    awaits_answer_ = has_tried_backup_ = false;
+}
+
+void Choice::check_invariants() const {
+    BOWLINE_DCHECK(sides_[active_].has_link || !sides_[other(active_)].has_link);
+    BOWLINE_DCHECK(path(active_) != Path::down);
+    BOWLINE_DCHECK((path(0) == Path::suspect) == (path(1) == Path::suspect));
+    BOWLINE_DCHECK(probes() || (path(0) == Path::unknown && path(1) == Path::unknown));
+}
+
+}  // namespace bowline::dataplane::bond

@@ -1,0 +1,100 @@
+#include <cstdint>
+#include <string>
+#include <utility>
+
+#include <gtest/gtest.h>
+
+#include "dataplane/bond/copy_filter.hpp"
+#include "dataplane/device/bond_options.hpp"
+#include "network.hpp"
+
+namespace bowline::dataplane::bond::test {
+namespace {
+
+TEST(BondMonitor, KeepsItsPromisesUnderRandomFaults) { EXPECT_EQ(first_failing_network(40), ""); }
+
+TEST(BondMonitor, AnOrderOutranksThePrimaryButNotAFault) {
+    Network network({.primary = 0}, 1);
+    Choice& choice = network.hosts[0].monitor.choice();
+    const auto active_later = [&] { return network.run_for(Duration::s(6)), choice.active(); };
+    EXPECT_EQ(active_later(), 0U);
+    EXPECT_TRUE(choice.order(1));
+    EXPECT_EQ(active_later(), 1U);
+    network.hosts[0].ports[1].sends = false;
+    EXPECT_EQ(active_later(), 0U);
+    EXPECT_FALSE(choice.order(1));
+    network.hosts[0].ports[1].sends = true;
+    EXPECT_EQ(active_later(), 1U);
+    choice.end_order();
+    EXPECT_EQ(active_later(), 0U);
+}
+
+TEST(BondMonitor, AsksOnlyTheGivenTargetsAndSlowly) {
+    for (const auto& [target, active] : {std::pair("10.0.0.2", 1U), {"10.0.0.9", 0U}}) {
+        Network network({.targets = {*wire::IpAddress::parse(target)}}, 1);
+        network.hosts[0].ports[0].receives = false;
+        network.run_for(Duration::s(10));
+        EXPECT_EQ(network.hosts[0].active, active);
+        EXPECT_LT(network.hosts[0].questions, 50U);
+    }
+}
+
+TEST(BondMonitor, DoesNotUseAnAddressThatHasBeenGivenUp) {
+    Network network({}, 1);
+    network.hosts[0].monitor.release(*wire::IpAddress::parse("10.0.0.1"));
+    network.hosts[0].ports[0].receives = false;
+    network.run_for(Duration::s(2));
+    EXPECT_EQ(network.hosts[0].questions, 0U);
+}
+
+TEST(BondCopyFilter, PassesEachDatagramOnceEvenIfTheyAreEqual) {
+    CopyFilter filter;
+    std::string passed;
+    for (const Member member : {0U, 0U, 1U, 1U, 1U, 0U, 0U}) {
+        passed += filter.admit(1ULL << 40U, member, 0) ? 'y' : 'n';
+    }
+    EXPECT_EQ(passed, "yynnyny");
+    EXPECT_TRUE(filter.admit(1ULL << 40U, 1, 3000));
+}
+
+TEST(BondCopyFilter, OneMemberMayBeFarAhead) {
+    CopyFilter filter;
+    for (const Member member : {1U, 0U}) {
+        protocol::Random hashes(1);
+        for (int datagram = 0; datagram < 4000; ++datagram) {
+            ASSERT_EQ(filter.admit(hashes.next(), member, member == 1 ? 65'000 : 66'900), member == 1);
+        }
+    }
+}
+
+TEST(BondOptions, AreNotPassedToTheMembers) {
+    const Result<DeviceSpec> spec = parse_device_spec(
+        "bond:pci:3b:00.0,UpDelay=7+pci:3b:00.1,primary=3B:00.1,arp_ip_target=10.0.0.1,fd00::1,a=1,arp_interval=90,"
+        "arp_missed_max=4");
+    ASSERT_TRUE(spec);
+    EXPECT_EQ(spec->members[0].text + spec->members[1].text, "pci:3b:00.0pci:3b:00.1,a=1");
+    const Settings settings = *bond_settings(*spec);
+    EXPECT_TRUE(settings.primary == 1U && settings.up_delay == Duration::ms(7) &&
+                settings.interval == Duration::ms(90) && settings.missed_max == 4 && settings.targets.size() == 2);
+    EXPECT_EQ(bond_settings(*parse_device_spec("bond:memif:/a+memif:/b"))->interval, Duration());
+}
+
+TEST(BondOptions, MistakesAreExplained) {
+    for (const auto& [options, said] : {std::pair("primary=c", "is a or b, not 'c'"),
+                                        {"primary=a,primary=b", "twice"},
+                                        {"updelay=5s", "milliseconds"},
+                                        {"updelay=9223372036854775807", "up to 3600000"},
+                                        {"arp_interval=1", "from 20"},
+                                        {"arp_missed_max=0", "1 to 255"},
+                                        {"arp_ip_target=233.0.0.1", "a neighbour"},
+                                        {"arp_interval=0,arp_ip_target=10.0.0.1", "above 0"},
+                                        {"miimon=100", "it has primary, updelay"},
+                                        {"up_delay=1", "the bond's are primary, updelay"}}) {
+        const Result<DeviceSpec> spec = parse_device_spec(std::string("bond:af_xdp:a+af_xdp:b,") + options);
+        ASSERT_FALSE(spec) << options;
+        EXPECT_NE(spec.error().message.find(said), std::string::npos) << spec.error().message;
+    }
+}
+
+}  // namespace
+}  // namespace bowline::dataplane::bond::test
