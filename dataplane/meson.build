@@ -50,8 +50,11 @@ transports_options = {
 }
 transports_cold_lib = static_library('bowline-transports-cold',
   files(
+    'bond/choice.cpp',
+    'bond/monitor.cpp',
     'capture/capture.cpp',
     'capture/pcapng_writer.cpp',
+    'device/bond_options.cpp',
     'device/device_check.cpp',
     'device/device_list.cpp',
     'device/device_rings.cpp',

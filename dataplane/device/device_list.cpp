@@ -100,6 +100,8 @@ std::vector<DeviceListing> list_devices(const std::string& root) {
         "tap:IFACE", "net_tap", tun,
         tun ? "creates a kernel interface" : "needs /dev/net/tun and CAP_NET_ADMIN: run as root, or use udp or host",
         "checksums"));
+    listings.push_back(
+        always("bond:DEVICE+DEVICE", "bowline", true, "two ports of one kind, of which one is the backup", "probed"));
     listings.push_back(always("null", "net_null", true, "takes everything, receives nothing"));
     return listings;
 }

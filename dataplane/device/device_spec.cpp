@@ -9,6 +9,7 @@
 #include <optional>
 #include <utility>
 
+#include "dataplane/device/bond_options.hpp"
 #include "dataplane/device/device_spelling.hpp"
 #include "dataplane/device/pci_device.hpp"
 #include "dataplane/host/group_name.hpp"
@@ -252,7 +253,7 @@ Result<void> take_bond_members(DeviceSpec& spec, std::string_view both) {
         return wrong(spec.text, "expected two devices after 'bond:', such as bond:pci:0000:3b:00.0+pci:0000:3b:00.1");
     }
     for (const std::string_view text : {both.substr(0, plus), both.substr(plus + 1)}) {
-        Result<DeviceSpec> member = parse_device_spec(text);
+        Result<DeviceSpec> member = parse_device_spec(take_bond_options(spec, text));
         BOWLINE_TRY(member);
         for (const DeviceKind kind : {DeviceKind::udp, DeviceKind::host, DeviceKind::ring, DeviceKind::bond}) {
             if (member->kind == kind) {
@@ -265,11 +266,16 @@ Result<void> take_bond_members(DeviceSpec& spec, std::string_view both) {
     const DeviceSpec& first = spec.members.front();
     const DeviceSpec& second = spec.members.back();
     if (first.kind != second.kind || first.copies_packets() != second.copies_packets()) {
-        return wrong(spec.text, "the members of a bond must be of one kind, such as two 'pci:' or two 'af_xdp:'");
+        return wrong(spec.text, "the members of a bond must be of one kind, such as two 'pci:' or two 'af_xdp:'" +
+                                    (first.uses_xdp() && second.uses_xdp()
+                                         ? "; an unknown option selects DPDK's own driver, and the bond's are " +
+                                               std::string(kBondOptions)
+                                         : ""));
     }
     if (first.target == second.target) {
         return wrong(spec.text, "both members are '" + first.target + "': name two different ones");
     }
+    BOWLINE_TRY(bond_settings(spec));
     return {};
 }
 

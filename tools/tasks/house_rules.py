@@ -32,7 +32,7 @@ LAYERS = {
 }
 PRODUCT = (*LAYERS, "tools/", "bench/command/", "python/")
 WORKER = ("dataplane/worker/", "dataplane/log/", "dataplane/topics/", "dataplane/multicast/", "dataplane/ingest/")
-PURE = ("protocol/", "journal/", "control/", "topics/", "poll/", *WORKER)
+PURE = ("protocol/", "journal/", "control/", "topics/", "poll/", "dataplane/bond/", *WORKER)
 IMPURE_FILES = ("journal/posix_", "protocol/check.cpp")
 # The headers outside the C++ standard library that pure code may include.
 PURE_LIBRARIES = {

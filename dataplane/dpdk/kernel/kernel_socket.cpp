@@ -10,6 +10,7 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include "dataplane/bond/frames.hpp"
 #include "dataplane/dpdk/cards/receive_filters.hpp"
 
 namespace bowline::dataplane::dpdk {
@@ -55,6 +56,7 @@ bool KernelSocket::listen() const {
     // tag out by the time this runs.
     sock_filter code[] = {
         BPF_STMT(BPF_LD | BPF_H | BPF_ABS, 12),
+        BPF_JUMP(BPF_JMP | BPF_JEQ, bond::kEtherTypeBeacon, 10, 0),  // from the other member of a bond
         BPF_JUMP(BPF_JMP | BPF_JEQ, ETH_P_ARP, 9, 0),
         BPF_JUMP(BPF_JMP | BPF_JEQ, ETH_P_IP, 0, 3),
         BPF_STMT(BPF_LD | BPF_B | BPF_ABS, ETH_HLEN + 9),

@@ -1,5 +1,5 @@
 device_tests = executable('device-tests',
-  files('device_list_test.cpp', 'device_spec_test.cpp'),
+  files('../bond/bond_test.cpp', 'device_list_test.cpp', 'device_spec_test.cpp'),
   dependencies: [transports_dep, gtest, threads],
   include_directories: public_include,
   cpp_args: dataplane_args + isa_args,
