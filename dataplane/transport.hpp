@@ -8,6 +8,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "bowline/result.hpp"
@@ -56,7 +57,13 @@ struct BondMember {
     std::string device;
     bool up = false;
     bool active = false;  ///< the node sends through it
+    bool preferred = false;
+    std::string path = "unknown";  ///< or up, down or suspect: see bond::Path
 };
+/// For a path that is down or suspect.
+inline constexpr const char* kBondPathAdvice =
+    "check the switches' uplinks and VLANs; if the members are on separate networks, give the bond the options "
+    "primary=MEMBER,arp_interval=0";
 
 /// The link, as of a moment ago.
 struct LinkStatus {
@@ -138,6 +145,11 @@ public:
     /// been replaced. Telling the switches is the link layer's work, unless the kernel routes. What is refused is in
     /// the news. One thread at a time; it waits for no driver.
     virtual void set_groups(std::span<const protocol::wire::Group> /*groups*/) {}
+    /// Makes that member of a bond active and preferred. Empty: the backup. "auto" ends the preference.
+    virtual Result<void> switch_over(std::string_view /*member*/) {
+        return Error{Error::Kind::configuration,
+                     "this node's device is no 'bond:', so it has nothing to switch over to"};
+    }
     /// Gives back the memory of packets that have been idle since the previous call, if it can. One thread at a time.
     virtual void trim() {}
     /// Nullopt unless a card stamps the packets.

@@ -177,6 +177,11 @@ void Device::set_groups(std::span<const protocol::wire::Group> groups) {
     }
 }
 
+Result<void> Device::switch_over(std::string_view member) {
+    auto* const bonded = dynamic_cast<BondKeeper*>(state_->keeper.get());
+    return bonded != nullptr ? bonded->switch_over(member) : Transport::switch_over(member);
+}
+
 Result<void> Device::set_tap(FrameTap* tap) {
     const std::shared_ptr<Keeper> keeper = state_->keeper;
     const auto set = std::make_shared<Result<void>>();

@@ -8,6 +8,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "bowline/result.hpp"
@@ -157,6 +158,7 @@ public:
     /// See Transport::set_groups(). They are received beside `DeviceOptions::multicast`, which is where the queries'
     /// own group belongs.
     void set_groups(std::span<const protocol::wire::Group> groups) override;
+    Result<void> switch_over(std::string_view member) override;
     /// See Transport::set_tap(). The tap stays when the port is reopened. While the driver is stuck it takes effect
     /// late.
     Result<void> set_tap(FrameTap* tap) override;

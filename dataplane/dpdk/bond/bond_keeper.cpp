@@ -1,15 +1,41 @@
 #include "dataplane/dpdk/bond/bond_keeper.hpp"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
+#include "dataplane/device/bond_options.hpp"
 #include "dataplane/device/device_rings.hpp"
 #include "protocol/check.hpp"
+#include "protocol/letter_case.hpp"
+#include "protocol/printable.hpp"
 
 namespace bowline::dataplane::dpdk {
+namespace {
+
+protocol::Time bond_time() {
+    return protocol::Time::at_ns(std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count());
+}
+
+/// A needless store would take the cache line from the workers.
+template <typename T>
+void store_if_changed(std::atomic<T>& to, T value) {
+    if (to.load() != value) {
+        to.store(value);
+    }
+}
+
+constexpr std::array kPathNames = {"unknown", "up", "down", "suspect"};
+constexpr std::array kCauseTexts = {"", ", because only that reaches the network", ", which is preferred",
+                                    " on an operator's order"};
+
+}  // namespace
 
 Result<void> BondKeeper::open(const DeviceSpec& spec, const DeviceOptions& options) {
-    names_ = {spec.members.front().text, spec.members.back().text};
+    const Result<bond::Settings> settings = bond_settings(spec);
+    BOWLINE_TRY(settings);
+    spec_ = spec;
+    monitor_.emplace(*settings, options.vlan != 0 ? options.vlan : protocol::wire::kNoVlan);
     DeviceOptions each = options;
     each.is_bond_member = true;
     each.rx_interrupts = false;
@@ -20,7 +46,7 @@ Result<void> BondKeeper::open(const DeviceSpec& spec, const DeviceOptions& optio
     each.mtu = members_[0].port().info.mtu;
     BOWLINE_TRY(members_[1].open(spec.members.back(), each));
     BOWLINE_TRY(open_front(options));
-    choose_active();
+    follow_links(bond_time());
     return {};
 }
 
@@ -32,10 +58,10 @@ Result<void> BondKeeper::open_front(const DeviceOptions& options) {
     plain.pool = first.pool;
     BOWLINE_TRY(front_.emplace(*parse_device_spec("null"), plain).open());
     for (std::uint16_t queue = 0; queue < options.queue_pairs; ++queue) {
-        queues_.emplace_back(roles_,
+        queues_.emplace_back(state_,
                              std::array{BondQueue::Member{first.port_id, first.gates[queue].get()},
                                         BondQueue::Member{second.port_id, second.gates[queue].get()}},
-                             queue);
+                             queue, first.pool);
     }
     for (BondQueue& queue : queues_) {
         queue_addresses_.push_back(&queue);
@@ -69,43 +95,142 @@ std::chrono::milliseconds BondKeeper::step() {
     std::chrono::milliseconds pause = kLookEvery;
     for (DeviceKeeper& member : members_) {
         pause = std::min(pause, member.step());
-        choose_active();  // before the other's step, which may take seconds to open a card
+        follow_links(bond_time());  // before the other's step, which may take seconds to open a card
     }
+    probe(bond_time());
     return pause;
 }
 
-void BondKeeper::choose_active() {
-    const std::array links = {members_[0].status(), members_[1].status()};
-    const std::uint32_t before = roles_.active;
-    const std::uint32_t active = !links[before].up && links[before ^ 1U].up ? before ^ 1U : before;
-    const std::uint32_t backup = active ^ 1U;
-    roles_.set_mac(0, links[0].mac);
-    roles_.set_mac(1, links[1].mac);
-    if (active != before || roles_.is_backup_up != links[backup].up) {
-        roles_.active = active;
-        roles_.is_backup_up = links[backup].up;
-    }
-    const std::uint64_t epochs = links[0].epoch + links[1].epoch;
-
+void BondKeeper::follow_links(protocol::Time now) {
     const std::lock_guard lock(mutex_);
-    if (active != before && published_.epoch != 0) {
-        ++published_.switch_overs;
-        constexpr std::size_t kLinesKept = 16;
-        if (news_.size() < kLinesKept) {
-            news_.push_back("switched over from '" + names_[before] + "' to '" + names_[active] + "'");
+    links_ = {members_[0].status(), members_[1].status()};
+    monitor_->follow_links(now, {{{links_[0].up, {links_[0].mac}}, {links_[1].up, {links_[1].mac}}}});
+    publish();
+}
+
+void BondKeeper::probe(protocol::Time now) {
+    state_.now_ms.store(static_cast<std::uint32_t>(now.ns() / 1'000'000), std::memory_order_relaxed);
+    std::unique_lock lock(mutex_);
+    bond::Choice& choice = monitor_->choice();
+    for (bond::Member member = 0; member < bond::kMembers; ++member) {
+        if (state_.has_heard_beacon[member].exchange(false)) {
+            choice.on_beacon(member);
         }
     }
+    for (BondQueue& queue : queues_) {
+        if (queue.seen().look() != 0) {
+            queue.seen().pop_each([this](const bond::Frame& frame) { monitor_->on_frame(frame); });
+        }
+    }
+    // An application that does not poll sends no probes, so its rounds stand still.
+    SpscRing<bond::Frame>& probes = queues_.front().probes();
+    if (std::exchange(were_probes_out_, probes.empty()) && choice.is_round_due(now)) {
+        const bool has_doubts = choice.misses_beacons();
+        lock.unlock();  // a driver may be slow to count
+        const std::array overruns = has_doubts ? find_overruns() : std::array{false, false};
+        lock.lock();
+        monitor_->begin_round(now, overruns);
+    }
+    for (const bond::Frame& frame : monitor_->take_frames()) {
+        static_cast<void>(probes.try_push(frame));
+        were_probes_out_ = false;
+    }
+    publish();
+}
+
+std::array<bool, bond::kMembers> BondKeeper::find_overruns() {
+    std::array<bool, bond::kMembers> overruns{};
+    for (bond::Member member = 0; member < bond::kMembers; ++member) {
+        const DeviceStats counted = members_[member].stats();
+        const std::uint64_t drops = counted.rx_missed + counted.rx_no_buffer;
+        overruns[member] = std::exchange(drops_[member], drops) != drops;
+    }
+    return overruns;
+}
+
+Result<void> BondKeeper::switch_over(std::string_view name) {
+    const std::lock_guard lock(mutex_);
+    bond::Choice& choice = monitor_->choice();
+    const std::optional<bond::Member> member =
+        name.empty() ? bond::other(choice.active()) : find_bond_member(spec_, name);
+    if (!member && !protocol::same_word(name, "auto")) {
+        return Error{Error::Kind::configuration, "the bond has no member '" + protocol::excerpt(name) + "': name " +
+                                                     bond_member_names(spec_) + ", or write 'auto'"};
+    }
+    if (!member) {
+        choice.end_order();
+    } else if (!choice.order(*member)) {
+        return Error{Error::Kind::system, "member '" + spec_.members[*member].text +
+                                              (links_[*member].up ? "' does not reach the network" : "' has no link") +
+                                              ", so the node would be cut off: check its cable and its switch first"};
+    }
+    publish();
+    return {};
+}
+
+void BondKeeper::publish() {
+    const bond::Choice& choice = monitor_->choice();
+    const bond::Member before = state_.active;
+    const bond::Member active = choice.active();
+    published_.bond.resize(bond::kMembers);
+    for (bond::Member member = 0; member < bond::kMembers; ++member) {
+        const LinkStatus& link = links_[member];
+        std::uint64_t mac = 0;
+        std::memcpy(&mac, link.mac.data(), link.mac.size());
+        store_if_changed(state_.macs[member], mac);
+        store_if_changed(state_.has_link[member], link.up);
+        store_if_changed(state_.is_at_home[member], monitor_->is_at_home(member));
+        published_.bond[member] = {.device = spec_.members[member].text,
+                                   .up = link.up,
+                                   .active = member == active && link.up,
+                                   .preferred = choice.preferred() == member,
+                                   .path = kPathNames.at(static_cast<std::size_t>(choice.path(member)))};
+    }
+    store_if_changed(state_.active, active);
+    const bool is_path_back = follow_paths();
+    if (active != before && published_.epoch != 0) {
+        ++published_.switch_overs;
+        tell("switched over from '" + spec_.members[before].text + "' to '" + spec_.members[active].text + "'" +
+             kCauseTexts.at(static_cast<std::size_t>(choice.cause())));
+    }
     // The switch of a backup that has come back has forgotten the groups, too.
-    if (links[active].up && (std::exchange(member_epochs_, epochs) != epochs || active != before)) {
+    const std::uint64_t epochs = links_[0].epoch + links_[1].epoch;
+    if (links_[active].up && (std::exchange(member_epochs_, epochs) != epochs || active != before || is_path_back)) {
         ++published_.epoch;
     }
-    published_.up = links[active].up;
-    published_.mac = links[active].mac;
-    published_.reopened = links[0].reopened + links[1].reopened;
-    published_.trouble = links[active].trouble;
-    published_.bond.resize(kBondMembers);
-    for (std::uint32_t member = 0; member < kBondMembers; ++member) {
-        published_.bond[member] = {names_[member], links[member].up, member == active && links[member].up};
+    published_.up = links_[active].up;
+    published_.mac = links_[active].mac;
+    published_.reopened = links_[0].reopened + links_[1].reopened;
+    published_.trouble = links_[active].trouble;
+}
+
+/// True if a path works again.
+bool BondKeeper::follow_paths() {
+    using bond::Path;
+    bool is_back = false;
+    for (bond::Member member = 0; member < bond::kMembers; ++member) {
+        const Path path = monitor_->choice().path(member);
+        if (path == Path::unknown || path == told_paths_[member]) {
+            continue;
+        }
+        const Path before = std::exchange(told_paths_[member], path);
+        const std::string name = "member '" + spec_.members[member].text + "'";
+        if (path == Path::down) {
+            tell(name + " has a link, but does not reach the network, so there is no backup: " + kBondPathAdvice);
+        } else if (path == Path::suspect && member == 0) {
+            tell(std::string("the members do not reach each other, and no neighbour answers: ") + kBondPathAdvice);
+        } else if (path == Path::up && before != Path::unknown) {
+            tell(name + " reaches the network again");
+            is_back = true;
+        }
+    }
+    return is_back;
+}
+
+void BondKeeper::tell(std::string line) {
+    constexpr std::size_t kLinesKept = 16;
+    if (news_.size() < kLinesKept) {
+        news_.push_back(std::move(line));
     }
 }
 
@@ -115,14 +240,35 @@ std::size_t BondKeeper::sort_by_sender(std::uint16_t udp_port, std::vector<Steer
 }
 
 Result<void> BondKeeper::take_from_kernel(const std::vector<UdpEndpoint>& endpoints) {
+    for (const UdpEndpoint& former : std::exchange(endpoints_, endpoints)) {
+        if (std::ranges::count(endpoints, former.address(), &UdpEndpoint::address) == 0) {
+            const std::lock_guard lock(mutex_);
+            monitor_->release(former.address());
+        }
+    }
     const Result<void> first = members_[0].take_from_kernel(endpoints);
     const Result<void> second = members_[1].take_from_kernel(endpoints);
     return first ? second : first;
 }
 
 bool BondKeeper::want_groups(std::span<const protocol::wire::Group> groups) {
-    const bool is_first_due = members_[0].want_groups(groups);
-    return members_[1].want_groups(groups) || is_first_due;
+    std::array<std::uint64_t, BondState::kPortWords> ports{};
+    for (const protocol::wire::Group& group : groups) {
+        ports[group.port / 64U] |= std::uint64_t{group.wants_one_copy ? 1U : 0U} << (group.port % 64U);
+    }
+    for (std::size_t word = 0; word < ports.size(); ++word) {
+        store_if_changed(state_.filtered_ports[word], ports[word]);
+    }
+    store_if_changed(state_.has_filtered_ports, std::ranges::any_of(groups, &protocol::wire::Group::wants_one_copy));
+    store_if_changed(state_.marks_queries,
+                     std::ranges::any_of(groups, [](const auto& group) { return group.member.has_value(); }));
+    bool is_due = false;
+    for (bond::Member member = 0; member < bond::kMembers; ++member) {
+        std::vector own(groups.begin(), groups.end());
+        std::erase_if(own, [&](const protocol::wire::Group& group) { return group.member == bond::other(member); });
+        is_due = members_[member].want_groups(own) || is_due;
+    }
+    return is_due;
 }
 
 void BondKeeper::join_groups() {
@@ -140,9 +286,9 @@ DeviceStats BondKeeper::stats() const { return members_[0].stats() + members_[1]
 
 std::vector<std::string> BondKeeper::take_news() {
     std::vector<std::string> news;
-    for (std::size_t member = 0; member < kBondMembers; ++member) {
+    for (std::size_t member = 0; member < bond::kMembers; ++member) {
         for (const std::string& line : members_[member].take_news()) {
-            news.push_back("member '" + names_[member] + "': " + line);
+            news.push_back("member '" + spec_.members[member].text + "': " + line);
         }
     }
     const std::lock_guard lock(mutex_);

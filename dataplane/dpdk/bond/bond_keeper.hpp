@@ -3,12 +3,15 @@
 #include <array>
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <mutex>
 #include <optional>
 #include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 
+#include "dataplane/bond/monitor.hpp"
 #include "dataplane/dpdk/bond/bond_queue.hpp"
 #include "dataplane/dpdk/device_keeper.hpp"
 #include "dataplane/dpdk/keeper.hpp"
@@ -17,8 +20,7 @@ namespace bowline::dataplane::dpdk {
 
 /// An active-backup bond (docs/adr/0034-a-bond-is-two-devices.md). Each member is a device of its own, with its own
 /// MAC address, filters and recovery, and both have one pool. Workers use a third port, whose bursts are BondQueue's.
-///
-/// The active member stays so for as long as its link is up.
+/// A bond::Monitor decides which member is active.
 class BondKeeper final : public Keeper {
 public:
     BondKeeper() = default;
@@ -37,23 +39,37 @@ public:
 
     [[nodiscard]] LinkStatus status() const override;
     [[nodiscard]] DeviceStats stats() const override;
-    [[nodiscard]] const RxTimestamps& timestamps() const override { return members_[roles_.active].timestamps(); }
+    [[nodiscard]] const RxTimestamps& timestamps() const override { return members_[state_.active].timestamps(); }
     [[nodiscard]] std::vector<std::string> take_news() override;
     [[nodiscard]] bool want_groups(std::span<const protocol::wire::Group> groups) override;
+    /// See Transport::switch_over().
+    Result<void> switch_over(std::string_view name);
 
 private:
     Result<void> open_front(const DeviceOptions& options);
-    void choose_active();
+    void follow_links(protocol::Time now);
+    void probe(protocol::Time now);
+    [[nodiscard]] std::array<bool, bond::kMembers> find_overruns();
+    // With the lock held.
+    void publish();
+    [[nodiscard]] bool follow_paths();
+    void tell(std::string line);
 
-    BondRoles roles_;
-    std::array<std::string, kBondMembers> names_;
-    std::array<DeviceKeeper, kBondMembers> members_;  ///< the first owns the pool
+    BondState state_;
+    DeviceSpec spec_;
+    std::array<DeviceKeeper, bond::kMembers> members_;  ///< the first owns the pool
     std::optional<DriverPort> front_;
-    std::vector<BondQueue> queues_;
+    std::deque<BondQueue> queues_;
     std::vector<void*> queue_addresses_;
-    std::uint64_t member_epochs_ = 0;  ///< their sum at the last look
+    std::vector<UdpEndpoint> endpoints_;
+    std::array<std::uint64_t, bond::kMembers> drops_{};  ///< at the last find_overruns()
+    bool were_probes_out_ = true;                        ///< at the last step
 
     mutable std::mutex mutex_;  ///< guards the rest
+    std::optional<bond::Monitor> monitor_;
+    std::array<LinkStatus, bond::kMembers> links_;
+    std::array<bond::Path, bond::kMembers> told_paths_{};
+    std::uint64_t member_epochs_ = 0;  ///< their sum at the last look
     LinkStatus published_;
     std::vector<std::string> news_;
 };

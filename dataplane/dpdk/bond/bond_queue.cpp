@@ -1,63 +1,97 @@
 #include "dataplane/dpdk/bond/bond_queue.hpp"
 
+#include <algorithm>
 #include <cstring>
-#include <span>
+#include <functional>
+#include <string_view>
 
-#include <netinet/in.h>
 #include <rte_ethdev.h>
 #include <rte_mbuf.h>
 
 #include "dataplane/dpdk/own_bursts.hpp"
+#include "protocol/wire/bytes.hpp"
+#include "protocol/wire/checksum.hpp"
+#include "protocol/wire/ethernet.hpp"
+#include "protocol/wire/ipv6.hpp"
+#include "protocol/wire/member_mark.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
 
-std::uint64_t mac_number(const std::uint8_t* bytes) {
-    std::uint64_t number = 0;
-    std::memcpy(&number, bytes, RTE_ETHER_ADDR_LEN);
-    return number;
+namespace wire = protocol::wire;
+
+enum class BondTraffic : std::uint8_t { udp, resolution, query, report, beacon, other };
+
+std::span<std::byte> bytes_of_packet(const rte_mbuf* packet) {
+    return {rte_pktmbuf_mtod(packet, std::byte*), packet->data_len};
 }
 
-bool is_ipv4_multicast(const std::uint8_t* frame) { return frame[0] == 0x01 && frame[1] == 0x00 && frame[2] == 0x5E; }
-bool is_ipv6_multicast(const std::uint8_t* frame) { return frame[0] == 0x33 && frame[1] == 0x33; }
+std::uint64_t mac_number(const std::byte* bytes) { return wire::load_le64(bytes) & 0xFFFF'FFFF'FFFFU; }
+bool is_for_many(const std::byte* frame) { return (wire::load_u8(frame) & 1U) != 0; }
+bool is_ipv6_header(const std::byte* ip) { return wire::load_be16(ip - 2) == wire::kEtherTypeIpv6; }
+std::size_t ipv4_header_bytes(const std::byte* ip) { return (wire::load_u8(ip) & 0xFU) * std::size_t{4}; }
 
-/// The protocol after the IP header of a multicast frame; IPPROTO_NONE for any other frame.
-int multicast_protocol(const rte_mbuf& packet) {
-    const std::uint8_t* const frame = rte_pktmbuf_mtod(&packet, const std::uint8_t*);
-    const bool is_v4 = is_ipv4_multicast(frame);
-    if (!is_v4 && !is_ipv6_multicast(frame)) {
-        return IPPROTO_NONE;
+/// May read beyond a short frame, but not beyond its buffer. Whoever gets the frame checks it.
+[[gnu::always_inline]] inline BondTraffic traffic_of(const std::byte* frame) {
+    constexpr std::uint8_t kIgmpQuery = 0x11;
+    constexpr std::uint8_t kMldQuery = 130;
+    constexpr std::uint8_t kSolicitation = 135;
+    constexpr std::uint8_t kAdvertisement = 136;
+    const std::byte* const ip = frame + wire::ip_offset(frame);
+    const std::uint16_t type = wire::load_be16(ip - 2);
+    if (type == wire::kEtherTypeIpv4) {
+        const std::uint8_t next = wire::load_u8(ip + 9);
+        return next == wire::kIpProtocolUdp                              ? BondTraffic::udp
+               : next != wire::kIpProtocolIgmp                           ? BondTraffic::other
+               : wire::load_u8(ip + ipv4_header_bytes(ip)) == kIgmpQuery ? BondTraffic::query
+                                                                         : BondTraffic::report;
     }
-    const std::size_t ip_at = RTE_ETHER_HDR_LEN + (frame[12] == 0x81 && frame[13] == 0x00 ? RTE_VLAN_HLEN : 0);
-    const std::size_t at = ip_at + (is_v4 ? 9 : 6);
-    return at < packet.data_len ? frame[at] : int{IPPROTO_NONE};
+    if (type != wire::kEtherTypeIpv6) {
+        return type == wire::kEtherTypeArp      ? BondTraffic::resolution
+               : type == bond::kEtherTypeBeacon ? BondTraffic::beacon
+                                                : BondTraffic::other;
+    }
+    const std::uint8_t next = wire::load_u8(ip + 6);
+    if (next == wire::kNextHopByHop) {  // which only MLD has
+        return wire::load_u8(ip + wire::kIpv6Bytes + 8) == kMldQuery ? BondTraffic::query : BondTraffic::report;
+    }
+    const std::uint8_t icmp = next == wire::kIpProtocolIcmpv6 ? wire::load_u8(ip + wire::kIpv6Bytes) : 0;
+    return next == wire::kIpProtocolUdp                      ? BondTraffic::udp
+           : icmp == kSolicitation || icmp == kAdvertisement ? BondTraffic::resolution
+                                                             : BondTraffic::other;
 }
 
-/// IGMP, or MLD, which alone has a hop-by-hop header.
-bool is_about_groups(int protocol) { return protocol == IPPROTO_IGMP || protocol == IPPROTO_HOPOPTS; }
+/// Routers may drop an IGMP report from outside their subnet, but not one from 0.0.0.0 (RFC 3376 §4.2.13).
+void clear_igmp_source(std::byte* frame) {
+    if (std::byte* const ip = frame + wire::ip_offset(frame); !is_ipv6_header(ip)) {
+        wire::store_be32(ip + 12, 0);
+        wire::store_le16(ip + 10, 0);
+        wire::store_le16(ip + 10, wire::internet_checksum({ip, ipv4_header_bytes(ip)}));
+    }
+}
 
 }  // namespace
 
-void BondRoles::set_mac(std::size_t member, const MacBytes& mac) {
-    if (const std::uint64_t number = mac_number(mac.data()); macs[member].load() != number) {
-        macs[member].store(number);
-    }
-}
-
 void BondQueue::serve(std::uint16_t port_id, void** queues) { use_own_bursts<BondQueue>(port_id, queues); }
 
-std::uint16_t BondQueue::receive(rte_mbuf** packets, std::uint16_t room) {
-    const std::uint32_t active = roles_.active.load(std::memory_order_relaxed);
-    const std::uint16_t count = receive_from(first_, first_ == active, packets, room);
-    const std::uint32_t second = first_ ^ 1U;
-    if (count > room / 2) {
-        first_ = second;  // some drivers return nothing unless there is room for several packets
+// — receiving —
+
+/// The usual cases of is_wanted().
+[[gnu::always_inline]] inline bool BondQueue::is_plainly_wanted(bond::Member member, const std::byte* frame) const {
+    if (traffic_of(frame) != BondTraffic::udp) {
+        return false;
     }
-    return static_cast<std::uint16_t>(
-        count + receive_from(second, second == active, packets + count, static_cast<std::uint16_t>(room - count)));
+    if (!is_for_many(frame)) {
+        return mac_number(frame) == state_.macs[member].load(std::memory_order_relaxed);
+    }
+    const std::uint64_t from = mac_number(frame + RTE_ETHER_ADDR_LEN);
+    return from != state_.macs[0].load(std::memory_order_relaxed) &&
+           from != state_.macs[1].load(std::memory_order_relaxed) &&
+           !state_.has_filtered_ports.load(std::memory_order_relaxed);
 }
 
-std::uint16_t BondQueue::receive_from(std::uint32_t member, bool is_active, rte_mbuf** packets, std::uint16_t room) {
+[[gnu::always_inline]] inline std::uint16_t BondQueue::receive_from(bond::Member member, rte_mbuf** packets,
+                                                                    std::uint16_t room) {
     PortGate& gate = *members_[member].gate;
     const bool is_open = gate.open();
     if (!is_open && !gate.drains()) [[unlikely]] {
@@ -71,18 +105,31 @@ std::uint16_t BondQueue::receive_from(std::uint32_t member, bool is_active, rte_
     if (!is_open) [[unlikely]] {
         gate.on_drained(count);
     }
-    std::uint16_t kept = 0;
-    for (rte_mbuf* const packet : std::span(packets, count)) {
-        const std::uint8_t* const frame = rte_pktmbuf_mtod(packet, const std::uint8_t*);
-        bool is_wanted = is_active;
-        if ((frame[0] & 1U) != 0) {
-            // The switches flood what one member has sent to the other, too.
-            const int protocol = multicast_protocol(*packet);
-            is_wanted = (is_active || protocol == IPPROTO_UDP || is_about_groups(protocol)) &&
-                        mac_number(frame + RTE_ETHER_ADDR_LEN) != roles_.macs[0].load(std::memory_order_relaxed) &&
-                        mac_number(frame + RTE_ETHER_ADDR_LEN) != roles_.macs[1].load(std::memory_order_relaxed);
+    for (const rte_mbuf* const packet : std::span(packets, count)) {
+        if (!is_plainly_wanted(member, bytes_of_packet(packet).data())) {
+            return sort_out(member, {packets, count});
         }
-        if (is_wanted) {
+    }
+    return count;
+}
+
+std::uint16_t BondQueue::receive(rte_mbuf** packets, std::uint16_t room) {
+    if (probes_.has_any()) [[unlikely]] {
+        send_probes();
+    }
+    const std::uint16_t count = receive_from(first_, packets, room);
+    const bond::Member second = bond::other(first_);
+    if (count > room / 2) {
+        first_ = second;  // some drivers return nothing unless there is room for several packets
+    }
+    return static_cast<std::uint16_t>(count +
+                                      receive_from(second, packets + count, static_cast<std::uint16_t>(room - count)));
+}
+
+std::uint16_t BondQueue::sort_out(bond::Member member, std::span<rte_mbuf*> packets) {
+    std::uint16_t kept = 0;
+    for (rte_mbuf* const packet : packets) {
+        if (is_wanted(member, bytes_of_packet(packet))) {
             packets[kept++] = packet;
         } else {
             rte_pktmbuf_free(packet);
@@ -91,19 +138,68 @@ std::uint16_t BondQueue::receive_from(std::uint32_t member, bool is_active, rte_
     return kept;
 }
 
-std::uint16_t BondQueue::send(rte_mbuf** packets, std::uint16_t count) {
-    const std::uint32_t active = roles_.active.load(std::memory_order_relaxed);
-    for (const rte_mbuf* const packet : std::span(packets, count)) {
-        // A report that the active member refuses is offered again, and a second copy does no harm.
-        if ((*rte_pktmbuf_mtod(packet, const std::uint8_t*) & 1U) != 0 && is_about_groups(multicast_protocol(*packet)))
-            [[unlikely]] {
-            repeat_on_backup(active ^ 1U, *packet);
+inline bool BondQueue::is_wanted(bond::Member member, std::span<std::byte> frame) {
+    const std::uint64_t own = state_.macs[member].load(std::memory_order_relaxed);
+    const std::uint64_t others = state_.macs[bond::other(member)].load(std::memory_order_relaxed);
+    const std::uint64_t from = mac_number(frame.data() + RTE_ETHER_ADDR_LEN);
+    const BondTraffic traffic = traffic_of(frame.data());
+    if (traffic == BondTraffic::beacon) [[unlikely]] {
+        if (from == others) {
+            state_.has_heard_beacon[member].store(true, std::memory_order_relaxed);
         }
+        return false;
     }
-    return send_through(active, packets, count);
+    if (traffic == BondTraffic::resolution) [[unlikely]] {
+        show_keeper(member, false, frame);
+    }
+    const bool is_active = member == state_.active.load(std::memory_order_relaxed);
+    if (!is_for_many(frame.data())) {
+        return is_active || mac_number(frame.data()) == own;
+    }
+    // The switches flood what one member has sent to the other, too. And another host's report on one network must not
+    // replace ours on both.
+    if (from == own || from == others || traffic == BondTraffic::report) {
+        return false;
+    }
+    if (traffic == BondTraffic::query && state_.marks_queries.load(std::memory_order_relaxed)) {
+        wire::MemberMark{.member = static_cast<std::uint8_t>(member)}.mac().store(frame.data() + RTE_ETHER_ADDR_LEN);
+    }
+    return traffic == BondTraffic::udp ? is_first_copy(member, frame) : is_active || traffic == BondTraffic::query;
 }
 
-std::uint16_t BondQueue::send_through(std::uint32_t member, rte_mbuf** packets, std::uint16_t count) {
+inline bool BondQueue::is_first_copy(bond::Member member, std::span<const std::byte> frame) {
+    const std::size_t ip_at = wire::ip_offset(frame.data());
+    const std::byte* const ip = frame.data() + ip_at;
+    const std::size_t udp_at = ip_at + (is_ipv6_header(ip) ? wire::kIpv6Bytes : ipv4_header_bytes(ip));
+    const std::uint16_t port = wire::load_be16(frame.data() + udp_at + 2);
+    if ((state_.filtered_ports[port / 64U].load(std::memory_order_relaxed) >> (port % 64U) & 1U) == 0) {
+        return true;
+    }
+    // From the addresses on: routers change what comes before them, and padding may follow the datagram.
+    const std::size_t end = std::min(frame.size(), udp_at + wire::load_be16(frame.data() + udp_at + 4));
+    const std::size_t begin = std::min(end, ip_at + (is_ipv6_header(ip) ? 8 : 12));
+    const std::uint64_t hash =
+        std::hash<std::string_view>()({reinterpret_cast<const char*>(frame.data() + begin), end - begin});
+    const std::uint64_t vlan = ip_at == wire::kEthernetBytes ? 0 : wire::load_be16(ip - 4) & 0x0FFFU;
+    const std::uint64_t id = wire::load_be16(ip + 4);  // in IPv6, the length
+    return state_.copies.admit(hash + (vlan << 16U | id) * 0x9E37'79B9'7F4A'7C15U, member,
+                               state_.now_ms.load(std::memory_order_relaxed));
+}
+
+void BondQueue::show_keeper(bond::Member member, bool is_from_node, std::span<const std::byte> frame) {
+    if (bond::Frame* const copy = seen_.try_claim()) {
+        copy->member = member;
+        copy->is_from_node = is_from_node;
+        copy->length = static_cast<std::uint16_t>(std::min(frame.size(), copy->bytes.size()));
+        std::memcpy(copy->bytes.data(), frame.data(), copy->length);
+        seen_.publish();
+    }
+}
+
+// — sending —
+
+[[gnu::always_inline]] inline std::uint16_t BondQueue::send_through(bond::Member member, rte_mbuf** packets,
+                                                                    std::uint16_t count) {
     PortGate& gate = *members_[member].gate;
     if (!gate.open()) [[unlikely]] {
         gate.stand_aside();
@@ -112,19 +208,99 @@ std::uint16_t BondQueue::send_through(std::uint32_t member, rte_mbuf** packets, 
     return rte_eth_tx_burst(members_[member].port_id, queue_, packets, count);
 }
 
-/// With the backup's own address, or the switches would send the node's packets there.
-void BondQueue::repeat_on_backup(std::uint32_t backup, const rte_mbuf& report) {
-    rte_mbuf* copy = roles_.is_backup_up.load(std::memory_order_relaxed)
-                         ? rte_pktmbuf_copy(&report, report.pool, 0, report.data_len)
-                         : nullptr;
-    if (copy == nullptr) {
-        return;
+std::uint16_t BondQueue::send(rte_mbuf** packets, std::uint16_t count) {
+    for (const rte_mbuf* const packet : std::span(packets, count)) {
+        const std::byte* const frame = bytes_of_packet(packet).data();
+        if (is_for_many(frame) && traffic_of(frame) != BondTraffic::udp) [[unlikely]] {
+            return send_singly({packets, count});
+        }
     }
-    const std::uint64_t mac = roles_.macs[backup].load(std::memory_order_relaxed);
-    std::memcpy(rte_pktmbuf_mtod_offset(copy, void*, RTE_ETHER_ADDR_LEN), &mac, RTE_ETHER_ADDR_LEN);
-    if (send_through(backup, &copy, 1) == 0) {
-        rte_pktmbuf_free(copy);
+    return send_through(state_.active.load(std::memory_order_relaxed), packets, count);
+}
+
+std::uint16_t BondQueue::send_singly(std::span<rte_mbuf*> packets) {
+    const bond::Member active = state_.active.load(std::memory_order_relaxed);
+    std::uint16_t sent = 0;
+    for (rte_mbuf*& packet : packets) {
+        const std::span<const std::byte> frame = bytes_of_packet(packet);
+        const BondTraffic traffic = traffic_of(frame.data());
+        if (traffic == BondTraffic::resolution) {
+            show_keeper(active, true, frame);
+        }
+        if (traffic == BondTraffic::report ? !send_report(frame) : send_through(active, &packet, 1) == 0) {
+            break;
+        }
+        if (traffic == BondTraffic::report) {
+            rte_pktmbuf_free(packet);
+        }
+        ++sent;
     }
+    return sent;
+}
+
+/// False if the active member refuses it, so that it is offered again.
+bool BondQueue::send_report(std::span<const std::byte> report) {
+    const auto mark = wire::MemberMark::of(wire::MacAddress::load(report.data() + RTE_ETHER_ADDR_LEN));
+    const auto send_copy = [&](bond::Member member) {
+        if ((mark && mark->member != member) || !state_.has_link[member].load(std::memory_order_relaxed)) {
+            return true;
+        }
+        rte_mbuf* const copy = copy_of(report);
+        if (copy == nullptr) {
+            return true;  // the packets that wait behind it may be the pool's last
+        }
+        // With the member's own address, or the switches would send the node's packets there.
+        std::byte* const frame = rte_pktmbuf_mtod(copy, std::byte*);
+        const std::uint64_t mac = state_.macs[member].load(std::memory_order_relaxed);
+        std::memcpy(frame + RTE_ETHER_ADDR_LEN, &mac, RTE_ETHER_ADDR_LEN);
+        if (!(mark && mark->keeps_source) && !state_.is_at_home[member].load(std::memory_order_relaxed)) {
+            clear_igmp_source(frame);
+        }
+        return send_or_free(member, copy);
+    };
+    const bond::Member active = state_.active.load(std::memory_order_relaxed);
+    if (!send_copy(active)) {
+        return false;
+    }
+    send_copy(bond::other(active));
+    return true;
+}
+
+/// A member that is merely busy takes a probe soon. One that does not has a dead path.
+void BondQueue::send_probes() {
+    constexpr std::uint32_t kPatienceMs = 20;
+    const std::uint32_t now_ms = state_.now_ms.load(std::memory_order_relaxed);
+    for (const bond::Frame* probe = nullptr; (probe = probes_.front()) != nullptr; probes_.pop()) {
+        rte_mbuf* const packet = copy_of(probe->view());
+        if (packet == nullptr) {
+            return;  // which holds up the rounds, too
+        }
+        if (!send_or_free(probe->member, packet)) {
+            refused_at_ms_ = refused_at_ms_.value_or(now_ms);
+            if (now_ms - *refused_at_ms_ < kPatienceMs) {
+                return;
+            }
+        }
+    }
+    refused_at_ms_.reset();
+}
+
+rte_mbuf* BondQueue::copy_of(std::span<const std::byte> frame) const {
+    rte_mbuf* const packet = rte_pktmbuf_alloc(pool_);
+    if (packet != nullptr) {
+        packet->data_len = std::min(static_cast<std::uint16_t>(frame.size()), rte_pktmbuf_tailroom(packet));
+        packet->pkt_len = packet->data_len;
+        std::memcpy(rte_pktmbuf_mtod(packet, void*), frame.data(), packet->data_len);
+    }
+    return packet;
+}
+
+bool BondQueue::send_or_free(bond::Member member, rte_mbuf* packet) {
+    const bool is_sent = send_through(member, &packet, 1) != 0;
+    if (!is_sent) {
+        rte_pktmbuf_free(packet);
+    }
+    return is_sent;
 }
 
 }  // namespace bowline::dataplane::dpdk
