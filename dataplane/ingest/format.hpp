@@ -27,6 +27,12 @@ struct Format {
     Field number = {};  ///< with `custom`, like the next two
     Field count = {};
     Field session = {};
+
+    /// Whether some of its datagrams may have no number, by which their copies could be recognized.
+    [[nodiscard]] bool has_unsequenced() const {
+        return kind == Kind::none || kind == Kind::custom || kind == Kind::pitch || kind == Kind::xdp ||
+               kind == Kind::miax;
+    }
 };
 
 /// A datagram uses up the numbers from `number` to before end().

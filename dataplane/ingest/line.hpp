@@ -18,13 +18,15 @@ struct Line {
     std::uint16_t port = 0;
     protocol::wire::IpAddress source = {};   ///< unspecified: any
     std::optional<std::uint16_t> vlan = {};  ///< 0: none. Without a value: the node's own
-    std::string interface = {};              ///< where the kernel joins the group; empty: it follows its routes
+    std::string interface = {};              ///< where the group is joined: a kernel's interface, or a bond's member
+    std::optional<protocol::wire::Ipv4Address> address = {};  ///< from which it is joined, if not the node's
 
     /// As in a configuration.
     [[nodiscard]] std::string to_string() const {
         return protocol::wire::UdpAddress{ip, port}.to_string(0) +
                (source.is_unspecified() ? "" : "/source=" + source.to_string()) +
-               (vlan ? "/vlan=" + std::to_string(*vlan) : "") + (interface.empty() ? "" : "/interface=" + interface);
+               (vlan ? "/vlan=" + std::to_string(*vlan) : "") + (interface.empty() ? "" : "/interface=" + interface) +
+               (address ? "/address=" + address->to_string() : "");
     }
 };
 

@@ -7,6 +7,7 @@
 #include <iterator>
 #include <utility>
 
+#include "dataplane/device/bond_options.hpp"
 #include "dataplane/ingest/reorder_buffer.hpp"
 #include "dataplane/topics/layout.hpp"
 #include "engine/config/address.hpp"
@@ -101,8 +102,16 @@ FeedProblem set_line_option(FeedLine& line, std::string_view option) {
                                           : "only a group has an interface";
         }
         line.interface = option;
+    } else if (name == "address" && !line.address) {
+        if (line.ip.is_v6() || !line.ip.is_multicast()) {
+            return "only an IPv4 group is joined from an address";
+        }
+        line.address = protocol::wire::Ipv4Address::parse(option);
+        if (!line.address || line.address->is_multicast()) {
+            return "its address must be this machine's IPv4 address on the line's network, or 0.0.0.0";
+        }
     } else {
-        return "its options are /source=ADDRESS, /vlan=ID and /interface=NAME, each at most once";
+        return "its options are /source=ADDRESS, /vlan=ID, /interface=NAME and /address=ADDRESS, each at most once";
     }
     return std::nullopt;
 }
@@ -212,15 +221,51 @@ std::optional<IngestFault> fault_of_amounts(const IngestConfig& ingest) {
     return ingest.wait_for > 1024 ? std::optional(IngestFault{"wait_for", "must be 0 to 1024"}) : std::nullopt;
 }
 
+/// Of where and from which address the line is joined.
+FeedProblem fault_of_join(const Config& config, const FeedLine& line) {
+    if (line.address && (has_udp_device(config) || has_host_device(config))) {
+        return "has an address, which only a node with a DPDK device of its own can choose: leave it out";
+    }
+    if (has_udp_device(config) || (line.interface.empty() && !line.address)) {
+        return std::nullopt;
+    }
+    const Result<dataplane::DeviceSpec> spec = dataplane::parse_device_spec(config.device);
+    if (!spec || spec->kind != dataplane::DeviceKind::bond) {
+        return line.interface.empty() ? FeedProblem()
+                                      : "has an interface, but only udp and a bond have several: leave it out, or give "
+                                        "the line a /vlan=ID";
+    }
+    if (!dataplane::find_bond_member(*spec, line.interface)) {
+        return "needs a member of the bond as its /interface: " + dataplane::bond_member_names(*spec);
+    }
+    return std::nullopt;
+}
+
+/// Only sockets tell on which interface a datagram has come.
+FeedProblem fault_of_twins(std::vector<FeedLine> lines) {
+    for (auto line = lines.begin(); line != lines.end(); ++line) {
+        line->interface.clear();
+        if (line->ip.is_multicast() &&
+            std::any_of(lines.begin(), line, [&](const FeedLine& other) { return are_same_line(*line, other); })) {
+            return "the line " + line->to_string() +
+                   " is given twice: on a bond, list it once without /interface and /address, which joins it on both "
+                   "members";
+        }
+    }
+    return std::nullopt;
+}
+
 FeedProblem fault_on_device(const Config& config, const FeedLine& line) {
     const bool is_udp = has_udp_device(config);
     if (is_found_by_name(config)) {
         return "needs a network: give the node an 'address' behind `bowline share`, or another device";
     }
-    if (is_udp ? line.vlan.has_value() : !line.interface.empty()) {
-        return is_udp ? "has a vlan, but on udp the kernel removes the tags: name the VLAN's interface, as in "
-                        "/interface=eth1.100"
-                      : "has an interface, but only udp has several: leave it out, or give the line a /vlan=ID";
+    if (is_udp && line.vlan) {
+        return "has a vlan, but on udp the kernel removes the tags: name the VLAN's interface, as in "
+               "/interface=eth1.100";
+    }
+    if (FeedProblem fault = fault_of_join(config, line)) {
+        return fault;
     }
     const control::OwnAddress own = own_address(config);
     if (own.subnet_for(line.ip) == nullptr) {
@@ -320,7 +365,7 @@ FeedProblem check_ingests(const Config& config) {
             return "the ingest for '" + ingest.topic + "': " + *fault;
         }
     }
-    return std::nullopt;
+    return has_udp_device(config) ? std::nullopt : fault_of_twins(live_lines(config));
 }
 
 std::vector<IngestConfig> own_ingests(const Config& config) {

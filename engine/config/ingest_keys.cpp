@@ -70,7 +70,7 @@ constexpr std::array kIngestKeys = {
               "Where a datagram has its sequence number, its count and its session."},
     IngestKey{"lines", add_to_ingest_list<&IngestConfig::lines>, "a list such as [\"233.54.12.111:26477\"]", "required",
               "Where the copies of the feed arrive: a group or this node's address, and a port. `/source=ADDRESS`, "
-              "`/vlan=ID` and `/interface=NAME` may follow."},
+              "`/vlan=ID`, `/interface=NAME` and `/address=ADDRESS` may follow."},
     IngestKey{"wait", set_ingest_wait<&IngestConfig::wait_ns>, "a duration of 0 to 1s, such as \"5ms\"", "`10ms`",
               "How long later datagrams wait for a missing one."},
     IngestKey{"request_servers", add_to_ingest_list<&IngestConfig::request_servers>,

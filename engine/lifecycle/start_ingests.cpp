@@ -12,6 +12,7 @@
 
 #include <fmt/format.h>
 
+#include "dataplane/device/bond_options.hpp"
 #include "dataplane/udp/line_sockets.hpp"
 #include "dataplane/udp/socket.hpp"
 #include "dataplane/udp/udp_transport.hpp"
@@ -36,6 +37,23 @@ namespace {
 
 Error ingest_error(const IngestConfig& ingest, const Error& error) {
     return {error.kind, protocol::printable("the ingest for '" + ingest.topic + "': " + error.message)};
+}
+
+protocol::wire::Group group_of_line(const Config& config, const dataplane::ingest::Line& line,
+                                    const dataplane::ingest::Format& format) {
+    const std::uint16_t vlan = line.vlan.value_or(config.vlan);
+    protocol::wire::Group group{.ip = line.ip,
+                                .port = line.port,
+                                .vlan = vlan != 0 ? vlan : protocol::wire::kNoVlan,
+                                .source = line.source,
+                                .tells_share = has_host_device(config),
+                                .wants_one_copy = format.has_unsequenced(),
+                                .reporter = line.address};
+    if (!line.interface.empty()) {
+        group.member = static_cast<std::uint8_t>(
+            *dataplane::find_bond_member(*dataplane::parse_device_spec(config.device), line.interface));
+    }
+    return group;
 }
 
 struct IngestThreads {
@@ -73,6 +91,7 @@ private:
     const topics::IngestCalls calls_;
     topics::Ingests::Parts parts_;
     Entries live_entries_;
+    std::vector<protocol::wire::Group> groups_;                    ///< the live lines, unless sockets join them
     std::vector<std::pair<topics::Ingest*, IngestLines>> askers_;  ///< those with request servers
     std::map<std::vector<std::string>, CaptureInput> captures_;    ///< by captures_of()
     std::vector<dataplane::CaptureFile> pipes_;
@@ -132,6 +151,9 @@ Result<void> IngestStart::add(const IngestConfig& ingest) {
         entries.push_back(
             {line.ip, line.source, line.port, line.vlan.value_or(ingest.capture.empty() ? config_.vlan : 0), number});
         settings.lines.push_back(line.to_string());
+        if (ingest.capture.empty() && !has_udp_device(config_)) {
+            groups_.push_back(group_of_line(config_, line, settings.format));
+        }
     }
     parts_.ingests.push_back(calls_.make_ingest(engine_.clock.now(), **topic, std::move(settings), std::move(memory)));
     topics::Ingest* const added = parts_.ingests.back().get();
@@ -217,12 +239,8 @@ void IngestStart::finish(const control::LogSink& log) {
         engine_.runtime->workers->between_turns(worker,
                                                 [&] { topics_.schedulers[worker]->ingest_inbox = inboxes[worker]; });
     }
-    for (const dataplane::ingest::LineTable::Entry& line : has_udp_device(config_) ? Entries() : live_entries_) {
-        engine_.control->join_group({.ip = line.ip,
-                                     .port = line.port,
-                                     .vlan = line.segment != 0 ? line.segment : protocol::wire::kNoVlan,
-                                     .source = line.source,
-                                     .tells_share = has_host_device(config_)});
+    for (const protocol::wire::Group& group : groups_) {
+        engine_.control->join_group(group);
     }
     send_requests(log);
     const auto threads = std::make_shared<IngestThreads>();

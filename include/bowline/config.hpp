@@ -46,8 +46,8 @@ struct [[gnu::abi_tag("v2")]] TopicPermission {
 struct [[gnu::abi_tag("v2")]] IngestConfig {
     std::string topic = {};   ///< the name of the topic
     std::string format = {};  ///< such as `moldudp64`, `pitch` or `custom`
-    /// Where the copies of the feed arrive, such as `233.54.12.111:26477`. `/source=ADDRESS`, `/vlan=ID` and
-    /// `/interface=NAME` may follow.
+    /// Where the copies of the feed arrive, such as `233.54.12.111:26477`. `/source=ADDRESS`, `/vlan=ID`,
+    /// `/interface=NAME` and `/address=ADDRESS` may follow.
     std::vector<std::string> lines = {};
     std::int64_t wait_ns = 10'000'000;  ///< how long later datagrams wait for a missing one
 

@@ -24,6 +24,26 @@ std::string retransmission_lines_with(const std::string& keys, const std::string
     return text;
 }
 
+TEST(IngestLines, OnABondALineMayHaveItsMemberAndAddress) {
+    const auto expect = [](const char* device, const std::string& lines, const char* wanted) {
+        Config config{.name = "feed", .device = device, .address = "10.0.0.1/24"};
+        const Result<void> set = config.set("ingest", "x format=none lines=" + lines);
+        const Result<void> valid = set ? config.validate() : set;
+        const std::string said = valid ? "accepted" : valid.error().message;
+        EXPECT_NE(said.find(wanted), std::string::npos) << said;
+    };
+    const char* const bond = "bond:pci:3b:00.0+pci:3b:00.1";
+    expect(bond, "233.0.0.1:1,233.0.0.2:1/interface=0000:3b:00.1/address=10.8.0.1", "accepted");
+    expect("af_xdp:eth0", "233.0.0.1:1/vlan=8/address=0.0.0.0", "accepted");
+    expect(bond, "233.0.0.1:1/interface=eth0", "0000:3b:00.0 or 0000:3b:00.1");
+    expect(bond, "233.0.0.1:1/address=10.8.0.1", "needs a member");
+    expect(bond, "233.0.0.1:1/interface=3b:00.0,233.0.0.1:1/interface=3b:00.1", "list it once");
+    expect(bond, "233.0.0.1:1/address=233.0.0.1", "IPv4 address on the line's network");
+    expect(bond, "[ff3e::1]:1/address=10.8.0.1", "only an IPv4 group");
+    expect("af_xdp:eth0", "233.0.0.1:1/interface=eth0", "only udp and a bond");
+    expect("udp", "233.0.0.1:1/address=10.8.0.1", "leave it out");
+}
+
 TEST(IngestLines, ATableAndItsTextFormAgree) {
     const Result<Config> file = Config::parse(
         "name = 'feed'\ndevice = 'udp'\n[[ingest]]\ntopic = 'x'\nformat = 'moldudp64'\nlines = ['233.0.0.1:1']\n"
