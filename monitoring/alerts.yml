@@ -39,6 +39,15 @@ groups:
           summary: "The member {{ $labels.device }} of the bond of {{ $labels.instance }} has no link."
           runbook: docs/operate/MONITORING.md#bowlinebondmemberdown
 
+      - alert: BowlineBondPathDown
+        expr: bowline_bond_member_path_down == 1
+        for: 30s
+        labels:
+          severity: warning
+        annotations:
+          summary: "The member {{ $labels.device }} of the bond of {{ $labels.instance }} fails its probes."
+          runbook: docs/operate/MONITORING.md#bowlinebondpathdown
+
       # A node that does not use etcd has the same metrics, and all of them are 0.
       - alert: BowlineEtcdDisconnected
         expr: bowline_etcd_connected == 0 and (bowline_etcd_revision > 0 or bowline_etcd_failures_total > 0)

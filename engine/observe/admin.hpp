@@ -67,6 +67,8 @@ public:
     /// Starts a key exchange with the peer.
     Result<Report> rekey(std::string_view name);
     Result<Report> forget(std::string_view name);
+    /// See Transport::switch_over().
+    Result<Report> switch_over(std::string member);
 
 private:
     Result<Report> ask(ControlRequest request);

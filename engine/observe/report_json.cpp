@@ -188,12 +188,21 @@ Json journal_of(const TopicsReport::Journal& journal) {
 
 }  // namespace
 
-Json peers_answer(const Report& report) {
+Json bond_answer(const Report& report) {
     Json answer = answer_of(report);
-    answer["view"] = report.view_id;
     for (const dataplane::BondMember& member : report.bond) {
-        answer["bond"].push_back({{"device", member.device}, {"up", member.up}, {"active", member.active}});
+        answer["bond"].push_back({{"device", member.device},
+                                  {"up", member.up},
+                                  {"active", member.active},
+                                  {"path", member.path},
+                                  {"preferred", member.preferred}});
     }
+    return answer;
+}
+
+Json peers_answer(const Report& report) {
+    Json answer = bond_answer(report);
+    answer["view"] = report.view_id;
     Json peers = Json::array();
     for (const PeerReport& peer : report.peers) {
         const ConnectionSnapshot& connection = peer.connection;

@@ -14,6 +14,7 @@
 namespace bowline::engine {
 
 nlohmann::ordered_json peers_answer(const Report& report);
+nlohmann::ordered_json bond_answer(const Report& report);
 nlohmann::ordered_json connections_answer(const Report& report);
 nlohmann::ordered_json view_answer(const Report& report);
 nlohmann::ordered_json members_answer(const Report& report);

@@ -93,6 +93,9 @@ Result<Json> perform(Admin& admin, const RequestStop& request_stop, const CtlCal
     if (call.command == "replicas") {
         return replicas_answer(admin.topics());
     }
+    if (call.command == "switch-over") {
+        return written(admin.switch_over(call.names.empty() ? "" : call.names.at("member")), bond_answer);
+    }
     if (!call.names.empty()) {
         return order_replica(admin, call);
     }

@@ -102,6 +102,9 @@ constexpr std::array kBondMetrics = {
                [](const dataplane::BondMember& m) { return m.up ? 1.0 : 0.0; }},
     BondMetric{"bowline_bond_member_active", "Whether the node sends through this member of its bond.",
                MetricType::Gauge, [](const dataplane::BondMember& m) { return m.active ? 1.0 : 0.0; }},
+    BondMetric{"bowline_bond_member_path_down", "Whether the probes through this member fail although it has a link.",
+               MetricType::Gauge,
+               [](const dataplane::BondMember& m) { return m.path == "down" || m.path == "suspect" ? 1.0 : 0.0; }},
 };
 
 void add_bond(std::vector<MetricFamily>& families, const Report& report) {

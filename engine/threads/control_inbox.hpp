@@ -6,6 +6,7 @@
 #include <deque>
 #include <memory>
 #include <mutex>
+#include <string>
 #include <vector>
 
 #include "control/keyring.hpp"
@@ -26,6 +27,7 @@ struct ControlRequest {
         rotate,        ///< uses `peer`
         rekey,         ///< uses `peer`
         forget,        ///< uses `peer`
+        switch_over,   ///< uses `member`
         view,          ///< control thread state only
         report,        ///< `view` plus worker statistics
         peek,          ///< `report`, read directly from an inline worker that does not run
@@ -36,6 +38,7 @@ struct ControlRequest {
     std::vector<dataplane::PeerIndex> peers{};
     std::vector<control::PeerChange> changes{};
     std::optional<control::Keyring> keyring{};
+    std::string member{};
     std::shared_ptr<Answer> answer{};  ///< nullptr: no waiter; results arrive as events
 };
 

@@ -352,6 +352,12 @@ void ControlThread::obey(Time now, ControlRequest& request) {
             case Kind::forget:
                 controller_.forget(now, request.peer);
                 break;
+            case Kind::switch_over:
+                if (const Result<void> switched = transport_.switch_over(request.member); !switched) {
+                    refused = switched.error();
+                }
+                tend_at_ = now;
+                break;
             case Kind::view:
                 break;
             case Kind::peek:

@@ -9,6 +9,7 @@ tests:
       - {series: 'up{job="bowline",instance="feed"}', values: 0 0 1x97 stale}
       - {series: 'bowline_answering{job="bowline",instance="feed"}', values: _ _ 0 1x96 stale}
       - {series: 'bowline_device_link_up{job="bowline",instance="feed"}', values: _ _ 0 1x96 stale}
+      - {series: 'bowline_bond_member_path_down{job="bowline",instance="feed",device="af_xdp:eth1"}', values: _ _ 1 0x96 stale}
       - {series: 'bowline_bond_member_up{job="bowline",instance="feed",device="af_xdp:eth1"}', values: _ _ 0 1x96 stale}
       - {series: 'bowline_etcd_connected{job="bowline",instance="feed"}', values: _ _ 0 0 1x95 stale}
       - {series: 'bowline_etcd_revision{job="bowline",instance="feed"}', values: _ _ 0 0 7x95 stale}

@@ -68,6 +68,22 @@ tests:
               runbook: docs/operate/MONITORING.md#bowlinebondmemberdown
       - {eval_time: 2m, alertname: BowlineBondMemberDown, exp_alerts: []}
 
+  - name: a bond has a dead path
+    interval: 15s
+    input_series:
+      - {series: 'bowline_bond_member_path_down{job="bowline",instance="feed",device="af_xdp:eth0"}', values: 0 1 0 0 1x3 0}
+      - {series: 'bowline_bond_member_path_down{job="bowline",instance="feed",device="af_xdp:eth1"}', values: 0x8}
+    alert_rule_test:
+      - {eval_time: 1m15s, alertname: BowlineBondPathDown, exp_alerts: []}
+      - eval_time: 1m30s
+        alertname: BowlineBondPathDown
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bowline, instance: feed, device: "af_xdp:eth0"}
+            exp_annotations:
+              summary: "The member af_xdp:eth0 of the bond of feed fails its probes."
+              runbook: docs/operate/MONITORING.md#bowlinebondpathdown
+      - {eval_time: 2m, alertname: BowlineBondPathDown, exp_alerts: []}
+
   - name: etcd is away
     interval: 15s
     input_series:

@@ -131,7 +131,10 @@ void bind(Command& command, CtlOptions& options) {
                         return std::string();  // the node checks it
                     };
                     Option option =
-                        sub.add_option_function(field, take, index == 0 ? "the topic's name" : "a node's name");
+                        sub.add_option_function(field, take,
+                                                field == "member" ? "its interface or PCI address, or 'auto'"
+                                                : index == 0      ? "the topic's name"
+                                                                  : "a node's name");
                     option.type_name("NAME");
                     if (index < known.required) {
                         option.required();

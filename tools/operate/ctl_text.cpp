@@ -41,13 +41,13 @@ std::string proofs_text(const Json& peers) {
     return "\n" + table.text();
 }
 
-/// A further table, only on a bond.
 std::string bond_text(const Json& members) {
-    Table table({"BOND-MEMBER", "UP", "ACTIVE"});
+    Table table({"BOND-MEMBER", "UP", "ACTIVE", "PATH", "PREFERRED"});
     for (const Json& member : members) {
-        table.add({cell(member, "device"), cell(member, "up"), cell(member, "active")});
+        table.add({cell(member, "device"), cell(member, "up"), cell(member, "active"), cell(member, "path"),
+                   cell(member, "preferred")});
     }
-    return members.empty() ? "" : "\n" + table.text();
+    return table.text();
 }
 
 std::string peers_text(const Json& answer) {
@@ -60,7 +60,8 @@ std::string peers_text(const Json& answer) {
                    cell(peer, "acknowledged_message"), cell(peer, "handled_message"), cell(peer, "unread"),
                    cell(peer, "stalled")});
     }
-    return table.text() + proofs_text(list(answer, "peers")) + bond_text(list(answer, "bond"));
+    return table.text() + proofs_text(list(answer, "peers")) +
+           (answer.contains("bond") ? "\n" + bond_text(list(answer, "bond")) : "");
 }
 
 std::string connections_text(const Json& answer) {
@@ -181,6 +182,9 @@ std::string rate_text(double rate) {
 std::string answer_text(std::string_view command, const Json& answer) {
     if (command == "peers") {
         return peers_text(answer);
+    }
+    if (command == "switch-over") {
+        return bond_text(list(answer, "bond"));
     }
     if (command == "connections") {
         return connections_text(answer);

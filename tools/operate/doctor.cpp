@@ -338,6 +338,11 @@ void ask_running_node(const engine::LiveSocket& node, Diagnosis& diagnosis) {
         if (!member.value("up", false)) {
             diagnosis.add({"bond", Verdict::slows, "member '" + member.value("device", "?") + "' has no link",
                            "check its cable and its switch"});
+        } else if (const std::string path = member.value("path", ""); path == "down" || path == "suspect") {
+            diagnosis.add({"bond", Verdict::slows,
+                           "member '" + member.value("device", "?") + "' has a link, but does not reach " +
+                               (path == "down" ? "the network" : "the other member"),
+                           dataplane::kBondPathAdvice});
         }
     }
     for (const auto& peer : answer->value("peers", nlohmann::ordered_json::array())) {
