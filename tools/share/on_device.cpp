@@ -56,6 +56,7 @@ public:
         std::vector<protocol::wire::Group> groups;
         for (const dataplane::host::Listeners::Listener& listener : listeners) {
             groups.push_back({listener.group, listener.port != 0 ? listener.port : group_port_, listener.vlan});
+            groups.back().wants_one_copy = listener.port != 0;  // a line, whose format only its member knows
         }
         std::ranges::sort(groups);
         groups.erase(std::unique(groups.begin(), groups.end()), groups.end());
