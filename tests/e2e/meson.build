@@ -15,6 +15,7 @@ e2e_folders = {
   },
   'devices': {
     'bond': 400,
+    'bond_paths': 400,
     'interface_returns': 240,
     'kernel_devices': 180,
     'memif_cat': 300,
@@ -158,6 +159,7 @@ e2e_other_suite = {'install': 'packages', 'packages': 'packages', 'udp_released'
 # These scripts try many variants of one feature. They are slow, and the quick tests run them with these arguments.
 e2e_quick_part = {
   'bond': ['stream', 'a', 'b', 'af_xdp'],
+  'bond_paths': ['-k', 'on_af_xdp', '-k', 'operators_see', '-k', 'separate_networks', '-k', 'once_behind_share'],
   'containers': ['quick'],
   'desk': ['quick'],
   'doctor': ['quick'],
@@ -191,7 +193,7 @@ e2e_quick_part = {
 e2e_slow += e2e_quick_part.keys()
 e2e_devices = ['capture', 'embedded', 'interface_returns', 'kernel_devices', 'memif_cat', 'memif_faults', 'moody_card',
   'observe', 'unready_machine', 'veth_cat_loss', 'workers']
-e2e_devices += ['bond', 'virtio_user', 'xdp_sharing']
+e2e_devices += ['bond', 'bond_paths', 'virtio_user', 'xdp_sharing']
 e2e_slow += ['embedded', 'moody_card', 'peer_restart', 'journal', 'journal_catch_up', 'journal_disk', 'journal_orders']
 e2e_slow += ['journal_file_systems', 'tuning_page']
 # These need neither DPDK, etcd nor metrics.

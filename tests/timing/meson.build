@@ -1,6 +1,8 @@
 # Benchmarks with a bound. With BOWLINE_TIMING=1 these tests also assert upper bounds on wall-clock and CPU time, which
 # hold only for the release build on a quiet machine.
 timed = {
+  'bond': [e2e_scripts['bond'], ['trial', 'af_xdp']],
+  'bond_paths': [e2e_scripts['bond_paths'], ['-k', 'Streams']],
   'config': [config_tests, '--gtest_filter=*LinearTime'],
   'control': [control_tests, '--gtest_filter=ControllerScale.APeerCosts*'],
   'crowd': [crowd_test, '6'],
@@ -24,7 +26,7 @@ foreach name, command : timed
   test('timing-' + name, command[0], args: command[1],
     env: e2e_environment + ['BOWLINE_TIMING=1', 'MALLOC_PERTURB_=0', 'PYTHONDONTWRITEBYTECODE=1',
       'BOWLINE_LIBRARY=' + shared_lib.full_path(), 'PYTHONPATH=' + meson.project_source_root() / 'python'],
-    depends: [bowline, shared_lib, embedded, steady_node],
+    depends: [bowline, shared_lib, embedded, steady_node] + e2e_needs.get(name, []),
     workdir: meson.project_source_root(),
     suite: 'timing',
     is_parallel: false,

@@ -3,7 +3,13 @@
 # cards: virtio e1000e
 # spare: yes
 
+has_two_paths() {
+    (($(bowline ctl --socket a.sock peers | grep -cE '^pci:[^ ]+ +yes +(yes|no) +up' || true) == 2))
+}
+
 start_bond_stream "bond:pci:$card_a+pci:$card_spare"
+step "the members hear each other's probes"
+await has_two_paths
 step "the active member's cable is pulled"
 switch_over "$card_a" "$card_spare"
 host connect "$card_a"
