@@ -239,7 +239,8 @@ class Elsewhere(Machine):
             "  Ninja (command ninja)",
             "  DPDK 22.11 or later (pkg-config libdpdk)",
             "  oneTBB (pkg-config tbb)",
-            "  Intel Multi-Buffer Crypto for IPsec (header intel-ipsec-mb.h)"])
+            "  Intel Multi-Buffer Crypto for IPsec (header intel-ipsec-mb.h)",
+            "  clang 14 or later (command clang++)"])
 
     def test_silent_if_all_is_there(self):
         self.new_machine("")

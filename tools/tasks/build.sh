@@ -101,7 +101,7 @@ build_everything() {
 # shellcheck disable=SC2034 # the caller reads the variables
 build_demo() {
     local status=0
-    if [[ -e build/tools/bowline || -e build/tools/bowline-demo || -n ${CXX:-} ]] || ! provide_clang; then
+    if [[ -e build/tools/bowline || -e build/tools/bowline-demo || -n ${CXX:-} ]] || ! find_clang >/dev/null; then
         demo_folder=build demo_compiler=${CXX:-c++}
         build_release "$@"
         return
@@ -111,12 +111,6 @@ build_demo() {
     compile build-demo "$@" || status=$?
     give_back build-demo
     return "$status"
-}
-
-# Whether clang is installed. As root, it tries to install clang first. Other users are not asked for a password.
-provide_clang() {
-    ((EUID != 0)) || (ensure_deps clang) || true
-    find_clang >/dev/null
 }
 
 # give_back FOLDER…: after `sudo ./run`, the owner of the checkout must still be able to build.

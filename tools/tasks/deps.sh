@@ -14,9 +14,9 @@ deps_of_transports="libacl1-dev libenet-dev libfabric-dev libiceoryx-posh-dev li
 declare -gA deps=(
     [build]="g++ meson ninja-build pkg-config python3 libdpdk-dev libtbb-dev libtomlplusplus-dev libcli11-dev
              libspdlog-dev libfmt-dev nlohmann-json3-dev libcurl4-openssl-dev libssl-dev libipsec-mb-dev
-             libisal-dev libncurses-dev prometheus-cpp-dev zlib1g-dev libzstd-dev dpkg-dev"
+             libisal-dev libncurses-dev prometheus-cpp-dev zlib1g-dev libzstd-dev dpkg-dev
+             libmnl-dev libbpf-dev libxdp-dev clang-N"
     [demo]="iproute2 nftables ethtool"
-    [clang]="clang-N"
     [test]="$deps_to_compile_tests clang-N libclang-rt-N-dev mold iputils-ping tshark dpdk-dev curl man-db systemd
             etcd-server openssl libfaketime make cmake mypy python3-pip python3-setuptools python3-wheel
             python3-numpy python3-zmq e2fsprogs xfsprogs prometheus"
