@@ -115,6 +115,7 @@ zlib = dependency('zlib')
 zstd = dependency('libzstd', version: '>=1.4')
 ipsec_mb = cpp.find_library('IPSec_MB', has_headers: 'intel-ipsec-mb.h')
 isal = dependency('libisal')
+mnl = dependency('libmnl')
 prometheus = dependency('prometheus-cpp-pull', required: get_option('metrics'))
 foreach name, library : {'DPDK': dpdk, 'ETCD': curl, 'METRICS': prometheus}
   if library.found()

@@ -46,7 +46,7 @@ transports_options = {
   'include_directories': public_include,
   'cpp_args': dataplane_args + isa_args,
   'implicit_include_directories': false,
-  'dependencies': dataplane_dep,
+  'dependencies': [dataplane_dep, mnl],
 }
 transports_cold_lib = static_library('bowline-transports-cold',
   files(
@@ -59,6 +59,8 @@ transports_cold_lib = static_library('bowline-transports-cold',
     'device/device_spelling.cpp',
     'device/ethtool.cpp',
     'device/hugepage_info.cpp',
+    'device/kernel_listeners.cpp',
+    'device/link_facts.cpp',
     'device/pci_device.cpp',
     'host/greeting.cpp',
     'host/group_folder.cpp',
@@ -67,6 +69,7 @@ transports_cold_lib = static_library('bowline-transports-cold',
     'host/shared_memory.cpp',
     'udp/line_sockets.cpp',
     'udp/memberships.cpp',
+    'udp/netlink.cpp',
     'udp/routing_table.cpp',
     'udp/send_news.cpp',
     'udp/socket.cpp',
@@ -108,4 +111,5 @@ else
   dpdk_cold_lib = []
   dpdk_drivers = []
   dpdk_port_dep = []
+  libbpf = []
 endif

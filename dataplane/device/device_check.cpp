@@ -14,6 +14,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "dataplane/device/link_facts.hpp"
 #include "dataplane/device/pci_device.hpp"
 #include "os/descriptor.hpp"
 #include "os/limits.hpp"
@@ -56,6 +57,9 @@ Result<void> check_interface(const DeviceSpec& spec, std::uint32_t mtu) {
     const InterfaceState state = interface_state(spec.target);
     if (!state.exists) {
         return failed(spec, "there is no interface '" + spec.target + "' here; there are: " + interfaces());
+    }
+    if (const std::string why = spec.kind == DeviceKind::af_xdp ? why_xdp_is_deaf(spec.target) : ""; !why.empty()) {
+        return failed(spec, why);
     }
     if (state.mtu < mtu) {
         return failed(spec, "mtu = " + std::to_string(mtu) + " is too large for interface '" + spec.target +

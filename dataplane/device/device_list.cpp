@@ -6,6 +6,7 @@
 #include <linux/capability.h>
 #include <unistd.h>
 
+#include "dataplane/device/link_facts.hpp"
 #include "dataplane/device/pci_device.hpp"
 #include "dataplane/device/sysfs.hpp"
 #include "os/limits.hpp"
@@ -36,9 +37,10 @@ void list_interfaces(const fs::path& root, std::vector<DeviceListing>& out) {
         listing.mac = sysfs::read(net / "address");
         listing.offloads = "none";  // net_af_packet exposes none of the interface's offloads
         listing.usable = privileged && listing.link != "down";
-        listing.note = !privileged              ? "needs CAP_NET_RAW: run as root, or use udp or host"
-                       : listing.link == "down" ? "is down: ip link set dev " + name + " up"
-                                                : "through the kernel; af_xdp:" + name + " bypasses its stack";
+        listing.note = !privileged                      ? "needs CAP_NET_RAW: run as root, or use udp or host"
+                       : listing.link == "down"         ? "is down: ip link set dev " + name + " up"
+                       : !why_xdp_is_deaf(name).empty() ? "through the kernel"
+                                                        : "through the kernel; af_xdp:" + name + " bypasses its stack";
         out.push_back(std::move(listing));
     }
 }

@@ -23,11 +23,30 @@ std::uint32_t rx_descriptors_most(const DeviceSpec& spec) {
 }
 
 XdpQueues XdpQueues::of(const DeviceSpec& spec, std::uint16_t workers) {
-    if (spec.option("start_queue") == nullptr && spec.option("queue_count") == nullptr) {
-        return {.first = 0, .count = ethtool::queues(spec.target).rx};
+    XdpQueues queues;
+    queues.first = spec.number("start_queue", 0);
+    queues.count = spec.option("start_queue") == nullptr && spec.option("queue_count") == nullptr
+                       ? ethtool::queues(spec.target).rx
+                       : std::clamp(spec.number("queue_count", workers), 1U, kQueuesMost);
+    queues.must_copy = spec.wants_generic_xdp() || spec.number("force_copy", 0) != 0;
+    if (!queues.must_copy) {
+        queues.card_ring = ethtool::rx_ring(spec.target);
+        queues.must_copy = queues.count > workers && queues.count * queues.card_ring > kCardPacketsMost;
     }
-    return {.first = spec.number("start_queue", 0),
-            .count = std::clamp(spec.number("queue_count", workers), 1U, kQueuesMost)};
+    return queues;
+}
+
+std::uint32_t XdpQueues::kernel_packets() const {
+    constexpr std::uint32_t kOneBurst = 64;
+    return kOneBurst + (must_copy ? 0 : card_ring);
+}
+
+std::uint32_t frame_room_bytes(const DeviceSpec& spec, std::uint32_t mtu) {
+    constexpr std::uint32_t kInOnePage = 3584;
+    const bool may_be_zero_copy = std::ranges::any_of(spec.ports(), [](const DeviceSpec& port) {
+        return port.kind == DeviceKind::af_xdp && XdpQueues::of(port, 1).card_ring != 0;
+    });
+    return std::max(mtu + 18, may_be_zero_copy ? kInOnePage : 0);
 }
 
 std::uint32_t XdpQueues::ring_packets(std::uint32_t descriptors) const {
@@ -35,7 +54,7 @@ std::uint32_t XdpQueues::ring_packets(std::uint32_t descriptors) const {
 }
 
 std::uint32_t XdpQueues::packets(std::uint32_t descriptors) const {
-    return count * (ring_packets(descriptors) + kXdpKernelPackets);
+    return count * (ring_packets(descriptors) + kernel_packets());
 }
 
 std::uint32_t packets_in_rings(const DeviceSpec& spec, std::uint16_t workers, std::uint32_t rx_descriptors,

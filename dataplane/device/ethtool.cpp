@@ -30,10 +30,24 @@ Queues queues(const std::string& interface) {
     ethtool_channels channels{};
     channels.cmd = ETHTOOL_GCHANNELS;
     if (!ask_driver(interface, &channels)) {
-        return {};
+        ethtool_rxnfc rings{};  // sfc answers only this
+        rings.cmd = ETHTOOL_GRXRINGS;
+        channels.combined_count = ask_driver(interface, &rings) ? static_cast<std::uint32_t>(rings.data) : 0;
     }
     return {.rx = std::max(channels.combined_count + channels.rx_count, 1U),
             .tx = std::max(channels.combined_count + channels.tx_count, 1U)};
+}
+
+std::uint32_t rx_ring(const std::string& interface) {
+    ethtool_ringparam rings{};
+    rings.cmd = ETHTOOL_GRINGPARAM;
+    return ask_driver(interface, &rings) ? rings.rx_pending : 0;
+}
+
+std::string driver(const std::string& interface) {
+    ethtool_drvinfo info{};
+    info.cmd = ETHTOOL_GDRVINFO;
+    return ask_driver(interface, &info) ? info.driver : "";
 }
 
 bool has_lost_link(const std::string& interface) {

@@ -15,6 +15,12 @@ struct Queues {
 /// The queues in use. A driver that does not tell has one of each.
 [[nodiscard]] Queues queues(const std::string& interface);
 
+/// The descriptors of each of the card's receive rings; 0 if the driver does not tell.
+[[nodiscard]] std::uint32_t rx_ring(const std::string& interface);
+
+/// Such as "ice"; empty if it does not tell.
+[[nodiscard]] std::string driver(const std::string& interface);
+
 /// Whether the driver reports that the link is lost. The interface's flags follow up to a second later.
 [[nodiscard]] bool has_lost_link(const std::string& interface);
 

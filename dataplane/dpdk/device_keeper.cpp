@@ -51,6 +51,9 @@ milliseconds DeviceKeeper::step() {
     }
     if (port_->have_port && !retiring_) {
         port_->tend();
+        if (port_->is_join_due()) {
+            join_groups();
+        }
     }
     publish(retiring_ && !was_retiring);
     if (!port_->info.shared_interface.empty() || !link_.bond.empty()) {

@@ -17,6 +17,7 @@
 #include <rte_mempool.h>
 
 #include "dataplane/device/device_check.hpp"
+#include "dataplane/device/device_rings.hpp"
 #include "dataplane/device/pci_device.hpp"
 #include "dataplane/dpdk/cards/found_port.hpp"
 #include "dataplane/dpdk/cards/receive_filters.hpp"
@@ -43,7 +44,6 @@ constexpr std::uint32_t kMtuMost = 16'000;  // frame plus headroom easily fits a
 constexpr std::uint32_t kEthernetBytes = RTE_ETHER_HDR_LEN + RTE_VLAN_HLEN;
 constexpr std::uint32_t kBufferLeast = 2048;  // some drivers refuse less
 constexpr std::uint32_t kSlotMost = 32'768;
-constexpr std::uint32_t kXdpSafeMtu = 3000;  // above about a page, many kernel drivers refuse XDP
 constexpr std::uint16_t kDescriptorsLeast = 64;
 constexpr std::uint64_t kPacketRingsMost = 2ULL << 30U;  // af_packet's driver counts their bytes in 32 bits
 constexpr const char* kPortNumberTaken = "another device of this process has taken its port number: close that one";
@@ -56,7 +56,8 @@ std::uint32_t buffer_bytes_for(const DeviceSpec& spec, std::uint32_t mtu) {
         bytes = std::max(bytes, std::min(af_packet_slot_bytes(spec, frame), kSlotMost));  // the driver insists
     } else if (spec.uses_xdp()) {
         // On ordinary pages each packet takes a page anyway.
-        bytes = rte_eal_has_hugepages() != 0 ? ((frame + 127U) & ~127U) + kXdpHeadroom : kXdpBufferMost;
+        const std::uint32_t needed = ((frame_room_bytes(spec, mtu) + 127U) & ~127U) + kXdpHeadroom;
+        bytes = rte_eal_has_hugepages() != 0 ? std::min(needed, kXdpBufferMost) : kXdpBufferMost;
     }
     return std::max(kBufferLeast, (bytes + 63U) & ~63U);
 }
@@ -365,6 +366,11 @@ Result<void> DriverPort::create_vdev() {
             return failed("a device named " + name + " is already open in this process");
         }
         const std::string log = DpdkLogCapture::text();
+        if (driven.kind == DeviceKind::null && driven.options.empty() && log.empty()) {
+            return failed(
+                "DPDK's driver net/null is missing, which af_xdp, bond: and null need: install it "
+                "(librte_net_null.so), or use udp or af_packet");
+        }
         if (log.find("no driver") != std::string::npos || (spec.kind == DeviceKind::vdev && log.empty())) {
             return failed("DPDK has no driver for '" + name + "'", Error::Kind::configuration);
         }

@@ -51,6 +51,8 @@ struct DriverPort {
     /// Has an open port receive the multicast groups of `options`. Returns what it will not receive all the same, as
     /// the rest of a sentence about the device.
     [[nodiscard]] std::vector<std::string> join_groups();
+    /// Whether an open port wants that call although its groups are the same.
+    [[nodiscard]] bool is_join_due() const;
     /// See Device::set_tap().
     Result<void> set_tap(FrameTap* tap);
     /// Why an open port has to be replaced although its interface is there; empty: it works.

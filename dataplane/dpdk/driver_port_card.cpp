@@ -161,6 +161,8 @@ Result<void> DriverPort::give_own_queues() {
     return given ? given : Error{Error::Kind::system, given.error().message + ": its packets arrive on any queue"};
 }
 
+bool DriverPort::is_join_due() const { return isolation_ ? isolation_->is_due() : xdp_ && xdp_->is_due(); }
+
 void DriverPort::tend() {
     if (timer_thread_ && timer_thread_->cached()) {
         rte_timer_manage();

@@ -151,6 +151,9 @@ Result<void> DriverPort::make_pool() {
     const std::uint32_t trimmed = trims ? info.pool_packets / 60 : 0;  // gaps take up to a 64th of a pool
     const auto make = [&](std::uint32_t bytes) {
         const std::string name = "bl_pool_" + std::to_string(pools_made++);
+        if (spec.kind == DeviceKind::af_xdp && bytes == kXdpBufferMost) {
+            return make_paged_pool(name, info.pool_packets, bytes, rte_eth_dev_socket_id(port_id));
+        }
         return spec.copies_packets()
                    ? make_copying_pool(name, info.pool_packets, bytes)
                    : make_packet_pool(name, info.pool_packets + trimmed, bytes, rte_eth_dev_socket_id(port_id));

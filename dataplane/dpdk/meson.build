@@ -5,8 +5,9 @@ foreach driver : ['rte_bus_vdev', 'rte_net_ring']
   # Beside the rest of this DPDK: the system may have another.
   dpdk_drivers += cpp.find_library(driver, dirs: dpdk.get_variable('libdir'))
 endforeach
+subdir('xdp')
 dpdk_options = {
-  'dependencies': [dpdk, dpdk_drivers, transports_dep],
+  'dependencies': [dpdk, dpdk_drivers, libbpf, libxdp, transports_dep],
   'include_directories': public_include,
   # Interrupt handles are marked experimental in DPDK 22.11; later releases keep them.
   'cpp_args': dataplane_args + isa_args + ['-DALLOW_EXPERIMENTAL_API'],
@@ -43,7 +44,6 @@ dpdk_cold_lib = static_library('bowline-dpdk-cold',
     'kernel/fanout.cpp',
     'kernel/interface_watch.cpp',
     'kernel/kernel_socket.cpp',
-    'kernel/link_facts.cpp',
     'memif/memif_link.cpp',
     'memif/memif_socket.cpp',
     'pool/mbuf_pool.cpp',
@@ -51,8 +51,8 @@ dpdk_cold_lib = static_library('bowline-dpdk-cold',
     'xdp/xdp_filter.cpp',
     'xdp/xdp_memory.cpp',
     'xdp/xdp_port.cpp',
-    'xdp/xdp_program.cpp',
   ),
+  xdp_array,
   override_options: cold,
   kwargs: dpdk_options)
 bowline_dpdk_lib = static_library('bowline-dpdk',

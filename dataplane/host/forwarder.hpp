@@ -37,6 +37,8 @@ public:
     /// The control thread: before the link is attached, and after it has been released.
     void add_route(const Routes::Route& route) { post({route, true}); }
     void remove_routes(std::uint32_t link) { post({{.ip = {}, .link = link}, false}); }
+    /// See Listeners::withhold_leaves().
+    void withhold_leaves() { routes_.listeners().withhold_leaves(); }
     /// The control thread; see Listeners::take_changed().
     [[nodiscard]] std::optional<std::vector<Listeners::Listener>> take_listeners() {
         return routes_.listeners().take_changed();

@@ -28,7 +28,7 @@ bool Listeners::on_multicast(std::uint32_t link, std::span<const std::byte> fram
         if (record.group != wire::solicited_node_group(record.group)) {  // neighbour discovery reaches all anyway
             set({record.group, vlan, link}, !leaves);
         }
-        leaves_others = leaves_others || (leaves && !of(record.group, vlan).empty());
+        leaves_others = leaves_others || (leaves && (withholds_leaves_ || !of(record.group, vlan).empty()));
     }
     return !leaves_others;
 }

@@ -42,6 +42,9 @@ public:
         const bool is_for_many = !frame.empty() && (protocol::wire::load_u8(frame.data()) & 1U) != 0;
         return !is_for_many || on_multicast(link, frame);
     }
+    /// Before the first frame, if the kernel is part of that host. It has joined the groups too, and leaves them
+    /// itself.
+    void withhold_leaves() { withholds_leaves_ = true; }
     void remove(std::uint32_t link);
     /// Valid until the next change. A link may be there several times, one after the other.
     [[nodiscard]] std::span<const Listener> of(protocol::wire::IpAddress group, std::uint16_t vlan) const;
@@ -62,6 +65,7 @@ private:
 
     std::vector<Listener> listeners_;  ///< sorted
     bool has_changed_ = false;
+    bool withholds_leaves_ = false;
 
     std::mutex mutex_;  ///< guards the rest
     std::vector<Listener> published_;

@@ -2,42 +2,20 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <cstring>
 #include <system_error>
 #include <utility>
 
 #include <net/if.h>
-#include <netinet/in.h>
 #include <sys/socket.h>
 
 #include "dataplane/udp/group_routes.hpp"
+#include "dataplane/udp/memberships.hpp"
 #include "dataplane/udp/routing_table.hpp"
 #include "dataplane/udp/socket_address.hpp"
 #include "protocol/check.hpp"
 
 namespace bowline::dataplane::udp {
 namespace {
-
-/// Returns errno, or 0.
-int change_line_membership(int fd, const ingest::Line& line, int interface, bool joins) {
-    const SocketAddress group = SocketAddress::of(line.ip, 0);
-    const int level = line.ip.is_v6() ? SOL_IPV6 : SOL_IP;
-    if (line.source.is_unspecified()) {
-        group_req request{};
-        request.gr_interface = static_cast<std::uint32_t>(interface);
-        std::memcpy(&request.gr_group, &group, group.size());
-        return setsockopt(fd, level, joins ? MCAST_JOIN_GROUP : MCAST_LEAVE_GROUP, &request, sizeof request) == 0
-                   ? 0
-                   : errno;
-    }
-    const SocketAddress source = SocketAddress::of(line.source, 0);
-    group_source_req request{};
-    request.gsr_interface = static_cast<std::uint32_t>(interface);
-    std::memcpy(&request.gsr_group, &group, group.size());
-    std::memcpy(&request.gsr_source, &source, source.size());
-    const int option = joins ? MCAST_JOIN_SOURCE_GROUP : MCAST_LEAVE_SOURCE_GROUP;
-    return setsockopt(fd, level, option, &request, sizeof request) == 0 ? 0 : errno;
-}
 
 std::string why_line_is_not_joined(const ingest::Line& line, int error) {
     const std::string why = error != ENODEV          ? std::generic_category().message(error)
@@ -86,9 +64,9 @@ std::vector<std::string> LineMemberships::join() {
             continue;
         }
         if (entry.interface != 0) {
-            change_line_membership(entry.fd, line, entry.interface, false);
+            change_membership(entry.fd, {line.ip, entry.interface, line.source}, false);
         }
-        int error = interface != 0 ? change_line_membership(entry.fd, line, interface, true) : ENODEV;
+        int error = interface != 0 ? change_membership(entry.fd, {line.ip, interface, line.source}, true) : ENODEV;
         error = error == EADDRINUSE || error == EADDRNOTAVAIL ? 0 : error;  // another entry has joined on this socket
         entry.interface = error == 0 ? interface : 0;
         if (std::exchange(entry.told_error, error) != error) {

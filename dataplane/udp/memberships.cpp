@@ -15,16 +15,6 @@
 namespace bowline::dataplane::udp {
 namespace {
 
-/// Returns errno, or 0.
-int change_membership(int fd, int option, const Membership& membership) {
-    group_req request{};
-    request.gr_interface = static_cast<std::uint32_t>(membership.interface);
-    const SocketAddress group = SocketAddress::of(membership.group, 0);
-    std::memcpy(&request.gr_group, &group, group.size());
-    return setsockopt(fd, membership.group.is_v6() ? SOL_IPV6 : SOL_IP, option, &request, sizeof request) == 0 ? 0
-                                                                                                               : errno;
-}
-
 bool has_no_room(int error) { return error == ENOBUFS || error == ENOMEM; }
 
 std::string cannot_join(protocol::wire::IpAddress group, int error) {
@@ -41,13 +31,38 @@ std::string cannot_join(protocol::wire::IpAddress group, int error) {
 
 }  // namespace
 
+int change_membership(int fd, const Membership& membership, bool joins) {
+    const SocketAddress group = SocketAddress::of(membership.group, 0);
+    const auto set = [&](int option, const auto& request) {
+        const int level = membership.group.is_v6() ? SOL_IPV6 : SOL_IP;
+        return setsockopt(fd, level, option, &request, sizeof request) == 0 ? 0 : errno;
+    };
+    if (membership.source.is_unspecified()) {
+        group_req request{};
+        request.gr_interface = static_cast<std::uint32_t>(membership.interface);
+        std::memcpy(&request.gr_group, &group, group.size());
+        return set(joins ? MCAST_JOIN_GROUP : MCAST_LEAVE_GROUP, request);
+    }
+    const SocketAddress source = SocketAddress::of(membership.source, 0);
+    group_source_req request{};
+    request.gsr_interface = static_cast<std::uint32_t>(membership.interface);
+    std::memcpy(&request.gsr_group, &group, group.size());
+    std::memcpy(&request.gsr_source, &source, source.size());
+    return set(joins ? MCAST_JOIN_SOURCE_GROUP : MCAST_LEAVE_SOURCE_GROUP, request);
+}
+
+bool Memberships::has(protocol::wire::IpAddress group, int interface) const {
+    const auto first = joined_.lower_bound({group, interface, protocol::wire::IpAddress::from_words({})});
+    return first != joined_.end() && first->first.group == group && first->first.interface == interface;
+}
+
 std::optional<std::string> Memberships::set(const std::set<Membership>& wanted) {
     const bool had_holders = !holders_.empty();
     std::erase_if(joined_, [&](const auto& joined) {
         if (wanted.contains(joined.first)) {
             return false;
         }
-        change_membership(joined.second, MCAST_LEAVE_GROUP, joined.first);  // its interface may be gone
+        change_membership(joined.second, joined.first, false);  // its interface may be gone
         return true;
     });
     std::optional<std::string> line;
@@ -70,7 +85,7 @@ std::optional<std::string> Memberships::set(const std::set<Membership>& wanted) 
 
 int Memberships::join(const Membership& membership) {
     const auto join_on = [&](const os::Descriptor& holder) {
-        const int error = change_membership(holder.get(), MCAST_JOIN_GROUP, membership);
+        const int error = change_membership(holder.get(), membership, true);
         if (error == 0) {
             joined_[membership] = holder.get();
         }

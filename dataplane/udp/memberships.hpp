@@ -15,10 +15,14 @@ namespace bowline::dataplane::udp {
 
 struct Membership {
     protocol::wire::IpAddress group;
-    int interface = 0;  ///< 0: the kernel looks for one
+    int interface = 0;                      ///< 0: the kernel looks for one
+    protocol::wire::IpAddress source = {};  ///< unspecified: any
 
     auto operator<=>(const Membership&) const = default;
 };
+
+/// Returns errno, or 0.
+int change_membership(int fd, const Membership& membership, bool joins);
 
 /// The multicast groups that the kernel has joined for a socket, and reports with IGMP or MLD.
 ///
@@ -34,6 +38,8 @@ public:
     /// Leaves the others, and joins those of the socket's family that are missing, even if they were refused before.
     /// Returns a line for the log if one is refused for a new reason.
     [[nodiscard]] std::optional<std::string> set(const std::set<Membership>& wanted);
+    /// For any source.
+    [[nodiscard]] bool has(protocol::wire::IpAddress group, int interface) const;
 
 private:
     /// Returns errno, or 0.

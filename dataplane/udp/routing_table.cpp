@@ -8,61 +8,39 @@
 #include <span>
 
 #include <ifaddrs.h>
-#include <linux/netlink.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
 #include <netinet/in.h>
 #include <netpacket/packet.h>
 #include <sys/socket.h>
 
+#include "dataplane/udp/netlink.hpp"
 #include "dataplane/udp/socket_address.hpp"
 
 namespace bowline::dataplane::udp {
 
 using protocol::wire::IpAddress;
 
-RoutingTable::RoutingTable() : netlink_(socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_ROUTE)) {}
+RoutingTable::RoutingTable() : netlink_(open_netlink()) {}
 
-/// The kernel has answered by the time that send() returns.
 KernelRoute RoutingTable::route_to(IpAddress to) const {
-    struct {
-        nlmsghdr header;
-        rtmsg route;
-        rtattr destination;
-        std::array<std::byte, 16> address;
-    } question{};
-    question.destination = {static_cast<std::uint16_t>(sizeof(rtattr) + to.bits() / 8), RTA_DST};
-    question.header.nlmsg_len = sizeof(nlmsghdr) + sizeof(rtmsg) + std::uint32_t{question.destination.rta_len};
-    question.header.nlmsg_type = RTM_GETROUTE;
-    question.header.nlmsg_flags = NLM_F_REQUEST;
-    question.route.rtm_family = to.is_v6() ? AF_INET6 : AF_INET;
-    question.route.rtm_dst_len = static_cast<std::uint8_t>(to.bits());
-    question.route.rtm_flags = RTM_F_FIB_MATCH;
-    to.store(question.address.data());
-    struct {
-        nlmsghdr header;
-        rtmsg route;
-        std::array<std::byte, 1024> attributes;
-    } answer{};
-    constexpr auto before_attributes = static_cast<ssize_t>(sizeof(nlmsghdr) + sizeof(rtmsg));
-    const ssize_t bytes = send(netlink_.get(), &question, question.header.nlmsg_len, 0) > 0
-                              ? recv(netlink_.get(), &answer, sizeof answer, 0)
-                              : 0;
-    if (bytes < before_attributes || answer.header.nlmsg_type != RTM_NEWROUTE) {
+    NetlinkQuery query(RTM_GETROUTE, sizeof(rtmsg));
+    auto& route = query.header<rtmsg>();
+    route.rtm_family = to.is_v6() ? AF_INET6 : AF_INET;
+    route.rtm_dst_len = static_cast<std::uint8_t>(to.bits());
+    route.rtm_flags = RTM_F_FIB_MATCH;
+    std::array<std::byte, 16> address{};
+    to.store(address.data());
+    mnl_attr_put(query.message(), RTA_DST, to.bits() / 8, address.data());
+    if (!query.ask(netlink_)) {
         return {};
     }
-    KernelRoute route{.bits = answer.route.rtm_dst_len, .is_local = answer.route.rtm_type == RTN_LOCAL, .exists = true};
-    const auto end = static_cast<std::size_t>(bytes - before_attributes);
-    rtattr attribute{};
-    for (std::size_t at = 0; at + sizeof attribute + sizeof(int) <= end;
-         at += (std::max<std::size_t>(attribute.rta_len, sizeof attribute) + 3) / 4 * 4) {
-        std::memcpy(&attribute, &answer.attributes[at], sizeof attribute);
-        if (attribute.rta_type == RTA_OIF) {
-            std::memcpy(&route.interface, &answer.attributes[at + sizeof attribute], sizeof(int));
-        }
-        route.has_gateway = route.has_gateway || attribute.rta_type == RTA_GATEWAY || attribute.rta_type == RTA_VIA;
-    }
-    return route;
+    const nlattr* const interface = query.attribute(RTA_OIF);
+    return {.interface = interface != nullptr ? static_cast<int>(mnl_attr_get_u32(interface)) : 0,
+            .bits = route.rtm_dst_len,
+            .is_local = route.rtm_type == RTN_LOCAL,
+            .has_gateway = query.attribute(RTA_GATEWAY) != nullptr || query.attribute(RTA_VIA) != nullptr,
+            .exists = true};
 }
 
 std::optional<std::uint32_t> route_mtu(IpAddress from, IpAddress to) {

@@ -52,17 +52,18 @@ Result<void> FlowIsolation::take(std::span<const UdpEndpoint> endpoints) {
 }
 
 std::vector<std::string> FlowIsolation::join(const DeviceOptions& options) {
-    const bool has_changed = std::exchange(groups_, options.groups) != options.groups;
+    std::vector<std::string> warnings;
+    const std::vector<protocol::wire::Group> admitted = copies_.admit(options.groups, warnings);
+    const bool has_changed = std::exchange(groups_, admitted) != admitted;
     if (has_changed && !install() && !groups_.empty()) {
-        return {
+        warnings.emplace_back(
             "refuses flow rules for more multicast groups, so their topics come by unicast: use its interface with "
-            "af_xdp: or af_packet:"};
+            "af_xdp: or af_packet:");
+    } else if (!copies_.join(options)) {
+        warnings.push_back(std::string("cannot join multicast groups (") + std::strerror(errno) +
+                           "): their topics come by unicast");
     }
-    if (!copies_.join(options)) {
-        return {std::string("cannot join multicast groups (") + std::strerror(errno) +
-                "): their topics come by unicast"};
-    }
-    return {};
+    return warnings;
 }
 
 Result<void> FlowIsolation::install() {

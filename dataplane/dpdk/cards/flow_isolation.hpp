@@ -31,6 +31,8 @@ public:
     /// groups at their UDP port.
     [[nodiscard]] std::vector<std::string> join(const DeviceOptions& options);
     void pass_copies() { copies_.pass(); }
+    /// Whether join() should be called again.
+    [[nodiscard]] bool is_due() const { return copies_.is_due(); }
 
 private:
     [[nodiscard]] Result<void> install();

@@ -5,6 +5,8 @@
 
 #include <rte_mbuf.h>
 
+#include "dataplane/device/kernel_listeners.hpp"
+
 namespace bowline::dataplane::dpdk {
 namespace {
 
@@ -34,6 +36,33 @@ Result<void> KernelCopies::start(const DeviceOptions& options, QueueHooks& hooks
     }
     hooks.after_receiving(append_copies, &copies_);
     return {};
+}
+
+std::vector<protocol::wire::Group> KernelCopies::admit(const std::vector<protocol::wire::Group>& groups,
+                                                       std::vector<std::string>& warnings) {
+    constexpr std::chrono::seconds kNotice{1};
+    constexpr std::chrono::seconds kLookEvery{5};
+    const auto now = std::chrono::steady_clock::now();
+    KernelListeners kernel(socket_.interface());
+    decltype(take_at_) take_at;
+    std::vector<protocol::wire::Group> admitted;
+    std::vector<protocol::wire::Group> contested;
+    for (const protocol::wire::Group& group : groups) {
+        auto& at = take_at[group] = now;
+        if (kernel.is_received(group, socket_.has_joined(group.ip, kernel.index_for(group)))) {
+            contested.push_back(group);
+            at = take_at_.try_emplace(group, now + kNotice).first->second;
+        }
+        if (at <= now) {
+            admitted.push_back(group);
+        }
+    }
+    if (!contested.empty()) {
+        warnings.push_back(takes_from_others(contested) + ": " + how_to_share_feeds(socket_.interface()));
+    }
+    take_at_.swap(take_at);
+    look_at_ = now + (admitted.size() == groups.size() ? kLookEvery : kNotice);
+    return admitted;
 }
 
 void KernelCopies::pass() {

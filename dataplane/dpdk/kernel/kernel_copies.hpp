@@ -1,6 +1,9 @@
 #pragma once
 
+#include <chrono>
+#include <map>
 #include <string>
+#include <vector>
 
 #include "bowline/result.hpp"
 #include "dataplane/dpdk/device.hpp"
@@ -26,6 +29,12 @@ public:
     Result<void> start(const DeviceOptions& options, QueueHooks& hooks);
     /// See KernelSocket::join().
     [[nodiscard]] bool join(const DeviceOptions& options) { return socket_.join(options); }
+    /// Returns the groups that may be taken from the kernel now. If another program receives one, that is added to
+    /// `warnings`, and the group is held back until the warning has had time to reach the log.
+    [[nodiscard]] std::vector<protocol::wire::Group> admit(const std::vector<protocol::wire::Group>& groups,
+                                                           std::vector<std::string>& warnings);
+    /// Whether it is time to call admit() again: for what it has held back, and for programs that have started since.
+    [[nodiscard]] bool is_due() const { return !take_at_.empty() && std::chrono::steady_clock::now() >= look_at_; }
     /// Passes on the copies that have come since the last call.
     void pass();
 
@@ -33,6 +42,8 @@ private:
     rte_mempool* pool_;
     KernelSocket socket_;
     SpscRing<rte_mbuf*> copies_{256};
+    std::map<protocol::wire::Group, std::chrono::steady_clock::time_point> take_at_;
+    std::chrono::steady_clock::time_point look_at_;
 };
 
 }  // namespace bowline::dataplane::dpdk

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstring>
+#include <set>
 
 #include <linux/filter.h>
 #include <linux/if_ether.h>
@@ -10,13 +11,18 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include "dataplane/device/kernel_listeners.hpp"
 #include "dataplane/dpdk/cards/receive_filters.hpp"
 
 namespace bowline::dataplane::dpdk {
 
 KernelSocket::KernelSocket(const std::string& interface)
-    : index_(static_cast<int>(if_nametoindex(interface.c_str()))),
-      socket_(index_ != 0 ? socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0) : -1) {}
+    : interface_(interface),
+      index_(static_cast<int>(if_nametoindex(interface.c_str()))),
+      socket_(index_ != 0 ? socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0) : -1) {
+    holder_v4_.address = protocol::wire::Ipv4Address{0};
+    holder_v6_.address = protocol::wire::IpAddress::from_words({});
+}
 
 bool KernelSocket::change(int option, unsigned short type, const MacBytes& mac) const {
     packet_mreq request{.mr_ifindex = index_, .mr_type = type, .mr_alen = ETH_ALEN, .mr_address = {}};
@@ -24,8 +30,30 @@ bool KernelSocket::change(int option, unsigned short type, const MacBytes& mac) 
     return setsockopt(socket_.get(), SOL_PACKET, option, &request, sizeof request) == 0;
 }
 
+void KernelSocket::join_in_kernel(const std::vector<protocol::wire::Group>& groups) {
+    KernelListeners kernel(interface_);
+    std::set<udp::Membership> wanted;
+    for (const protocol::wire::Group& group : groups) {
+        if (!group.ip.is_multicast() || !kernel.has_address_for(group)) {
+            continue;
+        }
+        wanted.insert({group.ip, kernel.index_for(group), group.source});
+        if (os::Descriptor& holder = (group.ip.is_v6() ? holder_v6_ : holder_v4_).fd; !holder) {
+            holder = os::Descriptor(socket(group.ip.is_v6() ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+        }
+    }
+    // Joining for one source would narrow a socket's membership for all.
+    std::erase_if(wanted, [&](const udp::Membership& one) {
+        return !one.source.is_unspecified() && wanted.contains({one.group, one.interface});
+    });
+    // A group that is refused still arrives, because the node sends reports of its own.
+    static_cast<void>(groups_v4_.set(wanted));
+    static_cast<void>(groups_v6_.set(wanted));
+}
+
 // A kernel driver whose card has no room for a group opens the filter for all by itself.
 bool KernelSocket::join(const DeviceOptions& options) {
+    join_in_kernel(options.groups);
     if (!socket_ || (options.promiscuous && !is_promiscuous_ && !change(PACKET_ADD_MEMBERSHIP, PACKET_MR_PROMISC))) {
         return false;
     }

@@ -1,6 +1,7 @@
 #include "dataplane/dpdk/pool/mbuf_pool.hpp"
 
 #include <algorithm>
+#include <cerrno>
 #include <mutex>
 #include <vector>
 
@@ -53,6 +54,13 @@ void sweep() {
     });
 }
 
+Error no_room_for(const std::string& name, std::uint32_t packets, std::uint64_t bytes, int error) {
+    return {Error::Kind::system, "packet pool '" + name + "' of " + std::to_string(packets) + " packets: " +
+                                     rte_strerror(error) + ". It needs " + std::to_string((bytes >> 20U) + 1) +
+                                     " MB in DPDK's memory: raise memory (and the hugepages reserved, with "
+                                     "'hugepage-setup --apply'), or lower packet_pool"};
+}
+
 }  // namespace
 
 Result<rte_mempool*> make_packet_pool(const std::string& name, std::uint32_t packets, std::uint32_t buffer_bytes,
@@ -61,13 +69,36 @@ Result<rte_mempool*> make_packet_pool(const std::string& name, std::uint32_t pac
     const auto room = static_cast<std::uint16_t>(buffer_bytes + RTE_PKTMBUF_HEADROOM);
     rte_mempool* pool = rte_pktmbuf_pool_create(name.c_str(), packets, cache_packets_for(packets), 0, room, numa_node);
     if (pool == nullptr) {
-        const std::uint64_t bytes = packet_memory_bytes(packets, buffer_bytes, rte_eal_has_hugepages() != 0);
-        return Error{Error::Kind::system, "packet pool '" + name + "' of " + std::to_string(packets) +
-                                              " packets: " + rte_strerror(rte_errno) + ". It needs " +
-                                              std::to_string((bytes >> 20U) + 1) +
-                                              " MB in DPDK's memory: raise memory (and the hugepages reserved, with "
-                                              "'hugepage-setup --apply'), or lower packet_pool"};
+        return no_room_for(name, packets, packet_memory_bytes(packets, buffer_bytes, rte_eal_has_hugepages() != 0),
+                           rte_errno);
     }
+    return pool;
+}
+
+Result<rte_mempool*> make_paged_pool(const std::string& name, std::uint32_t packets, std::uint32_t buffer_bytes,
+                                     int numa_node) {
+    if (rte_eal_has_hugepages() == 0) {
+        return make_packet_pool(name, packets, buffer_bytes, numa_node);  // DPDK keeps each within a page
+    }
+    free_retired_pools();
+    constexpr std::uint32_t kPacketStride = 4096;
+    constexpr unsigned kFlags = RTE_MEMPOOL_F_NO_SPREAD;
+    const std::size_t bytes = std::size_t{packets} * kPacketStride;
+    rte_pktmbuf_pool_private layout{};
+    layout.mbuf_data_room_size = static_cast<std::uint16_t>(buffer_bytes + RTE_PKTMBUF_HEADROOM);
+    rte_mempool* const pool =
+        rte_mempool_create_empty(name.c_str(), packets, kPacketStride - rte_mempool_calc_obj_size(0, kFlags, nullptr),
+                                 cache_packets_for(packets), sizeof(layout), numa_node, kFlags);
+    void* const pages = pool != nullptr ? rte_malloc_socket(nullptr, bytes, kPacketStride, numa_node) : nullptr;
+    const auto release = [](rte_mempool_memhdr* /*part*/, void* memory) { rte_free(memory); };
+    if (pages == nullptr || rte_mempool_set_ops_byname(pool, "ring_mp_mc", nullptr) != 0 ||
+        rte_mempool_populate_iova(pool, static_cast<char*>(pages), RTE_BAD_IOVA, bytes, release, pages) <= 0) {
+        rte_mempool_free(pool);
+        rte_free(pages);
+        return no_room_for(name, packets, bytes, ENOMEM);
+    }
+    rte_pktmbuf_pool_init(pool, &layout);
+    rte_mempool_obj_iter(pool, rte_pktmbuf_init, nullptr);
     return pool;
 }
 

@@ -14,6 +14,11 @@ namespace bowline::dataplane::dpdk {
 Result<rte_mempool*> make_packet_pool(const std::string& name, std::uint32_t packets, std::uint32_t buffer_bytes,
                                       int numa_node);
 
+/// The same for AF_XDP, with each packet in 4 KiB of its own, even on huge pages. Behind an IOMMU the kernel maps those
+/// one by one, and in zero-copy mode it discards a buffer that reaches into the next.
+Result<rte_mempool*> make_paged_pool(const std::string& name, std::uint32_t packets, std::uint32_t buffer_bytes,
+                                     int numa_node);
+
 /// The same for a driver that only copies packets. It takes memory as it is used: see make_lazy_pool().
 Result<rte_mempool*> make_copying_pool(const std::string& name, std::uint32_t packets, std::uint32_t buffer_bytes);
 

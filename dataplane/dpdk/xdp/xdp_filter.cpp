@@ -1,107 +1,144 @@
 #include "dataplane/dpdk/xdp/xdp_filter.hpp"
 
+#include <algorithm>
+#include <atomic>
+#include <cerrno>
+#include <cstdarg>
 #include <cstring>
-#include <vector>
+#include <memory>
+#include <mutex>
 
-#include <linux/bpf.h>
+#include <bpf/bpf.h>
+#include <bpf/libbpf.h>
+#include <fcntl.h>
 #include <linux/if_link.h>
-#include <sys/syscall.h>
-#include <unistd.h>
+#include <netinet/in.h>
+#include <sys/resource.h>
+
+#include "protocol/check.hpp"
+
+// From embed.sh.
+extern "C" const unsigned char kBowlineXdpObject[];
+extern "C" const unsigned kBowlineXdpObjectBytes;
 
 namespace bowline::dataplane::dpdk {
 namespace {
 
-/// The kernel refuses a command unless all that it does not use of the union is zero.
-bpf_attr no_arguments() {
-    bpf_attr arguments;
-    std::memset(&arguments, 0, sizeof(arguments));
-    return arguments;
+std::mutex libbpf_mutex;
+std::atomic<libbpf_print_fn_t> applications_print{nullptr};
+thread_local bool is_loading_program = false;
+
+/// While it loads a program, libbpf prints through a handler of the whole process, which writes to stderr by default.
+/// On Linux 5.10 it also lifts the limit on locked memory. This silences the calling thread, and puts both back.
+class LibbpfAsGuest {
+public:
+    LibbpfAsGuest() : lock_(libbpf_mutex) {
+        getrlimit(RLIMIT_MEMLOCK, &locked_memory_);
+        is_loading_program = true;
+        applications_print = libbpf_set_print(print);
+    }
+    ~LibbpfAsGuest() {
+        libbpf_set_print(applications_print);
+        is_loading_program = false;
+        if (rlimit now{}; getrlimit(RLIMIT_MEMLOCK, &now) == 0 && now.rlim_cur != locked_memory_.rlim_cur) {
+            setrlimit(RLIMIT_MEMLOCK, &locked_memory_);
+        }
+    }
+    LibbpfAsGuest(const LibbpfAsGuest&) = delete;
+    LibbpfAsGuest& operator=(const LibbpfAsGuest&) = delete;
+
+private:
+    static int print(libbpf_print_level level, const char* format, va_list arguments) {
+        const libbpf_print_fn_t theirs = applications_print;
+        return is_loading_program || theirs == nullptr ? 0 : theirs(level, format, arguments);
+    }
+
+    std::lock_guard<std::mutex> lock_;
+    rlimit locked_memory_{};
+};
+
+/// libbpf and the kernel insist that even the padding is zero.
+template <typename Options>
+void clear_bpf_options(Options& options) {
+    std::memset(&options, 0, sizeof(options));
+    options.sz = sizeof(options);
 }
 
-int call_bpf(bpf_cmd command, bpf_attr& arguments) {
-    return static_cast<int>(syscall(SYS_bpf, command, &arguments, sizeof(arguments)));
-}
-
-std::uint32_t bpf_number(const os::Descriptor& object) { return static_cast<std::uint32_t>(object.get()); }
-
-os::Descriptor make_table(bpf_map_type type, std::uint32_t key_bytes, std::uint32_t value_bytes,
-                          std::uint32_t entries) {
-    bpf_attr arguments = no_arguments();
-    arguments.map_type = type;
-    arguments.key_size = key_bytes;
-    arguments.value_size = value_bytes;
-    arguments.max_entries = entries;
-    return os::Descriptor(call_bpf(BPF_MAP_CREATE, arguments));
-}
-
-/// Without a value, it removes the entry.
-bool set_entry(const os::Descriptor& table, const void* key, const void* value) {
-    bpf_attr arguments = no_arguments();
-    arguments.map_fd = bpf_number(table);
-    arguments.key = reinterpret_cast<std::uintptr_t>(key);
-    arguments.value = reinterpret_cast<std::uintptr_t>(value);
-    return call_bpf(value != nullptr ? BPF_MAP_UPDATE_ELEM : BPF_MAP_DELETE_ELEM, arguments) == 0;
+void close_bpf_object(bpf_object* object) {
+    const int error = errno;
+    bpf_object__close(object);
+    errno = error;
 }
 
 }  // namespace
 
+XdpDestination XdpDestination::of(protocol::wire::IpAddress ip, std::uint16_t port) {
+    const auto& words = ip.words();
+    return {.ip = {htonl(words[0]), htonl(words[1]), htonl(words[2]), htonl(words[3])}, .port = htons(port)};
+}
+
 XdpFilter::~XdpFilter() {
     if (link_) {
-        bpf_attr arguments = no_arguments();
-        arguments.link_detach.link_fd = bpf_number(link_);
-        call_bpf(BPF_LINK_DETACH, arguments);  // closing it would wait for a child that has yet to exec
+        bpf_link_detach(link_.get());  // closing it would wait for a child that has yet to exec
     }
 }
 
 bool XdpFilter::load(std::uint32_t queues) {
-    destinations_ = make_table(BPF_MAP_TYPE_HASH, sizeof(XdpDestination), sizeof(std::uint16_t), kDestinationsMax);
-    sockets_ = destinations_ ? make_table(BPF_MAP_TYPE_XSKMAP, sizeof(queues), sizeof(int), queues) : os::Descriptor();
-    if (!sockets_) {
+    const LibbpfAsGuest guest;
+    bpf_object_open_opts options;
+    clear_bpf_options(options);
+#if LIBBPF_MAJOR_VERSION > 1 || LIBBPF_MINOR_VERSION >= 4
+    options.bpf_token_path = "";  // it would open /sys/fs/bpf without close-on-exec
+#endif
+    const std::unique_ptr<bpf_object, decltype(&close_bpf_object)> object(
+        bpf_object__open_mem(kBowlineXdpObject, kBowlineXdpObjectBytes, &options), close_bpf_object);
+    if (!object) {
         return false;
     }
-    const std::vector<bpf_insn> code = xdp_program(destinations_.get(), sockets_.get());
-    bpf_attr arguments = no_arguments();
-    arguments.prog_type = BPF_PROG_TYPE_XDP;
-    arguments.insns = reinterpret_cast<std::uintptr_t>(code.data());
-    arguments.insn_cnt = static_cast<std::uint32_t>(code.size());
-    arguments.license = reinterpret_cast<std::uintptr_t>("Apache-2.0");
-    std::memcpy(arguments.prog_name, "bowline", sizeof("bowline"));
-    program_ = os::Descriptor(call_bpf(BPF_PROG_LOAD, arguments));
-    return static_cast<bool>(program_);
+    bpf_map* const destinations = bpf_object__find_map_by_name(object.get(), "destinations");
+    bpf_map* const sockets = bpf_object__find_map_by_name(object.get(), "sockets");
+    BOWLINE_CHECK(bpf_map__key_size(destinations) == sizeof(XdpDestination));
+    if (bpf_map__set_max_entries(destinations, kDestinationsMax) != 0 ||
+        bpf_map__set_max_entries(sockets, queues) != 0 || bpf_object__load(object.get()) != 0) {
+        return false;
+    }
+    // A forked child would keep libbpf's own descriptors.
+    const auto copy = [](int fd) { return os::Descriptor(fcntl(fd, F_DUPFD_CLOEXEC, 0)); };
+    destinations_ = copy(bpf_map__fd(destinations));
+    sockets_ = copy(bpf_map__fd(sockets));
+    program_ = copy(bpf_program__fd(bpf_object__find_program_by_name(object.get(), "bowline")));
+    return destinations_ && sockets_ && program_;
 }
 
 bool XdpFilter::attach(int interface_index, bool is_generic) {
-    bpf_attr arguments = no_arguments();
-    arguments.link_create.prog_fd = bpf_number(program_);
-    arguments.link_create.target_ifindex = static_cast<std::uint32_t>(interface_index);
-    arguments.link_create.attach_type = BPF_XDP;
-    arguments.link_create.flags = is_generic ? XDP_FLAGS_SKB_MODE : XDP_FLAGS_DRV_MODE;
-    link_ = os::Descriptor(call_bpf(BPF_LINK_CREATE, arguments));
+    bpf_link_create_opts options;
+    clear_bpf_options(options);
+    options.flags = is_generic ? XDP_FLAGS_SKB_MODE : XDP_FLAGS_DRV_MODE;
+    link_ = os::Descriptor(std::max(bpf_link_create(program_.get(), interface_index, BPF_XDP, &options), -1));
     return static_cast<bool>(link_);
 }
 
 bool XdpFilter::is_attached() const {
     bpf_link_info info;
     std::memset(&info, 0, sizeof(info));
-    bpf_attr arguments = no_arguments();
-    arguments.info.bpf_fd = bpf_number(link_);
-    arguments.info.info_len = sizeof(info);
-    arguments.info.info = reinterpret_cast<std::uintptr_t>(&info);
-    return link_ && call_bpf(BPF_OBJ_GET_INFO_BY_FD, arguments) == 0 && info.xdp.ifindex != 0;
+    std::uint32_t bytes = sizeof(info);
+    return link_ && bpf_obj_get_info_by_fd(link_.get(), &info, &bytes) == 0 && info.xdp.ifindex != 0;
 }
 
-bool XdpFilter::set_socket(std::uint32_t queue, int socket) const { return set_entry(sockets_, &queue, &socket); }
+bool XdpFilter::set_socket(std::uint32_t queue, int socket) const {
+    return bpf_map_update_elem(sockets_.get(), &queue, &socket, BPF_ANY) == 0;
+}
 
 bool XdpFilter::take(const Destinations& wanted) {
     std::erase_if(taken_, [&](const auto& taken) {
-        return !wanted.contains(taken.first) && set_entry(destinations_, &taken.first, nullptr);
+        return !wanted.contains(taken.first) && bpf_map_delete_elem(destinations_.get(), &taken.first) == 0;
     });
     bool has_all = true;
     for (const auto& [destination, vlan] : wanted) {
         if (const auto known = taken_.find(destination); known != taken_.end() && known->second == vlan) {
             continue;
         }
-        if (set_entry(destinations_, &destination, &vlan)) {
+        if (bpf_map_update_elem(destinations_.get(), &destination, &vlan, BPF_ANY) == 0) {
             taken_[destination] = vlan;
         } else {
             has_all = false;

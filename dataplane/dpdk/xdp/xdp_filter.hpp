@@ -1,14 +1,25 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <map>
 
-#include "dataplane/dpdk/xdp/xdp_program.hpp"
 #include "os/descriptor.hpp"
+#include "protocol/wire/address.hpp"
 
 namespace bowline::dataplane::dpdk {
 
-/// xdp_program() in the kernel, with its tables. It takes nothing until it is given destinations.
+/// A key of the program's table of destinations. Its value is the id of the destination's VLAN, or 0.
+struct XdpDestination {
+    std::array<std::uint32_t, 4> ip{};  ///< in network order, like the port. IPv4 is mapped into IPv6
+    std::uint16_t port = 0;             ///< 0: echo requests and replies
+    std::uint16_t unused = 0;
+
+    static XdpDestination of(protocol::wire::IpAddress ip, std::uint16_t port);
+    auto operator<=>(const XdpDestination&) const = default;
+};
+
+/// xdp_program.bpf.c in the kernel, with its tables. It takes nothing until it is given destinations.
 ///
 /// It is attached through a BPF link, which belongs to this process. The kernel therefore removes it when the process
 /// ends in any way, and no other program can replace it. Functions that return false leave the reason in errno.

@@ -25,6 +25,10 @@ std::span<std::byte> pages_of(const rte_mempool* pool) {
 XdpMemory::XdpMemory(rte_mempool* pool)
     : pool_(pool), pages_(pages_of(pool)), lent_(pages_.size() / kPacketBytesLeast) {}
 
+bool XdpMemory::has_lent() const {
+    return std::ranges::any_of(lent_, [](std::uint16_t references) { return references != 0; });
+}
+
 void XdpMemory::reclaim() {
     const auto free_lent = [](rte_mempool* /*pool*/, void* context, void* object, unsigned /*index*/) {
         XdpMemory& self = *static_cast<XdpMemory*>(context);

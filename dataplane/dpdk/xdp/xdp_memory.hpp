@@ -13,6 +13,8 @@ namespace bowline::dataplane::dpdk {
 /// The largest buffer that fits in a page with DPDK's headers, and what the kernel keeps free in front of a frame.
 inline constexpr std::uint32_t kXdpBufferMost = 3712;
 inline constexpr std::uint32_t kXdpHeadroom = 256;
+/// Above about a page, many kernel drivers refuse XDP.
+inline constexpr std::uint32_t kXdpSafeMtu = 3000;
 
 /// The packet pool as AF_XDP's UMEM, in which a buffer is known by its offset. It records which packets the kernel has.
 /// A closed socket does not give them back, and the same pool has to serve the next one.
@@ -37,6 +39,7 @@ public:
         --lent_[offset / kPacketBytesLeast];
         return reinterpret_cast<rte_mbuf*>(&pages_[offset - sizeof(rte_mbuf)]);
     }
+    [[nodiscard]] bool has_lent() const;
     /// Frees all that is lent. The kernel must have stopped using it.
     void reclaim();
 

@@ -11,7 +11,7 @@
 
 #include "dataplane/device/device_check.hpp"
 #include "dataplane/device/ethtool.hpp"
-#include "dataplane/dpdk/kernel/link_facts.hpp"
+#include "dataplane/device/link_facts.hpp"
 #include "os/limits.hpp"
 #include "protocol/check.hpp"
 
@@ -20,6 +20,7 @@ namespace {
 
 constexpr std::uint32_t kXdpRingLeast = 64;
 constexpr std::uint32_t kBusyBudget = 64;
+constexpr std::uint64_t kKernelMbQuiet = 256;
 /// The kernel frees the queues of closed sockets, such as those of a killed node, a moment later.
 constexpr std::chrono::seconds kBusyQueuePatience{3};
 
@@ -66,8 +67,22 @@ Result<void> XdpPort::open(std::vector<std::string>& warnings) {
     }
     BOWLINE_TRY(options_.pool == nullptr ? reserve_ports() : Result<void>());  // or a bond's first member has them
     const int index = interface_state(name).index;
-    BOWLINE_TRY(attach_filter(index, warnings));  // first, because only one node can do that
-    return open_sockets(index);
+    BOWLINE_TRY(attach_filter(index, warnings));           // first, because only one node can do that
+    queues_ = XdpQueues::of(spec_, options_.queue_pairs);  // virtio adds queues for a program
+    if (memory_.has_lent()) {
+        // Only a queue that can be bound again has certainly stopped writing to what the earlier sockets had.
+        BOWLINE_TRY(open_sockets(index, {.rx_packets = kXdpRingLeast}));
+        sockets_.clear();
+        memory_.reclaim();
+    }
+    BOWLINE_TRY(open_sockets(index, plan_rings(queues_.count > present.rx, warnings)));
+    deal_sockets();
+    if (const std::uint64_t mb = xdp_kernel_bytes(queues_.count, memory_.pool()->size) >> 20U; mb > kKernelMbQuiet) {
+        warnings.push_back("device '" + spec_.text + "': its " + std::to_string(queues_.count) + " queues take about " +
+                           std::to_string(mb) + " MiB of the kernel's memory: use fewer, with 'ethtool -L " + name +
+                           "'");
+    }
+    return {};
 }
 
 /// On an address that the kernel has too, a program that uses the port would lose its packets to us.
@@ -100,7 +115,7 @@ Result<void> XdpPort::attach_filter(int index, std::vector<std::string>& warning
     if (facts.has_xdp_program) {
         return in_use;
     }
-    if (!filter_.emplace().load(queues_.first + queues_.count)) {
+    if (!filter_.emplace().load(queues_.first + std::max(queues_.count, XdpQueues::kQueuesMost))) {
         return xdp_error("the kernel refuses to load the XDP program" + errno_text() +
                          ": that takes Linux 5.10, and the privilege CAP_BPF or CAP_SYS_ADMIN outside of any user "
                          "namespace; af_packet:" +
@@ -119,6 +134,11 @@ Result<void> XdpPort::attach_filter(int index, std::vector<std::string>& warning
                          "have no spare queues ('ethtool -L'); af_packet:" +
                          name + " works in any case");
     }
+    // ice gives the same answer for jumbo frames as a driver without XDP. A member of a bond cannot change to
+    // af_packet.
+    if (facts.kind.empty() && !options_.is_bond_member && interface_state(name).mtu > kXdpSafeMtu) {
+        return xdp_error("the interface's driver refuses the XDP program at this MTU");
+    }
     const std::string no_native =
         (facts.kind.empty() ? "the interface's driver" : "a " + facts.kind) + " does not support native XDP here";
     is_generic_ = true;
@@ -133,26 +153,66 @@ Result<void> XdpPort::attach_filter(int index, std::vector<std::string>& warning
     return {};
 }
 
-Result<void> XdpPort::open_sockets(int index) {
-    std::uint32_t rx_packets = queues_.ring_packets(options_.rx_descriptors);
-    while (rx_packets > kXdpRingLeast && queues_.count * (rx_packets + kXdpKernelPackets) > rx_packets_max_) {
-        rx_packets /= 2;  // the interface has more queues than when the pool was made
+bool XdpPort::holds_frames_of(std::uint32_t mtu) const {
+    const std::uint32_t room = rte_pktmbuf_data_room_size(memory_.pool());
+    const bool is_paged = room == kXdpBufferMost + RTE_PKTMBUF_HEADROOM;  // see make_paged_pool()
+    return is_paged && kXdpHeadroom + zero_copy_frame_bytes(mtu) <= room;
+}
+
+XdpPort::Rings XdpPort::plan_rings(bool has_added_queues, std::vector<std::string>& warnings) const {
+    const std::string& name = spec_.target;
+    XdpQueues queues = queues_;
+    // The interface may have more queues than when the pool was made, or longer rings.
+    const auto fits = [&](std::uint32_t rx_packets) {
+        return queues.count * (rx_packets + queues.kernel_packets()) <= rx_packets_max_;
+    };
+    std::string why_copy;
+    if (const std::uint32_t mtu = interface_state(name).mtu; !holds_frames_of(mtu)) {
+        why_copy = "its buffers are too small for the interface's MTU of " + std::to_string(mtu) +
+                   ": start the node with that at " + std::to_string(kXdpSafeMtu) + " or less";
+    } else if (has_added_queues) {
+        // If the program goes before the sockets, as it may after kill -9, virtio_net keeps their freed buffers on
+        // those queues. The next program then crashes the kernel (seen on Linux 7.3).
+        why_copy =
+            "that is unsafe on queues that the driver adds for XDP: put all of the NIC's queues to use ('ethtool -L " +
+            name + "')";
+    } else if (queues.must_copy || !fits(kXdpRingLeast)) {
+        why_copy = "it has too few buffers for " + std::to_string(queues.count) + " rings of " +
+                   std::to_string(queues.card_ring) + " descriptors: use fewer queues ('ethtool -L " + name +
+                   "') or shorter rings ('ethtool -G " + name + "')";
     }
-    const bool must_copy = is_generic_ || spec_.number("force_copy", 0) != 0;
-    const auto deadline = std::chrono::steady_clock::now() + kBusyQueuePatience;
+    if (!why_copy.empty() && !is_generic_ && queues.card_ring != 0) {
+        warnings.push_back("device '" + spec_.text + "' does not try zero-copy mode, because " + why_copy);
+    }
+    queues.must_copy = is_generic_ || !why_copy.empty();
+    std::uint32_t rx_packets = queues.ring_packets(options_.rx_descriptors);
+    while (rx_packets > kXdpRingLeast && !fits(rx_packets)) {
+        rx_packets /= 2;
+    }
+    return {.rx_packets = rx_packets, .buffers = rx_packets + queues.kernel_packets(), .must_copy = queues.must_copy};
+}
+
+Result<void> XdpPort::open_sockets(int index, const Rings& rings) {
+    auto deadline = std::chrono::steady_clock::now() + kBusyQueuePatience;
     while (sockets_.size() < queues_.count) {
         const auto queue = static_cast<std::uint32_t>(queues_.first + sockets_.size());
         const XdpSocket* const first = sockets_.empty() ? nullptr : sockets_.front().get();
         const bool sends = sockets_.size() < options_.queue_pairs;
         auto socket = std::make_unique<XdpSocket>(memory_);
-        if (!socket->open(first, rx_packets, sends ? std::bit_floor(options_.tx_descriptors) : kXdpRingLeast)) {
+        if (!socket->open(first, rings.rx_packets, sends ? std::bit_floor(options_.tx_descriptors) : kXdpRingLeast,
+                          rings.buffers)) {
             const std::string why = errno_text();
             const std::string shortage = os::locked_memory_shortage(2 * memory_.pages().size());
             return xdp_error("cannot open an AF_XDP socket" + why + ": " +
                              (shortage.empty() ? "use af_packet:" + spec_.target : shortage));
         }
-        if (socket->bind(index, queue, first, must_copy) && filter_->set_socket(queue, socket->descriptor())) {
+        if (!socket->fill(rings.buffers)) {
+            return xdp_error("the packet pool is too small for " + std::to_string(queues_.count) +
+                             " queues: raise 'packet_pool', or start the node again");
+        }
+        if (socket->bind(index, queue, first, rings.must_copy) && filter_->set_socket(queue, socket->descriptor())) {
             sockets_.push_back(std::move(socket));
+            deadline = std::chrono::steady_clock::now() + kBusyQueuePatience;  // a driver frees one queue at a time
         } else if (errno != EBUSY) {
             return xdp_error("the kernel refuses an AF_XDP socket on queue " + std::to_string(queue) + errno_text() +
                              ": that takes Linux 5.10; try the option force_copy=1, or af_packet:" + spec_.target);
@@ -164,22 +224,20 @@ Result<void> XdpPort::open_sockets(int index) {
             std::this_thread::sleep_for(std::chrono::milliseconds(20));
         }
     }
-    memory_.reclaim();  // only now is it certain that no card writes to what the earlier sockets had
+    return {};
+}
+
+void XdpPort::deal_sockets() {
     // On a veth the sender's CPU fills our ring. With many queues, a system call for each would slow every poll.
     const bool polls_driver = !is_veth_ && !is_generic_ && queues_.count == options_.queue_pairs;
     const std::uint32_t budget = spec_.number("busy_budget", polls_driver ? kBusyBudget : 0);
     pairs_.resize(options_.queue_pairs);
     for (std::size_t i = 0; i < sockets_.size(); ++i) {
-        if (!sockets_[i]->fill()) {
-            return xdp_error("the packet pool is too small for " + std::to_string(queues_.count) +
-                             " queues: raise 'packet_pool', or start the node again");
-        }
         if (budget != 0) {
             sockets_[i]->poll_driver(static_cast<int>(budget));
         }
         pairs_[i % pairs_.size()].add(*sockets_[i]);
     }
-    return {};
 }
 
 Result<void> XdpPort::start(std::uint16_t port_id, QueueHooks& hooks) {
@@ -199,7 +257,8 @@ void XdpPort::close() {
     sockets_.clear();
 }
 
-XdpFilter::Destinations XdpPort::destinations(bool& is_vlan_ambiguous) const {
+XdpFilter::Destinations XdpPort::destinations(const std::vector<protocol::wire::Group>& groups,
+                                              bool& is_vlan_ambiguous) const {
     XdpFilter::Destinations all;
     for (const UdpEndpoint& endpoint : options_.endpoints) {
         all.emplace(XdpDestination::of(endpoint.address(), endpoint.port), options_.vlan);
@@ -208,7 +267,7 @@ XdpFilter::Destinations XdpPort::destinations(bool& is_vlan_ambiguous) const {
             all.emplace(XdpDestination::of(endpoint.address(), 0), options_.vlan);
         }
     }
-    for (const protocol::wire::Group& group : options_.groups) {
+    for (const protocol::wire::Group& group : groups) {
         const std::uint16_t vlan = group.vlan == protocol::wire::kNoVlan ? 0 : group.vlan;
         std::uint16_t& known = all.emplace(XdpDestination::of(group.ip, group.port), vlan).first->second;
         is_vlan_ambiguous = is_vlan_ambiguous || known != vlan;
@@ -220,7 +279,7 @@ XdpFilter::Destinations XdpPort::destinations(bool& is_vlan_ambiguous) const {
 std::vector<std::string> XdpPort::follow_options() {
     std::vector<std::string> missing;
     bool is_vlan_ambiguous = false;
-    const XdpFilter::Destinations wanted = destinations(is_vlan_ambiguous);
+    const XdpFilter::Destinations wanted = destinations(copies_->admit(options_.groups, missing), is_vlan_ambiguous);
     if (!filter_->take(wanted)) {
         missing.push_back("does not receive all groups and ports: its filter holds " +
                           std::to_string(XdpFilter::kDestinationsMax) + errno_text());
@@ -243,10 +302,13 @@ void XdpPort::tend() {
     copies_->pass();
     if (const auto now = std::chrono::steady_clock::now(); now >= look_at_) {
         look_at_ = now + std::chrono::milliseconds(200);
+        const InterfaceState state = interface_state(spec_.target);
         if (!filter_->is_attached()) {
             defect_ = "its XDP program has been detached: attaching it again";
-        } else if (interface_state(spec_.target).exists && XdpQueues::of(spec_, options_.queue_pairs) != queues_) {
-            defect_ = "the number of the interface's queues has changed: opening it again";
+        } else if (state.exists && XdpQueues::of(spec_, options_.queue_pairs) != queues_) {
+            defect_ = "the number or length of the interface's queues has changed: opening it again";
+        } else if (!holds_frames_of(state.mtu) && sockets_.front()->is_zero_copy()) {
+            defect_ = "the interface's MTU has outgrown its buffers: opening it again, without zero-copy";
         }
     }
 }

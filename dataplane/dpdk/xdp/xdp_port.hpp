@@ -42,6 +42,8 @@ public:
     std::vector<std::string> follow_options();
     /// The periodic work.
     void tend();
+    /// Whether follow_options() should be called again.
+    [[nodiscard]] bool is_due() const { return copies_->is_due(); }
     /// Why the port has to be closed and opened again; empty: it works.
     [[nodiscard]] const std::string& defect() const { return defect_; }
 
@@ -54,9 +56,20 @@ public:
 
 private:
     Result<void> attach_filter(int index, std::vector<std::string>& warnings);
-    Result<void> open_sockets(int index);
+    /// What each socket is given.
+    struct Rings {
+        std::uint32_t rx_packets = 0;
+        std::uint32_t buffers = 0;
+        bool must_copy = true;
+    };
+
+    [[nodiscard]] Rings plan_rings(bool has_added_queues, std::vector<std::string>& warnings) const;
+    [[nodiscard]] bool holds_frames_of(std::uint32_t mtu) const;
+    Result<void> open_sockets(int index, const Rings& rings);
+    void deal_sockets();
     Result<void> reserve_ports();
-    [[nodiscard]] XdpFilter::Destinations destinations(bool& is_vlan_ambiguous) const;
+    [[nodiscard]] XdpFilter::Destinations destinations(const std::vector<protocol::wire::Group>& groups,
+                                                       bool& is_vlan_ambiguous) const;
 
     const DeviceSpec& spec_;
     const DeviceOptions& options_;
