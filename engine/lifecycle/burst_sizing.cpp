@@ -39,6 +39,12 @@ MemoryNeed need_of(Config config, const dataplane::DeviceSpec& device, std::uint
     } else if (port.uses_xdp() || device.needs_pci()) {
         need.locked_mb = need.dpdk_mb * (port.uses_xdp() ? device.ports().size() : 1);  // each member locks the pool
     }
+    for (const dataplane::DeviceSpec& port : device.ports()) {
+        if (port.kind == dataplane::DeviceKind::af_xdp) {
+            need.burst_mb +=
+                dataplane::xdp_kernel_bytes(dataplane::XdpQueues::of(port, config.workers).count, packets) >> 20U;
+        }
+    }
     return need;
 }
 

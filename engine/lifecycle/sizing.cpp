@@ -26,14 +26,15 @@ std::uint32_t dpdk_memory_mb(const Config& config, std::uint32_t pool_pkts, std:
     if (config.memory_mb != 0) {
         return config.memory_mb;
     }
+    const Result<dataplane::DeviceSpec> device = dataplane::parse_device_spec(config.device);
+    const std::uint32_t frame_bytes = device ? dataplane::frame_room_bytes(*device, config.mtu) : config.mtu + 18;
     const auto megabytes = [&](std::uint64_t packets) {
-        const std::uint64_t buffer_bytes = std::max<std::uint64_t>(config.mtu + 18, 2048);
+        const std::uint64_t buffer_bytes = std::max<std::uint64_t>(frame_bytes, 2048);
         const std::uint64_t bytes = dataplane::packet_memory_bytes(packets, buffer_bytes, hugepages);
         return static_cast<std::uint32_t>((bytes + bytes / 8) >> 20U);
     };
     // Huge pages are taken at once, and more can be had later. Ordinary ones cost nothing until they are used, but
     // their number is fixed for the life of the process, whose next engine may have another device.
-    const Result<dataplane::DeviceSpec> device = dataplane::parse_device_spec(config.device);
     if (hugepages && config.hugepages != Config::Hugepages::on && device && device->copies_packets()) {
         return megabytes(std::min(pool_pkts, kBusyPkts)) + 16;
     }

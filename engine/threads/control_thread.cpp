@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
+#include "dataplane/device/kernel_listeners.hpp"
 #include "engine/ingest/request_sender.hpp"
 #include "engine/members/discovery.hpp"
 #include "engine/members/host_group.hpp"
@@ -48,6 +50,15 @@ dataplane::PeerIndex peer_of(const dataplane::Command& command) {
     return command.frame.peer == dataplane::kNoPeer && protocol::wire::is_host_mac(mac)
                ? protocol::wire::peer_of_host_mac(mac)
                : command.frame.peer;
+}
+
+bool is_left_to_kernel(const std::string& device, const dataplane::Command& command) {
+    bool is_left = false;
+    if (command.kind == dataplane::Command::Kind::transmit) {
+        const std::span frame = std::span(command.frame.bytes).first(command.frame.length);
+        os::try_allocating([&] { is_left = dataplane::leaves_kernels_group(device, frame); });
+    }
+    return is_left;
 }
 
 /// Making a report changes nothing, so only the request fails if memory runs out.
@@ -270,7 +281,11 @@ void ControlThread::wake_worker() {
 /// Routes a command to the worker that owns the peer: a HELLO carries that worker's state, and the association must
 /// take effect there before HELLO_DONE is sent. Commands without a peer go to the first worker.
 bool ControlThread::next_command() {
-    if (controller_.poll_command(command_)) {
+    bool has_one = controller_.poll_command(command_);
+    while (has_one && is_left_to_kernel(device_, command_)) {
+        has_one = controller_.poll_command(command_);
+    }
+    if (has_one) {
         to_worker_ = spread_.owner(peer_of(command_));
         has_command_ = true;
     } else if (snapshots_.poll_command(command_)) {

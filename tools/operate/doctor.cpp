@@ -15,10 +15,12 @@
 #include "dataplane/device/device_check.hpp"
 #include "dataplane/device/device_list.hpp"
 #include "dataplane/device/hugepage_info.hpp"
+#include "dataplane/device/kernel_listeners.hpp"
 #include "dataplane/host/group_name.hpp"
 #include "dataplane/transport.hpp"
 #include "dataplane/udp/routing_table.hpp"
 #include "engine/config/cpu_list.hpp"
+#include "engine/config/ingest.hpp"
 #include "engine/config/multicast.hpp"
 #include "engine/config/security.hpp"
 #include "engine/lifecycle/sizing.hpp"
@@ -231,6 +233,27 @@ void look_at_device(const Config& config, const DoctorOptions& options, const De
     diagnosis.add(check_numa("", listed != listings.end() ? listed->numa_node : -1, polling_cpu(config, options)));
 }
 
+/// On af_xdp and on a card that the kernel keeps, a datagram goes either to the node or to the kernel.
+void look_at_other_listeners(const Config& config, const DeviceSpec& port, bool runs, Diagnosis& diagnosis) {
+    const std::string interface = port.copies_packets() ? "" : dataplane::kernel_interface_of(port);
+    if (interface.empty()) {
+        return;
+    }
+    dataplane::KernelListeners kernel(interface);
+    std::vector<protocol::wire::Group> taken;
+    for (const dataplane::ingest::Line& line : engine::live_lines(config)) {
+        const std::uint16_t vlan = line.vlan.value_or(config.vlan);
+        const protocol::wire::Group group{line.ip, line.port, vlan != 0 ? vlan : protocol::wire::kNoVlan};
+        if (kernel.is_received(group, runs && kernel.has_address_for(group))) {
+            taken.push_back(group);
+        }
+    }
+    if (!taken.empty()) {
+        diagnosis.add({"other programs", Verdict::slows, "the node " + dataplane::takes_from_others(taken),
+                       dataplane::how_to_share_feeds(interface)});
+    }
+}
+
 /// Opens the device as an engine would, with the one queue that the probe polls.
 Result<engine::OpenedTransport> open_device(Config config, const DeviceSpec& spec, Diagnosis& diagnosis) {
     const Result<engine::Sizing> sizing = engine::size_for_machine(config);
@@ -408,6 +431,7 @@ void look_at_node(const Config& config, const DoctorOptions& options, const Devi
         const bool link_lost = running && has_lost_link(*running);
         for (const DeviceSpec& port : spec.ports()) {
             look_at_device(config, options, port, link_lost, diagnosis);
+            look_at_other_listeners(config, port, running.has_value(), diagnosis);
         }
     }
     if (!kBuiltWithMetrics && config.metrics != "none" && !running) {

@@ -55,7 +55,8 @@ public:
     void listen(const std::vector<dataplane::host::Listeners::Listener>& listeners) {
         std::vector<protocol::wire::Group> groups;
         for (const dataplane::host::Listeners::Listener& listener : listeners) {
-            groups.push_back({listener.group, listener.port != 0 ? listener.port : group_port_, listener.vlan});
+            groups.push_back(
+                {listener.group, listener.port != 0 ? listener.port : group_port_, listener.vlan, listener.source});
         }
         std::ranges::sort(groups);
         groups.erase(std::unique(groups.begin(), groups.end()), groups.end());
@@ -104,8 +105,10 @@ Result<void> share_device(const ShareOptions& options, const dataplane::DeviceSp
             wanted.pool_packets +
             std::max(3U * wanted.queue_pairs * dataplane::kUsualDescriptors,
                      dataplane::packets_in_rings(spec, wanted.queue_pairs, wanted.rx_descriptors));
-        const std::uint64_t bytes =
-            dataplane::packet_memory_bytes(packets, std::bit_ceil(std::max(options.mtu, 1500U) + 256), hugepages);
+        const std::uint64_t bytes = dataplane::packet_memory_bytes(
+            packets,
+            std::max(std::bit_ceil(std::max(options.mtu, 1500U) + 256), dataplane::frame_room_bytes(spec, options.mtu)),
+            hugepages);
         return static_cast<std::uint32_t>(bytes >> 20U) + 32;
     };
     dpdk::EalOptions eal;

@@ -14,6 +14,7 @@
 #include <sys/epoll.h>
 
 #include "bowline/engine.hpp"
+#include "dataplane/device/kernel_listeners.hpp"
 #include "dataplane/host/forwarder.hpp"
 #include "dataplane/host/link_manager.hpp"
 #include "dataplane/host/mesh.hpp"
@@ -83,7 +84,12 @@ private:
           sleep_(epoll_create1(EPOLL_CLOEXEC)),
           link_(uplink.link()),
           link_poller_(Forwarder::kLinksMax, bells_.mapping.as<dataplane::host::BellWord>()),
-          forwarder_(uplink.ports(), link_poller_, backlog_packets(config)) {}
+          forwarder_(uplink.ports(), link_poller_, backlog_packets(config)) {
+        if (const auto spec = dataplane::parse_device_spec(options.device);
+            spec && dataplane::kernel_has_address_on(*spec)) {
+            forwarder_.withhold_leaves();
+        }
+    }
 
     static bool listen_to(const os::Descriptor& epoll, int fd, std::uint32_t events, std::uint32_t id = 0) {
         epoll_event event{.events = events, .data = {.u32 = id}};
