@@ -138,7 +138,12 @@ switch_over() {
     grep -qE "^pci:$2 +yes +yes" members.log
 }
 
-bind_card "$card_a"
-bind_card "$card_b"
 write_config a "$card_a" 10.0.0.1 b 10.0.0.2
 write_config b "$card_b" 10.0.0.2 a 10.0.0.1
+if [[ $driver == kernel ]]; then
+    # shellcheck source=tests/cards/lib_kernel.sh
+    source /lib_kernel.sh
+else
+    bind_card "$card_a"
+    bind_card "$card_b"
+fi

@@ -11,6 +11,9 @@ card_cases = [
   'trial',
   'without_iommu',
   'workers',
+  'xdp_bond',
+  'xdp_frames',
+  'xdp_modes',
 ]
 foreach name : card_cases
   test('cards-' + name, files('run.py'), args: [name, '--bowline', bowline], depends: bowline_bench, suite: 'cards',

@@ -3,8 +3,8 @@
 
 A case names its cards in a comment, `# cards: e1000e virtio`. The guest gets two of each, joined by a cable and
 bound to vfio-pci, and runs the script once for each pair, with the functions of lib.sh. With `# iommu: no` they are
-bound to uio_pci_generic instead. With `# spare: yes` a third card is on the same hub. The variable QEMU names
-another emulator."""
+bound to uio_pci_generic instead. With `# spare: yes` a third card is on the same hub. With `# driver: kernel` they
+keep Linux's own drivers, and the case also has lib_kernel.sh. The variable QEMU names another emulator."""
 
 import argparse
 import json
@@ -19,6 +19,7 @@ import sys
 import tempfile
 import threading
 
+import debian_parts
 import guest_image
 
 QEMU = shlex.split(os.environ.get("QEMU", "qemu-system-x86_64"))
@@ -28,10 +29,14 @@ MODELS = {
     "igb": "igb",  # from QEMU 8.0 on
     "vmxnet3": "vmxnet3",
     "virtio": "virtio-net-pci,disable-legacy=on,iommu_platform=on",
+    "virtio-queues": "virtio-net-pci,disable-legacy=on,iommu_platform=on,mq=on,vectors=10",
     "virtio-1400": "virtio-net-pci,disable-legacy=on,iommu_platform=on,host_mtu=1400",
     "virtio-legacy": "virtio-net-pci,disable-legacy=off,disable-modern=on",
     "virtio-without-iommu": "virtio-net-pci,disable-legacy=on",
 }
+# igb has a zero-copy mode from Linux 6.14 on.
+RECENT_KERNEL = "trixie-backports"
+OWN_NETWORK = ["unshare", "--map-root-user", "--net"]
 SECONDS_MAX = 1100
 BOOT_SECONDS_MAX = 120
 
@@ -65,24 +70,31 @@ def hardware(cards, each):
         for n in range(each * pair + 1, each * (pair + 1) + 1):
             device = f"{MODELS[card]},id=card{n},bus=slot{n},netdev=cable{n},mac=52:54:00:00:00:{n:02x},romfile="
             devices[f"0000:{n:02x}:00.0"] = (f"card{n}", device)
+            cable = f"hubport,hubid={pair}"
+            if card == "virtio-queues":  # a hub has only one queue
+                cable = f"tap,queues=4,script={guest_image.HERE}/plug.sh,downscript=no"
             options += ["-device", f"pcie-root-port,id=slot{n},chassis={n},addr={n:#x}",
-                        "-netdev", f"hubport,id=cable{n},hubid={pair}", "-device", device]
+                        "-netdev", f"{cable},id=cable{n}", "-device", device]
     return options, devices
 
 
-def run_guest(work, bowline, case, cards, iommu, each):
+def run_guest(work, emulator, bowline, case, cards, settings):
     """Shows the console, and returns the cards on which the case has passed, or None if the kernel did not boot."""
+    iommu, each = settings.get("iommu") != "no", 3 if settings.get("spare") == "yes" else 2
+    use = settings.get("driver", "dpdk")
+    kernel = debian_parts.kernel(RECENT_KERNEL if use == "kernel" else None)
     options, devices = hardware(cards, each)
     addresses = list(devices)
-    driver = "vfio-pci" if iommu else "uio_pci_generic"
+    driver = "kernel" if use == "kernel" else "vfio-pci" if iommu else "uio_pci_generic"
     table = "".join(f"{card} {driver} {' '.join(addresses[each * n:each * (n + 1)])}\n" for n, card in enumerate(cards))
     ours, theirs = socket.socketpair()
     command = [
-        "timeout", "--foreground", str(SECONDS_MAX), *QEMU, "-machine", "q35", "-accel", "tcg,thread=multi",
+        *(OWN_NETWORK if "virtio-queues" in cards else []),
+        "timeout", "--foreground", str(SECONDS_MAX), *emulator, "-machine", "q35", "-accel", "tcg,thread=multi",
         "-cpu", "Nehalem", "-smp", "2", "-m", "2048", "-nodefaults", "-no-user-config", "-no-reboot",
         "-display", "none", "-serial", "stdio",
         "-chardev", f"socket,id=monitor,fd={theirs.fileno()}", "-mon", "monitor,mode=control",
-        "-kernel", guest_image.CACHE / "vmlinuz", "-initrd", guest_image.make_initramfs(work, bowline, case, table),
+        "-kernel", kernel / "vmlinuz", "-initrd", guest_image.make_initramfs(work, bowline, case, table, kernel / use),
         # no_timer_check and tsc=reliable: on a busy host the kernel would take its timers for broken.
         "-append", "console=ttyS0 quiet panic=-1 mitigations=off cryptomgr.notests no_timer_check tsc=reliable "
                    "init_on_alloc=0 intel_iommu=on hugepages=512",
@@ -110,6 +122,16 @@ def run_guest(work, bowline, case, cards, iommu, each):
     return passed
 
 
+def run_case(*arguments):
+    """The emulated kernel can hang before its first process. Nothing of ours has run then, so it gets a second try."""
+    for _ in range(2):
+        with tempfile.TemporaryDirectory(prefix="bowline-cards.") as work:
+            if (passed := run_guest(pathlib.Path(work), *arguments)) is not None:
+                return passed
+        print("The guest's kernel did not boot.", flush=True)
+    return []
+
+
 def main():
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("case", help="a name in cases/, or the path of a script")
@@ -123,24 +145,22 @@ def main():
     if not shutil.which(QEMU[0]) or not shutil.which("apt-get"):
         print("left out: needs Debian, and its package qemu-system-x86")
         return 77
-    settings = dict(re.findall(r"^# (cards|iommu|spare): (.*)$", case.read_text(), re.MULTILINE))
+    settings = dict(re.findall(r"^# (cards|driver|iommu|spare): (.*)$", case.read_text(), re.MULTILINE))
     cards = options.card or settings["cards"].split()
-    if not options.card and "igb" in cards and '"igb"' not in guest_image.output(*QEMU, "-device", "help"):
-        print("This QEMU has no igb.")
-        cards.remove("igb")
+    make_tap = [*OWN_NETWORK, "ip", "tuntap", "add", "mode", "tap"]
+    if "virtio-queues" in cards and subprocess.run(make_tap).returncode != 0:
+        print("left out: virtio-queues needs a user namespace and /dev/net/tun")
+        cards.remove("virtio-queues")
     if not cards:
-        print("left out: this QEMU has none of the case's cards")
         return 77
-    guest_image.fill_cache()
-    # The emulated kernel can hang before its first process. Nothing of ours has run then.
-    for _ in range(2):
-        with tempfile.TemporaryDirectory(prefix="bowline-cards.") as work:
-            passed = run_guest(pathlib.Path(work), options.bowline, case, cards, settings.get("iommu") != "no",
-                               3 if settings.get("spare") == "yes" else 2)
-        if passed is not None:
-            break
-        print("The guest's kernel did not boot.", flush=True)
-    if failed := [card for card in cards if card not in (passed or [])]:
+    passed, need_backport = [], []
+    if '"igb"' not in debian_parts.output(*QEMU, "-device", "help"):
+        need_backport = [card for card in cards if card == "igb" or settings.get("driver") == "kernel"]
+    if others := [card for card in cards if card not in need_backport]:
+        passed += run_case(QEMU, options.bowline, case, others, settings)
+    if need_backport:
+        passed += run_case(debian_parts.backported_qemu(), options.bowline, case, need_backport, settings)
+    if failed := [card for card in cards if card not in passed]:
         print(f"FAILED: on {', '.join(failed)}")
     return 1 if failed else 0
 

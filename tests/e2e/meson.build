@@ -23,6 +23,7 @@ e2e_folders = {
     'unready_machine': 60,
     'virtio_user': 600,
     'workers': 240,
+    'xdp_neighbours': 300,
     'xdp_sharing': 400,
   },
   'etcd': {
@@ -186,12 +187,13 @@ e2e_quick_part = {
   'symbols': ['quick'],
   'topics': ['quick'],
   'virtio_user': ['unicast', '1', '1500'],
+  'xdp_neighbours': ['privileges'],
   'xdp_sharing': ['sixteen_peers'],
 }
 e2e_slow += e2e_quick_part.keys()
 e2e_devices = ['capture', 'embedded', 'interface_returns', 'kernel_devices', 'memif_cat', 'memif_faults', 'moody_card',
   'observe', 'unready_machine', 'veth_cat_loss', 'workers']
-e2e_devices += ['bond', 'virtio_user', 'xdp_sharing']
+e2e_devices += ['bond', 'virtio_user', 'xdp_neighbours', 'xdp_sharing']
 e2e_slow += ['embedded', 'moody_card', 'peer_restart', 'journal', 'journal_catch_up', 'journal_disk', 'journal_orders']
 e2e_slow += ['journal_file_systems', 'tuning_page']
 # These need neither DPDK, etcd nor metrics.
