@@ -11,8 +11,8 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from ._calls import HEADER_BYTES, REQUEST_MARK, id_in
 from ._inbox import KEYED, UNKEYED, Parcel, has_only_messages, kinds_of
-from ._library import (BATCH_ITEM, DETAIL_WORDS, FIRST_FRAGMENT, INITIAL_VALUE, JOURNAL_FAILED, LAST_KIND,
-                       LATER_FRAGMENT, MESSAGE, PUBLICATION_DENIED, TOPIC_STARTED, Data)
+from ._library import (BATCH_ITEM, DETAIL_WORDS, FIRST_FRAGMENT, INITIAL_VALUE, JOURNAL_FAILED, LATER_FRAGMENT,
+                       MESSAGE, PUBLICATION_DENIED, TOPIC_STARTED, Data)
 
 if TYPE_CHECKING:
     from ._peer import Peer
@@ -60,6 +60,9 @@ class EventKind(enum.Enum):
     @classmethod
     def _missing_(cls, value: object) -> EventKind:
         return cls.UNKNOWN
+
+
+_LAST_KIND: int = max(kind.value for kind in EventKind)
 
 
 class Down(enum.Enum):
@@ -311,7 +314,7 @@ def unpack(parcel: Parcel, peers: Mapping[int, Peer], topics: Mapping[int, str])
             items.append(TopicEvent(peers[handle], EventKind(kind), first, last, topic=topics[down] if down else ""))
         elif JOURNAL_FAILED < kind <= PUBLICATION_DENIED:
             items.append(TopicEvent(peers[handle], EventKind(kind), first, 0, topic=topics[last]))
-        elif PUBLICATION_DENIED < kind <= LAST_KIND:
+        elif PUBLICATION_DENIED < kind <= _LAST_KIND:
             items.append(TopicEvent(peers[handle], EventKind(kind), first, last, bool(down), topic=topics[certainty]))
         elif kind < 0:
             fragment = Fragment(peers[handle], first, read(length))
