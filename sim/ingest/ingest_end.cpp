@@ -76,7 +76,7 @@ void IngestEnd::observe() {
 }
 
 void IngestEnd::check_progress() {
-    if (newest_ && !has_unread() && ingest_->deadline().is_never()) {
+    if (newest_ && !has_unread() && !has_deadline()) {
         // What a full buffer has dropped is reported only with the next datagram.
         if (ingest_->figures(Time()).dropped == 0) {
             oracle_.on_idle(*newest_);

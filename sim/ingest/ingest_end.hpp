@@ -46,12 +46,11 @@ public:
         newest_.reset();
     }
     [[nodiscard]] Time deadline(Time local);
-    [[nodiscard]] bool is_busy() const {
-        return !exchange_.has_ended() || (!ingest_->deadline().is_never() && !ingest_->is_blocked());
-    }
+    [[nodiscard]] bool is_busy() const { return !exchange_.has_ended() || (has_deadline() && !ingest_->is_blocked()); }
 
 private:
     [[nodiscard]] Duration script_time() const { return parts_.clock.now() - parts_.oracle.origin(); }
+    [[nodiscard]] bool has_deadline() const { return ingest_->has_waiting() && !ingest_->deadline().is_never(); }
     [[nodiscard]] bool has_unread() const { return inbox_->arrivals().pushed() != inbox_->arrivals().popped(); }
 
     const Parts parts_;
