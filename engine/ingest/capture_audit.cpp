@@ -2,6 +2,7 @@
 
 #include <fmt/format.h>
 
+#include "dataplane/ingest/read_header.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::engine {
@@ -26,6 +27,11 @@ std::uint16_t CaptureAudit::count(const dataplane::UdpFlow& flow, dataplane::Pac
     return line;
 }
 
+void CaptureAudit::check_format(std::uint16_t line, std::span<const std::byte> payload) {
+    bool& has_format = counts_[line].has_format;
+    has_format = has_format || dataplane::ingest::read_header(lines_[line].ingest->format(), payload).has_value();
+}
+
 std::string CaptureAudit::what_it_has() const {
     if (!first_) {
         return has_cut_headers_ ? "its packets are cut within their headers: capture with `tcpdump -s 0`"
@@ -45,7 +51,8 @@ CaptureAudit::Verdict CaptureAudit::judge(const topics::Ingest& ingest, const Re
             continue;
         }
         const Counts& counts = counts_[at];
-        sum = {sum.whole + counts.whole, sum.cut + counts.cut, sum.fragmented + counts.fragmented};
+        sum = {sum.whole + counts.whole, sum.cut + counts.cut, sum.fragmented + counts.fragmented,
+               sum.has_format || counts.has_format};
         if (const auto& line = figures.lines[lines_[at].line]; counts.whole == 0 && !line.is_for_retransmissions) {
             absent.push_back(line.address);
         }
@@ -57,6 +64,9 @@ CaptureAudit::Verdict CaptureAudit::judge(const topics::Ingest& ingest, const Re
         add("the capture ends early: " + ending.error().message);
     } else if (all == 0) {
         add(fmt::format("the capture '{}' has no datagram for the ingest's lines; {}", figures.capture, what_it_has()));
+    } else if (sum.whole != 0 && !sum.has_format) {
+        add(fmt::format("none of the lines' {} datagrams in '{}' has the format {}: give the feed's 'format'",
+                        sum.whole, figures.capture, figures.format));
     }
     if (sum.cut != 0) {
         add(

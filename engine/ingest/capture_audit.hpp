@@ -1,7 +1,9 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -29,6 +31,8 @@ public:
 
     /// Counts a datagram, which is whole if `skip` is `none`. Returns its line, or LineTable::kNoLine.
     std::uint16_t count(const dataplane::UdpFlow& flow, dataplane::PacketSkip skip);
+    /// After count(), for a whole datagram of that line.
+    void check_format(std::uint16_t line, std::span<const std::byte> payload);
     /// `ending`: how the reading has ended.
     [[nodiscard]] Verdict judge(const topics::Ingest& ingest, const Result<void>& ending) const;
 
@@ -37,6 +41,7 @@ private:
         std::uint64_t whole = 0;
         std::uint64_t cut = 0;
         std::uint64_t fragmented = 0;
+        bool has_format = false;  ///< some datagram has its ingest's
     };
 
     [[nodiscard]] std::string what_it_has() const;

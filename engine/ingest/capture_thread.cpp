@@ -104,6 +104,7 @@ Result<void> CaptureThread::read_all() {
         if (line == dataplane::ingest::LineTable::kNoLine) {
             continue;
         }
+        setup_.audit.check_format(line, payload);
         if (topics::CapturePlayer::Captured* const slot = await_room()) {
             slot->stamp_ns = time_ns;
             slot->at = protocol::Time::at_ns(timeline.due(time_ns));

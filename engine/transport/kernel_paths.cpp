@@ -6,6 +6,7 @@
 #include <utility>
 
 #include <fmt/format.h>
+#include <net/if.h>
 
 #include "dataplane/device/device_check.hpp"
 #include "dataplane/device/sysfs.hpp"
@@ -233,6 +234,23 @@ std::vector<MulticastWarning> line_warnings(std::span<const dataplane::ingest::L
              fmt::format("net.core.rmem_max cuts each line's buffer from {} to {} bytes, so a burst may not fit",
                          buffer_bytes, trial->rmem_bytes),
              fmt::format("sysctl -w net.core.rmem_max={}", buffer_bytes)});
+    }
+    return warnings;
+}
+
+std::vector<MulticastWarning> unjoinable_lines(const Config& config) {
+    std::vector<MulticastWarning> warnings;
+    const dataplane::udp::RoutingTable table;
+    const KernelPaths paths(config);
+    for (const dataplane::ingest::Line& line : live_lines(config)) {
+        const std::string what = "the line " + protocol::printable(line.to_string()) + " cannot be joined: ";
+        if (!line.interface.empty() && if_nametoindex(line.interface.c_str()) == 0) {
+            warnings.push_back(
+                {"ingest", what + "this machine has no such interface", "name one that `ip link` shows"});
+        } else if (line.interface.empty() && line.ip.is_multicast() && table.is_readable() &&
+                   dataplane::udp::interface_for_group(table, line.ip, paths.own()) == 0) {
+            warnings.push_back({"ingest", what + "no route leads to its group", "add /interface=NAME to the line"});
+        }
     }
     return warnings;
 }

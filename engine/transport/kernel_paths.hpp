@@ -28,6 +28,9 @@ std::optional<MtuLimit> udp_mtu_limit(const Config& config);
 std::vector<MulticastWarning> line_warnings(std::span<const dataplane::ingest::Line> lines,
                                             std::span<const protocol::wire::IpAddress> own, std::uint64_t buffer_bytes);
 
+/// For `udp`: the lines of ingests that have no interface. A running node warns of those when it tries to join them.
+std::vector<MulticastWarning> unjoinable_lines(const Config& config);
+
 /// The warnings about the multicast ranges. On `udp`, also about each one whose packets `rp_filter` would drop, and
 /// line_warnings().
 std::vector<MulticastWarning> multicast_warnings(const Config& config);

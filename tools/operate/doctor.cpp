@@ -149,6 +149,11 @@ void look_at_machine(const Config& config, const DoctorOptions& options, const D
         diagnosis.add({"memory", Verdict::stops, sizing.error().message, ""});
         return;
     }
+    if (spec.kind == DeviceKind::udp && !config.ingests.empty()) {
+        for (const auto& [key, what, advice] : engine::unjoinable_lines(config)) {
+            diagnosis.add({std::string(key), Verdict::slows, what, advice});
+        }
+    }
     if (!runs && !sizing->burst_shortage.empty()) {
         diagnosis.add({"ingest", Verdict::slows, sizing->burst_shortage, ""});
     }

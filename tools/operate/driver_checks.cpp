@@ -26,7 +26,9 @@ Findings check_driver(const Config& config, const dataplane::Transport& transpor
     if (!info.shared_interface.empty()) {
         findings.push_back(
             {"isolation", Verdict::good,
-             fmt::format("only UDP port {} is taken from interface '{}'", config.port, info.shared_interface), ""});
+             fmt::format("only UDP port {} {} taken from interface '{}'", config.port,
+                         config.ingests.empty() ? "is" : "and the ingests' lines are", info.shared_interface),
+             ""});
     }
     return findings;
 }

@@ -91,6 +91,8 @@ public:
     /// Whether a datagram of that size would be published or kept, and not dropped.
     [[nodiscard]] bool has_room_for(std::size_t size);
     [[nodiscard]] bool has_subscribers() const;
+    /// Any thread.
+    [[nodiscard]] const dataplane::ingest::Format& format() const { return settings_.format; }
     [[nodiscard]] Topic& topic() const { return topic_; }
     void on_ended() { has_ended_.store(true, std::memory_order_relaxed); }
 

@@ -309,7 +309,7 @@ class Feeds(Switches):
         self.until("the retransmission", lambda: self.output("a") == mold(1) + mold(2) + mold(3))
 
     def test_separate_networks(self) -> None:
-        self.check_separate_networks(",primary=a0,arp_interval=0,updelay=100", "UNKNOWN unknown")
+        self.check_separate_networks(",primary=a0,arp_interval=0,updelay=0", "UNKNOWN unknown")
         self.assertNotIn("not reach", self.said())
 
     def test_probes_find_the_nodes_own_network(self) -> None:

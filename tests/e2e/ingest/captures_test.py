@@ -75,6 +75,10 @@ class Files(Backtest):
             self.write(f"day.pcap{2000 + index}", empty)
         self.plays(ingest("day.pcap*"), day, preexec_fn=lambda: resource.setrlimit(resource.RLIMIT_NOFILE, (200, 200)))
 
+    def test_a_capture_of_another_format_fails(self) -> None:
+        self.write("day.pcap", pcap([(0, frame(A, bytes(60)))]))
+        self.fails(ingest("day.pcap"), [], "has the format iex-tp")
+
     def test_files_of_one_time_go_by_their_numbers(self) -> None:
         for index in range(12):
             self.write(f"day.pcap{index or ''}", pcap([(0, FRAMES[index][1])]))

@@ -154,6 +154,11 @@ class Warnings(Nodes):
             for source in "", "/source=10.77.0.7":
                 self.assertEqual("rp_filter" in self.doctor("udp", line=f"{A}{source}/interface=own1"), drops)
 
+    def test_doctor_finds_a_line_without_an_interface(self) -> None:
+        ip(f"address add {OWN}/24 dev own0")
+        self.assertIn("has no such interface", self.doctor("udp", line=f"{A}/interface=own9"))
+        self.assertNotIn("cannot be joined", self.doctor("udp"))
+
     def test_a_deaf_ingest_says_so_and_its_advice_helps(self) -> None:
         pathlib.Path("/proc/sys/net/ipv4/conf/all/rp_filter").write_text("1")
         self.start_feed("udp", [f"x format=none lines={A}/source={SOURCE}/interface=own1"])
