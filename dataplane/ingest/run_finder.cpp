@@ -401,9 +401,9 @@ void RunFinder::believe(LineTracker& line, protocol::Time at) {
             run = newest();  // it was first heard so late that its run was taken for this one
         }
         // A session that the other lines never had may as well be an older one.
-        const bool may_be_late =
-            run == 0 && line.run() != newest() && held.header.session != last.session && !mark.is_after(last.top) &&
-            (line.run() != 0 ? line.heard_at > last.began_at + settings_.wait : mark.number >= kLowNumbers);
+        const bool may_be_late = run == 0 && line.run() != newest() && held.header.session != last.session &&
+                                 !mark.is_after(last.top) &&
+                                 (line.run() == 0 || line.heard_at > last.began_at + settings_.wait);
         if (run == RunHistory::kBygone || (may_be_late && !are_others_silent(line, at))) {
             return drop_held(line, false);
         }

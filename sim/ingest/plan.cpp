@@ -37,6 +37,8 @@ TopicPlan plan_ingest(std::uint64_t seed, NodeId nodes, const std::vector<Action
                   [](const Action& it) { return it.kind == Action::Kind::publish && it.topic.count > 4; });
     for (Action& action : plan.actions) {
         action.topic.since.reset();  // the oracle of times needs timestamps that rise
+        // As in plan_recording(): an unreadable block takes too long to simulate.
+        action.disk.kind = action.disk.kind == DiskDeed::Kind::bad_block ? DiskDeed::Kind::flip : action.disk.kind;
     }
     const ExchangeScript exchange = plan_exchange(random, active * 2);
     const auto on_start = [&](NodeId node, Duration at) {
