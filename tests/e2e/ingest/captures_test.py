@@ -77,7 +77,7 @@ class Files(Backtest):
 
     def test_a_capture_of_another_format_fails(self) -> None:
         self.write("day.pcap", pcap([(0, frame(A, bytes(60)))]))
-        self.fails(ingest("day.pcap"), [], "has the format iex-tp")
+        self.fails(ingest("day.pcap", keys="format=iex-tp"), [], "has the format iex-tp")
 
     def test_files_of_one_time_go_by_their_numbers(self) -> None:
         for index in range(12):
