@@ -21,12 +21,26 @@ constexpr std::uint32_t kWorkerPkts = 2048;
 /// With a driver that copies, this many packets lie on huge pages: the full windows of two peers.
 constexpr std::uint32_t kBusyPkts = 8192;
 
+/// The ordinary pages that af_xdp lends to a NIC's rings. A given `memory` does not have to cover them, because they
+/// depend on the NIC and not on the settings.
+std::uint32_t card_rings_mb(const dataplane::DeviceSpec& device, std::uint16_t workers) {
+    constexpr std::uint32_t kPagesInMb = 256;
+    std::uint32_t pages = 0;
+    for (const dataplane::DeviceSpec& port : device.ports()) {
+        if (port.kind == dataplane::DeviceKind::af_xdp) {
+            const dataplane::XdpQueues queues = dataplane::XdpQueues::of(port, workers);
+            pages += queues.must_copy ? 0 : queues.count * queues.card_ring;
+        }
+    }
+    return (pages + pages / 8 + kPagesInMb - 1) / kPagesInMb;
+}
+
 std::uint32_t dpdk_memory_mb(const Config& config, std::uint32_t pool_pkts, std::uint32_t rx_descriptors,
                              bool hugepages) {
-    if (config.memory_mb != 0) {
-        return config.memory_mb;
-    }
     const Result<dataplane::DeviceSpec> device = dataplane::parse_device_spec(config.device);
+    if (config.memory_mb != 0) {
+        return config.memory_mb + (device && !hugepages ? card_rings_mb(*device, config.workers) : 0);
+    }
     const std::uint32_t frame_bytes = device ? dataplane::frame_room_bytes(*device, config.mtu) : config.mtu + 18;
     const auto megabytes = [&](std::uint64_t packets) {
         const std::uint64_t buffer_bytes = std::max<std::uint64_t>(frame_bytes, 2048);

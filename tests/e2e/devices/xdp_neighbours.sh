@@ -44,14 +44,14 @@ switch_has_group() { [[ $("${in_far[@]}" bridge mdb) == *233.1.1.1* ]]; }
 switch_lacks_group() { ! switch_has_group; }
 kernel_has_group() { [[ $(ip maddress show dev if_a) == *233.1.1.1* ]]; }
 
-# read_feed DEVICE|share
+# read_feed DEVICE|share [OPTIONS…]
 read_feed() {
     local device=$1
     if [[ $device == share ]]; then
         device=host:$work/group
         start share "$BOWLINE" share --device af_xdp:if_a --host "$work/group" --hugepages off --sleep-after 1ms
     fi
-    start a on "$device" a sub feed --lines "${small[@]}" "${ingest[@]}"
+    start a on "$device" a sub feed --lines "${small[@]}" "${ingest[@]}" "${@:2}"
     wait_for 60 "the feed" says a tick
 }
 
@@ -128,6 +128,15 @@ odd_driver() {
     stop_node a
 }
 
+# The rings alone take more than this `memory`.
+small_memory() {
+    cc -shared -fPIC -o "$work/odd_driver.so" "$source_root/tests/e2e/devices/odd_driver.c"
+    wrap="env LD_PRELOAD=$work/odd_driver.so ODD_QUEUES=4 ODD_RING=8192" read_feed af_xdp:if_a \
+        -o hugepages=off -o memory=128MiB -o packet_pool=4096
+    says a "bound with 10304 buffers" || fail "the rings are not filled"
+    stop_node a
+}
+
 # Loopback refuses the program as ice does with jumbo frames.
 large_mtu() {
     start a on af_xdp:lo a node "${small[@]}"
@@ -150,5 +159,5 @@ privileges() {
 }
 
 cases=(warns doctor 'leaves af_xdp:if_a' 'leaves af_packet:if_a' 'leaves share' 'odd_driver 1024 3136'
-    'odd_driver 16384 2112 ethtool.-G' large_mtu many_queues privileges)
+    'odd_driver 16384 2112 ethtool.-G' small_memory large_mtu many_queues privileges)
 run_cases "$@"
