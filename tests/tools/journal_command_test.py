@@ -131,7 +131,8 @@ class JournalCommandTest(unittest.TestCase):
         self.cat("--from", LAST + 4, code=1, says=f"ends with message {LAST + 2}")
         self.cat("--from", LAST, "--count", 4, code=1, says="after 3 of the 4 messages")
         self.assertEqual(json.loads(self.expect(0, "cat", "orders", "--from", 7, "--count", 2, "--json").stderr),
-                         {"messages": 2, "bytes": 406, "gaps": 0, "missed": 0, "next": 9, "kind": "summary"})
+                         {"messages": 2, "bytes": 406, "gaps": 0, "missed": 0, "next": 9, "kind": "summary",
+                          "ingest_gaps": 0, "ingest_missed": 0})
 
     def test_following(self):
         counted, endless, short, unread = (self.follower(*more) for more in (["--count", "501"], [], ["--count", "999"],
