@@ -11,6 +11,7 @@
 
 #include <sys/mman.h>
 #include <unistd.h>
+#define ZLIB_CONST  // as in capture_input.cpp, which is in the same unit
 #include <zlib.h>
 #include <zstd.h>
 
