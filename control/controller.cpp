@@ -75,7 +75,7 @@ Controller::Controller(const protocol::Settings& settings, const LocalNode& loca
     peers_.reserve(activity.size());
     for (const PeerSpec& spec : peers) {
         const auto index = static_cast<PeerIndex>(peers_.size());
-        reserve_peer(spec.name);
+        reserve_peer(index, spec.name);
         set_address(index, spec);
         peers_.back().static_mac = spec.static_mac;
         peers_.back().configured = true;

@@ -88,7 +88,7 @@ public:
     [[nodiscard]] bool stop_said() const { return stopping_ && closes_left_ == 0 && commands_.empty(); }
 
     /// True if on_notice() may be called: the queue has room for any commands it produces.
-    [[nodiscard]] bool takes_notice() const { return room() >= kCommandsPerNotice; }
+    [[nodiscard]] bool takes_notice() const { return commands_.size() + kCommandsPerNotice <= kCommandsMax; }
     void on_notice(protocol::Time now, const dataplane::Notice& notice);
 
     void on_deadline(protocol::Time now);
@@ -99,8 +99,14 @@ public:
     /// Applies all changes at once. New peers get the next free indexes, in order, while there is room; a returning
     /// peer keeps its index. In a static view, every configured peer is a member.
     void change_peers(protocol::Time now, std::span<const PeerChange> changes);
-    /// Binds the next free index to a name, without configuring the peer.
-    void reserve_peer(const protocol::wire::NodeName& name);
+    /// Binds an index to a name, without configuring the peer. It is the next new index, or that of a departed peer
+    /// whose slot the worker has freed (R47). `history`: of the name's handshake in its previous slot.
+    void reserve_peer(dataplane::PeerIndex index, const protocol::wire::NodeName& name,
+                      const protocol::Handshake::History& history = {});
+    /// True if the peer is not configured, and no further command for it will be queued.
+    [[nodiscard]] bool has_departed(dataplane::PeerIndex peer) const {
+        return !peers_[peer].configured && due_.deadline_of(peer).is_never() && !host_links_.contains(peer);
+    }
     /// Before start(): peers come from a Membership. Those added later join the view only once they answer, and a HELLO
     /// from an unknown address is no cause for a warning, since it may simply have overtaken the sender's entry.
     void expect_discovery() { discovers_ = true; }
@@ -116,7 +122,7 @@ public:
     void set_on_stranger(OnStranger on_stranger) { on_stranger_ = std::move(on_stranger); }
     /// See Liveness::set_worker_behind().
     void set_worker_behind(bool behind) { liveness_.set_worker_behind(behind); }
-    /// Number of peers ever configured, each of which has an index.
+    /// The number of indexes that have ever been bound to a name.
     [[nodiscard]] std::size_t peer_count() const { return peers_.size(); }
 
     // — peers on this machine; between notices —
@@ -340,8 +346,9 @@ private:
     void on_liveness(protocol::Time now, const Liveness::Due& due);
 
     // — output —
-    [[nodiscard]] std::size_t room() const { return kCommandsMax - commands_.size(); }
-    [[nodiscard]] bool has_room_for_deadline() const override { return room() >= 2 * kCommandsPerNotice; }
+    [[nodiscard]] bool has_room_for_deadline() const override {
+        return commands_.size() + 2 * kCommandsPerNotice <= kCommandsMax;
+    }
     void push(const dataplane::Command& command) { commands_.push(command); }
     void say(dataplane::Command::Kind kind, dataplane::PeerIndex index, std::uint64_t number = 0);
     void transmit(const dataplane::ControlFrame& frame) override;

@@ -76,9 +76,9 @@ void Controller::on_clock_jump(Time now) {
 void Controller::list_key(Time now, PeerIndex index, std::optional<protocol::PublicKey> listed) {
     if (keys_ == nullptr) return;
     const Peer& peer = peers_[index];
-    if (index == keys_->peers.size()) {
-        keys_->peers.push_back(
-            std::make_unique<PeerKeys>(PeerKeys{{keys_->terms, std::string(peer.name()), index}, {}}));
+    if (index == keys_->peers.size()) keys_->peers.emplace_back();
+    if (keys_->peers[index] == nullptr) {
+        keys_->peers[index] = std::make_unique<PeerKeys>(PeerKeys{{keys_->terms, std::string(peer.name()), index}, {}});
     }
     keys_->peers[index]->listed = listed;
     exchange_of(index).set_peer_key(now, peer.configured ? keys_->trust.key_of(peer.name(), listed) : std::nullopt);

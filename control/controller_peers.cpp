@@ -21,12 +21,22 @@ constexpr std::uint32_t kResetBurst = 16;
 
 }  // namespace
 
-void Controller::reserve_peer(const protocol::wire::NodeName& name) {
-    BOWLINE_CHECK(peers_.size() < activity_.size());
-    const auto slot_base = static_cast<std::uint16_t>(2 * peers_.size());
-    peers_.push_back(Peer{.handshake = protocol::Handshake(own_terms_, name, slot_base, random_),
-                          .resets = TokenBucket(kResetInterval, kResetBurst)});
-    list_key(Time(), static_cast<PeerIndex>(peers_.size() - 1), std::nullopt);
+void Controller::reserve_peer(PeerIndex index, const protocol::wire::NodeName& name,
+                              const protocol::Handshake::History& history) {
+    BOWLINE_CHECK(index <= peers_.size() && index < activity_.size());
+    Peer peer{.handshake = protocol::Handshake(own_terms_, name, static_cast<std::uint16_t>(2 * index), random_),
+              .resets = TokenBucket(kResetInterval, kResetBurst)};
+    peer.handshake.restore(history);
+    if (history.has_met) peer.incarnation = history.incarnation;
+    if (index == peers_.size()) {
+        peers_.push_back(peer);
+    } else {
+        BOWLINE_CHECK(!peers_[index].configured && !peers_[index].part_due);
+        peers_[index] = peer;
+        addresses_.set(index, {});
+        if (keys_ != nullptr) keys_->peers[index].reset();
+    }
+    list_key(Time(), index, std::nullopt);
 }
 
 void Controller::set_address(PeerIndex index, const PeerSpec& spec) {
@@ -74,7 +84,7 @@ void Controller::change_peers(Time now, std::span<const PeerChange> changes) {
 /// Handles a peer that is new, returning or has moved.
 void Controller::put_peer(Time now, const PeerChange& change) {
     const PeerIndex index = change.peer;
-    if (index == peers_.size()) reserve_peer(change.spec->name);
+    if (index == peers_.size()) reserve_peer(index, change.spec->name);
     BOWLINE_CHECK(index < peers_.size() && peers_[index].handshake.peer_name() == change.spec->name);
     Peer& peer = peers_[index];
     set_address(index, *change.spec);

@@ -31,7 +31,8 @@ bool Controller::is_translated(bool peer_advertises) const {
 
 void Controller::find_sender_by_name(Time now, Frame& frame, const wire::Hello& hello) {
     if (!is_translated((hello.features & wire::kAdvertises) != 0)) return;
-    const auto named = std::ranges::find(peers_, hello.from.view(), &Peer::name);
+    const auto named = std::ranges::find_if(
+        peers_, [&](const Peer& peer) { return peer.configured && peer.name() == hello.from.view(); });
     const auto index = static_cast<PeerIndex>(named - peers_.begin());
     if (named == peers_.end() || !address_of(index) || !(hello.to == local_.name)) return;
     set_sender(now, frame, index);

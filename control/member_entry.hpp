@@ -22,6 +22,7 @@ struct MemberEntry {
     bool readable = true;                             ///< if not, `name` is the entry's key, escaped
     std::optional<protocol::PublicKey> public_key{};
     bool is_revocation = false;  ///< no process, but an operator's word that `public_key` proves nobody
+    std::uint16_t full_at = 0;   ///< its `peers_max`, while it refuses members for lack of a slot; otherwise 0
 
     /// Whether it describes a process that others can talk to.
     [[nodiscard]] bool is_node() const { return readable && !is_revocation; }

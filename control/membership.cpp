@@ -19,6 +19,9 @@ namespace {
 /// A decision visits every entry, so thousands of peers that come up one by one must not cause one each.
 constexpr Duration kPausePerEntry = Duration::us(50);
 
+/// A member with a slot for this node answers well within this time.
+constexpr Duration kAnswerWithin = Duration::s(1);
+
 bool same_place(const MemberEntry& a, const MemberEntry& b) { return a.address() == b.address() && a.mac == b.mac; }
 
 }  // namespace
@@ -133,10 +136,33 @@ std::vector<PeerChange> Membership::decide(Time now) {
         }
     }
 
+    warn_of_full_members(now, plan);
     std::vector<PeerChange> changes = changes_for(plan);
     members_ = std::move(plan.members);
     refusals_ = std::move(plan.refusals);
     return changes;
+}
+
+bool Membership::lacks_room() const {
+    return std::ranges::any_of(refusals_, [](const auto& refusal) { return refusal.second.reason == kNoRoom; });
+}
+
+/// A full member does not answer this node at all, so only its entry tells why.
+void Membership::warn_of_full_members(Time now, Plan& plan) {
+    for (auto& [name, member] : plan.members) {
+        if (member.entry.full_at == 0 || !member.listed || controller_.associated(member.peer)) continue;
+        const auto before = members_.find(name);
+        const Time warn_at = (before == members_.end() ? now : controller_.changed_at(member.peer)) + kAnswerWithin;
+        member.is_known_full = warn_at <= now;
+        if (!member.is_known_full) {
+            due_at_ = earlier(due_at_, warn_at);
+        } else if (!before->second.is_known_full) {
+            log(LogLevel::warning,
+                fmt::format("'{}' has no room for this node: all its {} peer slots are in use; raise "
+                            "`peers_max` there and restart it",
+                            name, member.entry.full_at));
+        }
+    }
 }
 
 void Membership::consider(Time now, const MemberEntry& entry, Plan& plan) {
@@ -165,7 +191,7 @@ void Membership::consider(Time now, const MemberEntry& entry, Plan& plan) {
             add({.entry = entry, .peer = peer, .listed = true}, plan);
             return;
         }
-        reason = "there is no room for another name; raise `peers_max` and restart";
+        reason = kNoRoom;
     }
     refuse(now, entry, reason, plan);
 }

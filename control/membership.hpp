@@ -30,10 +30,14 @@ public:
     /// Returns the controller's index for a name, reserving one if need be, or kNoPeer if none is left.
     using SlotOf = std::function<dataplane::PeerIndex(const std::string& name)>;
 
+    static constexpr const char* kNoRoom =
+        "there is no room: all peer slots are in use; stop another member, or raise `peers_max` and restart";
+
     struct Member {
         MemberEntry entry;
         dataplane::PeerIndex peer = dataplane::kNoPeer;
         bool listed = false;
+        bool is_known_full = false;  ///< the log has said that it has no slot for this node
     };
     struct Refusal {
         MemberEntry entry;
@@ -48,6 +52,10 @@ public:
                LogSink log);
 
     void set_entries(std::vector<MemberEntry> entries);
+    /// A slot has become free.
+    void on_room() { due_at_ = lacks_room() ? protocol::Time() : due_at_; }
+    /// Whether a member is refused for lack of a slot.
+    [[nodiscard]] bool lacks_room() const;
     /// When decide() is due. Depends on the controller's state.
     [[nodiscard]] protocol::Time next_deadline() const;
     /// Tells the controller of revoked keys. The caller passes the result to Controller::change_peers() at once.
@@ -80,6 +88,7 @@ private:
     [[nodiscard]] std::string objection_to_key(const MemberEntry& entry, const Plan& plan) const;
     void consider(protocol::Time now, const MemberEntry& entry, Plan& plan);
     [[nodiscard]] std::string objection_to(const MemberEntry& entry, const Plan& plan) const;
+    void warn_of_full_members(protocol::Time now, Plan& plan);
     [[nodiscard]] std::vector<PeerChange> changes_for(const Plan& plan) const;
     [[nodiscard]] std::uint64_t controller_version() const;
     void log(LogLevel level, const std::string& text) const;

@@ -10,8 +10,7 @@
 
 namespace bowline::control {
 
-/// A configured peer. Its index is its position in the configuration or, if it is added later, the next free one. An
-/// index is never reassigned.
+/// A configured peer. Its index is its position in the configuration or, if it is added later, that of a free slot.
 struct PeerSpec {
     protocol::wire::NodeName name;
     protocol::wire::IpAddress ip;  ///< unspecified while `host_name` has to be resolved

@@ -25,7 +25,7 @@ Registration::Action Registration::decide(Time now, std::span<const MemberEntry>
         join_at_ = Time::never();
     }
     if (own == nullptr || own->ip != self_.ip || own->ip6 != self_.ip6 || own->port != self_.port ||
-        own->mac != self_.mac || own->public_key != self_.public_key) {
+        own->mac != self_.mac || own->public_key != self_.public_key || own->full_at != self_.full_at) {
         return Action::write;
     }
 

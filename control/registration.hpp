@@ -40,6 +40,7 @@ public:
     /// Has the entry written once more. Peers that have met a successor of this process ignore its entry until then.
     void refresh() { is_refresh_due_ = true; }
 
+    void set_full_at(std::uint16_t peers_max) { self_.full_at = peers_max; }
     void set_mac(protocol::wire::MacAddress mac) { self_.mac = mac; }
     void set_public_key(const protocol::PublicKey& key) { self_.public_key = key; }
     [[nodiscard]] const MemberEntry& self() const { return self_; }

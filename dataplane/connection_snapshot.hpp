@@ -7,6 +7,7 @@
 #include <new>
 #include <span>
 
+#include "dataplane/counter_names.hpp"
 #include "dataplane/large_buffer.hpp"
 #include "dataplane/worker/config.hpp"
 #include "protocol/receive_stream.hpp"
@@ -91,11 +92,13 @@ struct WorkerSnapshot {
     void clear() {
         first = 0;
         counters = {};
+        departed = {};
         decode_errors = {};
         strays = {};
     }
 
     WorkerCounters counters;
+    StreamCounters departed;  ///< of the peers that have given up their slots
     std::array<std::uint64_t, protocol::wire::kDecodeErrors> decode_errors{};
     std::array<std::uint64_t, protocol::wire::kStrays> strays{};
     LargeBuffer memory;                   ///< costs nothing until first used

@@ -15,11 +15,11 @@
 /// bursts, atomically and in order. Each direction is a bounded single-producer single-consumer ring.
 namespace bowline::dataplane {
 
-/// A peer's index in this engine: its position in the initial configuration, or the next free index if it was added
-/// later.
+/// The number of a peer's slot in this engine. After the peer has departed, another one may get it (R47).
 using PeerIndex = std::uint16_t;
 inline constexpr PeerIndex kNoPeer = 0xFFFF;
 
+struct SavedStreams;
 struct WorkerSnapshot;
 
 /// Each peer has two slots in the worker's association table, so that a pending association can coexist with the active
@@ -145,6 +145,8 @@ struct alignas(64) PeerActivity {
     std::atomic<bool> settled{true};                     ///< nothing queued or unacknowledged
     std::atomic<bool> has_met{false};                    ///< there has been an association
     std::atomic<std::uint64_t> oldest_topic_packet{0};   ///< unacknowledged in its stream of topics; 0: none
+    /// Set by the thread that gives the slot to a peer that returns. The worker clears it when it has restored them.
+    std::atomic<const SavedStreams*> saved_streams{nullptr};
 };
 
 }  // namespace bowline::dataplane

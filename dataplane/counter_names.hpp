@@ -48,6 +48,21 @@ inline constexpr std::array kReceiveCounterNames = {
 static_assert(kSendCounterNames.size() * sizeof(std::uint64_t) == sizeof(protocol::SendCounters));
 static_assert(kReceiveCounterNames.size() * sizeof(std::uint64_t) == sizeof(protocol::ReceiveCounters));
 
+/// The per-peer counters of one peer, or their sum over several.
+struct StreamCounters {
+    void add(const StreamCounters& other) {
+        for (const auto& counter : kSendCounterNames) {
+            send.*counter.value += other.send.*counter.value;
+        }
+        for (const auto& counter : kReceiveCounterNames) {
+            receive.*counter.value += other.receive.*counter.value;
+        }
+    }
+
+    protocol::SendCounters send;
+    protocol::ReceiveCounters receive;
+};
+
 /// Name prefixes of the counters for malformed and stray packets.
 inline constexpr const char* kMalformedPrefix = "rx_malformed_";
 inline constexpr const char* kStrayPrefix = "rx_stray_";

@@ -121,6 +121,14 @@ public:
             std::atomic_ref(word(kMax)).store(ns, std::memory_order_relaxed);
         }
     }
+    /// Writes to no page that was untouched.
+    void clear() const {
+        for (std::size_t index = 0; index < kWords; ++index) {
+            if (load(word(index)) != 0) {
+                std::atomic_ref(word(index)).store(0, std::memory_order_relaxed);
+            }
+        }
+    }
     /// Any thread: adds the samples to `out`, whose min() then has only bucket precision.
     void add_to(Histogram<kBits>& out) const {
         std::uint64_t count = 0;

@@ -20,12 +20,12 @@ namespace bowline::dataplane {
 /// one message at a time.
 class Inbox {
 public:
-    /// `blank_bytes`: the longest message that a blank packet holds.
-    Inbox(std::size_t ring_bytes, std::size_t message_max, std::size_t blank_bytes)
-        : ring_(ring_bytes), large_(static_cast<std::uint32_t>(message_max)), blank_bytes_(blank_bytes) {}
-    /// False if the address space was refused.
-    [[nodiscard]] bool is_usable() const { return ring_.is_usable() && large_.size() != 0; }
-    /// For the thread that trims or prefaults it.
+    /// `blank_bytes`: the longest message that a blank packet holds. `defers_large`: see MessageBuffer.
+    Inbox(std::size_t ring_bytes, std::size_t message_max, std::size_t blank_bytes, bool defers_large)
+        : ring_(ring_bytes), large_(static_cast<std::uint32_t>(message_max), defers_large), blank_bytes_(blank_bytes) {}
+    /// False if the address space for the ring was refused.
+    [[nodiscard]] bool is_usable() const { return ring_.is_usable(); }
+    /// For the thread that reserves, trims or prefaults it.
     [[nodiscard]] MessageBuffer& long_message_buffer() { return large_; }
 
     /// What has become of the messages.

@@ -10,12 +10,17 @@
 
 namespace bowline::dataplane {
 
-MessageBuffer::MessageBuffer(std::uint32_t bytes) {
-    void* const at = os::reserve(bytes);
-    if (at != MAP_FAILED) {
-        bytes_ = static_cast<std::byte*>(at);
-        size_ = bytes;
+MessageBuffer::MessageBuffer(std::uint32_t bytes, bool is_deferred) : size_(bytes) {
+    if (!is_deferred) {
+        reserve();
     }
+}
+
+bool MessageBuffer::reserve() {
+    if (void* const at = is_reserved() ? MAP_FAILED : os::reserve(size_); at != MAP_FAILED) {
+        bytes_ = static_cast<std::byte*>(at);
+    }
+    return is_reserved();
 }
 
 MessageBuffer::~MessageBuffer() {

@@ -12,12 +12,15 @@ namespace bowline::dataplane {
 /// Thread: one user at a time calls take() and put_back(), which make no system call. Another thread calls trim().
 class MessageBuffer {
 public:
-    /// size() is 0 if the address space was refused.
-    explicit MessageBuffer(std::uint32_t bytes);
+    /// Calls reserve(), unless `is_deferred`.
+    explicit MessageBuffer(std::uint32_t bytes, bool is_deferred = false);
     ~MessageBuffer();
     MessageBuffer(const MessageBuffer&) = delete;
     MessageBuffer& operator=(const MessageBuffer&) = delete;
 
+    /// Gets the address space, unless it has that already. The buffer cannot be used before this has returned true.
+    bool reserve();
+    [[nodiscard]] bool is_reserved() const { return bytes_ != nullptr; }
     [[nodiscard]] std::uint32_t size() const { return size_; }
 
     /// The bytes, which keep their content until put_back(). May be called again meanwhile. It waits only if trim() is

@@ -78,6 +78,19 @@ protocol::Packet* MessageReader::packet_of_last_fragment() const {
     return nullptr;
 }
 
+void MessageReader::restore(const Numbering& numbering) {
+    at_.next_message = numbering.next_message;
+    at_.known = numbering.known;
+    at_.forgotten = numbering.forgotten;
+    at_.wants_fragments = numbering.wants_fragments;
+    at_.assembling = false;
+    begun_ = at_;
+    assembly_->put_back();
+    ledger_.reset();
+    has_untold_ = false;
+    ring_->set_handled(handled());
+}
+
 void MessageReader::finish_unusual_batch() {
     assembly_handed_out_ = batch_is_unusual_ = false;
     if (!at_.assembling) {

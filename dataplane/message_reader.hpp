@@ -100,6 +100,22 @@ public:
         return position;
     }
 
+    // — a peer that changes its slot (R47); between batches, with nothing to read —
+
+    /// How the peer's next messages are numbered and delivered.
+    struct Numbering {
+        std::uint64_t next_message = 1;
+        bool known = false;
+        bool forgotten = false;
+        bool wants_fragments = false;
+    };
+    [[nodiscard]] Numbering numbering() const {
+        return {at_.next_message, at_.known, at_.forgotten, at_.wants_fragments};
+    }
+    [[nodiscard]] bool is_inside_message() const { return at_.assembling; }
+    /// Begins to read for another peer.
+    void restore(const Numbering& numbering);
+
     // — reports of this node's own messages —
 
     /// Has the next read() report this message as undelivered. No report will name a message up to `settled` unless it

@@ -52,7 +52,8 @@ struct SmallWindows {
 
 /// Address space for one peer's large messages.
 struct LargeBuffers {
-    explicit LargeBuffers(std::uint32_t message_max) : assembly(message_max), outgoing(message_max) {}
+    LargeBuffers(std::uint32_t message_max, bool is_deferred)
+        : assembly(message_max, is_deferred), outgoing(message_max, is_deferred) {}
 
     MessageBuffer assembly;  ///< reassembles a received message
     MessageBuffer outgoing;  ///< holds a message larger than the send queue
@@ -104,7 +105,7 @@ enum class Membership : std::uint8_t {
 
 /// The part of a Peer that precedes its stream: the built-in windows, and what the worker seldom needs.
 struct PeerBase {
-    explicit PeerBase(std::uint32_t longest_message) : buffers(longest_message) {}
+    PeerBase(std::uint32_t longest_message, bool defers_buffers) : buffers(longest_message, defers_buffers) {}
 
     SmallWindows windows;  ///< first, so that its slots begin a line
     Association candidate;
@@ -157,14 +158,20 @@ struct MessageKind {
 /// whole lines, which are prefetched (worker/peer_table.hpp): from the end of `send` to the start of `receive`, and
 /// `ring` with `reader`.
 struct Peer : PeerBase, Stream<MessageKind> {
-    Peer(PeerIndex number, const protocol::Settings& settings, std::uint64_t stream_id)
-        : PeerBase(settings.message_max),
+    /// With `defers_buffers`, reserve_buffers() comes before the first message.
+    Peer(PeerIndex number, const protocol::Settings& settings, std::uint64_t stream_id, bool defers_buffers = false)
+        : PeerBase(settings.message_max, defers_buffers),
           Stream(number, {settings, stream_id, windows.sending(settings)},
                  {settings, windows.bits, static_cast<std::uint32_t>(windows.receiving(settings).size())}) {
         BOWLINE_CHECK(settings.window_pkts < EventRing::kReachPkts);
         ring.attach(windows.receiving(settings));
         reader.attach(ring, events, buffers.assembly);
     }
+
+    /// Any thread, while no peer has the slot. False if address space has run out.
+    [[nodiscard]] bool reserve_buffers();
+    /// Forgets the peer's association, and all that was asked, told or reported under it.
+    void forget_exchanges();
 
     [[nodiscard]] bool in_view() const { return membership == Membership::in; }
     void set_membership(Membership next) {

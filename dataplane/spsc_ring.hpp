@@ -70,6 +70,10 @@ public:
         return producer_.mask + 1 - (producer_.head.load(std::memory_order_relaxed) - producer_.tail_seen);
     }
 
+    /// For the producer: whether the consumer is done with the first `count` elements.
+    [[nodiscard]] bool has_popped(std::uint64_t count) const {
+        return consumer_.tail.load(std::memory_order_acquire) >= count;
+    }
     /// Total elements published.
     [[nodiscard]] std::uint64_t pushed() const { return producer_.head.load(std::memory_order_relaxed); }
 

@@ -1,6 +1,7 @@
 #include "engine/state.hpp"
 
 #include <cstdint>
+#include <functional>
 #include <utility>
 
 #include "engine/config/device.hpp"
@@ -12,25 +13,16 @@ EngineState::EngineState(const Config& c)
     : config(c),
       roster(c),
       owner(c),
-      peer_storage(std::make_unique<PeerState[]>(roster.capacity() + 1)),
-      peers(peer_storage.get(), roster.capacity() + 1),
       holds(c.held_max, c.mode == Config::Mode::dedicated),
       channels(c.workers, static_cast<std::uint16_t>(roster.capacity()), engine::has_host_device(c)) {
     owner.batch.engine = this;
-    dataplane::PeerIndex index = 0;
-    for (PeerState& peer : peers) {
-        peer.engine = this;
-        peer.thread.store(owner.thread, std::memory_order_relaxed);
-        peer.index = index++;
-    }
+    roster.slots().set_on_bound(std::bind_front(&PeerHandles::on_bound, &handles));
     owners_end.watch_this_thread();
 }
 
 void EngineState::on_owners_end() {
     owner.shared_thread().store(ended_thread_token());
-    for (PeerState& peer : peers) {
-        peer.on_thread_end(thread_token());
-    }
+    peers.for_attached([](PeerState& peer) { peer.on_thread_end(thread_token()); });
 }
 
 EngineState::~EngineState() { end_threads(*this); }
@@ -46,6 +38,7 @@ Result<void> EngineState::check_running() const {
 }
 
 Result<void> EngineState::post(engine::ControlRequest request) const {
+    request.made_at = clock.now();
     const auto posted = stop.has_begun() ? engine::ControlInbox::Posted::closed : control->post(std::move(request));
     switch (posted) {
         case engine::ControlInbox::Posted::yes:

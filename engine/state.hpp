@@ -16,6 +16,7 @@
 #include "engine/api/holds.hpp"
 #include "engine/api/owner.hpp"
 #include "engine/api/peer_group.hpp"
+#include "engine/api/peer_handles.hpp"
 #include "engine/api/thread_end.hpp"
 #include "engine/config/cpu_list.hpp"
 #include "engine/lifecycle/reload.hpp"
@@ -78,9 +79,8 @@ struct EngineState : std::enable_shared_from_this<EngineState> {
     // — the application's side —
     Owner owner;
     StopState stop;
-    /// One block: allocated singly, each would lose up to twice its size to alignment.
-    const std::unique_ptr<PeerState[]> peer_storage;
-    const std::span<PeerState> peers;  ///< by `roster` number, then this node
+    PeerHandles handles{*this};
+    const PeerStates peers = handles.by_slot();
     Holds holds;
     std::atomic<std::size_t> open_peer_groups{0};  ///< they keep `runtime` until the last has closed
 

@@ -19,6 +19,8 @@ struct Hooks {
     static bool feed_senders() { return false; }
     /// Passes on the reports that the handler has had.
     static void follow_senders() {}
+    /// Reason::slots, while no batch is open.
+    static void free_slots() {}
     /// Reason::expiry: before the peers send.
     static void check_ages() {}
     /// Reason::arrival_times. `are_new`: the items of topics have not been waiting since an earlier poll.
@@ -136,6 +138,10 @@ private:
         Reasons& reasons = thread.batch().reasons;
         if (reasons.has(Reason::waiting)) {
             thread.after_waiting();
+        }
+        if (reasons.has(Reason::slots)) [[unlikely]] {
+            reasons.clear(Reason::slots);
+            thread.free_slots();
         }
         if (reasons.has(Reason::answers)) {
             reasons.clear(Reason::answers);  // first, since another thread may hand over a peer that has some

@@ -15,6 +15,7 @@ enum class Reason : std::uint32_t {
     arrival_times = 32,
     stop = 64,
     unread = 128,  ///< the stop has no handler, so nothing is read
+    slots = 256,   ///< the slots of departed peers are to be freed
 };
 
 /// All reasons of one polling thread in one word. Any thread may set one.

@@ -18,6 +18,25 @@ Handshake::Handshake(const OwnTerms& own, const wire::NodeName& peer_name, std::
     BOWLINE_CHECK(slot_base % 2 == 0 && own.max_packet >= kPacketBytesMin);
 }
 
+Handshake::History Handshake::history() const {
+    return {.incarnation = verified_incarnation_.value_or(0),
+            .nonce = verified_nonce_,
+            .dead = dead_,
+            .nonce_count = nonce_count_,
+            .dead_count = dead_count_,
+            .has_met = verified_incarnation_.has_value(),
+            .has_returned = has_returned_};
+}
+
+void Handshake::restore(const History& history) {
+    if (history.has_met) verified_incarnation_ = history.incarnation;
+    verified_nonce_ = history.nonce;
+    dead_ = history.dead;
+    nonce_count_ = history.nonce_count;
+    dead_count_ = history.dead_count;
+    has_returned_ = history.has_returned;
+}
+
 // — fresh numbers —
 
 std::uint64_t Handshake::fresh_nonce() {

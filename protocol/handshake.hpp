@@ -89,8 +89,25 @@ public:
     /// Smaller packets cannot hold the header, the extensions and a useful frame.
     static constexpr std::uint16_t kPacketBytesMin = 256;
 
+    static constexpr std::size_t kDeadRemembered = 4;
+
+    /// What is still known of a peer that has no association, and so no longer needs its slots (R47).
+    struct History {
+        std::uint64_t incarnation = 0;  ///< the one verified last, if `has_met`
+        std::uint64_t nonce = 0;
+        std::array<std::uint64_t, kDeadRemembered> dead{};
+        std::uint32_t nonce_count = 0;
+        std::uint8_t dead_count = 0;
+        bool has_met = false;
+        bool has_returned = false;
+    };
+
     /// Our slots for this peer are `slot_base` and the next. `own` and `random` must outlive the handshake.
     Handshake(const OwnTerms& own, const wire::NodeName& peer_name, std::uint16_t slot_base, Random& random);
+
+    [[nodiscard]] History history() const;
+    /// Before any input: goes on where the peer's previous handshake has ended.
+    void restore(const History& history);
 
     // — input —
 
@@ -219,8 +236,7 @@ private:
 
     // Verified facts about the peer, which outlive associations.
     std::optional<std::uint64_t> verified_incarnation_;
-    std::uint64_t verified_nonce_ = 0;  ///< HELLO nonces up to this one are stale
-    static constexpr std::size_t kDeadRemembered = 4;
+    std::uint64_t verified_nonce_ = 0;                   ///< HELLO nonces up to this one are stale
     std::array<std::uint64_t, kDeadRemembered> dead_{};  ///< dead incarnations, the latest first
 
     Duration rtt_;

@@ -409,6 +409,13 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r46_notices_unrecorded,   ///< a recorder leaves them out of its copy
     r46_journal_ignored,      ///< a restarted ingest begins with the first number that it receives
     r46_unknown_start_untold, ///< one that cannot read its journal's last datagram says nothing of that
+    // R47: a slot's next user
+    r47_frees_unreported,  ///< a slot is freed while messages to its peer are neither handled nor reported
+    r47_frees_unread,      ///< or while the application has not had all of the peer's messages and events
+    r47_half_message,      ///< a stream that has stopped inside a long message is saved like any other
+    r47_receiver_unsaved,  ///< a peer that returns has to begin its stream anew
+    r47_conn_id_unsaved,   ///< the conn-ids for a peer that returns begin at 1 again
+    r47_reader_unsaved,    ///< its messages are numbered like those of a new peer
     // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor

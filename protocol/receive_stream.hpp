@@ -80,6 +80,16 @@ public:
         drained_ = false;
         newest_at_ = Time::at_ns(INT64_MIN / 2);
     }
+    /// After forget(): takes up the memory() and conn_id() of a stream that was closed in another slot (R47).
+    void restore(const StreamMemory& memory, std::uint32_t conn_id, bool is_clean) {
+        window_.jump(Seqno(memory.rcv_nxt));
+        known_ = memory.known;
+        incarnation_ = memory.incarnation;
+        stream_id_ = memory.stream_id;
+        conn_id_ = conn_id;
+        drained_ = is_clean && known_;
+        drained_at_ = granted_ = window_.rcv_nxt();
+    }
     /// Opens a new or forgotten stream that has no connections. Its conn-id is 0.
     void open_unnumbered(Seqno first) {
         window_.jump(first);

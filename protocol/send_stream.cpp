@@ -9,19 +9,23 @@ namespace bowline::protocol {
 
 using State = SentPacket::State;
 
-SendStream::SendStream(const Settings& settings, std::uint64_t stream_id, const Storage& storage)
+SendStream::SendStream(const Settings& settings, std::uint64_t stream_id, const Storage& storage, const Position* from)
     : congestion_(settings),
       stream_id_(stream_id),
       send_queue_pkts_(settings.send_queue_pkts),
       rtt_(settings.rto_min, settings.rto_max),
       congestion_word_(congestion_.word()),
       give_up_(settings.give_up) {
-    const Seqno first(settings.initial_seqno);
+    const Seqno first(from != nullptr ? from->seqno : settings.initial_seqno);
     window_.attach(storage.window, first);
     loss_.attach(storage.resent, storage.lost, first);
     fit_queue();
     limit_ = latest_limit_ = first;
     first_seqno_ = first;
+    if (from != nullptr) {
+        acknowledged_message_ = handled_message_ = from->last_message;
+        conn_id_ = mutated(Mutant::r47_conn_id_unsaved) ? 0 : from->conn_id;
+    }
 }
 
 void SendStream::grant(Time now, std::uint32_t peer_window_pkts, Duration peer_ack_delay) {

@@ -62,7 +62,16 @@ public:
         std::span<Seqno> lost;
     };
 
-    SendStream(const Settings& settings, std::uint64_t stream_id, const Storage& storage);
+    /// Where a stream stands whose messages have all been handled or reported.
+    struct Position {
+        std::uint64_t seqno = 0;
+        std::uint64_t last_message = 0;
+        std::uint32_t conn_id = 0;
+    };
+
+    /// `from`: where the stream goes on (R47); nullptr for a new one.
+    SendStream(const Settings& settings, std::uint64_t stream_id, const Storage& storage,
+               const Position* from = nullptr);
     /// Moves to larger or smaller storage, which must fit all unacknowledged and queued packets.
     void move_to(const Storage& storage) {
         loss_.move_to(storage.resent, storage.lost, window_);

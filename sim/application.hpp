@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <deque>
 #include <functional>
+#include <numeric>
 #include <span>
 #include <utility>
 #include <vector>
@@ -50,7 +51,10 @@ public:
     /// `nodes`: the simulation's node count. The worker's last peer is the node itself.
     Application(const ApplicationConfig& config, NodeId self, std::size_t nodes, Oracle& oracle,
                 protocol::Random random)
-        : config_(config), self_(self), nodes_(static_cast<NodeId>(nodes)), oracle_(oracle), random_(random) {}
+        : config_(config), self_(self), nodes_(nodes), oracle_(oracle), random_(random) {
+        std::iota(nodes_.begin(), nodes_.end(), NodeId{0});
+        std::rotate(nodes_.begin() + self, nodes_.begin() + self + 1, nodes_.end());
+    }
 
     // — what it is to do —
 
@@ -102,11 +106,10 @@ public:
 
     /// Converts between node ids and this node's peer indexes.
     [[nodiscard]] dataplane::PeerIndex peer_of(NodeId node) const {
-        return static_cast<dataplane::PeerIndex>(node < self_ ? node : node == self_ ? nodes_ - 1 : node - 1);
+        return static_cast<dataplane::PeerIndex>(std::ranges::find(nodes_, node) - nodes_.begin());
     }
-    [[nodiscard]] NodeId node_of(dataplane::PeerIndex peer) const {
-        return static_cast<NodeId>(peer + 1 == nodes_ ? self_ : peer < self_ ? peer : peer + 1);
-    }
+    [[nodiscard]] NodeId node_of(dataplane::PeerIndex peer) const { return nodes_[peer]; }
+    void swap_slots(dataplane::PeerIndex a, dataplane::PeerIndex b) { std::swap(nodes_[a], nodes_[b]); }
     /// Called for every event that the application receives.
     using Listener = std::function<void(NodeId peer, const dataplane::PeerEvent& event)>;
     void set_listener(Listener listener) { listener_ = std::move(listener); }
@@ -137,7 +140,7 @@ private:
 
     ApplicationConfig config_;
     NodeId self_;
-    NodeId nodes_;
+    std::vector<NodeId> nodes_;  ///< by slot
     Oracle& oracle_;
     protocol::Random random_;
     Listener listener_;

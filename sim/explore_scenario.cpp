@@ -81,6 +81,7 @@ public:
         hurry_applications();
         set_stations();
         write_logs();
+        reuse_slots();
         use_topics();
         mend();
         return std::move(scenario_);
@@ -472,6 +473,44 @@ private:
             if (kind == Kind::tear) {
                 act(later(), Kind::restart, actor);
             }
+        }
+    }
+
+    /// In a fifth of the seeds, a node removes some peers, frees their slots, and takes them back in other slots.
+    void reuse_slots() {
+        using Kind = Action::Kind;
+        Random random(scenario_.seed ^ 0x536C6F74);                        // "Slot"
+        if (!chance(random, 20) || has_setting("udp", "two_addresses")) {  // see set_stations()
+            return;
+        }
+        const auto node = static_cast<NodeId>(random.below(scenario_.nodes.size()));
+        set(node, "retain_time", between(random, Duration(), Duration::ms(2)));
+        Duration at = between(random, Duration::us(1), kActive);
+        for (std::uint64_t times = between(random, 1, 2); times > 0; --times) {
+            const Duration back = at + between(random, Duration::us(200), Duration::ms(8));
+            std::vector<NodeId> everybody;
+            for (NodeId peer = 0; peer < scenario_.nodes.size(); ++peer) {
+                everybody.push_back(peer);
+                if (peer == node || !chance(random, 85)) {
+                    continue;
+                }
+                if (chance(random, 60)) {  // so that the peer misses the farewell
+                    const LinkRef link{.from = node, .to = peer, .both = false};
+                    act(at, Kind::cut, kNoNode).link = link;
+                    act(between(random, at + Duration::us(100), back), Kind::heal, kNoNode).link = link;
+                }
+                Action& job =
+                    act(at - between(random, Duration(), std::min(at, Duration::us(300))), Kind::send, peer, node);
+                job.count = between(random, 1, 4);
+                job.size = static_cast<std::uint32_t>(random.below(6000));
+                act(at, Kind::remove, node, peer);
+                act(back, Kind::add, node, peer);
+            }
+            act(at, Kind::reuse, node);
+            if (!scenario_.detector) {
+                act(back, Kind::view, node).members = everybody;
+            }
+            at = back + between(random, Duration::us(1), Duration::ms(5));
         }
     }
 

@@ -226,7 +226,8 @@ void Node::on_clock_jump() {
 
 void Node::start_discovery() {
     for (const control::PeerSpec& peer : peers_) {
-        process_->controller.reserve_peer(peer.name);
+        process_->controller.reserve_peer(static_cast<dataplane::PeerIndex>(process_->controller.peer_count()),
+                                          peer.name);
     }
     const auto slot_of = [this](const std::string& name) {
         const auto at = std::ranges::find(peers_, name_of(name), &control::PeerSpec::name);
@@ -332,8 +333,10 @@ void Node::install_view(std::span<const NodeId> members) {
     order(std::move(view));
 }
 
-void Node::remove_peer(NodeId peer) { order({.kind = Order::Kind::remove_peer, .peer = peer}); }
-void Node::add_peer(NodeId peer) { order({.kind = Order::Kind::add_peer, .peer = peer}); }
+void Node::set_configured(NodeId peer, bool is_configured) {
+    order({.kind = is_configured ? Order::Kind::add_peer : Order::Kind::remove_peer, .peer = peer});
+}
+void Node::reuse_slots() { order({.kind = Order::Kind::reuse}); }
 void Node::close(NodeId peer) { order({.kind = Order::Kind::close, .peer = peer}); }
 void Node::forget(NodeId peer) { order({.kind = Order::Kind::forget, .peer = peer}); }
 void Node::rotate(NodeId peer) { order({.kind = Order::Kind::rotate, .peer = peer}); }

@@ -117,8 +117,9 @@ public:
     /// Sets the view to these nodes plus this one.
     void install_view(std::span<const NodeId> members);
     /// Removes a peer from the configuration, or adds it back.
-    void remove_peer(NodeId peer);
-    void add_peer(NodeId peer);
+    void set_configured(NodeId peer, bool is_configured);
+    /// Has a SlotRotation made as soon as that is possible, unless a peer is added first.
+    void reuse_slots();
     /// What the source of members says at present. Needs `discovers` and alive().
     void set_members(std::vector<control::MemberEntry> entries);
     void close(NodeId peer);
@@ -208,10 +209,22 @@ private:
         SimPoller poller;
         polling::Stop stop;
         std::unique_ptr<control::Membership> membership;  ///< with `discovers`
+        bool reuses_slots = false;
     };
     /// A queued request for the controller, or an application send queued behind one.
     struct Order {
-        enum class Kind : std::uint8_t { view, remove_peer, add_peer, close, forget, rotate, rekey, send, withdraw };
+        enum class Kind : std::uint8_t {
+            view,
+            remove_peer,
+            add_peer,
+            reuse,
+            close,
+            forget,
+            rotate,
+            rekey,
+            send,
+            withdraw
+        };
         Kind kind;
         NodeId peer = kNoNode;
         std::vector<dataplane::PeerIndex> members = {};

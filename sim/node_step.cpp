@@ -5,6 +5,7 @@
 
 #include "protocol/check.hpp"
 #include "sim/node.hpp"
+#include "sim/slot_rotation.hpp"
 #include "sim/topics/topic_end.hpp"
 
 namespace bowline::sim {
@@ -76,6 +77,11 @@ void Node::step() {
     process_->worker.check_invariants();
     if (observer_) {
         observer_(id_);
+    }
+    if (process_->reuses_slots && !stop.has_begun() && process_->commands.empty() && process_->notices.empty()) {
+        process_->reuses_slots =
+            !SlotRotation{process_->controller, process_->poller, application_, peers_, host_.get(), topics_.get()}
+                 .attempt();
     }
     if (stop.is_done() && end_when_stopped_) {
         return crash();  // nothing is left to lose
@@ -167,10 +173,18 @@ void Node::give(Time local_now, const Order& order) {
             return controller.install_view(local_now, order.members);
         case Order::Kind::add_peer:
             change.spec = peers_[peer_of(order.peer)];
+            process_->reuses_slots = false;
             [[fallthrough]];
         case Order::Kind::remove_peer:
             change.peer = peer_of(order.peer);
-            return controller.change_peers(local_now, {&change, 1});
+            controller.change_peers(local_now, {&change, 1});
+            if (host_ != nullptr && change.spec && !controller.is_on_host(change.peer)) {
+                host_->hang_up(change.peer);  // a link that came up meanwhile has no address
+            }
+            return;
+        case Order::Kind::reuse:
+            process_->reuses_slots = replaced_ == nullptr;  // that process has the present slots
+            return;
         case Order::Kind::close:
             return controller.close(local_now, peer_of(order.peer));
         case Order::Kind::forget:
@@ -213,8 +227,7 @@ void Node::run_control(Time local_now) {
             break;
         }
         if (command->association.peer_takes_topics && topic_world_ != nullptr) {
-            command->association.peer_takes_topics =
-                topic_world_->knows_topics[node_of_peer(id_, peers_.size() + 1, command->peer)];
+            command->association.peer_takes_topics = topic_world_->knows_topics[application_.node_of(command->peer)];
         }
         if (log_) {
             log_decision(*command);

@@ -35,6 +35,9 @@ Simulation::Simulation(std::uint64_t seed, std::span<const NodeConfig> nodes, Ar
       oracle_(clock_, nodes.size()),
       names_(names_of(nodes)) {
     protocol::Random random(seed);
+    topics_.oracle.node_of_peer = [this](NodeId self, dataplane::PeerIndex peer) {
+        return node(self).application().node_of(peer);
+    };
     topics_.is_cut = [this](NodeId from, NodeId to) { return network_.link(from, to).cut; };
     while (arena.pools.size() < nodes.size()) {
         arena.pools.push_back(std::make_unique<PacketPool>());
@@ -71,11 +74,14 @@ void Simulation::set_links(const Link& link) {
 }
 
 void Simulation::link_hosts() {
+    const auto has_peer = [this](NodeId id, NodeId peer) {
+        return node(id).controller().address_of(node(id).peer_of(peer)).has_value();
+    };
     for (NodeId a = 0; a < size(); ++a) {
         for (NodeId b = 0; b < a && node(a).host() != nullptr; ++b) {
             if (node(b).host() == nullptr || network_.link(a, b).cut || network_.link(b, a).cut) {
                 node(a).host()->hang_up(node(a).peer_of(b));
-            } else {
+            } else if (has_peer(a, b) && has_peer(b, a)) {
                 node(a).host()->link(node(a).peer_of(b), *node(b).host(), node(b).peer_of(a));
             }
         }
@@ -169,6 +175,10 @@ void Simulation::hear_of_deaths(NodeId writer) {
 
 void Simulation::observe(NodeId id) {
     hear_of_deaths(id);
+    if (const std::uint64_t version = node(id).controller().peers_version();
+        std::exchange(peers_versions_[id], version) != version && version > 1) {
+        link_hosts();
+    }
     if (observer_) {
         observer_(id);
     }

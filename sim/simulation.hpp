@@ -110,6 +110,7 @@ private:
     std::vector<std::uint32_t> free_actions_;
     std::function<void(NodeId)> observer_;
     std::vector<Death> deaths_;
+    std::vector<std::uint64_t> peers_versions_ = std::vector<std::uint64_t>(names_.size());  ///< as last observed
     std::string failure_;
     std::uint64_t events_ = 0;
 };

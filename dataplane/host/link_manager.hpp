@@ -57,6 +57,7 @@ public:
         return posted;
     }
 
+    [[nodiscard]] bool uses(std::uint32_t place) const { return attached_.contains(place) || wanted_.contains(place); }
     /// step() has more to do, once a worker has taken a turn.
     [[nodiscard]] bool is_waiting() const { return !wanted_.empty(); }
 

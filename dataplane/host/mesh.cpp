@@ -102,6 +102,37 @@ void Mesh::assign(std::uint32_t place, const Assignment& assignment) {
     }
 }
 
+bool Mesh::release_if_idle(std::uint32_t place, const std::function<bool()>& release) {
+    const std::lock_guard lock(mutex_);
+    const auto known = places_.find(place);
+    const bool is_busy = known != places_.end() && (known->second.call || known->second.connection != nullptr);
+    if (is_busy || changes_.places.contains(place) || !release()) {
+        return false;
+    }
+    if (known != places_.end()) {
+        unassign(place);
+    }
+    return true;
+}
+
+void Mesh::call_refused() {
+    const std::lock_guard lock(mutex_);
+    if (!waiting_.empty()) {
+        look_soon({});
+    }
+}
+
+std::map<std::string, std::chrono::nanoseconds> Mesh::refused() {
+    const std::lock_guard lock(mutex_);
+    std::map<std::string, std::chrono::nanoseconds> all;
+    for (const auto& [node, waiting] : waiting_) {
+        if (waiting.is_refused()) {
+            all.emplace(node, Clock::now() - waiting.first);
+        }
+    }
+    return all;
+}
+
 void Mesh::start_over(protocol::wire::MacAddress mac) {
     const std::lock_guard lock(mutex_);
     options_.own.mac = mac;
@@ -112,7 +143,7 @@ void Mesh::start_over(protocol::wire::MacAddress mac) {
 
 bool Mesh::await(std::uint32_t place, std::chrono::milliseconds patience) {
     std::unique_lock lock(mutex_);
-    stepped_.wait_for(lock, patience, [&] { return has_looked_ && !places_.at(place).call; });
+    stepped_.wait_for(lock, patience, [&] { return !look_.is_first && !places_.at(place).call; });
     return places_.at(place).connection != nullptr;
 }
 
@@ -131,12 +162,12 @@ void Mesh::run() {
         on_place(place->first);
     }
     while (!ending_) {
-        if (look_at_ <= Clock::now()) {
+        if (look_.at <= Clock::now()) {
             look_around();
             return_pages();
         }
         stepped_.notify_all();
-        const auto pause = std::chrono::ceil<std::chrono::milliseconds>(look_at_ - Clock::now());
+        const auto pause = std::chrono::ceil<std::chrono::milliseconds>(look_.at - Clock::now());
         std::array<epoll_event, 16> events{};
         lock.unlock();
         const int count =
@@ -165,17 +196,17 @@ bool Mesh::watch(const os::Descriptor& socket, Source source, std::uint32_t numb
 }
 
 void Mesh::look_soon(Clock::duration delay) {
-    look_pause_ = {};
-    if (const Clock::time_point at = Clock::now() + delay; at < look_at_) {
-        look_at_ = at;
+    look_.pause = {};
+    if (const Clock::time_point at = Clock::now() + delay; at < look_.at) {
+        look_.at = at;
         ::eventfd_write(nudge_.get(), 1);
     }
 }
 
 void Mesh::look_around() {
-    look_pause_ = std::clamp<Clock::duration>(4 * look_pause_, kLookPauseMin, kLookPauseMax);
-    look_at_ = Clock::now() + look_pause_;
-    const bool is_first = !std::exchange(has_looked_, true);
+    look_.pause = std::clamp<Clock::duration>(4 * look_.pause, kLookPauseMin, kLookPauseMax);
+    look_.at = Clock::now() + look_.pause;
+    const bool is_first = std::exchange(look_.is_first, false);
     if (!keep_names()) {
         return;
     }
@@ -183,6 +214,7 @@ void Mesh::look_around() {
     if (!names) {
         return report("cannot read '" + folder_.path() + "': " + os::explain_errno(errno));
     }
+    std::erase_if(waiting_, [&](const auto& it) { return std::ranges::count(*names, socket_name(it.first)) == 0; });
     for (const std::string& name : *names) {
         if (options_.assignment_for) {
             meet(name);
@@ -251,11 +283,15 @@ void Mesh::meet(const std::string& name) {
 std::optional<std::uint32_t> Mesh::assign_newcomer(const std::string& node) {
     const std::optional<Assignment> assignment = options_.assignment_for(node);
     if (!assignment) {
-        report("no room for peer '" + node +
-               "', since each name that has been here keeps its slot: raise `peers_max` "
-               "and restart, or let new processes take the names of those that have ended");
+        Waiting& waiting = waiting_.try_emplace(node, Waiting{Clock::now(), {}}).first->second;
+        waiting.last = Clock::now();
+        if (waiting.is_refused()) {
+            report("no room for peer '" + node + "': all " + std::to_string(options_.peers_max) +
+                   " peer slots are in use; stop another member, or raise `peers_max` and restart");
+        }
         return std::nullopt;
     }
+    waiting_.erase(node);
     places_[assignment->link_id].assignment = *assignment;
     return by_name_.emplace(assignment->name, assignment->link_id)->second;
 }
@@ -358,7 +394,11 @@ std::optional<std::uint32_t> Mesh::place_for(const ReceivedGreeting& received) {
 }
 
 void Mesh::refuse(const os::Descriptor& socket, const ReceivedGreeting& received) {
-    greet(socket, options_.assignment_for && !received.node.empty() ? Kind::no_room : Kind::not_a_peer, {});
+    if (const auto waiting = waiting_.find(received.node); waiting == waiting_.end()) {
+        greet(socket, Kind::not_a_peer, {});
+    } else if (waiting->second.is_refused()) {
+        greet(socket, Kind::no_room, {.name = {}, .lane = options_.peers_max});
+    }
     if (!received.node.empty()) {
         return;  // it may call everybody, so it is no sign of a mistake
     }
@@ -418,9 +458,10 @@ void Mesh::on_place(std::uint32_t number) {
         report(describe_socket(place.assignment.name) + " does not have this node's " +
                (options_.node.empty() ? "address" : "name") + " among its peers: add it there");
     } else if (received.greeting.kind == Kind::no_room) {
-        report(describe_socket(place.assignment.name) +
-               " has no room for another name: raise `peers_max` there and restart it, "
-               "or give this node the name of one that has ended");
+        const std::uint16_t slots = received.greeting.lane;  // 0 from releases up to 0.5.0
+        report(describe_socket(place.assignment.name) + " has no room for this node: all its " +
+               (slots != 0 ? std::to_string(slots) + " " : "") +
+               "peer slots are in use; raise `peers_max` there and restart it");
     }
 }
 

@@ -67,6 +67,7 @@ public:
         /// If set, every member without an address is a neighbour. Gives the assignment of one that has none yet, whose
         /// place is its link's id; nullopt: there is no room. Called with a lock held.
         std::function<std::optional<Assignment>(const std::string& node)> assignment_for;
+        std::uint16_t peers_max = 0;  ///< for those that get no assignment
         /// For `share`: any caller gets one of this many places, which is also its link's id.
         std::uint32_t open_places = 0;
         const SharedBells* open_bells = nullptr;
@@ -89,6 +90,13 @@ public:
 
     /// Hangs up on whoever had the place before.
     void assign(std::uint32_t place, const Assignment& assignment);
+    /// If the place has no link and no call, and `release()` then succeeds, its neighbour becomes a newcomer again.
+    /// `release` is called with a lock held.
+    [[nodiscard]] bool release_if_idle(std::uint32_t place, const std::function<bool()>& release);
+    /// `assignment_for` may succeed now for a member for which it has failed.
+    void call_refused();
+    /// The members that are refused for lack of room, and how long each has waited.
+    [[nodiscard]] std::map<std::string, std::chrono::nanoseconds> refused();
     /// `share`: hangs up on everybody, who then call again and learn the address.
     void start_over(protocol::wire::MacAddress mac);
     /// Waits until the place has a link or nobody is there to answer. True if it has.
@@ -115,6 +123,21 @@ private:
         os::Descriptor call;                    ///< ours, not answered yet; or the socket of `half_made`
         std::shared_ptr<Connection> half_made;  ///< waits for the neighbour's log
         std::shared_ptr<Connection> connection;
+    };
+
+    /// When the folder is read again.
+    struct NextLook {
+        Clock::time_point at;
+        Clock::duration pause{};
+        bool is_first = true;
+    };
+    /// When a member was first and last given no assignment.
+    struct Waiting {
+        /// A place is often free a moment later, and nobody needs to hear of that.
+        [[nodiscard]] bool is_refused() const { return last - first >= std::chrono::milliseconds(300); }
+
+        Clock::time_point first;
+        Clock::time_point last;
     };
 
     Mesh(GroupFolder folder, Options options)
@@ -161,9 +184,8 @@ private:
     std::deque<os::Descriptor> callers_;  ///< that have not said who they are; oldest first
     std::map<std::uint32_t, Place> places_;
     std::multimap<std::string, std::uint32_t> by_name_;
-    Clock::time_point look_at_;
-    Clock::duration look_pause_{};
-    bool has_looked_ = false;
+    std::map<std::string, Waiting> waiting_;
+    NextLook look_;
     TopicExports exports_;
     Changes changes_;
     std::map<std::string, Clock::time_point> reported_;

@@ -35,6 +35,9 @@ void Worker<P>::apply(protocol::Time now, Command& command) {
     core_.peers.expected = {};
     core_.expected_topics = {};
     Peer* peer = core_.peers.find(command.peer);
+    if (peer != nullptr && peer->activity != nullptr) {
+        slots().restore(command.peer);
+    }
     switch (command.kind) {
         case Command::Kind::adopt:
             associations_.adopt(*peer);

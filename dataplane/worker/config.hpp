@@ -14,16 +14,22 @@ inline constexpr std::uint32_t kOwnWindow = 64;
 /// Maximum pool packets used for messages to self: the queue, the ring and the packet being filled.
 inline constexpr std::uint32_t kOwnPackets = 2 * kOwnWindow + 2;
 
+/// How a worker treats the slots that have no peer.
+struct SparePeers {
+    bool are_awaited = false;    ///< they take messages from the start, as the peers of a static view do
+    bool defer_buffers = false;  ///< each needs Peer::reserve_buffers() before it is used
+};
+
 /// A worker's start-up configuration.
 struct WorkerConfig {
     protocol::Settings settings;
-    std::uint16_t peers = 0;          ///< the node's total, over all workers
-    std::uint16_t spare_peers = 0;    ///< unassigned indices at the end of `peers` (Command::adopt)
-    bool awaits_spare_peers = false;  ///< they take messages from the start, as the peers of a static view do
-    std::uint16_t workers = 1;        ///< workers sharing the device; see Spread
-    std::uint16_t number = 0;         ///< this worker's index, from 0
-    std::uint64_t incarnation = 0;    ///< identifies this process
-    protocol::wire::Ipv4Address ip;   ///< local address; 0.0.0.0: none, unless `takes_any_ip`
+    std::uint16_t peers = 0;        ///< the node's total, over all workers
+    std::uint16_t spare_peers = 0;  ///< unassigned indices at the end of `peers` (Command::adopt)
+    SparePeers spares{};
+    std::uint16_t workers = 1;                       ///< workers sharing the device; see Spread
+    std::uint16_t number = 0;                        ///< this worker's index, from 0
+    std::uint64_t incarnation = 0;                   ///< identifies this process
+    protocol::wire::Ipv4Address ip;                  ///< local address; 0.0.0.0: none, unless `takes_any_ip`
     std::optional<protocol::wire::IpAddress> ip6{};  ///< `::` takes any
     std::uint16_t udp_port = 0;
     std::uint16_t vlan = protocol::wire::kNoVlan;  ///< the only VLAN accepted
@@ -98,6 +104,7 @@ struct WorkerConfig {
     COUNTER(messages_expired, "Messages withdrawn because they were not transmitted within `expire_after`.")          \
     COUNTER(log_refusals,                                                                                             \
             "Times a local peer did not accept messages from the shared-memory log, so they were sent as packets.")   \
+    COUNTER(peer_slots_freed, "Times the slot of a departed peer was freed for another peer.")                        \
     COUNTER(rx_authentic, "Protected packets that passed authentication.")                                            \
     COUNTER(rx_forged, "Protected packets with a wrong authentication tag. They were forged, or damaged in transit.") \
     COUNTER(rx_replayed, "Protected packets whose counter was already used, or is too old for the replay check.")     \

@@ -30,7 +30,8 @@ public:
         for (Peer* const peer : core_.peers.own()) {
             peer->handled_report.watch();
             peer->inbox = std::make_unique<Inbox>(bytes, core_.config.settings.message_max,
-                                                  core_.port.payload_capacity() - wire::kFrameHeaderBytes);
+                                                  core_.port.payload_capacity() - wire::kFrameHeaderBytes,
+                                                  !peer->buffers.assembly.is_reserved());
             if (!peer->inbox->is_usable()) {
                 return false;
             }

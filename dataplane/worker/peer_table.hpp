@@ -5,8 +5,10 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <utility>
 #include <vector>
 
+#include "dataplane/counter_names.hpp"
 #include "dataplane/log/channel.hpp"
 #include "dataplane/peer_memory.hpp"
 #include "dataplane/port.hpp"
@@ -71,10 +73,10 @@ public:
         : tags(context.config.peers),
           own_count_(count_own(context.config, context.config.peers - context.config.spare_peers)),
           peer_memory_(count_own(context.config, context.config.peers) + std::size_t{1}),
-          context_(context) {
+          context_(context),
+          random_(random) {
         const WorkerConfig& config = context.config;
         BOWLINE_CHECK(activity.size() == config.peers);
-        const bool in_view = config.settings.views == protocol::ViewSource::fixed;
         const protocol::Settings own_settings = settings_to_itself(config.settings);
         const Spread spread(config.workers, config.peers);
         peers_.reserve(config.peers + std::size_t{1});
@@ -84,18 +86,34 @@ public:
                 peers_.push_back(nullptr);
                 continue;
             }
-            // A stream id is never 0, which means "none yet".
-            peers_.push_back(
-                peer_memory_.make(i, i < config.peers ? config.settings : own_settings, random.next() | 1U));
+            const bool is_spare = i < config.peers && i >= config.peers - config.spare_peers;
+            peers_.push_back(peer_memory_.make(i, i < config.peers ? config.settings : own_settings, draw_stream_id(),
+                                               is_spare && config.spares.defer_buffers));
             Peer& peer = *peers_.back();
             own_peers_.push_back(&peer);
             peer.activity = i < config.peers ? &activity[i] : nullptr;
-            peer.message_max = config.settings.message_max;
-            // Until the handshake, use the size that every peer accepts.
-            peer.frames_bytes_max = protocol::Handshake::kPacketBytesMin - kPacketOverhead;
-            const int awaited = config.peers - (config.awaits_spare_peers ? 0 : config.spare_peers);
-            peer.set_membership(in_view && i < awaited ? Membership::in : Membership::out);
-            peer.shared.message_max.store(peer.message_max, std::memory_order_relaxed);
+            await_handshake(peer, is_spare);
+        }
+    }
+
+    /// Never 0, which means "none yet".
+    [[nodiscard]] std::uint64_t draw_stream_id() { return random_.next() | 1U; }
+
+    /// For SlotReuse: forgets all of a departed peer but its streams. Its counters stay in the node's sums.
+    [[gnu::noinline, gnu::cold]] void reset(Peer& peer) {
+        departed_.add({peer.send.counters(), std::exchange(peer.receive.counters(), {})});
+        peer.forget_exchanges();
+        await_handshake(peer, true);
+    }
+    [[nodiscard]] const StreamCounters& departed() const { return departed_; }
+
+    /// See SendStream::discount().
+    [[gnu::noinline]] void discount(protocol::Time now, protocol::Duration pause) {
+        if (mutated(protocol::Mutant::r9_own_pause_counts)) {
+            return;
+        }
+        for (Peer* const peer : own_peers_) {
+            peer->send.discount(now, pause);
         }
     }
 
@@ -150,6 +168,17 @@ public:
     Expected expected;
 
 private:
+    void await_handshake(Peer& peer, bool is_spare) const {
+        const WorkerConfig& config = context_.config;
+        peer.message_max = config.settings.message_max;
+        peer.shared.message_max.store(peer.message_max, std::memory_order_relaxed);
+        // Until the handshake, use the size that every peer accepts.
+        peer.frames_bytes_max = protocol::Handshake::kPacketBytesMin - kPacketOverhead;
+        const bool in_view =
+            config.settings.views == protocol::ViewSource::fixed && (!is_spare || config.spares.are_awaited);
+        peer.set_membership(in_view ? Membership::in : Membership::out);
+    }
+
     [[gnu::always_inline]] void prefetch(const Peer& peer) {
         prefetch_lines(peer.send.busy_part(), peer.receive.busy_end());
         __builtin_prefetch(&peer.ring, 1);
@@ -171,6 +200,8 @@ private:
     /// Of a VLAN tag, IP and UDP.
     std::uint32_t usual_header_bytes_ = wire::ip_udp_bytes(!context_.config.ip4()) +
                                         (context_.config.vlan != wire::kNoVlan ? std::uint32_t{wire::kVlanBytes} : 0);
+    protocol::Random random_;
+    StreamCounters departed_;
 };
 
 }  // namespace bowline::dataplane

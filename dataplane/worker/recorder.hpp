@@ -51,6 +51,11 @@ public:
         }
     }
 
+    void clear_rtt(const StreamHead& peer) {
+        if (recorder_ != nullptr) {
+            recorder_->rtt(peer.index).clear();
+        }
+    }
     [[gnu::noinline]] void note_ack(const StreamHead& peer, const protocol::AckInfo& ack, bool stale,
                                     std::uint64_t lost_before) {
         if (stale) {

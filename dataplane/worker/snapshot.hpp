@@ -16,6 +16,7 @@ void Worker<P>::copy_figures(WorkerSnapshot& out, std::size_t first, std::size_t
             out.counters.*counter.value += core_.counters.*counter.value;
         }
         receiver_.add_counters(out);
+        out.departed.add(core_.peers.departed());
     }
     const std::size_t end = std::min({first + count, core_.peers.size(), out.peers.size()});
     for (std::size_t i = first; i < end; ++i) {

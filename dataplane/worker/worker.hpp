@@ -27,6 +27,7 @@
 #include "dataplane/worker/log_sender.hpp"
 #include "dataplane/worker/packer.hpp"
 #include "dataplane/worker/packet_receiver.hpp"
+#include "dataplane/worker/slot_reuse.hpp"
 #include "dataplane/worker/stream_sender.hpp"
 #include "dataplane/worker/topic_streams.hpp"
 #include "dataplane/worker/transmitter.hpp"
@@ -148,7 +149,7 @@ public:
     /// up (R9), as far as it is longer than any sleep between turns.
     void on_gap(protocol::Time before, protocol::Time now) {
         if (now - before > kLongestSleep) [[unlikely]] {
-            discount(now, now - before - kLongestSleep);
+            core_.peers.discount(now, now - before - kLongestSleep);
         }
     }
     /// When send() next has work, barring new input. The simulator sleeps until then.
@@ -233,6 +234,9 @@ public:
     /// Withdraws a message whose last byte has not left (R13). True if a report of it as certainly undelivered is to
     /// come. The application must not be reading meanwhile. It uses the heap.
     bool withdraw(PeerIndex peer, std::uint64_t number) { return undelivered_.withdraw(peer, number); }
+
+    /// For use between turns.
+    [[nodiscard]] SlotReuse<P> slots() { return {core_, log_sender_, associations_}; }
 
     // — reading, on the worker's own thread (inline mode) —
 
@@ -568,15 +572,6 @@ private:
         });
         if (!core_.pending.dirty.empty()) {
             serve_dirty(now);
-        }
-    }
-
-    [[gnu::noinline]] void discount(protocol::Time now, protocol::Duration pause) {
-        if (mutated(protocol::Mutant::r9_own_pause_counts)) {
-            return;
-        }
-        for (Peer* const peer : core_.peers.own()) {
-            peer->send.discount(now, pause);
         }
     }
 

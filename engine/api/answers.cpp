@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <spdlog/logger.h>
 
+#include "engine/api/peer_slots.hpp"
 #include "engine/state.hpp"
 #include "protocol/printable.hpp"
 
@@ -25,7 +26,7 @@ void log_dropped(const PeerState& peer, std::size_t count, spdlog::level::level_
 
 SendResult send_or_keep(Peer peer, std::span<const Piece> pieces) {
     PeerState* const state = Access::pointer(peer);
-    if (state == nullptr || !state->on_its_thread() || state->engine->stop.has_begun()) {
+    if (state == nullptr || !enter_slot(*state) || state->engine->stop.has_begun()) {
         return peer.send_pieces(pieces);  // which says why not
     }
     return state->engine->answers.send(*state, pieces);

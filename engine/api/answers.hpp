@@ -35,6 +35,7 @@ public:
     /// The engine sends nothing more.
     void end();
 
+    [[nodiscard]] bool are_kept_for(PeerState& peer) { return are_kept() && has_queue(peer); }
     [[nodiscard]] bool are_kept() const { return are_kept_.load(std::memory_order_relaxed); }
 
 private:

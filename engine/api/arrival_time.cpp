@@ -29,7 +29,7 @@ std::int64_t arrival_of_unicast(const detail::PeerState& peer, protocol::Packet*
     if (packet == nullptr) {
         packet = peer.poller->stream_of(peer.index).reader.packet_of_last_fragment();
     }
-    if (packet != nullptr && !dataplane::is_record(packet) && &peer != &engine.peers.back()) {
+    if (packet != nullptr && !dataplane::is_record(packet) && &peer != &engine.peers.own()) {
         return arrival_of_packet(engine, packet);
     }
     const detail::Group* const group = peer.poller->batch.group;

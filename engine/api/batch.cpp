@@ -1,5 +1,7 @@
 #include "engine/api/batch.hpp"
 
+#include "engine/api/peer_slots.hpp"
+
 namespace bowline::detail {
 
 using dataplane::PeerEvent;
@@ -27,6 +29,7 @@ Event::Down down_of(dataplane::DownReason reason) {
 }  // namespace
 
 void Batch::add_event(PeerState& peer, const PeerEvent& event) {
+    try_attach(peer);  // an event comes before the first message in a slot
     Event out;
     out.peer.state_ = &peer;
     out.first = event.first;

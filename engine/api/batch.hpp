@@ -13,32 +13,12 @@
 #include "dataplane/offer.hpp"
 #include "dataplane/peer_event.hpp"
 #include "engine/api/ownership.hpp"
+#include "engine/api/peer_state.hpp"
 #include "engine/compat/released_poll.hpp"
 #include "os/prefault.hpp"
 #include "poll/batch.hpp"
 
-namespace bowline::engine {
-class Poller;
-}
-
 namespace bowline::detail {
-
-/// The state behind a Peer handle. Non-atomic members belong to the thread that owns the peer.
-struct alignas(64) PeerState {
-    [[nodiscard]] bool on_its_thread() const { return thread.load(std::memory_order_acquire) == thread_token(); }
-    /// The thread with this token has ended. If it owns the peer, no thread does from now on.
-    void on_thread_end(const void* token) { thread.compare_exchange_strong(token, ended_thread_token()); }
-
-    EngineState* engine = nullptr;
-    std::atomic<const void*> thread{nullptr};  ///< owning thread; nullptr: none yet
-    engine::Poller* poller = nullptr;          ///< that thread's, until the engine has stopped
-    std::uint64_t accepted = 0;                ///< number of the last message
-    std::uint64_t delivered = 0;
-    dataplane::PeerIndex index = 0;
-    std::atomic<bool> up{false};                   ///< as last reported to the application
-    std::atomic<std::uint64_t> incarnation{0};     ///< as last reported to the application
-    std::atomic<std::uint64_t> back_pressured{0};  ///< sends refused for lack of space; read by any thread
-};
 
 /// A poll's items, as the public API has them.
 class Batch : public polling::Batch<Turn, Item> {

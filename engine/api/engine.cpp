@@ -6,6 +6,7 @@
 
 #include "dataplane/log/layout.hpp"
 #include "dataplane/message_ages.hpp"
+#include "engine/api/peer_slots.hpp"
 #include "engine/errors.hpp"
 #include "engine/observe/admin.hpp"
 #include "engine/state.hpp"
@@ -59,6 +60,11 @@ void wake_for_work(EngineState& engine) {
     return sent;
 }
 
+[[gnu::noinline, gnu::cold]] SendResult send_after_attaching(PeerState& peer, std::span<const std::byte> bytes) {
+    return detail::try_attach(peer) ? send_by_detour(peer, bytes)
+                                    : SendResult{.status = detail::status_without_slot(peer), .number = 0};
+}
+
 void transmit_accepted(PeerState& peer) {
     peer.poller->choose([&](auto path) { decltype(path)::transmit(peer); });
 }
@@ -109,7 +115,7 @@ dataplane::SendProgress detail::progress_of(const PeerState& peer) {
     PeerState& peer = *state_;
     EngineState& engine = *peer.engine;
     if (!peer.on_its_thread()) [[unlikely]] {
-        return {.status = detail::not_owner_status(), .number = 0};
+        return send_after_attaching(peer, bytes);
     }
     if (engine.owner.sends.is_on()) [[unlikely]] {
         return send_by_detour(peer, bytes);
@@ -187,7 +193,7 @@ SendResult Peer::send_pieces(std::span<const Piece> pieces) {
 
 std::optional<Claim> Peer::try_claim(std::size_t size, SendStatus* why) {
     SendStatus status = SendStatus::closed;
-    if (state_ != nullptr && state_->on_its_thread()) [[likely]] {
+    if (state_ != nullptr && detail::enter_slot(*state_)) [[likely]] {
         EngineState& engine = *state_->engine;
         std::byte* at = nullptr;
         dataplane::Offer offer = dataplane::Offer::accepted;
@@ -206,7 +212,7 @@ std::optional<Claim> Peer::try_claim(std::size_t size, SendStatus* why) {
         }
         status = engine::note_refusal(*state_, offer);
     } else if (state_ != nullptr) {
-        status = detail::not_owner_status();
+        status = detail::status_without_slot(*state_);
     }
     if (why != nullptr) {
         *why = status;
@@ -215,7 +221,7 @@ std::optional<Claim> Peer::try_claim(std::size_t size, SendStatus* why) {
 }
 
 std::size_t Peer::claim_max() const {
-    if (state_ == nullptr || !state_->on_its_thread() || state_->engine->stop.has_begun()) {
+    if (state_ == nullptr || !detail::enter_slot(*state_) || state_->engine->stop.has_begun()) {
         return 0;
     }
     return state_->poller->choose([this](auto path) { return decltype(path)::claim_max(*state_); });
@@ -242,6 +248,7 @@ Result<void> Peer::deliver_fragments(bool on) {
         return no_peer_error();
     }
     EngineState& engine = *state_->engine;
+    BOWLINE_TRY(detail::ensure_slot(*state_));
     if (!state_->on_its_thread()) {
         return detail::not_owner_error("peer");
     }
@@ -252,11 +259,13 @@ Result<void> Peer::deliver_fragments(bool on) {
     return {};
 }
 
-std::string_view Peer::name() const {
-    return state_ != nullptr ? std::string_view(state_->engine->name_of(state_->index)) : std::string_view();
-}
+std::string_view Peer::name() const { return state_ != nullptr ? std::string_view(*state_->name) : std::string_view(); }
 
 PeerStatus Peer::status() const {
+    if (state_ != nullptr && detail::is_detached_for_caller(*state_) && !state_->engine->stop.is_done()) {
+        const std::uint64_t sent = state_->accepted;
+        return {.sent = sent, .acknowledged = sent, .delivered = state_->delivered, .handled = sent};
+    }
     if (state_ == nullptr || !state_->on_its_thread() || state_->engine->stop.is_done()) {
         return {};
     }
@@ -280,13 +289,14 @@ Result<void> ask_of_peer(PeerState* state, engine::ControlRequest::Kind kind) tr
     if (state == nullptr) {
         return no_peer_error();
     }
-    const PeerState& peer = *state;
-    if (peer.index == peer.engine->roster.capacity()) {
+    PeerState& peer = *state;
+    if (&peer == &peer.engine->peers.own()) {
         return Error{Error::Kind::misuse,
                      "'" + peer.engine->name_of(peer.index) + "' is this node itself: there is no connection to it"};
     }
-    if (!peer.on_its_thread()) {
-        return detail::not_owner_error("peer");
+    if (!detail::enter_slot(peer)) {
+        // A peer without a slot has no connection either.
+        return detail::is_detached_for_caller(peer) ? peer.engine->check_running() : detail::not_owner_error("peer");
     }
     return peer.engine->post({.kind = kind, .peer = peer.index});
 } catch (const std::bad_alloc&) {
@@ -385,7 +395,7 @@ Result<void> make_waiter(EngineState& state) try {
     }
     const auto must_poll = [&state, has_seen_request = false]() mutable {  // `ctl stop` wakes once
         return state.stop.has_begun() || (state.stop_request.is_made && !std::exchange(has_seen_request, true)) ||
-               state.owner.senders.can_feed();
+               state.owner.senders.can_feed() || state.owner.batch.reasons.has(polling::Reason::slots);
     };
     auto made = owner.poller->make_waiter({owner.batch, owner.alarm, must_poll, owner.sends});
     BOWLINE_TRY(made->open(state.peers));
@@ -424,10 +434,20 @@ void Engine::stop() { detail::stop_unread(state_.get()); }
 Result<Peer> Engine::peer(std::string_view name) const try {
     BOWLINE_TRY(detail::check_handle(state_.get()));
     if (name == state_->config.name) {
-        return Peer(&state_->peers.back());
+        return Peer(&state_->peers.own());
     }
-    const Result<dataplane::PeerIndex> number = state_->roster.find_or_expect(name);
-    return number ? Result<Peer>(Peer(&state_->peers[*number])) : number.error();
+    for (;;) {
+        const Result<dataplane::PeerIndex> number = state_->roster.find_or_expect(name);
+        if (!number) {
+            const engine::PeerName* const former =
+                state_->roster.discovers() ? state_->roster.slots().find_former(name) : nullptr;
+            return former != nullptr ? Result<Peer>(Peer(former->handle)) : number.error();
+        }
+        // Otherwise other threads have given the slot to another name meanwhile.
+        if (PeerState& found = state_->peers.latest(*number); *found.name == name) {
+            return Peer(&found);
+        }
+    }
 } catch (const std::bad_alloc&) {
     return os::no_memory();
 }
@@ -439,7 +459,7 @@ std::vector<Peer> Engine::peers() const try {
     std::vector<Peer> peers;
     for (std::size_t i = 0; i < state_->roster.size(); ++i) {
         if (state_->roster.is_configured(i)) {
-            peers.push_back(Peer(&state_->peers[i]));
+            peers.push_back(Peer(&state_->peers.latest(i)));
         }
     }
     return peers;

@@ -51,9 +51,8 @@ bool Handover::attach() {
 void Handover::give_to(const void* thread) {
     Owner& owner = engine_.owner;
     owner.shared_thread().store(thread);
-    for (PeerState& peer : engine_.peers) {
-        thread != nullptr ? peer.thread.store(thread) : peer.on_thread_end(thread_token());
-    }
+    engine_.peers.for_attached(
+        [&](PeerState& peer) { thread != nullptr ? peer.thread.store(thread) : peer.on_thread_end(thread_token()); });
     if (!engine_.stop.is_done() && owner.batch.phase == Batch::Phase::idle) {
         owner.senders.follow({});  // they must know on which thread they may not sleep
     }

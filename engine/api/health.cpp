@@ -15,6 +15,7 @@ namespace bowline {
 Result<Health> Engine::health() const try {
     BOWLINE_TRY(detail::check_handle(state_.get()));
     Health health{.device_error = state_->control->device_trouble()};
+    health.has_seen_peer = state_->handles.has_met_former_peer;
     for (std::size_t peer = 0; peer < state_->roster.size(); ++peer) {
         if (state_->control->has_met(peer)) {
             health.has_seen_peer = true;

@@ -4,6 +4,7 @@
 
 #include "bowline/peer_group.hpp"
 #include "engine/api/group_alarm.hpp"
+#include "engine/api/peer_slots.hpp"
 #include "engine/errors.hpp"
 #include "engine/state.hpp"
 #include "engine/threads/dedicated_workers.hpp"
@@ -34,7 +35,7 @@ Result<std::vector<PeerIndex>> find_members(EngineState& engine, std::span<const
         if (std::ranges::find(members, *index) != members.end()) {
             return Error{Error::Kind::configuration, "'" + std::string(name) + "' is named twice in the group"};
         }
-        if (!engine.peers[*index].on_its_thread()) {
+        if (!detail::enter_slot(engine.peers[*index])) {
             return misuse("peer '" + std::string(name) + "' is in another group: close that group first");
         }
         if (engine.owner.senders.send_to(engine.peers[*index])) {

@@ -4,6 +4,7 @@
 #include <bit>
 
 #include "bowline/topic.hpp"
+#include "engine/api/peer_slots.hpp"
 #include "engine/api/sender_queue.hpp"
 #include "engine/api/use_topics.hpp"
 #include "engine/errors.hpp"
@@ -24,6 +25,7 @@ SendStatus admission_of(const PeerState& peer) {
         return SendStatus::closed;
     }
     const bool in_view =
+        !peer.is_detached &&
         peer.engine->owner.poller->stream_of(peer.index).shared.in_view.load(std::memory_order_relaxed);
     return in_view ? SendStatus::accepted : SendStatus::excluded;
 }
@@ -260,6 +262,7 @@ Result<Sender> Engine::open_sender(Peer peer, std::size_t queue_bytes) try {
     if (peer.state_ == nullptr || peer.state_->engine != state_.get() || peer.state_->poller != state_->owner.poller) {
         return Error{Error::Kind::misuse, "a sender needs a peer of this engine that is not in a group"};
     }
+    BOWLINE_TRY(detail::ensure_slot(*peer.state_));
     Result<std::shared_ptr<detail::SenderQueue>> made =
         make_queue(*state_, queue_bytes, state_->config.message_max, std::nullopt);
     BOWLINE_TRY(made);

@@ -36,6 +36,7 @@ Result<const ListAsking*> requested_list(const detail::EngineState* engine) {
 bool is_silent_member(const detail::EngineState& engine, std::size_t peer) {
     const engine::HostGroup* const group = engine.runtime->host.get();
     return group != nullptr && engine.roster.follows_folder() &&
+           engine.roster.number_of(engine.roster.name(peer)) == peer &&
            ::access((group->folder() + '/' + dataplane::host::socket_name(engine.roster.name(peer))).c_str(), F_OK) ==
                0;
 }

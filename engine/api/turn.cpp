@@ -2,6 +2,7 @@
 
 #include <cstddef>
 
+#include "engine/api/peer_slots.hpp"
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
 #include "os/wall_clock.hpp"
@@ -38,6 +39,7 @@ struct OwnerThread {
         return !state->owner.senders.empty();
     }
     void follow_senders() const { state->owner.senders.follow(batch().handed_out()); }
+    void free_slots() const { detail::free_slots(*state); }
     void check_ages() const {
         peers().choose([&](auto path) { decltype(path)::check_ages(peers()); });
     }

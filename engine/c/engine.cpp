@@ -1,4 +1,5 @@
 #include <chrono>
+#include <deque>
 #include <memory>
 #include <string>
 #include <vector>
@@ -72,10 +73,12 @@ bowline_status bowline_engine_start(const bowline_config* config, bowline_engine
         Result<Engine> started = Engine::start(config->config);
         BOWLINE_RETURN_UNLESS_OK(status_of(started));
         auto made = std::make_unique<bowline_engine>(*std::move(started));
-        for (auto& state : Access::state(made->engine).peers) {
-            made->peers.push_back(
-                {.engine = made.get(), .poller = &made->owner, .peer = Access::handle(state), .claim = {}});
-        }
+        const auto peers = std::make_shared<std::deque<bowline_peer>>();
+        Access::pointer(made->engine)
+            ->handles.follow([peers, owner = made.get(), poller = &made->owner](bowline::detail::PeerState& state) {
+                peers->push_back({.engine = owner, .poller = poller, .peer = Access::handle(state), .claim = {}});
+                state.c_handle = &peers->back();
+            });
         *engine = made.release();
         return BOWLINE_OK;
     });
@@ -169,7 +172,7 @@ bowline_status bowline_engine_peer(bowline_engine* engine, const char* name, bow
     return guarded([&] {
         const Result<Peer> found = engine->engine.peer(name);
         BOWLINE_RETURN_UNLESS_OK(status_of(found));
-        *peer = handle_of(*engine, *found);
+        *peer = handle_of(*found);
         return BOWLINE_OK;
     });
 }
@@ -193,7 +196,7 @@ bowline_peer* bowline_engine_peer_at(bowline_engine* engine, size_t index) {
     const bowline::engine::Roster& roster = Access::state(engine->engine).roster;
     for (std::size_t i = 0; i < roster.size(); ++i) {
         if (roster.is_configured(i) && index-- == 0) {
-            return &engine->peers[i];
+            return handle_of(Access::handle(Access::state(engine->engine).peers.latest(i)));
         }
     }
     return nullptr;
@@ -307,7 +310,7 @@ uint64_t bowline_held_message_number(const bowline_held_message* held) {
     return held == nullptr ? 0 : held->message.number();
 }
 bowline_peer* bowline_held_message_peer(const bowline_held_message* held) {
-    return held == nullptr ? nullptr : handle_of(*held->poller->engine, held->message.peer());
+    return held == nullptr ? nullptr : handle_of(held->message.peer());
 }
 
 }  // extern "C"

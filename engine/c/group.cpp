@@ -22,7 +22,7 @@ namespace {
 /// Moves the handles of a peer group's peers to `poller`. Only the peers' current owner may call this.
 void set_poller(const bowline_group& group, bowline_poller& poller) {
     for (const Peer& peer : group.group.peers()) {
-        bowline_peer& handle = *handle_of(*poller.engine, peer);
+        bowline_peer& handle = *handle_of(peer);
         handle.claim.reset();
         handle.poller = &poller;
     }

@@ -11,8 +11,8 @@
 
 namespace bowline::c_abi {
 
-inline bowline_peer* handle_of(bowline_engine& engine, const Peer& peer) {
-    return &engine.peers[detail::Access::state(peer).index];
+inline bowline_peer* handle_of(const Peer& peer) {
+    return static_cast<bowline_peer*>(detail::Access::state(peer).c_handle);
 }
 
 /// Checks that this library can call the handler. NULL is valid.
@@ -25,16 +25,16 @@ inline bowline_status check_handler(const bowline_handler* handler) {
 
 inline bowline_message struct_of(bowline_poller& poller, const Message& message) {
     return {.size = sizeof(bowline_message),
-            .peer = handle_of(*poller.engine, message.peer()),
+            .peer = handle_of(message.peer()),
             .number = message.number(),
             .data = message.bytes().data(),
             .length = message.bytes().size(),
             .internal = &poller};
 }
 
-inline bowline_event struct_of(bowline_poller& poller, const Event& event) {
+inline bowline_event struct_of(const Event& event) {
     return {.size = sizeof(bowline_event),
-            .peer = handle_of(*poller.engine, event.peer),
+            .peer = handle_of(event.peer),
             .first = event.first,
             .last = event.last,
             .kind = static_cast<std::uint32_t>(event.kind),
@@ -69,7 +69,7 @@ public:
         if (handler_.on_event == nullptr) {
             return;
         }
-        const bowline_event out = struct_of(poller_, event);
+        const bowline_event out = struct_of(event);
         call([&] { handler_.on_event(handler_.context, &out); });
     }
 

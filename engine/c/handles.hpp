@@ -81,7 +81,6 @@ struct bowline_engine {
     explicit bowline_engine(bowline::Engine e) : engine(std::move(e)) { owner.engine = this; }
 
     bowline::Engine engine;
-    std::vector<bowline_peer> peers;  ///< by engine peer index; the last is this node
     bowline_poller owner;
     std::list<bowline_publisher> publishers;
     std::list<bowline_subscription> subscriptions;

@@ -88,7 +88,7 @@ extern "C" {
                 out->as.message = bowline::c_abi::struct_of(poller, item.message());
             } else {
                 out->is_event = 1;
-                out->as.event = bowline::c_abi::struct_of(poller, item.event());
+                out->as.event = bowline::c_abi::struct_of(item.event());
             }
             ++out;
         }

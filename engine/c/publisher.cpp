@@ -300,7 +300,7 @@ bowline_status bowline_publisher_subscribers(const bowline_publisher* publisher,
     return while_publishing(publisher, [&] {
         for (const bowline::SubscriberStatus& known : publisher->publisher.subscribers()) {
             const bowline_subscriber_status out = {.size = sizeof(bowline_subscriber_status),
-                                                   .peer = bowline::c_abi::handle_of(*publisher->engine, known.peer),
+                                                   .peer = bowline::c_abi::handle_of(known.peer),
                                                    .handled = known.handled,
                                                    .up = known.up ? 1U : 0U,
                                                    .holds = known.holds ? 1U : 0U,

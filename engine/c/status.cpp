@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <array>
 
+#include "engine/api/peer_slots.hpp"
 #include "engine/c/handles.hpp"
 #include "engine/state.hpp"
 
@@ -112,7 +113,8 @@ bowline_status check_owner(const bowline_engine& engine) noexcept {
 }
 
 bowline_status check_owner(const bowline_peer& peer) noexcept {
-    return refuse_unless_owner(detail::Access::state(peer.peer).on_its_thread(),
+    const detail::PeerState& state = detail::Access::state(peer.peer);
+    return refuse_unless_owner(state.on_its_thread() || detail::is_detached_for_caller(state),
                                "called from a thread that does not own this engine or the peer's group");
 }
 

@@ -158,11 +158,11 @@ const std::array kKeys = {
                    "selects 1500, or the NIC's limit if that is lower.")),
     number("vlan", &Config::vlan, {0, 4094},
            "The 802.1Q VLAN id of outgoing packets. Incoming packets must have the same id. 0: untagged."),
-    number(
-        "peers_max", &Config::peers_max, {0, 32767},
-        "The maximum number of peers, including those that a reload adds while the engine runs. Packet buffers are "
-        "reserved for each, and a removed peer keeps its slot. 0: the initial peers plus 16 extra slots, which share "
-        "the initial peers' buffers. There are 128 extra slots with `views = etcd`, and 256 with `views = host`."),
+    number("peers_max", &Config::peers_max, {0, 32767},
+           "The maximum number of peers at one time, including those that are added later. Packet buffers are "
+           "reserved for each, and a departed peer's slot is reused. 0: the initial peers plus 16 extra slots, which "
+           "share "
+           "the initial peers' buffers. There are 128 extra slots with `views = etcd`, and 256 with `views = host`."),
     choice(
         "security", &Config::security, kSecurities,
         "How packets are protected. All nodes must use the same value. `authenticated`: peers, headers and content are "

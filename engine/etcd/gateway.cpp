@@ -90,6 +90,9 @@ std::optional<MemberEntry> read_member(const std::string& prefix, const std::str
         port.is_number_unsigned() && port.get<std::uint64_t>() <= 0xFFFF ? port.get<std::uint16_t>() : std::uint16_t{0};
     entry.mac = protocol::wire::MacAddress::parse(text(value, "mac"));
     entry.public_key = protocol::parse_public_key(text(value, "public_key"));
+    if (const auto& full_at = field(value, "full_at"); full_at.is_number_unsigned()) {
+        entry.full_at = full_at.get<std::uint16_t>();
+    }
     const bool mac_is_good =
         entry.mac ? !entry.mac->is_zero() && !entry.mac->is_multicast() : field(value, "mac").is_null();
     if (!is_legal_name(entry.name) || key != member_key(prefix, entry) || !is_of_a_node(entry.ip) || entry.port == 0 ||
@@ -403,6 +406,9 @@ Result<void> Gateway::put(const MemberEntry& entry, LeaseId lease) {
     }
     if (entry.public_key) {
         value["public_key"] = protocol::to_hex(entry.public_key->bytes);
+    }
+    if (entry.full_at != 0) {
+        value["full_at"] = entry.full_at;
     }
     if (entry.mac) {
         value["mac"] = entry.mac->to_string();

@@ -278,6 +278,9 @@ Result<void> Session::settle_own_entry() {
     if (const std::lock_guard lock(mutex_); public_key_) {
         registration_.set_public_key(*public_key_);
     }
+    if (hooks_.full_at) {
+        registration_.set_full_at(hooks_.full_at());
+    }
     if (hooks_.own_mac) {
         registration_.set_mac(hooks_.own_mac());
     }

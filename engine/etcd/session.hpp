@@ -30,6 +30,7 @@ public:
         control::LogSink log;
         std::function<void()> has_entries;
         std::function<protocol::wire::MacAddress()> own_mac;  ///< empty: it is not published
+        std::function<std::uint16_t()> full_at{};             ///< for MemberEntry::full_at; may be empty
     };
 
     Session(const Config& config, control::MemberEntry self, const Clock& clock, Hooks hooks);

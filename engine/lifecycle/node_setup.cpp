@@ -30,7 +30,8 @@ dataplane::WorkerConfig worker_config(const Config& config, const Sizing& sizing
     out.settings = protocol_settings(config, sizing);
     out.peers = static_cast<std::uint16_t>(places);
     out.spare_peers = static_cast<std::uint16_t>(places - config.peers.size());
-    out.awaits_spare_peers = views_of(config) == Config::Views::host;
+    out.spares.are_awaited = views_of(config) == Config::Views::host;
+    out.spares.defer_buffers = true;
     out.workers = config.workers;
     out.incarnation = os::entropy() | 1U;  // never 0, which means "none"
     for (const control::Subnet& subnet : own_address(config).subnets) {

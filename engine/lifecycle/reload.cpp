@@ -44,39 +44,48 @@ bool is_same(const PeerConfig& a, const PeerConfig& b, std::uint16_t own_port) {
            protocol::same_word(a.mac, b.mac);
 }
 
-/// Returns the peer changes, removals first. Error: no peer number is left for a new peer.
-Result<std::vector<control::PeerChange>> changes_of(const EngineState& engine, const std::vector<PeerConfig>& wanted) {
+/// Fails if there are too few free slots for the new peers. The slots of all removed peers are then freed.
+Result<void> check_slots(engine::Roster& roster, const std::vector<PeerConfig>& wanted) {
+    std::vector<std::string_view> without_slot;
+    for (const PeerConfig& peer : wanted) {
+        if (!roster.number_of(peer.name)) {
+            without_slot.push_back(peer.name);
+        }
+    }
+    const std::size_t free = roster.slots().free_count();
+    if (without_slot.size() <= free) {
+        return {};
+    }
+    roster.slots().note_shortage();
+    const std::size_t missing = without_slot.size() - free;
+    const std::size_t kept = roster.capacity() - free - (wanted.size() - without_slot.size());
+    return engine::usage_error(
+        "no room for peer '" + std::string(without_slot[free]) + "'" +
+        (missing > 1 ? " and " + std::to_string(missing - 1) + " more" : "") + ": this engine has " +
+        std::to_string(roster.capacity()) + " peer slots" +
+        (kept > 0 ? ", " + std::to_string(kept) + " of them still in use for other peers; " : "; ") +
+        (kept >= missing ? "remove those first and reload again a moment later, or " : "") +
+        "raise 'peers_max' and restart");
+}
+
+/// Reserves slots for the new peers, and returns the changes, removals first. Requires SlotTable::keep_slots().
+Result<std::vector<control::PeerChange>> changes_of(EngineState& engine, const std::vector<PeerConfig>& wanted) {
+    BOWLINE_TRY(check_slots(engine.roster, wanted));
     std::unordered_map<std::string_view, const PeerConfig*> running(engine.config.peers.size());
     for (const PeerConfig& peer : engine.config.peers) {
         running.emplace(peer.name, &peer);
     }
     std::vector<control::PeerChange> arriving;
-    std::vector<std::string_view> without_place;
-    std::size_t next = engine.roster.size();
-    std::size_t kept = next;  // slots held by peers not in `wanted`
     for (const PeerConfig& peer : wanted) {
-        std::optional<PeerIndex> number = engine.roster.number_of(peer.name);
-        kept -= number ? std::size_t{1} : 0;
         const auto known = running.extract(peer.name);
         if (!known.empty() && is_same(*known.mapped(), peer, engine.config.port)) {
             continue;
         }
-        if (!number && next < engine.roster.capacity()) {
-            number = static_cast<PeerIndex>(next++);
+        const std::optional<PeerIndex> number = engine.roster.reserve(peer.name);
+        if (!number) {
+            return engine.roster.no_room_for(peer.name);
         }
-        if (number) {
-            arriving.push_back({.peer = *number, .spec = engine::peer_spec(peer)});
-        } else {
-            without_place.push_back(peer.name);
-        }
-    }
-    if (!without_place.empty()) {
-        return engine::usage_error(
-            "no room for peer '" + std::string(without_place.front()) + "'" +
-            (without_place.size() > 1 ? " and " + std::to_string(without_place.size() - 1) + " more" : "") +
-            ": this engine has " + std::to_string(engine.roster.capacity()) + " peer slots" +
-            (kept > 0 ? ", " + std::to_string(kept) + " of them reserved for removed peers" : "") +
-            "; raise 'peers_max' and restart");
+        arriving.push_back({.peer = *number, .spec = engine::peer_spec(peer)});
     }
     std::vector<control::PeerChange> changes;
     for (const PeerConfig& peer : engine.config.peers) {
@@ -88,19 +97,31 @@ Result<std::vector<control::PeerChange>> changes_of(const EngineState& engine, c
     return changes;
 }
 
-/// With `views = "host"` the folder says who the peers are, and one in the configuration is only waited for.
-Result<void> expect_all(engine::Roster& roster, const std::vector<PeerConfig>& wanted) {
-    for (const PeerConfig& peer : wanted) {
-        BOWLINE_TRY(roster.find_or_expect(peer.name));
-    }
-    return {};
-}
-
 /// Checks that the existing packet pool is large enough for this many peers.
 Result<void> check_packets(const EngineState& engine, Config merged) {
     merged.packet_pool = engine.sizing.shares.pool_pkts;
     const Result<engine::Sizing> sizing = engine::size_engine(merged);
     return sizing ? Result<void>() : Result<void>(sizing.error());
+}
+
+/// With `views = "host"` the folder says who the peers are, and one in the configuration is only waited for.
+Result<void> apply_peers(EngineState& engine, const Config& merged, const std::optional<control::Keyring>& keyring) {
+    const auto kept = engine.roster.slots().keep_slots();
+    const bool follows_folder = engine.roster.follows_folder();
+    BOWLINE_TRY(follows_folder ? engine.roster.expect_configured(merged.peers) : Result<void>());
+    const Result<std::vector<control::PeerChange>> changes =
+        follows_folder ? std::vector<control::PeerChange>() : changes_of(engine, merged.peers);
+    BOWLINE_TRY(changes);
+    if (!changes->empty() || keyring) {
+        BOWLINE_TRY(check_packets(engine, merged));
+        BOWLINE_TRY(
+            engine.post({.kind = engine::ControlRequest::Kind::change_peers, .changes = *changes, .keyring = keyring}));
+    }
+    // Any request that names a new peer reaches the control thread after this one.
+    for (const control::PeerChange& change : *changes) {
+        change.spec ? engine.roster.configure(change.peer, *change.spec) : engine.roster.remove(change.peer);
+    }
+    return {};
 }
 
 /// Requires the lock of `engine.reloading`.
@@ -114,9 +135,6 @@ Result<std::vector<ConfigChange>> apply_config(EngineState& engine, const Config
         // For example, peers in a subnet that this node can only move to by restarting.
         return engine::usage_error(valid.error().message + ", given that keys which need a restart keep their values");
     }
-    Result<std::vector<control::PeerChange>> changes =
-        engine.roster.follows_folder() ? std::vector<control::PeerChange>() : changes_of(engine, merged.peers);
-    BOWLINE_TRY(changes);
     std::optional<control::Keyring> keyring;
     if (engine.secrets) {
         Result<control::Keyring> loaded =
@@ -124,22 +142,9 @@ Result<std::vector<ConfigChange>> apply_config(EngineState& engine, const Config
         BOWLINE_TRY(loaded);
         keyring = *std::move(loaded);
     }
-    if (engine.roster.follows_folder()) {
-        BOWLINE_TRY(expect_all(engine.roster, merged.peers));
-    }
-    if (!changes->empty() || keyring) {
-        BOWLINE_TRY(check_packets(engine, merged));
-        BOWLINE_TRY(
-            engine.post({.kind = engine::ControlRequest::Kind::change_peers, .changes = *changes, .keyring = keyring}));
-    }
-    // Nothing can fail from here on. Any request that names a new peer reaches the control thread after this one.
-    for (const control::PeerChange& change : *changes) {
-        if (change.spec) {
-            BOWLINE_CHECK(engine.roster.put(*change.spec) == change.peer);
-        } else {
-            engine.roster.remove(change.peer);
-        }
-    }
+    BOWLINE_TRY(apply_peers(engine, merged, keyring));
+
+    // Nothing can fail from here on.
     if (keyring) {
         std::ranges::move(engine::compare_keyrings(merged, engine.secrets->keyring, *keyring),
                           std::back_inserter(differences));

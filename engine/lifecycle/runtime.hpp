@@ -6,6 +6,7 @@
 #include "engine/members/discovery.hpp"
 #include "engine/members/host_group.hpp"
 #include "engine/members/host_names.hpp"
+#include "engine/members/slot_reclaimer.hpp"
 #include "engine/observe/crash_dump.hpp"
 #include "engine/observe/reporter.hpp"
 #include "engine/threads/workers.hpp"
@@ -22,6 +23,7 @@ struct Runtime {
     std::unique_ptr<Workers> workers;
     std::unique_ptr<HostNames> host_names;
     std::unique_ptr<Discovery> discovery;  ///< with `views = "etcd"`
+    std::unique_ptr<SlotReclaimer> slot_reclaimer;
     std::unique_ptr<Reporter> reporter;
     std::unique_ptr<CrashDump> crash_dump;
     std::shared_ptr<void> telemetry;

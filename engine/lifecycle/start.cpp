@@ -231,10 +231,21 @@ Result<void> Start::make_workers() {
     BOWLINE_TRY(workers);
     runtime_.workers = *std::move(workers);
     state_.owner.poller = &runtime_.workers->owners_poller();
-    const bool has_buffers = std::ranges::all_of(state_.peers, [this](const detail::PeerState& peer) {
-        const dataplane::LargeBuffers& buffers = state_.owner.poller->stream_of(peer.index).buffers;
-        return buffers.assembly.size() == config_.message_max && buffers.outgoing.size() == config_.message_max;
-    });
+    const auto reserve_buffers = [&poller = *state_.owner.poller](std::size_t slot) {
+        return poller.stream_of(static_cast<dataplane::PeerIndex>(slot)).reserve_buffers();
+    };
+    state_.roster.slots().set_prepare(
+        [reserve_buffers, error = no_address_space(config_), log = log_, has_failed = false](std::size_t slot) mutable {
+            const bool is_ready = reserve_buffers(slot);
+            if (!std::exchange(has_failed, !is_ready) && !is_ready) {
+                log(control::LogLevel::warning, "a new peer is refused: " + error.message);
+            }
+            return is_ready;
+        });
+    bool has_buffers = reserve_buffers(state_.roster.capacity());
+    for (std::size_t slot = 0; slot < state_.roster.size() && has_buffers; ++slot) {
+        has_buffers = reserve_buffers(slot);
+    }
     return has_buffers ? Result<void>() : no_address_space(config_);
 }
 
@@ -265,13 +276,20 @@ Result<void> Start::make_observers() {
     runtime_.host_names = std::make_unique<HostNames>(
         peer_specs(config_), HostNames::Parts{state_.roster, *runtime_.controller, resolve_by_system, wake, log_});
     state_.control->follow(*runtime_.host_names);
-    state_.control->follow(state_.roster);
     if (config_.views == Config::Views::etcd) {
         runtime_.discovery =
             std::make_unique<Discovery>(Discovery::Parts{config_, state_.roster, *runtime_.controller, *state_.control,
                                                          runtime_.transport(), *state_.records, state_.clock, log_});
         state_.control->follow(*runtime_.discovery);
     }
+    const auto ask_owner = [&owner = state_.owner] {
+        owner.batch.reasons.set(polling::Reason::slots);
+        owner.alarm->ring();
+    };
+    runtime_.slot_reclaimer =
+        std::make_unique<SlotReclaimer>(SlotReclaimer::Parts{state_.roster, *runtime_.controller, state_.channels,
+                                                             runtime_.host.get(), runtime_.discovery.get(), ask_owner});
+    state_.control->follow(*runtime_.slot_reclaimer);
     runtime_.reporter = std::make_unique<Reporter>(Reporter{
         config_, state_.roster, state_.peers, state_.clock, *state_.records, runtime_.transport(), *runtime_.controller,
         *state_.control, *runtime_.workers, state_.topics, runtime_.host.get(), runtime_.discovery.get()});

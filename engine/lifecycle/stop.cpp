@@ -78,12 +78,14 @@ struct StoppingEngine {
     [[nodiscard]] bool has_unread() const { return engine.owner.poller->has_unread(); }
     /// A peer group that nobody polls, or that this thread does, is not waited for.
     [[nodiscard]] bool other_threads_have_unread() const {
-        return std::ranges::any_of(engine.peers, [&](const PeerState& peer) {
+        bool any = false;
+        engine.peers.for_attached([&](const PeerState& peer) {
             const void* const thread = peer.thread.load(std::memory_order_acquire);
             const dataplane::ReceiveRing& ring = engine.owner.poller->stream_of(peer.index).ring;
-            return thread != nullptr && thread != ended_thread_token() && thread != engine.owner.thread &&
-                   ring.consumed() != ring.readable();
+            any = any || (thread != nullptr && thread != ended_thread_token() && thread != engine.owner.thread &&
+                          ring.consumed() != ring.readable());
         });
+        return any;
     }
     void begin_farewell() const {
         engine.owner.poller->begin_stop();
@@ -215,6 +217,7 @@ void end_threads(EngineState& engine) {
     if (engine.runtime->discovery != nullptr) {
         engine.runtime->discovery->session().stop();
     }
+    engine.roster.slots().set_prepare({});  // a name can still be looked up when the workers are gone
     engine.services.reset();
     engine.capture.detach();
     drain_reports(engine);

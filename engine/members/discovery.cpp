@@ -5,6 +5,7 @@
 
 #include "engine/config/paths.hpp"
 #include "engine/config/peer.hpp"
+#include "engine/members/host_group.hpp"
 #include "engine/members/reserved_names.hpp"
 
 namespace bowline::engine {
@@ -38,7 +39,7 @@ control::MemberEntry entry_of(const control::LocalNode& local) {
             .port = local.udp_port};
 }
 
-etcd::Session::Hooks hooks_of(const Discovery::Parts& parts) {
+etcd::Session::Hooks hooks_of(const Discovery::Parts& parts, const std::atomic<bool>& lacks_room) {
     etcd::Session::Hooks hooks;
     hooks.log = log_of(parts);
     // Any request wakes the control thread. If there is no room for one, it is awake already.
@@ -46,6 +47,9 @@ etcd::Session::Hooks hooks_of(const Discovery::Parts& parts) {
     if (parts.config.etcd_publish_mac == Config::PublishMac::on) {
         hooks.own_mac = [&transport = parts.transport] { return protocol::wire::MacAddress{transport.link().mac}; };
     }
+    hooks.full_at = [&lacks_room, slots = parts.roster.capacity()] {
+        return static_cast<std::uint16_t>(lacks_room ? slots : 0);
+    };
     return hooks;
 }
 
@@ -58,7 +62,7 @@ Discovery::Discovery(const Parts& parts)
           controller_, peer_specs(parts.config), protocol::Duration::ns(parts.config.etcd_lease_ns),
           [this](const std::string& name) { return slot_of(name); }, log_of(parts)),
       session_(with_files_in(starting_directory(), parts.config), entry_of(controller_.local()), parts.clock,
-               hooks_of(parts)) {}
+               hooks_of(parts, lacks_room_)) {}
 
 Result<void> Discovery::join(const std::optional<protocol::PublicKey>& key) {
     if (key) {
@@ -68,6 +72,7 @@ Result<void> Discovery::join(const std::optional<protocol::PublicKey>& key) {
 }
 
 PeerIndex Discovery::slot_of(const std::string& name) {
+    const auto kept = roster_.slots().keep_slots();
     const PeerIndex slot = roster_.reserve(name).value_or(dataplane::kNoPeer);
     learn_reserved_names(roster_, controller_);
     return slot;
@@ -97,6 +102,7 @@ void Discovery::count(Time now) {
     }
     listed_ = listed;
     answering_ = answering;
+    lacks_room_ = membership_.lacks_room();
     refused_ = membership_.refusals().size();
     using Peers = control::Registration::Peers;
     session_.set_peers(answering > 0 ? Peers::some_answer : listed > 0 ? Peers::all_silent : Peers::none);
@@ -121,7 +127,8 @@ void Discovery::add_counters(const Discovery* discovery, std::vector<Counter>& c
 }
 
 std::vector<MemberStatus> members_of(const Roster& roster, const control::Controller& controller,
-                                     const Discovery* discovery, Time now, std::int64_t wall_offset_ns) {
+                                     const Discovery* discovery, const HostGroup* host, Time now,
+                                     std::int64_t wall_offset_ns) {
     const control::Membership* const found = discovery != nullptr ? &discovery->membership() : nullptr;
     std::vector<MemberStatus> members;
     for (PeerIndex peer = 0; peer < std::min(roster.size(), controller.peer_count()); ++peer) {
@@ -155,6 +162,16 @@ std::vector<MemberStatus> members_of(const Roster& roster, const control::Contro
                                .refusal = refusal.reason,
                                .incarnation = refusal.entry.incarnation,
                                .since_ns = refusal.since.ns() + wall_offset_ns,
+                               .listed = true});
+        }
+    }
+    if (host != nullptr) {
+        for (const auto& [name, waited] : host->refused()) {
+            members.push_back({.name = name,
+                               .address = "",
+                               .source = "host",
+                               .refusal = control::Membership::kNoRoom,
+                               .since_ns = now.ns() - waited.count() + wall_offset_ns,
                                .listed = true});
         }
     }

@@ -40,6 +40,8 @@ public:
     /// Does what is due, and returns when to call again at the latest.
     protocol::Time tend(protocol::Time now);
 
+    /// A slot has become free.
+    void on_room() { membership_.on_room(); }
     [[nodiscard]] const control::Membership& membership() const { return membership_; }
     [[nodiscard]] etcd::Session& session() { return session_; }
 
@@ -56,11 +58,13 @@ private:
     std::atomic<std::uint64_t> listed_{0};
     std::atomic<std::uint64_t> answering_{0};
     std::atomic<std::uint64_t> refused_{0};
+    std::atomic<bool> lacks_room_{false};
     etcd::Session session_;
 };
 
 /// Control thread: everybody that the engine knows of, with any source of views.
 std::vector<MemberStatus> members_of(const Roster& roster, const control::Controller& controller,
-                                     const Discovery* discovery, protocol::Time now, std::int64_t wall_offset_ns);
+                                     const Discovery* discovery, const HostGroup* host, protocol::Time now,
+                                     std::int64_t wall_offset_ns);
 
 }  // namespace bowline::engine

@@ -11,8 +11,9 @@
 
 namespace bowline::engine {
 
-/// `views = "host"`: decides who the peers are. A node is one while it has a link, and for good once the configuration
-/// or the program has named it. One that has lost its link without a farewell stays for `linger`, as its messages do.
+/// `views = "host"`: decides who the peers are. A node is one while it has a link or the configuration names it. One
+/// that has lost its link without a farewell stays for `linger`, as its messages do. One that the program has named
+/// stays until slots are short.
 ///
 /// Thread: control.
 class FolderMembers {
@@ -29,11 +30,18 @@ public:
 private:
     void add(protocol::Time now, control::Controller& controller, dataplane::PeerIndex peer);
 
+    [[nodiscard]] bool lingers(protocol::Time now, const control::Controller& controller,
+                               dataplane::PeerIndex peer) const;
+    void remove(protocol::Time now, control::Controller& controller, dataplane::PeerIndex peer, Roster::Expected most);
+    void remove_named(protocol::Time now, control::Controller& controller);
+
     Roster& roster_;
     protocol::Duration linger_;
     std::vector<bool> is_peer_;  ///< as the controller has it
     std::set<dataplane::PeerIndex> absent_;
     std::uint64_t expectations_seen_ = 0;
+    std::uint64_t shortages_seen_ = 0;
+    protocol::Time remove_named_at_;
 };
 
 }  // namespace bowline::engine

@@ -66,6 +66,7 @@ Result<std::unique_ptr<HostGroup>> HostGroup::open(const Config& config, Roster&
     meshing.expects_strangers = config.views == Config::Views::etcd || roster.follows_folder();
     if (roster.follows_folder()) {
         group->members_.emplace(roster, protocol::Duration::ns(config.retain_time_ns));
+        meshing.peers_max = spread.peers();
         meshing.assignment_for = std::bind_front(&HostGroup::assignment_for, group.get());
     }
     meshing.prefaults = config.prefault == Config::Prefault::on;
@@ -91,6 +92,9 @@ bool HostGroup::start(std::function<void()> wake) {
 /// The mesh's thread.
 std::optional<host::Mesh::Assignment> HostGroup::assignment_for(const std::string& node) {
     const std::optional<PeerIndex> peer = roster_.reserve(node);
+    if (!peer) {
+        wake_();  // a departed peer may have a slot to give up
+    }
     return peer ? std::optional(host::Mesh::Assignment{host::socket_name(node), &bells_[spread_.owner(*peer)], *peer})
                 : std::nullopt;
 }

@@ -46,6 +46,8 @@ public:
     /// nullptr if this node keeps its messages in envelopes.
     [[nodiscard]] dataplane::host::Mesh* mesh_for_logs() const { return offers_logs_ ? mesh_.get() : nullptr; }
     [[nodiscard]] const std::string& folder() const { return folder_.path(); }
+    /// See Mesh::refused().
+    [[nodiscard]] auto refused() const { return mesh_->refused(); }
     void set_tap(dataplane::FrameTap* tap);
     /// `group` may be nullptr.
     static void add_counters(const HostGroup* group, std::vector<Counter>& counters);
@@ -57,6 +59,13 @@ public:
     /// Applies the mesh's news. `is_caught_up` says whether the workers' notices have all been taken. True if a worker
     /// has been given something to do.
     bool tend(protocol::Time now, control::Controller& controller, const std::function<bool()>& is_caught_up);
+    /// See Mesh::release_if_idle().
+    [[nodiscard]] bool release_if_idle(dataplane::PeerIndex peer, const std::function<bool()>& release) {
+        const bool is_assigned = !members_ && assigned_[peer] != protocol::wire::UdpAddress();
+        return !is_assigned && !link_manager_.uses(peer) && mesh_->release_if_idle(peer, release);
+    }
+    /// A slot has become free.
+    void on_room() { mesh_->call_refused(); }
     [[nodiscard]] bool has_news() const { return mesh_->has_changes(); }
     /// Something is left to do that no wake-up will announce.
     [[nodiscard]] bool is_waiting(const control::Controller& controller) const;

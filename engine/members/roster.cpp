@@ -7,6 +7,7 @@
 #include "engine/config/keys.hpp"
 #include "engine/config/peer.hpp"
 #include "engine/errors.hpp"
+#include "os/memory_limit.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::engine {
@@ -20,7 +21,7 @@ constexpr std::size_t kSparePeers = 16;
 constexpr std::size_t kSparePeersWithEtcd = 128;
 constexpr std::size_t kSparePeersOnHost = 256;
 
-bool discovers(Config::Views views) { return views == Config::Views::etcd || views == Config::Views::host; }
+bool is_discovery(Config::Views views) { return views == Config::Views::etcd || views == Config::Views::host; }
 
 }  // namespace
 
@@ -35,7 +36,7 @@ std::size_t places_for_peers(const Config& config) {
 }
 
 std::size_t expected_peers(const Config& config) {
-    return discovers(views_of(config)) ? places_for_peers(config) : config.peers.size();
+    return is_discovery(views_of(config)) ? places_for_peers(config) : config.peers.size();
 }
 
 Roster::Roster(const Config& config)
@@ -43,43 +44,35 @@ Roster::Roster(const Config& config)
       own_port_(config.port),
       views_(views_of(config)),
       is_found_by_name_(is_found_by_name(config)),
-      places_(places_for_peers(config)),
-      ports_(places_.size()),
-      configured_(places_.size()),
-      index_(2 * places_.size() + 1),
-      expected_(places_.size()) {
-    std::size_t count = 0;
+      slots_(places_for_peers(config)),
+      ips_(capacity()),
+      ports_(capacity()),
+      configured_(capacity()),
+      expected_(capacity()) {
     for (const PeerConfig& peer : config.peers) {
-        places_[count].name = peer.name;
-        configure(static_cast<PeerIndex>(count), peer_spec(peer));
-        expected_[count] = true;
-        add_to_index(count++);
+        expected_[*put(peer_spec(peer))] = Expected::by_configuration;
     }
-    size_ = count;
+    static_cast<void>(slots_.take_bound());  // the controller begins with these
 }
 
-std::optional<PeerIndex> Roster::reserve(std::string_view name) {
-    const std::lock_guard lock(mutex_);
-    if (const std::optional<PeerIndex> known = number_of(name); known || size() == capacity()) {
-        return known;
+bool Roster::discovers() const { return is_discovery(views_); }
+
+void Roster::set_configured(PeerIndex peer, bool is_configured) {
+    if (configured_[peer].exchange(is_configured) != is_configured) {
+        is_configured ? ++configured_count_ : --configured_count_;
     }
-    const auto number = static_cast<PeerIndex>(size());
-    places_[number].name = name;
-    size_.store(number + std::size_t{1}, std::memory_order_release);
-    add_to_index(number);
-    return number;
 }
 
 void Roster::configure(PeerIndex peer, const control::PeerSpec& spec) {
     const std::lock_guard lock(mutex_);
-    places_[peer].ip = spec.ip;
+    ips_[peer] = spec.ip;
     ports_[peer] = spec.address(own_port_).port;
     if (spec.host_name.empty()) {
         host_names_.erase(peer);
     } else {
         host_names_[peer] = spec.host_name;
     }
-    configured_[peer].store(true, std::memory_order_release);
+    set_configured(peer, true);
 }
 
 /// Apart from what is configured, since control may resolve a name before or after the owner has noted it.
@@ -96,12 +89,38 @@ std::optional<PeerIndex> Roster::put(const control::PeerSpec& spec) {
     return number;
 }
 
-bool Roster::remove_unless_expected(PeerIndex peer) {
+void Roster::remove(PeerIndex peer) { static_cast<void>(remove_unless_expected(peer, Expected::by_configuration)); }
+
+Roster::Expected Roster::expected(PeerIndex peer) const {
     const std::lock_guard lock(mutex_);
-    if (!expected_[peer]) {
-        remove(peer);
+    return expected_[peer];
+}
+
+bool Roster::remove_unless_expected(PeerIndex peer, Expected most) {
+    const std::lock_guard lock(mutex_);
+    if (expected_[peer] > most) {
+        return false;
     }
-    return !expected_[peer];
+    expected_[peer] = Expected::no;
+    resolved_.erase(peer);
+    set_configured(peer, false);
+    return true;
+}
+
+Result<void> Roster::expect_configured(std::span<const PeerConfig> peers) {
+    const auto kept = slots_.keep_slots();
+    std::vector<PeerIndex> numbers;
+    for (const PeerConfig& peer : peers) {
+        const Result<PeerIndex> number = find_or_expect(peer.name);
+        BOWLINE_TRY(number);
+        numbers.push_back(*number);
+    }
+    const std::lock_guard lock(mutex_);
+    std::ranges::replace(expected_, Expected::by_configuration, Expected::by_program);
+    for (const PeerIndex number : numbers) {
+        expected_[number] = Expected::by_configuration;
+    }
+    return {};
 }
 
 protocol::wire::IpAddress Roster::ip(std::size_t peer) const {
@@ -109,7 +128,7 @@ protocol::wire::IpAddress Roster::ip(std::size_t peer) const {
         return control::made_up_address(static_cast<PeerIndex>(peer));
     }
     const std::lock_guard lock(mutex_);
-    return host_names_.contains(peer) && resolved_.contains(peer) ? resolved_.at(peer) : places_[peer].ip;
+    return host_names_.contains(peer) && resolved_.contains(peer) ? resolved_.at(peer) : ips_[peer];
 }
 
 std::uint16_t Roster::telling_port(std::size_t peer) const {
@@ -132,34 +151,15 @@ std::string Roster::address(std::size_t peer) const {
     return protocol::wire::UdpAddress{known, port}.to_string(own_port_);
 }
 
-void Roster::add_to_index(std::size_t peer) {
-    std::size_t at = std::hash<std::string_view>()(places_[peer].name) % index_.size();
-    while (index_[at].load(std::memory_order_relaxed) != 0) {
-        at = (at + 1) % index_.size();
-    }
-    index_[at].store(static_cast<std::uint16_t>(peer + 1), std::memory_order_release);
-}
-
-std::optional<PeerIndex> Roster::number_of(std::string_view name) const {
-    std::size_t at = std::hash<std::string_view>()(name) % index_.size();
-    while (const std::uint32_t entry = index_[at].load(std::memory_order_acquire)) {
-        if (places_[entry - 1].name == name) {
-            return static_cast<PeerIndex>(entry - 1);
-        }
-        at = (at + 1) % index_.size();
-    }
-    return std::nullopt;
-}
-
 std::string Roster::known_names(std::string_view name) const {
     constexpr std::size_t most = 16;  // keeps the list readable with thousands of peers
     std::vector<std::string_view> names;
     std::string list;
     for (std::size_t i = 0; i < size(); ++i) {
         if (is_configured(i)) {
-            names.emplace_back(places_[i].name);
+            names.emplace_back(this->name(i));
             if (names.size() <= most) {
-                list += (list.empty() ? "" : ", ") + places_[i].name;
+                list += (list.empty() ? "" : ", ") + this->name(i);
             }
         }
     }
@@ -184,20 +184,31 @@ Result<PeerIndex> Roster::find(std::string_view name) const {
 }
 
 Result<PeerIndex> Roster::find_or_expect(std::string_view name) {
-    if (!discovers(views_) || name == own_name_ || !is_legal_name(name)) {
+    if (!discovers() || name == own_name_ || !is_legal_name(name)) {
         return find(name);
     }
-    if (const std::optional<PeerIndex> number = reserve(name)) {
-        const std::lock_guard lock(mutex_);
-        if (views_ == Config::Views::host && !expected_[*number]) {
-            expected_[*number] = true;
-            configured_[*number].store(true, std::memory_order_release);
-            expectations_.fetch_add(1, std::memory_order_release);
-        }
-        return *number;
+    const auto kept = slots_.keep_slots();
+    const std::optional<PeerIndex> number = reserve(name);
+    if (!number) {
+        return no_room_for(name);
     }
-    return usage_error("no room for peer '" + std::string(name) + "': this engine has " + std::to_string(capacity()) +
-                       " peer slots; raise 'peers_max' and restart");
+    const std::lock_guard lock(mutex_);
+    if (views_ == Config::Views::host && expected_[*number] == Expected::no) {
+        expected_[*number] = Expected::by_program;
+        set_configured(*number, true);
+        expectations_.fetch_add(1, std::memory_order_release);
+    }
+    return *number;
+}
+
+Error Roster::no_room_for(std::string_view name) const {
+    const std::string refusal = "no room for peer '" + std::string(name) + "': ";
+    if (slots_.free_count() != 0) {
+        return {Error::Kind::system,
+                refusal + "there is no address space for its messages: lower message_max or " + os::kRaiseMemoryLimit};
+    }
+    return usage_error(refusal + "this engine has " + std::to_string(capacity()) +
+                       " peer slots; poll and try again when a peer has left, or raise 'peers_max' and restart");
 }
 
 Result<std::vector<PeerIndex>> Roster::find_view(std::span<const std::string_view> names) const {

@@ -14,6 +14,7 @@
 #include "bowline/config.hpp"
 #include "control/peer_change.hpp"
 #include "dataplane/control_messages.hpp"
+#include "engine/members/slot_table.hpp"
 #include "protocol/wire/address.hpp"
 
 namespace bowline::engine {
@@ -24,9 +25,8 @@ std::size_t places_for_peers(const Config& config);
 /// is room for.
 std::size_t expected_peers(const Config& config);
 
-/// An engine's peers by number, shared by all its threads. A number stays bound to its name while the engine runs, even
-/// if the peer is removed, so a stored number (in a handle, event or packet in flight) never refers to a different
-/// peer.
+/// An engine's peers by the numbers of their slots, shared by all its threads: which are configured, and where they
+/// are.
 ///
 /// Thread: any. Each peer is configured and removed by one: control if it is discovered, otherwise a reload. With
 /// `views = "host"`, any thread may also expect a peer.
@@ -34,26 +34,38 @@ class Roster {
 public:
     explicit Roster(const Config& config);
 
-    /// Assigns the peer its previous number, or the next free one. Returns nullopt if none is left.
-    std::optional<dataplane::PeerIndex> reserve(std::string_view name);
+    [[nodiscard]] SlotTable& slots() { return slots_; }
+    [[nodiscard]] const SlotTable& slots() const { return slots_; }
+    /// See SlotTable::bind().
+    std::optional<dataplane::PeerIndex> reserve(std::string_view name) { return slots_.bind(name); }
     void configure(dataplane::PeerIndex peer, const control::PeerSpec& spec);
     /// Control thread: what a peer's host name stands for at present; unspecified if nothing.
     void set_resolved(dataplane::PeerIndex peer, protocol::wire::IpAddress ip);
     /// reserve() and configure().
     std::optional<dataplane::PeerIndex> put(const control::PeerSpec& spec);
-    void remove(dataplane::PeerIndex peer) { configured_[peer].store(false, std::memory_order_relaxed); }
-    /// With `views = "host"`: remove(), unless the peer is in the configuration or the program has asked for it.
-    [[nodiscard]] bool remove_unless_expected(dataplane::PeerIndex peer);
+    void remove(dataplane::PeerIndex peer);
+    /// Why a member of a host group is a peer even while it is absent. The later reasons count for more.
+    enum class Expected : std::uint8_t { no, by_program, by_configuration };
+    [[nodiscard]] Expected expected(dataplane::PeerIndex peer) const;
+    /// remove(), unless the peer is expected for a better reason than `most`.
+    [[nodiscard]] bool remove_unless_expected(dataplane::PeerIndex peer, Expected most = Expected::no);
+    /// With `views = "host"`: expects the peers of a new configuration, in place of those of the previous one.
+    [[nodiscard]] Result<void> expect_configured(std::span<const PeerConfig> peers);
+    /// Whether peers come and go without a reload.
+    [[nodiscard]] bool discovers() const;
     /// Whether `views = "host"`.
     [[nodiscard]] bool follows_folder() const { return views_ == Config::Views::host; }
     /// Grows whenever find_or_expect() has configured a peer.
     [[nodiscard]] std::uint64_t expectations() const { return expectations_.load(std::memory_order_acquire); }
 
-    /// How many peer numbers exist, and how many are assigned.
-    [[nodiscard]] std::size_t capacity() const { return places_.size(); }
-    [[nodiscard]] std::size_t size() const { return size_.load(std::memory_order_acquire); }
-    /// Requires `peer` < size(). The reference stays valid.
-    [[nodiscard]] const std::string& name(std::size_t peer) const { return places_[peer].name; }
+    /// See SlotTable. The reference to a name stays valid.
+    [[nodiscard]] std::size_t capacity() const { return slots_.capacity(); }
+    [[nodiscard]] std::size_t size() const { return slots_.size(); }
+    [[nodiscard]] const std::string& name(std::size_t peer) const { return slots_.name(peer).text; }
+    /// The slots that a new peer cannot get: those of configured peers, and those that are still waiting to be freed.
+    [[nodiscard]] std::size_t slots_in_use() const { return configured_count_ + slots_.leaving_count(); }
+    /// The error for a name that reserve() has refused.
+    [[nodiscard]] Error no_room_for(std::string_view name) const;
     /// Unspecified while a host name is unresolved.
     [[nodiscard]] protocol::wire::IpAddress ip(std::size_t peer) const;
     /// The peer's port if its IP address may not be enough to tell it from other nodes; otherwise 0.
@@ -66,7 +78,9 @@ public:
     }
 
     /// The number bound to `name`, whether or not the peer is still configured.
-    [[nodiscard]] std::optional<dataplane::PeerIndex> number_of(std::string_view name) const;
+    [[nodiscard]] std::optional<dataplane::PeerIndex> number_of(std::string_view name) const {
+        return slots_.find(name);
+    }
     /// The number of the named peer. Error: no such peer is configured.
     [[nodiscard]] Result<dataplane::PeerIndex> find(std::string_view name) const;
     /// Like find(), but with etcd it reserves a number for a peer that has yet to appear. With `views = "host"` that
@@ -77,29 +91,22 @@ public:
     [[nodiscard]] Result<std::vector<dataplane::PeerIndex>> find_view(std::span<const std::string_view> names) const;
 
 private:
-    struct Place {
-        std::string name;  ///< written before size_ publishes the slot
-        protocol::wire::IpAddress ip;
-    };
-
-    void add_to_index(std::size_t peer);
+    void set_configured(dataplane::PeerIndex peer, bool is_configured);
     [[nodiscard]] std::string known_names(std::string_view meant) const;
 
     std::string own_name_;
     std::uint16_t own_port_;
     Config::Views views_;
     bool is_found_by_name_;
-    mutable std::mutex mutex_;  ///< for reserving, and for the addresses
-    std::vector<Place> places_;
-    std::vector<std::uint16_t> ports_;               ///< apart, like `configured_`
+    SlotTable slots_;
+    mutable std::mutex mutex_;  ///< for the addresses, and for `expected_`
+    std::vector<protocol::wire::IpAddress> ips_;
+    std::vector<std::uint16_t> ports_;
     std::map<std::size_t, std::string> host_names_;  ///< of the peers that are configured by one
     std::map<std::size_t, protocol::wire::IpAddress> resolved_;
-    std::vector<std::atomic<bool>> configured_;  ///< apart, since it would add 8 bytes to a Place
-    /// Hash table of names with linear probing, at most half full: a peer's number plus one, or 0. Entries are only
-    /// ever added, so readers need no lock.
-    std::vector<std::atomic<std::uint16_t>> index_;
-    std::atomic<std::size_t> size_{0};
-    std::vector<bool> expected_;  ///< under the lock
+    std::vector<std::atomic<bool>> configured_;
+    std::atomic<std::size_t> configured_count_{0};
+    std::vector<Expected> expected_;
     std::atomic<std::uint64_t> expectations_{0};
 };
 

@@ -42,8 +42,9 @@ Result<Report> Admin::ask(ControlRequest request) {
 }
 
 Result<Report> Admin::ask_of_peer(ControlRequest::Kind kind, std::string_view name) {
+    const protocol::Time now = records_.now();
     const Result<dataplane::PeerIndex> peer = roster_.find(name);
-    return peer ? ask({.kind = kind, .peer = *peer, .peers = {}, .answer = nullptr}) : Result<Report>(peer.error());
+    return peer ? ask({.kind = kind, .peer = *peer, .made_at = now}) : Result<Report>(peer.error());
 }
 
 Result<Report> Admin::view() { return ask({.kind = ControlRequest::Kind::view, .peers = {}, .answer = nullptr}); }
@@ -84,8 +85,9 @@ Result<std::vector<Counter>> Admin::counters(bool reset) {
 }
 
 Result<Report> Admin::install_view(std::span<const std::string_view> names) {
+    const protocol::Time now = records_.now();
     Result<std::vector<dataplane::PeerIndex>> peers = roster_.find_view(names);
-    return peers ? ask({.kind = ControlRequest::Kind::install_view, .peers = *std::move(peers), .answer = nullptr})
+    return peers ? ask({.kind = ControlRequest::Kind::install_view, .peers = *std::move(peers), .made_at = now})
                  : Result<Report>(peers.error());
 }
 

@@ -46,6 +46,11 @@ void begin_dump_line(SignalText& text, const char* json_node, const char* prefix
 
 std::int64_t Records::wall_offset_ns() const { return os::unix_time_ns() - clock_.now().ns(); }
 
+const std::string* Records::peer_of(const LogRecord& record) const {
+    const std::string* const name = record.peer < roster_.size() ? &roster_.name(record.peer) : nullptr;
+    return roster_.slots().was_freed_since(record.peer, protocol::Time::at_ns(record.time_ns)) ? nullptr : name;
+}
+
 void Records::note_membership(std::string text) {
     const std::lock_guard lock(mutex_);
     if (membership_.size() == EventLog::kRecords) {
@@ -79,9 +84,14 @@ EventPage Records::events(std::span<const std::uint64_t> after) const {
         page.next.push_back(recorders_[worker]->log().read(from, [&](std::uint64_t number, const LogRecord& record) {
             page.missed += after.empty() ? 0 : number - expected;
             expected = number + 1;
+            const std::string* const peer = peer_of(record);
+            if (peer == nullptr && record.peer < roster_.size()) {
+                page.missed += after.empty() ? 0U : 1U;
+                return;
+            }
             page.events.push_back({.wall_ns = record.time_ns + offset_ns,
                                    .worker = static_cast<std::uint32_t>(worker),
-                                   .peer = record.peer < roster_.size() ? roster_.name(record.peer) : "",
+                                   .peer = peer != nullptr ? *peer : "",
                                    .record = record});
         }));
     }
@@ -142,8 +152,8 @@ void Records::dump(int fd) const noexcept {
             SignalText text(fd);
             begin_dump_line(text, json_node, "  ");
             text.add("-").add_seconds(now_ns - record.time_ns).add("s ");
-            if (record.peer < roster_.size()) {
-                const char* const peer = roster_.name(record.peer).c_str();
+            if (const std::string* const known = peer_of(record)) {
+                const char* const peer = known->c_str();
                 (json_node != nullptr ? text.add_escaped(peer) : text.add(peer)).add(" ");
             }
             text.add(name.name);

@@ -58,6 +58,7 @@ public:
 
     /// Adds an event that no worker sees. The latest 1,024 are kept.
     void note_membership(std::string text);
+    [[nodiscard]] protocol::Time now() const { return clock_.now(); }
     /// Time since the Unix epoch minus the engine's time, at present. For display only.
     [[nodiscard]] std::int64_t wall_offset_ns() const;
 
@@ -69,6 +70,8 @@ public:
     }
 
 private:
+    /// nullptr if the record has no peer, or if that has given up its slot.
+    [[nodiscard]] const std::string* peer_of(const dataplane::LogRecord& record) const;
     void add_membership(std::span<const std::uint64_t> after, EventPage& page) const;
 
     const Roster& roster_;

@@ -20,18 +20,16 @@ std::vector<Counter> counters_of(const dataplane::WorkerSnapshot& figures) {
     for (const auto& counter : dataplane::kWorkerCounterNames) {
         out.push_back({counter.name, figures.counters.*counter.value});
     }
-    const auto sum = [&](const auto& names, auto counters_of_peer) {
-        for (const auto& counter : names) {
-            std::uint64_t value = 0;
-            for (const dataplane::ConnectionSnapshot& peer : figures.peers) {
-                value += counters_of_peer(peer).*counter.value;
-            }
-            out.push_back({counter.name, value});
-        }
-    };
-    sum(dataplane::kSendCounterNames, [](const dataplane::ConnectionSnapshot& peer) { return peer.send.counters; });
-    sum(dataplane::kReceiveCounterNames,
-        [](const dataplane::ConnectionSnapshot& peer) { return peer.receive.counters; });
+    dataplane::StreamCounters sum = figures.departed;
+    for (const dataplane::ConnectionSnapshot& peer : figures.peers) {
+        sum.add({peer.send.counters, peer.receive.counters});
+    }
+    for (const auto& counter : dataplane::kSendCounterNames) {
+        out.push_back({counter.name, sum.send.*counter.value});
+    }
+    for (const auto& counter : dataplane::kReceiveCounterNames) {
+        out.push_back({counter.name, sum.receive.*counter.value});
+    }
     for (std::size_t i = 1; i < protocol::wire::kDecodeErrors; ++i) {
         const auto error = static_cast<protocol::wire::DecodeError>(i);
         out.push_back(
@@ -163,7 +161,7 @@ Report Reporter::report(const dataplane::WorkerSnapshot* figures) const {
     report.view_id = controller.view().id;
     report.security = controller.security();
     report.bond = transport.link().bond;
-    report.members = members_of(roster, controller, discovery, clock.now(), records.wall_offset_ns());
+    report.members = members_of(roster, controller, discovery, host, clock.now(), records.wall_offset_ns());
     if (discovery != nullptr) {
         report.etcd = discovery->session().status();
     }
@@ -181,7 +179,7 @@ Report Reporter::report(const dataplane::WorkerSnapshot* figures) const {
         peer.on_host = controller.is_on_host(index);
         peer.in_view = controller.in_view(index);
         peer.from_etcd = discovery != nullptr && discovery->membership().members().contains(peer.name);
-        peer.back_pressured = peers[i].back_pressured.load(std::memory_order_relaxed);
+        peer.back_pressured = peers.latest(i).back_pressured.load(std::memory_order_relaxed);
         peer.associated = controller.associated(index);
         peer.incarnation = peer.associated ? controller.handshake(index).agreement().peer.incarnation : 0;
         if (const control::KeyExchange* const exchange = controller.key_exchange(index)) {

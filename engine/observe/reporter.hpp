@@ -33,7 +33,7 @@ struct Reporter {
 
     const Config& config;
     const Roster& roster;
-    std::span<const detail::PeerState> peers;
+    detail::PeerStates peers;
     const Clock& clock;
     const Records& records;
     const dataplane::Transport& transport;

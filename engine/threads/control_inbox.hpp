@@ -39,7 +39,8 @@ struct ControlRequest {
     std::vector<control::PeerChange> changes{};
     std::optional<control::Keyring> keyring{};
     std::string member{};
-    std::shared_ptr<Answer> answer{};  ///< nullptr: no waiter; results arrive as events
+    std::shared_ptr<Answer> answer{};                  ///< nullptr: no waiter; results arrive as events
+    protocol::Time made_at = protocol::Time::never();  ///< when `peer` and `peers` still had their slots
 };
 
 /// Bounded multi-producer queue of requests to the control thread. When it is full, requests are refused and counted.

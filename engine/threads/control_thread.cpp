@@ -12,7 +12,7 @@
 #include "engine/members/discovery.hpp"
 #include "engine/members/host_group.hpp"
 #include "engine/members/host_names.hpp"
-#include "engine/members/reserved_names.hpp"
+#include "engine/members/slot_reclaimer.hpp"
 #include "engine/threads/alarm.hpp"
 #include "os/memory_limit.hpp"
 #include "protocol/wire/host_mac.hpp"
@@ -163,6 +163,9 @@ bool ControlThread::step(Time now) {
     publish_view();
     prefault_();
     push_commands(worked);
+    if (!stopping_ && !has_command_) {
+        members_at_ = std::min(members_at_, slots_->tend(now, inbox_));
+    }
     if (stopping_ && controller_.stop_said() && all_obeyed()) {
         farewell_said_.store(true, std::memory_order_release);
     }
@@ -246,7 +249,7 @@ void ControlThread::take_notices(Time now, bool& worked) {
             if (notice == nullptr) {
                 break;
             }
-            learn_reserved_names(*roster_, controller_);  // it may be about a peer that the program has just named
+            slots_->learn_names();  // it may be about a peer that the program has just named
             controller_.on_notice(now, *notice);
             link->notices.pop();
             worked = true;
@@ -313,7 +316,7 @@ void ControlThread::do_requests(Time now) {
         if (!inbox_.take(request)) {
             return;
         }
-        learn_reserved_names(*roster_, controller_);
+        slots_->learn_names();
         obey(now, request);
     }
     inbox_.check_again();
@@ -330,7 +333,13 @@ void ControlThread::obey(Time now, ControlRequest& request) {
         }
         return associated;
     };
-    if (stopping_ && request.kind != Kind::view && request.kind != Kind::report && request.kind != Kind::peek) {
+    const auto is_gone = [&](dataplane::PeerIndex peer) {
+        return slots_->table().was_freed_since(peer, request.made_at);
+    };
+    std::erase_if(request.peers, is_gone);
+    if (is_gone(request.peer) || (request.peer != dataplane::kNoPeer && !slots_->table().is_bound(request.peer))) {
+        refused = Error{Error::Kind::system, "the peer has left meanwhile"};
+    } else if (stopping_ && request.kind != Kind::view && request.kind != Kind::report && request.kind != Kind::peek) {
         refused = Error{Error::Kind::misuse, "the engine is stopping"};
     } else {
         switch (request.kind) {

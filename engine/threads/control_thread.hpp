@@ -32,7 +32,7 @@ class Discovery;
 class HostGroup;
 class HostNames;
 class RequestSender;
-class Roster;
+class SlotReclaimer;
 
 /// The thread that drives the Controller: notices of the workers in, commands out, deadlines; follows the link; and
 /// does what the application and operators ask (post()). It sleeps when there is nothing to do, and whoever has
@@ -70,7 +70,7 @@ public:
     /// Before start().
     void follow(HostNames& names) { host_names_ = &names; }
     /// Before start().
-    void follow(const Roster& roster) { roster_ = &roster; }
+    void follow(SlotReclaimer& slots) { slots_ = &slots; }
     /// Any thread, once.
     void follow(RequestSender& sender) {
         request_sender_.store(&sender, std::memory_order_seq_cst);
@@ -227,7 +227,7 @@ private:
     HostGroup* host_ = nullptr;
     Discovery* discovery_ = nullptr;
     HostNames* host_names_ = nullptr;
-    const Roster* roster_ = nullptr;
+    SlotReclaimer* slots_ = nullptr;
     protocol::Time members_at_ = protocol::Time::never();
     std::atomic<bool> stop_asked_{false};
     std::atomic<bool> farewell_said_{false};

@@ -41,6 +41,11 @@ public:
     bool withdraw(dataplane::PeerIndex peer, std::uint64_t number) override {
         return seated_.worker.withdraw(peer, number);
     }
+    bool drain_slot(dataplane::PeerIndex slot) override { return seated_.worker.slots().drain(slot); }
+    bool vacate_slot(dataplane::PeerIndex slot, dataplane::SavedStreams& saved) override {
+        return seated_.worker.slots().vacate(slot, saved);
+    }
+    void restore_slot(dataplane::PeerIndex slot) override { seated_.worker.slots().restore(slot); }
     void copy_figures(dataplane::WorkerSnapshot& out) const override {
         seated_.worker.copy_figures(out, 0, seated_.worker.peer_count());
     }

@@ -46,6 +46,9 @@ public:
     [[nodiscard]] virtual bool open_inboxes(std::size_t bytes) = 0;
     virtual void attach_topics(dataplane::topics::TopicScheduler& scheduler) = 0;
     virtual bool withdraw(dataplane::PeerIndex peer, std::uint64_t number) = 0;
+    [[nodiscard]] virtual bool drain_slot(dataplane::PeerIndex slot) = 0;
+    [[nodiscard]] virtual bool vacate_slot(dataplane::PeerIndex slot, dataplane::SavedStreams& saved) = 0;
+    virtual void restore_slot(dataplane::PeerIndex slot) = 0;
     virtual void copy_figures(dataplane::WorkerSnapshot& out) const = 0;
     [[nodiscard]] virtual bool drained(bool and_handled) const = 0;
     virtual void stop_admitting() = 0;

@@ -59,10 +59,10 @@ Result<std::unique_ptr<Workers>> DedicatedWorkers::make(const WorkerSetup& setup
         }
     }
     all->owner_ = std::make_unique<RemotePoller>(*all, setup.owners_batch);
-    for (detail::PeerState& peer : setup.peers) {
+    setup.peers.for_attached([&](detail::PeerState& peer) {
         peer.poller = all->owner_.get();
         all->stream_of(peer.index).application = &all->owner_->bells();
-    }
+    });
     return std::unique_ptr<Workers>(std::move(all));
 }
 
@@ -124,6 +124,25 @@ bool DedicatedWorkers::withdraw(dataplane::PeerIndex peer, std::uint64_t number)
     bool withdrawn = false;
     worker_of(peer).between_turns([&] { withdrawn = worker_of(peer).withdraw(peer, number); });
     return withdrawn;
+}
+
+bool DedicatedWorkers::drain_slot(dataplane::PeerIndex slot) {
+    bool is_drained = false;
+    worker_of(slot).between_turns([&] { is_drained = worker_of(slot).drain_slot(slot); });
+    return is_drained;
+}
+
+bool DedicatedWorkers::vacate_slot(dataplane::PeerIndex slot, dataplane::SavedStreams& saved) {
+    bool is_vacant = false;
+    worker_of(slot).between_turns([&] { is_vacant = worker_of(slot).vacate_slot(slot, saved); });
+    if (is_vacant) {
+        owner_->release({&slot, 1});  // so that no poll reads the slot while the worker restores its next peer
+    }
+    return is_vacant;
+}
+
+void DedicatedWorkers::restore_slot(dataplane::PeerIndex slot) {
+    worker_of(slot).between_turns([&] { worker_of(slot).restore_slot(slot); });
 }
 
 void DedicatedWorkers::copy_figures(dataplane::WorkerSnapshot& out) {

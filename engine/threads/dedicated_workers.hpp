@@ -25,7 +25,7 @@ public:
     // — any thread —
 
     [[nodiscard]] DedicatedWorker& worker_of(dataplane::PeerIndex peer) const { return *workers_[spread_.owner(peer)]; }
-    [[nodiscard]] std::span<detail::PeerState> peers() const { return peers_; }
+    [[nodiscard]] detail::PeerStates peers() const { return peers_; }
     [[nodiscard]] dataplane::Peer& stream_of(dataplane::PeerIndex peer) const {
         return worker_of(peer).stream_of(peer);
     }
@@ -45,6 +45,9 @@ public:
     void attach_topics(Schedulers schedulers) override;
     void between_turns(std::size_t worker, const std::function<void()>& work) override;
     bool withdraw(dataplane::PeerIndex peer, std::uint64_t number) override;
+    bool drain_slot(dataplane::PeerIndex slot) override;
+    bool vacate_slot(dataplane::PeerIndex slot, dataplane::SavedStreams& saved) override;
+    void restore_slot(dataplane::PeerIndex slot) override;
     void copy_figures(dataplane::WorkerSnapshot& out) override;
     void add_counters(std::vector<Counter>& counters) const override;
     bool drained(bool and_handled) override;
@@ -58,7 +61,7 @@ private:
     void ask_all(const std::function<void(DedicatedWorker&)>& question);
 
     dataplane::Spread spread_;
-    std::span<detail::PeerState> peers_;
+    detail::PeerStates peers_;
     bool expires_;
     std::vector<int> cpus_;
     dataplane::HandOver ways_;

@@ -41,12 +41,12 @@ public:
           host_(setup.host),
           seated_(setup, setup.node, std::forward<Args>(args)...) {
         now = batch.began = clock_.now();
-        for (detail::PeerState& peer : peers_) {
+        peers_.for_attached([&](detail::PeerState& peer) {
             peer.poller = this;
             if (setup.config.expire_after_ns > 0) {
                 ages.push_back(seated_.worker.ages_of(peer.index));
             }
-        }
+        });
         inline_streams = &stream_of(0);
     }
     ~InlinePoller() override {
@@ -120,7 +120,7 @@ public:
         }
         const bool is_answered = dry_run_->exchange(is_on_log ? DryRun::Way::log : DryRun::Way::packets, bytes);
         seated_.worker.touch_path(peer);
-        dataplane::touch(peers_[peer]);
+        dataplane::touch(&peers_.latest(peer), dataplane::kCacheLine);
         dataplane::touch(batch.items().data(), sizeof(detail::Item));
         return is_answered;
     }
@@ -177,7 +177,7 @@ private:
         }
     }
 
-    std::span<detail::PeerState> peers_;
+    detail::PeerStates peers_;
     Clock clock_;
     ControlThread& control_;
     WarmTimer warm_timer_;

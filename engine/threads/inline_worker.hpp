@@ -37,6 +37,14 @@ public:
     bool withdraw(dataplane::PeerIndex peer, std::uint64_t number) override {
         return poller_.its_worker().withdraw(peer, number);
     }
+    bool drain_slot(dataplane::PeerIndex slot) override {
+        poller_.end_glances();
+        return poller_.its_worker().slots().drain(slot);
+    }
+    bool vacate_slot(dataplane::PeerIndex slot, dataplane::SavedStreams& saved) override {
+        return poller_.its_worker().slots().vacate(slot, saved);
+    }
+    void restore_slot(dataplane::PeerIndex slot) override { poller_.its_worker().slots().restore(slot); }
     void copy_figures(dataplane::WorkerSnapshot& out) override {
         poller_.its_worker().copy_figures(out, 0, poller_.its_worker().peer_count());
     }

@@ -21,8 +21,8 @@ namespace {
 std::vector<dataplane::RemoteApplication::PeerEntry> peer_entries_of(const DedicatedWorkers& workers) {
     std::vector<dataplane::RemoteApplication::PeerEntry> entries;
     entries.reserve(workers.peers().size());
-    for (const detail::PeerState& peer : workers.peers()) {
-        entries.push_back({&workers.stream_of(peer.index), &workers.worker_of(peer.index).bells()});
+    for (dataplane::PeerIndex slot = 0; slot < workers.peers().size(); ++slot) {
+        entries.push_back({&workers.stream_of(slot), &workers.worker_of(slot).bells()});
     }
     return entries;
 }
@@ -55,8 +55,8 @@ RemotePoller::RemotePoller(DedicatedWorkers& workers, detail::Batch& to_fill)
       peers_(workers.peers()),
       bells_(peers_.size()),
       application_(peer_entries_of(workers), bells_) {
-    for (std::size_t i = 0; workers.expires() && i < peers_.size(); ++i) {
-        ages.push_back(workers.worker_of(peers_[i].index).ages_of(peers_[i].index));
+    for (dataplane::PeerIndex i = 0; workers.expires() && i < peers_.size(); ++i) {
+        ages.push_back(workers.worker_of(i).ages_of(i));
     }
 }
 

@@ -82,7 +82,7 @@ public:
 
 private:
     DedicatedWorkers& workers_;
-    std::span<detail::PeerState> peers_;
+    detail::PeerStates peers_;
     dataplane::Doorbells bells_;
     dataplane::RemoteApplication application_;
 };

@@ -42,7 +42,7 @@ struct WorkerSetup {
     ControlThread& control;
     const Records::Recorders& recorders;
     const Clock& clock;
-    std::span<detail::PeerState> peers;  ///< each is given its poller
+    detail::PeerStates peers;  ///< each is given its poller
     detail::Batch& owners_batch;
     Alarm& owners_alarm;
 };
@@ -78,6 +78,10 @@ public:
 
     /// The peer's thread: see Worker::withdraw().
     virtual bool withdraw(dataplane::PeerIndex peer, std::uint64_t number) = 0;
+    /// See SlotReuse. The first two are for use between polls.
+    [[nodiscard]] virtual bool drain_slot(dataplane::PeerIndex slot) = 0;
+    [[nodiscard]] virtual bool vacate_slot(dataplane::PeerIndex slot, dataplane::SavedStreams& saved) = 0;
+    virtual void restore_slot(dataplane::PeerIndex slot) = 0;
     /// Also on the control thread: the current statistics.
     virtual void copy_figures(dataplane::WorkerSnapshot& out) = 0;
     /// Any thread: those of the ports and queues.

@@ -92,7 +92,7 @@ Topics::Topics(detail::EngineState& engine, std::unique_ptr<OwnLogs> own, Topics
       poll({.manager = manager,
             .scheduler = engine.config.mode == Config::Mode::inline_ ? schedulers.front().get() : nullptr,
             .poller = *engine.owner.poller,
-            .peers = engine.peers.data(),
+            .peers = engine.peers,
             .logs = *logs,
             .alarm = *engine.owner.alarm,
             .clock = engine.clock}),

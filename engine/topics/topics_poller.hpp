@@ -25,7 +25,7 @@ public:
         topics::TopicManager& manager;
         dataplane::topics::TopicScheduler* scheduler;  ///< of an inline worker
         Poller& poller;                                ///< not used after the stop
-        detail::PeerState* peers;
+        detail::PeerStates peers;
         OwnLogs& logs;
         Alarm& alarm;
         const Clock& clock;

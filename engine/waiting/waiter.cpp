@@ -9,7 +9,7 @@
 
 namespace bowline::engine {
 
-Result<void> Waiter::open(std::span<const detail::PeerState> peers) {
+Result<void> Waiter::open(detail::PeerStates peers) {
     bool opened = alarm()->open();
     if (opened) {
         epoll_ = os::Descriptor(epoll_create1(EPOLL_CLOEXEC), os::InChild::kept);
@@ -20,12 +20,12 @@ Result<void> Waiter::open(std::span<const detail::PeerState> peers) {
                                               std::generic_category().message(errno) + "; raise the limit (ulimit -n)"};
     }
     // The thread may be about to wait because of an earlier refusal.
-    for (const detail::PeerState& peer : peers) {
+    peers.for_attached([this](const detail::PeerState& peer) {
         if (peer.on_its_thread() && peer.back_pressured.load(std::memory_order_relaxed) != 0) {
             on_refused(peer.index);
             has_room_ = true;
         }
-    }
+    });
     return {};
 }
 

@@ -50,7 +50,7 @@ public:
     Waiter& operator=(const Waiter&) = delete;
 
     /// `peers`: all of the engine's.
-    Result<void> open(std::span<const detail::PeerState> peers);
+    Result<void> open(detail::PeerStates peers);
     /// At most one, after open(). It lasts until close().
     Result<void> watch(Guest& guest);
     /// Lets go of the transport and the workers. The descriptor stays readable.

@@ -46,13 +46,14 @@ DryRun::DryRun(const WorkerSetup& real)
              .control = real.control,
              .recorders = recorders_,
              .clock = real.clock,
-             .peers = peers_,
+             .peers = detail::PeerStates(by_slot_),
              .owners_batch = batch_,
              .owners_alarm = real.owners_alarm} {
     recorders_.push_back(std::make_unique<dataplane::FlightRecorder>(kWays, setup_.node.settings.give_up));
     channels_.links.front()->vouched = protocol::Time::never();  // its keys protect nothing
     for (std::size_t i = 0; i < peers_.size(); ++i) {
-        peers_[i].engine = real.peers.front().engine;
+        by_slot_[i] = &peers_[i];
+        peers_[i].engine = real.peers.own().engine;
         peers_[i].index = static_cast<dataplane::PeerIndex>(i);
     }
     if (real.host != nullptr) {

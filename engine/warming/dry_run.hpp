@@ -73,6 +73,7 @@ private:
     Channels channels_;
     Records::Recorders recorders_;
     std::array<detail::PeerState, kWays + 1> peers_;
+    std::array<detail::PeerState*, kWays + 1> by_slot_{};
     detail::Batch batch_;
     WorkerSetup setup_;
     dataplane::PacketLoop loop_;

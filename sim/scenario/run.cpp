@@ -351,9 +351,10 @@ void Runner::perform_on_node(const Action& action, Node& node) {
         case Kind::crash:
             return node.crash();
         case Kind::remove:
-            return node.remove_peer(action.peer);
         case Kind::add:
-            return node.add_peer(action.peer);
+            return node.set_configured(action.peer, action.kind == Kind::add);
+        case Kind::reuse:
+            return node.reuse_slots();
         case Kind::die:
             return node.doom();
         case Kind::withdraw:

@@ -28,7 +28,7 @@ const char* ListOracle::owed(NodeId publisher) const {
         return nullptr;
     }
     dataplane::PeerIndex peer = 0;
-    for (; node_of_peer(node_, world_.ends.size(), peer) != publisher; ++peer) {
+    for (; world_.oracle.node_of_peer(node_, peer) != publisher; ++peer) {
     }
     if (list_.state_of(peer) != ListAsking::State::answered) {
         return "the list of topics";

@@ -159,7 +159,7 @@ private:
 
     Answer share(dataplane::PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t epoch) override;
     [[nodiscard]] NodeId node_of(dataplane::PeerIndex peer) const {
-        return node_of_peer(options_.node, world_.names.size(), peer);
+        return world_.oracle.node_of_peer(options_.node, peer);
     }
     void carry_out(Time local, const TopicDeed& deed);
     /// nullptr if the journal or the permissions refuse.

@@ -64,7 +64,7 @@ void TopicOracle::on_holders(LogId id) {
     const topics::TopicSettings& settings = log.topic->settings;
     std::map<NodeId, Hold> holds;
     for (const auto& [peer, subscriber] : log.topic->subscribers) {
-        const NodeId node = node_of_peer(log.node, names_.size(), peer);
+        const NodeId node = node_of_peer(log.node, peer);
         log.openers.insert(node);
         if (!subscriber.holds || subscriber.has_died) {
             continue;
@@ -506,8 +506,7 @@ const char* TopicOracle::owed(NodeId node, NodeId publisher) const {
         std::size_t subscribers = 0;
         for (const auto& [peer, subscriber] : log.topic->subscribers) {
             subscribers += subscriber.is_listed ? 1 : 0;
-            listed =
-                subscriber.is_listed && node_of_peer(publisher, names_.size(), peer) == node ? &subscriber : listed;
+            listed = subscriber.is_listed && node_of_peer(publisher, peer) == node ? &subscriber : listed;
         }
         const Reading& read = reading(node, publisher, log.name);
         if (earliest_for(node, log.name) == nullptr || !permissions_.is_allowed(publisher, node, log.name)) {

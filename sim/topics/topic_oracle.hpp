@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -28,6 +29,9 @@ namespace bowline::sim {
 /// keeps its own record of every log, and only records violations. Thread: the one that runs the simulation.
 class TopicOracle {
 public:
+    /// The node that `self` has in this slot. The simulation sets it.
+    std::function<NodeId(NodeId self, dataplane::PeerIndex peer)> node_of_peer;
+
     /// What a process has had of one publisher under one name, over all epochs.
     struct Reading {
         std::vector<NumberRange> messages;
@@ -243,10 +247,5 @@ private:
     std::uint64_t rewinds_ = 0;
     std::string violation_;
 };
-
-/// A node's peers are the others in order, and then the node itself.
-[[nodiscard]] inline NodeId node_of_peer(NodeId self, std::size_t nodes, dataplane::PeerIndex peer) {
-    return peer + 1U == nodes ? self : static_cast<NodeId>(peer < self ? peer : peer + 1);
-}
 
 }  // namespace bowline::sim

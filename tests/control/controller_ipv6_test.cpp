@@ -112,7 +112,7 @@ TEST(Ipv6Member, IsReachedInIpv4IfBothHaveIt) {
         Membership membership(
             bench.controller(), {}, Duration::s(1), [](const std::string&) { return PeerIndex{0}; },
             [](LogLevel, const std::string&) {});
-        bench.controller().reserve_peer(name("a"));
+        bench.controller().reserve_peer(static_cast<dataplane::PeerIndex>(bench.controller().peer_count()), name("a"));
         membership.set_entries({{.name = "a", .ip = ip(address), .ip6 = address6, .port = local.udp_port}});
         const std::vector<PeerChange> changes = membership.decide(bench.now);
         return changes.empty() ? "refused" : changes[0].spec->ip.to_string();

@@ -67,7 +67,7 @@ reload reloaded "b=$address_b"
 times=2 await_event a peer_up peer=b
 knows b
 
-step "there is room for so many peers, those included that were removed; beyond them nothing changes"
+step "there is room for so many peers, with those that the same reload removes; beyond them nothing changes"
 reload reload_failed "c=10.77.0.3 d=10.77.0.4"
 answers "\"reload_failed\".*no room for peer 'd': this engine has 2 peer slots.*1 of them.*peers_max"
 knows b

@@ -126,6 +126,16 @@ class Members(Cluster):
         a.sees("b")
         self.assertIn("raise `peers_max`", self.doctor(peers_max=1)[1])
 
+    def test_a_refused_node_learns_why_and_gets_the_next_free_slot(self):
+        a = self.node("a", 1, peers_max=1)
+        b = self.node("b", 2)
+        a.sees("b")
+        c = self.node("c", 3)
+        c.says("'a' has no room for this node: all its 1 peer slots are in use")
+        b.process.terminate()
+        a.sees("c")
+        a.counts("peer_slots_freed")
+
     def test_operators_see_sources_times_metrics_and_events(self):
         port, begun = next(PORTS), time.time_ns()
         a = self.node("a", 1, peer="fixed=10.0.0.9", metrics=f"127.0.0.1:{port}")

@@ -1,8 +1,12 @@
 #include "engine/members/roster.hpp"
 
+#include <map>
+#include <optional>
+
 #include <gtest/gtest.h>
 
 #include "engine/config/peer.hpp"
+#include "protocol/random.hpp"
 
 namespace bowline::engine {
 namespace {
@@ -60,7 +64,7 @@ TEST(Roster, KnowsThatTheNodeIsNoPeerOfItself) {
     EXPECT_EQ(self.error().message, "'a' is this node itself: name a peer");
 }
 
-TEST(Roster, ANumberStaysItsPeersForEver) {
+TEST(Roster, ARemovedPeerKeepsItsNumberUntilItsSlotIsFreed) {
     Config few = config();
     few.peers_max = 4;
     Roster roster(few);
@@ -74,6 +78,34 @@ TEST(Roster, ANumberStaysItsPeersForEver) {
     EXPECT_EQ(roster.put(peer_spec({"cat", "10.0.0.7", ""})), 1);
     EXPECT_EQ(roster.ip(1).to_string(), "10.0.0.7");
     EXPECT_TRUE(roster.find("cat"));
+}
+
+TEST(SlotTable, FindsExactlyTheNamesThatHaveASlot) {
+    SlotTable table(9);
+    std::map<std::string, dataplane::PeerIndex> bound;
+    protocol::Random random(1);
+    for (int step = 0; step < 3000; ++step) {
+        const std::string name = std::to_string(random.below(30));
+        if (const auto known = bound.find(name); known != bound.end()) {
+            table.begin_leaving(known->second, {});
+            const bool returns = random.below(4) == 0 && table.bind(name) == known->second;
+            const auto vacate = [&](const PeerName& leaver) { return !table.bind(leaver.text); };
+            ASSERT_EQ(table.try_free(known->second, protocol::Time(), vacate), !returns);
+            if (!returns) {
+                bound.erase(known);
+                ASSERT_EQ(table.find(name), std::nullopt);
+            }
+        } else if (const std::optional<dataplane::PeerIndex> slot = table.bind(name)) {
+            bound[name] = *slot;
+            ASSERT_EQ(table.take_bound(), std::vector{*slot});
+        } else {
+            ASSERT_EQ(bound.size(), 9U);
+        }
+        for (const auto& [text, slot] : bound) {
+            ASSERT_EQ(table.find(text), slot);
+        }
+        ASSERT_EQ(table.free_count(), 9 - bound.size());
+    }
 }
 
 TEST(Roster, HasRoomForMoreUnlessToldOtherwise) {
