@@ -40,7 +40,7 @@ Result<void> EngineState::check_running() const {
         return not_owner_error("engine");
     }
     if (stop.has_begun()) {
-        return Error{Error::Kind::misuse, "the engine is stopping or has stopped"};
+        return Error{Error::Kind::misuse, kStoppedEngine};
     }
     return control->has_failed() ? engine::ControlThread::failure() : Result<void>();
 }
@@ -55,8 +55,7 @@ Result<void> EngineState::post(engine::ControlRequest request) const {
         case engine::ControlInbox::Posted::closed:
             break;
     }
-    return control->has_failed() ? engine::ControlThread::failure()
-                                 : Error{Error::Kind::misuse, "the engine is stopping or has stopped"};
+    return control->has_failed() ? engine::ControlThread::failure() : Error{Error::Kind::misuse, kStoppedEngine};
 }
 
 }  // namespace bowline::detail

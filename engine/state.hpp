@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <chrono>
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -117,6 +118,8 @@ struct Access {
     static const Group& state(const PeerGroup& group) { return *group.group_; }
     /// nullptr for a handle that was moved from.
     static EngineState* pointer(const Engine& engine) { return engine.state_.get(); }
+    static auto* state_of(const std::same_as<Publisher> auto& publisher) { return publisher.state_; }
+    static auto* queue_of(const std::same_as<Sender> auto& sender) { return sender.queue_.get(); }
     static Group* pointer(const PeerGroup& group) { return group.group_.get(); }
     static PeerState* pointer(const Peer& peer) { return peer.state_; }
 };

@@ -246,7 +246,7 @@ Result<void> Peer::deliver_fragments(bool on) {
         return detail::not_owner_error("peer");
     }
     if (engine.stop.has_begun()) {
-        return Error{Error::Kind::misuse, "the engine is stopping or has stopped"};
+        return Error{Error::Kind::misuse, detail::kStoppedEngine};
     }
     state_->poller->stream_of(state_->index).reader.deliver_fragments(on);
     return {};
@@ -329,11 +329,11 @@ std::optional<HeldMessage> Message::hold() const {
         return std::nullopt;
     }
     if (auto* const packet = static_cast<protocol::Packet*>(static_cast<void*>(buffer_));
-        packet != nullptr && !has_topic && !dataplane::is_record(packet)) {
+        packet != nullptr && !has_topic && !dataplane::is_record(packet) && !engine.stop.has_begun()) {
         engine.holds.ref(packet);
         return HeldMessage(peer_, number_, {data_, size_}, buffer_);
     }
-    // The message is in the reassembly buffer or its sender's log, which later messages need, so copy it out.
+    // Later messages need the reassembly buffer and the sender's log, and a stop frees the packets, so copy it out.
     auto* copy = new (std::nothrow) std::byte[size_];
     if (copy == nullptr) {
         engine.holds.give_up();
@@ -481,7 +481,7 @@ bool Engine::stop_requested() const {
     if (!state_->stop_request.is_heeded.load(std::memory_order_relaxed)) {
         state_->stop_request.is_heeded = true;
     }
-    return state_->stop_request.is_made;
+    return state_->stop_request.is_made || *state_->stop_request.is_made_by_waker;
 }
 
 std::vector<Counter> Engine::counters() const try {

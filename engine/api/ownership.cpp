@@ -37,7 +37,8 @@ Result<void> mark_process() {
 
 Error not_owner_error(std::string_view what) {
     return {Error::Kind::misuse, is_inherited() ? std::string(kInheritedEngine)
-                                                : "called from a thread that does not own this " + std::string(what)};
+                                                : "called from a thread that does not own this " + std::string(what) +
+                                                      ": make this call on the thread that polls it"};
 }
 
 }  // namespace bowline::detail

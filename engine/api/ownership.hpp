@@ -47,6 +47,9 @@ inline constexpr std::string_view kInheritedEngine =
     "this engine belongs to the parent process and cannot be used after fork(): pass the data to the parent, or exec a "
     "program that starts an engine of its own";
 
+inline constexpr const char* kStoppedEngine =
+    "the engine is stopping or has stopped: make this call before the stop, or start a new engine";
+
 /// Why the thread check has failed.
 inline SendStatus not_owner_status() { return is_inherited() ? SendStatus::wrong_process : SendStatus::wrong_thread; }
 /// The same as an error. `what` is "engine" or "peer".

@@ -3,7 +3,6 @@
 #include <string>
 
 #include "bowline/peer_group.hpp"
-#include "engine/api/group_alarm.hpp"
 #include "engine/errors.hpp"
 #include "engine/state.hpp"
 #include "engine/threads/dedicated_workers.hpp"
@@ -45,7 +44,7 @@ Result<std::vector<PeerIndex>> find_members(EngineState& engine, std::span<const
     return members;
 }
 
-Result<void> make_group_waiter(Group* state, const std::shared_ptr<engine::Alarm>& alarm = {}) try {
+Result<void> make_group_waiter(Group* state) try {
     if (state == nullptr) {
         return detail::moved_from_error();
     }
@@ -57,8 +56,8 @@ Result<void> make_group_waiter(Group* state, const std::shared_ptr<engine::Alarm
     if (group.waiter != nullptr) {
         return {};
     }
-    auto made = group.poller.make_waiter({group.batch, alarm != nullptr ? alarm : std::make_shared<engine::Alarm>(),
-                                          [&engine] { return engine.stop.is_done(); }, engine.owner.sends});
+    auto made = group.poller.make_waiter(
+        {group.batch, group.alarm, [&engine] { return engine.stop.is_done(); }, engine.owner.sends});
     BOWLINE_TRY(made->open(engine.peers));
     group.waiter = std::move(made);
     group.poller.waiter = group.waiter.get();
@@ -136,10 +135,6 @@ void detail::Group::on_threads_end() {
     for (const PeerIndex index : members) {
         engine->peers[index].on_thread_end(thread_token());
     }
-}
-
-Result<void> detail::wait_on(Group& group, const std::shared_ptr<engine::Alarm>& alarm) {
-    return make_group_waiter(&group, alarm);
 }
 
 bool detail::enter_group(Group& group) {

@@ -8,6 +8,7 @@
 
 #include "dataplane/control_messages.hpp"
 #include "engine/api/thread_end.hpp"
+#include "engine/threads/alarm.hpp"
 #include "engine/threads/remote_poller.hpp"
 #include "engine/waiting/waiter.hpp"
 
@@ -26,6 +27,7 @@ struct Group {
     engine::RemotePoller poller;
     std::atomic<const void*> thread{nullptr};  ///< owning thread; nullptr until the first poll
     std::atomic<bool> is_over{false};
+    const std::shared_ptr<engine::Alarm> alarm = std::make_shared<engine::Alarm>();  ///< any thread may ring
     std::unique_ptr<engine::Waiter> waiter;
     std::int64_t polled_ns = 0;  ///< as in EngineState
     ThreadEnd threads_end{[this] { on_threads_end(); }};

@@ -105,7 +105,9 @@ Result<void> check_continues(journal::Recorder& recorder, topics::SubscriberCall
 /// Runs `call`, which returns a Result. A lack of memory ends the recording, because an item may be queued in part.
 template <typename Call>
 std::invoke_result_t<Call> with_recorder(const std::unique_ptr<detail::RecorderState>& state, Call call) try {
-    return state != nullptr ? call() : Error{Error::Kind::misuse, "this JournalRecorder has been moved from"};
+    return state != nullptr
+               ? call()
+               : Error{Error::Kind::misuse, "this JournalRecorder has been moved from: use the one it was moved to"};
 } catch (const std::bad_alloc&) {
     if (state != nullptr) {
         state->recorder.fail({journal::Fault::Kind::io, "out of memory"});

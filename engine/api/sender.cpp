@@ -236,8 +236,8 @@ Result<Sender> Publisher::open_sender(std::size_t queue_bytes) try {
     BOWLINE_TRY(detail::check_running_topic(state_));
     const topics::Topic& topic = state_->topic;
     if (topic.gate.refuses_owner()) {
-        return Error{Error::Kind::misuse,
-                     "cannot open a sender for " + detail::in_quotes(topic.name) + ": it is closed"};
+        return Error{Error::Kind::misuse, "cannot open a sender for " + detail::in_quotes(topic.name) +
+                                              ": it is closed; publish it again first"};
     }
     if (state_->submitter != nullptr && state_->submitter->terms().is_service()) {
         return Error{Error::Kind::misuse,
@@ -248,6 +248,7 @@ Result<Sender> Publisher::open_sender(std::size_t queue_bytes) try {
         state_->engine, queue_bytes, topic.message_max,
         detail::SenderQueue::TopicLimits{topic.keyed_message_max, topic.is_stamped, topic.journal != nullptr});
     BOWLINE_TRY(queue);
+    (*queue)->set_target(name(), detail::send_limits_of(*this));
     state_->engine.owner.senders.add(*state_, *queue);
     state_->engine.owner.batch.reasons.set(polling::Reason::senders);
     return Sender(*std::move(queue));
@@ -264,6 +265,7 @@ Result<Sender> Engine::open_sender(Peer peer, std::size_t queue_bytes) try {
         make_queue(*state_, queue_bytes, state_->config.message_max, std::nullopt);
     BOWLINE_TRY(made);
     std::shared_ptr<detail::SenderQueue> queue = *std::move(made);
+    queue->set_target(peer.name(), {.message_max = state_->config.message_max});
     state_->owner.senders.add(*peer.state_, queue);
     state_->owner.batch.reasons.set(polling::Reason::senders);
     return Sender(std::move(queue));

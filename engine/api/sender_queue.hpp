@@ -10,11 +10,14 @@
 #include <mutex>
 #include <optional>
 #include <span>
+#include <string>
+#include <string_view>
 #include <utility>
 
 #include "bowline/sender.hpp"
 #include "dataplane/send_ring.hpp"
 #include "engine/api/ownership.hpp"
+#include "engine/api/rejection.hpp"
 #include "engine/threads/alarm.hpp"
 #include "engine/threads/futex_alarm.hpp"
 #include "os/cycle_clock.hpp"
@@ -30,6 +33,11 @@ class SenderQueue {
 public:
     static constexpr std::size_t kReportsMost = 1024;
 
+    /// The peer or topic, as an error describes it. It is a copy, because the queue may outlive the engine.
+    struct Target {
+        SendLimits limits;
+        std::string name;
+    };
     /// What a queue for a topic needs to know of it.
     struct TopicLimits {
         std::size_t keyed_message_max = 0;
@@ -52,9 +60,15 @@ public:
           header_bytes_(topic                      ? sizeof(TopicHeader)
                         : expire_after.count() > 0 ? sizeof(Stamp)
                                                    : 0),
-          message_max_(std::min(message_max, ring_.message_max() - header_bytes_)),
+          target_{{.queued_max = std::min(message_max, ring_.message_max() - header_bytes_)}, {}},
           alarm_(std::move(alarm)) {}
     [[nodiscard]] bool is_usable() const { return ring_.is_usable(); }
+    /// Call this before the queue is shared.
+    void set_target(std::string_view name, SendLimits limits) {
+        limits.queued_max = target_.limits.queued_max;
+        target_ = {limits, std::string(name)};
+    }
+    [[nodiscard]] const Target& target() const { return target_; }
 
     // — sender —
 
@@ -66,7 +80,7 @@ public:
         if (key && !topic_) {
             return {.status = SendStatus::too_many_keys};
         }
-        if (bytes.size() > message_max_ || (key && bytes.size() > topic_->keyed_message_max)) {
+        if (bytes.size() > target_.limits.queued_max || (key && bytes.size() > topic_->keyed_message_max)) {
             return {.status = SendStatus::too_large};
         }
         std::byte* const room = ring_.try_claim(header_bytes_ + bytes.size());
@@ -335,7 +349,7 @@ private:
     const std::chrono::nanoseconds expire_after_;
     const std::optional<TopicLimits> topic_;
     const std::size_t header_bytes_;
-    const std::size_t message_max_;
+    Target target_;
     const std::shared_ptr<engine::Alarm> alarm_;
     std::atomic<const void*> owner_{thread_token()};
     std::atomic<SendStatus> status_{SendStatus::accepted};

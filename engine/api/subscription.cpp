@@ -77,7 +77,8 @@ Result<const dataplane::topics::KeySet*> keys_to_change(detail::EngineState* eng
     BOWLINE_TRY(engine != nullptr ? engine->check_running() : no_subscription_error());
     const topics::SubscriberCalls subscriptions = engine->topics.get()->subscriber_calls();
     if (engine->topics.get()->manager.is_cancelled(id)) {
-        return Error{Error::Kind::misuse, "cannot change the keys of a subscription that has been cancelled"};
+        return Error{Error::Kind::misuse,
+                     "cannot change the keys of a subscription that has been cancelled: subscribe again"};
     }
     const topics::Selection* const selection = subscriptions.selection_of(id);
     if (selection == nullptr || !selection->keys) {

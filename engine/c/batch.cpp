@@ -184,7 +184,7 @@ template <typename Source>
 bowline_status copy_into(bowline_batch& batch, const bowline::detail::Batch* collected, Source& source,
                          bowline_poller& poller, size_t* count) {
     if (collected == nullptr) {  // another thread has been the first to poll the group
-        return bowline::c_abi::fail(BOWLINE_WRONG_THREAD);
+        return bowline::c_abi::fail(BOWLINE_WRONG_THREAD, "wrong thread: collect on the thread that polls");
     }
     bowline::c_abi::Adapter adapter(poller, &batch.handler);
     const std::span<const bowline::detail::Item> items = collected->items();
@@ -199,7 +199,7 @@ bowline_status copy_into(bowline_batch& batch, const bowline::detail::Batch* col
         batch.payloads.resize(bytes_before);
         batch.details.resize(std::min(batch.details.size(), items_before));
         bowline::detail::put_back_collected(source);
-        return bowline::c_abi::fail(BOWLINE_NO_MEMORY);
+        return bowline::c_abi::fail_no_memory();
     }
     set_number(count, items.size());
     return BOWLINE_OK;

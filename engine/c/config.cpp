@@ -62,7 +62,8 @@ bowline_status bowline_config_get(const bowline_config* config, const char* key,
     return guarded([&] {
         const bowline::engine::Key* const known = bowline::engine::find_key(key);
         if (known == nullptr) {
-            return fail(BOWLINE_CONFIGURATION, "key '" + std::string(key) + "': unknown key");
+            return fail(BOWLINE_CONFIGURATION,
+                        "key '" + std::string(key) + "': unknown key; `bowline keys` lists them");
         }
         return bowline::c_abi::store_text(value_text(config->config, *known),
                                           "key '" + std::string(key) + "': the value", {buffer, capacity}, length);

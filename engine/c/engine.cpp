@@ -123,14 +123,17 @@ bowline_status bowline_engine_wait(bowline_engine* engine, int64_t timeout_ns, i
 }
 
 int bowline_engine_stop_requested(const bowline_engine* engine) {
-    return engine != nullptr && (engine->engine.stop_requested() || *engine->is_stop_requested) ? 1 : 0;
+    return engine != nullptr && engine->engine.stop_requested() ? 1 : 0;
 }
 
 bowline_status bowline_engine_stop(bowline_engine* engine, const bowline_handler* handler, int64_t linger_ns) {
     BOWLINE_RETURN_IF_NULL(engine);
     bowline::c_abi::notice_jump(engine->owner, __builtin_frame_address(0));
     return guarded([&] {
-        BOWLINE_RETURN_UNLESS_OK(check_may_end(*engine));
+        BOWLINE_RETURN_UNLESS_OK(check_outside_handler(engine->owner));
+        if (!Access::state(engine->engine).stop.is_done()) {  // what the first stop's handler has held is a copy
+            BOWLINE_RETURN_UNLESS_OK(check_may_end(*engine));
+        }
         BOWLINE_RETURN_UNLESS_OK(check_handler(handler));
         if (linger_ns < 0) {
             return fail(BOWLINE_INVALID_ARGUMENT, "linger_ns: must be 0 or more");
@@ -215,7 +218,7 @@ bowline_status bowline_engine_reload_file(bowline_engine* engine, bowline_on_cha
         return check_owner(*engine);
     }
     if (Access::state(engine->engine).stop.has_begun()) {
-        return fail(BOWLINE_CLOSED);
+        return fail(BOWLINE_CLOSED, bowline::detail::kStoppedEngine);
     }
     return guarded([&] { return tell_changes(engine->engine.reload_file(), on_change, context); });
 }
@@ -257,17 +260,16 @@ bowline_status bowline_message_hold(const bowline_message* message, bowline_held
     return guarded([&] {
         bowline_poller& poller = poller_of(*message);
         BOWLINE_RETURN_UNLESS_OK(check_owner(poller));
-        // The owner also gets the topics of a peer that is in a group.
-        BOWLINE_RETURN_UNLESS_OK(poller.group == nullptr ? check_running(*poller.engine)
-                                                         : check_running(*message->peer));
         BOWLINE_RETURN_UNLESS_OK(check_current(*message, "hold the message"));
         const bowline::Message& current = *poller.current;
         std::optional<bowline::HeldMessage> kept = current.hold();
         if (!kept) {
             const auto& engine = bowline::detail::Access::state(poller.engine->engine);
             const bool all = engine.holds.is_full();
-            return all ? fail(BOWLINE_LIMIT_REACHED, "the held_max limit on held messages has been reached")
-                       : fail(BOWLINE_NO_MEMORY);
+            return all ? fail(BOWLINE_LIMIT_REACHED,
+                              "cannot hold the message: held_max, which is " + std::to_string(engine.config.held_max) +
+                                  ", has been reached; release one, copy the bytes, or raise that setting")
+                       : bowline::c_abi::fail_no_memory();
         }
         *held = new bowline_held_message{&poller,
                                          *std::move(kept),

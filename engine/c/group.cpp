@@ -2,7 +2,6 @@
 #include <string_view>
 #include <vector>
 
-#include "engine/api/group_alarm.hpp"
 #include "engine/c/handler.hpp"
 #include "engine/c/handles.hpp"
 
@@ -26,10 +25,6 @@ void set_poller(const bowline_group& group, bowline_poller& poller) {
         handle.claim.reset();
         handle.poller = &poller;
     }
-}
-
-bowline_status prepare_to_wait(bowline_group& group) {
-    return status_of(bowline::detail::wait_on(*bowline::detail::Access::pointer(group.group), group.alarm));
 }
 
 }  // namespace
@@ -82,7 +77,6 @@ bowline_status bowline_group_descriptor(bowline_group* group, int* fd) {
     BOWLINE_RETURN_IF_NULL(group);
     return guarded([&] {
         BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::check_owner(group->poller));
-        BOWLINE_RETURN_UNLESS_OK(prepare_to_wait(*group));
         return store_int(group->group.descriptor(), fd);
     });
 }
@@ -93,7 +87,6 @@ bowline_status bowline_group_wait(bowline_group* group, int64_t timeout_ns, int*
     bowline::c_abi::notice_jump(group->poller, __builtin_frame_address(0));
     return guarded([&] {
         BOWLINE_RETURN_UNLESS_OK(check_outside_handler(group->poller));
-        BOWLINE_RETURN_UNLESS_OK(prepare_to_wait(*group));
         return store_int(group->group.wait(std::chrono::nanoseconds(timeout_ns)), ready);
     });
 }

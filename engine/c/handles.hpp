@@ -86,8 +86,6 @@ struct bowline_engine {
     std::list<bowline_publisher> publishers;
     std::list<bowline_subscription> subscriptions;
     std::atomic<std::size_t> peer_groups{0};  ///< that are open
-    const std::shared_ptr<std::atomic<bool>> is_stop_requested =
-        std::make_shared<std::atomic<bool>>(false);  ///< by a waker
     bowline::detail::Handover handover{*bowline::detail::Access::pointer(engine)};
 };
 
@@ -100,7 +98,6 @@ struct bowline_group {
 
     bowline::PeerGroup group;
     bowline_poller poller;
-    const std::shared_ptr<bowline::engine::Alarm> alarm = std::make_shared<bowline::engine::Alarm>();  ///< any thread
 };
 
 struct bowline_held_message {
@@ -152,6 +149,7 @@ bowline_status fail(bowline_status status, std::string_view why) noexcept;
 /// Uses the status text as the reason.
 bowline_status fail(bowline_status status) noexcept;
 bowline_status fail(const Error& error) noexcept;
+bowline_status fail_no_memory() noexcept;
 /// Reports that the argument `what` is NULL.
 bowline_status fail_null(const char* what) noexcept;
 
@@ -178,7 +176,7 @@ bowline_status guarded(Body&& body) {
     } catch (const abi::__forced_unwind&) {
         throw;
     } catch (const std::bad_alloc&) {
-        return fail(BOWLINE_NO_MEMORY);
+        return fail_no_memory();
     } catch (const std::exception& error) {
         return fail(BOWLINE_INTERNAL, error.what());
     } catch (...) {
@@ -225,35 +223,17 @@ inline bowline_status check_current(const bowline_message& message, const char* 
                : fail(BOWLINE_WRONG_STATE, "this message is not in the array of the current poll: pass the one there");
 }
 
-[[gnu::noinline]] inline bowline_status status_of_refusal(SendStatus status) {
-    switch (status) {
-        case SendStatus::back_pressured:
-            return fail(BOWLINE_BACK_PRESSURED);
-        case SendStatus::excluded:
-            return fail(BOWLINE_EXCLUDED);
-        case SendStatus::closed:
-            return fail(BOWLINE_CLOSED);
-        case SendStatus::journal_failed:
-            return fail(BOWLINE_JOURNAL_FAILED);
-        case SendStatus::too_large:
-            return fail(BOWLINE_TOO_LARGE);
-        case SendStatus::too_many_keys:
-            return fail(BOWLINE_TOO_MANY_KEYS);
-        case SendStatus::wrong_process:
-            return fail(BOWLINE_WRONG_PROCESS, detail::kInheritedEngine);
-        case SendStatus::no_cause:
-            return fail(
-                BOWLINE_MISUSE,
-                "a service's result needs a cause: set one before the first, and a new one after 999,999 results");
-        case SendStatus::accepted:
-        case SendStatus::wrong_thread:
-            break;
-    }
-    return fail(BOWLINE_WRONG_THREAD);
-}
+/// Records why a Peer, Publisher or Sender has rejected a message of `size` bytes.
+bowline_status fail_send(const Peer& peer, SendStatus status, std::size_t size) noexcept;
+bowline_status fail_send(const Publisher& publisher, SendStatus status, std::size_t size) noexcept;
+bowline_status fail_send(const Sender& sender, SendStatus status, std::size_t size) noexcept;
 
-inline bowline_status status_of(SendStatus status) {
-    return status == SendStatus::accepted ? BOWLINE_OK : status_of_refusal(status);
+/// Only a call that can return `too_large` needs to give the size.
+template <typename Handle>
+bowline_status status_of(const Handle& handle, SendStatus status, std::size_t size = 0) {
+    return status == SendStatus::accepted         ? BOWLINE_OK
+           : status == SendStatus::back_pressured ? fail(BOWLINE_BACK_PRESSURED)
+                                                  : fail_send(handle, status, size);
 }
 
 template <typename T>
@@ -274,15 +254,17 @@ inline std::int64_t unix_ns_of(std::optional<std::chrono::system_clock::time_poi
     return time ? std::chrono::nanoseconds(time->time_since_epoch()).count() : 0;
 }
 
-/// Runs `send()`, which returns a SendResult, and ends the peer's claim.
-template <typename Send>
-bowline_status send_through(bowline_peer& peer, std::uint64_t* number, Send&& send) noexcept {
+/// Runs `send()`, which returns a SendResult, and ends the peer's claim. `size()` is called after a rejection.
+template <typename Size, typename Send>
+bowline_status send_through(bowline_peer& peer, std::uint64_t* number, Size&& size, Send&& send) noexcept {
     BOWLINE_RETURN_UNLESS_OK(check_owner(peer));
     return guarded([&] {
         peer.claim.reset();
         const SendResult sent = send();
         set_number(number, sent.number);
-        return status_of(sent.status);
+        return sent                                        ? BOWLINE_OK
+               : sent.status == SendStatus::back_pressured ? fail(BOWLINE_BACK_PRESSURED)
+                                                           : fail_send(peer.peer, sent.status, size());
     });
 }
 

@@ -108,12 +108,14 @@ bowline_status bowline_log_queue_take(bowline_log_queue* queue, bowline_log_leve
         return bowline::c_abi::fail_null(queue == nullptr ? "queue" : "level or line");
     }
     if (queue->is_inherited()) {
-        return bowline::c_abi::fail(BOWLINE_WRONG_PROCESS);
+        return bowline::c_abi::fail(BOWLINE_WRONG_PROCESS,
+                                    "this log queue belongs to the parent process: read it there");
     }
     return bowline::c_abi::guarded([&] {
         std::optional<bowline::c_abi::LogLines::LogLine> next = queue->lines->take();
         if (!next) {
-            return bowline::c_abi::fail(BOWLINE_CLOSED);
+            return bowline::c_abi::fail(BOWLINE_CLOSED,
+                                        "the log queue is closed and has no more lines: stop reading it");
         }
         queue->taken = std::move(next->text);
         *level = static_cast<bowline_log_level>(next->level);

@@ -36,24 +36,25 @@ bowline_status ask(bowline_peer* peer, Request request) {
 
 bowline_status queue_message(bowline_sender* sender, std::optional<uint64_t> key, const void* data, size_t length,
                              int64_t timeout_ns, uint64_t* number) {
-    set_number(number, 0);
     if (sender == nullptr || (data == nullptr && length > 0)) {
+        set_number(number, 0);
         return fail_null(sender == nullptr ? "sender" : "data");
     }
     const std::chrono::nanoseconds timeout(timeout_ns);
     const SendResult sent = key ? sender->sender.send_keyed_within(*key, {data, length}, timeout)
                                 : sender->sender.send_within({data, length}, timeout);
     set_number(number, sent.number);
-    return status_of(sent.status);
+    return status_of(sender->sender, sent.status, length);
 }
 
 /// Apart from bowline_peer_send(), so that it saves fewer registers.
-[[gnu::noinline]] bowline_status end_unusual_send(bowline_peer& peer, SendResult sent, uint64_t* number) {
+[[gnu::noinline]] bowline_status end_unusual_send(bowline_peer& peer, SendResult sent, size_t length,
+                                                  uint64_t* number) {
     if (sent.status != SendStatus::wrong_thread) {  // otherwise the claim belongs to another thread
         peer.claim.reset();
-        set_number(number, sent.number);
     }
-    return status_of(sent.status);
+    set_number(number, sent.number);
+    return status_of(peer.peer, sent.status, length);
 }
 
 }  // namespace
@@ -65,14 +66,14 @@ const char* bowline_peer_name(const bowline_peer* peer) {
 }
 
 [[gnu::hot]] bowline_status bowline_peer_send(bowline_peer* peer, const void* data, size_t length, uint64_t* number) {
-    set_number(number, 0);
     if (peer == nullptr || (data == nullptr && length > 0)) {
+        set_number(number, 0);
         return fail_null(peer == nullptr ? "peer" : "data");
     }
     return guarded([&] {
         const SendResult sent = peer->peer.send({static_cast<const std::byte*>(data), length});
         if (sent.status != SendStatus::accepted || peer->claim) [[unlikely]] {
-            return end_unusual_send(*peer, sent, number);
+            return end_unusual_send(*peer, sent, length, number);
         }
         set_number(number, sent.number);
         return BOWLINE_OK;
@@ -116,7 +117,14 @@ bowline_status bowline_peer_send_pieces(bowline_peer* peer, const bowline_piece*
                             [](const bowline_piece& piece) { return piece.data == nullptr && piece.length > 0; })) {
         return fail_null("a piece's data");
     }
-    return bowline::c_abi::send_through(*peer, number, [&] {
+    const auto size = [given] {
+        size_t sum = 0;
+        for (const bowline_piece& piece : given) {
+            sum += std::min(piece.length, SIZE_MAX - sum);
+        }
+        return sum;
+    };
+    return bowline::c_abi::send_through(*peer, number, size, [&] {
         alignas(bowline::Piece) std::array<std::byte, 16 * sizeof(bowline::Piece)> stack;  // more go on the heap
         std::pmr::monotonic_buffer_resource memory(stack.data(), stack.size());
         std::pmr::vector<bowline::Piece> views(&memory);
@@ -194,7 +202,7 @@ bowline_status bowline_peer_try_claim(bowline_peer* peer, size_t length, void** 
         SendStatus why = SendStatus::closed;
         std::optional<bowline::Claim> claim = peer->peer.try_claim(length, &why);
         if (!claim) {
-            return status_of(why);
+            return status_of(peer->peer, why, length);
         }
         peer->claim.emplace(*std::move(claim));
         peer->claim_turn = peer->poller->turn;
@@ -213,12 +221,12 @@ bowline_status bowline_peer_commit(bowline_peer* peer, uint64_t* number) {
             return fail(
                 BOWLINE_WRONG_STATE,
                 "there is no claim: none was granted, or it has ended with a send or a transmit to this peer or "
-                "with a poll");
+                "with a poll; claim again");
         }
         const SendResult sent = peer->claim->commit();
         peer->claim.reset();
         set_number(number, sent.number);
-        return status_of(sent.status);
+        return status_of(peer->peer, sent.status);
     });
 }
 

@@ -62,16 +62,14 @@ bowline_status read_publish_options(const bowline_publish_options* passed, bowli
     return BOWLINE_OK;
 }
 
-bowline_status status_in_topic(const bowline_publisher& publisher, bowline::SendStatus status) {
-    return status == bowline::SendStatus::journal_failed
-               ? fail(BOWLINE_JOURNAL_FAILED, publisher.publisher.journal_error())
-               : status_of(status);
+bowline_status status_in_topic(const bowline_publisher& publisher, bowline::SendStatus status, std::size_t size = 0) {
+    return status_of(publisher.publisher, status, size);
 }
 
 bowline_status publish_message(bowline_publisher* publisher, std::optional<std::uint64_t> key, const void* data,
                                std::size_t length, std::uint64_t* number) {
-    set_number(number, 0);
     if (publisher == nullptr || (data == nullptr && length > 0)) {
+        set_number(number, 0);
         return fail_null(publisher == nullptr ? "publisher" : "data");
     }
     return guarded([&] {
@@ -82,7 +80,7 @@ bowline_status publish_message(bowline_publisher* publisher, std::optional<std::
             publisher->claim.reset();
         }
         set_number(number, sent.number);
-        return status_in_topic(*publisher, sent.status);
+        return status_in_topic(*publisher, sent.status, length);
     });
 }
 
@@ -97,7 +95,7 @@ bowline_status claim_in_log(bowline_publisher* publisher, std::optional<std::uin
         publisher->claim = key ? publisher->publisher.try_claim_keyed(*key, length, &why)
                                : publisher->publisher.try_claim(length, &why);
         if (!publisher->claim) {
-            return status_in_topic(*publisher, why);
+            return status_in_topic(*publisher, why, length);
         }
         *data = publisher->claim->bytes().data();
         return BOWLINE_OK;
@@ -162,7 +160,8 @@ bowline_status bowline_publisher_commit(bowline_publisher* publisher, uint64_t* 
     return while_publishing(publisher, [&] {
         if (!publisher->claim) {
             return fail(BOWLINE_WRONG_STATE,
-                        "there is no claim: none was granted, or it has ended with a send or a claim on this topic");
+                        "there is no claim: none was granted, or it has ended with a send or a claim on this topic; "
+                        "claim again");
         }
         const bowline::SendResult sent = publisher->claim->commit();
         publisher->claim.reset();

@@ -1,5 +1,7 @@
 #include "bowline/request.hpp"
 
+#include <algorithm>
+
 #include "engine/c/handles.hpp"
 
 using bowline::c_abi::fail;
@@ -16,6 +18,11 @@ struct bowline_requests {
 static_assert(BOWLINE_REQUEST_UNDELIVERED == static_cast<int>(bowline::Reply::Outcome::undelivered));
 
 namespace {
+
+/// For send_through(): the size of a request or reply whose body has `length` bytes.
+auto with_call_header(size_t length) {
+    return [length] { return std::max(length, length + bowline::detail::kCallHeaderBytes); };
+}
 
 /// Calls `use` with the C++ message behind `message`, if its handler is still running.
 template <typename Use>
@@ -64,7 +71,7 @@ bowline_status bowline_requests_send(bowline_requests* requests, bowline_peer* p
         on_reply(context, static_cast<bowline_outcome>(reply.outcome), reply.bytes.data(), reply.bytes.size());
         requests->certainty = outer;
     };
-    return send_through(*peer, id, [&] {
+    return send_through(*peer, id, with_call_header(length), [&] {
         return requests->requests.send(peer->peer, {data, length}, std::chrono::nanoseconds(timeout_ns), callback);
     });
 }
@@ -76,7 +83,9 @@ bowline_certainty bowline_requests_certainty(const bowline_requests* requests) {
 bowline_status bowline_requests_cancel(bowline_requests* requests, uint64_t id) {
     BOWLINE_RETURN_IF_NULL(requests);
     return guarded([&] {
-        return requests->requests.cancel(id) ? BOWLINE_OK : fail(BOWLINE_WRONG_STATE, "this request is not open");
+        return requests->requests.cancel(id)
+                   ? BOWLINE_OK
+                   : fail(BOWLINE_WRONG_STATE, "this request is not open: it has ended, so there is nothing to cancel");
     });
 }
 
@@ -130,7 +139,7 @@ bowline_status bowline_peer_answer(bowline_peer* peer, uint64_t id, const void* 
         return fail_null(peer == nullptr ? "peer" : "data");
     }
     const bowline::Request request{.peer = peer->peer, .id = id};
-    return send_through(*peer, nullptr, [&] { return request.answer({data, length}); });
+    return send_through(*peer, nullptr, with_call_header(length), [&] { return request.answer({data, length}); });
 }
 
 bowline_status bowline_peer_reply(bowline_peer* peer, uint64_t id, const void* data, size_t length) {
@@ -138,7 +147,7 @@ bowline_status bowline_peer_reply(bowline_peer* peer, uint64_t id, const void* d
         return fail_null(peer == nullptr ? "peer" : "data");
     }
     const bowline::Request request{.peer = peer->peer, .id = id};
-    return send_through(*peer, nullptr, [&] { return request.reply({data, length}); });
+    return send_through(*peer, nullptr, with_call_header(length), [&] { return request.reply({data, length}); });
 }
 
 }  // extern "C"

@@ -1,8 +1,10 @@
 #include <algorithm>
 #include <array>
 
+#include "engine/api/rejection.hpp"
 #include "engine/c/handles.hpp"
 #include "engine/state.hpp"
+#include "os/memory_limit.hpp"
 
 namespace bowline::c_abi {
 
@@ -52,6 +54,32 @@ const char* text_of(bowline_status status) {
     return "unknown";
 }
 
+bowline_status code_of(SendStatus status) {
+    switch (status) {
+        case SendStatus::accepted:
+            return BOWLINE_OK;
+        case SendStatus::back_pressured:
+            return BOWLINE_BACK_PRESSURED;
+        case SendStatus::excluded:
+            return BOWLINE_EXCLUDED;
+        case SendStatus::closed:
+            return BOWLINE_CLOSED;
+        case SendStatus::too_large:
+            return BOWLINE_TOO_LARGE;
+        case SendStatus::wrong_thread:
+            return BOWLINE_WRONG_THREAD;
+        case SendStatus::wrong_process:
+            return BOWLINE_WRONG_PROCESS;
+        case SendStatus::too_many_keys:
+            return BOWLINE_TOO_MANY_KEYS;
+        case SendStatus::journal_failed:
+            return BOWLINE_JOURNAL_FAILED;
+        case SendStatus::no_cause:
+            break;
+    }
+    return BOWLINE_MISUSE;
+}
+
 }  // namespace
 
 [[gnu::noinline]] bowline_status fail(bowline_status status, std::string_view why) noexcept {
@@ -79,6 +107,24 @@ bowline_status fail(const Error& error) noexcept {
     return fail(error.message == detail::kInheritedEngine ? BOWLINE_WRONG_PROCESS : BOWLINE_MISUSE, error.message);
 }
 
+[[gnu::noinline]] bowline_status fail_send(const Peer& peer, SendStatus status, std::size_t size) noexcept {
+    return fail(code_of(status), detail::explain_rejection(peer, status, size).view());
+}
+
+[[gnu::noinline]] bowline_status fail_send(const Publisher& publisher, SendStatus status, std::size_t size) noexcept {
+    return fail(code_of(status), detail::explain_rejection(publisher, status, size).view());
+}
+
+[[gnu::noinline]] bowline_status fail_send(const Sender& sender, SendStatus status, std::size_t size) noexcept {
+    return fail(code_of(status), detail::explain_rejection(sender, status, size).view());
+}
+
+[[gnu::noinline]] bowline_status fail_no_memory() noexcept {
+    detail::RejectionText text;
+    text << "out of memory: free some, or " << os::kRaiseMemoryLimit;
+    return fail(BOWLINE_NO_MEMORY, text.view());
+}
+
 bowline_status fail_null(const char* what) noexcept {
     constexpr std::string_view ending = " is NULL";
     std::array<char, 64> text{};
@@ -99,21 +145,22 @@ bowline_status refuse_unless_owner(bool right, std::string_view of_what) noexcep
 }
 
 bowline_status closed_unless_running(const bowline_engine& engine) noexcept {
-    return !detail::Access::state(engine.engine).stop.has_begun()
-               ? BOWLINE_OK
-               : fail(BOWLINE_CLOSED, "the engine is stopping or has stopped");
+    return !detail::Access::state(engine.engine).stop.has_begun() ? BOWLINE_OK
+                                                                  : fail(BOWLINE_CLOSED, detail::kStoppedEngine);
 }
 
 }  // namespace
 
 bowline_status check_owner(const bowline_engine& engine) noexcept {
-    return refuse_unless_owner(detail::Access::state(engine.engine).owner.is_caller(),
-                               "called from a thread that does not own this engine");
+    return refuse_unless_owner(
+        detail::Access::state(engine.engine).owner.is_caller(),
+        "called from a thread that does not own this engine: make this call on the thread that polls it");
 }
 
 bowline_status check_owner(const bowline_peer& peer) noexcept {
     return refuse_unless_owner(detail::Access::state(peer.peer).on_its_thread(),
-                               "called from a thread that does not own this engine or the peer's group");
+                               "called from a thread that does not own this engine or the peer's group: make this call "
+                               "on the thread that polls the peer");
 }
 
 bowline_status check_owner(const bowline_poller& poller) noexcept {
@@ -122,7 +169,7 @@ bowline_status check_owner(const bowline_poller& poller) noexcept {
     }
     const void* const thread = detail::Access::state(poller.group->group).thread.load(std::memory_order_relaxed);
     return refuse_unless_owner(thread == detail::thread_token() || (thread == nullptr && !detail::is_inherited()),
-                               "called from a thread other than the one that polls this group");
+                               "called from a thread other than the one that polls this group: make this call there");
 }
 
 bowline_status check_outside_handler(const bowline_poller& poller) noexcept {

@@ -1,24 +1,18 @@
 // Handing an engine to another thread, and waking its thread from another.
 #include <atomic>
 #include <cstddef>
-#include <memory>
 #include <string>
 
 #include "engine/c/handler.hpp"
 #include "engine/c/handles.hpp"
-#include "engine/threads/alarm.hpp"
 
 using bowline::c_abi::check_outside_handler;
 using bowline::c_abi::fail;
 using bowline::c_abi::guarded;
 using bowline::detail::Access;
-using bowline::engine::Alarm;
 
-/// Thread: any. It shares what it touches, and so may outlive the engine.
 struct bowline_waker {  // NOLINT(readability-identifier-naming): named by the C API
-    std::shared_ptr<Alarm> alarm;
-    std::shared_ptr<Alarm> owners_alarm;
-    std::shared_ptr<std::atomic<bool>> is_stop_requested;
+    bowline::Waker waker;
 };
 
 namespace {
@@ -36,18 +30,14 @@ bowline_status check_no_group(const bowline_engine& engine) {
                                                        "engine changes its owner");
 }
 
-bowline_status open_waker(const bowline_engine& engine, const std::shared_ptr<Alarm>& alarm, bowline_waker** waker) {
-    BOWLINE_RETURN_UNLESS_OK(check_own_process());
+template <typename Polled>
+bowline_status open_waker(const Polled& polled, bowline_waker** waker) {
     return guarded([&] {
-        *waker = new bowline_waker{alarm, Access::state(engine.engine).owner.alarm, engine.is_stop_requested};
+        const bowline::Result<bowline::Waker> opened = polled.open_waker();
+        BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::status_of(opened));
+        *waker = new bowline_waker{*opened};
         return BOWLINE_OK;
     });
-}
-
-/// Like room for a refused send, this makes a poll due without giving it an item.
-void wake(Alarm& alarm) {
-    alarm.note_room();
-    alarm.ring();
 }
 
 }  // namespace
@@ -83,27 +73,25 @@ bowline_status bowline_engine_open_waker(bowline_engine* engine, bowline_waker**
     BOWLINE_RETURN_IF_NULL(waker);
     *waker = nullptr;
     BOWLINE_RETURN_IF_NULL(engine);
-    return open_waker(*engine, Access::state(engine->engine).owner.alarm, waker);
+    return open_waker(engine->engine, waker);
 }
 
 bowline_status bowline_group_open_waker(bowline_group* group, bowline_waker** waker) {
     BOWLINE_RETURN_IF_NULL(waker);
     *waker = nullptr;
     BOWLINE_RETURN_IF_NULL(group);
-    return open_waker(*group->poller.engine, group->alarm, waker);
+    return open_waker(group->group, waker);
 }
 
 void bowline_waker_wake(const bowline_waker* waker) {
-    if (waker != nullptr && !bowline::detail::is_inherited()) {
-        wake(*waker->alarm);
+    if (waker != nullptr) {
+        waker->waker.wake();
     }
 }
 
 void bowline_waker_request_stop(const bowline_waker* waker) {
-    if (waker != nullptr && !bowline::detail::is_inherited()) {
-        *waker->is_stop_requested = true;
-        wake(*waker->owners_alarm);
-        wake(*waker->alarm);
+    if (waker != nullptr) {
+        waker->waker.request_stop();
     }
 }
 

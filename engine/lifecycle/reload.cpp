@@ -185,7 +185,7 @@ Result<engine::Reloaded> reload_origin(EngineState& engine) try {
     BOWLINE_TRY(wanted);
     lock.lock();
     if (engine.stop.has_begun()) {
-        return Error{Error::Kind::misuse, "the engine is stopping or has stopped"};
+        return Error{Error::Kind::misuse, detail::kStoppedEngine};
     }
     if (engine.reloading.given->origin != origin) {
         return Error{Error::Kind::system, "the program has loaded a configuration meanwhile: try again"};

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <memory>
 
 namespace bowline::engine {
 
@@ -8,6 +9,7 @@ namespace bowline::engine {
 struct StopRequest {
     std::atomic<bool> is_heeded{false};  ///< the program does check
     std::atomic<bool> is_made{false};
+    const std::shared_ptr<std::atomic<bool>> is_made_by_waker = std::make_shared<std::atomic<bool>>(false);
 };
 
 }  // namespace bowline::engine

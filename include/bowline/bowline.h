@@ -90,8 +90,8 @@ const char* bowline_status_text(bowline_status status);
  * string is empty if no call has failed. It is truncated to 2,047 bytes, and is valid until the next failure on this
  * thread. Any thread.
  *
- * After a rejected send, such as BOWLINE_BACK_PRESSURED, the string equals bowline_status_text(). The exception is
- * BOWLINE_JOURNAL_FAILED.
+ * After BOWLINE_BACK_PRESSURED, which a program may see at a high rate, the string equals bowline_status_text(). After
+ * any other rejected send, it names the peer or topic and the limit.
  */
 const char* bowline_last_error(void);
 
@@ -646,10 +646,11 @@ bowline_status bowline_peer_get_status(const bowline_peer* peer, bowline_peer_st
 /**
  * Retains a message, so that its bytes stay valid after the handler returns. The bytes are copied only if the message
  * was reassembled from fragments, belongs to a topic, or is read from a local peer's shared-memory log. The owner must
- * release the message before stopping the engine.
+ * release the message before stopping the engine. A message that bowline_engine_stop() delivers is always copied, and
+ * must be released before the engine is destroyed.
  *
- * Returns BOWLINE_LIMIT_REACHED if `held_max` messages are already retained, BOWLINE_WRONG_STATE outside the handler,
- * and BOWLINE_CLOSED while the engine is stopping.
+ * Returns BOWLINE_LIMIT_REACHED if `held_max` messages are already retained, and BOWLINE_WRONG_STATE outside the
+ * handler.
  */
 bowline_status bowline_message_hold(const bowline_message* message, bowline_held_message** held);
 /** Releases the message. On any thread but the owner, returns BOWLINE_WRONG_THREAD and does not release it. */

@@ -14,3 +14,4 @@
 #include "bowline/sender.hpp"          // IWYU pragma: export
 #include "bowline/topic.hpp"           // IWYU pragma: export
 #include "bowline/topic_list.hpp"      // IWYU pragma: export
+#include "bowline/waker.hpp"           // IWYU pragma: export

@@ -22,6 +22,7 @@
 #include "bowline/message.hpp"  // IWYU pragma: export
 #include "bowline/peer.hpp"     // IWYU pragma: export
 #include "bowline/result.hpp"
+#include "bowline/waker.hpp"  // IWYU pragma: export
 
 namespace bowline {
 
@@ -314,10 +315,12 @@ public:
     /// error, so it is also true after a timeout. The `bool` inside it says whether poll() has work to do. Fails for
     /// the same reasons as descriptor().
     Result<bool> wait(std::chrono::nanoseconds timeout = std::chrono::nanoseconds(-1));
+    /// Creates a handle with which other threads and signal handlers can end a wait, or ask for a stop. Any thread.
+    Result<Waker> open_waker() const;
 
-    /// Whether `bowline ctl stop` has asked the program to stop. Such a request also wakes wait() and wait_for(). The
-    /// engine rejects `bowline ctl stop` until the program has called this function at least once. The result is also
-    /// true if the engine has failed for lack of memory. Any thread.
+    /// Whether `bowline ctl stop` or a Waker has asked the program to stop. Such a request also wakes wait() and
+    /// wait_for(). The engine rejects `bowline ctl stop` until the program has called this function at least once. The
+    /// result is also true if the engine has failed for lack of memory. Any thread.
     [[nodiscard]] bool stop_requested() const;
 
     /// Shuts the engine down gracefully. The engine rejects new messages, and waits up to `linger` for the peers to

@@ -15,8 +15,8 @@
 namespace bowline {
 
 /// A message that was retained with Message::hold(). Its bytes stay valid after the poll that delivered them, at most
-/// until the engine stops. The destructor releases the buffer. It must run on the owner thread, before the engine is
-/// destroyed.
+/// until the engine stops, unless the stop has delivered them. The destructor releases the buffer. It must run on the
+/// owner thread, before the engine is destroyed.
 class HeldMessage {
 public:
     /// Takes over the bytes.
@@ -93,6 +93,7 @@ public:
     [[nodiscard]] std::size_t remaining() const { return fragment_ & ~detail::kLaterFragment; }
     /// Retains the message, so that its bytes stay valid after the handler returns. The bytes are copied only if the
     /// message was reassembled from fragments, belongs to a topic, or is read from a local peer's shared-memory log.
+    /// They are also copied once the engine is stopping, and then stay valid after the stop.
     ///
     /// Returns `std::nullopt` if `held_max` messages are already retained. The limit exists because retained messages
     /// occupy buffers of the receive pool.

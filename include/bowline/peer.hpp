@@ -11,6 +11,7 @@
 #include <initializer_list>
 #include <optional>
 #include <span>
+#include <string>
 #include <string_view>
 #include <utility>
 
@@ -48,7 +49,7 @@ enum class SendStatus : std::uint8_t {
     journal_failed,  ///< the topic's journal has failed, and the topic may not continue without it
     no_cause,        ///< a service has not called Publisher::set_cause(), or the cause has 999,999 results
 };
-/// Returns the status as text, such as "back-pressured".
+/// Returns the status as text, such as "back-pressured". For an error message, use Peer::explain().
 const char* to_string(SendStatus status);
 
 /// The value that a send returns. It converts to true if the message was accepted.
@@ -187,6 +188,9 @@ public:
     /// Returns the largest size, in bytes, that try_claim() currently accepts. Returns 0 on the wrong thread and once
     /// the engine stops.
     [[nodiscard]] std::size_t claim_max() const;
+    /// Explains why a send or claim of `size` bytes has just returned `status`: what was refused, which limit applies,
+    /// and what to do. A request or reply has 12 bytes more than its body. Call it on the thread that has sent.
+    [[nodiscard]] std::string explain(SendStatus status, std::size_t size) const;
 
     /// Withdraws a message that has not been transmitted yet. The message is reported to you as `undelivered`, and the
     /// peer gets a `gap` event together with the next message. The setting `expire_after` withdraws messages

@@ -53,6 +53,8 @@ public:
     WaitResult wait_for(std::chrono::nanoseconds timeout);
     /// Like Engine::wait(). Once the engine has stopped, it always returns immediately and says that poll() has work.
     Result<bool> wait(std::chrono::nanoseconds timeout = std::chrono::nanoseconds(-1));
+    /// Like Engine::open_waker(), for the group's thread. The waker may outlive the group. Any thread.
+    Result<Waker> open_waker() const;
     /// Whether the engine has stopped and the group has delivered all its items, including the reports of undelivered
     /// messages. To see every report, keep polling until this is true. Always true in a forked child.
     [[nodiscard]] bool is_over() const;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <string>
 #include <utility>
 
 #include "bowline/engine.hpp"
@@ -67,10 +68,13 @@ public:
     [[nodiscard]] std::uint64_t acknowledged() const;
     /// Returns PeerStatus::handled in this Sender's numbering, under the same rules as acknowledged().
     [[nodiscard]] std::uint64_t handled() const;
+    /// Explains a rejected send, like Peer::explain().
+    [[nodiscard]] std::string explain(SendStatus status, std::size_t size) const;
 
 private:
     friend class Engine;
     friend class Publisher;
+    friend struct detail::Access;
     explicit Sender(std::shared_ptr<detail::SenderQueue> queue) : queue_(std::move(queue)) {}
     std::shared_ptr<detail::SenderQueue> queue_;
 };

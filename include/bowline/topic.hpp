@@ -333,6 +333,8 @@ public:
     /// Explains why the journal is not accepting messages: what is wrong, where, and what to do. Returns an empty
     /// string while the journal works. Any thread.
     [[nodiscard]] std::string journal_error() const;
+    /// Explains a rejected send, like Peer::explain().
+    [[nodiscard]] std::string explain(SendStatus status, std::size_t size) const;
     /// Returns the topic's subscribers as of the last poll. The call allocates memory. On the wrong thread, the list is
     /// empty.
     [[nodiscard]] std::vector<SubscriberStatus> subscribers() const;
@@ -352,6 +354,7 @@ public:
 
 private:
     friend class Engine;
+    friend struct detail::Access;
     friend struct detail::Access;
     explicit Publisher(detail::PublisherState* state) : state_(state) {}
     std::optional<TopicClaim> claim(std::optional<std::uint64_t> key, std::size_t size, SendStatus* why);

@@ -104,13 +104,13 @@ TEST_P(Reloading, DoesNotWaitForAHandlerAndIsRefusedOnceThatHasStopped) {
         write_file(std::string("log_level = 'error'\n") + kPeerB);
         EXPECT_EQ(reload(), "log_level: warning -> error\n");
         engine->stop(story);
-        EXPECT_EQ(reload(), "the engine is stopping or has stopped");
+        EXPECT_PRED_FORMAT2(testing::IsSubstring, "the engine is stopping or has stopped", reload());
         throw std::runtime_error("bad tick");
     };
     EXPECT_THROW(poll_message(handler), std::runtime_error);
     engine->stop(story);
     EXPECT_EQ(story.take(), "2..3");
-    EXPECT_EQ(reload(), "the engine is stopping or has stopped");
+    EXPECT_PRED_FORMAT2(testing::IsSubstring, "the engine is stopping or has stopped", reload());
 }
 
 INSTANTIATE_TEST_SUITE_P(Modes, Reloading, testing::Values(Config::Mode::inline_, Config::Mode::dedicated),
