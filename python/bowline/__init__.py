@@ -27,6 +27,7 @@ from ._subscription_status import SubscriptionStatus
 from ._symbols import symbol_key
 from ._topic_list import ListedJournal, ListedNode, ListedRole, ListedState, ListedSubscriber, ListedTopic
 from ._topic_names import check_topic_name, check_topic_pattern, topic_matches
+from ._waker import Waker
 from ._watermarks import PublisherStatus, SubmitterStatus
 
 __all__ = ["BackPressured", "Change", "Claim", "Closed", "Config", "ConfigurationError", "Down", "Engine", "Error",
@@ -37,6 +38,6 @@ __all__ = ["BackPressured", "Change", "Claim", "Closed", "Config", "Configuratio
            "JournalRewound", "ListedJournal", "ListedNode", "ListedRole", "ListedState", "ListedSubscriber",
            "ListedTopic", "JournalState", "Member", "Message", "Peer", "PeerStatus", "Publisher", "PublisherStatus",
            "Report", "Request", "RequestFailed", "RequestTimedOut", "Sender", "SubscriberStatus", "Subscription",
-           "TooLarge", "TooManyKeys", "TopicEvent", "TopicMessage", "TopicPosition", "View", "ViewMember",
+           "TooLarge", "TooManyKeys", "TopicEvent", "TopicMessage", "TopicPosition", "View", "ViewMember", "Waker",
            "library_path", "Snapshot", "SubmitterStatus", "SubscriptionStatus", "symbol_key",
            "check_topic_name", "check_topic_pattern", "list_journal", "topic_matches", "version"]

@@ -11,7 +11,7 @@ from ctypes import c_void_p
 from typing import Protocol, TypeVar
 
 from ._deadline import TICK, Deadline
-from ._errors import BackPressured, Closed, Held
+from ._errors import CLOSED_ADVICE, BackPressured, Closed, Held
 from ._inbox import Inbox
 
 T = TypeVar("T")
@@ -160,9 +160,10 @@ class Driver:
                     except BackPressured:
                         pass
                     if self._is_closed:
-                        raise Closed(self._lane.has_ended_text)
+                        raise Closed(self._lane.has_ended_text + CLOSED_ADVICE)
                 if not (left := deadline.left()):
-                    raise BackPressured(f"there was no room for {self._lane.name_of(peer)!r} before the timeout")
+                    raise BackPressured(f"there was no room for {self._lane.name_of(peer)!r} before the timeout: "
+                                        "send again later, or give a longer one")
                 await sleeper.sleep(left)
         finally:
             del line[sleeper]

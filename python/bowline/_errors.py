@@ -1,5 +1,7 @@
 """The statuses of bowline.h as exceptions."""
 
+CLOSED_ADVICE = ": make this call before its end, or use a new one"
+
 
 class Error(Exception):
     """A call has failed and changed nothing. The text says why, and what to do."""
@@ -22,7 +24,7 @@ class Closed(Error):
 
 
 class TooLarge(Error):
-    """The message is longer than message_max."""
+    """The message exceeds a limit of its size, which the text names."""
 
 
 class TooManyKeys(Error):

@@ -56,7 +56,7 @@ class Reading(abc.ABC, Generic[M, R]):
 
     def _enter(self) -> c_void_p:
         if (handle := self._handle) is None:
-            raise Closed("the journal reader is closed")
+            raise Closed("the journal reader is closed: open a new one")
         return handle
 
     def _seek(self, start: int | datetime, to_number: Callable[..., int], to_time: Callable[..., int]) -> None:

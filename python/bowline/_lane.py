@@ -21,7 +21,7 @@ from operator import length_hint
 from typing import TYPE_CHECKING
 
 from ._deadline import TICK
-from ._errors import Closed, Error
+from ._errors import CLOSED_ADVICE, Closed, Error
 from ._inbox import Found, Inbox, Parcel, has_no_events, has_topic_items, item_at, kinds_of
 from ._library import BACK_PRESSURED, EXCLUDED, LATER_FRAGMENT, UNDELIVERED, as_ns, check, library
 from ._log import warn
@@ -63,14 +63,14 @@ class Lane:
         self._limit = LOOP_LIMIT
         self._has_warned = False
         self.count = byref(self.inbox.in_batch)
-        self.collect, self.confirm, self._put_back, self._wait, self._descriptor = (
+        self.collect, self.confirm, self._put_back, self._wait, self._descriptor, self.open_waker = (
             getattr(self.library, f"bowline_{kind}_{name}")
-            for name in ("collect", "confirm", "put_back", "wait", "descriptor"))
+            for name in ("collect", "confirm", "put_back", "wait", "descriptor", "open_waker"))
 
     def enter(self) -> c_void_p:
         handle = self.handle
         if handle is None:
-            raise Closed(self.has_ended_text)
+            raise Closed(self.has_ended_text + CLOSED_ADVICE)
         if threading.get_ident() != self.owner or self.claims:
             self.check_may_turn()
         return handle

@@ -58,6 +58,11 @@ SIGNATURES: dict[str, list[Any]] = {
     "engine_descriptor": [c_int, c_void_p, c_void_p],
     "engine_stop": [c_int, c_void_p, c_void_p, c_int64],
     "engine_stop_requested": [c_int, c_void_p],
+    "engine_open_waker": [c_int, c_void_p, c_void_p],
+    "group_open_waker": [c_int, c_void_p, c_void_p],
+    "waker_wake": [None, c_void_p],
+    "waker_request_stop": [None, c_void_p],
+    "waker_close": [None, c_void_p],
     "engine_destroy": [c_int, c_void_p],
     "engine_peer": [c_int, c_void_p, c_char_p, c_void_p],
     "engine_peer_at": [c_void_p, c_void_p, c_size_t],
@@ -232,7 +237,7 @@ def check(status: int) -> None:
     if status != 0:
         text = library().bowline_last_error().decode(errors="replace")
         if status == WRONG_THREAD:
-            text += ": it belongs to another thread, or to a group that this one has not entered"
+            text += " (it belongs to another thread, or to a group that this one has not entered)"
         elif "built without" in text and library_path() == _CARRIED:
             text += ". This is the wheel's own library: install libbowline1, or set BOWLINE_LIBRARY"
         raise BY_STATUS.get(status, Error)(text)

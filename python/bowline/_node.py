@@ -15,7 +15,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from ._deadline import TICK, Deadline
-from ._errors import Closed, Error
+from ._errors import CLOSED_ADVICE, Closed, Error
 from ._inbox import Found
 from ._keys import has_value
 from ._lane import Lane
@@ -83,7 +83,7 @@ class Node(Lane):
     def enter_peer(self, peer: int) -> c_void_p:
         handle = self._peers.get(peer)
         if handle is None or self.handle is None:
-            raise Closed(self.has_ended_text)
+            raise Closed(self.has_ended_text + CLOSED_ADVICE)
         lane = self.groups.get(peer, self)
         if threading.get_ident() != lane.owner or peer in lane.claims:
             lane.check_may_turn()
@@ -98,7 +98,7 @@ class Node(Lane):
         """Also prepares for enter_peer()."""
         engine = self.handle  # which keeps the name alive
         if engine is None and peer not in self.names:
-            raise Closed(self.has_ended_text)
+            raise Closed(self.has_ended_text + CLOSED_ADVICE)
         if peer not in self._peers and engine is not None:
             handle = _PeerHandle(peer)
             handle.engine = engine

@@ -7,7 +7,7 @@ import operator
 import sys
 import time
 from collections.abc import AsyncIterator, Callable, Iterator
-from ctypes import c_size_t
+from ctypes import byref, c_size_t
 from itertools import chain, islice, repeat, takewhile
 from typing import TYPE_CHECKING, Any
 
@@ -19,9 +19,10 @@ from ._inbox import Cursor, Found, Parcel, may_hold
 from ._interrupts import MAY_DROP_RESULTS, PendingList, watched_list
 from ._items import Event, Item, Message, Request, unpack
 from ._lane import LOOP_LIMIT, Lane
-from ._library import check
+from ._library import check, new_handle
 from ._outlet import Shared
 from ._peer import Peer
+from ._waker import WakeFlag, Waker
 
 if TYPE_CHECKING:
     from ._driver import Driver
@@ -57,6 +58,7 @@ class Receiver:
         self._lane, self._peers = lane, peers
         self._slice: Iterator[Item] = iter(())
         self._unpacked: tuple[Cursor | None, list[Any]] = None, []
+        self._woken = WakeFlag()
 
     def poll(self, timeout: float | None = 0, limit: int = 256) -> list[Message | Event]:
         """Moves packets, and returns up to `limit` messages and events in order.
@@ -83,20 +85,30 @@ class Receiver:
                     return self._watched_list([found], at_most.value).result
                 # One bytecode takes the items, and Python runs no signal handler between that and the caller.
                 return [*islice(self._items_of(*found), at_most.value)]
-            if deadline is None or not (left := deadline.left()) or self._is_asked_to_stop():
+            if deadline is None or not (left := deadline.left()) or self._woken.take() or self._is_asked_to_stop():
                 return []
-            self.wait(left)
+            self._wait(left)
 
     async def poll_async(self, timeout: float | None = None, limit: int = 256) -> list[Message | Event]:
         """Like poll(), while other tasks run. If it is cancelled, it has taken nothing."""
         at_most = _as_limit(limit).value
-        if found := await self._await_parcel(Deadline(timeout)):
+        if found := await self._await_parcel(Deadline(timeout), is_wakeable=True):
             self._lane.is_listing = True
             return [*islice(self._items_of(*found), at_most)]
         return []
 
     def wait(self, timeout: float | None = None) -> bool:
         """Sleeps until poll() has work, which includes room after BackPressured. False on a timeout or a signal."""
+        is_ready = self._wait(0 if self._woken.is_set else timeout)
+        return self._woken.take() or is_ready
+
+    def open_waker(self) -> Waker:
+        """For other threads and signal handlers, to end a wait or to ask for a stop."""
+        handle = new_handle("waker_close")
+        check(self._lane.open_waker(self._lane.enter(), byref(handle)))
+        return Waker(handle, self._woken)
+
+    def _wait(self, timeout: float | None) -> bool:
         lane = self._lane
         if lane.come_back():
             return True
@@ -114,7 +126,7 @@ class Receiver:
             return -1
 
     def __iter__(self) -> Iterator[Item]:
-        """Gives item after item, until stop() or `bowline ctl stop`. What a loop has not taken stays for the next."""
+        """Gives item after item, until stop() or a request to stop. What a loop has not taken stays for the next."""
         self._begin_loop()
         # No bytecode runs between drawing an item and the loop's variable, so no signal handler can come in between.
         return chain.from_iterable(iter(self._next_slice, None))
@@ -152,7 +164,7 @@ class Receiver:
         except Closed:
             return None
 
-    async def _await_parcel(self, deadline: Deadline) -> Found | None:
+    async def _await_parcel(self, deadline: Deadline, is_wakeable: bool = False) -> Found | None:
         lane = self._lane
         if lane.handle is None and (found := lane.come_back()):  # left by a stop() that was interrupted
             return found
@@ -162,6 +174,8 @@ class Receiver:
             found, is_last = self._next_parcel(not has_waited)
             if (found and has_waited) or is_last or (has_waited and not deadline.left()):
                 return found
+            if is_wakeable and not found and self._woken.take():
+                return None
             await driver.await_items(deadline.left())
             has_waited = True
 

@@ -44,7 +44,7 @@ class Sender:
         handle = new_handle("sender_close")
         open_it = self._library.bowline_publisher_open_sender if is_topic else self._library.bowline_peer_open_sender
         check(open_it(outlet, queue_bytes, byref(handle)))
-        self._is_topic = is_topic
+        self._peer = None if is_topic else self._library.bowline_peer_name(outlet).decode()
         self._handle: c_void_p | None = handle
         self._report = c_uint64(), c_uint64(), c_int()  # the library writes it here, where an interrupt leaves it
         self._fetched: dict[Report, None] = {}  # reports that have left the library, until a caller has them
@@ -60,8 +60,9 @@ class Sender:
 
         If a topic has no room for a new `key`, the message is accepted, and take_report() names it later.
         """
-        if key is not None and not self._is_topic:
-            raise TypeError("only the messages of a topic have keys: leave out `key`, or use Publisher.open_sender()")
+        if key is not None and self._peer is not None:
+            raise TypeError(f"a message with a key cannot be sent to peer {self._peer!r}, because only the messages of "
+                            "a topic have keys: leave out `key`, or use Publisher.open_sender()")
         lib = self._library
         send = lib.bowline_sender_send_within if key is None else lib.bowline_sender_send_keyed_within
         keys = () if key is None else (as_key(key),)
@@ -123,5 +124,5 @@ class Sender:
     def _open(self) -> c_void_p:
         handle = self._handle
         if handle is None:
-            raise Closed("the sender is closed")
+            raise Closed("the sender is closed: open another with open_sender()")
         return handle

@@ -1,4 +1,4 @@
-"""Senders and groups."""
+"""Wakers, senders and groups."""
 
 import asyncio
 import threading
@@ -6,6 +6,39 @@ import unittest
 
 import bowline
 from nodes import MODES, PATIENCE, Case, messages_in, next_message, poll_until, reports_in
+
+
+class Wakers(Case):
+    def test_a_wake_ends_each_way_to_sleep_once(self):
+        def poll_async(timeout):
+            return asyncio.run(receiver.poll_async(timeout))
+
+        self.mode = "dedicated"
+        with self.node("a") as a, a.open_group(["b"]) as group:
+            for receiver in a, group:
+                waker = receiver.open_waker()
+                for sleep in receiver.poll, poll_async:
+                    for wake in waker.wake, threading.Timer(0.02, waker.wake).start:
+                        wake()
+                        while sleep(None):
+                            pass
+                waker.wake()
+                receiver.poll()  # this does not sleep, and so leaves the wake-up
+                self.assertTrue(receiver.wait(PATIENCE))
+                while receiver.wait(0.01):
+                    receiver.poll()
+            self.assertFalse(a.stop_requested())
+
+    def test_a_request_to_stop_ends_an_async_loop(self):
+        async def loop():
+            async with self.node("a") as a:
+                threading.Timer(0.02, a.open_waker().request_stop).start()
+                async for _ in a:
+                    pass
+                self.assertTrue(a.stop_requested())
+
+        for self.mode in MODES:
+            asyncio.run(loop())
 
 
 class Senders(Case):
