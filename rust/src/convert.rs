@@ -9,8 +9,9 @@ use std::{ptr, slice};
 use crate::error::{check, Error, ErrorKind, Result};
 
 /// Declares an enum for values that the library returns, and that `$name_of` names. Later versions may add values.
+/// Without that function, the names are those of the variants in snake case.
 macro_rules! library_enum {
-    ($(#[$about:meta])* $name:ident, $name_of:path, { $($(#[$text:meta])* $variant:ident = $value:literal,)* }) => {
+    (@declare $(#[$about:meta])* $name:ident, { $($(#[$text:meta])* $variant:ident = $value:literal,)* }) => {
         $(#[$about])*
         #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
         #[non_exhaustive]
@@ -30,6 +31,19 @@ macro_rules! library_enum {
                 }
             }
         }
+    };
+    ($(#[$about:meta])* $name:ident, { $($variants:tt)* }) => {
+        library_enum! { @declare $(#[$about])* $name, { $($variants)* } }
+
+        /// Writes the name that the manual uses.
+        impl std::fmt::Display for $name {
+            fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+                f.pad(&crate::convert::snake_case(&format!("{self:?}")))
+            }
+        }
+    };
+    ($(#[$about:meta])* $name:ident, $name_of:path, { $($(#[$text:meta])* $variant:ident = $value:literal,)* }) => {
+        library_enum! { @declare $(#[$about])* $name, { $($(#[$text])* $variant = $value,)* } }
 
         /// Writes the name that the manual and the `bowline` command use.
         impl std::fmt::Display for $name {
@@ -43,6 +57,17 @@ macro_rules! library_enum {
             }
         }
     };
+}
+
+pub(crate) fn snake_case(name: &str) -> String {
+    let mut text = String::new();
+    for letter in name.chars().take_while(char::is_ascii_alphabetic) {
+        if letter.is_ascii_uppercase() && !text.is_empty() {
+            text.push('_');
+        }
+        text.push(letter.to_ascii_lowercase());
+    }
+    text
 }
 
 /// `what` names the argument in the error.
@@ -65,7 +90,7 @@ impl CStrings {
 }
 
 /// # Safety
-/// `text` is NULL, or a C string that lives for `'a`. The same holds for the next three functions.
+/// `text` is NULL, or a C string that lives for `'a`. The same holds for the next five functions.
 pub(crate) unsafe fn os_text<'a>(text: *const c_char) -> Option<&'a OsStr> {
     // SAFETY: the caller promises it.
     (!text.is_null()).then(|| OsStr::from_bytes(unsafe { CStr::from_ptr(text) }.to_bytes()))
@@ -86,6 +111,29 @@ pub(crate) unsafe fn name<'a>(text: *const c_char) -> &'a str {
 pub(crate) unsafe fn owned_text(text: *const c_char) -> Option<String> {
     // SAFETY: the caller promises it.
     unsafe { os_text(text) }.map(|text| text.to_string_lossy().into_owned())
+}
+
+pub(crate) unsafe fn text(text: *const c_char) -> String {
+    // SAFETY: the caller promises it.
+    unsafe { owned_text(text) }.unwrap_or_default()
+}
+
+pub(crate) unsafe fn text_unless_empty(text: *const c_char) -> Option<String> {
+    // SAFETY: the caller promises it.
+    unsafe { owned_text(text) }.filter(|text| !text.is_empty())
+}
+
+/// What `copy` makes of each pointer in an array.
+///
+/// # Safety
+/// The array has `count` pointers, each of which `copy` accepts.
+pub(crate) unsafe fn copy_each<Raw, T>(
+    array: *const *const Raw,
+    count: usize,
+    copy: unsafe fn(*const Raw) -> T,
+) -> Vec<T> {
+    // SAFETY: the caller promises it.
+    (0..count).map(|at| unsafe { copy(*array.add(at)) }).collect()
 }
 
 /// # Safety

@@ -19,7 +19,7 @@ use crate::{
 /// Call [`stop`](Self::stop) to read them. Handles may outlive the engine: their calls return [`ErrorKind::Closed`].
 /// If a [`HeldMessage`](crate::HeldMessage) exists, the stop is put off until all handles have been dropped.
 pub struct Engine {
-    node: Rc<Node>,
+    pub(crate) node: Rc<Node>,
 }
 
 impl Engine {
@@ -178,7 +178,7 @@ impl Engine {
         let handles = Rc::strong_count(&self.node) - 1;
         if handles > 0 {
             let text = format!(
-                "the engine has {handles} peers, publishers, subscriptions or retained messages: drop them first"
+                "the engine has {handles} peers, publishers, subscriptions, requests or held messages: drop them first"
             );
             return Err((self, Error::new(ErrorKind::WrongState, text)));
         }

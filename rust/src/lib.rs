@@ -26,6 +26,7 @@
 //! | Types | `Send` | `Sync` |
 //! |---|---|---|
 //! | [`Engine`], [`Peer`], [`Publisher`], [`Subscription`], [`Message`], [`Event`], [`HeldMessage`] | no | no |
+//! | [`Request`], [`Requests`] | no | no |
 //! | [`Config`], [`Detached`], [`Sender`], [`JournalReader`], [`MergedJournalReader`] | yes | no |
 //! | [`Waker`], [`LogLines`], [`Error`], options, positions and statuses | yes | yes |
 
@@ -40,16 +41,20 @@ mod error;
 mod event;
 mod journal;
 mod log;
+mod members;
 mod message;
 mod node;
 mod options;
 mod peer;
 mod poll;
 mod publisher;
+mod reload;
+mod request;
 mod sender;
 mod snapshot;
 mod subscription;
 mod sys;
+mod topic_list;
 mod waker;
 
 #[cfg(doctest)]
@@ -63,14 +68,18 @@ pub use journal::{
     list_journal, Entry, GapCause, JournalLog, JournalMessage, JournalReader, JournalState, MergedJournalReader,
 };
 pub use log::{LogLevel, LogLines};
+pub use members::{Health, Member, View, ViewMember};
 pub use message::{HeldMessage, Message, Submission};
 pub use options::{Behind, Deliver, PublishOptions, Start, SubscribeOptions};
 pub use peer::{Peer, PeerStatus};
 pub use poll::Item;
 pub use publisher::{Publisher, PublisherStatus, SubmitterStatus, SubscriberStatus};
+pub use reload::Change;
+pub use request::{Outcome, Reply, Request, Requests};
 pub use sender::{Report, Sender};
 pub use snapshot::Snapshot;
 pub use subscription::{Position, Subscription, SubscriptionId, SubscriptionStatus};
+pub use topic_list::{ListedJournal, ListedNode, ListedRole, ListedState, ListedSubscriber, ListedTopic};
 pub use waker::Waker;
 
 /// The version of the library that the program is running with.

@@ -161,7 +161,8 @@ impl fmt::Debug for Message<'_> {
     }
 }
 
-/// A message that outlives its handler. The engine cannot stop until it has been dropped.
+/// A message that outlives its handler. The engine cannot begin to stop until it has been dropped. One that
+/// [`Engine::stop`](crate::Engine::stop) has delivered is a copy, and stays valid.
 #[derive(Debug)]
 pub struct HeldMessage {
     raw: *mut sys::bowline_held_message,

@@ -11,8 +11,8 @@ use crate::{sys, Sender};
 /// Another node, or this one. The handle is cheap to clone.
 #[derive(Clone)]
 pub struct Peer {
-    node: Rc<Node>,
-    raw: *mut sys::bowline_peer,
+    pub(crate) node: Rc<Node>,
+    pub(crate) raw: *mut sys::bowline_peer,
 }
 
 /// A peer's status as of the last poll. In the numbers of messages, 0 means that there has been none.

@@ -97,7 +97,7 @@ impl Subscription {
     fn raw(&self) -> Result<*mut sys::bowline_subscription> {
         self.node.check_no_claim()?;
         let raw = self.node.subscriptions.borrow().get(&self.id).copied();
-        raw.ok_or_else(|| Error::new(ErrorKind::Closed, "the subscription has been cancelled"))
+        raw.ok_or_else(|| Error::new(ErrorKind::Closed, "the subscription has been cancelled: subscribe again"))
     }
 
     /// The value that the subscription's messages have.

@@ -20,6 +20,8 @@ handles! {
     bowline_waker,
     bowline_held_message,
     bowline_counters,
+    bowline_requests,
+    bowline_view,
     bowline_publisher,
     bowline_subscription,
     bowline_journal_reader,
@@ -218,6 +220,86 @@ pub struct bowline_journal_entry {
     pub submission_number: u64,
 }
 
+#[repr(C)]
+pub struct bowline_piece {
+    pub data: *const c_void,
+    pub length: usize,
+}
+
+#[repr(C)]
+pub struct bowline_view_member {
+    pub size: usize,
+    pub name: *const c_char,
+    pub address: *const c_char,
+    pub incarnation: u64,
+    pub up: u64,
+}
+
+#[repr(C)]
+pub struct bowline_member_status {
+    pub size: usize,
+    pub name: *const c_char,
+    pub address: *const c_char,
+    pub source: *const c_char,
+    pub refusal: *const c_char,
+    pub incarnation: u64,
+    pub since_ns: i64,
+    pub listed: u32,
+    pub answers: u32,
+}
+
+#[repr(C)]
+pub struct bowline_health {
+    pub size: usize,
+    pub device_error: *const c_char,
+    pub unseen_peers: *const *const c_char,
+    pub unseen_peer_count: usize,
+    pub has_seen_peer: u32,
+    pub is_etcd_connected: u32,
+    pub etcd_endpoint: *const c_char,
+    pub etcd_error: *const c_char,
+}
+
+#[repr(C)]
+pub struct bowline_listed_subscriber {
+    pub size: usize,
+    pub name: *const c_char,
+    pub handled: u64,
+    pub lag: u64,
+    pub up: u32,
+    pub holds: u32,
+    pub blocks: u32,
+    pub replays: u32,
+}
+
+#[repr(C)]
+pub struct bowline_listed_topic {
+    pub size: usize,
+    pub name: *const c_char,
+    pub epoch: u64,
+    pub oldest: u64,
+    pub sent: u64,
+    pub age_ns: i64,
+    pub synced: u64,
+    pub journal_bytes: u64,
+    pub subscribers: *const *const bowline_listed_subscriber,
+    pub subscriber_count: usize,
+    pub journal: u32,
+    pub reserved: u32,
+    pub role: u64,
+}
+
+#[repr(C)]
+pub struct bowline_listed_node {
+    pub size: usize,
+    pub name: *const c_char,
+    pub incarnation: u64,
+    pub topics: *const *const bowline_listed_topic,
+    pub topic_count: usize,
+    pub state: u32,
+    pub reserved: u32,
+}
+
 extern "C" {
     pub fn bowline_status_text(status: u32) -> *const c_char;
     pub fn bowline_last_error() -> *const c_char;
@@ -256,6 +338,64 @@ extern "C" {
     pub fn bowline_engine_peer(engine: *mut bowline_engine, name: *const c_char, peer: *mut *mut bowline_peer) -> u32;
     pub fn bowline_engine_peer_at(engine: *mut bowline_engine, index: usize) -> *mut bowline_peer;
     pub fn bowline_engine_install_view(engine: *mut bowline_engine, names: *const *const c_char, count: usize) -> u32;
+    pub fn bowline_engine_reload(
+        engine: *mut bowline_engine,
+        config: *const bowline_config,
+        on_change: unsafe extern "C" fn(*mut c_void, *const c_char, c_int),
+        context: *mut c_void,
+    ) -> u32;
+    pub fn bowline_engine_reload_file(
+        engine: *mut bowline_engine,
+        on_change: unsafe extern "C" fn(*mut c_void, *const c_char, c_int),
+        context: *mut c_void,
+    ) -> u32;
+    pub fn bowline_requests_create(open_max: usize, requests: *mut *mut bowline_requests) -> u32;
+    pub fn bowline_requests_destroy(requests: *mut bowline_requests);
+    pub fn bowline_requests_send(
+        requests: *mut bowline_requests,
+        peer: *mut bowline_peer,
+        data: *const c_void,
+        length: usize,
+        timeout_ns: i64,
+        on_reply: unsafe extern "C" fn(*mut c_void, u32, *const c_void, usize),
+        context: *mut c_void,
+        id: *mut u64,
+    ) -> u32;
+    pub fn bowline_requests_certainty(requests: *const bowline_requests) -> u32;
+    pub fn bowline_requests_cancel(requests: *mut bowline_requests, id: u64) -> u32;
+    pub fn bowline_requests_on_message(
+        requests: *mut bowline_requests,
+        message: *const bowline_message,
+        is_reply: *mut c_int,
+    ) -> u32;
+    pub fn bowline_requests_on_event(requests: *mut bowline_requests, event: *const bowline_event) -> u32;
+    pub fn bowline_requests_expire(requests: *mut bowline_requests) -> u32;
+    pub fn bowline_requests_time_left(requests: *const bowline_requests) -> i64;
+    pub fn bowline_message_request(message: *const bowline_message, id: *mut u64, body: *mut bowline_piece) -> u32;
+    pub fn bowline_peer_answer(peer: *mut bowline_peer, id: u64, data: *const c_void, length: usize) -> u32;
+    pub fn bowline_engine_view(engine: *const bowline_engine, view: *mut *mut bowline_view) -> u32;
+    pub fn bowline_view_free(view: *mut bowline_view);
+    pub fn bowline_view_id(view: *const bowline_view) -> u64;
+    pub fn bowline_view_self(view: *const bowline_view) -> *const c_char;
+    pub fn bowline_view_member_count(view: *const bowline_view) -> usize;
+    pub fn bowline_view_member_at(view: *const bowline_view, index: usize, member: *mut bowline_view_member) -> u32;
+    pub fn bowline_engine_members(
+        engine: *const bowline_engine,
+        on_member: unsafe extern "C" fn(*mut c_void, *const bowline_member_status),
+        context: *mut c_void,
+    ) -> u32;
+    pub fn bowline_engine_health(
+        engine: *const bowline_engine,
+        on_health: unsafe extern "C" fn(*mut c_void, *const bowline_health),
+        context: *mut c_void,
+    ) -> u32;
+    pub fn bowline_engine_request_topic_list(engine: *mut bowline_engine, pattern: *const c_char) -> u32;
+    pub fn bowline_engine_is_topic_list_complete(engine: *const bowline_engine) -> c_int;
+    pub fn bowline_engine_topic_list(
+        engine: *const bowline_engine,
+        on_node: unsafe extern "C" fn(*mut c_void, *const bowline_listed_node),
+        context: *mut c_void,
+    ) -> u32;
     pub fn bowline_engine_detach(engine: *mut bowline_engine) -> u32;
     pub fn bowline_engine_attach(engine: *mut bowline_engine) -> u32;
     pub fn bowline_engine_open_waker(engine: *mut bowline_engine, waker: *mut *mut bowline_waker) -> u32;

@@ -157,6 +157,69 @@ fn a_retained_message_puts_off_the_stop() {
 }
 
 #[test]
+fn a_message_that_the_stop_delivers_can_be_held() {
+    for mode in ["inline", "dedicated"] {
+        let folder = Folder::new();
+        let engine = folder.start("a", &[("mode", mode)]);
+        engine.peer("a").unwrap().send("order").unwrap();
+        let mut held = Vec::new();
+        let hold = |item: Item<'_>| {
+            if let Item::Message(message) = item {
+                held.push(message.hold().unwrap());
+            }
+        };
+        engine.stop(Duration::from_secs(60), hold).unwrap();
+        engine.stop(Duration::ZERO, |_| {}).unwrap();
+        drop(engine);
+        assert_eq!(held.iter().map(|it| it.bytes()).collect::<Vec<_>>(), [b"order"]);
+    }
+}
+
+#[test]
+fn requests_stay_with_their_engine_and_may_outlive_it() {
+    let folder = Folder::new();
+    let (a, b) = (folder.start("a", &[]), folder.start("b", &[]));
+    let (own, mut requests) = (a.peer("a").unwrap(), bowline::Requests::new(&a, 2).unwrap());
+    assert_eq!(requests.time_left(), Duration::MAX);
+    assert_eq!(kind(requests.send(&b.peer("a").unwrap(), "", Duration::MAX)), ErrorKind::Misuse);
+    let [first, _] = ["one", "two"].map(|body| requests.send(&own, body, Duration::MAX).unwrap());
+    assert_eq!(kind(requests.send(&own, "", Duration::MAX)), ErrorKind::BackPressured);
+    own.send_with(0, |_| assert_eq!(kind(requests.cancel(first)), ErrorKind::WrongState)).unwrap();
+    let request = receive(&a, 1, |message| message.request().unwrap().0).remove(0);
+    drop((a, own));
+    assert_eq!(kind(request.answer("late")), ErrorKind::Closed);
+    requests.cancel(first).unwrap();
+    assert_eq!((kind(requests.cancel(first)), requests.time_left()), (ErrorKind::WrongState, Duration::ZERO));
+    let reply = requests.take_reply().unwrap().unwrap();
+    assert_eq!((reply.id, reply.outcome, requests.open()), (first, bowline::Outcome::Cancelled, 1));
+}
+
+#[test]
+fn a_reload_keeps_the_log_of_the_start() {
+    let folder = Folder::new();
+    let file = folder.0.join("a.toml");
+    let write = |level| {
+        let text = format!("name = 'a'\ndevice = 'host:{}/host'\ncontrol_socket = 'none'", folder.0.display());
+        std::fs::write(&file, format!("{text}\nlog_level = '{level}'")).unwrap();
+        bowline::Config::load(&file).unwrap()
+    };
+    let mut config = write("error");
+    let lines = config.log_lines().unwrap();
+    let engine = bowline::Engine::start(&config).unwrap();
+    config = write("warning");
+    assert_eq!(engine.reload(&config).unwrap().len(), 1);
+    config.log_lines().unwrap();
+    assert_eq!(engine.reload(&config).unwrap(), []);
+    drop((config, write("debug")));
+    assert_eq!(engine.reload_file().unwrap()[0].what, "log_level: warning -> debug");
+    let other = folder.start("b", &[("mode", "dedicated"), ("idle_sleep", "1ms")]);
+    other.peer("a").unwrap().send("its arrival is logged").unwrap();
+    receive(&engine, 1, |_| {});
+    drop(engine);
+    assert_ne!(lines.count(), 0);
+}
+
+#[test]
 fn a_cancelled_subscription_is_closed_for_all_its_handles() {
     let folder = Folder::new();
     let engine = folder.start("a", &[]);

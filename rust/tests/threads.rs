@@ -31,7 +31,7 @@ macro_rules! expect_send_and_sync {
 
 #[test]
 fn send_and_sync_are_as_documented() {
-    expect_send_and_sync!((false, false); Engine, Peer, Publisher, Subscription, HeldMessage);
+    expect_send_and_sync!((false, false); Engine, Peer, Publisher, Subscription, HeldMessage, Request, Requests);
     expect_send_and_sync!((false, false); Item<'static>, Message<'static>, Event<'static>);
     expect_send_and_sync!((true, false); Config, Detached, Sender, JournalReader, MergedJournalReader);
     expect_send_and_sync!((true, true); Waker, LogLines, Error, PublishOptions, SubscribeOptions, Position);

@@ -29,7 +29,7 @@ def main() -> None:
     structs = re.findall(r"pub struct (\w+) \{(.*?)\}", source, re.DOTALL)
     functions = re.findall(r"pub fn (\w+)\(([^;]*)\)\s*(?:-> ([^;]+))?;", source)
     assert structs and len(functions) == source.count("pub fn ") > 0
-    for header in "bowline", "batch", "journal", "topic":
+    for header in "bowline", "batch", "journal", "topic", "topic_list":
         print(f'#include "bowline/{header}.h"')
     print('#define SAME(value, type) _Static_assert(__builtin_types_compatible_p(__typeof__(value), type), #value);')
     for name, body in structs:
