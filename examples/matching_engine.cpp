@@ -277,7 +277,7 @@ private:
             const bowline::SendResult sent = reports_.send_keyed(unsent_.front().first, unsent_.front().second);
             if (!sent.accepted()) {
                 if (sent.status != bowline::SendStatus::back_pressured) {
-                    failure_ = std::string("cannot send a report: ") + bowline::to_string(sent.status);
+                    failure_ = "cannot send a report: " + reports_.explain(sent.status, unsent_.front().second.size());
                 }
                 return false;
             }
@@ -346,9 +346,13 @@ int run_gateway(bowline::Engine& engine, const std::string& name) {
     if (!orders || !reports) {
         return fail(orders ? reports.error().message : orders.error().message);
     }
+    constexpr std::size_t kOpenMax = 100'000;  // it then waits for the engines
     std::set<std::uint64_t> open;
     bool reads_reports = false;
     const auto on_report = [&](const bowline::Message& report) {
+        if (report.topic() != "reports") {
+            return;  // any node can send to this one
+        }
         std::cout << "report " << report.text() << '\n';
         if (report.text().find("filled") == std::string::npos) {
             open.erase(std::stoull(std::string(report.text())));
@@ -371,7 +375,8 @@ int run_gateway(bowline::Engine& engine, const std::string& name) {
     while (interrupted == 0 || (!open.empty() && std::chrono::steady_clock::now() < due + 60s)) {
         static_cast<void>(engine.wait_for(1ms));
         engine.poll(on_report, on_event);
-        if (const auto now = std::chrono::steady_clock::now(); interrupted == 0 && reads_reports && now >= due) {
+        if (const auto now = std::chrono::steady_clock::now();
+            interrupted == 0 && reads_reports && now >= due && open.size() < kOpenMax) {
             due = now + 1ms;
             const std::string order = (random() % 2 == 0 ? "buy " : "sell ") + std::to_string(1 + random() % 100) +
                                       ' ' + std::to_string(95 + random() % 11) +

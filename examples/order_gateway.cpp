@@ -58,6 +58,9 @@ int run_exchange(bowline::Engine& engine, const char* path) {
     }
     std::ofstream book(path, std::ios::app);
     const auto on_order = [&](const bowline::Message& order) {
+        if (order.topic() != "orders" || order.peer().name() != "gateway") {
+            return;  // any node can send to this one
+        }
         if (!(book << order.text() << ' ' << order.epoch() << ' ' << order.number() << '\n' << std::flush)) {
             die(std::string("cannot write ") + path);
         }
@@ -65,6 +68,9 @@ int run_exchange(bowline::Engine& engine, const char* path) {
     };
     const auto on_event = [&](const bowline::Event& event) {
         using Kind = bowline::Event::Kind;
+        if (event.peer.name() != "gateway") {
+            return;
+        }
         if (event.kind == Kind::topic_gap) {
             die("the gateway's journal has been harmed at order " + std::to_string(event.first));
         }

@@ -77,10 +77,14 @@ public:
         }
     }
 
-    // A client that does not read loses lines rather than blocking the others.
+    // A client that does not read loses lines rather than blocking the others. One that had room for only a part of a
+    // line is disconnected.
     void write_all(std::string_view text) {
         for (const auto& [fd, input] : inputs_) {
-            [[maybe_unused]] const ssize_t written = ::send(fd, text.data(), text.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+            const ssize_t written = ::send(fd, text.data(), text.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+            if (written > 0 && static_cast<std::size_t>(written) < text.size()) {
+                ::shutdown(fd, SHUT_RDWR);
+            }
         }
     }
 
@@ -112,7 +116,11 @@ private:
 };
 
 void run(bowline::Engine& engine, bowline::Peer peer, Clients& clients) {
-    const auto on_message = [&](const bowline::Message& message) { clients.write_all(message.text()); };
+    const auto on_message = [&](const bowline::Message& message) {
+        if (message.peer() == peer) {
+            clients.write_all(message.text());
+        }
+    };
     const auto on_event = [](const bowline::Event& event) { std::fprintf(stderr, "%s\n", event.name()); };
     while (interrupted == 0 && !engine.stop_requested()) {
         clients.turn();

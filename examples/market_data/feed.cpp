@@ -46,7 +46,7 @@ public:
                 return;
             }
             if (sent.status != bowline::SendStatus::back_pressured) {
-                throw std::runtime_error(std::string("cannot publish: ") + to_string(sent.status));
+                throw std::runtime_error("cannot publish: " + topic_.explain(sent.status, bytes_.size()));
             }
             poll(std::chrono::milliseconds(100));
         }
@@ -91,6 +91,9 @@ public:
     explicit Session(Feed& market) : market_(market) {}
 
     void on_datagram(const bowline::Message& message) {
+        if (message.topic().empty()) {
+            return;  // any node can send to this one
+        }
         std::string_view rest = message.text();
         const std::uint64_t first = itch::number(rest, mold::kNumber);
         const std::uint64_t count = itch::number(rest, mold::kCount);

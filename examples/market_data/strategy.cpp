@@ -38,7 +38,7 @@ void strategy(const std::string& device, const std::vector<std::string>& symbols
     const auto on_message = [&](const bowline::Message& message) {
         const auto key = message.key();
         if (!key) {
-            ++market_wide;
+            market_wide += message.topic() == kTopic ? 1U : 0U;  // any node can send to this one
             return;
         }
         Watched& stock = watched[*key];

@@ -19,7 +19,7 @@ async def serve(device: str) -> None:
         async for item in engine:
             match item:
                 case bowline.Request(data=symbol):
-                    with contextlib.suppress(bowline.Excluded):  # the client has left
+                    with contextlib.suppress(bowline.Excluded, bowline.BackPressured):  # it has left, or reads nothing
                         item.reply(PRICES.get(symbol, b"unknown"))
                 case bowline.Event(peer, kind):
                     logging.info("%s: %s", peer.name, kind.name)

@@ -20,7 +20,7 @@ struct Orders {
             if (sent) {
                 accepted[sent.number] = waiting.front();
             } else if (sent.status == bowline::SendStatus::too_large) {
-                std::cerr << "order too large\n";
+                std::cerr << exchange.explain(sent.status, waiting.front().size()) << '\n';
             } else {
                 return;  // try again after the next poll
             }

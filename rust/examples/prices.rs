@@ -2,12 +2,13 @@
 
 use std::error::Error;
 use std::io::{self, BufWriter, Write};
+use std::time::{Duration, Instant};
 
 use bowline::{Config, Engine, ErrorKind, EventKind, Item, PublishOptions, Start, SubscribeOptions};
 
 fn feed(engine: &Engine, prices: &str) -> Result<(), Box<dyn Error>> {
     let topic = engine.publish_with("prices.acme", &PublishOptions::new().hold_for(["screen"]))?;
-    while topic.subscribers()?.is_empty() {
+    while !topic.subscribers()?.iter().any(|it| it.name == "screen") {
         engine.wait()?; // `hold_for` does not wait for a subscriber that has not joined
         engine.poll(|_| {})?;
     }
@@ -31,15 +32,32 @@ fn feed(engine: &Engine, prices: &str) -> Result<(), Box<dyn Error>> {
 
 fn screen(engine: &Engine) -> Result<(), Box<dyn Error>> {
     engine.subscribe_with("prices.*", &SubscribeOptions::new().start(Start::First))?;
-    let (mut out, mut is_open) = (BufWriter::new(io::stdout()), true);
-    while is_open {
-        engine.wait()?;
+    let (mut out, mut feed) = (BufWriter::new(io::stdout()), None);
+    let (mut has_ended, mut is_down, mut last_news) = (false, false, Instant::now());
+    // A feed may stop without closing its topic, and its last prices can come after the news that it is down.
+    while !(has_ended || is_down && last_news.elapsed() > Duration::from_secs(1)) {
+        let mut has_news = false;
+        engine.wait_for(Duration::from_millis(100))?;
         engine.poll(|item| match item {
-            Item::Message(price) => writeln!(out, "{}", String::from_utf8_lossy(price.bytes())).expect("cannot print"),
-            Item::Event(gap) if gap.kind() == EventKind::TopicGap => eprintln!("missed {:?}", gap.numbers()),
-            Item::Event(event) => is_open &= !matches!(event.kind(), EventKind::TopicEnded | EventKind::PeerDown),
+            Item::Message(price) if price.topic().is_some() => {
+                has_news = true;
+                writeln!(out, "{}", String::from_utf8_lossy(price.bytes())).expect("cannot print");
+            }
+            Item::Message(_) => {}
+            Item::Event(event) => match event.kind() {
+                EventKind::TopicStarted => feed = Some(event.peer()),
+                EventKind::TopicGap => eprintln!("missed {:?}", event.numbers()),
+                EventKind::TopicEnded => has_ended = true,
+                EventKind::PeerUp | EventKind::PeerDown if feed == Some(event.peer()) => {
+                    (has_news, is_down) = (true, event.kind() == EventKind::PeerDown);
+                }
+                _ => {} // other nodes come and go
+            },
         })?;
         out.flush()?;
+        if has_news {
+            last_news = Instant::now();
+        }
     }
     Ok(())
 }

@@ -58,9 +58,16 @@ async fn quotes(engine: &Engine) -> Result<()> {
     let (mut waiting, mut has_ended) = (VecDeque::new(), false);
     while !has_ended {
         send_waiting(&desk, &mut waiting)?;
+        if !waiting.is_empty() {
+            // The desk is slow, so pass the back-pressure on: keep the engine running, but read no more questions.
+            tokio::time::sleep(Duration::from_millis(1)).await;
+            engine.poll_at_most(0, |_| {})?;
+            continue;
+        }
         let handler = |item: Item<'_>| match item {
+            Item::Message(other) if other.peer() != desk => {}
             Item::Message(symbol) => waiting.push_back(format!("{} 101.25", String::from_utf8_lossy(symbol.bytes()))),
-            Item::Event(event) => has_ended |= event.kind() == EventKind::PeerDown,
+            Item::Event(event) => has_ended |= event.kind() == EventKind::PeerDown && event.peer() == desk,
         };
         driver.poll(handler).await?;
     }
@@ -75,13 +82,14 @@ async fn desk(engine: &Engine, mut questions: mpsc::Receiver<(String, oneshot::S
         send_waiting(&quotes, &mut waiting)?;
         let mut is_down = false;
         let handler = |item: Item<'_>| match item {
+            Item::Message(other) if other.peer() != quotes => {}
             Item::Message(quote) => {
                 if let Some(asker) = askers.pop_front() {
                     let _ = asker.send(String::from_utf8_lossy(quote.bytes()).into_owned());
                     // it may have left
                 }
             }
-            Item::Event(event) => is_down |= event.kind() == EventKind::PeerDown,
+            Item::Event(event) => is_down |= event.kind() == EventKind::PeerDown && event.peer() == quotes,
         };
         tokio::select! {
             polled = driver.poll(handler) => polled?,

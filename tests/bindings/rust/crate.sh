@@ -11,7 +11,7 @@ python3 tests/bindings/rust/declarations.py <rust/src/sys.rs >"$work/declaration
 gcc -std=c11 -Wall -Werror -fsyntax-only "-I$source_root/include" "$work/declarations.c"
 
 step "the page shows the examples as they are"
-for name in orders prices; do
+for name in orders prices quotes order_flow; do
     awk -v start='```rust '"src/bin/$name.rs" '$0 == start { inside = 1; next } /^```$/ { inside = 0 } inside' \
         "$source_root/docs/learn/RUST.md" | diff - "rust/examples/$name.rs" || fail "docs/learn/RUST.md has another $name.rs"
 done

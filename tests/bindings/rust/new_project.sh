@@ -31,4 +31,6 @@ for way in "Installing from git" "Installing from a package"; do
     follow "$way"
     follow "Orders"
     follow "Topics"
+    follow "Requests"
+    follow "Order flow"
 done
