@@ -138,6 +138,7 @@ test('fork-and-idle', engine_tests, args: '--gtest_filter=-' + ':'.join(elsewher
 
 embedding_tests = executable('embedding-tests',
   files(
+    'api/everyday_test.cpp',
     'built_without_test.cpp',
     'embedding_test.cpp',
     'members/folder_members_test.cpp',

@@ -219,8 +219,8 @@ Result<bool> offer(Peer peer, std::span<const std::byte> bytes) {
         case SendStatus::no_cause:
             break;
     }
-    return system_error(
-        fmt::format("a message of {} bytes to '{}' was refused: {}", bytes.size(), peer.name(), to_string(status)));
+    return system_error(fmt::format("a message of {} bytes to '{}' was refused: {}", bytes.size(), peer.name(),
+                                    peer.explain(status, bytes.size())));
 }
 
 Result<void> still_well(const PeerWatch& watch, Duration patience, std::string_view what) {

@@ -155,9 +155,9 @@ private:
             return {};
         }
         const bool again = sent.status == SendStatus::back_pressured || sent.status == SendStatus::excluded;
-        return again
-                   ? Result<void>()
-                   : system_error(fmt::format("a reply to '{}' was refused: {}", peer_.name(), to_string(sent.status)));
+        return again ? Result<void>()
+                     : system_error(fmt::format("a reply to '{}' was refused: {}", peer_.name(),
+                                                peer_.explain(sent.status, reply_.size())));
     }
 
     // Sends a refusal if the sender is still listening. Stopping the engine flushes it.
