@@ -1,6 +1,6 @@
 """Runs behaviours.txt against the binding of each language, and lets the languages talk with each other.
 
-    run.py BUILD-FOLDER [LANGUAGE…] [--only BEHAVIOUR]
+    run.py BUILD-FOLDER [LANGUAGE…] [--only BEHAVIOUR] [--all]
 
 Each folder beside this file is a language. Its `build.sh FOLDER` leaves an executable FOLDER/program, which takes the
 name of a behaviour or a role as its argument. BOWLINE is the command, and BOWLINE_LIBRARY the shared library.
@@ -15,11 +15,16 @@ import re
 import subprocess
 import sys
 import tempfile
+import time
 from collections.abc import Iterator
 
 HERE = pathlib.Path(__file__).resolve().parent
 MODES = ("inline", "dedicated")
 PATIENCE = 60
+ROLES_ONLY = ("c", "cpp")
+STOPS = [(way, other_end) for way in ("send", "claim", "sender", "publish", "close")
+         for other_end in ("running", "late", "absent") if (way, other_end) != ("publish", "late")]
+QUICK_STOPS = [("send", "running"), ("claim", "late"), ("sender", "absent"), ("close", "running")]
 
 
 class Failure(Exception):
@@ -64,7 +69,7 @@ def expect(command: list[str], folder: pathlib.Path, expected: list[str]) -> Non
     if ended.returncode != 0:
         raise Failure(f"status {ended.returncode}\n{ended.stdout[-2000:]}{ended.stderr[-4000:]}")
     for number, (wanted, found) in enumerate(itertools.zip_longest(expected, ended.stdout.splitlines()), 1):
-        if wanted != found:
+        if wanted is None or found is None or not re.fullmatch(".+".join(map(re.escape, wanted.split("…"))), found):
             raise Failure(f"line {number}: expected {wanted!r}, found {found!r}\n{ended.stderr[-4000:]}")
 
 
@@ -94,28 +99,75 @@ def check_talk(asker: str, answerer: str) -> None:
             raise Failure(f"the answering program has ended with status {process.returncode}")
 
 
+def check_calls(caller: str, server: str) -> None:
+    questions = [b"", "Zürich 𝄞".encode(), b"0123456789" * 500]
+    with new_folder("inline") as folder, in_background([server, "serve"], folder) as process:
+        (folder / "questions").write_bytes(b"".join(it + b"\n" for it in questions))
+        expect([caller, "call"], folder, [it[::-1].hex() for it in questions])
+        if process.wait(PATIENCE) != 0:
+            raise Failure(f"the serving program has ended with status {process.returncode}")
+
+
+def check_stop(program: str, way: str, other_end: str, mode: str) -> None:
+    """This process is node b."""
+    import bowline
+
+    is_absent, items = other_end == "absent", []
+    with new_folder(mode) as folder, contextlib.ExitStack() as stack:
+        b = stack.enter_context(bowline.Engine(folder / "b.toml")) if other_end == "running" else None
+        if b:
+            b.subscribe("orders")
+        command = [program, "send_and_stop", way, str(50 if is_absent else 1000 * PATIENCE)]
+        process = stack.enter_context(subprocess.Popen(command, cwd=folder, stdout=subprocess.PIPE, text=True))
+        stack.callback(process.kill)
+        output = process.stdout.readline()
+        if other_end == "late":
+            time.sleep(0.05)  # a stop that does not wait would be over by now
+            b = stack.enter_context(bowline.Engine(folder / "b.toml"))
+        deadline = time.monotonic() + PATIENCE / 2  # the stop must not use up its linger
+        while b and process.poll() is None and time.monotonic() < deadline:
+            items += b.poll(0.005)
+        status = process.wait(deadline - time.monotonic())
+        items += b.stop() if b else []
+        found = status, output + process.stdout.read(), [it.data for it in items if isinstance(it, bowline.Message)]
+    reports = int(is_absent and way not in ("publish", "close"))
+    if found != (wanted := (0, f"sent\nreports {reports}\n", [] if is_absent else [b"cancel all"])):
+        raise Failure(f"expected {wanted}, found {found}")
+
+
 def main() -> int:
     behaviours = read_behaviours()
     languages = sorted(it.name for it in HERE.iterdir() if it.is_dir() and it.name != "__pycache__")
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("folder", type=lambda name: pathlib.Path(name).resolve())
     parser.add_argument("languages", nargs="*", default=languages)
-    parser.add_argument("--only", choices=[*behaviours, "talk"])
+    parser.add_argument("--only", choices=[*behaviours, "talk", "calls", "stops"])
+    parser.add_argument("--all", action="store_true", help="every pair for the calls, and every case of the stops")
     options = parser.parse_args()
     for name in "BOWLINE", "BOWLINE_LIBRARY":
         os.environ[name] = os.path.abspath(os.environ[name])
 
+    sys.path.append(str(HERE.parents[1] / "python"))
+    sys.dont_write_bytecode = True
     programs = {}
     for language in options.languages:
         (options.folder / language).mkdir(parents=True, exist_ok=True)
         subprocess.run([HERE / language / "build.sh", options.folder / language], check=True)
         programs[language] = str(options.folder / language / "program")
 
+    bindings = [it for it in programs if it not in ROLES_ONLY]
     checks = [(f"{language} {name} {mode}", check_behaviour, (programs[language], name, mode, lines))
-              for language in programs for name, lines in behaviours.items() for mode in MODES
+              for language in bindings for name, lines in behaviours.items() for mode in MODES
               if options.only in (None, name)]
     checks += [(f"{asker} asks {answerer}", check_talk, (programs[asker], programs[answerer]))
-               for asker in programs for answerer in programs if options.only in (None, "talk")]
+               for asker in bindings for answerer in bindings if options.only in (None, "talk")]
+    names = [*programs]
+    pairs = itertools.product(names, names) if options.all else zip(names, names[1:] + names[:1])
+    checks += [(f"{caller} calls {server}", check_calls, (programs[caller], programs[server]))
+               for caller, server in pairs if options.only in (None, "calls")]
+    checks += [(f"{language} stops: {way}, {other_end}, {mode}", check_stop, (programs[language], way, other_end, mode))
+               for language in programs for way, other_end in (STOPS if options.all else QUICK_STOPS)
+               for mode in (MODES if options.all else MODES[:1]) if options.only in (None, "stops")]
     failed = 0
     for what, check, arguments in checks:
         try:

@@ -3,6 +3,7 @@
 import functools
 import pathlib
 import re
+import runpy
 import unittest
 
 import bowline
@@ -59,12 +60,10 @@ TWINS = {
                     "requests_on_event requests_expire requests_time_left",
     "RequestFailed": "requests_certainty",
     "Request.of": "message_request",
-    "Request.reply": "peer_reply",
 }
 
-# A Python engine ends with its thread, and its messages do not name their subscription. `send_all` takes no keys.
-LACKING = ("engine_attach engine_detach engine_open_waker group_open_waker waker_wake waker_request_stop waker_close "
-           "subscription_id message_subscription held_message_subscription publisher_send_keyed_batch")
+# By the table in docs/reference/LANGUAGES.md.
+LACKING = {it for it in runpy.run_path(str(ROOT / "tests/bindings/left_out.py"))["left_out"]("Python") if ":" not in it}
 
 
 def header(name):
@@ -82,7 +81,7 @@ class Surface(unittest.TestCase):
     def test_every_function_is_called_or_has_a_twin(self):
         declared = set(re.findall(r"\bbowline_(\w+)\(", HEADERS))
         self.assertGreater(len(declared), 90)
-        self.assertEqual(declared, {*SIGNATURES, *" ".join(TWINS.values()).split(), *LACKING.split()},
+        self.assertEqual(declared - LACKING, {*SIGNATURES, *" ".join(TWINS.values()).split()},
                          "give a new function its Python in python/bowline/, or name its twin in this file")
         for twin in TWINS:
             functools.reduce(getattr, twin.split("."), bowline)
@@ -90,7 +89,7 @@ class Surface(unittest.TestCase):
     def test_what_is_declared_is_called(self):
         code = "".join(path.read_text() for path in (ROOT / "python/bowline").glob("*.py"))
         of_lanes = [f"{kind}_{name}" for kind in ("engine", "group")
-                    for name in ("collect", "confirm", "put_back", "wait", "descriptor")]
+                    for name in ("collect", "confirm", "put_back", "wait", "descriptor", "open_waker")]
         self.assertEqual([name for name in SIGNATURES if name not in of_lanes
                           and not re.search(rf'\.bowline_{name}\b|new_handle\("{name}"\)', code)], [])
 

@@ -278,6 +278,135 @@ def order_flow() -> None:
             say("input", topic, False)
 
 
+def error_texts() -> None:
+    engine = Engine("a.toml")
+    peer, topic = engine.peer("b"), engine.publish("md", keys_max=1, keyed_message_max=8)
+    to_peer, to_topic = peer.open_sender(4096), topic.open_sender(4096)
+    for step in (lambda: peer.send(bytes(262_145)), lambda: to_peer.send(bytes(2000)),
+                 lambda: to_peer.send(b"x", key=1), lambda: topic.send(bytes(9), key=1),
+                 lambda: topic.send(b"x", key=1), lambda: topic.send(b"x", key=2), topic.close,
+                 lambda: to_topic.send(b"x")):
+        try:
+            step()
+        except (bowline.Error, TypeError) as error:
+            say(error)
+
+
+def requests() -> None:
+    def run_b() -> None:
+        with Engine("b.toml") as engine:
+            for item in engine:
+                if isinstance(item, bowline.Event) or item.data == b"ignored":
+                    continue
+                if item.data == b"last":
+                    break
+                say(isinstance(item, bowline.Request), item.data)
+                if isinstance(item, bowline.Request):
+                    item.reply(b"pong")
+
+    threading.Thread(target=run_b).start()
+    a = Node("a")
+    until(lambda: a.events(EventKind.PEER_UP), a)
+    peer = a.engine.peer("b")
+    peer.send(b"plain")
+    for body, timeout in (b"ping", None), (b"ignored", 0.05), (b"last", None):
+        try:
+            say("answered", peer.call(body, timeout))
+        except bowline.RequestTimedOut:
+            say("timed_out")
+        except bowline.RequestFailed as error:
+            say("peer_down", "uncertain" if error.uncertain else "undelivered")
+
+
+def topic_lists() -> None:
+    a, b, _ = connected()
+    b.engine.subscribe("md.x")
+    topic = a.engine.publish("md.x")
+    a.engine.publish("other")
+    until(lambda: a.events(EventKind.SUBSCRIBER_JOINED), a, b)
+    topic.send_all([b"one", b"two"])
+    until(lambda: len(b.messages) == 2, a, b)
+    b.engine.request_topic_list("md.*")
+    until(b.engine.is_topic_list_complete, a, b)
+    for node in b.engine.topic_list():
+        say(node.name, node.state.name.lower(), len(node.topics))
+        for it in node.topics:
+            say(it.name, it.sent, it.role.name.lower(), it.journal.name.lower(), *(one.name for one in it.subscribers))
+
+
+def health() -> None:
+    a = Node("a")
+    alone = a.engine.health()
+    say(alone.has_seen_peer, not alone.device_error, alone.is_etcd_connected)
+    b = Node("b")
+    until(lambda: a.events(EventKind.PEER_UP), a, b)
+    say(a.engine.health().has_seen_peer, len(a.engine.health().unseen_peers))
+
+
+def view() -> None:
+    a, b, _ = connected()
+    until(lambda: a.engine.view().members, a, b)
+    say(a.engine.view().name, a.engine.view().id > 0)
+    for it in a.engine.view().members:
+        say(it.name, it.up, it.incarnation != 0)
+    for known in a.engine.members():
+        if known.name == "b":
+            say(known.name, known.source, known.listed, known.answers)
+
+
+def reload() -> None:
+    for change in sorted(Engine("a.toml").reload(log_level="error", held_max=7)):
+        say(*change)
+
+
+def waker() -> None:
+    with Engine("a.toml") as engine:
+        opened, flag = engine.open_waker(), threading.Event()
+        threading.Timer(0.01, lambda: (flag.set(), opened.wake())).start()
+        while not flag.is_set():
+            engine.poll(None)
+        say("woken", engine.stop_requested())
+        threading.Timer(0.01, opened.request_stop).start()
+        for _ in engine:
+            pass
+        say("stop requested" if engine.stop_requested() else "ended")
+    del engine
+    opened.wake()
+    opened.request_stop()
+    say("outlives the engine")
+
+
+def call() -> None:
+    with Engine("a.toml") as engine:
+        for question in pathlib.Path("questions").read_bytes().splitlines():
+            say(engine.peer("b").call(question).hex())
+
+
+def serve() -> None:
+    with Engine("b.toml") as engine:
+        for item in engine:
+            if isinstance(item, bowline.Request):
+                item.reply(item.data[::-1])
+            elif item.kind is EventKind.PEER_DOWN:
+                break
+
+
+def send_and_stop(way: str, milliseconds: str) -> None:
+    a, order = Node("a"), b"cancel all"
+    with a.engine as engine:
+        if way == "claim":
+            with engine.peer("b").claim(len(order)) as room:
+                room[:] = order
+        elif way == "sender":
+            (sender := engine.peer("b").open_sender()).send(order)
+        else:
+            (engine.publish("orders", hold_for=["b"]) if way == "publish" else engine.peer("b")).send(order)
+        print("sent", flush=True)
+        if way != "close":
+            a.items += engine.stop(int(milliseconds) / 1000)
+    say("reports", len([*iter(sender.take_report, None)] if way == "sender" else a.events(EventKind.UNDELIVERED)))
+
+
 def ask() -> None:
     questions = collections.deque(pathlib.Path("questions").read_bytes().splitlines())
     unanswered = len(questions)
@@ -304,4 +433,4 @@ def answer() -> None:
 
 
 if __name__ == "__main__":
-    globals()[sys.argv[1]]()
+    globals()[sys.argv[1]](*sys.argv[2:])

@@ -2,6 +2,7 @@
 
 use std::collections::VecDeque;
 use std::panic::{self, AssertUnwindSafe};
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 use std::{env, fs, thread};
 
@@ -400,6 +401,192 @@ fn order_flow() -> Result<()> {
     Ok(())
 }
 
+fn error_texts() -> Result<()> {
+    let engine = Node::start("a")?.engine;
+    let peer = engine.peer("b")?;
+    let topic = engine.publish_with("md", &PublishOptions::new().keys_max(1).keyed_message_max(8))?;
+    let (mut to_peer, mut to_topic) = (peer.open_sender(4096)?, topic.open_sender(4096)?);
+    let say = |sent: Result<u64>| println!("{}", sent.unwrap_err());
+    say(peer.send(vec![0; 262_145]));
+    say(to_peer.send([0; 2000]));
+    say(to_peer.send_keyed(1, "x"));
+    say(topic.send_keyed(1, [0; 9]));
+    topic.send_keyed(1, "x")?;
+    say(topic.send_keyed(2, "x"));
+    topic.close()?;
+    say(to_topic.send("x"));
+    Ok(())
+}
+
+/// Polls the client, and lets the server take turns, until a request has ended.
+fn next_reply(client: &Engine, requests: &mut Requests, mut server: impl FnMut() -> Result<()>) -> Result<Reply> {
+    loop {
+        client.wait_for(Duration::from_millis(1))?;
+        client.poll(|item| _ = requests.on_item(item))?;
+        match requests.take_reply()? {
+            Some(reply) => return Ok(reply),
+            None => server()?,
+        }
+    }
+}
+
+fn requests() -> Result<()> {
+    let (a, mut b, peer) = connected()?;
+    let mut requests = Requests::new(&a.engine, 8)?;
+    peer.send("plain")?;
+    let id = requests.send(&peer, "ping", Duration::MAX)?;
+    let reply = next_reply(&a.engine, &mut requests, || {
+        let mut kept = None;
+        b.engine.poll(|item| {
+            if let Item::Message(it) = item {
+                kept = it.request().map(|(request, _)| request);
+                println!("{} {}", kept.is_some(), text(it.request().map_or(it.bytes(), |(_, body)| body)));
+            }
+        })?;
+        kept.map_or(Ok(()), |request| request.answer("pong"))
+    })?;
+    assert_eq!(reply.id, id);
+    println!("{} {}", reply.outcome, text(&reply.bytes));
+    requests.send(&peer, "ignored", Duration::from_millis(50))?;
+    println!("{}", next_reply(&a.engine, &mut requests, || b.poll(256).map(drop))?.outcome);
+    requests.send(&peer, "last", Duration::MAX)?;
+    let reply = next_reply(&a.engine, &mut requests, || match b.seen.texts().ends_with("last") {
+        true => b.engine.stop(LINGER, |_| {}),
+        false => b.poll(256).map(drop),
+    })?;
+    println!("{} {}", reply.outcome, reply.certainty);
+    Ok(())
+}
+
+fn topic_lists() -> Result<()> {
+    let (mut a, mut b, _) = connected()?;
+    b.engine.subscribe("md.x")?;
+    let (topic, _) = (a.engine.publish("md.x")?, a.engine.publish("other")?);
+    until!(a.seen.has(EventKind::SubscriberJoined), a, b);
+    topic.send("one")?;
+    topic.send("two")?;
+    until!(b.seen.messages.len() == 2, a, b);
+    b.engine.request_topic_list("md.*")?;
+    until!(b.engine.is_topic_list_complete(), a, b);
+    for node in b.engine.topic_list()? {
+        println!("{} {} {}", node.name, node.state, node.topics.len());
+        for it in node.topics {
+            let names: Vec<_> = it.subscribers.into_iter().map(|subscriber| subscriber.name).collect();
+            println!("{} {} {} {} {}", it.name, it.sent, it.role, it.journal, names.join(" "));
+        }
+    }
+    Ok(())
+}
+
+fn health() -> Result<()> {
+    let mut a = Node::start("a")?;
+    let alone = a.engine.health()?;
+    println!("{} {} {}", alone.has_seen_peer, alone.device_error.is_none(), alone.is_etcd_connected);
+    let mut b = Node::start("b")?;
+    until!(a.seen.has(EventKind::PeerUp), a, b);
+    let later = a.engine.health()?;
+    println!("{} {}", later.has_seen_peer, later.unseen_peers.len());
+    Ok(())
+}
+
+fn view() -> Result<()> {
+    let (mut a, mut b, _) = connected()?;
+    until!(!a.engine.view()?.members.is_empty(), a, b);
+    let view = a.engine.view()?;
+    println!("{} {}", view.name, view.id > 0);
+    view.members.iter().for_each(|it| println!("{} {} {}", it.name, it.up, it.incarnation != 0));
+    for it in a.engine.members()?.iter().filter(|it| it.name == "b") {
+        println!("{} {} {} {}", it.name, it.source, it.listed, it.answers);
+    }
+    Ok(())
+}
+
+fn reload() -> Result<()> {
+    let engine = Node::start("a")?.engine;
+    let mut changes = engine.reload(Config::load("a.toml")?.set("log_level", "error")?.set("held_max", 7)?)?;
+    changes.sort_by_key(|it| it.what.clone());
+    changes.iter().for_each(|it| println!("{} {}", it.what, it.needs_restart));
+    Ok(())
+}
+
+fn waker() -> Result<()> {
+    let engine = Node::start("a")?.engine;
+    let (waker, flag) = (engine.waker()?, AtomicBool::new(false));
+    let turn = || engine.wait().and_then(|()| engine.poll(|_| {}));
+    thread::scope(|threads| -> Result<()> {
+        threads.spawn(|| {
+            flag.store(true, Ordering::SeqCst);
+            waker.wake();
+        });
+        while !flag.load(Ordering::SeqCst) {
+            turn()?;
+        }
+        println!("woken {}", engine.stop_requested());
+        threads.spawn(|| waker.request_stop());
+        while !engine.stop_requested() {
+            turn()?;
+        }
+        Ok(())
+    })?;
+    println!("stop requested");
+    drop(engine);
+    waker.wake();
+    waker.request_stop();
+    println!("outlives the engine");
+    Ok(())
+}
+
+fn call() -> Result<()> {
+    let engine = Node::start("a")?.engine;
+    let (peer, mut requests) = (engine.peer("b")?, Requests::new(&engine, 1)?);
+    for question in fs::read_to_string("questions").unwrap().lines() {
+        requests.send(&peer, question, Duration::MAX)?;
+        next_reply(&engine, &mut requests, || Ok(()))?.bytes.iter().for_each(|byte| print!("{byte:02x}"));
+        println!();
+    }
+    Ok(())
+}
+
+fn serve() -> Result<()> {
+    let engine = Node::start("b")?.engine;
+    let mut has_ended = false;
+    while !has_ended {
+        engine.wait()?;
+        engine.poll(|item| match item {
+            Item::Message(it) => {
+                let (request, body) = it.request().unwrap();
+                request.answer(body.iter().rev().copied().collect::<Vec<_>>()).unwrap();
+            }
+            Item::Event(it) => has_ended |= it.kind() == EventKind::PeerDown,
+        })?;
+    }
+    Ok(())
+}
+
+fn send_and_stop() -> Result<()> {
+    const ORDER: &[u8] = b"cancel all";
+    let (way, linger) = (env::args().nth(2).unwrap(), env::args().nth(3).unwrap().parse().unwrap());
+    let Node { engine, mut seen } = Node::start("a")?;
+    let mut sender = None;
+    match &*way {
+        "claim" => engine.peer("b")?.send_with(ORDER.len(), |bytes| bytes.copy_from_slice(ORDER)),
+        "sender" => sender.insert(engine.peer("b")?.open_sender(4096)?).send(ORDER),
+        "publish" => engine.publish_with("orders", &PublishOptions::new().hold_for(["b"]))?.send(ORDER),
+        _ => engine.peer("b")?.send(ORDER),
+    }?;
+    println!("sent");
+    if way != "close" {
+        engine.stop(Duration::from_millis(linger), |item| seen.add(item))?;
+    }
+    drop(engine);
+    let reports = match sender {
+        Some(mut sender) => std::iter::from_fn(|| sender.take_report().unwrap()).count(),
+        None => seen.events(EventKind::Undelivered).len(),
+    };
+    println!("reports {reports}");
+    Ok(())
+}
+
 fn ask() -> Result<()> {
     let file = fs::read_to_string("questions").unwrap();
     let mut questions: VecDeque<_> = file.lines().collect();
@@ -457,6 +644,7 @@ macro_rules! run_named {
 fn main() -> Result<()> {
     run_named!(
         &*env::args().nth(1).unwrap_or_default(),
+        error_texts requests topic_lists health view reload waker call serve send_and_stop
         messages claims rejections errors handler_throws stop_with_backlog reports use_after_close
         sender_on_another_thread topics keys positions journal_reader replicated_topic order_flow ask answer
     )
