@@ -4,14 +4,18 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Deque;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 import bowline.Bowline;
 import bowline.BowlineException;
@@ -21,22 +25,29 @@ import bowline.Engine;
 import bowline.Event;
 import bowline.EventKind;
 import bowline.Handler;
+import bowline.Health;
 import bowline.JournalEntry;
 import bowline.JournalLog;
 import bowline.JournalReader;
+import bowline.ListedNode;
 import bowline.Message;
 import bowline.Outlet;
 import bowline.Peer;
 import bowline.PublishOptions;
 import bowline.Publisher;
+import bowline.Reply;
+import bowline.Request;
 import bowline.Sender;
 import bowline.Snapshot;
 import bowline.SubscribeOptions;
 import bowline.Subscription;
 import bowline.TopicPosition;
+import bowline.View;
 
 /** Java's side of ../behaviours.txt. */
 final class Behaviours {
+    private static final Duration FOR_EVER = Duration.ofSeconds(Long.MAX_VALUE);
+
     public static void main(String[] words) throws Exception {
         switch (words[0]) {
             case "messages" -> messages(node("a"), node("b"));
@@ -54,6 +65,16 @@ final class Behaviours {
             case "journal_reader" -> journalReader();
             case "replicated_topic" -> replicatedTopic(node("a"), node("b"));
             case "order_flow" -> orderFlow(node("a"), node("r2"));
+            case "error_texts" -> errorTexts(node("a"));
+            case "requests" -> requests(node("a"), node("b"));
+            case "topic_lists" -> topicLists(node("a"), node("b"));
+            case "health" -> health(node("a"));
+            case "view" -> view(node("a"), node("b"));
+            case "reload" -> reload(node("a"));
+            case "waker" -> waker(node("a"));
+            case "call" -> call(node("a"), Files.readAllLines(Path.of("questions")));
+            case "serve" -> serve(node("b"));
+            case "send_and_stop" -> sendAndStop(node("a"), words[1], Duration.ofMillis(Long.parseLong(words[2])));
             case "ask" -> ask(new ArrayDeque<>(Files.readAllLines(Path.of("questions"))));
             case "answer" -> answer();
             default -> throw new IllegalArgumentException("Java lacks the behaviour " + words[0]);
@@ -315,6 +336,162 @@ final class Behaviours {
                 say("input", topic, false);
             }
         }
+    }
+
+    private static void sayError(Runnable call) {
+        say(Tests.thrown(BowlineException.class, call).getMessage());
+    }
+
+    private static void errorTexts(Node a) {
+        final Peer peer = a.engine.peer("b");
+        final Sender toPeer = peer.openSender(4096);
+        sayError(() -> peer.send(new byte[262_145]));
+        sayError(() -> toPeer.send(new byte[2000], Duration.ZERO));
+        sayError(() -> toPeer.sendKeyed(1, "x".getBytes(), Duration.ZERO));
+        final Publisher topic = a.engine.publish("md", new PublishOptions().keysMax(1).keyedMessageMax(8));
+        final Sender toTopic = topic.openSender();
+        sayError(() -> topic.sendKeyed(1, new byte[9]));
+        topic.sendKeyed(1, "x".getBytes());
+        sayError(() -> topic.sendKeyed(2, "x".getBytes()));
+        topic.close();
+        sayError(() -> toTopic.send("x".getBytes(), Duration.ZERO));
+    }
+
+    private static void requests(Node a, Node b) {
+        final Peer peer = a.connect(b);
+        final List<String> ends = new ArrayList<>();
+        peer.send("plain".getBytes());
+        peer.request("ping".getBytes(), FOR_EVER, it -> ends.add(nameOf(it.outcome()) + " " + it.text()));
+        final long[] id = {0};
+        while (id[0] == 0) {
+            a.poll(a, 256);
+            b.poll(message -> {
+                final Request request = message.request();
+                say(request != null, (request != null ? request : message).text());
+                id[0] = request != null ? request.id() : 0;
+            }, 256);
+        }
+        b.engine.peer("a").answer(id[0], "pong".getBytes());
+        Node.until(() -> ends.size() == 1, a, b);
+        peer.request(new byte[0], Duration.ofMillis(50), it -> ends.add(nameOf(it.outcome())));
+        Node.until(() -> ends.size() == 2, a, b);
+        peer.request("last".getBytes(), FOR_EVER,
+            it -> ends.add(nameOf(it.outcome()) + (it.uncertain() ? " uncertain" : " undelivered")));
+        Node.until(() -> b.texts().endsWith("last"), a, b);
+        b.engine.stop(b);
+        Node.until(() -> ends.size() == 3, a);
+        ends.forEach(Behaviours::say);
+    }
+
+    private static void topicLists(Node a, Node b) {
+        b.engine.subscribe("md.x");
+        final Publisher topic = a.engine.publish("md.x");
+        a.engine.publish("other");
+        Node.until(() -> a.has(EventKind.SUBSCRIBER_JOINED), a, b);
+        List.of("1", "2").forEach(text -> topic.send(text.getBytes()));
+        Node.until(() -> b.messages.size() == 2, a, b);
+        b.engine.requestTopicList("md.*");
+        Node.until(b.engine::isTopicListComplete, a, b);
+        for (final ListedNode node : b.engine.topicList()) {
+            say(node.name(), nameOf(node.state()), node.topics().size());
+            node.topics().forEach(it -> say(it.name(), it.sent(), nameOf(it.role()), nameOf(it.journal()),
+                String.join(" ", it.subscribers().stream().map(subscriber -> subscriber.name()).toList())));
+        }
+    }
+
+    private static void health(Node a) {
+        final Health alone = a.engine.health();
+        say(alone.hasSeenPeer(), alone.deviceError().isEmpty(), alone.isEtcdConnected());
+        a.connect(node("b"));
+        say(a.engine.health().hasSeenPeer(), a.engine.health().unseenPeers().size());
+    }
+
+    private static void view(Node a, Node b) {
+        a.connect(b);
+        Node.until(() -> a.engine.view().members().stream().anyMatch(View.Member::up), a, b);
+        final View view = a.engine.view();
+        say(view.self(), view.id() > 0);
+        view.members().forEach(it -> say(it.name(), it.up(), it.incarnation() != 0));
+        a.engine.members().stream().filter(it -> it.name().equals("b"))
+            .forEach(it -> say(it.name(), it.source(), it.listed(), it.answers()));
+    }
+
+    private static void reload(Node a) {
+        final List<String> changes = new ArrayList<>();
+        a.engine.reload(new Config(Path.of("a.toml")).set("log_level", "error").set("held_max", 7),
+            it -> changes.add(it.what() + " " + it.needsRestart()));
+        changes.stream().sorted().forEach(Behaviours::say);
+    }
+
+    private static void waker(Node a) {
+        final AtomicBoolean flag = new AtomicBoolean();
+        new Thread(() -> {
+            flag.set(true);
+            a.engine.wake();
+        }).start();
+        for (; !flag.get(); a.engine.poll(a)) {
+            a.engine.await();
+        }
+        say("woken", a.engine.stopRequested());
+        new Thread(a.engine::requestStop).start();
+        for (; !a.engine.stopRequested(); a.engine.poll(a)) {
+            a.engine.await();
+        }
+        say("stop requested");
+        a.close();
+        a.engine.wake();
+        say("outlives the engine");
+    }
+
+    private static void call(Node a, List<String> questions) {
+        final Deque<byte[]> replies = new ArrayDeque<>();
+        final Consumer<Reply> keep = it -> replies.add(it.toByteArray());
+        for (final String question : questions) {
+            Node.until(() -> a.engine.peer("b").request(question.getBytes(UTF_8), FOR_EVER, keep) > 0, a);
+            Node.until(() -> !replies.isEmpty(), a);
+            say(HexFormat.of().formatHex(replies.remove()));
+        }
+        a.close();
+    }
+
+    private static void serve(Node b) {
+        while (!b.has(EventKind.PEER_DOWN)) {
+            b.poll(new Handler() {
+                @Override
+                public void onMessage(Message message) {
+                    final Request request = message.request();
+                    final byte[] reply = new byte[request.length()];
+                    for (int at = 0; at < reply.length; ++at) {
+                        reply[at] = request.getByte(reply.length - 1 - at);
+                    }
+                    request.peer().answer(request.id(), reply);
+                }
+
+                @Override
+                public void onEvent(Event event) {
+                    b.onEvent(event);
+                }
+            }, 256);
+        }
+        b.close();
+    }
+
+    private static void sendAndStop(Node a, String way, Duration linger) {
+        final Outlet outlet = way.equals("publish") ? a.engine.publish("orders", new PublishOptions().holdFor("b"))
+            : a.engine.peer("b");
+        final Sender sender = way.equals("sender") ? outlet.openSender() : null;
+        switch (way) {
+            case "claim" -> claim(outlet, "cancel all").commit();
+            case "sender" -> sender.send("cancel all".getBytes(), Duration.ZERO);
+            default -> outlet.send("cancel all".getBytes());
+        }
+        say("sent");
+        if (!way.equals("close")) {
+            a.engine.stop(a, linger);
+        }
+        a.close();
+        say("reports", sender == null ? a.events(EventKind.UNDELIVERED).size()
+            : Stream.generate(sender::takeReport).takeWhile(Optional::isPresent).count());
     }
 
     private static void ask(Deque<String> questions) {

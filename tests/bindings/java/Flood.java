@@ -3,10 +3,13 @@ import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.function.Consumer;
 
 import com.sun.management.ThreadMXBean;
 
+import bowline.Bowline;
 import bowline.Claim;
+import bowline.EventKind;
 import bowline.Handler;
 import bowline.JournalEntry;
 import bowline.JournalReader;
@@ -14,6 +17,7 @@ import bowline.Message;
 import bowline.Peer;
 import bowline.PublishOptions;
 import bowline.Publisher;
+import bowline.Reply;
 import bowline.Sender;
 import bowline.SubscribeOptions;
 
@@ -22,6 +26,7 @@ final class Flood implements Handler {
     private static final int WAYS = 6;
     private static final int ROUNDS = 200_000;
     private static final int WARM_UP_ROUNDS = 20_000;
+    private static final Duration BRIEFLY = Duration.ofNanos(1);
     private static final ThreadMXBean THREADS = (ThreadMXBean) ManagementFactory.getThreadMXBean();
 
     private final Path folder = Tests.newFolder();
@@ -42,11 +47,59 @@ final class Flood implements Handler {
         flood.send(WARM_UP_ROUNDS);
         expectNoGarbage(() -> flood.send(ROUNDS));
         Tests.expect(flood.received, (long) WAYS * (WARM_UP_ROUNDS + ROUNDS));
+        flood.requests();
         flood.a.engine.stop(flood, Duration.ZERO);
         try (JournalReader reader = JournalReader.open(flood.folder.resolve("journal"), "md")) {
             read(reader, WARM_UP_ROUNDS);
             expectNoGarbage(() -> read(reader, ROUNDS));
         }
+        flood.orderFlow();
+    }
+
+    private void requests() {
+        final Duration timeout = Duration.ofMinutes(1);
+        final Consumer<Reply> onReply = reply -> received += reply.length() / array.length;
+        final Handler server = it -> it.peer().answer(it.request().id(), array);
+        expectNoGarbageOnceWarm(() -> {
+            for (final long end = sent + 1000; received < end;) {
+                sent += sent == received && peer.request(array, timeout, onReply) > 0 ? 1 : 0;
+                a.engine.await(BRIEFLY);
+                a.engine.poll(this);
+                b.engine.poll(server);
+            }
+        });
+    }
+
+    private void orderFlow() {
+        final Path group = Tests.newFolder();
+        final Node r1 = replica(group, "r1");
+        final Node r2 = replica(group, "r2");
+        final Publisher orders = r1.engine.publish("orders", new PublishOptions().submit(true));
+        final Publisher reports = r2.engine.publish("reports", new PublishOptions().submit(true).service("ledger"));
+        r2.engine.subscribe("orders", new SubscribeOptions().fromFirst());
+        Node.until(() -> r1.has(EventKind.SUBMITTER_READY) && r2.has(EventKind.SUBMITTER_READY), r1, r2);
+        final Handler service = order -> {
+            reports.setCause(order.number());
+            reports.sendKeyed(Bowline.symbolKey(order.submitter()), order);
+        };
+        sent = 0;
+        expectNoGarbageOnceWarm(() -> {
+            for (final long end = sent + 1000; reports.committed() < end;) {
+                sent += sent < end && orders.send(array) > 0 ? 1 : 0;
+                r1.engine.poll(r1);
+                r2.engine.poll(service);
+            }
+        });
+    }
+
+    private static Node replica(Path group, String name) {
+        return new Node(Tests.config(group, name).set("journal", group.resolve(name).toString())
+            .set("replicas", "orders=r1,r2,reports=r1,r2").set("failover_after", "30s"));
+    }
+
+    private static void expectNoGarbageOnceWarm(Runnable work) {
+        work.run();
+        expectNoGarbage(work);
     }
 
     private static long collections() {
@@ -82,6 +135,7 @@ final class Flood implements Handler {
             b.engine.await(Duration.ZERO);
             b.engine.poll(this);
             peer.handled();
+            sender.takeReport();
         }
     }
 

@@ -2,18 +2,21 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.lang.reflect.Method;
 import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.Supplier;
 import java.util.stream.LongStream;
 
 import bowline.Bowline;
@@ -34,6 +37,8 @@ import bowline.Peer;
 import bowline.PublishOptions;
 import bowline.Publisher;
 import bowline.PublisherStatus;
+import bowline.Reply;
+import bowline.Request;
 import bowline.Sender;
 import bowline.Status;
 import bowline.SubscribeOptions;
@@ -90,7 +95,7 @@ final class Tests {
         }
     }
 
-    private static <T extends Throwable> T thrown(Class<T> type, Runnable call) {
+    static <T extends Throwable> T thrown(Class<T> type, Runnable call) {
         try {
             call.run();
         } catch (RuntimeException | Error error) {
@@ -99,14 +104,37 @@ final class Tests {
         throw new AssertionError("expected a " + type.getName());
     }
 
-    private static void refused(Status status, Runnable... calls) {
+    static void refused(Status status, Runnable... calls) {
         for (final Runnable call : calls) {
             expect(thrown(BowlineException.class, call).status(), status);
         }
     }
 
-    private static void onAnotherThread(Runnable work) {
+    static void onAnotherThread(Runnable work) {
         CompletableFuture.runAsync(work, task -> new Thread(task).start()).join();
+    }
+
+    record Task<T>(Thread thread, CompletableFuture<T> result) {
+    }
+
+    /** Starts a thread, and returns once that is inside a method of this name. */
+    private static <T> Task<T> inside(String method, Supplier<T> work) {
+        final Thread[] thread = {null};
+        final CompletableFuture<T> result = CompletableFuture.supplyAsync(work, task -> thread[0] = new Thread(task));
+        thread[0].start();
+        Node.until(() -> List.of(thread[0].getStackTrace()).stream().anyMatch(it -> it.getMethodName().equals(method)));
+        return new Task<>(thread[0], result);
+    }
+
+    /** Parking is what frees the carrier of a virtual thread. */
+    static <T> Task<T> parked(Supplier<T> work) {
+        return inside("parkNanos", work);
+    }
+
+    static Sender fullSender(Peer peer) {
+        final Sender sender = peer.openSender(4096);
+        Node.until(() -> sender.send(new byte[1000], Duration.ofDays(1)) < 0);  // the owner does not wait
+        return sender;
     }
 
     /** Stops without waiting for b, which this thread cannot poll meanwhile. */
@@ -124,6 +152,9 @@ final class Tests {
         engine.close();
         refused(Status.CLOSED, () -> engine.poll(a), engine::await, () -> engine.stop(a), engine::stopRequested,
             engine::peers, () -> engine.peer("b"), () -> engine.publish("x"), () -> engine.subscribe("x"),
+            engine::health, engine::view, engine::topicList, engine::isTopicListComplete, () -> engine.cancelRequest(1),
+            () -> engine.requestTopicList(">"), () -> engine.installView(List.of()), topic::committed, topic::synced,
+            () -> peer.answer(1, new byte[1]), () -> peer.request(new byte[1], Duration.ZERO, reply -> { }),
             engine::members, engine::counters, engine::describe, engine::attach, engine::detach, engine::breakPoll,
             () -> engine.reload(new Config()), () -> peer.send(new byte[1]), () -> peer.send(ByteBuffer.allocate(1)),
             () -> peer.tryClaim(1), peer::transmit, peer::openSender, peer::status, peer::handled, peer::claimMax,
@@ -384,6 +415,96 @@ final class Tests {
         Node.until(() -> peer.handled() == 1, a, b);
     }
 
+    void testAnInterruptEndsEveryWait() {
+        final Duration day = Duration.ofDays(1);
+        a.engine.publish("md").send(new byte[1]);
+        final Sender sender = fullSender(a.engine.peer("a"));
+        final Task<Boolean> send =
+            parked(() -> sender.send(new byte[1000], day) == Outlet.BACK_PRESSURED && Thread.interrupted());
+        send.thread.interrupt();
+        expect(send.result.join(), true);
+        stopA();
+        final Task<Boolean> read = inside("readerNext", () -> {
+            try (JournalReader reader = JournalReader.open(journal, "md")) {
+                reader.seek(2);
+                return reader.next(day).kind() == JournalEntry.Kind.END && Thread.interrupted();
+            }
+        });
+        read.thread.interrupt();
+        expect(read.result.join(), true);
+        b.engine.detach();
+        for (int round = 0; round < 2; ++round) {
+            final Task<Boolean> loop = inside("engineWait", () -> {
+                b.engine.attach();
+                while (!b.engine.stopRequested()) {
+                    b.engine.await();
+                    b.engine.poll(b);
+                }
+                b.engine.await();
+                b.engine.detach();
+                return Thread.interrupted();
+            });
+            expect(b.engine.health().deviceError(), "");
+            loop.thread.interrupt();
+            expect(loop.result.join(), true);
+        }
+    }
+
+    void testOtherThreadsMayWatchAndCloseASenderThatWaits() {
+        final Sender sender = fullSender(a.connect(b));
+        onAnotherThread(() -> expect(sender.send(new byte[1000], Duration.ofMillis(2)), Outlet.BACK_PRESSURED));
+        final Task<Long> send = parked(() -> sender.send(new byte[1000], Duration.ofMinutes(1)));
+        Node.until(() -> sender.takeReport().isEmpty() && sender.handled() == send.result.getNow(-1L), a, b);
+        final Sender other = fullSender(a.engine.peer("b"));
+        final Task<BowlineException> last =
+            parked(() -> thrown(BowlineException.class, () -> other.send(new byte[1000], Duration.ofMinutes(1))));
+        other.close();
+        expect(last.result.join().status(), Status.CLOSED);
+        stopA();
+    }
+
+    void testEachRequestGetsOneCallback() {
+        final Peer peer = a.connect(b);
+        final Peer absent = a.engine.peer("absent");
+        final Duration day = Duration.ofDays(1);
+        final List<Object> seen = new ArrayList<>();
+        final long second = absent.request(new byte[0], day, it -> seen.add(it.outcome() + " " + it.uncertain()));
+        final long first = peer.request(ByteBuffer.allocate(1), day, it -> {
+            expect(a.engine.cancelRequest(second), true);
+            seen.addAll(List.of(it.id(), it.text(), it));
+            throw new ArithmeticException();
+        });
+        final List<Request> kept = new ArrayList<>();
+        while (kept.isEmpty()) {
+            a.poll(a, 256);
+            b.poll(it -> {
+                kept.add(it.request());
+                it.peer().answer(it.request().id(), ByteBuffer.wrap("yes".getBytes()));
+                it.peer().send(new byte[] {-1});
+            }, 256);
+        }
+        thrown(ArithmeticException.class, () -> Node.until(() -> false, a, b));
+        expect(seen.subList(0, 3), List.of("CANCELLED false", first, "yes"));
+        refused(Status.WRONG_STATE, ((Reply) seen.get(3))::text, kept.get(0)::id);
+        expect(a.engine.cancelRequest(first), false);
+        Node.until(() -> a.messages.size() == 1, a, b);
+
+        seen.clear();
+        absent.request(new byte[0], Duration.ofMillis(20), it -> {
+            refused(Status.WRONG_STATE, () -> a.engine.poll(a), a.engine::close);
+            seen.add(it.outcome());
+        });
+        while (seen.isEmpty()) {
+            if (a.engine.await()) {
+                a.engine.poll(a);
+            }
+        }
+        peer.request(new byte[0], day, it -> seen.add(it.outcome() + " " + it.uncertain()));
+        Node.until(() -> peer.handled() == 2, a, b);
+        stopA();
+        expect(seen, List.of(Reply.Outcome.TIMED_OUT, "CANCELLED true"));
+    }
+
     void testAVirtualThreadCannotOwnAnEngine() throws Exception {
         if (Runtime.version().feature() >= 21) {
             final Object threads = Executors.class.getMethod("newVirtualThreadPerTaskExecutor").invoke(null);
@@ -404,6 +525,20 @@ final class Tests {
         thrown(NullPointerException.class, () -> a.engine.poll(null));
         a.engine.await(Duration.ofSeconds(Long.MIN_VALUE));
         expect(Bowline.symbolKey("42"), 42L);
+        for (final String symbol : List.of("", "\u00e9\u20ac", "a\0b", "\ud83d\ude00")) {
+            long hash = 0xCBF29CE484222325L;
+            for (final byte it : symbol.getBytes(StandardCharsets.UTF_8)) {
+                hash = (hash ^ (it & 0xFF)) * 0x100000001B3L;
+            }
+            expect(Bowline.symbolKey(symbol), hash);
+        }
+        final Duration negative = Duration.ofMillis(-5);
+        Map.<String, Runnable>of(
+            "expire_after", () -> a.engine.publish("md", new PublishOptions().submit(true).expireAfter(negative)),
+            "hold_limit", () -> a.engine.publish("md", new PublishOptions().holdLimit(negative)),
+            "conflate_after", () -> a.engine.subscribe("md", new SubscribeOptions().conflateAfter(negative)),
+            "external", () -> a.engine.installView(List.of("b")))
+            .forEach((word, call) -> expect(thrown(BowlineException.class, call).getMessage().contains(word), true));
     }
 
     void testReportsAndStatuses() {
@@ -472,6 +607,7 @@ final class Tests {
         expect(got.arrivalTime() >= got.sendTime(), true);
         expect(subscription.status(), new SubscriptionStatus(1, 1, 0));
         expect(topic.status(), new PublisherStatus(1, 2, 2, 2, true, false));
+        expect(topic.synced(), 2L);
         expect(topic.journalError(), Optional.empty());
         final SubscriberStatus subscriber = topic.subscribers().get(0);
         expect(List.of(subscriber.peer().name(), subscriber.handled(), subscriber.holds()), List.of("b", 0L, true));

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Compiles the library and its tests into FOLDER, with all warnings as errors, and makes FOLDER/program: see ../run.py.
 # It needs no Maven, and so no network. JAVA_HOME selects another JDK than that of `javac`.
+# A second argument names a folder with other copies of the examples.
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 root=$here/../../..
@@ -11,7 +12,7 @@ quick=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData)
 rm -rf "$out/classes" "$out/include"
 "$jdk/bin/javac" "${quick[@]/#/-J}" --release 17 -encoding UTF-8 -Xlint:all -Xdoclint:all/protected,-missing -Werror \
     -d "$out/classes" -h "$out/include" "$root"/java/src/main/java/bowline/*.java "$here"/*.java \
-    "$root"/examples/tutorial/*.java
+    "${2:-$root/examples/tutorial}"/*.java
 # With javac's header, the compiler checks each function against its native method.
 "$root/java/build-jni.sh" "$jdk" "$out/classes" -Wall -Wextra -Wpedantic -Wconversion -Wno-unused-parameter -Werror \
     -Wmissing-prototypes -include "$out/include/bowline_Native.h"

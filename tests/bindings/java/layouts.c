@@ -8,6 +8,7 @@
 #include "bowline/items.h"
 #include "bowline/journal.h"
 #include "bowline/topic.h"
+#include "bowline/topic_list.h"
 
 static void say(const char* type, const char* name, size_t value) { printf("%s %s %zu\n", type, name, value); }
 
@@ -33,6 +34,12 @@ int main(void) {
     SAVED("POSITION", position), SAVED("STATE", state), SAVED("LENGTH", length);
     say("Dispatcher", "ITEM_BYTES", sizeof(bowline_item)), say("Dispatcher", "CONTENT", offsetof(bowline_item, as));
     say("Peer", "HANDLED", offsetof(bowline_peer_status, handled));
+    say("Publisher", "SYNCED", offsetof(bowline_publisher_status, synced));
+    say("Publisher", "COMMITTED", offsetof(bowline_submitter_status, committed));
+    say("Reply$Outcome", "UNDELIVERED", BOWLINE_REQUEST_UNDELIVERED);
+    say("ListedNode$State", "INVALID", BOWLINE_LISTED_STATE_INVALID);
+    say("ListedTopic$Journal", "FAILED", BOWLINE_LISTED_JOURNAL_FAILED);
+    say("ListedTopic$Role", "LEADER", BOWLINE_LISTED_ROLE_LEADER);
 
     say_names("EventKind", bowline_event_kind_name);
     say_names("Event$Down", bowline_down_name);

@@ -12,7 +12,8 @@ meson install -C "$build_root" --no-rebuild --quiet --destdir "$work/tree" >"$wo
 PKG_CONFIG_PATH=$(dirname "$(find "$work/tree" -name bowline.pc)")
 PATH=$(dirname "$(find "$work/tree" -path '*/bin/bowline')"):$PATH
 export PKG_CONFIG_PATH CHECKOUT=$work/checkout MAVEN_OPTS="-Dmaven.repo.local=$work/repository -XX:TieredStopAtLevel=1"
-unset BOWLINE_LIBRARY LD_LIBRARY_PATH CLASSPATH
+unset BOWLINE_LIBRARY CLASSPATH
+export LD_LIBRARY_PATH=${PKG_CONFIG_PATH%/*} # as the page says for a prefix of your own
 mkdir "$CHECKOUT" "$work/project"
 tar -C "$source_root" --exclude=target -c java include | tar -C "$CHECKOUT" -x
 
@@ -34,5 +35,5 @@ grep -q 'bowline/Engine.html$' "$work/javadoc" || fail "the Javadoc lacks Engine
 
 step "SBE"
 cd "$CHECKOUT/java/examples/sbe"
-LD_LIBRARY_PATH=${PKG_CONFIG_PATH%/*} follow README.md
+follow README.md
 grep '^order' README.md | diff - target/read # following a page lets numbers differ

@@ -1,12 +1,14 @@
 #!/usr/bin/env bash
 # The linters and tests of the Java library, apart from the behaviours that all languages share.
 source "$(dirname "$0")/../../e2e/helpers/lib.sh"
-need_command javac nm
+need_command javac nm readelf
 here=$source_root/tests/bindings/java
 
 step "javac and the C compiler have no warning"
 "$here/build.sh" "$work"
 cd "$work"
+java=(./java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC)
+start orphan "${java[@]}" Operation ownerEnds # it mostly waits
 
 step "no line is longer than 120 characters"
 find "$source_root"/{java,bench/java,examples/tutorial} "$here" -name target -prune -o -name '*.java' -exec cat {} + |
@@ -28,6 +30,38 @@ lacks tests.out WARNING || fail "the JVM objects to the JNI layer"
 
 step "a flood allocates nothing, even without the optimizations that could hide an allocation"
 ./java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmn8m Flood
+
+step "the log, the checked mode, a second class loader, a closed memory segment and a sender on hold"
+mapfile -t modules < <(./java --list-modules | sed -n 's/^\(jdk.incubator.foreign\)@.*/--add-modules=\1/p')
+start own "${java[@]}" "${modules[@]}" -Dbowline.checked=true Operation log checked loadTwice closedSegment heldSender
+finish_ok own 60
+says own '^\{"time":.*"node":"lost"' || fail "the JSON log is not on standard error"
+
+step "shutdown hooks close their engines"
+start hooks "${java[@]}" Operation hooks
+finish_ok hooks 60
+for text in 'hook of '{ended,reads-true,reads-false,exits} 'stopped by its owner' 'a shutdown hook has closed' \
+    "'main' has called System.exit"; do
+    says hooks "$text" || fail "it has not said: $text"
+done
+
+step "an engine whose thread has ended is closed"
+finish_ok orphan 60
+
+step "the JNI layer names no path of this machine, and finds the library where the system does"
+readelf -d classes/bowline/libbowline_jni.so | lacks - -E 'PATH|\[.*/' || fail "it has the path above"
+LD_LIBRARY_PATH=${BOWLINE_LIBRARY%/*} env -u BOWLINE_LIBRARY "${java[@]}" Operation loadTwice
+
+step "a temporary directory that cannot be used is refused with advice, which works"
+"${java[@]}" -Djava.io.tmpdir=missing Behaviours errors 2>missing.txt && fail "it was accepted"
+grep -q 'into missing.*-Dbowline.tmpdir' missing.txt || fail "no advice: $(cat missing.txt)"
+"${java[@]}" -Djava.io.tmpdir=missing -Dbowline.tmpdir=. Behaviours errors
+if unshare --mount true 2>/dev/null; then
+    mkdir strict
+    unshare --mount sh -c 'mount -t tmpfs -o noexec tmpfs strict && exec "$@"' sh \
+        "${java[@]}" -Djava.io.tmpdir=strict Behaviours errors 2>strict.txt && fail "it was accepted"
+    grep -q 'strict is mounted with noexec.*-Dbowline.tmpdir' strict.txt || fail "no advice: $(cat strict.txt)"
+fi
 
 step "a library that is too old is refused with advice"
 cc -shared -x c /dev/null -Wl,-soname,libbowline.so.1 -o old.so

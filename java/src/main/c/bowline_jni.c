@@ -6,11 +6,14 @@
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "bowline/batch.h"
 #include "bowline/bowline.h"
 #include "bowline/items.h"
 #include "bowline/journal.h"
 #include "bowline/topic.h"
+#include "bowline/topic_list.h"
 
 #define P(address) ((void*)(intptr_t)(address))
 #define U(number) ((uint64_t)(number))
@@ -31,6 +34,36 @@ JNIEXPORT jlong JNICALL Java_bowline_Native_lastError(JNIEnv* env, jclass type) 
 
 JNIEXPORT jlong JNICALL Java_bowline_Native_version(JNIEnv* env, jclass type) { return (jlong)bowline_version(); }
 /* NOLINTEND(readability-identifier-naming) */
+
+/* ---- methods that make several calls ---- */
+
+METHOD(addressUnlessSet, jobject buffer, jobject field) {
+    jobject value = (*env)->GetObjectField(env, buffer, (*env)->FromReflectedField(env, field));
+    return value != NULL ? 0 : (jlong)(*env)->GetDirectBufferAddress(env, buffer);
+}
+
+METHOD(symbolKeyOfString, jstring symbol) {
+    const char* const text = (*env)->GetStringUTFChars(env, symbol, NULL);
+    if (text == NULL) {
+        return 0; /* with an OutOfMemoryError */
+    }
+    const uint64_t key = bowline_symbol_key(text, strlen(text));
+    (*env)->ReleaseStringUTFChars(env, symbol, text);
+    return (jlong)key;
+}
+
+METHOD(logQueueCreate, jlong config) {
+    bowline_log_queue* queue = NULL;
+    bowline_status status = bowline_log_queue_create(&queue);
+    if (status == BOWLINE_OK) {
+        status = bowline_config_set_log_queue(P(config), queue);
+    }
+    if (status != BOWLINE_OK) {
+        bowline_log_queue_destroy(queue);
+        return -(jlong)status;
+    }
+    return (jlong)queue;
+}
 
 /* ---- callbacks, each of which passes the address of its struct to a LongConsumer ---- */
 
@@ -57,7 +90,7 @@ static void call_back(struct Callback* callback, const void* argument) {
     }
 }
 
-static jlong end_callbacks(struct Callback* callback, bowline_status status) {
+static jlong end_callbacks(struct Callback* callback, jlong status) {
     if (callback->thrown != NULL) {
         (*callback->env)->Throw(callback->env, callback->thrown);
     }
@@ -79,6 +112,23 @@ METHOD(engineLoadSnapshot, jlong engine, jlong topic, jobject consumer) {
     return callback.accept == NULL
                ? BOWLINE_NO_MEMORY
                : end_callbacks(&callback, bowline_engine_load_snapshot(P(engine), P(topic), on_snapshot, &callback));
+}
+
+struct Change {
+    const char* what;
+    int needs_restart;
+};
+
+static void on_change(void* callback, const char* what, int needs_restart) {
+    const struct Change change = {what, needs_restart};
+    call_back(callback, &change);
+}
+
+METHOD(engineReload, jlong engine, jlong config, jobject consumer) {
+    struct Callback callback = begin_callbacks(env, consumer);
+    return callback.accept == NULL
+               ? BOWLINE_NO_MEMORY
+               : end_callbacks(&callback, bowline_engine_reload(P(engine), P(config), on_change, &callback));
 }
 
 /* A stop stores each message and event in `item`, where Java also finds those of a poll. */
@@ -108,6 +158,34 @@ METHOD(stop, jlong engine, jlong linger, jlong item, jobject consumer) {
                : end_callbacks(&stop.callback, bowline_engine_stop(P(engine), &handler, linger));
 }
 
+/* A request ends in a later call than the one that has sent it, so its callback uses the consumer of that call. */
+static struct Callback** ending_call(void) {
+    static _Thread_local struct Callback* innermost;
+    return &innermost;
+}
+
+struct Ended {
+    void* slot;
+    uint64_t outcome;
+    const void* data;
+    size_t length;
+};
+
+static void on_reply(void* slot, bowline_outcome outcome, const void* data, size_t length) {
+    const struct Ended ended = {slot, outcome, data, length};
+    call_back(*ending_call(), &ended);
+}
+
+#define ENDING(call)                                                      \
+    {                                                                     \
+        struct Callback callback = begin_callbacks(env, consumer);        \
+        struct Callback* const outer = *ending_call();                    \
+        *ending_call() = &callback;                                       \
+        const jlong result = callback.accept == NULL ? 0 : (jlong)(call); \
+        *ending_call() = outer;                                           \
+        return end_callbacks(&callback, result);                          \
+    }
+
 /* ---- calls whose last argument receives a result: they return it, or the negated status ---- */
 
 #define RESULT(Type, function, ...)                                   \
@@ -131,6 +209,13 @@ METHOD(enginePublish, jlong engine, jlong name, jlong options)
     RESULT(bowline_publisher*, bowline_engine_publish, P(engine), P(name), P(options))
 METHOD(engineSubscribe, jlong engine, jlong pattern, jlong options)
     RESULT(bowline_subscription*, bowline_engine_subscribe, P(engine), P(pattern), P(options))
+METHOD(engineView, jlong engine) RESULT(bowline_view*, bowline_engine_view, P(engine))
+METHOD(logQueueTake, jlong queue, jlong level) RESULT(const char*, bowline_log_queue_take, P(queue), P(level))
+METHOD(requestsCreate, jlong limit) RESULT(bowline_requests*, bowline_requests_create, U(limit))
+METHOD(requestsSend, jlong requests, jlong peer, jlong data, jlong length, jlong timeout, jlong slot)
+    RESULT(uint64_t, bowline_requests_send, P(requests), P(peer), P(data), U(length), timeout, on_reply, P(slot))
+static jlong is_reply(jlong requests, jlong message) RESULT(int, bowline_requests_on_message, P(requests), P(message))
+METHOD(requestsOnMessage, jlong requests, jlong message, jobject consumer) ENDING(is_reply(requests, message))
 
 METHOD(peerSend, jlong peer, jlong data, jlong length) RESULT(uint64_t, bowline_peer_send, P(peer), P(data), U(length))
 METHOD(peerSendNow, jlong peer, jlong data, jlong length)
@@ -193,12 +278,38 @@ METHOD(engineOverdueHint, jlong engine) RETURN(bowline_engine_overdue_hint(P(eng
 METHOD(engineStopRequested, jlong engine) RETURN(bowline_engine_stop_requested(P(engine)))
 METHOD(engineDescribe, jlong engine) RETURN(bowline_engine_describe(P(engine)))
 METHOD(enginePeerAt, jlong engine, jlong index) RETURN(bowline_engine_peer_at(P(engine), U(index)))
-METHOD(engineReload, jlong engine, jlong config) RETURN(bowline_engine_reload(P(engine), P(config), NULL, NULL))
 METHOD(engineSaveSnapshot, jlong engine, jlong position, jlong state, jlong length)
     RETURN(bowline_engine_save_snapshot(P(engine), P(position), P(state), U(length)))
 METHOD(engineDetach, jlong engine) RETURN(bowline_engine_detach(P(engine)))
 METHOD(engineAttach, jlong engine) RETURN(bowline_engine_attach(P(engine)))
 METHOD(engineDestroy, jlong engine) RETURN(bowline_engine_destroy(P(engine)))
+METHOD(engineInstallView, jlong engine, jlong names, jlong count)
+    RETURN(bowline_engine_install_view(P(engine), P(names), U(count)))
+METHOD(engineRequestTopicList, jlong engine, jlong pattern)
+    RETURN(bowline_engine_request_topic_list(P(engine), P(pattern)))
+METHOD(engineIsTopicListComplete, jlong engine) RETURN(bowline_engine_is_topic_list_complete(P(engine)))
+
+METHOD(viewId, jlong view) RETURN(bowline_view_id(P(view)))
+METHOD(viewSelf, jlong view) RETURN(bowline_view_self(P(view)))
+METHOD(viewMemberCount, jlong view) RETURN(bowline_view_member_count(P(view)))
+METHOD(viewMemberAt, jlong view, jlong index, jlong member) RETURN(bowline_view_member_at(P(view), U(index), P(member)))
+METHOD(viewFree, jlong view) VOID(bowline_view_free(P(view)))
+
+METHOD(configGet, jlong config, jlong key, jlong buffer, jlong capacity, jlong length)
+    RETURN(bowline_config_get(P(config), P(key), P(buffer), U(capacity), P(length)))
+METHOD(logQueueClose, jlong queue) VOID(bowline_log_queue_close(P(queue)))
+METHOD(logQueueDestroy, jlong queue) VOID(bowline_log_queue_destroy(P(queue)))
+
+METHOD(requestsCancel, jlong requests, jlong id, jobject consumer) ENDING(bowline_requests_cancel(P(requests), U(id)))
+METHOD(requestsOnEvent, jlong requests, jlong event, jobject consumer)
+    ENDING(bowline_requests_on_event(P(requests), P(event)))
+METHOD(requestsExpire, jlong requests, jobject consumer) ENDING(bowline_requests_expire(P(requests)))
+METHOD(requestsCertainty, jlong requests) RETURN(bowline_requests_certainty(P(requests)))
+METHOD(requestsTimeLeft, jlong requests) RETURN(bowline_requests_time_left(P(requests)))
+METHOD(requestsDestroy, jlong requests) VOID(bowline_requests_destroy(P(requests)))
+METHOD(messageRequest, jlong message, jlong id, jlong body) RETURN(bowline_message_request(P(message), P(id), P(body)))
+METHOD(peerAnswer, jlong peer, jlong id, jlong data, jlong length)
+    RETURN(bowline_peer_answer(P(peer), U(id), P(data), U(length)))
 
 METHOD(wakerWake, jlong waker) VOID(bowline_waker_wake(P(waker)))
 METHOD(wakerRequestStop, jlong waker) VOID(bowline_waker_request_stop(P(waker)))
@@ -260,6 +371,8 @@ METHOD(mergedReportIngestEvents, jlong reader) RETURN(bowline_merged_reader_repo
 METHOD(mergedClose, jlong reader) VOID(bowline_merged_reader_close(P(reader)))
 
 LISTING(engineMembers, bowline_engine_members, bowline_member_status)
+LISTING(engineHealth, bowline_engine_health, bowline_health)
+LISTING(engineTopicList, bowline_engine_topic_list, bowline_listed_node)
 LISTING(publisherSubscribers, bowline_publisher_subscribers, bowline_subscriber_status)
 LISTING(subscriptionPositions, bowline_subscription_positions, bowline_topic_position)
 LISTING(journalList, bowline_journal_list, bowline_journal_log)

@@ -12,8 +12,20 @@ public final class Bowline {
         return Memory.getText(Native.version());
     }
 
-    /** Returns the message key for a symbol. It is the same in every language, and in the command. */
+    /**
+     * Returns the message key for a symbol. It is the same in every language, and in the command. The call allocates
+     * only if the symbol has a NUL, or a character beyond U+FFFF.
+     */
     public static long symbolKey(String symbol) {
+        for (int at = 0; at < symbol.length(); ++at) {
+            if (symbol.charAt(at) == 0 || Character.isSurrogate(symbol.charAt(at))) {
+                return keyOfEncoded(symbol);  // JNI's encoding of these is not UTF-8
+            }
+        }
+        return Native.symbolKeyOfString(symbol);
+    }
+
+    private static long keyOfEncoded(String symbol) {
         final byte[] bytes = symbol.getBytes(StandardCharsets.UTF_8);
         try (Arena arena = new Arena()) {
             return Native.symbolKey(arena.bytes(bytes), bytes.length);

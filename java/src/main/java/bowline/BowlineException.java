@@ -1,6 +1,6 @@
 package bowline;
 
-/** A call has failed. The message is the library's own text, which says what is wrong, where, and what to do. */
+/** A call has failed. The message says what is wrong, where, and what to do. */
 public final class BowlineException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

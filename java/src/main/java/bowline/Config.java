@@ -41,6 +41,17 @@ public final class Config {
         use(config -> Native.check(Native.configValidate(config)));
     }
 
+    /** A setting of a bowline_config. */
+    static String get(long config, String key) {
+        try (Arena arena = new Arena()) {
+            final long length = arena.allocate(Long.BYTES);
+            Native.configGet(config, arena.text(key), 0, 0, length);
+            final long text = arena.allocate(Memory.getLong(length) + 1);
+            Native.check(Native.configGet(config, arena.text(key), text, Memory.getLong(length) + 1, 0));
+            return Memory.getText(text);
+        }
+    }
+
     /** Calls the function with a bowline_config that lives for that call. */
     long use(LongUnaryOperator function) {
         try (Arena arena = new Arena()) {

@@ -20,7 +20,8 @@ final class Dispatcher {
     private final long address;
     private final LongBuffer items;  // cheaper to read than a ByteBuffer
     private final ByteBuffer overdueHint;
-    private final Message message;
+    private Message message;
+    private Requests requests;  // null until the first request
     private boolean isInHandler;
     private boolean isBroken;
 
@@ -35,7 +36,25 @@ final class Dispatcher {
     }
 
     boolean isInHandler() {
-        return isInHandler;
+        return isInHandler || (requests != null && requests.isInCallback());
+    }
+
+    Requests requests() {
+        if (requests == null) {
+            requests = new Requests(engine);
+        }
+        return requests;
+    }
+
+    /** Until a poll has to end a request, or Times.FOR_EVER. */
+    long nanosLeft() {
+        return requests == null ? Times.FOR_EVER : requests.nanosLeft();
+    }
+
+    void close() {
+        if (requests != null) {
+            requests.close();
+        }
     }
 
     void breakPoll() {
@@ -44,7 +63,11 @@ final class Dispatcher {
 
     int poll(Handler handler, int limit) {
         final long count = Native.result(Native.engineBeginPoll(handle, address, Math.min(limit, ITEMS_MAX)));
-        return count == 0 ? 0 : deliverAll(handler, (int) count);
+        final int handled = count == 0 ? 0 : deliverAll(handler, (int) count);
+        if (requests != null) {
+            requests.expire();
+        }
+        return handled;
     }
 
     /** Most polls are empty, so the JIT compiler takes the rest of poll() for cold, and would inline little there. */
@@ -62,7 +85,13 @@ final class Dispatcher {
     }
 
     void stop(Handler handler, long lingerNanos) {
-        Native.check(Native.stop(handle, lingerNanos, address, item -> deliver(handler, 0)));
+        try {
+            Native.check(Native.stop(handle, lingerNanos, address, item -> deliver(handler, 0)));
+        } finally {
+            if (requests != null) {
+                requests.cancelAll();
+            }
+        }
     }
 
     private boolean isOverdue() {
@@ -75,15 +104,34 @@ final class Dispatcher {
         try {
             final int word = index * (ITEM_BYTES / Long.BYTES);
             if (items.get(word) == 0) {
+                if (Payload.IS_CHECKED) {
+                    message = new Message(engine, items, address);
+                }
                 message.moveTo(word + CONTENT / Long.BYTES);
-                handler.onMessage(message);
+                if (requests == null || !requests.onMessage(message)) {
+                    handler.onMessage(message);
+                }
             } else {
-                handler.onEvent(eventAt(address + index * ITEM_BYTES + CONTENT));
+                deliverEvent(handler, address + index * ITEM_BYTES + CONTENT);
             }
         } finally {
             isInHandler = false;
-            message.invalidate();
+            message.end();
             engine.endClaim();
+        }
+    }
+
+    private void deliverEvent(Handler handler, long struct) {
+        final Event event = eventAt(struct);
+        if (event.kind() == EventKind.TOPIC_ENDED || event.kind() == EventKind.TOPIC_CLOSED) {
+            engine.forgetTopicAt(Native.eventTopic(struct));
+        }
+        try {
+            if (requests != null) {
+                requests.onEvent(struct);
+            }
+        } finally {
+            handler.onEvent(event);
         }
     }
 

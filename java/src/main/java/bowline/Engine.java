@@ -8,23 +8,34 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.function.LongUnaryOperator;
 
 /**
  * A running node. It belongs to the thread that has started it, which must be a platform thread. Other threads may
- * call {@link #wake()}, {@link #requestStop()} and {@link #attach()}, and send through a {@link Sender}.
+ * call {@link #wake()}, {@link #requestStop()}, {@link #health()} and {@link #attach()}, and send through a
+ * {@link Sender}. If the owner ends without closing or detaching the engine, and no thread attaches it within 5
+ * seconds, the engine is closed.
+ *
+ * <p>The diagnostic log goes to the {@link System.Logger} {@code bowline.NAME}, where NAME is the node's name. If the
+ * engine starts with {@code log_format = json}, it goes to standard error.
  */
 public final class Engine implements AutoCloseable {
     private static final int POLL_LIMIT = 256;
     private static final int SCRATCH_BYTES = 128;
+    private static final String CLOSED = "the engine is closed: start a new one, and take peers and topics from that";
 
     final Owner owner = new Owner(Owner.platformThread());
+    final Names submitters = new Names();
+    private final Log log = new Log();
+    private final Closer closer = new Closer(this, log);
     private final Arena arena = new Arena();
     private final long scratch = arena.allocate(SCRATCH_BYTES);
     private final long handle;
     private final Dispatcher dispatcher;
     private Table<Peer> peers = new Table<>();
     private Table<String> topics = new Table<>();  // by the address of the name
+    private Waiter waiter = new Waiter(this);
     private Claim claim;  // the open one, or null
     private long waker;  // opened when it is first needed, and guarded by `owner`
 
@@ -32,8 +43,15 @@ public final class Engine implements AutoCloseable {
         final long items;
         try {
             items = arena.allocate(Dispatcher.ITEMS_BYTES);
-            handle = config.use(settings -> Native.result(Native.engineStart(settings)));
-        } catch (RuntimeException error) {
+            closer.start();  // now, since a later thread would inherit the CPU to which the engine may pin this one
+            handle = config.use(settings -> {
+                log.open(settings);
+                return Native.result(Native.engineStart(settings));
+            });
+        } catch (RuntimeException | Error error) {
+            owner.close(CLOSED);
+            closer.onOwnerChanged();
+            log.close();
             arena.close();
             throw error;
         }
@@ -53,10 +71,11 @@ public final class Engine implements AutoCloseable {
     /**
      * Runs the engine once, and passes up to {@code limit} messages and events to the handler, in order. Returns their
      * number. If the handler throws, its item counts as handled, and the next poll continues with the following one.
+     * A limit of 0 keeps the node running without reading, which passes back-pressure on to those who send to it.
      */
     public int poll(Handler handler, int limit) {
         Objects.requireNonNull(handler);
-        enterOutsideHandler();
+        enterLoop();
         if (limit < 0) {
             throw new BowlineException(Status.INVALID_ARGUMENT, "limit: must be 0 or more, not " + limit);
         }
@@ -73,8 +92,8 @@ public final class Engine implements AutoCloseable {
     }
 
     /**
-     * Sleeps until a poll has work, and returns true, or until a signal arrives. {@link Thread#interrupt()} does not
-     * end the wait, but {@link #wake()} does.
+     * Sleeps until a poll has work, and returns true, or until a signal arrives. {@link #wake()} and
+     * {@link Thread#interrupt()} end the wait. An interrupt stays set, and until it is cleared no wait sleeps.
      */
     public boolean await() {
         return await(Times.FOR_EVER);
@@ -86,8 +105,13 @@ public final class Engine implements AutoCloseable {
     }
 
     private boolean await(long nanos) {
-        enterOutsideHandler();
-        return Native.result(Native.engineWait(handle, nanos)) != 0;
+        enterLoop();
+        if (!waiter.isOpen()) {
+            waiter = new Waiter(this);
+        }
+        final long left = dispatcher.nanosLeft();
+        final boolean endsRequest = left != Times.FOR_EVER && (nanos == Times.FOR_EVER || left <= nanos);
+        return waiter.await(handle, endsRequest ? left : nanos) || (endsRequest && dispatcher.nanosLeft() == 0);
     }
 
     /** Ends the current wait, or else the next one. Any thread may call it. It does nothing after the close. */
@@ -110,12 +134,14 @@ public final class Engine implements AutoCloseable {
     }
 
     /**
-     * Returns whether {@link #requestStop()} or {@code bowline ctl stop} has asked the program to stop. The engine
-     * rejects that command until the program has called this method once.
+     * Returns whether {@link #requestStop()}, a shutdown hook's {@link #close()} or {@code bowline ctl stop} has asked
+     * the program to stop, this thread is interrupted, or the engine has failed: see {@link Health#deviceError()}. The
+     * engine rejects that command until the program has called this method once.
      */
     public boolean stopRequested() {
         owner.check();
-        return Native.engineStopRequested(handle) != 0;
+        closer.onStopRequestRead();
+        return Native.engineStopRequested(handle) != 0 || Thread.currentThread().isInterrupted();
     }
 
     /** Stops with a linger time of one second: see {@link #stop(Handler, Duration)}. */
@@ -127,19 +153,34 @@ public final class Engine implements AutoCloseable {
      * Waits up to {@code linger} for the peers to handle this node's messages, and ends the node. The handler gets
      * every message that the node has acknowledged, and the last reports. If it throws, it still gets all the others,
      * and this call then throws the first exception. A second stop does nothing. You must still close the engine.
+     * An interrupt does not shorten the wait, so an interrupted task still delivers its last messages.
      */
     public void stop(Handler handler, Duration linger) {
         Objects.requireNonNull(handler);
         enterOutsideHandler();
+        closer.onStop(Times.nanos(linger));
         dispatcher.stop(handler, Times.nanos(linger));
+        log.close();
     }
 
     /**
      * Frees the engine. If it is still running, it stops without a handler, and the peers report the messages that it
      * has not read. Another thread may close an engine that has no owner. A second close does nothing.
+     *
+     * <p>In a shutdown hook, the call requests a stop, and waits until the owner has closed the engine, for up to 10
+     * seconds and the linger time of its stop. If the program has never called {@link #stopRequested()}, the owner's
+     * next poll or wait closes the engine and throws. An owner that has called {@link System#exit(int)} cannot do that.
      */
     @Override
     public void close() {
+        if (owner.isCurrent() || !Threads.isJvmExiting() || closer.awaitOwner()) {
+            free(CLOSED);
+            log.close();
+        }
+    }
+
+    /** `why` is the text for later calls. */
+    void free(String why) {
         synchronized (owner) {
             if (owner.isClosed()) {
                 return;
@@ -147,7 +188,9 @@ public final class Engine implements AutoCloseable {
             owner.attach(handle);
             enterOutsideHandler();
             Native.check(Native.engineDestroy(handle));
-            owner.close();
+            owner.close(why);
+            closer.onOwnerChanged();
+            dispatcher.close();
             Native.wakerClose(waker);
             arena.close();
         }
@@ -159,9 +202,10 @@ public final class Engine implements AutoCloseable {
         owner.detach(handle);
     }
 
-    /** Makes this thread the owner of an engine that was detached, or whose owner has ended. */
+    /** Makes this thread the owner of an engine that was detached, or whose owner has just ended. */
     public void attach() {
         owner.attach(handle);
+        closer.onOwnerChanged();
         endClaim();  // an owner that has ended may have left one open
     }
 
@@ -238,14 +282,78 @@ public final class Engine implements AutoCloseable {
 
     /** Applies the changes that need no restart, such as added peers and permissions. */
     public void reload(Config config) {
+        reload(config, change -> { });
+    }
+
+    /** Like {@link #reload(Config)}, and then passes on each difference, including those that need a restart. */
+    public void reload(Config config, Consumer<ConfigChange> onChange) {
+        Objects.requireNonNull(onChange);
         enter();
-        config.use(settings -> Native.check(Native.engineReload(handle, settings)));
+        Struct.list(each -> config.use(it -> Native.check(Native.engineReload(handle, it, each))), ConfigChange::read)
+            .forEach(onChange);
     }
 
     /** Returns the nodes that are configured or have been found, whether or not they answer. */
     public List<Member> members() {
         owner.check();
         return Struct.list(each -> Native.engineMembers(handle, each), Member::read);
+    }
+
+    /** Returns why the node may be unable to reach its peers. Any thread may call it, also after the stop. */
+    public Health health() {
+        synchronized (owner) {
+            if (owner.isClosed()) {
+                owner.check();
+            }
+            return Struct.list(each -> Native.engineHealth(handle, each), Health::read).get(0);
+        }
+    }
+
+    /** Returns the current view. */
+    public View view() {
+        owner.check();
+        return View.take(Native.result(Native.engineView(handle)));
+    }
+
+    /**
+     * With {@code views = external}, sets the view to these peers and this node. {@link EventKind#VIEW_CHANGED} tells
+     * when that is done.
+     */
+    public void installView(List<String> names) {
+        enter();
+        try (Arena arguments = new Arena()) {
+            final long[] texts = names.stream().mapToLong(arguments::text).toArray();
+            Native.check(Native.engineInstallView(handle, arguments.longs(texts), texts.length));
+        }
+    }
+
+    /**
+     * Asks every peer, and this node, for its topics that match the pattern, and discards earlier answers. Poll until
+     * {@link #isTopicListComplete()} or your own time limit, and then call {@link #topicList()}.
+     */
+    public void requestTopicList(String pattern) {
+        enter();
+        try (Arena arguments = new Arena()) {
+            Native.check(Native.engineRequestTopicList(handle, arguments.text(pattern)));
+        }
+    }
+
+    /** Returns whether all nodes that are up have answered. Right after the start, no peer is up. */
+    public boolean isTopicListComplete() {
+        owner.check();
+        return Native.engineIsTopicListComplete(handle) != 0;
+    }
+
+    /** Returns the answers so far to {@link #requestTopicList(String)}, sorted by name. */
+    public List<ListedNode> topicList() {
+        owner.check();
+        return Struct.list(each -> Native.engineTopicList(handle, each), ListedNode::read);
+    }
+
+    /** Ends a request, and calls its callback now. Returns false if it has ended already. The peer is not told. */
+    public boolean cancelRequest(long id) {
+        enter();
+        return requests().cancel(id);
     }
 
     /** Returns the engine's counters by name. The call is expensive. */
@@ -287,6 +395,14 @@ public final class Engine implements AutoCloseable {
         return topic;
     }
 
+    void forgetTopicAt(long address) {
+        topics = topics.without(address);
+    }
+
+    Requests requests() {
+        return dispatcher.requests();
+    }
+
     /** An output struct whose field `size` is set. It is valid until the next call. */
     long scratch(int bytes) {
         Memory.putLong(scratch, bytes);
@@ -304,6 +420,14 @@ public final class Engine implements AutoCloseable {
         if (dispatcher.isInHandler()) {
             throw new BowlineException(Status.WRONG_STATE,
                 "a handler cannot poll, wait for, detach, stop or close its engine: do that after the poll");
+        }
+    }
+
+    private void enterLoop() {
+        enterOutsideHandler();
+        if (closer.isDue()) {
+            free("a shutdown hook has closed the engine: to stop it yourself, end your loop at stopRequested()");
+            owner.check();
         }
     }
 

@@ -1,7 +1,5 @@
 package bowline;
 
-import java.nio.charset.StandardCharsets;
-
 /** What a journal reader has found. It is valid until the next call on that reader. Only a message has bytes. */
 public final class JournalEntry extends Payload {
     // The size of a bowline_journal_entry, and the offsets of its fields.
@@ -23,6 +21,7 @@ public final class JournalEntry extends Payload {
     private static final int SUBMITTER_LENGTH = 112;
     private static final int SUBMISSION_NUMBER = 120;
     private static final Kind[] KINDS = Kind.values();
+    private static final Cause[] CAUSES = Cause.values();
 
     /** The type of an entry. */
     public enum Kind {
@@ -65,6 +64,7 @@ public final class JournalEntry extends Payload {
     }
 
     private final Cursor struct;
+    private final Names submitters = new Names();
 
     JournalEntry(long address) {
         super(new Owner(Thread.currentThread()));
@@ -129,8 +129,7 @@ public final class JournalEntry extends Payload {
 
     /** Returns who has submitted the message of a replicated topic, or null. */
     public String submitter() {
-        final byte[] name = Memory.getBytes(fields().getLong(SUBMITTER), (int) fields().getLong(SUBMITTER_LENGTH));
-        return name.length == 0 ? null : new String(name, StandardCharsets.UTF_8);
+        return submitters.at(fields().getLong(SUBMITTER), (int) fields().getLong(SUBMITTER_LENGTH));
     }
 
     /** Returns the number that the submitter has given the message, or 0. */
@@ -140,7 +139,7 @@ public final class JournalEntry extends Payload {
 
     /** Returns why the messages of a gap cannot be read. */
     public Cause cause() {
-        return Struct.constant(Cause.values(), fields().getInt(CAUSE));
+        return Struct.constant(CAUSES, fields().getInt(CAUSE));
     }
 
     /** Returns the file that has caused a gap, or null. */

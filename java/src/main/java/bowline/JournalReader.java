@@ -9,6 +9,8 @@ import java.time.Instant;
  * message, and belongs to the thread that has opened it.
  */
 public final class JournalReader implements AutoCloseable {
+    private static final long SLEEP_MAX_NANOS = 100_000_000;  // the library does not notice an interrupt
+
     private final Reading reading;
 
     private JournalReader(long result) {
@@ -37,12 +39,28 @@ public final class JournalReader implements AutoCloseable {
 
     /** Returns the next entry. {@link JournalEntry.Kind#END} is not final: call again to follow a growing log. */
     public JournalEntry next() {
-        return next(Duration.ZERO);
+        return read(0);
     }
 
-    /** Like {@link #next()}, but waits at the end for up to {@code timeout}. An interrupt does not end the wait. */
+    /** Like {@link #next()}, but waits at the end for up to {@code timeout}. An interrupt ends it, and stays set. */
     public JournalEntry next(Duration timeout) {
-        return reading.entry(Native.readerNext(reading.enter(), Times.nanos(timeout), reading.struct));
+        final long nanos = Times.nanos(timeout);
+        JournalEntry entry = read(0);
+        final long began = entry.kind() == JournalEntry.Kind.END ? System.nanoTime() : 0;
+        for (long waited; entry.kind() == JournalEntry.Kind.END && !Thread.currentThread().isInterrupted()
+            && (waited = System.nanoTime() - began) < nanos;) {
+            if (Threads.isVirtual()) {
+                Threads.pause(waited, nanos);
+                entry = read(0);
+            } else {
+                entry = read(Math.min(nanos - waited, SLEEP_MAX_NANOS));
+            }
+        }
+        return entry;
+    }
+
+    private JournalEntry read(long timeoutNanos) {
+        return reading.entry(Native.readerNext(reading.enter(), timeoutNanos, reading.struct));
     }
 
     /** Moves to a message. If that is no longer kept, the next entry is a gap. */

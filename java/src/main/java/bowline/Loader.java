@@ -8,31 +8,60 @@ import java.nio.file.Path;
 
 /** Loads the JNI layer from the jar. The system's loader then finds libbowline, unless BOWLINE_LIBRARY names it. */
 final class Loader {
+    private static final String OTHER_FOLDER =
+        ". Start java with -Dbowline.tmpdir=DIRECTORY, and name one that is writable and allows programs";
+
     private Loader() {
     }
 
     static void load() {
+        final String library = System.getenv("BOWLINE_LIBRARY");
+        if (library != null && !library.isEmpty()) {
+            loadNamed(library);
+        }
+        final Path folder = Path.of(System.getProperty("bowline.tmpdir", System.getProperty("java.io.tmpdir")));
         try (InputStream carried = Loader.class.getResourceAsStream("libbowline_jni.so")) {
             if (carried == null) {
-                throw new IOException("the class path lacks bowline/libbowline_jni.so");
+                throw failure("the class path lacks bowline/libbowline_jni.so. Keep that file when you repack the jar");
             }
-            final String library = System.getenv("BOWLINE_LIBRARY");
-            if (library != null && !library.isEmpty()) {
-                System.load(Path.of(library).toAbsolutePath().toString());
-            }
-            final Path copy = Files.createTempFile("libbowline_jni", ".so");
+            final Path copy = Files.createTempFile(folder, "libbowline_jni", ".so");
             try {
                 try (OutputStream out = Files.newOutputStream(copy)) {
                     carried.transferTo(out);
                 }
-                System.load(copy.toAbsolutePath().toString());
+                loadCopy(copy);
             } finally {
                 Files.delete(copy);
             }
-        } catch (IOException | UnsatisfiedLinkError error) {
-            throw new UnsatisfiedLinkError("cannot load Bowline: " + error.getMessage() + ". Install a libbowline1 as "
-                + "new as this jar, or set BOWLINE_LIBRARY to its path. The directory java.io.tmpdir must be writable, "
-                + "and must not be mounted with noexec.");
+        } catch (IOException error) {
+            throw failure("cannot unpack its JNI layer into " + folder + ": " + error + OTHER_FOLDER);
         }
+    }
+
+    private static void loadNamed(String library) {
+        try {
+            System.load(Path.of(library).toAbsolutePath().toString());
+        } catch (UnsatisfiedLinkError error) {
+            // The JVM gives a file to only one class loader, but the JNI layer needs it only to be in the process.
+            if (!String.valueOf(error.getMessage()).contains("loaded in another classloader")) {
+                throw failure(error.getMessage() + ". Set BOWLINE_LIBRARY to the path of libbowline.so.1, or unset it");
+            }
+        }
+    }
+
+    private static void loadCopy(Path copy) {
+        try {
+            System.load(copy.toAbsolutePath().toString());
+        } catch (UnsatisfiedLinkError error) {
+            if (copy.toFile().setExecutable(true) && !Files.isExecutable(copy)) {
+                throw failure(copy.getParent() + " is mounted with noexec" + OTHER_FOLDER);
+            }
+            throw failure(error.getMessage() + ". Install a libbowline1 as new as this jar, or set BOWLINE_LIBRARY to "
+                + "its path. The jar must have been built for " + System.getProperty("os.arch"));
+        }
+    }
+
+    private static UnsatisfiedLinkError failure(String why) {
+        return new UnsatisfiedLinkError("cannot load Bowline: " + why + ".");
     }
 }

@@ -57,16 +57,17 @@ final class Memory {
 
     /** Copies a C string. NULL becomes null. */
     static String getText(long address) {
-        if (address == 0) {
-            return null;
-        }
+        return address == 0 ? null : new String(getBytes(address, textLength(address)), StandardCharsets.UTF_8);
+    }
+
+    static int textLength(long address) {
         final ByteBuffer window = windowOf(address);
         final int offset = offsetOf(address);
         int length = 0;
         while (window.get(offset + length) != 0) {
             ++length;
         }
-        return new String(getBytes(address, length), StandardCharsets.UTF_8);
+        return length;
     }
 
     /** The address is not used if the length is 0. */

@@ -15,6 +15,7 @@ public final class Message extends Payload {
     private final Engine engine;
     private final LongBuffer items;
     private final long itemsAddress;
+    private Request request;
     private int struct;  // the index in `items` at which the bowline_message begins
 
     Message(Engine engine, LongBuffer items, long itemsAddress) {
@@ -29,6 +30,13 @@ public final class Message extends Payload {
         open(field(DATA), (int) field(LENGTH));
     }
 
+    void end() {
+        invalidate();
+        if (request != null) {
+            request.invalidate();
+        }
+    }
+
     private long field(int offset) {
         return items.get(struct + offset / Long.BYTES);
     }
@@ -38,7 +46,7 @@ public final class Message extends Payload {
         return "a message is valid only inside its handler: copy what you need there, for example with toByteArray()";
     }
 
-    private long handle() {
+    long handle() {
         check();
         return itemsAddress + (long) struct * Long.BYTES;
     }
@@ -61,6 +69,19 @@ public final class Message extends Payload {
     public long number() {
         check();
         return field(NUMBER);
+    }
+
+    /** Returns the request that this message is, without its header, or null if it is an ordinary message. */
+    public Request request() {
+        final long message = handle();
+        final long body = engine.scratch(3 * Long.BYTES);  // a bowline_piece, and then the id
+        Native.check(Native.messageRequest(message, body + 2 * Long.BYTES, body));
+        final long id = Memory.getLong(body + 2 * Long.BYTES);
+        if (id == 0) {
+            return null;
+        }
+        request = request != null ? request : new Request(engine.owner);
+        return request.moveTo(peer(), id, Memory.getLong(body), (int) Memory.getLong(body + Long.BYTES));
     }
 
     /** Returns the name of the topic, or null for a unicast message. */
@@ -103,11 +124,11 @@ public final class Message extends Payload {
         return fetch(Native::messageArrivalTime);
     }
 
-    /** Returns a new string with the node that submitted this message to a replicated topic, or null. */
+    /** Returns the node that submitted this message to a replicated topic, or null. Only a new name allocates. */
     public String submitter() {
         final long message = handle();
         final long name = engine.scratch(NAME_BYTES);
-        return Native.messageSubmitter(message, name) == 0 ? null : Memory.getText(name);
+        return Native.messageSubmitter(message, name) == 0 ? null : engine.submitters.at(name, Memory.textLength(name));
     }
 
     /** Returns the number that the submitter has given the message, or 0. */

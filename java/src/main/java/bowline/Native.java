@@ -1,5 +1,6 @@
 package bowline;
 
+import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.util.function.LongConsumer;
 
@@ -43,6 +44,12 @@ final class Native {
     static native long engineCounters(long engine);
     static native long enginePublish(long engine, long name, long options);
     static native long engineSubscribe(long engine, long pattern, long options);
+    static native long logQueueCreate(long config);
+    static native long engineView(long engine);
+    static native long logQueueTake(long queue, long level);
+    static native long requestsCreate(long limit);
+    static native long requestsSend(long requests, long peer, long data, long length, long timeout, long slot);
+    static native long requestsOnMessage(long requests, long message, LongConsumer each);
     static native long peerSend(long peer, long data, long length);
     static native long peerSendNow(long peer, long data, long length);
     static native long peerTryClaim(long peer, long length);
@@ -70,6 +77,8 @@ final class Native {
     static native long allocate(long bytes);
     static native long free(long address);
     static native long addressOf(ByteBuffer buffer);
+    static native long addressUnlessSet(ByteBuffer buffer, Field field);
+    static native long symbolKeyOfString(String symbol);
     static native long statusText(long status);
     static native long symbolKey(long symbol, long length);
     static native long configSet(long config, long key, long value);
@@ -90,12 +99,31 @@ final class Native {
     static native long engineStopRequested(long engine);
     static native long engineDescribe(long engine);
     static native long enginePeerAt(long engine, long index);
-    static native long engineReload(long engine, long config);
+    static native long engineReload(long engine, long config, LongConsumer each);
     static native long engineSaveSnapshot(long engine, long position, long state, long length);
     static native long engineLoadSnapshot(long engine, long topic, LongConsumer each);
     static native long engineDetach(long engine);
     static native long engineAttach(long engine);
     static native long engineDestroy(long engine);
+    static native long engineInstallView(long engine, long names, long count);
+    static native long engineRequestTopicList(long engine, long pattern);
+    static native long engineIsTopicListComplete(long engine);
+    static native long viewId(long view);
+    static native long viewSelf(long view);
+    static native long viewMemberCount(long view);
+    static native long viewMemberAt(long view, long index, long member);
+    static native long viewFree(long view);
+    static native long configGet(long config, long key, long buffer, long capacity, long length);
+    static native long logQueueClose(long queue);
+    static native long logQueueDestroy(long queue);
+    static native long requestsCancel(long requests, long id, LongConsumer each);
+    static native long requestsOnEvent(long requests, long event, LongConsumer each);
+    static native long requestsExpire(long requests, LongConsumer each);
+    static native long requestsCertainty(long requests);
+    static native long requestsTimeLeft(long requests);
+    static native long requestsDestroy(long requests);
+    static native long messageRequest(long message, long id, long body);
+    static native long peerAnswer(long peer, long id, long data, long length);
     static native long wakerWake(long waker);
     static native long wakerRequestStop(long waker);
     static native long wakerClose(long waker);
@@ -141,6 +169,8 @@ final class Native {
     static native long mergedReportIngestEvents(long reader);
     static native long mergedClose(long reader);
     static native long engineMembers(long handle, LongConsumer each);
+    static native long engineHealth(long handle, LongConsumer each);
+    static native long engineTopicList(long handle, LongConsumer each);
     static native long publisherSubscribers(long handle, LongConsumer each);
     static native long subscriptionPositions(long handle, LongConsumer each);
     static native long journalList(long handle, LongConsumer each);

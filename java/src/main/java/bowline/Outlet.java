@@ -60,7 +60,10 @@ public abstract sealed class Outlet permits Peer, Publisher {
         return sent(nativeSend(staging.addressOf(bytes, offset, length), length));
     }
 
-    /** Sends the remaining bytes of a buffer, and leaves its position as it is. A direct buffer saves a copy. */
+    /**
+     * Sends the remaining bytes of a buffer, and leaves its position as it is. A direct buffer saves a copy, unless it
+     * is the view of a memory segment, which another thread could close.
+     */
     public final long send(ByteBuffer buffer) {
         engine.enter();
         final int length = buffer.remaining();
@@ -90,7 +93,7 @@ public abstract sealed class Outlet permits Peer, Publisher {
         if (sent(address) < 0) {
             return null;
         }
-        if (claim == null) {
+        if (claim == null || Payload.IS_CHECKED) {
             claim = new Claim(this);
         }
         claim.open(address, length);
@@ -112,7 +115,7 @@ public abstract sealed class Outlet permits Peer, Publisher {
     /** Like {@link #openSender()}. The size is a power of two from 4 KiB, and a message may take a quarter of it. */
     public final Sender openSender(int queueBytes) {
         engine.enter();
-        return new Sender(Native.result(nativeOpenSender(queueBytes)));
+        return new Sender(engine.owner, Native.result(nativeOpenSender(queueBytes)));
     }
 
     @Override

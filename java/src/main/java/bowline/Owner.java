@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class Owner {
     private volatile Thread thread;  // null while the engine is detached, and once it is closed
-    private volatile boolean isClosed;
+    private volatile String whyClosed;
 
     Owner(Thread thread) {
         this.thread = thread;
@@ -16,16 +16,19 @@ final class Owner {
 
     /** The library knows threads of the system, and a virtual thread moves between those. */
     static Thread platformThread() {
-        final Thread current = Thread.currentThread();
-        if (current.getClass().getName().equals("java.lang.VirtualThread")) {
+        if (Threads.isVirtual()) {
             throw new BowlineException(Status.WRONG_THREAD,
                 "a virtual thread cannot own an engine: use a platform thread");
         }
-        return current;
+        return Thread.currentThread();
+    }
+
+    Thread thread() {
+        return thread;
     }
 
     boolean isClosed() {
-        return isClosed;
+        return whyClosed != null;
     }
 
     boolean isCurrent() {
@@ -40,12 +43,13 @@ final class Owner {
 
     private BowlineException refusal() {
         final Thread owner = thread;
-        if (isClosed) {
-            return new BowlineException(Status.CLOSED, "the engine is closed");
+        if (isClosed()) {
+            return new BowlineException(Status.CLOSED, whyClosed);
         }
         return new BowlineException(Status.WRONG_THREAD, owner == null || !owner.isAlive()
             ? "the engine has no owner: call attach() first"
-            : "the engine belongs to the thread '" + owner.getName() + "': use a Sender, or detach() it there");
+            : "the engine belongs to the thread '" + owner.getName()
+                + "': use a Sender to send, requestStop() to end it, or detach() it there");
     }
 
     synchronized void detach(long engine) {
@@ -57,7 +61,7 @@ final class Owner {
         if (isCurrent()) {
             return;
         }
-        if (isClosed || (thread != null && thread.isAlive())) {
+        if (isClosed() || (thread != null && thread.isAlive())) {
             throw refusal();
         }
         final Thread current = platformThread();
@@ -72,8 +76,8 @@ final class Owner {
         thread = current;
     }
 
-    synchronized void close() {
-        isClosed = true;
+    synchronized void close(String why) {
+        whyClosed = why;
         thread = null;
     }
 }

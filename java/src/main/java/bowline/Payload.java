@@ -7,10 +7,16 @@ import java.util.Objects;
 /**
  * The bytes of a message, in the library's memory. Numbers are little-endian, and may be unaligned.
  *
- * <p>The object is reused, and each subclass says how long it is valid. At other times, and on other threads, its
- * methods throw. An offset outside the message throws {@link IndexOutOfBoundsException}.
+ * <p>Each subclass says how long it is valid. <b>Do not keep the object beyond that, because it is reused.</b> A kept
+ * reference throws between two uses, but during the next use it reads or writes that other message. To find such a
+ * mistake, run your tests with {@code -Dbowline.checked=true}. Each use then allocates its own object, and a kept one
+ * always throws.
+ *
+ * <p>The methods throw on other threads. An offset outside the message throws {@link IndexOutOfBoundsException}.
  */
-public abstract sealed class Payload permits Claim, JournalEntry, Message {
+public abstract sealed class Payload permits Claim, JournalEntry, Message, Reply, Request {
+    static final boolean IS_CHECKED = Boolean.getBoolean("bowline.checked");
+
     private final Owner owner;  // only its thread uses the other fields
     private boolean isOpen;
     private ByteBuffer window;

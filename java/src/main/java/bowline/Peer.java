@@ -1,6 +1,8 @@
 package bowline;
 
 import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.function.Consumer;
 
 /** Another node, or this one. Each message reaches it once and in order, or is reported by an event. */
 public final class Peer extends Outlet {
@@ -63,6 +65,43 @@ public final class Peer extends Outlet {
     public long sendNow(Payload payload) {
         engine.enter();
         return sent(Native.peerSendNow(handle, payload.address(), payload.length()));
+    }
+
+    /**
+     * Sends a request, and returns its id or the negative result of a send. Up to 65,536 requests can be open.
+     *
+     * <p>An accepted request gets exactly one callback, from a poll, a stop or {@link Engine#cancelRequest(long)},
+     * unless the engine is closed without a stop. The callback may do what a {@link Handler} may. From the first
+     * request on, replies no longer reach the poll's handler.
+     */
+    public long request(byte[] body, Duration timeout, Consumer<Reply> onReply) {
+        engine.enter();
+        final long address = staging.addressOf(body, 0, body.length);
+        return engine.requests().send(handle, address, body.length, Times.nanos(timeout), onReply);
+    }
+
+    /** Like {@link #request(byte[], Duration, Consumer)}, with the remaining bytes of a buffer. */
+    public long request(ByteBuffer body, Duration timeout, Consumer<Reply> onReply) {
+        engine.enter();
+        final int length = body.remaining();
+        final long address = staging.addressOf(body, body.position(), length);
+        return engine.requests().send(handle, address, length, Times.nanos(timeout), onReply);
+    }
+
+    /**
+     * Replies to this peer's {@link Request}, in the handler or later. Returns 0 or the negative result of a send. If
+     * there is no room now, the engine keeps up to 64 MiB of replies for the peer, and later polls send them.
+     */
+    public long answer(long id, byte[] body) {
+        engine.enter();
+        return sent(-Native.peerAnswer(handle, id, staging.addressOf(body, 0, body.length), body.length));
+    }
+
+    /** Like {@link #answer(long, byte[])}, with the remaining bytes of a buffer. */
+    public long answer(long id, ByteBuffer body) {
+        engine.enter();
+        final int length = body.remaining();
+        return sent(-Native.peerAnswer(handle, id, staging.addressOf(body, body.position(), length), length));
     }
 
     /** Returns the largest length that {@link #tryClaim(int)} accepts now. */

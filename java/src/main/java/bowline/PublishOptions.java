@@ -46,7 +46,7 @@ public final class PublishOptions {
 
     /** Sets how long such a subscriber may block the publisher, or be down. The default is 10 s. */
     public PublishOptions holdLimit(Duration limit) {
-        holdLimitNanos = Times.nanos(limit);
+        holdLimitNanos = Times.signedNanos(limit);
         return this;
     }
 
@@ -92,9 +92,9 @@ public final class PublishOptions {
         return this;
     }
 
-    /** With submit: no leader puts a message in order later than this after it was sent. The default is no limit. */
+    /** With submit: no leader puts a message in order later than this after it was sent. Zero means no limit. */
     public PublishOptions expireAfter(Duration limit) {
-        expireAfterNanos = Times.nanos(limit);
+        expireAfterNanos = Times.signedNanos(limit);
         return this;
     }
 

@@ -8,6 +8,8 @@ import java.util.Optional;
 public final class Publisher extends Outlet implements AutoCloseable {
     private static final int STATUS_BYTES = 48;
     private static final int SUBMITTER_STATUS_BYTES = 48;
+    private static final int SYNCED = 32;
+    private static final int COMMITTED = 16;
 
     Publisher(Engine engine, long handle, String topic) {
         super(engine, handle, topic);
@@ -94,18 +96,36 @@ public final class Publisher extends Outlet implements AutoCloseable {
 
     /** Returns which messages the topic has, and which of them are on disk. It also works after the stop. */
     public PublisherStatus status() {
+        return PublisherStatus.read(readStatus());
+    }
+
+    /** Returns {@link PublisherStatus#synced()} without allocating. */
+    public long synced() {
+        return Memory.getLong(readStatus() + SYNCED);
+    }
+
+    private long readStatus() {
         engine.owner.check();
         final long status = engine.scratch(STATUS_BYTES);
         Native.check(Native.publisherStatus(handle, status));
-        return PublisherStatus.read(status);
+        return status;
     }
 
     /** Returns how far this node has got with submitting to a replicated topic. It also works after the stop. */
     public SubmitterStatus submitterStatus() {
+        return SubmitterStatus.read(readSubmitterStatus());
+    }
+
+    /** Returns {@link SubmitterStatus#committed()} without allocating. */
+    public long committed() {
+        return Memory.getLong(readSubmitterStatus() + COMMITTED);
+    }
+
+    private long readSubmitterStatus() {
         engine.owner.check();
         final long status = engine.scratch(SUBMITTER_STATUS_BYTES);
         Native.check(Native.submitterStatus(handle, status));
-        return SubmitterStatus.read(status);
+        return status;
     }
 
     /** Returns whether this process has submitted that message, and knows it to be committed. */

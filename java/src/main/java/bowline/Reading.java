@@ -7,7 +7,7 @@ final class Reading {
     private final Thread owner = Thread.currentThread();
     private final Arena arena = new Arena();
     final long struct = arena.struct(JournalEntry.STRUCT_BYTES);
-    private final JournalEntry entry = new JournalEntry(struct);
+    private JournalEntry entry = new JournalEntry(struct);
     private volatile long handle;  // 0 once it is closed
 
     Reading(long handle) {
@@ -17,7 +17,7 @@ final class Reading {
     /** Returns the handle for a call, which ends the life of the entry. */
     long enter() {
         if (handle == 0) {
-            throw new BowlineException(Status.CLOSED, "the journal reader is closed");
+            throw new BowlineException(Status.CLOSED, "the journal reader is closed: open a new one");
         }
         if (owner != Thread.currentThread()) {
             throw new BowlineException(Status.WRONG_THREAD,
@@ -29,6 +29,9 @@ final class Reading {
 
     JournalEntry entry(long status) {
         Native.check(status);
+        if (Payload.IS_CHECKED) {
+            entry = new JournalEntry(struct);
+        }
         return entry.refresh();
     }
 

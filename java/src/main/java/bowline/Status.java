@@ -31,6 +31,8 @@ public enum Status {
     /** Any other failure. */
     INTERNAL(13);
 
+    private static final Status[] ALL = values();
+
     private final int code;
 
     Status(int code) {
@@ -38,7 +40,7 @@ public enum Status {
     }
 
     static Status of(long code) {
-        for (final Status status : values()) {
+        for (final Status status : ALL) {
             if (status.code == code) {
                 return status;
             }

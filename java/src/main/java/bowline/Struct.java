@@ -44,6 +44,16 @@ final class Struct {
         return Memory.getText(nextLong());
     }
 
+    /** Reads the address of an array of pointers, and then their number. */
+    <T> List<T> nextList(Function<Long, T> read) {
+        final Struct pointers = new Struct(nextLong());
+        final List<T> found = new ArrayList<>();
+        for (long count = nextLong(); count > 0; --count) {
+            found.add(read.apply(pointers.nextLong()));
+        }
+        return List.copyOf(found);
+    }
+
     Struct putLong(long value) {
         Memory.putLong(at, value);
         at += Long.BYTES;

@@ -4,7 +4,7 @@ package bowline;
  * How far this node has got with submitting to a replicated topic.
  *
  * @param first the number of this process's first message; 0 until {@link EventKind#SUBMITTER_READY}
- * @param committed all messages up to this one are committed, or were reported as uncertain
+ * @param committed all messages up to this one are committed, or were reported as dropped or uncertain
  * @param leader the leader's name, or null if none is up
  * @param isFirstUncertain whether the topic may have forgotten what this node's earlier processes submitted
  */

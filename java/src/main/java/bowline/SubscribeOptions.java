@@ -73,7 +73,7 @@ public final class SubscribeOptions {
 
     /** Once a message has waited this long, drops the waiting ones that a newer one with the same key replaces. */
     public SubscribeOptions conflateAfter(Duration lag) {
-        conflateAfterNanos = Times.nanos(lag);
+        conflateAfterNanos = Times.signedNanos(lag);
         return this;
     }
 

@@ -19,7 +19,7 @@ public final class Subscription implements AutoCloseable {
     private long enter() {
         engine.enter();
         if (handle == 0) {
-            throw new BowlineException(Status.CLOSED, "the subscription is closed");
+            throw new BowlineException(Status.CLOSED, "the subscription is closed: subscribe again");
         }
         return handle;
     }

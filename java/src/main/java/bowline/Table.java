@@ -23,6 +23,16 @@ final class Table<T> {
         return at < 0 ? null : values.get(at);
     }
 
+    Table<T> without(long key) {
+        final int at = Arrays.binarySearch(keys, key);
+        if (at < 0) {
+            return this;
+        }
+        final List<T> fewerValues = new ArrayList<>(values);
+        fewerValues.remove(at);
+        return new Table<>(Arrays.stream(keys).filter(it -> it != key).toArray(), fewerValues);
+    }
+
     Table<T> with(long key, T value) {
         final int at = -Arrays.binarySearch(keys, key) - 1;
         if (at < 0) {

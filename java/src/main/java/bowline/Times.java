@@ -11,9 +11,14 @@ final class Times {
     private Times() {
     }
 
-    /** A negative duration counts as 0, as elsewhere in Java. To the library it would mean for ever. */
+    /** A negative timeout counts as 0, as elsewhere in Java. To the library it would mean for ever. */
     static long nanos(Duration duration) {
-        return duration.isNegative() ? 0 : nanos(duration.getSeconds(), duration.getNano());
+        return duration.isNegative() ? 0 : signedNanos(duration);
+    }
+
+    /** For an option, in which 0 selects the default. The library refuses a negative one. */
+    static long signedNanos(Duration duration) {
+        return nanos(duration.getSeconds(), duration.getNano());
     }
 
     static long nanos(Instant time) {
