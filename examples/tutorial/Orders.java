@@ -8,11 +8,14 @@ public final class Orders implements Handler {
     private final Deque<String> waiting = new ArrayDeque<>();
     private final TreeMap<Long, String> accepted = new TreeMap<>();  // by message number
 
-    private Orders() {}
+    private Orders() {
+        new BufferedReader(new InputStreamReader(System.in, UTF_8)).lines().forEach(waiting::add);
+    }
 
     public static void main(String[] words) {
+        Orders orders = words[0].equals("desk") ? new Orders() : null;  // an engine must not wait for input
         try (Engine engine = Engine.start(new Config().set("name", words[0]).set("device", "host"))) {
-            if (words[0].equals("desk")) new Orders().desk(engine, engine.peer("exchange"));
+            if (orders != null) orders.desk(engine, engine.peer("exchange"));
             else exchange(engine);
         }
     }
@@ -27,7 +30,6 @@ public final class Orders implements Handler {
     }
 
     private void desk(Engine engine, Peer exchange) {
-        new BufferedReader(new InputStreamReader(System.in, UTF_8)).lines().forEach(waiting::add);
         while (!waiting.isEmpty() || !accepted.isEmpty()) {
             for (long number; !waiting.isEmpty() && (number = exchange.send(waiting.peek().getBytes(UTF_8))) > 0;) {
                 accepted.put(number, waiting.remove());

@@ -4,6 +4,8 @@ if is_complete and not is_sanitized
   quick = {'env': environment, 'depends': [bowline, shared_lib], 'suite': 'bindings', 'timeout': 600}
 
   test('java', files('java/test.sh'), kwargs: quick)
+  test('java-examples', files('java/examples.sh'), args: 'quick', kwargs: quick)
+  test('java-all-examples', files('java/examples.sh'), kwargs: quick + {'suite': ['new-projects', 'slow']})
   test('java-new-project', files('java/new_project.sh'), env: environment[0], depends: [bowline, shared_lib] + installed,
     suite: ['new-projects', 'slow'], timeout: 600)
 

@@ -3,7 +3,10 @@ import org.agrona.concurrent.UnsafeBuffer;
 import bowline.Claim;
 import bowline.Config;
 import bowline.Engine;
+import bowline.Event;
+import bowline.EventKind;
 import bowline.Handler;
+import bowline.Message;
 import bowline.Peer;
 import orders.MessageHeaderEncoder;
 import orders.OrderEncoder;
@@ -12,7 +15,18 @@ import orders.Side;
 /** Encodes three orders with SBE, straight into the memory in which they travel. reader.cpp prints them. */
 public final class Writer {
     private static final int ORDER_BYTES = MessageHeaderEncoder.ENCODED_LENGTH + OrderEncoder.BLOCK_LENGTH;
-    private static final Handler IGNORE = message -> { };
+    private static final Handler CHECK = new Handler() {
+        @Override
+        public void onMessage(Message message) {
+        }
+
+        @Override
+        public void onEvent(Event event) {
+            if (event.kind() == EventKind.UNDELIVERED) {  // handled() also passes the orders that are reported
+                throw new IllegalStateException("the reader may lack orders: " + event);
+            }
+        }
+    };
 
     private Writer() {
     }
@@ -33,7 +47,7 @@ public final class Writer {
             }
             while (reader.handled() < 3) {
                 engine.await();
-                engine.poll(IGNORE);
+                engine.poll(CHECK);
             }
         }
     }
@@ -42,7 +56,7 @@ public final class Writer {
         Claim claim;
         while ((claim = peer.tryClaim(ORDER_BYTES)) == null) {
             engine.await();
-            engine.poll(IGNORE);
+            engine.poll(CHECK);
         }
         return claim;
     }
