@@ -90,6 +90,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r12_any_farewell_is_final,    ///< a farewell says where the application stopped, although it reads on
     r12_dead_waits_for_ever,      ///< unhandled messages of a peer that never returns are not reported
     r12_throw_drops_batch,        ///< what follows a throwing handler in its batch counts as handled
+    r12_stops_before_hello,       ///< a stop does not wait for messages whose peer has not been met yet
     // R13: withdrawal
     r13_withdraws_sent,        ///< a message that has left can be withdrawn
     r13_withdrawn_leaves,      ///< a withdrawn message leaves if it shares a packet with an earlier one
@@ -321,6 +322,8 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r32_rest_untold,         ///< what a subscriber has not had when the topic is freed is no gap
     r32_unstarted_untold,    ///< a subscriber hears nothing of a topic that was freed before it could start
     r32_gone_before_hello,   ///< a young topic is freed before the peers have said hello
+    r32_stops_before_hello,  ///< the publisher of a young topic stops before the peers have said hello
+    r32_stops_before_open,   ///< it stops while an open is on its way
     r32_ends_before_values,  ///< the end is told while initial values are on their way
     // R33: committing
     r33_any_epoch_acks,      ///< Aeron 2147: a position from an earlier epoch counts as an acknowledgement

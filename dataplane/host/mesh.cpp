@@ -116,6 +116,12 @@ bool Mesh::await(std::uint32_t place, std::chrono::milliseconds patience) {
     return places_.at(place).connection != nullptr;
 }
 
+bool Mesh::may_link(std::uint32_t place) {
+    const std::lock_guard lock(mutex_);
+    const auto known = places_.find(place);
+    return !has_looked_ || (known != places_.end() && (known->second.call || known->second.connection != nullptr));
+}
+
 Mesh::Changes Mesh::take_changes() {
     const std::lock_guard lock(mutex_);
     has_changes_ = false;

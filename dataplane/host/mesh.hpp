@@ -93,6 +93,8 @@ public:
     void start_over(protocol::wire::MacAddress mac);
     /// Waits until the place has a link or nobody is there to answer. True if it has.
     bool await(std::uint32_t place, std::chrono::milliseconds patience);
+    /// Whether the place has a link or is getting one. True for every place until the folder has been read.
+    [[nodiscard]] bool may_link(std::uint32_t place);
 
     /// Neighbours with which this member shares logs get these when they ask. Call set_exports() first.
     void set_exports(TopicExports exports);

@@ -444,11 +444,12 @@ public:
             }
         }
     }
-    /// Nothing is queued or unacknowledged, no ack is owed and the device has taken everything.
+    /// Nothing is queued or unacknowledged, no ack is owed and the device has taken everything. That includes messages
+    /// that wait for a handshake (R12), but not those for a peer that is out of view.
     [[nodiscard]] bool drained() const {
         const auto is_busy = [](const Peer* peer) {
-            return peer->associated && peer->in_view() &&
-                   (has_something_to_send(*peer) || !peer->receive.ack_deadline().is_never());
+            return peer->in_view() && (peer->associated || !mutated(protocol::Mutant::r12_stops_before_hello)) &&
+                   (has_something_to_send(*peer) || (peer->associated && !peer->receive.ack_deadline().is_never()));
         };
         return transmitter_.batch().empty() && std::ranges::none_of(core_.peers.own(), is_busy);
     }

@@ -46,6 +46,7 @@ public:
     /// nullptr if this node keeps its messages in envelopes.
     [[nodiscard]] dataplane::host::Mesh* mesh_for_logs() const { return offers_logs_ ? mesh_.get() : nullptr; }
     [[nodiscard]] const std::string& folder() const { return folder_.path(); }
+    [[nodiscard]] bool may_link(dataplane::PeerIndex peer) const { return mesh_->may_link(peer); }
     void set_tap(dataplane::FrameTap* tap);
     /// `group` may be nullptr.
     static void add_counters(const HostGroup* group, std::vector<Counter>& counters);

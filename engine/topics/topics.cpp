@@ -43,6 +43,12 @@ Result<void> reserve_mailboxes(dataplane::topics::SharedState& shared_state) {
     return {};
 }
 
+/// With etcd, any slot may be about to get a node that is listed there.
+bool may_be_running(const detail::EngineState& engine, dataplane::PeerIndex peer) {
+    return engine.roster.follows_folder() ? engine.runtime->host->may_link(peer)
+                                          : engine.runtime->discovery != nullptr || engine.roster.is_configured(peer);
+}
+
 }  // namespace
 
 TopicsSlot::TopicsSlot() = default;
@@ -103,7 +109,8 @@ Topics::Topics(detail::EngineState& engine, std::unique_ptr<OwnLogs> own, Topics
         {.wake_journal = [this] { poll.journal->hurry(); },
          .release = [this](const topics::Topic& topic) { publishers.release(topic); },
          .restrict_log = [this](const topics::Topic& topic) { publishers.follow_permissions(topic); },
-         .log = make_log_sink(engine.logger)});
+         .log = make_log_sink(engine.logger),
+         .may_appear = [&engine](dataplane::PeerIndex peer) { return may_be_running(engine, peer); }});
 }
 
 TopicCounters Topics::counters() const {

@@ -141,6 +141,8 @@ inline constexpr std::uint8_t kHelloReplicas = 8;    ///< the node knows replica
 inline constexpr std::uint8_t kOfferReplicated = 2;  ///< other nodes offer the same messages under the same numbers
 /// A flag of `hello`: the node answers the `ask` of a replica with an `end_ack`.
 inline constexpr std::uint8_t kHelloAnswersAsk = 16;
+/// In `b` of an `ask`: the publisher wants an `end_ack`, as a replica always does.
+inline constexpr std::uint64_t kAskForAnswer = 1;
 /// A flag of `hello`: the node knows a submitter's terms, snapshots, groups of topics and priorities.
 inline constexpr std::uint8_t kHelloOrderFlow = 32;
 /// A flag of `hello`: the node knows the epochs of causes, and the frames from `submitter_skip` on.

@@ -30,6 +30,7 @@ TopicEnd::TopicEnd(TopicWorld& world, SimPoller& peers, Options options, const p
     begin_with_permissions();
     manager_.publishing().table.set_clock(topics::ExactClock([this] { return turn_at_; }));
     manager_.publishing().closer.set_hooks({.release = [this](const topics::Topic& topic) { release(topic); }});
+    manager_.publishing().first_readers.set_may_appear([](dataplane::PeerIndex /*peer*/) { return true; });
     if (Machine* const machine = world_.machines[options_.node].get()) {
         journal_.emplace(JournalEnd::Parts{options_.node, world_.names[options_.node], world_.clock, *machine,
                                            world_.oracle, manager_, shared_state_, options_.log});

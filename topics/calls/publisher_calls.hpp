@@ -20,6 +20,7 @@ public:
         std::function<void(const Topic&)> release;       ///< it has been closed
         std::function<void(const Topic&)> restrict_log;  ///< there are new permissions
         protocol::LogSink log;
+        FirstReaders::MayAppear may_appear;
     };
     static constexpr std::size_t kDraftOverhead = MessageWriter::kDraftOverhead;
 
@@ -27,6 +28,7 @@ public:
 
     void set_host(Host host) const {
         side_.closer.set_hooks({.wake_journal = std::move(host.wake_journal), .release = std::move(host.release)});
+        side_.first_readers.set_may_appear(std::move(host.may_appear));
         node_.guard.hooks = {.log = std::move(host.log), .restrict_log = std::move(host.restrict_log)};
     }
     /// For the journal's threads.

@@ -60,7 +60,7 @@ bool FrameRouter::on_replication(Time now, PeerIndex peer, const Frame& frame) {
         case FrameKind::offer:
             return subscribing_.publishers.on_offer(now, peer, frame);
         case FrameKind::ask:
-            subscribing_.replicas.on_ask(peer, frame.topic);
+            subscribing_.replicas.on_ask(peer, frame.topic, frame.b == protocol::topics::kAskForAnswer);
             subscribing_.endings.on_ask(peer, frame);
             return true;
         case FrameKind::start:

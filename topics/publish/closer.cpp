@@ -9,13 +9,6 @@
 
 namespace bowline::topics {
 
-namespace {
-
-/// A peer that uses no topics never says hello, so the wait for one needs a limit.
-constexpr Duration kHelloTime = Duration::ms(1000);
-
-}  // namespace
-
 void Closer::serve(Time now) {
     table_.free_if([&](Topic& topic) { return continue_closing(now, topic); });
 }

@@ -13,6 +13,9 @@
 
 namespace bowline::topics {
 
+/// A peer that uses no topics never says hello, so the wait for one needs a limit.
+inline constexpr Duration kHelloTime = Duration::ms(1000);
+
 /// Tells each peer that has said hello of the topics that it may read, and that they end.
 class Offers {
 public:

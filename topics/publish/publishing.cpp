@@ -53,10 +53,12 @@ void Publishing::on_deadline(Time now) {
     node_.agenda.set(Task::topics, activity.serve(now));
     subscribers.serve(now);
     closer.serve(now);
+    first_readers.serve(now);
 }
 
 void Publishing::begin_stop() {
     table.begin_stop();
+    first_readers.begin_stop();
     for (Topic* const topic : table.topics()) {
         activity.retire(*topic);  // so that cursors tell at once what they have filtered out
         for (const auto& [peer, subscriber] : topic->subscribers) {
@@ -83,7 +85,7 @@ bool Publishing::is_drained() const {
         return std::ranges::none_of(topic.subscribers, is_behind) &&
                std::ranges::none_of(topic.peers.unaware, may_come) && !searches.is_being_opened(topic);
     };
-    return std::ranges::none_of(table.closing(), is_ending) &&
+    return !first_readers.are_awaited() && std::ranges::none_of(table.closing(), is_ending) &&
            std::ranges::all_of(table.topics(), [&](const Topic* each) {
                const Topic& topic = *each;
                const std::uint64_t synced = topic.journal != nullptr ? topic.journal->synced.load() : 0;

@@ -8,6 +8,7 @@
 #include "topics/common/context.hpp"
 #include "topics/publish/activity.hpp"
 #include "topics/publish/closer.hpp"
+#include "topics/publish/first_readers.hpp"
 #include "topics/publish/journal_news.hpp"
 #include "topics/publish/key_sets.hpp"
 #include "topics/publish/message_writer.hpp"
@@ -58,6 +59,7 @@ public:
     Opens opens{node_, table, offers, subscribers, key_sets, searches, starts};
     ReadPermissions access{node_, table, offers, searches, opens};
     Closer closer{node_, table, activity, offers, subscribers, journal_news, searches};
+    FirstReaders first_readers{node_, table, offers};
 };
 
 }  // namespace bowline::topics

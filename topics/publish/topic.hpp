@@ -100,7 +100,7 @@ struct Topic {
         std::pmr::set<PeerIndex> refused;             ///< they are offered the topic again when there is room
         std::pmr::map<PeerIndex, DeniedPeer> denied;  ///< by this node's rules
         std::pmr::set<PeerIndex> declined;  ///< their own rules keep them from reading, and that has been reported
-        std::pmr::set<PeerIndex> unaware;   ///< they have not acknowledged its end, or that its replica stops
+        std::pmr::set<PeerIndex> unaware;   ///< they have not acknowledged its end, or that its node stops
     };
     struct Closing {
         protocol::Time gone_at;  ///< at the latest, once it is ending

@@ -109,9 +109,9 @@ void ReplicaChoice::watch_leader(Time now, const Feed& feed, Replicas& replicas)
                            {feed.name, feed.label, node_.self(), node_.items, node_.guard.hooks.log, node_.name_of});
 }
 
-void ReplicaChoice::on_ask(PeerIndex peer, TopicId topic) {
+void ReplicaChoice::on_ask(PeerIndex peer, TopicId topic, bool wants_answer) {
     if (const std::pmr::vector<Offer>& offers = feeds_.source(peer).offers;
-        topic < offers.size() && offers[topic].is_replicated) {
+        topic < offers.size() && (wants_answer || offers[topic].is_replicated)) {
         asked_.emplace(peer, topic);
         feeds_.look_soon();
     }
@@ -140,7 +140,8 @@ void ReplicaChoice::serve(Time now) {
             return true;  // its stream has been replaced
         }
         const Offer& offer = feeds_.source(peer).offers[topic];
-        if (const Feed* const feed = feeds_.find_replicated(offer.name); feed != nullptr && is_about_to_open(*feed)) {
+        const Feed* const feed = offer.is_replicated ? feeds_.find_replicated(offer.name) : feeds_.feed_of(peer, topic);
+        if (feed != nullptr && is_about_to_open(*feed)) {
             feeds_.look_by(now + kAnswerSoon);
             return false;
         }

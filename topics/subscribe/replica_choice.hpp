@@ -34,8 +34,8 @@ public:
     /// Answers a replica's offer.
     void consider(PeerIndex peer, TopicId topic);
     void on_lead(PeerIndex peer, const Frame& frame);
-    /// A peer is stopping. If it is a replica, it waits for this node's answer.
-    void on_ask(PeerIndex peer, TopicId topic);
+    /// A peer is stopping. If it is a replica, or `wants_answer`, it waits for this node's answer.
+    void on_ask(PeerIndex peer, TopicId topic, bool wants_answer);
     /// Chooses replicas, watches leaders, and answers the replicas that are stopping.
     void serve(Time now);
     [[nodiscard]] const LeaderWatch& leader_of(const Feed& feed) const { return by_feed_.at(feed.label).leader; }

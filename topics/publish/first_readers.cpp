@@ -1,0 +1,68 @@
+#include "topics/publish/first_readers.hpp"
+
+#include <iterator>
+
+#include "protocol/mutant.hpp"
+
+namespace bowline::topics {
+
+void FirstReaders::begin_stop() {
+    for (const Topic* const topic : table_.topics()) {
+        if (topic->settings.role == Role::plain && topic->phase == Topic::Phase::open &&
+            topic->front().writer.next_number() != (topic->journal != nullptr ? topic->journal->first : 1) &&
+            topic->subscribers.size() == topic->subscribers.count(node_.self())) {
+            asked_.try_emplace(topic->id);
+            table_.look_soon();
+        }
+    }
+}
+
+void FirstReaders::serve(Time now) {
+    constexpr Duration kLookAgain = Duration::ms(1);  // no news tells that a peer will not appear
+    if (asked_.empty()) {
+        return;
+    }
+    const bool awaits_hello = lacks_hello() && !protocol::mutated(protocol::Mutant::r32_stops_before_hello);
+    for (auto entry = asked_.begin(); entry != asked_.end();) {
+        Topic* const topic = table_.at(entry->first);
+        const bool is_open = topic != nullptr && topic->phase == Topic::Phase::open;  // otherwise the Closer waits
+        const bool waits =
+            is_open && now < topic->born + kHelloTime && (ask_peers(*topic, entry->second) || awaits_hello);
+        if (is_open && !waits) {
+            topic->peers.unaware.clear();  // a release up to 0.5.0 never answers
+        }
+        entry = waits ? std::next(entry) : asked_.erase(entry);
+    }
+    table_.look_by(asked_.empty() ? Time::never() : now + kLookAgain);
+}
+
+bool FirstReaders::lacks_hello() const {
+    for (PeerIndex peer = 0; peer != node_.self(); ++peer) {
+        if (!offers_.greeted().contains(peer) &&
+            (node_.outbox.generation(peer) != 0 ? offers_.is_up(peer) : may_appear_(peer))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool FirstReaders::ask_peers(Topic& topic, std::pmr::set<PeerIndex>& asked) {
+    bool lacks_answer = false;
+    for (const auto& [peer, greeting] : offers_.greeted()) {
+        if (peer == node_.self() || !offers_.is_up(peer) || !offers_.may_subscribe(peer, topic)) {
+            continue;
+        }
+        if (offers_.is_introduced(topic, peer) && asked.insert(peer).second) {
+            topic.peers.unaware.insert(peer);
+            node_.outbox.send(peer, {.kind = FrameKind::ask,
+                                     .topic = topic.id,
+                                     .a = topic.writer.next_number(),
+                                     .b = protocol::topics::kAskForAnswer});
+        }
+        lacks_answer = lacks_answer || !asked.contains(peer) ||
+                       (topic.peers.unaware.contains(peer) && !topic.subscribers.contains(peer));
+    }
+    return lacks_answer && !protocol::mutated(protocol::Mutant::r32_stops_before_open);
+}
+
+}  // namespace bowline::topics

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "topics/common/context.hpp"
+#include "topics/publish/offers.hpp"
+#include "topics/publish/topic_table.hpp"
+
+namespace bowline::topics {
+
+/// Delays a stop for a young topic that has messages and no subscriber yet, until each peer has opened it or has said
+/// that it will not (R32). Otherwise a program that starts, publishes and stops would reach nobody.
+class FirstReaders {
+public:
+    /// Whether a peer that has no topic stream yet may be running.
+    using MayAppear = std::function<bool(PeerIndex)>;
+
+    FirstReaders(TopicContext& node, TopicTable& table, Offers& offers) : node_(node), table_(table), offers_(offers) {}
+
+    void set_may_appear(MayAppear may_appear) { may_appear_ = std::move(may_appear); }
+    void begin_stop();
+    void serve(Time now);
+    [[nodiscard]] bool are_awaited() const { return !asked_.empty(); }
+
+private:
+    [[nodiscard]] bool lacks_hello() const;
+    /// Asks the peers that have been offered the topic since the last call. Returns whether any has yet to answer.
+    bool ask_peers(Topic& topic, std::pmr::set<PeerIndex>& asked);
+
+    TopicContext& node_;
+    TopicTable& table_;
+    Offers& offers_;
+    MayAppear may_appear_ = [](PeerIndex /*peer*/) { return false; };
+    std::pmr::map<TopicId, std::pmr::set<PeerIndex>> asked_{node_.memory};  ///< for each topic that waits
+};
+
+}  // namespace bowline::topics
