@@ -73,8 +73,7 @@ RuleFault fault_of_service(std::string_view entry) {
 /// Why a well-formed rule cannot follow the `earlier` ones.
 RuleFault fault_of_order(std::span<const TopicPermission> earlier, const PermissionRule& rule) {
     if (earlier.size() >= protocol::topics::kPermissionRulesMax) {
-        return "there are more than " + std::to_string(protocol::topics::kPermissionRulesMax) +
-               " rules: let one pattern cover several topics";
+        return too_many_rules();
     }
     const auto wider = std::ranges::find_if(
         earlier, [&](const TopicPermission& other) { return protocol::topics::covers(other.topics, rule.topics); });
@@ -314,6 +313,11 @@ protocol::topics::Permissions permissions_of(const std::vector<TopicPermission>&
         converted.push_back(rule_of(rule));
     }
     return protocol::topics::Permissions(std::move(converted));
+}
+
+std::string too_many_rules() {
+    return "there are more than " + std::to_string(protocol::topics::kPermissionRulesMax) +
+           " rules: let one pattern cover several topics";
 }
 
 }  // namespace bowline::engine

@@ -18,6 +18,7 @@ namespace bowline::engine {
 [[nodiscard]] std::string permission_text(const TopicPermission& rule);
 /// For Config::validate().
 [[nodiscard]] std::optional<std::string> check_permissions(const Config& config);
+[[nodiscard]] std::string too_many_rules();
 
 /// What a reload changes, rule by rule.
 [[nodiscard]] std::vector<ConfigChange> compare_permissions(const std::vector<TopicPermission>& running,

@@ -5,6 +5,7 @@
 #include <cerrno>
 #include <cstdio>
 #include <cstring>
+#include <optional>
 
 #include <fcntl.h>
 #include <poll.h>
@@ -12,7 +13,10 @@
 #include <unistd.h>
 
 #include "engine/config/peer.hpp"
+#include "engine/config/permissions.hpp"
 #include "os/descriptor.hpp"
+#include "protocol/letter_case.hpp"
+#include "protocol/printable.hpp"
 #include "protocol/settings_text.hpp"
 
 namespace bowline::engine {
@@ -71,6 +75,44 @@ std::size_t string_length(std::string_view text) {
     return text.size();
 }
 
+/// Counts a file's tables, so that the parser never gets far more than can be valid.
+class TableCount {
+public:
+    /// Takes the text from a character on that is neither in a comment nor after the first of a string.
+    std::optional<std::string> step(std::string_view rest) {
+        const char next = rest.front();
+        if (starts_line_ && depth_ == 0 && next != ' ' && next != '\t') {
+            const std::string_view start = rest.substr(0, 64);
+            key_ = start.substr(std::min(start.find_first_not_of("[ \t\"'\xEF\xBB\xBF"), start.size()));
+            key_ = key_.substr(0, key_.find_first_of("] \t\"'=\r\n"));
+            starts_line_ = false;
+        }
+        starts_line_ = starts_line_ || (next == '\n' && depth_ == 0);
+        depth_ += next == '[' ? 1 : next == ']' ? -1 : 0;
+        return rest.starts_with("[[") || next == '{' ? add_table() : std::nullopt;
+    }
+
+private:
+    std::optional<std::string> add_table() {
+        if (protocol::same_word(key_, "peer") || protocol::same_word(key_, "node")) {
+            return ++peers_ > kPeersMax ? std::optional(too_many_peers()) : std::nullopt;
+        }
+        if (++others_ <= kPeersMax) {
+            return std::nullopt;
+        }
+        return "too many '" + protocol::excerpt(key_) + "' tables: " +
+               (protocol::same_word(key_, "permission")
+                    ? too_many_rules()
+                    : "a file can have " + std::to_string(kPeersMax) + " tables besides its peers");
+    }
+
+    std::string_view key_;  ///< of the present setting or table header
+    bool starts_line_ = true;
+    int depth_ = 0;
+    std::size_t peers_ = 0;
+    std::size_t others_ = 0;
+};
+
 }  // namespace
 
 Result<std::string> read_config_text(const std::string& path) {
@@ -111,8 +153,11 @@ Result<void> check_config_text(std::string_view text, const std::string& source)
         return refused("lines end in CR alone; TOML needs LF or CR LF");
     }
     std::size_t dots = 0;
-    std::size_t tables = 0;
+    TableCount tables;
     while (!rest.empty()) {
+        if (const std::optional<std::string> why = tables.step(rest)) {
+            return refused(*why);
+        }
         std::size_t length = 1;
         if (rest.front() == '#') {
             length = rest.find('\n');
@@ -120,8 +165,6 @@ Result<void> check_config_text(std::string_view text, const std::string& source)
             length = string_length(rest);
         } else if (rest.front() == '.' && ++dots > kDotsMax) {
             return refused("too many dots outside strings: keys have none, and addresses go in quotes");
-        } else if ((rest.starts_with("[[") || rest.front() == '{') && ++tables > kPeersMax) {
-            return refused(too_many_peers());
         }
         rest.remove_prefix(std::min(length, rest.size()));
     }

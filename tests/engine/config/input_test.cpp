@@ -71,6 +71,22 @@ TEST(ConfigInput, OnePeerTooManyIsRefusedWithTheLimit) {
     EXPECT_EQ(error_of(config.validate()), limit);
 }
 
+TEST(ConfigInput, TooManyTablesAreCalledByTheirName) {
+    const auto repeated = [](const char* table) {
+        std::string text;
+        for (int i = 0; i < 32'768; ++i) {
+            text += table;
+        }
+        return text;
+    };
+    const std::string rules =
+        ": too many 'permission' tables: there are more than 1024 rules: let one pattern cover several topics";
+    EXPECT_EQ(error_in("[[peer]]\n" + repeated("[[permission]]\n")), "a.toml:32769" + rules);
+    EXPECT_EQ(error_in(" permission = [\n" + repeated("{a=[]},\n")), "a.toml:32769" + rules);
+    EXPECT_EQ(error_in(repeated("[[ ingest ]]\n")),
+              "a.toml:32768: too many 'ingest' tables: a file can have 32767 tables besides its peers");
+}
+
 TEST(ConfigInput, SetFindsDuplicatesInALongList) {
     Config config = config_with(1000);
     EXPECT_EQ(error_of(config.set("peer", "p3=10.2.0.1")), "key 'peer': peer 'p3' is configured twice");
