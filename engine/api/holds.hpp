@@ -27,6 +27,8 @@ public:
     /// The packets are about to be freed, held or not.
     void close() { is_open_ = false; }
 
+    /// Any thread.
+    [[nodiscard]] std::size_t count() const { return count_.load(std::memory_order_relaxed); }
     [[nodiscard]] bool is_full() const { return count_ >= most_; }
     /// Counts one more message. False at the limit.
     [[nodiscard]] bool take() {

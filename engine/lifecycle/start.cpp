@@ -277,7 +277,7 @@ Result<void> Start::make_observers() {
         *state_.control, *runtime_.workers, state_.topics, runtime_.host.get(), runtime_.discovery.get()});
     runtime_.crash_dump = std::make_unique<CrashDump>(*state_.records);
     state_.admin = std::make_unique<Admin>(config_, state_.roster, *state_.control, *state_.records, state_.capture,
-                                           state_.topics);
+                                           state_.topics, state_.holds);
     if (config_.telemetry == Config::Telemetry::on) {
         runtime_.telemetry = serve_telemetry(telemetry_commands(*state_.admin));
     }

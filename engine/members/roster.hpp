@@ -52,6 +52,8 @@ public:
     /// How many peer numbers exist, and how many are assigned.
     [[nodiscard]] std::size_t capacity() const { return places_.size(); }
     [[nodiscard]] std::size_t size() const { return size_.load(std::memory_order_acquire); }
+    /// The slots that a new name cannot get.
+    [[nodiscard]] std::size_t slots_in_use() const { return size(); }
     /// Requires `peer` < size(). The reference stays valid.
     [[nodiscard]] const std::string& name(std::size_t peer) const { return places_[peer].name; }
     /// Unspecified while a host name is unresolved.

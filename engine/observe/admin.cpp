@@ -83,6 +83,17 @@ Result<std::vector<Counter>> Admin::counters(bool reset) {
     return counters;
 }
 
+TopicsReport Admin::topics() const {
+    TopicsReport report = report_topics(topics_, config_);
+    report.tables = table_uses({.discovers_peers = roster_.follows_folder() || config_.views == Config::Views::etcd,
+                                .peers = roster_.slots_in_use(),
+                                .peers_max = roster_.capacity(),
+                                .held = holds_.count(),
+                                .held_max = config_.held_max},
+                               report);
+    return report;
+}
+
 Result<Report> Admin::install_view(std::span<const std::string_view> names) {
     Result<std::vector<dataplane::PeerIndex>> peers = roster_.find_view(names);
     return peers ? ask({.kind = ControlRequest::Kind::install_view, .peers = *std::move(peers), .answer = nullptr})

@@ -11,6 +11,7 @@
 #include "bowline/config.hpp"
 #include "bowline/engine.hpp"
 #include "bowline/result.hpp"
+#include "engine/api/holds.hpp"
 #include "engine/members/roster.hpp"
 #include "engine/observe/capture_switch.hpp"
 #include "engine/observe/report.hpp"
@@ -34,8 +35,14 @@ public:
 
     /// All arguments must outlive this object.
     Admin(const Config& config, const Roster& roster, ControlThread& control, const Records& records,
-          CaptureSwitch& capture, const TopicsSlot& topics)
-        : config_(config), roster_(roster), control_(control), records_(records), capture_(capture), topics_(topics) {}
+          CaptureSwitch& capture, const TopicsSlot& topics, const detail::Holds& holds)
+        : config_(config),
+          roster_(roster),
+          control_(control),
+          records_(records),
+          capture_(capture),
+          topics_(topics),
+          holds_(holds) {}
 
     /// Peers and view, without worker statistics. Works even if the application does not poll.
     Result<Report> view();
@@ -46,7 +53,7 @@ public:
     Result<std::vector<Counter>> counters(bool reset);
 
     /// Answered at once, on the caller's thread.
-    [[nodiscard]] TopicsReport topics() const { return report_topics(topics_, config_); }
+    [[nodiscard]] TopicsReport topics() const;
 
     /// Changes who leads or keeps a replicated topic, and waits for the outcome.
     Result<void> command(topics::replicas::Command::Kind kind, const std::string& topic, const std::string& old_name,
@@ -80,6 +87,7 @@ private:
     const Records& records_;
     CaptureSwitch& capture_;
     const TopicsSlot& topics_;
+    const detail::Holds& holds_;
     std::mutex mutex_;                              ///< guards the members below
     std::map<std::string, std::uint64_t> counted_;  ///< values at the last reset
 };

@@ -233,9 +233,12 @@ Json peers_answer(const Report& report) {
                          {"proved", peer.proved},
                          {"public_key", text_or_null(peer.public_key)},
                          {"sessions", peer.sessions},
-                         {"delivered_message", connection.receive.handled_message}});
+                         {"delivered_message", connection.receive.handled_message},
+                         {"timeouts", connection.send.counters.timeouts},
+                         {"spurious_retransmits", connection.send.counters.spurious}});
     }
     answer["peers"] = std::move(peers);
+    answer["answering"] = report.worker_answers;
     return answer;
 }
 
@@ -327,6 +330,7 @@ Json replicas_answer(const TopicsReport& report) {
                             {"submitters", it.submitters},
                             {"group", text_or_null(it.group)},
                             {"snapshot", it.snapshot},
+                            {"leader_changes", it.leader_changes},
                             {"error", text_or_null(it.trouble)},
                             {"replicas", std::move(members)}});
     }
@@ -361,7 +365,8 @@ Json topics_answer(const TopicsReport& report) {
                          {"way", feed.way},
                          {"group", text_or_null(feed.group)},
                          {"filtered", feed.filtered},
-                         {"conflated", feed.conflated}});
+                         {"conflated", feed.conflated},
+                         {"has_leader", feed.has_leader ? Json(*feed.has_leader) : Json(nullptr)}});
     }
     return {{"ok", true},
             {"node", report.node},
@@ -370,6 +375,19 @@ Json topics_answer(const TopicsReport& report) {
             {"feeds", std::move(feeds)},
             {"journals", array_of(report.journals, journal_of)},
             {"multicast", report.multicast ? multicast_of(*report.multicast) : Json(nullptr)}};
+}
+
+Json limits_answer(const TopicsReport& report) {
+    Json tables = Json::array();
+    for (const TableUse& use : report.tables) {
+        tables.push_back({{"table", use.table},
+                          {"topic", text_or_null(use.topic)},
+                          {"used", use.used},
+                          {"limit", use.limit},
+                          {"filling", use.is_filling()},
+                          {"advice", use.advice}});
+    }
+    return {{"ok", true}, {"node", report.node}, {"tables", std::move(tables)}};
 }
 
 Json events_answer(const EventPage& page) {

@@ -21,6 +21,7 @@ nlohmann::ordered_json members_answer(const Report& report);
 nlohmann::ordered_json topics_answer(const TopicsReport& report);
 nlohmann::ordered_json replicas_answer(const TopicsReport& report);
 nlohmann::ordered_json ingests_answer(const TopicsReport& report);
+nlohmann::ordered_json limits_answer(const TopicsReport& report);
 nlohmann::ordered_json events_answer(const EventPage& page);
 nlohmann::ordered_json timings_answer(std::span<const Timing> timings, std::uint64_t stalls);
 nlohmann::ordered_json counters_answer(std::span<const Counter> counters);

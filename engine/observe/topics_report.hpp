@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "bowline/config.hpp"
+#include "engine/observe/table_use.hpp"
 #include "topics/ingest/figures.hpp"
 #include "topics/poll/figures.hpp"
 #include "topics/replicas/figures.hpp"
@@ -59,6 +60,7 @@ struct TopicsReport : topics::Figures {
     std::optional<Multicast> multicast = {};  ///< if the configuration has groups
     topics::replicas::Figures replication = {};
     std::vector<topics::IngestFigures> ingests = {};
+    std::vector<TableUse> tables = {};  ///< all of the node's; Admin adds them
 };
 
 /// Any thread. Needs neither a worker nor a poll.

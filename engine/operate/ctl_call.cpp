@@ -27,6 +27,7 @@ constexpr std::array kCommands = {
                "list the known nodes, whether they respond, since when, and where they were found"},
     CtlCommand{"topics", CtlArgument::pattern,
                "show published topics with each subscriber's lag and back-pressure, and subscribed topics with gaps"},
+    CtlCommand{"limits", CtlArgument::none, "show how full the tables of peers, topics, subscriptions and keys are"},
     CtlCommand{"ingests", CtlArgument::none,
                "show each ingest's gaps, and each line's packets, wins, losses, lead and silence"},
     CtlCommand{"replicas", CtlArgument::none,

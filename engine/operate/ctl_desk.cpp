@@ -87,6 +87,9 @@ Result<Json> perform(Admin& admin, const RequestStop& request_stop, const CtlCal
     if (call.command == "topics") {
         return call.pattern ? matching_topics(admin, *call.pattern) : Result<Json>(topics_answer(admin.topics()));
     }
+    if (call.command == "limits") {
+        return limits_answer(admin.topics());
+    }
     if (call.command == "ingests") {
         return ingests_answer(admin.topics());
     }

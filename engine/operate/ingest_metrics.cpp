@@ -1,7 +1,9 @@
 #include "engine/operate/ingest_metrics.hpp"
 
 #include <array>
+#include <cstdint>
 
+#include "engine/observe/ingest_health.hpp"
 #include "engine/operate/known_metric.hpp"
 
 namespace bowline::engine {
@@ -66,9 +68,24 @@ constexpr std::array kIngestLineMetrics = {
                      [](const IngestFigures::Line& it) { return static_cast<double>(it.silent_ns) / kSecond; }},
 };
 
-}  // namespace
+struct OmittedIngests {
+    std::uint64_t gaps = 0;
+    std::uint64_t deaf = 0;
+    std::uint64_t dead_lines = 0;
+};
+using OmittedIngestsMetric = KnownMetric<OmittedIngests>;
 
-void add_ingest_metrics(std::vector<prometheus::MetricFamily>& families, const std::vector<IngestFigures>& ingests) {
+constexpr std::array kOmittedIngestsMetrics = {
+    OmittedIngestsMetric{"bowline_omitted_ingest_gaps_total", "Gaps of the ingests that have no series of their own.",
+                         MetricType::Counter, [](const OmittedIngests& it) { return number(it.gaps); }},
+    OmittedIngestsMetric{"bowline_omitted_ingests_deaf", "Live ingests without series that have never heard a line.",
+                         MetricType::Gauge, [](const OmittedIngests& it) { return number(it.deaf); }},
+    OmittedIngestsMetric{"bowline_omitted_ingest_dead_lines",
+                         "Dead lines of the ingests that have no series of their own.", MetricType::Gauge,
+                         [](const OmittedIngests& it) { return number(it.dead_lines); }},
+};
+
+void add_each_ingest(std::vector<prometheus::MetricFamily>& families, const std::vector<IngestFigures>& ingests) {
     if (ingests.empty()) {
         return;
     }
@@ -87,6 +104,43 @@ void add_ingest_metrics(std::vector<prometheus::MetricFamily>& families, const s
             }
         }
     }
+}
+
+}  // namespace
+
+std::size_t add_ingest_metrics(std::vector<prometheus::MetricFamily>& families,
+                               const std::vector<IngestFigures>& ingests,
+                               const std::function<bool(const std::string&)>& is_listed) {
+    constexpr std::size_t kSeriesMax = 2600;  // 100 ingests with two lines
+    std::vector<IngestFigures> shown;
+    OmittedIngests omitted;
+    std::size_t room = kSeriesMax;
+    std::size_t omitted_series = 0;
+    for (const IngestFigures& ingest : ingests) {
+        const std::size_t series =
+            is_listed(ingest.topic) ? 0 : kIngestMetrics.size() + ingest.lines.size() * kIngestLineMetrics.size();
+        if (series <= room) {
+            room -= series;
+            shown.push_back(ingest);
+            continue;
+        }
+        omitted_series += series;
+        omitted.gaps += ingest.gaps;
+        omitted.deaf += is_deaf(ingest) ? 1U : 0U;
+        for (const IngestFigures::Line& line : ingest.lines) {
+            omitted.dead_lines += is_dead_line(ingest, line) ? 1U : 0U;
+        }
+    }
+    add_each_ingest(families, shown);
+    if (omitted_series != 0) {
+        for (const OmittedIngestsMetric& known : kOmittedIngestsMetrics) {
+            families.push_back({known.name,
+                                known.help,
+                                known.type,
+                                {valued(known.type, known.value(omitted), {{"topic", "*"}, {"line", "*"}})}});
+        }
+    }
+    return omitted_series;
 }
 
 }  // namespace bowline::engine

@@ -22,7 +22,6 @@
 #include <unistd.h>
 
 #include "engine/errors.hpp"
-#include "engine/operate/ingest_metrics.hpp"
 #include "engine/operate/metric_families.hpp"
 #include "engine/operate/metrics_socket.hpp"
 #include "engine/operate/topic_metrics.hpp"
@@ -48,7 +47,6 @@ public:
             const std::lock_guard lock(mutex_);
             const TopicsReport topics = admin_.topics();
             topic_metrics_.add_to(families, topics, std::chrono::steady_clock::now());
-            add_ingest_metrics(families, topics.ingests);
             return families;
         } catch (const std::bad_alloc&) {
             return {};  // the server is written in C

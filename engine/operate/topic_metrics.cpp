@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "dataplane/histogram.hpp"
+#include "engine/operate/ingest_metrics.hpp"
 #include "engine/operate/known_metric.hpp"
 #include "protocol/topics/names.hpp"
 #include "topics/replicas/record.hpp"
@@ -242,6 +243,16 @@ constexpr std::array kReplicatedFeedMetrics = {
                MetricType::Gauge, [](const TopicsReport::Feed& f) { return f.has_leader == true ? 1.0 : 0.0; }},
 };
 
+using TableMetric = KnownMetric<TableUse>;
+
+constexpr std::array kTableMetrics = {
+    TableMetric{"bowline_table_used_entries",
+                "Entries in use in a table that can fill. Of the topics' tables, the fullest.", MetricType::Gauge,
+                [](const TableUse& t) { return number(t.used); }},
+    TableMetric{"bowline_table_limit_entries", "Entries for which that table has room.", MetricType::Gauge,
+                [](const TableUse& t) { return number(t.limit); }},
+};
+
 /// Something that has one series in each family of a table.
 template <typename Of>
 struct MetricRow {
@@ -312,6 +323,16 @@ void add_replication(std::vector<MetricFamily>& families, const TopicsReport& re
     add_commit_times(families, submitters);
 }
 
+void add_tables(std::vector<MetricFamily>& families, const TopicsReport& report) {
+    std::vector<MetricRow<TableUse>> rows;
+    for (const TableUse& use : report.tables) {
+        if (rows.empty() || rows.back().of->table != use.table) {
+            rows.push_back({&use, {{"table", std::string(use.table)}}});
+        }
+    }
+    add_rows(families, kTableMetrics, rows);
+}
+
 /// Neither name can contain a space.
 std::string pair_name(const std::string& topic, const std::string& peer) { return topic + ' ' + peer; }
 
@@ -350,11 +371,21 @@ std::set<std::string_view> topics_that_keep_subscribers(const TopicsReport& repo
 }  // namespace
 
 std::uint64_t TopicMetrics::RunningSum::update(const std::map<std::string, std::uint64_t>& counters) {
+    ++updates_;
     for (const auto& [name, value] : counters) {
         if (value != 0 || last_.contains(name)) {
-            const std::uint64_t before = std::exchange(last_[name], value);
+            const std::uint64_t before = std::exchange(last_[name], {value, updates_}).value;
             sum_ += value >= before ? value - before : value;
         }
+    }
+    std::multimap<std::uint64_t, std::string> gone;
+    for (const auto& [name, last] : last_) {
+        if (last.update != updates_) {
+            gone.emplace(last.update, name);
+        }
+    }
+    while (gone.size() > kGoneMax) {
+        last_.erase(gone.extract(gone.begin()).mapped());
     }
     return sum_;
 }
@@ -377,24 +408,27 @@ void TopicMetrics::add_overall_node(std::vector<MetricFamily>& families, const T
 }
 
 /// The series of a subscriber that has left a topic end, which raises an alert. If the topic has left the subscriber
-/// instead, they stay, at 0.
-void TopicMetrics::add_overall_subscribers(std::vector<MetricFamily>& families, const TopicsReport& report) {
+/// instead, they stay at 0, for longer than the alert looks back.
+void TopicMetrics::add_overall_subscribers(std::vector<MetricFamily>& families, const TopicsReport& report,
+                                           SeriesLimit::Time now) {
+    std::erase_if(readers_, [now](const auto& entry) { return now - entry.second.seen > kReaderKept; });
     std::map<std::string, OverallSubscriber> by_peer;
     for (const TopicsReport::Published& topic : report.published) {
         for (const TopicsReport::Subscriber& subscriber : topic.subscribers) {
             OverallSubscriber& overall = by_peer[subscriber.peer];
-            std::vector<std::string>& read = topics_read_[subscriber.peer];
-            read.resize(overall.topics++);
-            read.push_back(topic.name);
+            Reader& reader = readers_[subscriber.peer];
+            reader.seen = now;
+            reader.topics.resize(overall.topics++);
+            reader.topics.push_back(topic.name);
             overall.blocked_topics += subscriber.blocks ? 1U : 0U;
             overall.handled += subscriber.handled;
             overall.max_lag = std::max(overall.max_lag, subscriber.lag);
         }
     }
     const std::set<std::string_view> kept = topics_that_keep_subscribers(report);
-    for (auto& [peer, read] : topics_read_) {
-        std::erase_if(read, [&kept](const std::string& topic) { return !kept.contains(topic); });
-        if (read.empty()) {
+    for (auto& [peer, reader] : readers_) {
+        std::erase_if(reader.topics, [&kept](const std::string& topic) { return !kept.contains(topic); });
+        if (reader.topics.empty()) {
             by_peer.try_emplace(peer);
         }
     }
@@ -459,10 +493,13 @@ void TopicMetrics::add_to(std::vector<MetricFamily>& families, const TopicsRepor
 
     const std::size_t series = topics.size() * kTopicMetrics.size() + subscribers.size() * kSubscriberMetrics.size() +
                                feeds.size() * kFeedMetrics.size() + journals.size() * kJournalMetrics.size();
-    add_overall_node(families, report, unlimited_series(report) - series);
-    add_overall_subscribers(families, report);
+    const std::size_t omitted_of_ingests =
+        add_ingest_metrics(families, report.ingests, [this](const std::string& topic) { return is_listed(topic); });
+    add_overall_node(families, report, unlimited_series(report) - series + omitted_of_ingests);
+    add_overall_subscribers(families, report, now);
     add_overall_journal(families, report);
     add_replication(families, report);
+    add_tables(families, report);
 }
 
 bool TopicMetrics::is_listed(const std::string& topic) const {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -14,7 +15,7 @@
 
 namespace bowline::engine {
 
-/// The metrics of topics, subscribers, feeds and journals. The series with the label `topic` are limited in number.
+/// The metrics of topics, subscribers, feeds, journals, ingests and tables. Those with the label `topic` are limited.
 /// The series `bowline_overall_…` are sums and maxima over all topics, including those beyond the limits.
 ///
 /// Thread: one at a time.
@@ -32,22 +33,37 @@ public:
 
 private:
     /// The sum of a counter of each topic. It never falls, because Prometheus would take that for a restart, and count
-    /// the rest again. So it remembers every name whose counter has been above 0, as the topic manager does.
+    /// the rest again. So it remembers the names that have gone last, whose counters go on if they return.
     class RunningSum {
     public:
         /// Takes the present counters by name, and returns the sum. One that has fallen has begun anew.
         std::uint64_t update(const std::map<std::string, std::uint64_t>& counters);
 
     private:
-        std::map<std::string, std::uint64_t> last_;
+        static constexpr std::size_t kGoneMax = 1024;
+        struct Last {
+            std::uint64_t value = 0;
+            std::uint64_t update = 0;
+        };
+
+        std::map<std::string, Last> last_;
+        std::uint64_t updates_ = 0;
         std::uint64_t sum_ = 0;
     };
+
+    /// A peer that has lately been a subscriber.
+    struct Reader {
+        SeriesLimit::Time seen;
+        std::vector<std::string> topics;  ///< that it read then, and that are still waiting for it
+    };
+    static constexpr std::chrono::minutes kReaderKept{20};
 
     [[nodiscard]] bool is_listed(const std::string& topic) const;
     void update_limits(const TopicsReport& report, SeriesLimit::Time now);
     void add_overall_node(std::vector<prometheus::MetricFamily>& families, const TopicsReport& report,
                           std::uint64_t omitted_series);
-    void add_overall_subscribers(std::vector<prometheus::MetricFamily>& families, const TopicsReport& report);
+    void add_overall_subscribers(std::vector<prometheus::MetricFamily>& families, const TopicsReport& report,
+                                 SeriesLimit::Time now);
     void add_overall_journal(std::vector<prometheus::MetricFamily>& families, const TopicsReport& report);
 
     std::vector<std::string> patterns_;
@@ -61,9 +77,7 @@ private:
     RunningSum skipped_;
     RunningSum read_errors_;
     bool has_had_journal_ = false;
-    /// For every peer that has been a subscriber: the topics that it read when it was last seen, and that are still
-    /// waiting for it.
-    std::map<std::string, std::vector<std::string>> topics_read_;
+    std::map<std::string, Reader> readers_;
 };
 
 }  // namespace bowline::engine

@@ -26,7 +26,7 @@ config_tests = executable('config-tests',
   ),
   prometheus.found()
     ? files('../../engine/operate/series_limit.cpp', '../../engine/operate/topic_metrics.cpp',
-      'operate/series_limit_test.cpp', 'operate/topic_metrics_test.cpp')
+      '../../engine/operate/ingest_metrics.cpp', 'operate/series_limit_test.cpp', 'operate/topic_metrics_test.cpp')
     : [],
   link_with: report_lib,
   dependencies: [config, gtest, prometheus, threads],

@@ -127,6 +127,15 @@ std::string members_text(const Json& answer) {
     return head + table.text() + refusals;
 }
 
+std::string limits_text(const Json& answer) {
+    Table table({"TABLE", "TOPIC", "USED", "LIMIT", "ADVICE"});
+    for (const Json& it : list(answer, "tables")) {
+        table.add({cell(it, "table"), cell(it, "topic"), cell(it, "used"), cell(it, "limit"),
+                   cell(it, "filling") == "yes" ? cell(it, "advice") : ""});
+    }
+    return table.text();
+}
+
 std::string events_text(const Json& answer) {
     std::string text;
     for (const Json& event : list(answer, "events")) {
@@ -197,6 +206,9 @@ std::string answer_text(std::string_view command, const Json& answer) {
     }
     if (command == "topics") {
         return topics_text(answer);
+    }
+    if (command == "limits") {
+        return limits_text(answer);
     }
     if (command == "ingests") {
         return ingests_text(answer);

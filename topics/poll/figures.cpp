@@ -40,6 +40,9 @@ Figures::Published published_figures(const TopicContext& node, const Topic& topi
     figures.back_pressured = topic.front().gate.refusals();
     figures.group = context != nullptr ? context->setup.group_of(0, topic.name).ip.to_string() : "";
     figures.journal = topic.journal;
+    figures.keys_max = log.shape().keys_max;
+    figures.subscribers_max = topic.settings.subscribers_max;
+    figures.is_replicated = topic.is_replicated();
     for (Figures::Subscriber& subscriber : figures.subscribers) {
         subscriber.lag = figures.sent - subscriber.handled;
     }
@@ -98,6 +101,9 @@ Figures figures_of(const TopicManager& manager) {
     for (const auto& [id, interest] : subscribing.subscriptions.all()) {
         figures.patterns.push_back(interest.pattern);
     }
+    figures.topics_taken = manager.publishing().table.ids_taken();
+    figures.feeds_taken = subscribing.feeds.feeds_taken();
+    figures.subscribed_keys = subscribing.selections.key_count();
     return figures;
 }
 

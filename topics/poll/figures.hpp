@@ -38,6 +38,9 @@ struct Figures {
         std::vector<Subscriber> subscribers;
         std::string group = {};                ///< of line A; empty: none
         const JournalLink* journal = nullptr;  ///< valid as long as the topic manager, and read on any thread
+        std::uint64_t keys_max = 0;
+        std::uint64_t subscribers_max = 0;
+        bool is_replicated = false;
     };
     /// What this node reads of one publisher under one name.
     struct Feed {
@@ -58,6 +61,10 @@ struct Figures {
     std::vector<Published> published;
     std::vector<std::string> patterns;  ///< of the subscriptions, oldest first
     std::vector<Feed> feeds;
+    // What counts towards the node's limits, which can be more than the lists show.
+    std::uint64_t topics_taken = 0;
+    std::uint64_t feeds_taken = 0;
+    std::uint64_t subscribed_keys = 0;
 };
 
 /// Any thread. It takes the figures' lock for one topic or feed at a time, so that polls get it in between.

@@ -37,6 +37,7 @@ Topic& TopicTable::add(Time now, std::string name, TopicSettings settings, std::
     node_.shared.ready.keep_readers_in(topic.id, topic.gate.awaiting());
     const bool is_new_id = topic.id == slots_.size();
     is_new_id ? slots_.push_back(nullptr) : free_ids_.pop_front();
+    ++ids_taken_;
     topic.replica.is_withheld = topic.settings.role == Role::replicated || topic.settings.role == Role::submissions;
     if (!topic.is_private()) {
         topics_.push_back(slots_[topic.id] = &topic);
@@ -81,10 +82,12 @@ bool TopicTable::free(Topic& topic) {
     topic.early_times.release();
     topic.phase = Topic::Phase::closed;
     free_ids_.push_back(topic.id);
+    --ids_taken_;
     return true;
 }
 
 void TopicTable::check_invariants() const {
+    BOWLINE_CHECK(ids_taken_ == slots_.size() - free_ids_.size());
     for (const Topic& topic : made_) {
         const bool is_readable = !topic.is_private() && topic.phase < Topic::Phase::gone;
         const bool is_closing = topic.phase != Topic::Phase::open && topic.phase != Topic::Phase::closed;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -40,6 +41,8 @@ public:
 
     /// That add() is going to give; nothing if all are taken.
     [[nodiscard]] std::optional<TopicId> next_id() const;
+    /// The ids that are taken, also by private topics and those that are being closed. Any thread.
+    [[nodiscard]] std::size_t ids_taken() const { return ids_taken_; }
     /// A release up to 0.3.0 cannot read a topic whose id it has seen before, so from now on ids are reused as late as
     /// possible.
     void meet_old_peer() { has_met_old_peer_ = true; }
@@ -79,6 +82,7 @@ private:
     std::pmr::list<TopicId> free_ids_{node_.memory};
     std::pmr::vector<Topic*> closing_{node_.memory};
     std::vector<Topic*> journaled_;
+    std::atomic<std::size_t> ids_taken_{0};
     bool is_stopping_ = false;
     bool has_met_old_peer_ = false;
 };

@@ -69,6 +69,8 @@ public:
     [[nodiscard]] Source& source(PeerIndex peer) { return sources_[peer]; }
     [[nodiscard]] const Source& source(PeerIndex peer) const { return sources_[peer]; }
     [[nodiscard]] Feed* feed_of(PeerIndex peer, TopicId topic) const { return sources_[peer].feed_of(topic); }
+    /// Those that count towards kFeedsMax. Other threads need the figures' lock.
+    [[nodiscard]] std::size_t feeds_taken() const { return all_.size(); }
     /// These two make the feed if there is none. nullptr, after an event, if there are too many.
     [[nodiscard]] Feed* feed_named(PeerIndex peer, std::string_view name);
     [[nodiscard]] Feed* replicated_feed(std::string_view name);

@@ -17,6 +17,7 @@ void Selections::add(std::uint64_t id, Interest& interest) {
         selection.keys.emplace(node_.memory).reserve(interest.keys->size());
         std::ranges::for_each(*std::exchange(interest.keys, std::vector<std::uint64_t>()),
                               [&selection](std::uint64_t key) { selection.keys->insert(key); });
+        key_count_ += selection.keys->size();
     }
 }
 
@@ -45,12 +46,10 @@ const Selection* Selections::find(std::uint64_t id) const {
     return found != all_.end() ? &found->second : nullptr;
 }
 
-std::size_t Selections::key_count() const {
-    std::size_t count = 0;
-    for (const auto& [id, selection] : all_) {
-        count += selection.keys ? selection.keys->size() : 0;
-    }
-    return count;
+void Selections::erase(std::uint64_t id) {
+    const Selection* const selection = find(id);
+    key_count_ -= selection != nullptr && selection->keys ? selection->keys->size() : 0;
+    all_.erase(id);
 }
 
 std::shared_ptr<std::pmr::vector<std::uint64_t>> Selections::make_key_list() const {
@@ -75,6 +74,7 @@ KeyList Selections::add_keys(std::uint64_t id, std::span<const std::uint64_t> ke
                          [&](std::uint64_t key) { return selection.keys->insert(key); });
     selection.all_keys = nullptr;
     ++selection.version;
+    key_count_ += added->size();
     return added;
 }
 
@@ -87,6 +87,7 @@ KeyList Selections::remove_keys(std::uint64_t id, std::span<const std::uint64_t>
     if (!removed->empty()) {
         selection.all_keys = nullptr;
     }
+    key_count_ -= removed->size();
     return removed;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -24,12 +25,12 @@ public:
     void attach(Feed& feed, std::uint64_t subscription);
     /// Takes those parts away again. The feeds of a selection must be removed from all lists before erase().
     void detach(std::uint64_t id);
-    void erase(std::uint64_t id) { all_.erase(id); }
+    void erase(std::uint64_t id);
     [[nodiscard]] bool empty() const { return all_.empty(); }
     /// nullptr unless the subscription selects.
     [[nodiscard]] const Selection* find(std::uint64_t id) const;
-    /// Of all subscriptions.
-    [[nodiscard]] std::size_t key_count() const;
+    /// Of all subscriptions. Any thread.
+    [[nodiscard]] std::size_t key_count() const { return key_count_; }
     /// These two return the keys that have really changed. The subscription has keys.
     KeyList add_keys(std::uint64_t id, std::span<const std::uint64_t> keys);
     KeyList remove_keys(std::uint64_t id, std::span<const std::uint64_t> keys);
@@ -41,6 +42,7 @@ private:
 
     TopicContext& node_;
     std::map<std::uint64_t, Selection> all_;  ///< by subscription
+    std::atomic<std::size_t> key_count_{0};
 };
 
 }  // namespace bowline::topics
