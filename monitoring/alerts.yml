@@ -58,6 +58,16 @@ groups:
           summary: "{{ $labels.instance }} gets no updates from etcd."
           runbook: docs/operate/MONITORING.md#bowlineetcddisconnected
 
+      # Only a reload adds configured peers, and it tells the operator if there is no room.
+      - alert: BowlineTableFilling
+        expr: bowline_table_used_entries{table!="configured_peers"} / bowline_table_limit_entries >= 0.8
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The table {{ $labels.table }} of {{ $labels.instance }} is at least 80% full."
+          runbook: docs/operate/MONITORING.md#bowlinetablefilling
+
   - name: bowline-peers
     rules:
       # A node keeps listing a peer that has left for good, so this rule only looks at peers that were up recently.
@@ -306,6 +316,7 @@ groups:
               ) < 5
           )
           unless bowline_ingest_line_for_retransmissions == 1
+          or bowline_omitted_ingest_dead_lines > 0
         labels:
           severity: warning
         annotations:
@@ -319,6 +330,7 @@ groups:
             unless bowline_ingest_line_for_retransmissions == 1
           ) == 0
           and bowline_ingest_topic_live == 1
+          or bowline_omitted_ingests_deaf > 0
         for: 15m
         labels:
           severity: warning
@@ -327,7 +339,7 @@ groups:
           runbook: docs/operate/MONITORING.md#bowlineingestdeaf
 
       - alert: BowlineIngestGap
-        expr: increase(bowline_ingest_topic_gaps_total[5m]) > 0
+        expr: increase(bowline_ingest_topic_gaps_total[5m]) > 0 or increase(bowline_omitted_ingest_gaps_total[5m]) > 0
         labels:
           severity: critical
         annotations:

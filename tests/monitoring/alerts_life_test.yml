@@ -160,3 +160,16 @@ tests:
       - expr: group by (alertname, instance) (last_over_time(ALERTS{alertstate="firing"}[1h]))
         eval_time: 30m
         exp_samples: []
+
+  - name: a large node has many configured peers and many ingests
+    interval: 1m
+    input_series:
+      - {series: 'bowline_table_used_entries{instance="feed",table="configured_peers"}', values: 100x30}
+      - {series: 'bowline_table_limit_entries{instance="feed",table="configured_peers"}', values: 116x30}
+      - {series: 'bowline_omitted_ingest_gaps_total{instance="feed",topic="*",line="*"}', values: 0x30}
+      - {series: 'bowline_omitted_ingests_deaf{instance="feed",topic="*",line="*"}', values: 200x10 0x19}
+      - {series: 'bowline_omitted_ingest_dead_lines{instance="feed",topic="*",line="*"}', values: 0x30}
+    promql_expr_test:
+      - expr: group by (alertname, instance) (last_over_time(ALERTS{alertstate="firing"}[1h]))
+        eval_time: 30m
+        exp_samples: []

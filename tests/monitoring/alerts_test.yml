@@ -610,3 +610,29 @@ tests:
             exp_annotations:
               summary: "No line has brought some of the exchange's messages for itch to feed."
               runbook: docs/operate/MONITORING.md#bowlineingestgap
+
+  - name: ingests that have no series of their own
+    interval: 1m
+    input_series:
+      - {series: 'bowline_omitted_ingest_gaps_total{topic="*",line="*"}', values: 0+1x20}
+      - {series: 'bowline_omitted_ingests_deaf{topic="*",line="*"}', values: 1x20}
+      - {series: 'bowline_omitted_ingest_dead_lines{topic="*",line="*"}', values: 1x20}
+    promql_expr_test:
+      - expr: count(ALERTS{alertstate="firing",alertname=~"BowlineIngest.*"})
+        eval_time: 16m
+        exp_samples: [{labels: '{}', value: 3}]
+
+  - name: BowlineTableFilling
+    interval: 1m
+    input_series:
+      - {series: 'bowline_table_used_entries{instance="r1",table="peer_slots"}', values: 79x3 80x3}
+      - {series: 'bowline_table_limit_entries{instance="r1",table="peer_slots"}', values: 100x7}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: BowlineTableFilling, exp_alerts: []}
+      - eval_time: 6m
+        alertname: BowlineTableFilling
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: r1, table: peer_slots}
+            exp_annotations:
+              summary: "The table peer_slots of r1 is at least 80% full."
+              runbook: docs/operate/MONITORING.md#bowlinetablefilling

@@ -21,6 +21,9 @@ NOT_ON_THIS_DESK = {"bowline_etcd_connected"}
 NOT_ON_THIS_DESK |= {"bowline_ingest_line_silence_seconds", "bowline_ingest_line_packets_total",
                      "bowline_ingest_line_malformed_total", "bowline_ingest_line_for_retransmissions",
                      "bowline_ingest_topic_gaps_total", "bowline_ingest_topic_live"}
+# Only a node with very many ingests has these. tests/engine/operate/topic_metrics_test.cpp reads them.
+NOT_ON_THIS_DESK |= {"bowline_omitted_ingest_gaps_total", "bowline_omitted_ingests_deaf",
+                     "bowline_omitted_ingest_dead_lines"}
 # Only a node on a bond has them. tests/e2e/devices/bond.sh and bond_paths.sh read them.
 NOT_ON_THIS_DESK |= {"bowline_bond_member_up", "bowline_bond_member_path_down"}
 

@@ -1,6 +1,7 @@
 #include "engine/operate/topic_metrics.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <map>
 #include <string>
@@ -14,9 +15,9 @@ namespace {
 using Scrape = std::map<std::string, double>;
 
 /// The series by their names, such as `bowline_subscriber_up t.1 s0`.
-Scrape scrape(TopicMetrics& metrics, const TopicsReport& report) {
+Scrape scrape(TopicMetrics& metrics, const TopicsReport& report, std::chrono::minutes time = {}) {
     std::vector<prometheus::MetricFamily> families;
-    metrics.add_to(families, report, {});
+    metrics.add_to(families, report, SeriesLimit::Time(time));
     Scrape series;
     for (const prometheus::MetricFamily& family : families) {
         for (const prometheus::ClientMetric& metric : family.metric) {
@@ -68,6 +69,45 @@ TEST(TopicMetrics, AThousandTopicsWithManySubscribersHaveNoMore) {
     EXPECT_EQ(series.size(), 7500U + 14 + 4 * 50);
     EXPECT_EQ(series.at("bowline_omitted_series"), 1000 * (6 + 15 + 50 * 8) + 5000 * 7 - 7500);
     EXPECT_EQ(series.at("bowline_topic_subscribers t.99"), 50) << "also those without series";
+}
+
+TEST(TopicMetrics, IngestsBeyondTheLimitShareWhatTheAlertsNeed) {
+    TopicsReport report;
+    for (int i = 0; i < 300; ++i) {
+        topics::IngestFigures& ingest = report.ingests.emplace_back();
+        ingest.topic = "t." + std::to_string(i);
+        ingest.lines = {{.address = "a", .packets = 1}, {.address = "b"}};
+    }
+    report.ingests[200].gaps = 7;
+    report.ingests[201].lines[0].malformed = 1;
+    report.ingests[202].lines[1].silent_ns = 31'000'000'000;
+    TopicMetrics metrics({"t.299"});
+    const Scrape series = scrape(metrics, report);
+    EXPECT_EQ(series_of_topics(series), 2600U + 26);
+    EXPECT_TRUE(series.contains("bowline_ingest_topic_live t.299"));
+    EXPECT_EQ(series.at("bowline_omitted_series"), 199 * 26);
+    EXPECT_EQ(series.at("bowline_omitted_ingest_gaps_total * *"), 7);
+    EXPECT_EQ(series.at("bowline_omitted_ingests_deaf * *"), 1);
+    EXPECT_EQ(series.at("bowline_omitted_ingest_dead_lines * *"), 1);
+}
+
+TEST(TopicMetrics, ASubscriberThatHasLongGoneHasNoSeries) {
+    TopicMetrics metrics({});
+    scrape(metrics, node_with(1, 1, 0));
+    EXPECT_TRUE(scrape(metrics, {}, std::chrono::minutes(16)).contains("bowline_overall_subscriber_topics s0"));
+    EXPECT_FALSE(scrape(metrics, {}, std::chrono::minutes(21)).contains("bowline_overall_subscriber_topics s0"));
+}
+
+TEST(TopicMetrics, SumsRememberOnlyTheNamesThatHaveGoneLast) {
+    TopicMetrics metrics({});
+    const auto sum = [&](int topics) {
+        return scrape(metrics, node_with(topics, 0, 0)).at("bowline_overall_topic_messages_published_total");
+    };
+    EXPECT_EQ(sum(1025), 10'250);
+    EXPECT_EQ(sum(1024), 10'250);
+    EXPECT_EQ(sum(0), 10'250);
+    EXPECT_EQ(sum(1024), 10'250);
+    EXPECT_EQ(sum(1025), 10'260);
 }
 
 TEST(TopicMetrics, OverallFiguresCoverTopicsBeyondTheLimits) {
