@@ -188,11 +188,13 @@ programs_lib = static_library('bowline-programs',
   kwargs: without_engine)
 operate_lib = static_library('bowline-operate',
   files(
+    'operate/alerts.cpp',
     'operate/ctl_text.cpp',
     'operate/ingest_tables.cpp',
     'operate/machine_checks.cpp',
     'operate/multicast_tables.cpp',
     'operate/node_client.cpp',
+    'operate/node_sample.cpp',
     'operate/stale_files.cpp',
     'operate/stat_rows.cpp',
     'operate/topic_tables.cpp',

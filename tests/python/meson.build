@@ -7,11 +7,11 @@ environment = [
 ]
 if is_complete
   foreach part : ['asyncio', 'engine', 'ingest', 'interrupts', 'journal', 'metrics', 'order', 'programs', 'replicas',
-    'requests', 'services', 'spelling', 'starts', 'surface', 'symbols', 'threads', 'topics']
+    'requests', 'services', 'spelling', 'starts', 'stops', 'surface', 'symbols', 'threads', 'topics']
     test('python-' + part, python, args: files(part + '_test.py'), env: environment, depends: [bowline, shared_lib],
       suite: 'dpdk', timeout: 180)
   endforeach
-  foreach part : ['advice', 'limits', 'symbols']
+  foreach part : ['advice', 'alerts', 'limits', 'symbols']
     test('command-' + part, python, args: files('../tools/' + part + '_test.py'), env: environment,
       depends: [bowline, shared_lib], suite: 'dpdk', timeout: 180)
   endforeach

@@ -227,20 +227,6 @@ class Monitoring(NodeTest):
         self.assertEqual(len(bowline(*stat).stdout.splitlines()), 1)
         self.assertEqual(list(json.loads(bowline(*stat, "--json").stdout)), ["node", "view", "peers"])
 
-    def test_stat_watches_a_node_that_does_not_know_topics(self):
-        path = str(self.folder / "mock.sock")
-        server = self.enterContext(socket.create_server(path, family=socket.AF_UNIX))
-        server.settimeout(PATIENCE)
-        answers = {"peers": {"ok": True, "peers": [{"name": "b"}]},
-                   "topics": {"ok": False, "kind": "configuration", "error": "there is no command 'topics'"}}
-        command = [BOWLINE, "stat", "--socket", path, "--once", "--interval", "50ms"]
-        with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as stat:
-            for _ in range(2 * len(answers)):
-                with server.accept()[0] as client:
-                    client.sendall(json.dumps(answers[json.loads(client.recv(4096))["command"]]).encode() + b"\n")
-            self.assertRegex(stat.stdout.read(), r"\nb +no ")
-        self.assertEqual(stat.returncode, 0)
-
     def test_every_counter_is_documented(self):
         page = pathlib.Path("docs/reference/COUNTERS.md").read_text()
         self.assertEqual(page, bowline("keys", "--counters").stdout, "bowline keys --counters > docs/reference/COUNTERS.md")

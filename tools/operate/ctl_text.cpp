@@ -41,15 +41,6 @@ std::string proofs_text(const Json& peers) {
     return "\n" + table.text();
 }
 
-std::string bond_text(const Json& members) {
-    Table table({"BOND-MEMBER", "UP", "ACTIVE", "PATH", "PREFERRED"});
-    for (const Json& member : members) {
-        table.add({cell(member, "device"), cell(member, "up"), cell(member, "active"), cell(member, "path"),
-                   cell(member, "preferred")});
-    }
-    return table.text();
-}
-
 std::string peers_text(const Json& answer) {
     Table table({"PEER", "ADDRESS", "UP", "IN-VIEW", "ASSOCIATED", "INCARNATION", "SRTT", "IN-FLIGHT", "QUEUED",
                  "ACCEPTED", "ACKED", "HANDLED", "UNREAD", "STALLED"});
@@ -179,6 +170,15 @@ std::string reload_text(const Json& answer) {
 }
 
 }  // namespace
+
+std::string bond_text(const Json& members) {
+    Table table({"BOND-MEMBER", "UP", "ACTIVE", "PATH", "PREFERRED"});
+    for (const Json& member : members) {
+        table.add({cell(member, "device"), cell(member, "up"), cell(member, "active"), cell(member, "path"),
+                   cell(member, "preferred")});
+    }
+    return table.text();
+}
 
 std::string time_text(std::int64_t ns) { return ns == 0 ? "-" : engine::duration_text(ns); }
 

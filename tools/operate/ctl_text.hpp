@@ -16,4 +16,7 @@ std::string time_text(std::int64_t ns);
 /// 1234.5 as `1235`, 12345678 as `12.3M`.
 std::string rate_text(double rate);
 
+/// The members of a bond, as a table.
+std::string bond_text(const nlohmann::ordered_json& members);
+
 }  // namespace bowline::tools

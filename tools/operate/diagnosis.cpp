@@ -10,6 +10,7 @@
 
 #include "engine/observe/json_line.hpp"
 #include "protocol/printable.hpp"
+#include "tools/operate/alerts.hpp"
 
 namespace bowline::tools {
 
@@ -44,7 +45,7 @@ void Diagnosis::show(const Finding& finding) const {
         return;
     }
     fmt::print("{:<11}  {:<{}}  {}\n", to_string(finding.verdict), printable(finding.check), width_,
-               printable(finding.reason));
+               printable(finding.reason) + (finding.alert.empty() ? "" : " (" + finding.alert + ")"));
     if (!finding.mend.empty()) {
         fmt::print("{:<11}  {:<{}}  -> {}\n", "", "", width_, printable(finding.mend));
     }
@@ -62,16 +63,13 @@ void Diagnosis::finish() const {
         fmt::print("An engine {} here: {} of {} checks stop it, {} slow it, {} keep it from a peer.\n",
                    stops() ? "would not start" : "would start", count(Verdict::stops), findings_.size(),
                    count(Verdict::slows), count(Verdict::unreachable));
+        if (const std::ptrdiff_t alerts = std::ranges::count_if(findings_, &Finding::is_present_alert); alerts != 0) {
+            fmt::print("The running node has {} alert{}: see docs/operate/MONITORING.md.\n", alerts,
+                       alerts == 1 ? "" : "s");
+        }
         return;
     }
-    nlohmann::ordered_json checks = nlohmann::ordered_json::array();
-    for (const Finding& finding : findings_) {
-        checks.push_back({{"check", finding.check},
-                          {"verdict", to_string(finding.verdict)},
-                          {"reason", finding.reason},
-                          {"mend", finding.mend}});
-    }
-    fmt::print("{}\n", engine::json_line({{"starts", !stops()}, {"checks", std::move(checks)}}));
+    fmt::print("{}\n", engine::json_line({{"starts", !stops()}, {"checks", findings_json(findings_)}}));
 }
 
 }  // namespace bowline::tools

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <thread>
 #include <vector>
 
 #include <fmt/format.h>
@@ -25,7 +26,6 @@
 #include "engine/config/security.hpp"
 #include "engine/lifecycle/sizing.hpp"
 #include "engine/lifecycle/trial_start.hpp"
-#include "engine/operate/ctl_call.hpp"
 #include "engine/operate/ctl_socket.hpp"
 #include "engine/security/key_files.hpp"
 #include "engine/transport/factory.hpp"
@@ -38,6 +38,8 @@
 #include "protocol/settings_text.hpp"
 #include "tools/cli/command.hpp"
 #include "tools/cli/options.hpp"
+#include "tools/operate/alerts.hpp"
+#include "tools/operate/answer_fields.hpp"
 #include "tools/operate/cloud_checks.hpp"
 #include "tools/operate/diagnosis.hpp"
 #include "tools/operate/driver_checks.hpp"
@@ -193,11 +195,9 @@ std::string kernel_holder(engine::IpAddress address) {
     return {};
 }
 
-/// What can be said of the device before it is opened. `link_lost`: as a running node reports.
+/// What can be said of the device before it is opened. `link_lost`: a running node has that alert.
 void look_at_device(const Config& config, const DoctorOptions& options, const DeviceSpec& spec, bool link_lost,
                     Diagnosis& diagnosis) {
-    const Finding lost = {"link", Verdict::unreachable,
-                          fmt::format("the running node has no link on {}; its log says why", config.device), ""};
     const std::vector<DeviceListing> listings = dataplane::list_devices();
     const auto listed = std::find_if(listings.begin(), listings.end(), [&](const DeviceListing& listing) {
         return listing.device == (on_interface(spec.kind) ? "af_packet:" : "pci:") + spec.target;
@@ -206,7 +206,9 @@ void look_at_device(const Config& config, const DoctorOptions& options, const De
         const dataplane::InterfaceState state = dataplane::interface_state(spec.target);
         const InterfaceFacts facts = {spec.target, state.exists, state.up, state.running, state.mtu};
         const Finding link = check_link(facts);
-        diagnosis.add(link_lost && link.verdict == Verdict::good ? lost : link);
+        if (!link_lost || link.verdict != Verdict::good) {
+            diagnosis.add(link);
+        }
         if (!state.exists) {
             return;
         }
@@ -218,8 +220,6 @@ void look_at_device(const Config& config, const DoctorOptions& options, const De
                                                 : check_forwarding("", spec.target));
             }
         }
-    } else if (link_lost) {
-        diagnosis.add(lost);
     }
     if (const Result<void> usable = dataplane::check_device(spec, 0); !usable) {
         // Every other error has its own remedy.
@@ -330,11 +330,10 @@ void look_at_peers(const Config& config, const DoctorOptions& options, const Dev
     diagnosis.keep(probe.run());
 }
 
+constexpr std::chrono::seconds kNodePatience{10};
+
 Result<nlohmann::ordered_json> ask(const std::string& socket, const char* command) {
-    engine::CtlCall call;
-    call.command = command;
-    const Result<std::string> line = ask_node(socket, call, std::chrono::seconds(10));
-    return line ? read_answer(socket, *line) : Result<nlohmann::ordered_json>(line.error());
+    return ask_command(socket, command, kNodePatience);
 }
 
 /// Returns the control socket of this configuration's node, if it is running.
@@ -357,33 +356,27 @@ std::optional<engine::LiveSocket> find_running(const Config& config) {
 void ask_running_node(const engine::LiveSocket& node, Diagnosis& diagnosis) {
     diagnosis.add(
         {"node", Verdict::good, fmt::format("'{}' is running; queried through {}", node.node, node.path), ""});
-    const auto answer = ask(node.path, "peers");
-    if (!answer) {
-        diagnosis.add({"node", Verdict::slows, answer.error().message, ""});
-        return;
+    const Result<NodeSample> first = sample_node(node.path, kNodePatience);
+    if (first) {
+        std::this_thread::sleep_until(first->time + kAlertSpan);
     }
-    for (const auto& member : answer->value("bond", nlohmann::ordered_json::array())) {
-        if (!member.value("up", false)) {
-            diagnosis.add({"bond", Verdict::slows, "member '" + member.value("device", "?") + "' has no link",
-                           "check its cable and its switch"});
-        } else if (const std::string path = member.value("path", ""); path == "down" || path == "suspect") {
-            diagnosis.add({"bond", Verdict::slows,
-                           "member '" + member.value("device", "?") + "' has a link, but does not reach " +
-                               (path == "down" ? "the network" : "the other member"),
-                           dataplane::kBondPathAdvice});
+    const Result<NodeSample> second = first ? sample_node(node.path, kNodePatience) : first;
+    if (!second) {
+        return diagnosis.add({"node", Verdict::slows, second.error().message, "", "BowlineNodeDown"});
+    }
+    Findings alerts = find_alerts(*first, *second);
+    const std::string events = fmt::format("bowline ctl --socket {} events", shell_word(node.path));
+    for (const nlohmann::ordered_json& peer : list(section(second->answers, "peers"), "peers")) {
+        const std::string check = "peer " + cell(peer, "name");
+        if (const auto alert = std::ranges::find(alerts, check, &Finding::check); alert != alerts.end()) {
+            alert->mend = events;
+        } else if (cell(peer, "stalled") != "-") {
+            diagnosis.add({check, Verdict::slows, "up, stalled: " + cell(peer, "stalled"), events});
+        } else {
+            diagnosis.add({check, Verdict::good, "up", ""});
         }
     }
-    for (const auto& peer : answer->value("peers", nlohmann::ordered_json::array())) {
-        const bool up = peer.value("up", false);
-        const bool stalls = peer.contains("stalled") && peer["stalled"].is_string();
-        const std::string why = stalls ? ", stalled: " + peer["stalled"].get<std::string>() : "";
-        diagnosis.add({"peer " + peer.value("name", "?"),
-                       !up           ? Verdict::unreachable
-                       : why.empty() ? Verdict::good
-                                     : Verdict::slows,
-                       up ? "up" + why : "down" + why + "; if names, keys or levels differ, the node's log says so",
-                       up && why.empty() ? "" : fmt::format("bowline ctl --socket {} events", shell_word(node.path))});
-    }
+    diagnosis.add(alerts);
 }
 
 /// Whether the node says that its link is down. An interface of the right name proves nothing: it may be a new one.

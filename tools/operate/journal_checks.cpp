@@ -186,10 +186,6 @@ void ask_about_journals(const nlohmann::ordered_json& topics, Findings& findings
     std::uint64_t slowest_ns = 0;
     for (const nlohmann::ordered_json& journal : list(topics, "journals")) {
         slowest_ns = std::max(slowest_ns, count(journal, "last_sync_ns"));
-        if (cell(journal, "state") != "writing") {
-            findings.push_back({"journal " + cell(journal, "name"), Verdict::slows,
-                                cell(journal, "state") + ": " + cell(journal, "error"), ""});
-        }
     }
     findings.push_back(slowest_ns == 0
                            ? Finding{"journal sync", Verdict::good, "the running node has had nothing to sync", ""}

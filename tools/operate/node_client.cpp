@@ -25,4 +25,11 @@ Result<Json> read_answer(const std::string& path, const std::string& line) {
     return answer;
 }
 
+Result<Json> ask_command(const std::string& path, const char* command, std::chrono::seconds patience) {
+    engine::CtlCall call;
+    call.command = command;
+    const Result<std::string> line = ask_node(path, call, patience);
+    return line ? read_answer(path, *line) : Result<Json>(line.error());
+}
+
 }  // namespace bowline::tools

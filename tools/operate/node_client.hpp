@@ -19,4 +19,7 @@ Result<std::string> ask_node(const std::string& path, const engine::CtlCall& cal
 /// Parses a reply. Returns the node's refusal as an error.
 Result<nlohmann::ordered_json> read_answer(const std::string& path, const std::string& line);
 
+/// Both, for a command without arguments.
+Result<nlohmann::ordered_json> ask_command(const std::string& path, const char* command, std::chrono::seconds patience);
+
 }  // namespace bowline::tools

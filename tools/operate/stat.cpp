@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <deque>
 #include <memory>
 #include <optional>
 #include <string>
@@ -17,7 +18,9 @@
 #include "protocol/joined.hpp"
 #include "tools/cli/command.hpp"
 #include "tools/cli/options.hpp"
-#include "tools/operate/node_client.hpp"
+#include "tools/operate/alerts.hpp"
+#include "tools/operate/answer_fields.hpp"
+#include "tools/operate/node_sample.hpp"
 #include "tools/operate/stat_rows.hpp"
 #include "tools/operate/stat_screen.hpp"
 #include "tools/operate/topic_tables.hpp"
@@ -48,49 +51,47 @@ public:
     Watch(std::string path, std::chrono::seconds patience) : path_(std::move(path)), patience_(patience) {}
 
     Result<void> look() {
-        Result<Json> answer = ask("peers");
-        // The rates of peers are timed by their answer, however long the next takes.
-        const Clock::time_point now = Clock::now();
-        Result<Json> topics = answer ? ask("topics") : answer;
-        if (answer && !topics && topics.error().kind == Error::Kind::configuration) {
-            topics = Json::object();  // a node of a version without that command
+        Result<NodeSample> sample = sample_node(path_, patience_);
+        if (!sample) {
+            *this = Watch(path_, patience_);  // restart the rates
+            return sample.error();
         }
-        if (!topics) {
-            latest_ = latest_topics_ = topic_rates_ = Json::object();  // restart the rates
-            return topics.error();
+        const NodeSample before = std::exchange(latest_, *std::move(sample));
+        const double seconds = std::chrono::duration<double>(latest_.time - before.time).count();
+        rates_ = node_rates(before.answers, latest_.answers, seconds);
+        rows_ = stat_rows(section(before.answers, "peers"), peers(), seconds);
+        add_submissions(rows_, rates_);
+
+        if (marks_.empty() || latest_.time - marks_.back().time >= kAlertSpan) {
+            marks_.push_back(latest_);
         }
-        before_ = std::exchange(latest_, *std::move(answer));
-        seconds_ = std::chrono::duration<double>(now - std::exchange(looked_at_, now)).count();
-        topic_rates_ = topic_rates(latest_topics_, *topics, seconds_);
-        latest_topics_ = *std::move(topics);
+        if (marks_.size() > 2) {
+            marks_.pop_front();
+        }
+        alerts_ = find_alerts(marks_.front(), latest_);
         return {};
     }
     [[nodiscard]] std::vector<StatRow> rows(StatOrder order) const {
-        std::vector<StatRow> rows = stat_rows(before_, latest_, seconds_);
+        std::vector<StatRow> rows = rows_;
         sort_rows(rows, order);
         return rows;
     }
-    /// See topic_rates().
-    [[nodiscard]] const Json& topics() const { return topic_rates_; }
-    [[nodiscard]] std::string node() const { return latest_.value("node", "?"); }
-    [[nodiscard]] std::uint64_t view() const { return latest_.value("view", std::uint64_t{0}); }
+    /// See node_rates().
+    [[nodiscard]] const Json& topics() const { return rates_; }
+    [[nodiscard]] const Findings& alerts() const { return alerts_; }
+    [[nodiscard]] std::string node() const { return peers().value("node", "?"); }
+    [[nodiscard]] std::uint64_t view() const { return count(peers(), "view"); }
 
 private:
-    [[nodiscard]] Result<Json> ask(const char* command) const {
-        engine::CtlCall call;
-        call.command = command;
-        const Result<std::string> line = ask_node(path_, call, patience_);
-        return line ? read_answer(path_, *line) : Result<Json>(line.error());
-    }
+    [[nodiscard]] const Json& peers() const { return section(latest_.answers, "peers"); }
 
     std::string path_;
     std::chrono::seconds patience_;
-    Json before_ = Json::object();
-    Json latest_ = Json::object();
-    Json latest_topics_ = Json::object();
-    Json topic_rates_ = Json::object();
-    Clock::time_point looked_at_;
-    double seconds_ = 0;
+    NodeSample latest_;
+    std::deque<NodeSample> marks_;  ///< the last two that are kAlertSpan apart, however short the interval is
+    std::vector<StatRow> rows_;
+    Json rates_ = Json::object();
+    Findings alerts_;
 };
 
 std::chrono::milliseconds ms_of(Duration duration) { return std::chrono::milliseconds(duration.ns() / 1'000'000); }
@@ -111,9 +112,12 @@ Result<void> print(Watch& watch, const StatOptions& options, StatOrder order) {
         if (options.json) {
             Json line = {{"node", watch.node()}, {"view", watch.view()}, {"peers", stat_json(rows)}};
             line.update(watch.topics());
+            if (!watch.alerts().empty()) {
+                line["alerts"] = findings_json(watch.alerts());
+            }
             fmt::print("{}\n", engine::json_line(line));
         } else {
-            fmt::print("{}{}", stat_text(rows), topic_rates_text(watch.topics()));
+            fmt::print("{}{}{}", stat_text(rows), alerts_text(watch.alerts()), topic_rates_text(watch.topics()));
         }
         if (options.once || std::fflush(stdout) != 0) {
             break;
@@ -166,12 +170,14 @@ Result<void> show(Watch& watch, const StatOptions& options, StatOrder order) {
     Clock::time_point next = Clock::now() + ms_of(options.interval);
     while (!view.quit && !stop_requested()) {
         const std::vector<StatRow> rows = watch.rows(view.order);
-        const std::string head =
-            trouble.empty()
-                ? fmt::format("{}   view {}   {} peers   {:%H:%M:%S}   every {}ms", watch.node(), watch.view(),
-                              rows.size(), fmt::localtime(std::time(nullptr)), ms_of(options.interval).count())
-                : trouble;
-        const std::string text = stat_text(rows, (*screen)->width()) + topic_rates_text(watch.topics());
+        const std::string head = trouble.empty()
+                                     ? fmt::format("{}   view {}   {} peers   {} alerts   {:%H:%M:%S}   every {}ms",
+                                                   watch.node(), watch.view(), rows.size(),
+                                                   std::ranges::count_if(watch.alerts(), &Finding::is_present_alert),
+                                                   fmt::localtime(std::time(nullptr)), ms_of(options.interval).count())
+                                     : trouble;
+        const std::string text = stat_text(rows, (*screen)->width()) + alerts_text(watch.alerts(), (*screen)->width()) +
+                                 topic_rates_text(watch.topics());
         (*screen)->draw(head, text, view.first, keys_line(view.order));
         const auto left = std::chrono::ceil<std::chrono::milliseconds>(next - Clock::now());
         const int key = (*screen)->wait_key(std::max(left, std::chrono::milliseconds(0)));

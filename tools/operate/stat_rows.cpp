@@ -147,6 +147,15 @@ std::vector<StatRow> stat_rows(const Json& before, const Json& after, double sec
     return rows;
 }
 
+void add_submissions(std::vector<StatRow>& rows, const Json& rates) {
+    for (const Json& it : list(rates, "submitting")) {
+        if (const auto leader = std::ranges::find(rows, word(it, "leader"), &StatRow::peer); leader != rows.end()) {
+            leader->sent += it.value("sent_per_s", 0.0);
+            leader->settled += it.value("committed_per_s", 0.0);
+        }
+    }
+}
+
 void sort_rows(std::vector<StatRow>& rows, StatOrder order) {
     if (order == StatOrder::name) {
         std::ranges::stable_sort(rows, {}, &StatRow::peer);

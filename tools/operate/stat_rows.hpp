@@ -45,6 +45,8 @@ std::optional<StatOrder> stat_order_of(std::string_view word);
 /// went backwards (a different process).
 std::vector<StatRow> stat_rows(const nlohmann::ordered_json& before, const nlohmann::ordered_json& after,
                                double seconds);
+/// Adds what the node submits to the row of each topic's leader. `rates`: see node_rates().
+void add_submissions(std::vector<StatRow>& rows, const nlohmann::ordered_json& rates);
 /// Stable sort: numbers descending, names ascending.
 void sort_rows(std::vector<StatRow>& rows, StatOrder order);
 

@@ -90,7 +90,8 @@ struct TopicRate {
 
 /// A feed's `handled` jumps to its first number when it opens, so a rate needs the same state at both ends.
 std::array<std::string, 4> log_of(const Json& entry) {
-    return {cell(entry, "name"), cell(entry, "publisher"), cell(entry, "epoch"), cell(entry, "state")};
+    return {cell(entry, entry.contains("name") ? "name" : "topic"), cell(entry, "publisher"), cell(entry, "epoch"),
+            cell(entry, "state")};
 }
 
 Json with_rates(const Json& before, const Json& after, double seconds, std::initializer_list<TopicRate> rates) {
@@ -123,6 +124,36 @@ std::string journal_rates_text(const Json& rates) {
                    rate_cell(it, "syncs_per_s"), replaying_text(rates, it)});
     }
     return spaced(table) + journal_troubles_text(rates);
+}
+
+std::string replication_rates_text(const Json& rates) {
+    Table replicas({"REPLICA-OF", "LEADER", "IN-SYNC", "COMMITTED/S", "COMMITTED"});
+    for (const Json& topic : list(rates, "replicas")) {
+        const Json& all = list(topic, "replicas");
+        const auto in_sync = std::count_if(all.begin(), all.end(), [](const Json& it) {
+            return cell(it, "up") == "yes" && cell(it, "in_sync") == "yes";
+        });
+        replicas.add({cell(topic, "name"), cell(topic, "leader"),
+                      std::to_string(in_sync) + '/' + std::to_string(all.size()), rate_cell(topic, "committed_per_s"),
+                      cell(topic, "committed")});
+    }
+    Table submitting({"SUBMITS-TO", "LEADER", "SENT/S", "COMMITTED/S", "UNCOMMITTED", "DROPPED"});
+    for (const Json& it : list(rates, "submitting")) {
+        const std::uint64_t sent = count(it, "submitted");
+        submitting.add({cell(it, "name"), cell(it, "leader"), rate_cell(it, "sent_per_s"),
+                        rate_cell(it, "committed_per_s"), std::to_string(sent - std::min(sent, count(it, "committed"))),
+                        cell(it, "dropped")});
+    }
+    return spaced(replicas) + spaced(submitting);
+}
+
+std::string ingest_rates_text(const Json& rates) {
+    Table table({"INGEST", "GAPS", "MISSED/S", "DROPPED/S", "OVERFLOW/S"});
+    for (const Json& it : list(rates, "ingests")) {
+        table.add({cell(it, "topic"), cell(it, "gaps"), rate_cell(it, "missed_per_s"), rate_cell(it, "dropped_per_s"),
+                   rate_cell(it, "device_dropped_per_s")});
+    }
+    return spaced(table);
 }
 
 }  // namespace
@@ -175,6 +206,22 @@ Json topic_rates(const Json& before, const Json& after, double seconds) {
     return rates;
 }
 
+Json node_rates(const Json& before, const Json& after, double seconds) {
+    Json rates = topic_rates(section(before, "topics"), section(after, "topics"), seconds);
+    const auto add = [&](const char* name, const char* command, const char* field,
+                         std::initializer_list<TopicRate> wanted) {
+        if (const Json& entries = list(section(after, command), field); !entries.empty()) {
+            rates[name] = with_rates(list(section(before, command), field), entries, seconds, wanted);
+        }
+    };
+    add("replicas", "replicas", "topics", {{"committed", "committed_per_s"}});
+    add("submitting", "replicas", "submitting", {{"submitted", "sent_per_s"}, {"committed", "committed_per_s"}});
+    add("ingests", "ingests", "ingests",
+        {{"missed", "missed_per_s"}, {"dropped", "dropped_per_s"}, {"device_dropped", "device_dropped_per_s"}});
+    add("bond", "peers", "bond", {});
+    return rates;
+}
+
 std::string topic_rates_text(const Json& rates) {
     Table published({"TOPIC", "SENT/S", "REFUSED/S", "SUBSCRIBERS"});
     for (const Json& topic : list(rates, "published")) {
@@ -186,8 +233,9 @@ std::string topic_rates_text(const Json& rates) {
         feeds.add({cell(feed, "name"), cell(feed, "publisher"), cell(feed, "state"), rate_cell(feed, "handled_per_s"),
                    rate_cell(feed, "missed_per_s"), cell(feed, "missed"), cell(feed, "shares_log")});
     }
-    return spaced(published) + subscribers_text(rates) + journal_rates_text(rates) + spaced(feeds) +
-           multicast_text(rates);
+    return replication_rates_text(rates) + ingest_rates_text(rates) + spaced(published) + subscribers_text(rates) +
+           journal_rates_text(rates) + spaced(feeds) + multicast_text(rates) +
+           (rates.contains("bond") ? '\n' + bond_text(list(rates, "bond")) : "");
 }
 
 std::string replicas_text(const Json& answer) {

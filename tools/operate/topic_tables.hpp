@@ -18,6 +18,9 @@ std::string replicas_text(const nlohmann::ordered_json& answer);
 /// new, or has another epoch, has rates of 0. A list without entries is left out. Likewise `multicast`.
 nlohmann::ordered_json topic_rates(const nlohmann::ordered_json& before, const nlohmann::ordered_json& after,
                                    double seconds);
+/// The same of two NodeSample::answers, with the lists `replicas`, `submitting`, `ingests` and `bond` too.
+nlohmann::ordered_json node_rates(const nlohmann::ordered_json& before, const nlohmann::ordered_json& after,
+                                  double seconds);
 /// Those as tables, each after an empty line; empty without topics.
 std::string topic_rates_text(const nlohmann::ordered_json& rates);
 
