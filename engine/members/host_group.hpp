@@ -48,6 +48,7 @@ public:
     [[nodiscard]] const std::string& folder() const { return folder_.path(); }
     /// See Mesh::refused().
     [[nodiscard]] auto refused() const { return mesh_->refused(); }
+    [[nodiscard]] bool may_link(dataplane::PeerIndex peer) const { return mesh_->may_link(peer); }
     void set_tap(dataplane::FrameTap* tap);
     /// `group` may be nullptr.
     static void add_counters(const HostGroup* group, std::vector<Counter>& counters);

@@ -84,6 +84,17 @@ Result<std::vector<Counter>> Admin::counters(bool reset) {
     return counters;
 }
 
+TopicsReport Admin::topics() const {
+    TopicsReport report = report_topics(topics_, config_);
+    report.tables = table_uses({.discovers_peers = roster_.follows_folder() || config_.views == Config::Views::etcd,
+                                .peers = roster_.slots_in_use(),
+                                .peers_max = roster_.capacity(),
+                                .held = holds_.count(),
+                                .held_max = config_.held_max},
+                               report);
+    return report;
+}
+
 Result<Report> Admin::install_view(std::span<const std::string_view> names) {
     const protocol::Time now = records_.now();
     Result<std::vector<dataplane::PeerIndex>> peers = roster_.find_view(names);

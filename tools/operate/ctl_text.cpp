@@ -41,15 +41,6 @@ std::string proofs_text(const Json& peers) {
     return "\n" + table.text();
 }
 
-std::string bond_text(const Json& members) {
-    Table table({"BOND-MEMBER", "UP", "ACTIVE", "PATH", "PREFERRED"});
-    for (const Json& member : members) {
-        table.add({cell(member, "device"), cell(member, "up"), cell(member, "active"), cell(member, "path"),
-                   cell(member, "preferred")});
-    }
-    return table.text();
-}
-
 std::string peers_text(const Json& answer) {
     Table table({"PEER", "ADDRESS", "UP", "IN-VIEW", "ASSOCIATED", "INCARNATION", "SRTT", "IN-FLIGHT", "QUEUED",
                  "ACCEPTED", "ACKED", "HANDLED", "UNREAD", "STALLED"});
@@ -127,6 +118,15 @@ std::string members_text(const Json& answer) {
     return head + table.text() + refusals;
 }
 
+std::string limits_text(const Json& answer) {
+    Table table({"TABLE", "TOPIC", "USED", "LIMIT", "ADVICE"});
+    for (const Json& it : list(answer, "tables")) {
+        table.add({cell(it, "table"), cell(it, "topic"), cell(it, "used"), cell(it, "limit"),
+                   cell(it, "filling") == "yes" ? cell(it, "advice") : ""});
+    }
+    return table.text();
+}
+
 std::string events_text(const Json& answer) {
     std::string text;
     for (const Json& event : list(answer, "events")) {
@@ -171,6 +171,15 @@ std::string reload_text(const Json& answer) {
 
 }  // namespace
 
+std::string bond_text(const Json& members) {
+    Table table({"BOND-MEMBER", "UP", "ACTIVE", "PATH", "PREFERRED"});
+    for (const Json& member : members) {
+        table.add({cell(member, "device"), cell(member, "up"), cell(member, "active"), cell(member, "path"),
+                   cell(member, "preferred")});
+    }
+    return table.text();
+}
+
 std::string time_text(std::int64_t ns) { return ns == 0 ? "-" : engine::duration_text(ns); }
 
 std::string rate_text(double rate) {
@@ -197,6 +206,9 @@ std::string answer_text(std::string_view command, const Json& answer) {
     }
     if (command == "topics") {
         return topics_text(answer);
+    }
+    if (command == "limits") {
+        return limits_text(answer);
     }
     if (command == "ingests") {
         return ingests_text(answer);
