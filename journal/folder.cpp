@@ -42,25 +42,59 @@ void Folder::note_created(const std::string& path) {
     }
 }
 
+Outcome<void> Folder::note_removal(const std::set<std::string>& paths) {
+    std::set<std::string> names;
+    for (const std::string& path : paths) {
+        names.insert(path.substr(path.rfind('/') + 1));
+    }
+    const std::lock_guard guard(inventory_mutex_);
+    return keeps_inventory_ ? remove_from_inventory(disk_, path_, names) : Outcome<void>();
+}
+
+/// With one mutex, retention could take it again and again while a topic waits to be opened.
+std::unique_lock<std::mutex> Folder::lock_claims() {
+    const std::lock_guard next(next_mutex_);
+    return std::unique_lock(claims_mutex_);
+}
+
+Folder::Claim Folder::pin(const LogName& name) {
+    const std::unique_lock guard = lock_claims();
+    std::weak_ptr<const void>& holder = pins_[path_ + '/' + log_stem(name)];
+    Claim shared = holder.lock();
+    if (!shared) {
+        holder = shared = std::make_shared<char>();
+    }
+    return shared;
+}
+
 Outcome<Folder::Claim> Folder::claim(const std::string& path) {
-    const std::lock_guard guard(claims_mutex_);
+    const std::unique_lock guard = lock_claims();
     std::weak_ptr<const void>& holder = claims_[path];
     if (!holder.expired()) {
         return fault_at(Fault::Kind::locked, path, "is being written already: publish or record a log only once");
     }
     Claim claim = std::make_shared<char>();
     holder = claim;
-    new_claims_.insert(path);
+    if (id_in_name(path)) {
+        new_claims_.insert(path);
+    }
     return claim;
 }
 
 std::set<std::string> Folder::take_new_claims() {
-    const std::lock_guard guard(claims_mutex_);
+    const std::unique_lock guard = lock_claims();
+    const auto has_ended = [](const auto& entry) { return entry.second.expired(); };
+    std::erase_if(claims_, has_ended);
+    std::erase_if(pins_, has_ended);
     return std::exchange(new_claims_, {});
 }
 
 void Folder::run_if_unclaimed(const std::string& path, const std::function<void()>& work) {
-    const std::lock_guard guard(claims_mutex_);
+    const std::unique_lock guard = lock_claims();
+    if (const auto pinned = pins_.find(path.substr(0, path.rfind('.') + 1));
+        pinned != pins_.end() && !pinned->second.expired()) {
+        return;
+    }
     const auto holder = claims_.find(path);
     if (holder == claims_.end() || (holder->second.expired() && !new_claims_.contains(path))) {
         work();

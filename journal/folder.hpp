@@ -12,6 +12,7 @@
 #include "journal/clock_monitor.hpp"
 #include "journal/disk.hpp"
 #include "journal/fault.hpp"
+#include "journal/log.hpp"
 
 namespace bowline::journal {
 
@@ -38,6 +39,8 @@ public:
     void keep_inventory();
     /// Call once the log at `path` is durable.
     void note_created(const std::string& path);
+    /// Call before the logs at `paths` are removed.
+    Outcome<void> note_removal(const std::set<std::string>& paths);
 
     struct LeaveSeat {
         void operator()(Folder* folder) const { folder->seated_.fetch_sub(1); }
@@ -49,18 +52,25 @@ public:
     /// The right to write the log at `path`, until it is destroyed.
     using Claim = std::shared_ptr<const void>;
     Outcome<Claim> claim(const std::string& path);
-    /// The paths that have been claimed since the last call.
+    /// Keeps run_if_unclaimed() away from all logs of that name, while a Writer chooses among them.
+    [[nodiscard]] Claim pin(const LogName& name);
+    /// The logs that have been claimed since the last call. Call it regularly: it also frees the claims that have
+    /// ended.
     [[nodiscard]] std::set<std::string> take_new_claims();
     /// Runs `work`, unless `path` is claimed or has been since take_new_claims(). Meanwhile claim() waits.
     void run_if_unclaimed(const std::string& path, const std::function<void()>& work);
 
 private:
+    [[nodiscard]] std::unique_lock<std::mutex> lock_claims();
+
     Disk& disk_;
     std::string path_;
     std::unique_ptr<Lock> lock_;
     std::atomic<unsigned> seated_ = 0;
+    std::mutex next_mutex_;  ///< held by the thread that gets `claims_mutex_` next
     std::mutex claims_mutex_;
     std::map<std::string, std::weak_ptr<const void>> claims_;
+    std::map<std::string, std::weak_ptr<const void>> pins_;  ///< by a path without its id
     std::set<std::string> new_claims_;
     bool keeps_inventory_ = false;
     std::mutex inventory_mutex_;

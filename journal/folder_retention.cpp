@@ -1,6 +1,7 @@
 #include "journal/folder_retention.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 #include <vector>
 
@@ -20,12 +21,13 @@
 namespace bowline::journal {
 
 FolderRetention::FolderRetention(Folder& folder, std::uint64_t retain_bytes, std::uint64_t retain_age_ns,
-                                 WarningSink warn, KeepFrom keep_from)
+                                 WarningSink warn, KeepFrom keep_from, std::size_t empty_logs_kept)
     : folder_(folder),
       retain_bytes_(retain_bytes),
       retain_age_ns_(retain_age_ns),
       warn_(std::move(warn)),
-      keep_from_(keep_from) {
+      keep_from_(keep_from),
+      empty_logs_kept_(empty_logs_kept) {
     const std::uint64_t wall_ns = folder_.clock().check().wall_ns;
     std::uint64_t newest_ns = 0;
     const auto names = has_limit() ? folder_.disk().list(folder_.path()) : std::vector<std::string>();
@@ -33,6 +35,7 @@ FolderRetention::FolderRetention(Folder& folder, std::uint64_t retain_bytes, std
         warn_(fmt::format("retention covers only the topics that are written: {}", names.fault().message));
     }
     for (const std::string& name : names ? *names : std::vector<std::string>()) {
+        remover_.adopt(name);
         if (id_in_name(name) && is_log(folder_.disk(), folder_.path() + '/' + name)) {
             Log& log = log_at(folder_.path() + '/' + name);
             static_cast<void>(load(log));  // apply() tries again, and reports a failure
@@ -59,35 +62,98 @@ Outcome<void> FolderRetention::load(Log& log) {
         log.keep_from = *kept;
     }
     log.last_ns = synced->time_ns;
+    log.remove_from = 0;
+    log.is_bare.reset();
     log.has_leftovers = head->oldest > 1 && disk.open(segment_path(log.path, head->oldest - 1), Disk::Mode::read);
     log.retention = Retention(retain_bytes_, retain_age_ns_);
     log.head = std::move(*head);
     return {};
 }
 
-bool FolderRetention::apply() {
-    constexpr std::uint64_t kWorkNsMax = 100'000'000;
-    constexpr std::uint64_t kRetryAfterNs = 10'000'000'000;
+bool FolderRetention::apply(const OnRemoved& on_removed) {
+    const std::set<std::string> claimed = has_more() ? std::set<std::string>() : folder_.take_new_claims();
     if (!has_limit() || protocol::mutated(protocol::Mutant::r21_closed_log_kept)) {
         return true;
     }
-    for (const std::string& path : folder_.take_new_claims()) {
+    for (const std::string& path : claimed) {
         Log& log = log_at(path);
         log.had_writer = log.is_stale = true;
         log.is_foreign = false;
     }
-    const auto monotonic_ns = [this] { return folder_.disk().read_clocks().value_or(ClockReading()).monotonic_ns; };
-    const std::uint64_t began_ns = monotonic_ns();
+    const TimeSlice slice(folder_.disk());
+    bool has_trimmed = true;
+    Outcome<void> removed;
+    if (remover_.is_idle()) {
+        has_trimmed = trim_all(slice);
+        removed = resume_at_.empty() ? choose_for_removal() : Outcome<void>();
+    } else {
+        removed = remover_.serve(slice, [&](const std::string& path) {
+            if (const auto gone = logs_.extract(path); on_removed) {
+                on_removed(*gone.mapped().head);
+            }
+        });
+    }
+    if (!removed && !std::exchange(has_warned_of_removal_, true)) {
+        warn_(fmt::format("retention cannot remove an empty journal log: {}", removed.fault().message));
+    }
+    return has_trimmed && removed;
+}
+
+Outcome<void> FolderRetention::choose_for_removal() {
+    if (logs_.size() <= empty_logs_kept_) {
+        return {};
+    }
+    const auto is_empty = [](const Log& log) { return !log.is_stale && !log.is_foreign && log.is_bare == true; };
+    std::vector<std::pair<std::uint64_t, Log*>> empty;
+    for (auto& [path, log] : logs_) {
+        if (is_empty(log)) {
+            empty.emplace_back(std::max(log.last_ns, log.head->created_ns), &log);
+        }
+    }
+    if (empty.size() <= empty_logs_kept_) {
+        return {};
+    }
+    std::ranges::sort(empty, {}, [](const auto& it) { return it.first; });
+    empty.resize(empty.size() - empty_logs_kept_);
+    // The newest log of a name goes last, and alone. Otherwise a publisher could continue an older one.
+    const auto hides_another = [this](const Log& log) {
+        const std::string stem = folder_.path() + '/' + log_stem(log.head->name);
+        bool has_older = false;
+        for (auto next = logs_.lower_bound(stem); next != logs_.end() && next->first.starts_with(stem); ++next) {
+            const std::optional<Head>& other = next->second.head;
+            if (&next->second != &log && (!other || other->name == log.head->name)) {
+                if (other && other->created_ns > log.head->created_ns) {
+                    return false;
+                }
+                has_older = true;
+            }
+        }
+        return has_older;
+    };
+    std::set<std::string> chosen;
+    for (const auto& [time_ns, log] : empty) {
+        if (!hides_another(*log)) {
+            chosen.insert(log->path);
+            log->is_bare.reset();  // in case it stays
+        }
+    }
+    return chosen.empty() ? Outcome<void>() : remover_.begin(std::move(chosen));
+}
+
+bool FolderRetention::trim_all(const TimeSlice& slice) {
+    constexpr std::uint64_t kRetryAfterNs = 10'000'000'000;
+    const std::uint64_t began_ns = folder_.disk().read_clocks().value_or(ClockReading()).monotonic_ns;
+    bool has_begun = false;
     bool is_well = true;
     for (auto next = logs_.lower_bound(std::exchange(resume_at_, {})); next != logs_.end();) {
         Log& log = next->second;
-        if (monotonic_ns() - began_ns > kWorkNsMax) {
+        if (std::exchange(has_begun, true) && slice.is_over()) {
             resume_at_ = log.path;
             break;
         }
         Outcome<void> trimmed;
-        if (!log.is_foreign && log.retry_at_ns <= began_ns) {
-            folder_.run_if_unclaimed(log.path, [&] { trimmed = trim(log, folder_.clock().check()); });
+        if (!log.is_foreign && log.retry_at_ns <= began_ns && (log.is_stale || !log.is_bare.has_value())) {
+            folder_.run_if_unclaimed(log.path, [&] { trimmed = trim(log, folder_.clock().check(), slice); });
         }
         if (trimmed.is(Fault::Kind::absent) && folder_.disk().list(log.path).is(Fault::Kind::absent)) {
             next = logs_.erase(next);  // an operator has removed the log
@@ -99,7 +165,9 @@ bool FolderRetention::apply() {
                 warn_(fmt::format("retention cannot trim a journal log: {}", trimmed.fault().message));
             }
         }
-        ++next;
+        if (!std::exchange(log.has_more, false) || !trimmed) {
+            ++next;
+        }
     }
     return is_well;
 }
@@ -121,14 +189,23 @@ std::optional<std::uint64_t> FolderRetention::room_for(const Log& log) {
     return room;
 }
 
-Outcome<void> FolderRetention::trim(Log& log, const ClockMonitor::Status& clock) {
+Outcome<void> FolderRetention::trim(Log& log, const ClockMonitor::Status& clock, const TimeSlice& slice) {
     if (!log.head || log.is_stale) {
         BOWLINE_TRY(load(log));
         log.is_stale = false;
     }
     Head& head = *log.head;
     // If a Writer of this process has left the log open, it has failed. The files stay as they are for the operator.
-    if ((log.had_writer && head.is_open) || (head.oldest > head.newest && !log.has_leftovers)) {
+    if (log.had_writer && head.is_open) {
+        return {};
+    }
+    if (log.remove_from != 0) {
+        log.has_more = true;
+        return remove_files(log, slice);
+    }
+    if (head.oldest > head.newest && !log.has_leftovers) {
+        const Outcome<bool> is_bare = head.name.publisher == kReplicaPublisher ? false : remover_.is_bare(log.path);
+        log.is_bare = is_bare.may_pass() ? std::nullopt : std::optional(is_bare && *is_bare);
         return {};
     }
     if (retain_bytes_ != 0) {
@@ -137,11 +214,9 @@ Outcome<void> FolderRetention::trim(Log& log, const ClockMonitor::Status& clock)
     Disk& disk = folder_.disk();
     const RetentionTime now = {clock.wall_ns, clock.trusted_ns};
     const auto retire = [&]() -> Outcome<void> {
-        for (bool has_retired = true; has_retired;) {
-            const auto retired = log.retention.retire_one(disk, log.path, head, now, log.keep_from);
-            BOWLINE_TRY(retired);
-            has_retired = *retired;
-        }
+        const Outcome<bool> is_done = log.retention.retire(disk, log.path, head, now, log.keep_from, slice);
+        BOWLINE_TRY(is_done);
+        log.has_more = !*is_done;
         return {};
     };
     const std::uint64_t oldest = head.oldest;
@@ -171,9 +246,20 @@ Outcome<void> FolderRetention::trim(Log& log, const ClockMonitor::Status& clock)
             BOWLINE_TRY(retire());
         }
         BOWLINE_TRY(file.store(head));
-        BOWLINE_TRY(remove_retired(disk, log.path, head));
+        log.remove_from = oldest;
+        BOWLINE_TRY(remove_files(log, slice));
     }
     log.is_stale = log.has_leftovers = false;
+    return {};
+}
+
+Outcome<void> FolderRetention::remove_files(Log& log, const TimeSlice& slice) {
+    BOWLINE_TRY(remove_retired(folder_.disk(), log.path, *log.head, log.remove_from, slice));
+    if (log.remove_from == log.head->oldest) {
+        log.remove_from = 0;
+    } else {
+        log.has_more = true;
+    }
     return {};
 }
 

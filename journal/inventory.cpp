@@ -7,6 +7,7 @@
 
 #include "journal/listing.hpp"
 #include "journal/paths.hpp"
+#include "journal/whole_file.hpp"
 
 namespace bowline::journal {
 
@@ -74,6 +75,16 @@ Outcome<void> complete_inventory(Disk& disk, const std::string& folder) {
         }
     }
     return add_to_inventory(disk, folder, unknown);
+}
+
+Outcome<void> remove_from_inventory(Disk& disk, const std::string& folder, const std::set<std::string>& names) {
+    const auto known = read_inventory(disk, folder);
+    BOWLINE_TRY(known);
+    std::string lines;
+    for (const std::string& name : *known) {
+        lines += names.contains(name) ? "" : name + '\n';
+    }
+    return replace_file(disk, inventory_path(folder), std::as_bytes(std::span(lines)));
 }
 
 }  // namespace bowline::journal

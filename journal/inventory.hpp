@@ -6,7 +6,7 @@
 #include "journal/disk.hpp"
 #include "journal/fault.hpp"
 
-/// A journal's inventory is a text file that names the folder of every log that the journal has had. Without it,
+/// A journal's inventory is a text file that names the folder of every log that the journal should have. Without it,
 /// nothing would show that a whole log is gone.
 namespace bowline::journal {
 
@@ -18,5 +18,7 @@ namespace bowline::journal {
 Outcome<void> add_to_inventory(Disk& disk, const std::string& folder, const std::set<std::string>& names);
 /// Likewise, for each log of the folder that the inventory lacks.
 Outcome<void> complete_inventory(Disk& disk, const std::string& folder);
+/// Replaces the file durably with one that lacks those names. Only for the folder's writer, as above.
+Outcome<void> remove_from_inventory(Disk& disk, const std::string& folder, const std::set<std::string>& names);
 
 }  // namespace bowline::journal

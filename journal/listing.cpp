@@ -165,6 +165,22 @@ Outcome<void> check_continuable(Disk& disk, const std::string& path) {
     return {};
 }
 
+bool needs_no_recovery(Disk& disk, const std::string& path) {
+    auto head = HeadFile(disk, path).load();
+    if (!head || !adopt_segments(disk, path, *head) || head->is_open || !check_continuable(disk, path)) {
+        return false;
+    }
+    if (head->is_sealed) {
+        return true;
+    }
+    auto segment = Segment::open(disk, path, *head, head->newest);
+    if (!segment || segment->harm()) {
+        return false;
+    }
+    const auto after = segment->probe(head->end.offset);  // a copy can have a head that is older than its segment
+    return after && after->shape != Shape::whole;
+}
+
 Outcome<LogInfo> describe(Disk& disk, const std::string& path) {
     const auto view = LogView::open(disk, path);
     BOWLINE_TRY(view);
@@ -202,6 +218,12 @@ Outcome<std::vector<LogInfo>> list(Disk& disk, const std::string& folder) {
             continue;
         }
         auto info = describe(disk, path);
+        if (!info && disk.examine(path).is(Fault::Kind::absent)) {
+            // Retention has just removed it, unless it is a symbolic link that leads nowhere.
+            if (const auto now = disk.list(folder); now && std::ranges::count(*now, name) == 0) {
+                continue;
+            }
+        }
         logs.push_back(info ? std::move(*info) : LogInfo());
         if (!info) {
             logs.back().path = path;

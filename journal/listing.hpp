@@ -43,6 +43,8 @@ struct LogInfo {
 [[nodiscard]] Outcome<std::vector<std::string>> list_other_files(Disk& disk, const std::string& folder);
 /// Returns the fault that the files of the log at `path` would cause in Writer::open(). It changes nothing.
 [[nodiscard]] Outcome<void> check_continuable(Disk& disk, const std::string& path);
+/// Whether that log is closed, and Writer::open() would go on just where its head says.
+[[nodiscard]] bool needs_no_recovery(Disk& disk, const std::string& path);
 
 /// Sorted by topic, publisher and age. One name has several logs if a recorder has seen its publisher begin anew.
 [[nodiscard]] Outcome<std::vector<LogInfo>> list(Disk& disk, const std::string& folder);

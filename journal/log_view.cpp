@@ -30,6 +30,9 @@ Outcome<LogView::Change> LogView::refresh() {
     Change change = Change::none;
     if (!file_.is_still(head_.serial)) {
         auto head = file_.load();
+        if (!head && head_.oldest > head_.newest && file_.disk().examine(path()).is(Fault::Kind::absent)) {
+            return change;  // retention has removed the empty log
+        }
         BOWLINE_TRY(head);
         if (head->id != head_.id) {
             return fault_at(Fault::Kind::foreign, path(), "has been replaced by another log: open it again");

@@ -32,6 +32,19 @@ Outcome<std::optional<SegmentHeader>> read_second(Disk& disk, const std::string&
     return std::optional(header);
 }
 
+/// Returns how many files it has removed.
+Outcome<std::uint64_t> remove_if_own(Disk& disk, const std::string& log, const Head& head, std::uint64_t number) {
+    const auto segment = Segment::open(disk, log, head, number);
+    if (segment.may_pass()) {
+        return segment.fault();
+    }
+    if (!segment || segment->harm()) {
+        return std::uint64_t{0};
+    }
+    BOWLINE_TRY(disk.remove(segment_path(log, number)));
+    return std::uint64_t{1};
+}
+
 }  // namespace
 
 bool Retention::is_too_large(const Head& head) const {
@@ -89,20 +102,46 @@ Outcome<bool> Retention::retire_one(Disk& disk, const std::string& log, Head& he
     return true;
 }
 
+Outcome<bool> Retention::retire(Disk& disk, const std::string& log, Head& head, RetentionTime now,
+                                std::uint64_t keep_from, const TimeSlice& slice) {
+    constexpr unsigned kWorthStoringHead = 16;
+    for (unsigned count = 0; count < kWorthStoringHead || !slice.is_over(); ++count) {
+        const Outcome<bool> has_retired = retire_one(disk, log, head, now, keep_from);
+        BOWLINE_TRY(has_retired);
+        if (!*has_retired) {
+            return true;
+        }
+    }
+    return false;
+}
+
+Outcome<std::uint64_t> remove_retired(Disk& disk, const std::string& log, const Head& head, std::uint64_t& next,
+                                      const TimeSlice& slice) {
+    std::uint64_t removed = 0;
+    while (slice.may_end() && next + 1 < head.oldest) {  // by number, because a listing may take a whole slice
+        const Outcome<std::uint64_t> one = remove_if_own(disk, log, head, next);
+        BOWLINE_TRY(one);
+        removed += *one;
+        ++next;
+        if (slice.is_over()) {
+            return removed;
+        }
+    }
+    const Outcome<std::uint64_t> rest = remove_retired(disk, log, head);
+    BOWLINE_TRY(rest);
+    next = head.oldest;
+    return removed + *rest;
+}
+
 Outcome<std::uint64_t> remove_retired(Disk& disk, const std::string& log, const Head& head) {
     const auto names = disk.list(log);
     BOWLINE_TRY(names);
     std::uint64_t removed = 0;
     for (const std::string& name : *names) {
         if (const auto number = segment_in_name(name); number && *number < head.oldest) {
-            const auto segment = Segment::open(disk, log, head, *number);
-            if (segment.may_pass()) {
-                return segment.fault();
-            }
-            if (segment && !segment->harm()) {
-                BOWLINE_TRY(disk.remove(segment_path(log, *number)));
-                ++removed;
-            }
+            const Outcome<std::uint64_t> one = remove_if_own(disk, log, head, *number);
+            BOWLINE_TRY(one);
+            removed += *one;
         } else if (const auto first = patch_in_name(name)) {
             BOWLINE_TRY(remove_patch_if_retired(disk, log, head, *first));
         }

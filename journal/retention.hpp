@@ -7,6 +7,7 @@
 #include "journal/disk.hpp"
 #include "journal/fault.hpp"
 #include "journal/format.hpp"
+#include "journal/time_slice.hpp"
 
 namespace bowline::journal {
 
@@ -23,9 +24,10 @@ public:
     /// 0: no limit.
     Retention(std::uint64_t bytes, std::uint64_t age_ns) : bytes_(bytes), age_ns_(age_ns) {}
 
-    /// Takes the oldest segment out of `head` if it is due and has no number from `keep_from` on.
-    Outcome<bool> retire_one(Disk& disk, const std::string& log, Head& head, RetentionTime now,
-                             std::uint64_t keep_from);
+    /// Takes the oldest segments out of `head` while they are due and have no number from `keep_from` on. Returns false
+    /// if it has left some for lack of time.
+    Outcome<bool> retire(Disk& disk, const std::string& log, Head& head, RetentionTime now, std::uint64_t keep_from,
+                         const TimeSlice& slice);
     /// Whether the newest segment, whose last batch has the time `last_ns`, would be due if it were sealed.
     [[nodiscard]] bool is_newest_due(const Head& head, std::uint64_t last_ns, RetentionTime now) const;
     /// For a log that newer logs have replaced: the bytes that they leave it. Such a log may lose its last segment too.
@@ -36,6 +38,8 @@ public:
     }
 
 private:
+    Outcome<bool> retire_one(Disk& disk, const std::string& log, Head& head, RetentionTime now,
+                             std::uint64_t keep_from);
     [[nodiscard]] bool is_too_large(const Head& head) const;
     /// Whether the batches before `segment` are too old. `stated_ns`: as for last_time_before().
     [[nodiscard]] bool is_too_old(const Head& head, std::uint64_t segment, std::uint64_t stated_ns,
@@ -50,5 +54,8 @@ private:
 /// Removes the segments before the head's oldest and their patches, but no file that is not surely this log's. Returns
 /// how many segments.
 Outcome<std::uint64_t> remove_retired(Disk& disk, const std::string& log, const Head& head);
+/// The same in several calls. It begins with segment `next`, and advances that. It is done when that is the oldest.
+Outcome<std::uint64_t> remove_retired(Disk& disk, const std::string& log, const Head& head, std::uint64_t& next,
+                                      const TimeSlice& slice);
 
 }  // namespace bowline::journal

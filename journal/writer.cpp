@@ -470,7 +470,8 @@ Outcome<void> Writer::begin_epoch(std::uint64_t epoch, std::uint64_t first) {
     return note(store_head());
 }
 
-Outcome<void> Writer::retain(std::uint64_t now_ns, std::uint64_t keep_from) {
+Outcome<void> Writer::retain(std::uint64_t now_ns, std::uint64_t keep_from, const TimeSlice& slice) {
+    figures_.has_more_to_retire = false;
     if (fault_) {
         return *fault_;
     }
@@ -486,32 +487,34 @@ Outcome<void> Writer::retain(std::uint64_t now_ns, std::uint64_t keep_from) {
     if (seat_ && (now_ns - active_ns_ >= kIdleNs || folder_.disk().is_short_of_descriptors())) {
         release_files();
     }
-    Outcome<void> outcome = note(apply_retention(now_ns, keep_from));
+    Outcome<void> outcome = note(apply_retention(now_ns, keep_from, slice));
     close_unsynced_files();
     return outcome;
 }
 
-Outcome<void> Writer::apply_retention(std::uint64_t now_ns, std::uint64_t keep_from) {
+Outcome<void> Writer::apply_retention(std::uint64_t now_ns, std::uint64_t keep_from, const TimeSlice& slice) {
     const ClockMonitor::Status clock = folder_.clock().check();
     BOWLINE_TRY(follow_clock(now_ns, clock));
     if (written_.offset > kSegmentHeaderBytes && retention_.should_seal(newest_since_ns_, now_ns)) {
         BOWLINE_TRY(seal(written_.offset));
     }
-    for (bool has_retired = true; has_retired;) {
+    bool has_retired_all = false;
+    if (!std::exchange(unfinished_.removal, false)) {
         const auto retired =
-            retention_.retire_one(folder_.disk(), path(), head_, {now_ns, clock.trusted_ns}, keep_from);
+            retention_.retire(folder_.disk(), path(), head_, {now_ns, clock.trusted_ns}, keep_from, slice);
         BOWLINE_TRY(retired);
-        has_retired = *retired;
+        if (head_.oldest == removed_below_) {
+            return {};
+        }
+        has_retired_all = *retired;
+        BOWLINE_TRY(sync_written());
+        BOWLINE_TRY(store_head());
     }
-    if (head_.oldest == removed_below_) {
-        return {};
-    }
-    BOWLINE_TRY(sync_written());
-    BOWLINE_TRY(store_head());
-    const auto removed = remove_retired(folder_.disk(), path(), head_);
+    const auto removed = remove_retired(folder_.disk(), path(), head_, removed_below_, slice);
     BOWLINE_TRY(removed);
     figures_.segments_retired += *removed;
-    removed_below_ = head_.oldest;
+    unfinished_.removal = removed_below_ != head_.oldest;
+    figures_.has_more_to_retire = unfinished_.removal || !has_retired_all;
     written_bytes_.erase(written_bytes_.begin(), written_bytes_.lower_bound(head_.oldest));
     return {};
 }

@@ -18,6 +18,7 @@
 #include "journal/head_file.hpp"
 #include "journal/log.hpp"
 #include "journal/retention.hpp"
+#include "journal/time_slice.hpp"
 
 namespace bowline::journal {
 
@@ -74,6 +75,7 @@ struct WriterFigures {
     std::uint64_t writes = 0;
     std::uint64_t syncs = 0;
     std::uint64_t segments_retired = 0;
+    bool has_more_to_retire = false;  ///< the last retain() has run out of time
 };
 
 /// Appends to one log, which no other Writer gets. After a fault that may pass, the Writer is usable, and the call
@@ -109,7 +111,7 @@ public:
     /// Removes the oldest segments while the log is too large or they are too old, but none with a number from
     /// `keep_from` on. A log that has not been written for a second gives up its descriptors. To be called often,
     /// and when the disk is full; it costs no system call if there is nothing to do.
-    Outcome<void> retain(std::uint64_t now_ns, std::uint64_t keep_from = UINT64_MAX);
+    Outcome<void> retain(std::uint64_t now_ns, std::uint64_t keep_from = UINT64_MAX, const TimeSlice& slice = {});
     /// Writes, syncs, and marks the end as clean. A publisher must first append or skip every number that it has given
     /// out, since the next writer goes on at end() in the same epoch. After a fault that may pass it is still open.
     Outcome<void> close();
@@ -160,8 +162,9 @@ private:
         bool creation = false;
         bool seal = false;  ///< the newest segment must take no more batches
         bool folder_sync = false;
-        bool head = false;  ///< `head_` differs from the stored head
-        bool trim = false;  ///< the sealed segment still has its unused room
+        bool head = false;     ///< `head_` differs from the stored head
+        bool trim = false;     ///< the sealed segment still has its unused room
+        bool removal = false;  ///< of the files that the stored head has retired. Only retain() takes this step
     };
     struct WrittenHeader {
         std::uint64_t offset = 0;
@@ -211,7 +214,7 @@ private:
     void close_unsynced_files();
     Outcome<void> open_files();
     void close_files();
-    Outcome<void> apply_retention(std::uint64_t now_ns, std::uint64_t keep_from);
+    Outcome<void> apply_retention(std::uint64_t now_ns, std::uint64_t keep_from, const TimeSlice& slice);
 
     Folder& folder_;
     WriterOptions options_;

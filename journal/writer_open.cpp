@@ -117,6 +117,7 @@ Outcome<void> make_durable(Disk& disk, const std::string& log, std::uint64_t seg
 }
 
 Outcome<std::unique_ptr<Writer>> Writer::open(Folder& folder, const WriterOptions& options) {
+    const Folder::Claim pin = folder.pin(options.name);
     const auto namesakes = options.is_first_of_name ? Namesakes() : find_namesakes(folder, options);
     BOWLINE_TRY(namesakes);
     const bool may_group = options.may_sync_in_group && folder.lock().can_sync_file_system();

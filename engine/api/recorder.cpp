@@ -162,10 +162,10 @@ void JournalRecorder::on_message(const Message& message) {
             const std::optional<std::uint64_t> key = message.key();
             const Submission submission =
                 sent ? protocol::topics::submission_behind(message.bytes().data(), key.has_value()) : Submission();
-            state_->recorder.on_message({message.peer().name(), topic}, message.number(), key, message.bytes(),
-                                        sent ? std::optional(sent->time_since_epoch().count()) : std::nullopt,
-                                        submission,
-                                        sent ? Notices::behind(message.bytes().data(), key.has_value()) : Notices());
+            state_->recorder.on_message(
+                {message.peer().name(), topic}, message.number(), key, message.bytes(),
+                sent ? std::optional(sent->time_since_epoch().count()) : std::nullopt, submission,
+                sent ? Notices::behind(message.bytes().data(), key.has_value()) : Notices(), message.epoch());
         }
         return Result<void>();
     }));
@@ -176,6 +176,10 @@ void JournalRecorder::on_event(const Event& event, std::uint64_t first_wanted) {
         const std::string_view topic = event.topic();
         if (!topic.empty() && event.kind == Event::Kind::topic_gap) {
             state_->recorder.on_gap({event.peer.name(), topic}, event.last + 1);
+        } else if (!topic.empty() && event.kind == Event::Kind::topic_ended) {
+            state_->recorder.on_ended({event.peer.name(), topic});
+        } else if (event.kind == Event::Kind::peer_down) {
+            state_->recorder.on_publisher_down(event.peer.name());
         } else if (!topic.empty() && event.kind == Event::Kind::topic_started) {
             const topics::SubscriberCalls subscriptions =
                 detail::Access::state(event.peer).engine->topics.get()->subscriber_calls();

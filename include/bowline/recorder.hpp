@@ -87,12 +87,13 @@ public:
 
     /// Queues a copy of a topic message, with its send time. Unicast messages and initial values are ignored.
     void on_message(const Message& message);
-    /// Queues the start of a topic, or a gap. Other events are ignored. With a `topic_started` event, `first_wanted`
-    /// makes the recorder skip the messages that have a lower sequence number.
+    /// Queues the start of a topic, or a gap. After `topic_ended` and `peer_down`, the recorder closes journal logs.
+    /// With a `topic_started` event, `first_wanted` makes the recorder skip the messages that have a lower sequence
+    /// number.
     void on_event(const Event& event, std::uint64_t first_wanted = 0);
-    /// Whether to poll for more messages. It is false if 1 MiB is queued, and while the recorder waits for free space.
-    /// The recorder still accepts messages then, but its queue grows. If more than 64 topics have queued messages, the
-    /// limit is 16 KiB for each of them, up to 32 MiB.
+    /// Whether to poll for more messages. It is false if 1 MiB is queued, and while the recorder waits for free space
+    /// or has journal logs left to open. The recorder still accepts messages then, but its queue grows. If more than 64
+    /// topics have queued messages, the limit is 16 KiB for each of them, up to 32 MiB.
     [[nodiscard]] bool has_room() const;
 
     /// Writes the queue, and then syncs one topic or applies retention if that is due. A topic is synced 0.1 s after it

@@ -14,6 +14,29 @@ Outcome<void> LogCopy::resume(std::uint64_t id, std::uint64_t now_ns) {
     return open(id, {.first = 1, .end = 1}, now_ns);
 }
 
+void LogCopy::resume_later(End closed) {
+    options_.is_first_of_name = false;
+    suspended_ = closed;
+}
+
+Outcome<void> LogCopy::suspend() {
+    BOWLINE_TRY(writer_->close());
+    suspended_ = written_end();
+    writer_.reset();
+    return {};
+}
+
+/// If retention has removed the log meanwhile, a new one begins where it ended.
+Outcome<void> LogCopy::reopen(std::uint64_t now_ns) {
+    const End last = *suspended_;
+    const bool starts_anew = queue_.front().kind == Step::Kind::start && queue_.front().first == 1 && last.next > 1;
+    if (!starts_anew || protocol::mutated(protocol::Mutant::r28_restart_overwrites)) {
+        BOWLINE_TRY(open(last.log_id, {.end = last.next, .epochs = {{.id = last.epoch, .first = last.next}}}, now_ns));
+    }
+    suspended_.reset();
+    return {};
+}
+
 void LogCopy::start(std::uint64_t epoch, std::uint64_t first, std::uint64_t floor, std::vector<Epoch> epochs) {
     if (epochs.empty() || epochs.back().id != epoch || protocol::mutated(protocol::Mutant::r28_epochs_merged)) {
         epochs.assign(1, {.id = epoch, .first = first});
@@ -193,6 +216,9 @@ Outcome<void> LogCopy::write_messages(Step& batch) {
 Outcome<void> LogCopy::write(std::uint64_t now_ns) {
     for (Step& step : queue_) {
         step.time_ns = step.time_ns == 0 ? now_ns : step.time_ns;
+    }
+    if (is_suspended() && has_queue()) {
+        BOWLINE_TRY(reopen(now_ns));
     }
     for (; !queue_.empty(); queue_.pop_front()) {
         Step& step = queue_.front();

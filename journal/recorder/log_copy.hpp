@@ -29,12 +29,28 @@ public:
     /// Numbers [first, end).
     using Range = std::pair<std::uint64_t, std::uint64_t>;
 
+    /// Where a log ends.
+    struct End {
+        std::uint64_t log_id = 0;
+        std::uint64_t epoch = 0;
+        std::uint64_t next = 0;
+    };
+
     /// `options`: the log's name, and the sizes and ages.
     LogCopy(Folder& folder, WriterOptions options, std::function<std::uint64_t()> entropy)
         : folder_(folder), options_(std::move(options)), entropy_(std::move(entropy)) {}
 
     /// Goes on with the folder's log `id`, which it recovers.
     Outcome<void> resume(std::uint64_t id, std::uint64_t now_ns);
+    /// The same for a log that needs no recovery. It is opened when there is something to write.
+    void resume_later(End closed);
+    /// Closes the log and frees its Writer, until there is more to write. Needs writer().
+    Outcome<void> suspend();
+    [[nodiscard]] bool is_suspended() const { return suspended_.has_value(); }
+    /// Of what is written. Nothing until a log is resumed or made.
+    [[nodiscard]] std::optional<End> written_end() const {
+        return writer_ ? End{writer_->id(), writer_->epoch(), writer_->written()} : suspended_;
+    }
 
     /// As in `topic_started`. At 1 the publisher has begun anew, and so another log begins beside the old one. Any
     /// other number continues the log, and takes back what it has from there on. A new log begins no earlier than
@@ -59,10 +75,12 @@ public:
 
     [[nodiscard]] bool has_queue() const { return !queue_.empty(); }
     /// Whether everything that was queued is durable.
-    [[nodiscard]] bool is_synced() const { return queue_.empty() && writer_ && writer_->synced() == writer_->end(); }
+    [[nodiscard]] bool is_synced() const {
+        return queue_.empty() && (writer_ ? writer_->synced() == writer_->end() : is_suspended());
+    }
     /// Whether a message is queued, or was written and is not durable. Gaps do not count.
     [[nodiscard]] bool has_unsynced_messages() const;
-    /// Null until a log is resumed or made.
+    /// Null until a log is resumed or made, and while it is suspended.
     [[nodiscard]] Writer* writer() const { return writer_.get(); }
 
 private:
@@ -80,6 +98,7 @@ private:
     };
 
     Outcome<void> open(std::uint64_t id, const Step& start, std::uint64_t now_ns);
+    Outcome<void> reopen(std::uint64_t now_ns);
     Outcome<void> begin(const Step& start, std::uint64_t now_ns);
     Outcome<void> adopt_epochs(const Step& start);
     /// Begins the announced epochs that begin at or before `number`.
@@ -90,6 +109,7 @@ private:
     WriterOptions options_;
     std::function<std::uint64_t()> entropy_;
     std::unique_ptr<Writer> writer_;
+    std::optional<End> suspended_;
     bool has_written_messages_ = false;  ///< since the last sync()
     std::deque<Step> queue_;
 };

@@ -26,6 +26,9 @@ constexpr std::size_t kRecorderQueueBytesPerTopic = std::size_t{16} << 10U;
 constexpr std::size_t kRecorderQueueBytesMin = std::size_t{1} << 20U;
 constexpr std::size_t kRecorderQueueBytesMax = std::size_t{32} << 20U;
 constexpr std::uint64_t kRecorderSyncDelayMaxNs = 1'000'000'000;
+/// For opening or closing logs, or for retention, in one call of write().
+constexpr std::uint64_t kRecorderSliceNs = 20'000'000;
+constexpr std::size_t kRecorderClosesMax = 256;
 
 }  // namespace
 
@@ -37,7 +40,8 @@ Outcome<void> Recorder::open(Disk& disk, const std::string& path) {
     if (options_.keeps_inventory) {
         folder_->keep_inventory();
     }
-    retention_.emplace(*folder_, options_.retain_bytes, options_.retain_age_ns, options_.on_warning);
+    retention_.emplace(*folder_, options_.retain_bytes, options_.retain_age_ns, options_.on_warning, nullptr,
+                       options_.empty_logs_kept);
     Outcome<std::vector<LogInfo>> logs = list(disk, path);
     BOWLINE_TRY(logs);
     if (!protocol::mutated(protocol::Mutant::r28_oldest_log_resumed)) {
@@ -47,9 +51,15 @@ Outcome<void> Recorder::open(Disk& disk, const std::string& path) {
         if (log.fault) {
             return *log.fault;
         }
-        std::optional<LogCopy>& copy = topic_of({log.name.publisher, log.name.topic}).copy;
-        if (copy && copy->writer() == nullptr) {
-            BOWLINE_TRY(copy->resume(log.id, options_.read_clocks().wall_ns));
+        Topic& topic = topic_of({log.name.publisher, log.name.topic});
+        topic.closes_at_ns = options_.read_clocks().monotonic_ns + options_.absence_ns;
+        if (!topic.copy || topic.copy->written_end()) {
+            continue;
+        }
+        if (log.state == LogState::closed && needs_no_recovery(disk, log.path)) {
+            topic.copy->resume_later({log.id, log.epochs.back().id, log.end});
+        } else {
+            BOWLINE_TRY(topic.copy->resume(log.id, options_.read_clocks().wall_ns));
         }
     }
     return {};
@@ -58,8 +68,8 @@ Outcome<void> Recorder::open(Disk& disk, const std::string& path) {
 std::vector<Recorder::Position> Recorder::positions() const {
     std::vector<Position> all;
     for (const auto& [source, topic] : topics_) {
-        if (const Writer* const writer = topic->copy ? topic->copy->writer() : nullptr) {
-            all.push_back({topic->received.name, writer->epoch(), writer->written()});
+        if (const std::optional<LogCopy::End> end = topic->copy ? topic->copy->written_end() : std::nullopt) {
+            all.push_back({topic->received.name, end->epoch, end->next});
         }
     }
     return all;
@@ -88,9 +98,15 @@ Recorder::Topic& Recorder::topic_of(Source source) {
     return *topics_.emplace(Source(name.publisher, name.topic), std::move(topic)).first->second;
 }
 
-Recorder::Topic* Recorder::started_topic(Source source) {
+Recorder::Topic* Recorder::started_topic(Source source, Epoch start) {
     Topic& topic = topic_of(source);
-    if (is_recording() && topic.received.next == 0) {
+    if (topic.received.next == 0 && has_forgotten_live_topic_) {
+        if (start.id == 0) {
+            topic.closes_at_ns = 0;
+            return nullptr;
+        }
+        on_started(source, start, 0, {});
+    } else if (is_recording() && topic.received.next == 0) {
         fail({Fault::Kind::refused,
               fmt::format("the recorder has had no topic_started event for '{}' from '{}': pass it every event",
                           protocol::printable(source.second), protocol::printable(source.first))});
@@ -124,6 +140,8 @@ void Recorder::on_started(Source source, Epoch start, std::uint64_t floor, std::
     Topic& topic = topic_of(source);
     topic.received.epoch = start.id;
     topic.floor = floor;
+    topic.is_live = true;
+    topic.closes_at_ns = UINT64_MAX;
     advance(topic, start.first);
     if (topic.copy) {
         queue_of(topic).start(start.id, start.first, floor, std::move(epochs));
@@ -132,8 +150,8 @@ void Recorder::on_started(Source source, Epoch start, std::uint64_t floor, std::
 
 void Recorder::on_message(Source source, std::uint64_t number, std::optional<std::uint64_t> key, Bytes message,
                           std::optional<std::int64_t> sent_ns, const protocol::topics::Submission& submission,
-                          const protocol::topics::Notices& notices) {
-    Topic* const topic = started_topic(source);
+                          const protocol::topics::Notices& notices, std::uint64_t epoch) {
+    Topic* const topic = started_topic(source, {.id = epoch, .first = number});
     if (topic == nullptr) {
         return;
     }
@@ -149,10 +167,26 @@ void Recorder::on_message(Source source, std::uint64_t number, std::optional<std
 }
 
 void Recorder::on_gap(Source source, std::uint64_t end) {
-    if (Topic* const topic = started_topic(source)) {
+    if (Topic* const topic = started_topic(source, {})) {
         advance(*topic, end);
         if (topic->copy) {
             queue_of(*topic).skip_to(end);
+        }
+    }
+}
+
+void Recorder::on_ended(Source source) {
+    if (const auto found = topics_.find(source); found != topics_.end()) {
+        found->second->is_live = false;
+        found->second->closes_at_ns = 0;
+    }
+}
+
+void Recorder::on_publisher_down(std::string_view name) {
+    const std::uint64_t closes_at_ns = options_.read_clocks().monotonic_ns + options_.absence_ns;
+    for (auto next = topics_.lower_bound({name, ""}); next != topics_.end() && next->first.first == name; ++next) {
+        if (next->second->is_live) {
+            next->second->closes_at_ns = closes_at_ns;
         }
     }
 }
@@ -232,7 +266,7 @@ Outcome<void> Recorder::write() {
         return fault_.value_or(
             Fault{Fault::Kind::refused, "the recorder is closed: destroy it, and then open a new one"});
     }
-    Outcome<void> done = write_queues();
+    Outcome<void> done = write_queues(TimeSlice(folder_->disk(), kRecorderSliceNs));
     done = done ? run_due_task() : done;
     if (!done) {
         fail(done.fault());
@@ -276,7 +310,7 @@ void Recorder::prepare_queues() {
     }
 }
 
-Outcome<void> Recorder::write_queues() {
+Outcome<void> Recorder::write_queues(const TimeSlice& slice) {
     if (unwritten_.empty()) {
         return {};
     }
@@ -286,13 +320,16 @@ Outcome<void> Recorder::write_queues() {
     if (kept_ > options_.groups_above && !is_retry) {
         prepare_queues();
     }
+    bool has_opened = false;
     for (Topic* const topic : unwritten_) {
-        if (!is_retry || is_held_ || !protocol::mutated(protocol::Mutant::r28_gap_not_retried)) {
+        if (topic->copy->is_suspended() && !topic->is_full && std::exchange(has_opened, true) && slice.is_over()) {
+            has_new_items_ = true;
+        } else if (!is_retry || is_held_ || !protocol::mutated(protocol::Mutant::r28_gap_not_retried)) {
             BOWLINE_TRY(write_queue(*topic));
         }
     }
     std::erase_if(unwritten_, [](const Topic* topic) { return !topic->copy->has_queue(); });
-    is_held_ = !unwritten_.empty() && !options_.skips_when_full;
+    is_held_ = has_new_items_ || (!unwritten_.empty() && !options_.skips_when_full);
     written_at_ns_ = options_.read_clocks().monotonic_ns;
     return {};
 }
@@ -303,6 +340,12 @@ Outcome<void> Recorder::write_queue(Topic& topic) {
         BOWLINE_TRY(retain());
         written = topic.copy->write(options_.read_clocks().wall_ns);
     }
+    topic.is_log_removed = false;
+    // A message so long after the news that its publisher is down shows that it is back.
+    if (topic.is_live && topic.closes_at_ns != UINT64_MAX &&
+        topic.closes_at_ns <= options_.read_clocks().monotonic_ns + options_.absence_ns / 2) {
+        topic.closes_at_ns = UINT64_MAX;
+    }
     schedule_sync(topic);
     note_change(topic);
     if (!written.may_pass()) {
@@ -310,9 +353,9 @@ Outcome<void> Recorder::write_queue(Topic& topic) {
         report_left_out(topic);
         return written;
     }
-    why_full_ = written.fault().message;
+    left_out_.why = written.fault().message;
     if (!std::exchange(topic.is_full, true)) {
-        options_.on_full(topic.received.name, why_full_);
+        options_.on_full(topic.received.name, left_out_.why);
     }
     const bool skips = options_.skips_when_full || protocol::mutated(protocol::Mutant::r28_full_drops);
     return skips ? leave_out_queue(topic) : Outcome<void>();
@@ -335,7 +378,7 @@ Outcome<void> Recorder::leave_out_queue(Topic& topic) {
 void Recorder::report_left_out(Topic& topic) {
     if (const std::optional<LogCopy::Range> range = std::exchange(topic.left_out, std::nullopt)) {
         options_.on_left_out(topic.received.name, *range);
-        left_out_ += range->second - range->first;
+        left_out_.messages += range->second - range->first;
     }
 }
 
@@ -397,22 +440,78 @@ Outcome<void> Recorder::finish_sync(Topic& topic) {
     return done;
 }
 
-Outcome<void> Recorder::retain() {
-    retain_at_ns_ = options_.read_clocks().monotonic_ns + kRecorderRetainEveryNs;
-    retention_->apply();
-    for (const auto& [source, topic] : topics_) {
-        if (Writer* const writer = topic->copy ? topic->copy->writer() : nullptr) {
-            note_change(*topic);
-            if (const Outcome<void> done = writer->retain(options_.read_clocks().wall_ns); !done.may_pass()) {
-                BOWLINE_TRY(done);
+Outcome<bool> Recorder::put_away_ended() {
+    const std::uint64_t now_ns = options_.read_clocks().monotonic_ns;
+    std::vector<Topic*> ended;
+    std::vector<Writer*> members;
+    for (auto next = topics_.begin(); next != topics_.end() && ended.size() < kRecorderClosesMax;) {
+        Topic& topic = *next->second;
+        const bool is_over =
+            topic.closes_at_ns <= now_ns && !topic.awaits_sync && !(topic.copy && topic.copy->has_queue());
+        if (is_over && topic.copy && topic.copy->writer() != nullptr) {
+            ended.push_back(&topic);
+            if (Writer* const writer = member_of(topic)) {
+                members.push_back(writer);
             }
+        } else if (is_over && !topic.is_unreleased && !topic.left_out &&
+                   (!topic.copy || !topic.copy->is_suspended() || topic.is_log_removed)) {
+            has_forgotten_live_topic_ = has_forgotten_live_topic_ || topic.is_live;
+            kept_ -= topic.copy ? 1U : 0U;
+            next = topics_.erase(next);
+            continue;
+        }
+        ++next;
+    }
+    const bool is_group = members.size() > 1;
+    if (is_group) {
+        WriterGroup(*folder_).close(members);
+    }
+    const TimeSlice slice(folder_->disk(), kRecorderSliceNs);
+    bool has_closed = false;
+    for (Topic* const topic : ended) {
+        if (has_closed && !is_group && slice.is_over()) {
+            return true;
+        }
+        if (const Outcome<void> done = topic->copy->suspend(); !done.may_pass()) {
+            BOWLINE_TRY(done);
+            has_closed = true;
         }
     }
+    return has_closed && ended.size() == kRecorderClosesMax;
+}
+
+Outcome<void> Recorder::retain() {
+    const std::uint64_t began_ns = options_.read_clocks().monotonic_ns;
+    const Outcome<bool> has_more_to_close = put_away_ended();
+    BOWLINE_TRY(has_more_to_close);
+    const TimeSlice slice(folder_->disk(), kRecorderSliceNs);
+    do {
+        retention_->apply([this](const Head& removed) {
+            const auto found = topics_.find({removed.name.publisher, removed.name.topic});
+            if (Topic* const topic = found != topics_.end() ? found->second.get() : nullptr;
+                topic != nullptr && topic->copy && topic->copy->is_suspended()) {
+                topic->is_log_removed = topic->is_log_removed || topic->copy->written_end()->log_id == removed.id;
+            }
+        });
+    } while (retention_->has_more() && !slice.is_over());
+    bool has_more = *has_more_to_close || retention_->has_more();
+    for (const auto& [source, topic] : topics_) {
+        note_change(*topic);
+        if (Writer* const writer = topic->copy ? topic->copy->writer() : nullptr) {
+            if (const auto done = writer->retain(options_.read_clocks().wall_ns, UINT64_MAX, slice); !done.may_pass()) {
+                BOWLINE_TRY(done);
+            }
+            has_more = has_more || writer->figures().has_more_to_retire;
+        }
+    }
+    // What is left gets at most half of the time.
+    const std::uint64_t now_ns = options_.read_clocks().monotonic_ns;
+    retain_at_ns_ = has_more ? now_ns + (now_ns - began_ns) : began_ns + kRecorderRetainEveryNs;
     return {};
 }
 
 Outcome<void> Recorder::close() {
-    if (const Outcome<void> written = is_recording() ? write_queues() : Outcome<void>(); !written) {
+    if (const Outcome<void> written = is_recording() ? write_queues({}) : Outcome<void>(); !written) {
         fail(written.fault());
     }
     is_closed_ = true;
@@ -434,9 +533,9 @@ Outcome<void> Recorder::close() {
             closed = closed ? done : closed;
         }
     }
-    if (closed && (left_out_ != 0 || !unwritten_.empty())) {
+    if (closed && (left_out_.messages != 0 || !unwritten_.empty())) {
         return Fault{Fault::Kind::full,
-                     fmt::format("{} messages are left out of the journal: {}", left_out_, why_full_)};
+                     fmt::format("{} messages are left out of the journal: {}", left_out_.messages, left_out_.why)};
     }
     return closed;
 }

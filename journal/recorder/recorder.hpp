@@ -19,6 +19,7 @@
 #include "journal/folder_retention.hpp"
 #include "journal/log.hpp"
 #include "journal/recorder/log_copy.hpp"
+#include "journal/time_slice.hpp"
 #include "protocol/topics/notices.hpp"
 
 namespace bowline::journal {
@@ -40,6 +41,9 @@ public:
         std::uint64_t sync_delay_ns = 100'000'000;
         /// With more topics than this, the recorder uses a WriterGroup. That also syncs other programs' files.
         std::size_t groups_above = 16;
+        /// A log is closed so long after its publisher has gone down, unless its topic goes on.
+        std::uint64_t absence_ns = 60'000'000'000;
+        std::size_t empty_logs_kept = FolderRetention::kEmptyLogsKept;
         std::function<bool(std::string_view topic)> keeps;
         std::function<ClockReading()> read_clocks;
         std::function<std::uint64_t()> entropy;
@@ -57,19 +61,23 @@ public:
 
     explicit Recorder(Options options) : options_(std::move(options)) {}
 
-    /// Locks the folder, and recovers the newest log of each topic that it keeps. This must succeed before any other
-    /// call. `disk` outlives the recorder.
+    /// Locks the folder, and recovers the newest log of each topic that it keeps, unless that is closed. This must
+    /// succeed before any other call. `disk` outlives the recorder.
     Outcome<void> open(Disk& disk, const std::string& path);
     /// Where each log ends.
     [[nodiscard]] std::vector<Position> positions() const;
 
     /// See LogCopy::start(). Messages below `floor` are skipped.
     void on_started(Source source, Epoch start, std::uint64_t floor, std::vector<Epoch> epochs);
+    /// `epoch` is needed if the publisher returns after its topic has been forgotten.
     void on_message(Source source, std::uint64_t number, std::optional<std::uint64_t> key, Bytes message,
                     std::optional<std::int64_t> sent_ns = std::nullopt,
-                    const protocol::topics::Submission& submission = {}, const protocol::topics::Notices& notices = {});
+                    const protocol::topics::Submission& submission = {}, const protocol::topics::Notices& notices = {},
+                    std::uint64_t epoch = 0);
     /// The messages before `end` will not come.
     void on_gap(Source source, std::uint64_t end);
+    void on_ended(Source source);
+    void on_publisher_down(std::string_view name);
     /// Ends the recording: nothing more is queued, written or reported as stored. The first fault stays.
     void fail(Fault fault);
     /// If not, the caller should take no messages, so that the backlog stays with the publishers.
@@ -98,12 +106,20 @@ private:
         bool is_full = false;
         bool awaits_sync = false;
         std::optional<LogCopy::Range> left_out = {};  ///< not yet reported
+        bool is_live = false;                         ///< it has started, and not ended
+        bool is_log_removed = false;                  ///< by retention
+        std::uint64_t closes_at_ns = UINT64_MAX;      ///< from then on, its log is open only to be written
+    };
+    struct LeftOut {
+        std::uint64_t messages = 0;
+        std::string why;
     };
 
     [[nodiscard]] bool is_recording() const { return !fault_ && !is_closed_; }
     Topic& topic_of(Source source);
-    /// Null if the recording has ended. A topic that has not started ends it.
-    Topic* started_topic(Source source);
+    /// Null if the recording has ended. A topic that has not started ends it, unless it may have been forgotten:
+    /// then it starts at `start`, if that has an id.
+    Topic* started_topic(Source source, Epoch start);
     void advance(Topic& topic, std::uint64_t next);
     LogCopy& queue_of(Topic& topic);
     [[nodiscard]] bool is_stored(const Topic& topic) const;
@@ -115,7 +131,8 @@ private:
 
     /// Has a WriterGroup do whatever the queues would each need a sync for.
     void prepare_queues();
-    Outcome<void> write_queues();
+    /// After `slice`, it opens no more suspended logs.
+    Outcome<void> write_queues(const TimeSlice& slice);
     Outcome<void> write_queue(Topic& topic);
     Outcome<void> leave_out_queue(Topic& topic);
     void report_left_out(Topic& topic);
@@ -126,6 +143,8 @@ private:
     /// `topic` has just left `unsynced_`.
     Outcome<void> finish_sync(Topic& topic);
     Outcome<void> retain();
+    /// Closes the logs of the topics that have ended, and forgets those that have no log. Returns whether any are left.
+    Outcome<bool> put_away_ended();
 
     Options options_;
     std::unique_ptr<Folder> folder_;
@@ -144,10 +163,10 @@ private:
     std::size_t queued_bytes_ = 0;     ///< since that attempt
     bool has_new_items_ = false;       ///< since that attempt
     bool has_made_room_ = false;       ///< retention has run in that attempt
-    bool is_held_ = false;             ///< by a full disk
+    bool is_held_ = false;             ///< by a full disk, or by logs that are yet to be opened
     bool is_closed_ = false;
-    std::string why_full_;
-    std::uint64_t left_out_ = 0;  ///< messages
+    bool has_forgotten_live_topic_ = false;
+    LeftOut left_out_;
     std::optional<Fault> fault_;
 };
 

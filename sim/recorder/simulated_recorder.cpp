@@ -89,6 +89,8 @@ void SimulatedRecorder::on_item(const std::string& publisher, const topics::Feed
                               protocol::topics::Notices::of(record));
     } else if (item.kind == Kind::gap) {
         recorder_->on_gap(source, item.second + 1);
+    } else if (item.kind == Kind::ended) {
+        recorder_->on_ended(source);
     } else if (item.kind == Kind::started) {
         std::vector<journal::Epoch> epochs;
         for (const auto& [epoch, first] : feed.opening.epochs.list()) {

@@ -1,5 +1,6 @@
 journal_tests = executable('journal-tests',
   files(
+    'age_test.cpp',
     'clock_steps_test.cpp',
     'folder_retention_test.cpp',
     'disk_errors_test.cpp',

@@ -94,6 +94,9 @@ Result<LogSelection> select_logs(const JournalVerifyOptions& options) {
             selection.logs.push_back(log);
         }
     }
+    if (const auto later = gone.empty() ? gone : journal::read_inventory(disk, options.folder)) {
+        std::erase_if(gone, [&](const std::string& name) { return !later->contains(name); });  // by retention
+    }
     const std::string prefix = options.folder + (options.folder.ends_with('/') ? "" : "/");
     for (const std::string& name : gone) {
         if (is_wanted([&](const std::string& pattern) { return may_match(pattern, name); })) {

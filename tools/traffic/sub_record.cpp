@@ -149,7 +149,7 @@ private:
             nap(-1, kNoDescriptor, kNap);
             answer_peers(session_->engine);
         }
-        if (Result<void> written = write(); !written || recorder_->has_room()) {
+        if (Result<void> written = write(); !written || recorder_->has_room() || why_full_.empty()) {
             return written;
         }
         const Result<void> well = stop_requested() ? interrupted_error("while it was full") : feed_->deadline().check();
