@@ -2,7 +2,9 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 #include <optional>
 #include <set>
@@ -29,6 +31,9 @@ namespace {
 constexpr std::size_t kUntornBytes = 4096;
 constexpr off_t kPositionFileBytesMax = 16 << 20;
 constexpr std::string_view kAnnouncement = "> writing ";
+constexpr std::string_view kDropNotice = "> dropped ";
+/// A file with no more positions has nothing else, and so does not tell which topics are gone.
+constexpr std::size_t kShortFilePositions = 256;
 
 bool write_from_start(int fd, const std::string& text) {
     errno = ENOSPC;  // what a short write means
@@ -102,19 +107,47 @@ Result<void> PositionFile::read() {
     std::istringstream lines(text.substr(text.starts_with("\xEF\xBB\xBF") ? 3 : 0));
     std::string announcement;
     std::size_t number = 1;
+    bool are_gone = false;
     for (std::string line; std::getline(lines, line); ++number) {
         line.erase(line.find_last_not_of(" \t\r") + 1);
         line.erase(0, line.find_first_not_of(" \t"));
         if (std::optional<TopicPosition> position = parse_position(line)) {
+            if (are_gone) {
+                gone_topics_.add(*position);
+            }
             positions_.push_back(*std::move(position));
+        } else if (line.starts_with(kDropNotice)) {
+            dropped_at_ns_ = std::strtoll(line.c_str() + kDropNotice.size(), nullptr, 10);
         } else if (line.starts_with(kAnnouncement)) {
             announcement = line.substr(kAnnouncement.size());
-        } else if (!line.empty()) {
+        } else if (line.empty()) {
+            are_gone = true;
+        } else {
             return usage_error(fmt::format("--position-file {}: line {} must be PUBLISHER:TOPIC:EPOCH:NUMBER, not '{}'",
                                            path_, number, excerpt(line)));
         }
     }
+    choose_lines();
     return announcement.empty() ? Result<void>() : take_back(announcement);
+}
+
+void PositionFile::choose_lines() {
+    const GoneTopics::Choice choice = gone_topics_.choose(positions_);
+    if (choice.has_dropped) {
+        const std::chrono::nanoseconds now = std::chrono::system_clock::now().time_since_epoch();
+        dropped_at_ns_ = std::max(dropped_at_ns_, now.count());
+    }
+    lines_ = dropped_at_ns_ != 0 ? fmt::format("{}{}\n", kDropNotice, dropped_at_ns_) : "";
+    const auto add_line = [this](std::size_t index) { lines_ += format_position(positions_[index]) + '\n'; };
+    if (positions_.size() <= kShortFilePositions) {
+        for (std::size_t index = 0; index != positions_.size(); ++index) {
+            add_line(index);
+        }
+        return;
+    }
+    std::ranges::for_each(choice.live, add_line);
+    lines_ += choice.gone.empty() ? "" : "\n";
+    std::ranges::for_each(choice.gone, add_line);
 }
 
 /// A file that has grown beyond the announcement has had another writer, and is left alone.
@@ -146,6 +179,7 @@ Result<void> PositionFile::announce(std::size_t bytes) {
 
 Result<void> PositionFile::save(std::vector<TopicPosition> positions) {
     positions_ = std::move(positions);
+    choose_lines();
     return wait_for_disk([this] { return write(""); });
 }
 
@@ -154,11 +188,14 @@ Result<void> PositionFile::add(const std::vector<TopicPosition>& positions) {
     for (const TopicPosition& position : positions_) {
         logs.emplace(position.publisher, position.topic);
     }
+    std::string added;
     for (const TopicPosition& position : positions) {
         if (logs.emplace(position.publisher, position.topic).second) {
             positions_.push_back(position);
+            added += format_position(position) + '\n';
         }
     }
+    lines_.insert(0, added);
     return wait_for_disk([this] { return write(""); });
 }
 
@@ -181,11 +218,7 @@ Result<void> PositionFile::replace(const std::string& text) {
 }
 
 Result<void> PositionFile::write(const std::string& announcement) {
-    std::string text;
-    for (const TopicPosition& position : positions_) {
-        text += format_position(position) + '\n';
-    }
-    text += announcement;
+    std::string text = lines_ + announcement;
     if (text.empty()) {
         text += '\n';
     }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -9,6 +10,7 @@
 #include "bowline/result.hpp"
 #include "bowline/topic.hpp"
 #include "tools/support/system.hpp"
+#include "tools/traffic/gone_topics.hpp"
 
 namespace bowline::tools {
 
@@ -17,6 +19,8 @@ namespace bowline::tools {
 ///
 /// Output and positions cannot be written in one step. If the output is a regular file, a line `> writing FILE FROM TO`
 /// therefore announces each write, and open() takes back one that the positions do not cover.
+///
+/// In a long file, the GoneTopics follow an empty line. A line `> dropped NS` says when one was last left out.
 ///
 /// If the file is removed or replaced while it is open, the next write creates it again.
 ///
@@ -29,6 +33,9 @@ public:
     [[nodiscard]] const std::vector<TopicPosition>& positions() const { return positions_; }
     /// False for a new or empty file. A file that was saved without positions has an empty line.
     [[nodiscard]] bool has_been_saved() const { return size_ != 0; }
+    /// Since 1970, or 0. Earlier messages of a topic without a position may have been read.
+    [[nodiscard]] std::int64_t dropped_at_ns() const { return dropped_at_ns_; }
+    [[nodiscard]] GoneTopics& gone_topics() { return gone_topics_; }
     /// Whether announce() has an effect.
     [[nodiscard]] bool guards_output() const { return !output_name_.empty(); }
 
@@ -47,6 +54,7 @@ private:
     [[nodiscard]] bool is_in_place() const;
     Result<void> replace(const std::string& text);
     Result<void> read();
+    void choose_lines();
     Result<void> take_back(const std::string& announcement);
     Result<void> write(const std::string& announcement);
     [[nodiscard]] Error failure(std::string_view verb) const;
@@ -58,6 +66,9 @@ private:
     Descriptor file_;
     std::size_t size_ = 0;
     std::vector<TopicPosition> positions_;
+    GoneTopics gone_topics_;
+    std::int64_t dropped_at_ns_ = 0;
+    std::string lines_;  // all but an announcement
 };
 
 }  // namespace bowline::tools

@@ -111,6 +111,12 @@ public:
 
     void on_event(const Event& event) {
         feed_.on_event(event);
+        if (file_ != nullptr && event.kind == Event::Kind::topic_started) {
+            file_->gone_topics().on_started(std::string(event.peer.name()), std::string(event.topic()));
+        } else if (file_ != nullptr &&
+                   (event.kind == Event::Kind::topic_ended || event.kind == Event::Kind::peer_down)) {
+            file_->gone_topics().on_gone(std::string(event.peer.name()), std::string(event.topic()));
+        }
         if (saves_starts_ && event.kind == Event::Kind::topic_started) {
             starts_.push_back({std::string(event.peer.name()), std::string(event.topic()), event.last, event.first});
         }
@@ -289,6 +295,10 @@ Result<void> run(const SubOptions& options) {
         beginning->go_on_from(under_own_name(file->positions(), session->config.name));
         if (file->has_been_saved()) {
             beginning->read_new_logs_whole();
+        }
+        if (SubscribeOptions& it = beginning->options; file->dropped_at_ns() != 0) {  // so that nothing comes twice
+            it.from = From::time;
+            it.since = std::max(it.since, decltype(it.since)(std::chrono::nanoseconds(file->dropped_at_ns())));
         }
     }
     Result<void> done = TopicPrinter(session->engine, options, *std::move(beginning), file ? &*file : nullptr).run();

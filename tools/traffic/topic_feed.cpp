@@ -107,7 +107,9 @@ std::vector<TopicPosition> TopicFeed::polled_positions() const {
 
 /// The engine begins at a number only within a known epoch. So `--from NUMBER` reads from the oldest, and skips.
 std::uint64_t TopicFeed::floor_of(Peer publisher, std::string_view topic) const {
-    return beginning_.number != 0 ? logs_.at({std::string(publisher.name()), std::string(topic)}).floor : 0;
+    const auto log =
+        beginning_.number != 0 ? logs_.find({std::string(publisher.name()), std::string(topic)}) : logs_.end();
+    return log != logs_.end() ? log->second.floor : 0;
 }
 
 /// Whether the message that follows the event is one of those.
@@ -206,7 +208,18 @@ void TopicFeed::on_range(const Event& event) {
     }
 }
 
+void TopicFeed::prune_logs() {
+    auto before = std::exchange(logs_, {});
+    for (const TopicPosition& position : polled_positions()) {
+        logs_.insert(before.extract({position.publisher, position.topic}));
+    }
+    prune_at_ = std::max(prune_at_, 2 * logs_.size());
+}
+
 void TopicFeed::on_started(const Event& event) {
+    if (logs_.size() >= prune_at_) {
+        prune_logs();
+    }
     sources_[event.peer].publishes = true;
     sources_[event.peer].open_topics.emplace(event.topic());
     lift_denials(event.peer, event.topic());

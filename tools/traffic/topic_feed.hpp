@@ -104,6 +104,8 @@ private:
     void note_what_is_left_out();
     Result<void> check_for_a_stop();
     void on_started(const Event& event);
+    /// Keeps `logs_` from growing with the topics that the engine has forgotten.
+    void prune_logs();
     void on_range(const Event& event);
     void lift_denials(Peer publisher, std::string_view topic);
     Result<void> look_for_the_end(Clock::time_point now);
@@ -121,6 +123,7 @@ private:
     int descriptor_ = -1;
     std::vector<Subscription> subscriptions_;
     std::map<std::pair<std::string, std::string>, Log> logs_;  // by publisher and topic
+    std::size_t prune_at_ = 4096;                              // so many of those
     std::unordered_map<Peer, Source> sources_;
     std::map<std::string, Clock::time_point> leaderless_;  ///< replicated topics, with when that was told
     bool is_done_ = false;

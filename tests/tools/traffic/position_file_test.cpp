@@ -53,6 +53,34 @@ TEST_F(PositionFileTest, KeepsFewPositionsAndMoreThanFitAPage) {
     }
 }
 
+TEST_F(PositionFileTest, KeepsOnlyTheLatestTopicsThatAreGoneAcrossRuns) {
+    for (int run = 0; run != 3; ++run) {
+        Result<PositionFile> file = open();
+        ASSERT_TRUE(file);
+        EXPECT_EQ(file->dropped_at_ns(), 0);
+        std::vector<TopicPosition> positions = file->positions();
+        if (run == 0) {
+            positions = {{"feed", "live", 9, 1}, {"feed", "reopened", 9, 1}, {"back", "md", 9, 1}};
+            file->gone_topics().on_gone("feed", "reopened");
+            file->gone_topics().on_gone("back", "");
+        } else if (run == 1) {
+            file->gone_topics().on_started("feed", "reopened");
+            ++positions.at(2).next;
+        }
+        for (std::size_t index = 0; index != GoneTopics::kKept / 2; ++index) {
+            positions.push_back({"job" + std::to_string(run), "md." + std::to_string(index), 9, 2});
+        }
+        file->gone_topics().on_gone(positions.back().publisher, "");
+        ASSERT_TRUE(file->save(positions) && file->save(positions));
+    }
+    const Result<PositionFile> file = open();
+    ASSERT_TRUE(file);
+    EXPECT_NE(file->dropped_at_ns(), 0);
+    ASSERT_EQ(file->positions().size(), 3 + GoneTopics::kKept);
+    EXPECT_EQ(file->positions()[2].publisher, "back");
+    EXPECT_EQ(file->positions()[3].publisher, "job1");
+}
+
 TEST_F(PositionFileTest, TakesBackAWriteThatThePositionsDoNotCover) {
     for (const char* torn : {"", "tw", "two\n"}) {
         std::filesystem::resize_file(written, 0);
