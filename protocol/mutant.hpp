@@ -396,6 +396,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r44_joins_without,          ///< a follower counts as in sync before it has a snapshot that its log continues
     r44_forced_without,         ///< such a replica lets itself be forced
     r44_loads_past_results,     ///< a snapshot is loaded although the topic has lost results that came before it
+    r44_busy_is_silent,         ///< a replica that is copying a snapshot is taken for dead
     r44_removes_newest,         ///< a replica removes a snapshot that no newer one has replaced
     r44_refetches_at_gap,       ///< a follower without a snapshot discards its log again at each gap of the leader's
     // R45: groups and priorities

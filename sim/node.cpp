@@ -345,7 +345,11 @@ void Node::order(Order order) {
     wake();
 }
 
-void Node::set_paused(bool paused) {
+void Node::set_paused(bool paused, bool is_busy) {
+    if (is_busy && alive()) {
+        port_.advance(clock_.now());
+        process_->worker.send_bare_heartbeats(local(clock_.now()), true);
+    }
     if (paused && !paused_ && alive()) {
         process_->poller.pause_at(local(clock_.now()));
     }

@@ -107,7 +107,8 @@ public:
     void begin_stop(Duration linger = Duration::max(), bool then_end = false);
     [[nodiscard]] bool stopped() const { return alive() && process_->stop.is_done(); }
     /// Freezes the whole process; packets queue at the device.
-    void set_paused(bool paused);
+    /// `is_busy`: it says so once, as a node does regularly while it copies a snapshot.
+    void set_paused(bool paused, bool is_busy = false);
     [[nodiscard]] bool alive() const { return process_ != nullptr; }
     [[nodiscard]] std::uint64_t incarnation() const { return alive() ? process_->incarnation : 0; }
 

@@ -27,6 +27,7 @@ local close_reasons = { [1] = "idle", [2] = "orderly stop", [3] = "excluded" }
 local topic_kinds = {
     "hello", "offer", "start", "refuse", "records", "part", "ask", "open", "progress", "close", "epochs",
     [12] = "permission", [13] = "end", [14] = "end_ack", [15] = "age", [16] = "source", [17] = "cast", [18] = "uncast",
+    [19] = "busy",
     [20] = "list", [21] = "list_topic", [22] = "list_figures", [23] = "list_subscriber", [24] = "list_end",
     [25] = "keys", [26] = "value_request", [27] = "keys_applied", [28] = "value", [29] = "values_end",
     [30] = "lead", [32] = "replica_status", [33] = "follow", [34] = "replica_state", [35] = "replica_start",

@@ -13,6 +13,7 @@
 #include "dataplane/large_buffer.hpp"
 #include "dataplane/receive_ring.hpp"
 #include "dataplane/spsc_ring.hpp"
+#include "dataplane/topics/bulk.hpp"
 #include "dataplane/topics/cursor.hpp"
 #include "dataplane/topics/topic_flags.hpp"
 #include "protocol/topics/frames.hpp"
@@ -29,6 +30,7 @@ struct TopicCommand {
         halt,        ///< that cursor
         cast,        ///< it may give way to the topic's channel. `frame.a`: 1 if its subscriber holds
         set_source,  ///< the peer's topic `frame.topic` is read, and has a channel from source `frame.a`; 0: no longer
+        send_bulk,   ///< the Bulk whose address is `frame.a`
     };
 
     /// Makes it a `send`, which uses neither `log` nor `reading`.
@@ -158,6 +160,8 @@ public:
     std::atomic<bool> wants_room{false};
     /// The worker runs on the application's thread, and will look at this mailbox without being called.
     const bool* is_being_served = &std::false_type::value;
+    /// When the peer's last `busy` arrived. The worker writes it.
+    std::atomic<std::int64_t> busy_at_ns{0};
 
 private:
     static constexpr std::size_t kEndsBytes = protocol::topics::kTopicsMax * sizeof(std::uint64_t);

@@ -1,6 +1,7 @@
 #include "dataplane/topics/scheduler.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <cstring>
 #include <new>
 #include <optional>
@@ -36,10 +37,12 @@ AssociationInUse association_of(const Peer& peer) {
     return peer.associated && takes_topics ? peer.association : AssociationInUse();
 }
 
-void take_farewell(TopicStream& stream, std::span<const std::byte> frames) {
+void take_unnumbered(Time now, TopicStream& stream, std::span<const std::byte> frames) {
     while (const std::optional<protocol::topics::Frame> frame = protocol::topics::take_frame(frames)) {
         if (frame->kind == protocol::topics::FrameKind::ask) {
             stream.mailbox.set_end(stream.association.peer_incarnation, frame->topic, frame->a);
+        } else if (frame->kind == protocol::topics::FrameKind::busy) {
+            stream.mailbox.busy_at_ns.store(now.ns(), std::memory_order_relaxed);
         }
     }
 }
@@ -79,6 +82,35 @@ protocol::SendCounters TopicStream::sent_in_all() const {
         }
         frames = frames.last(rest.size());
     }
+}
+
+void TopicStream::add_bulk(Bulk& bulk) {
+    Bulk** end = &first_bulk;
+    for (; *end != nullptr; end = &(*end)->next) {
+    }
+    *end = &bulk;
+    queue(bulk_turn);
+}
+
+[[gnu::noinline]] std::size_t TopicStream::pack_bulk(const PeerReader& waiting, std::span<std::byte> room) {
+    constexpr std::size_t kOverhead = protocol::topics::kFrameHeaderBytes + sizeof(Bulk::prefix);
+    static_assert(kOverhead + 8 <= TopicCursor::kRoomMin && std::endian::native == std::endian::little);
+    if (&waiting != &bulk_turn || first_bulk == nullptr) {
+        return 0;
+    }
+    Bulk& bulk = *first_bulk;
+    const std::size_t length = std::min(bulk.bytes.size() - bulk.packed, (room.size() - kOverhead) / 8 * 8);
+    protocol::topics::encode_frame_header(bulk.header, sizeof(bulk.prefix) + length, room.data());
+    std::memcpy(&room[protocol::topics::kFrameHeaderBytes], bulk.prefix.data(), sizeof(bulk.prefix));
+    std::memcpy(&room[kOverhead], bulk.bytes.data() + bulk.packed, length);
+    if (bulk.packed += length; bulk.packed == bulk.bytes.size()) {
+        first_bulk = bulk.next;
+        bulk.is_sent.store(true, std::memory_order_release);
+    }
+    if (first_bulk != nullptr) {
+        queue(bulk_turn);
+    }
+    return kOverhead + length;
 }
 
 TopicScheduler::TopicScheduler(SharedState& shared_state, std::uint16_t worker, const protocol::Settings& settings)
@@ -168,6 +200,7 @@ void TopicScheduler::restart(Time now, TopicStream& stream, const Peer& peer) {
             stream.reader(topic).recalled_before = 0;
         }
     }
+    stream.first_bulk = nullptr;
     stream.sent_before = stream.sent_in_all();
     stream.send = protocol::SendStream(settings_, 0, stream.storage);
     stream.association = association_of(peer);
@@ -213,7 +246,7 @@ TopicStream* TopicScheduler::receive(Time now, PeerIndex peer, const protocol::w
                                                           const protocol::wire::Segment& segment) {
     using protocol::wire::Type;
     if (stream != nullptr && segment.header.type == Type::topic_data) {
-        take_farewell(*stream, segment.content);
+        take_unnumbered(now, *stream, segment.content);
     } else if (stream != nullptr && stream->up && segment.header.type == Type::topic_ack) {
         stream->is_unwanted = !stream->has_heard;  // otherwise this is from before the peer began
         shared_state_.set_uses_no_topics(stream->index, stream->is_unwanted);
@@ -356,7 +389,7 @@ void TopicScheduler::check_invariants() const {
         const std::span<std::byte> room(packet + bytes, capacity - bytes);
         const std::size_t packed = reader.tracked != nullptr ? pack_for_tracked(now, reader, room, capacity)
                                    : reader.is_running       ? reader.cursor.pack_any(room, capacity, last_packed_)
-                                                             : 0;
+                                                             : stream.pack_bulk(reader, room);
         const bool has_more = reader.is_linked && reader.cursor.has_more();
         bytes += packed;
         if (has_more && packed == 0 && bytes != 0) {  // it needs a packet of its own, and must not be passed again
@@ -426,6 +459,9 @@ void TopicScheduler::check_invariants() const {
 [[gnu::noinline]] void TopicScheduler::control_cursor(TopicStream& stream, const TopicCommand& command) {
     if (command.kind == TopicCommand::Kind::cast || command.kind == TopicCommand::Kind::set_source) {
         return apply_multicast_command(stream, command);
+    }
+    if (command.kind == TopicCommand::Kind::send_bulk) {
+        return stream.add_bulk(*std::bit_cast<Bulk*>(command.frame.a));
     }
     const TopicId id = command.frame.topic;
     if (!stream.is_made[id]) {

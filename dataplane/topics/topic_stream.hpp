@@ -117,6 +117,9 @@ struct alignas(kCacheLine) TopicStream : Stream<TopicKind> {
     void take_recalls();
     /// Turns the packet's recalled frames into FrameKind::recalled. Nobody else may hold its buffer.
     void erase_recalled(std::uint64_t packet, std::span<std::byte> frames);
+    void add_bulk(Bulk& bulk);
+    /// The turn of a reader that is not running, which packs nothing unless it is `bulk_turn`. Returns the bytes.
+    std::size_t pack_bulk(const PeerReader& waiting, std::span<std::byte> room);
     void defer(protocol::Time now, protocol::wire::PlainAck ack) {
         deferred_ack = ack;
         deferred_at = now;
@@ -145,6 +148,8 @@ struct alignas(kCacheLine) TopicStream : Stream<TopicKind> {
     std::bitset<protocol::topics::kTopicsMax> is_made;  ///< its reader, whose page is left alone until then
     const protocol::SendStream::Storage storage;
     protocol::SendCounters sent_before;  ///< in earlier generations
+    Bulk* first_bulk = nullptr;
+    PeerReader bulk_turn{};  ///< stands for those in the queue of waiting readers
 };
 static_assert(std::is_trivially_destructible_v<TopicStream>);
 

@@ -85,6 +85,24 @@ public:
         }
     }
 
+    /// It needs no window and changes no stream, since the acknowledgements may not be read for a while.
+    [[gnu::noinline]] void send_busy() {
+        for (Peer* const peer : core_.peers.own()) {
+            const bool is_reached = peer->associated && peer->takes_topics && peer->headers.size() != 0;
+            if (Packet* const packet = is_reached ? core_.buffers.alloc() : nullptr) {
+                std::byte* const bowline = core_.port.payload(packet) - wire::kHeaderBytes;
+                wire::encode({.type = wire::Type::topic_data,
+                              .slot = peer->association.remote_slot,
+                              .tag = peer->association.remote_tag},
+                             bowline);
+                const std::size_t bytes = protocol::topics::encode_frame_header(
+                    {.kind = protocol::topics::FrameKind::busy}, 0, bowline + wire::kHeaderBytes);
+                transmitter_.send_once(*peer, packet, bowline, wire::kHeaderBytes + bytes);
+                transmitter_.batch().drain();
+            }
+        }
+    }
+
     /// take_plain() for a packet with a valid tag that is not for the stream of messages.
     [[gnu::flatten, gnu::noinline]] static bool take_plain_topic(WorkerCore<P>& core, protocol::Time now,
                                                                  Packet* packet, const std::byte* content,

@@ -216,10 +216,13 @@ public:
     }
 
     /// For an inline worker that cannot make a turn. Sends each associated peer a heartbeat that acknowledges nothing.
-    /// No stream changes, so a batch or a claim may be open.
-    void send_bare_heartbeats(protocol::Time now) {
+    /// No stream changes, so a batch or a claim may be open. `is_busy`: also the frame `busy`, in either mode.
+    void send_bare_heartbeats(protocol::Time now, bool is_busy = false) {
         core_.turn_at = now;
         connections_.send_bare_heartbeats(now);
+        if (is_busy) {
+            topic_streams_.send_busy();
+        }
     }
 
     /// With `expire_after`, call before offering the peer's message `number`, on the application's thread.

@@ -11,6 +11,7 @@
 #include "engine/api/use_topics.hpp"
 #include "engine/errors.hpp"
 #include "engine/state.hpp"
+#include "engine/topics/long_copy.hpp"
 #include "engine/topics/topics.hpp"
 #include "os/memory_limit.hpp"
 #include "protocol/topics/names.hpp"
@@ -87,6 +88,7 @@ Result<void> Engine::save_snapshot(const TopicPosition& position, std::span<cons
     const Result<topics::replicas::Replica*> replica = own_replica(state_.get(), position.topic);
     BOWLINE_TRY(replica);
     topics::TopicManager& manager = state_->topics.get()->manager;
+    engine::LongCopy copy(*state_->runtime->workers, state_->config);
     const std::string refusal =
         position.next < 2 ? "the state before the first message needs none; save it after a message"
         : !has_reached(**replica, topics::SubscriberCalls(manager), position)
@@ -95,7 +97,7 @@ Result<void> Engine::save_snapshot(const TopicPosition& position, std::span<cons
                   "the state includes, and its number plus 1",
                   position.next - 1, position.epoch)
             : (*replica)->snapshots().save({position.next - 1, position.epoch}, state,
-                                           manager.replication()->services());
+                                           manager.replication()->services(), [&copy] { copy.keep_alive(); });
     if (!refusal.empty()) {
         return Error{Error::Kind::misuse,
                      "cannot save a snapshot of " + detail::in_quotes(position.topic) + ": " + refusal};

@@ -5,12 +5,14 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "bowline/topic.h"
 #include "bowline/topic.hpp"
 #include "engine/c/handles.hpp"
 #include "engine/state.hpp"
+#include "engine/topics/long_copy.hpp"
 #include "engine/topics/topics.hpp"
 
 using bowline::c_abi::check_owner;
@@ -24,6 +26,12 @@ static_assert(BOWLINE_FROM_TIME == static_cast<int>(bowline::From::time));
 static_assert(BOWLINE_BEHIND_LATEST == static_cast<int>(bowline::Behind::latest));
 
 namespace {
+
+/// What a bowline_on_snapshot gets.
+struct OfferedSnapshot : bowline_snapshot {
+    bowline_engine* engine;
+    mutable std::span<std::byte> unmoved;
+};
 
 bowline_status read_positions(const bowline_topic_position* given, std::size_t count,
                               std::vector<bowline::TopicPosition>& positions) {
@@ -362,17 +370,38 @@ bowline_status bowline_engine_load_snapshot(bowline_engine* engine, const char* 
     BOWLINE_RETURN_IF_NULL(on_snapshot);
     return guarded([&] {
         BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::check_running(*engine));
-        const bowline::Result<std::optional<bowline::Snapshot>> loaded = engine->engine.load_snapshot(topic);
+        bowline::Result<std::optional<bowline::Snapshot>> loaded = engine->engine.load_snapshot(topic);
         if (loaded && *loaded) {
-            const auto& [position, state] = **loaded;
-            const bowline_snapshot out = {
-                .size = sizeof(bowline_snapshot),
-                .position = {position.publisher.c_str(), position.topic.c_str(), position.epoch, position.next},
-                .state = state.data(),
-                .length = state.size()};
+            auto& [position, state] = **loaded;
+            const OfferedSnapshot out = {
+                {.size = sizeof(bowline_snapshot),
+                 .position = {position.publisher.c_str(), position.topic.c_str(), position.epoch, position.next},
+                 .state = state.data(),
+                 .length = state.size()},
+                engine,
+                state};
             on_snapshot(context, &out);
         }
         return status_of(loaded);
+    });
+}
+
+bowline_status bowline_snapshot_move_state(const bowline_snapshot* snapshot, void* to) {
+    BOWLINE_RETURN_IF_NULL(snapshot);
+    return guarded([&] {
+        const auto& offered = static_cast<const OfferedSnapshot&>(*snapshot);
+        BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::check_running(*offered.engine));
+        const auto& state = *bowline::detail::Access::pointer(offered.engine->engine);
+        bowline::engine::LongCopy copy(*state.runtime->workers, state.config);
+        if (to == nullptr) {
+            copy.keep_alive();
+        } else if (offered.unmoved.size() == offered.length) {
+            copy.move(std::exchange(offered.unmoved, {}), static_cast<std::byte*>(to));
+        } else {
+            return status_of(bowline::Result<void>(bowline::Error{
+                bowline::Error::Kind::misuse, "the snapshot's state has been moved already: load the snapshot again"}));
+        }
+        return BOWLINE_OK;
     });
 }
 

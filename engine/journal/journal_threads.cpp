@@ -12,11 +12,11 @@
 #include <pthread.h>
 #include <sys/prctl.h>
 
+#include "engine/journal/disk_schedule.hpp"
 #include "journal/marks.hpp"
 #include "os/cpus.hpp"
 #include "os/epoll_wait.hpp"
 #include "os/threads.hpp"
-#include "os/wall_clock.hpp"
 
 namespace bowline::engine {
 
@@ -24,8 +24,6 @@ using topics::JournalLink;
 using topics::journaling::Appender;
 
 namespace {
-
-std::uint64_t wall_time_ns() { return static_cast<std::uint64_t>(std::max<std::int64_t>(os::unix_time_ns(), 0)); }
 
 constexpr protocol::Duration kFirstNap = protocol::Duration::us(4);
 constexpr protocol::Duration kLongestSleep = protocol::Duration::s(1);
@@ -44,15 +42,18 @@ public:
         wait(time, 0);
     }
     /// The first call arms the alarm and returns, so that the caller looks for work once more. The second sleeps.
-    void sleep(protocol::Duration most) { std::exchange(is_armed_, !is_armed_) ? wait(most, 1) : alarm_.arm(); }
+    void sleep(protocol::Duration most) { std::exchange(is_armed_, !is_armed_) ? void(wait(most, 1)) : alarm_.arm(); }
+    /// The same, but if nobody rings, the alarm stays armed, and the next call sleeps at once.
+    void sleep_on(protocol::Duration most) { is_armed_ ? void(is_armed_ = !wait(most, 1)) : sleep(most); }
     [[nodiscard]] bool is_armed() const { return is_armed_; }
     void on_work() { is_armed_ = false; }
 
 private:
-    void wait(protocol::Duration time, nfds_t alarms) const {
+    /// Returns whether it has ended early.
+    bool wait(protocol::Duration time, nfds_t alarms) const {
         pollfd alarm{.fd = alarm_.fd(), .events = POLLIN, .revents = 0};
         const timespec limit = os::timespec_of(std::max<std::int64_t>(time.ns(), 0));
-        ::ppoll(&alarm, alarms, &limit, nullptr);
+        return ::ppoll(&alarm, alarms, &limit, nullptr) != 0;
     }
 
     Alarm& alarm_;
@@ -92,9 +93,10 @@ public:
         if (now < rounds_until_ && !must_watch()) {
             return {Pause::End::urgent_work, to_round};
         }
-        // Only a poll wakes this thread, and the program may be busy for long after a send.
+        // Only a poll wakes this thread, and the program may be busy for long after a send. A replica gets its
+        // messages only in polls.
         return {Pause::End::any_message,
-                has_own_topics()
+                journal_.has_own_topics()
                     ? (journal_.delays().write < kIdleRound ? kIdleRound : std::min(to_round, kLongestSleep))
                     : kLongestSleep};
     }
@@ -107,13 +109,6 @@ private:
     static constexpr protocol::Duration kLookEvery = protocol::Duration::ms(1);
     static constexpr protocol::Duration kIdleRound = protocol::Duration::ms(10);
 
-    /// A replica gets its messages only in polls.
-    [[nodiscard]] bool has_own_topics() const {
-        bool has = false;
-        journal_.for_each_appender(
-            [&](Appender& /*appender*/, JournalLink& link) { has = has || !link.user.is_replica; });
-        return has;
-    }
     /// The next message may be urgent, and nobody would say so.
     [[nodiscard]] bool must_watch() const {
         return journal_.must_watch_logs() || (is_never_woken_ && journal_.has_awaited_logs());
@@ -156,6 +151,7 @@ Result<std::unique_ptr<JournalThreads>> JournalThreads::open(const Config& confi
                                             .delays = {protocol::Duration::ns(config.journal_write_delay_ns),
                                                        protocol::Duration::ns(config.journal_sync_delay_ns)}},
         std::move(log));
+    made->journal_->set_bulk_thread([&bulk = made->bulk_](std::function<void()>& job) { return bulk.take(job); });
     if (made->journal_->retention().has_limit()) {
         try {  // retention also runs on a node that publishes nothing
             made->writer_ = os::start_thread([threads = made.get()] { threads->write(); });
@@ -192,6 +188,7 @@ void JournalThreads::close() {
     }
     writer_alarm_.ring();
     reader_alarm_.ring();
+    bulk_.finish();
     for (std::thread* const thread : {&writer_, &reader_}) {
         if (thread->joinable()) {
             thread->join();
@@ -199,8 +196,8 @@ void JournalThreads::close() {
     }
     if (journal_ != nullptr) {
         // close() reports the fault, if it stays.
-        static_cast<void>(journal::repeat_while_busy([this] { return journal_->try_close(wall_time_ns()); }));
-        journal_->close(wall_time_ns());
+        static_cast<void>(journal::repeat_while_busy([this] { return journal_->try_close(journal_time_ns()); }));
+        journal_->close(journal_time_ns());
     }
 }
 
@@ -219,34 +216,27 @@ void JournalThreads::release_files_if_short() {
 
 void JournalThreads::write() {
     using End = WriterPauses::Pause::End;
-    constexpr protocol::Duration kTendEvery = protocol::Duration::s(1);
     os::confine_this_thread(cpus_);
     Sleeper sleeper("bowline-journal", writer_alarm_);
     WriterPauses pauses(*journal_, is_never_woken_);
     WriterPauses::Pause pause{};
     std::size_t topics = 0;
-    for (protocol::Time tend_at; !is_ending_;) {
+    DiskSchedule schedule(*journal_, clock_, [this] { tell_owner(); });
+    while (!is_ending_) {
         try {
-            if (const protocol::Time now = clock_.now(); tend_at <= now) {
-                tend_at = now + kTendEvery;
-                journal_->retention().apply();
-                journal_->for_each_appender(
-                    [](Appender& appender, JournalLink& /*link*/) { appender.tend(wall_time_ns()); });
-                tell_owner();
+            if (journal_->published() != 0) {
+                bells_->looked_at_ns = std::chrono::steady_clock::now().time_since_epoch().count();
             }
-            const Pass pass = append(tend_at);
-            if (pass.has_worked || pass.awaits_round || topics != journal_->published()) {
+            const DiskSchedule::Pass pass = schedule.run();
+            if (pass.has_written || pass.awaits_round || topics != journal_->published()) {
                 topics = journal_->published();
                 release_files_if_short();
-            }
-            if (const bool has_closed = journal_->close_ended(wall_time_ns()); journal_->run_jobs() || has_closed) {
-                tell_owner();
             }
             const protocol::Time now = clock_.now();
             if (is_hurried_ && is_hurried_.exchange(false)) {
                 pauses.on_hurry(now);
             }
-            if (pass.has_worked) {
+            if (pass.has_written || pass.has_more) {
                 pauses.on_work(now);
                 sleeper.on_work();
                 continue;
@@ -259,49 +249,13 @@ void JournalThreads::write() {
                 sleeper.on_work();
             }
             const protocol::Duration most = std::min(pause.most, pass.deadline - now);
-            pause.end == End::time ? sleeper.nap(most) : sleeper.sleep(most);
+            pause.end == End::time ? sleeper.nap(most) : sleeper.sleep_on(most);
             if (sleeper.is_armed()) {
                 wakes_for_any_message_.exchange(pause.end == End::any_message);
             }
         } catch (const std::bad_alloc&) {
             sleeper.nap(kLongestSleep / 10);
         }
-    }
-}
-
-/// All are written before any is synced, so that the disk works on them together.
-JournalThreads::Pass JournalThreads::append(protocol::Time deadline) {
-    const protocol::Time now = clock_.now();
-    const std::int64_t steady_ns = std::chrono::steady_clock::now().time_since_epoch().count();
-    Pass pass{.deadline = deadline};
-    journal_->for_each_appender([&](Appender& appender, JournalLink& link) {
-        if (link.state == JournalLink::State::writing && link.written == link.synced) {
-            link.write_figures.unsynced_since_ns.store(steady_ns, std::memory_order_relaxed);
-        }
-        if (appender.has_work(now)) {
-            appender.write(now, wall_time_ns());
-            pass.has_worked = true;
-        }
-        pass.awaits_round = pass.awaits_round || appender.awaits_round();
-        pass.deadline = earlier(pass.deadline, appender.deadline());
-    });
-    if (pass.has_worked) {
-        tell_owner();
-        sync();
-    }
-    return pass;
-}
-
-void JournalThreads::sync() {
-    for (const bool is_for_awaited : {true, false}) {
-        journal_->for_each_appender([&](Appender& appender, JournalLink& link) {
-            const protocol::Time before = clock_.now();
-            if ((!is_for_awaited || appender.is_awaited()) && appender.sync_if_due()) {
-                tell_owner();
-                link.write_figures.last_sync_ns = (clock_.now() - before).ns();
-                link.write_figures.sync_ns += link.write_figures.last_sync_ns;
-            }
-        });
     }
 }
 

@@ -10,6 +10,7 @@
 #include "bowline/config.hpp"
 #include "bowline/result.hpp"
 #include "control/log.hpp"
+#include "engine/journal/bulk_thread.hpp"
 #include "engine/threads/alarm.hpp"
 #include "engine/threads/clock.hpp"
 #include "journal/posix_disk.hpp"
@@ -55,18 +56,9 @@ public:
     void close();
 
 private:
-    /// What the writing thread has found in one pass over its logs.
-    struct Pass {
-        bool has_worked = false;
-        bool awaits_round = false;
-        protocol::Time deadline;
-    };
-
     JournalThreads(const Clock& clock, Alarm& owner, std::vector<int> cpus, bool is_never_woken)
         : clock_(clock), owner_(owner), is_never_woken_(is_never_woken), cpus_(std::move(cpus)) {}
     void write();
-    Pass append(protocol::Time deadline);
-    void sync();
     void read(dataplane::topics::SharedState& shared_state);
     void tell_owner();
     void release_files_if_short();
@@ -85,6 +77,7 @@ private:
     std::atomic<bool> is_ending_{false};
     std::thread writer_;
     std::thread reader_;
+    BulkThread bulk_{cpus_, owner_};
 };
 
 /// For a fault of the journal's files.

@@ -21,7 +21,8 @@ TopicsReport::Journal journal_report(const TopicsReport::Published& topic) {
     const topics::JournalLink& link = *topic.journal;
     const State state = link.state;
     const std::uint64_t synced = link.synced;  // before `written`, which it must not pass
-    const std::int64_t since = link.write_figures.unsynced_since_ns;
+    const std::int64_t own_since = link.write_figures.unsynced_since_ns;
+    const std::int64_t since = own_since != 0 ? own_since : link.bells.looked_at_ns.load();
     const std::int64_t now = std::chrono::steady_clock::now().time_since_epoch().count();
     const auto duration = [](std::int64_t ns) { return static_cast<std::uint64_t>(std::max<std::int64_t>(ns, 0)); };
     return {.name = topic.name,

@@ -47,6 +47,7 @@ public:
     [[nodiscard]] bool drained(bool and_handled) const override {
         return seated_.worker.drained() && (!and_handled || seated_.worker.all_handled());
     }
+    void say_busy() override { seated_.worker.send_bare_heartbeats(clock().now(), true); }
     void stop_admitting() override { seated_.worker.stop_admitting(); }
     void stop_reading(const dataplane::Doorbells& application) override { seated_.worker.stop_reading(&application); }
     void report_all() override {

@@ -48,6 +48,7 @@ public:
     virtual bool withdraw(dataplane::PeerIndex peer, std::uint64_t number) = 0;
     virtual void copy_figures(dataplane::WorkerSnapshot& out) const = 0;
     [[nodiscard]] virtual bool drained(bool and_handled) const = 0;
+    virtual void say_busy() = 0;
     virtual void stop_admitting() = 0;
     virtual void stop_reading(const dataplane::Doorbells& application) = 0;
     virtual void report_all() = 0;

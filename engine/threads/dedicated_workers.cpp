@@ -152,6 +152,8 @@ bool DedicatedWorkers::drained(bool and_handled) {
     return all;
 }
 
+void DedicatedWorkers::say_busy() { ask_all(&DedicatedWorker::say_busy); }
+
 void DedicatedWorkers::stop_admitting() { ask_all(&DedicatedWorker::stop_admitting); }
 
 void DedicatedWorkers::stop_reading() {

@@ -41,6 +41,7 @@ public:
     void start() override;
     void turn_unread() override {}
     void keep_alive(protocol::Duration /*interval*/) override {}
+    void say_busy() override;
     void end() override;
     void attach_topics(Schedulers schedulers) override;
     void between_turns(std::size_t worker, const std::function<void()>& work) override;

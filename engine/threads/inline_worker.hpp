@@ -31,6 +31,7 @@ public:
             poller_.its_worker().send_bare_heartbeats(time);
         }
     }
+    void say_busy() override { poller_.its_worker().send_bare_heartbeats(poller_.read_clock(), true); }
     void end() override { thread_.reset(); }
     void attach_topics(Schedulers schedulers) override { poller_.its_worker().attach_topics(*schedulers.front()); }
     void between_turns(std::size_t /*worker*/, const std::function<void()>& work) override { work(); }

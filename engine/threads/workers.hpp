@@ -68,6 +68,8 @@ public:
     /// Call often while a call of the library blocks the owner, also in a handler. An inline worker then sends
     /// heartbeats at this interval. It receives nothing.
     virtual void keep_alive(protocol::Duration interval) = 0;
+    /// Sends heartbeats at once, and has the other replicas wait for this node. A handler may be running.
+    virtual void say_busy() = 0;
     /// Joins the threads, and leaves the rest intact.
     virtual void end() = 0;
     /// One for each worker, in order. They outlive the workers.

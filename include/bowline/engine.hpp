@@ -225,6 +225,7 @@ public:
 
     /// Hands this node's replica a *snapshot*: the program's state after all messages before `position`. The call
     /// copies `state` and does not wait for the disk, so a handler may make it. `position.publisher` is ignored.
+    /// During a long copy, the node tells the other replicas to wait for it.
     ///
     /// The replica stores the snapshot once the results that this node has sent so far are committed; see
     /// PublishOptions::service. The other replicas then fetch it. Each keeps the newest two, and the first

@@ -322,6 +322,12 @@ typedef void (*bowline_on_snapshot)(void* context, const bowline_snapshot* snaps
  */
 bowline_status bowline_engine_load_snapshot(bowline_engine* engine, const char* topic, bowline_on_snapshot on_snapshot,
                                             void* context);
+/**
+ * In `on_snapshot`: moves the state to `to`, which has room for `length` bytes. Unlike your own copy, this needs no
+ * memory for both, and tells the other replicas to wait for this node. With a NULL `to`, it only tells them that.
+ * `snapshot` is the callback's own pointer. After the move, do not read its `state`; another move fails.
+ */
+bowline_status bowline_snapshot_move_state(const bowline_snapshot* snapshot, void* to);
 
 /** The options of a subscription. See SubscribeOptions in topic.hpp. */
 typedef struct bowline_subscribe_options {

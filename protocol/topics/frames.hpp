@@ -41,6 +41,8 @@ enum class FrameKind : std::uint8_t {
     source = 16,  ///< the topic has a channel. a: what its packets name as their source. b: the log's size in bytes
     cast = 17,    ///< the channel goes on from here. a: with this packet
     uncast = 18,  ///< the stream does
+    // Outside the stream.
+    busy = 19,  ///< the sender is copying a snapshot, and its replicas go on afterwards
     // A list of topics, which only a node with kHelloLists is asked for. See protocol/wire/topic_list.hpp.
     list = 20,
     list_topic = 21,

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from . import _waiting
 from ._deadline import Deadline
 from ._gather import gather
-from ._library import Data, as_bytes, as_unsigned, c_string, check
+from ._library import Data, as_bytes, as_unsigned, c_string, check, library
 from ._node import Node
 from ._positions import PositionStruct, TopicPosition
 
@@ -24,15 +24,24 @@ class SnapshotStruct(ctypes.Structure):
 
     def snapshot(self) -> Snapshot:
         at = self.position
-        return Snapshot(TopicPosition(at.publisher.decode(), at.topic.decode(), at.epoch, at.next),
-                        ctypes.string_at(self.state, self.length) if self.length else b"")
+        return Snapshot(TopicPosition(at.publisher.decode(), at.topic.decode(), at.epoch, at.next), self._take_state())
+
+    def _take_state(self) -> bytes:
+        if self.length < 2:  # Python shares such objects
+            return ctypes.string_at(self.state, self.length) if self.length else b""
+        state = bytes(self.length)  # nobody has seen it yet, and its pages take no memory until they are written
+        check(library().bowline_snapshot_move_state(byref(self), state))
+        return state
 
 
 def save(node: Node, position: TopicPosition, state: Data) -> None:
     _, topic, epoch, following = position
     at = PositionStruct(None, c_string(topic), as_unsigned("epoch", epoch), as_unsigned("next", following))
-    content = as_bytes(state)
-    check(node.library.bowline_engine_save_snapshot(node.enter(), byref(at), content, len(content)))
+    view = memoryview(state)
+    # The other replicas wait for the library's copy, but not for one that Python makes.
+    is_shared = not view.readonly and view.c_contiguous and view.nbytes > 0
+    content = byref(ctypes.c_char.from_buffer(view)) if is_shared else as_bytes(state)
+    check(node.library.bowline_engine_save_snapshot(node.enter(), byref(at), content, view.nbytes))
 
 
 class Loading:

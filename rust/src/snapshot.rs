@@ -28,15 +28,17 @@ pub(crate) fn save(node: &Node, position: &Position, state: &[u8]) -> Result<()>
 pub(crate) fn load(node: &Node, topic: &str) -> Result<Option<Snapshot>> {
     node.check_no_claim()?;
     let topic = c_string("the topic", topic)?;
-    // SAFETY: the strings and the state are copied during the callback.
+    // SAFETY: the strings and the state are copied during the callback. The move fills `length` bytes.
     let mut found = unsafe {
         convert::list(
             |on_each, context| sys::bowline_engine_load_snapshot(node.raw, topic.as_ptr(), on_each, context),
-            |it| Snapshot {
-                position: Position::from_raw(&it.position),
-                state: convert::bytes(it.state, it.length).to_vec(),
+            |it| {
+                let mut state = Vec::<u8>::with_capacity(it.length);
+                check(sys::bowline_snapshot_move_state(it, state.as_mut_ptr().cast()))?;
+                state.set_len(it.length);
+                Ok(Snapshot { position: Position::from_raw(&it.position), state })
             },
         )
     }?;
-    Ok(found.pop())
+    found.pop().transpose()
 }

@@ -354,6 +354,7 @@ extern "C" {
         on_snapshot: unsafe extern "C" fn(*mut c_void, *const bowline_snapshot),
         context: *mut c_void,
     ) -> u32;
+    pub fn bowline_snapshot_move_state(snapshot: *const bowline_snapshot, to: *mut c_void) -> u32;
     pub fn bowline_publisher_get_submitter_status(
         publisher: *const bowline_publisher,
         status: *mut bowline_submitter_status,

@@ -340,8 +340,9 @@ void Runner::perform_on_node(const Action& action, Node& node) {
         case Kind::rekey:
             return node.rekey(action.peer);
         case Kind::pause:
+        case Kind::busy:
         case Kind::resume:
-            return node.set_paused(action.kind == Kind::pause);
+            return node.set_paused(action.kind != Kind::resume, action.kind == Kind::busy);
         case Kind::stall:
         case Kind::unstall:
             return node.set_stalled(action.kind == Kind::stall);

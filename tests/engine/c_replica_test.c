@@ -40,6 +40,12 @@ static void on_snapshot(void* context, const bowline_snapshot* snapshot) {
     CHECK(snapshot->position.next == 1 ? snapshot->length == 0
                                        : snapshot->length == 4 && memcmp(snapshot->state, "book", 4) == 0);
     *(uint64_t*)context = snapshot->position.next;
+    char state[4] = "";
+    CHECK_OK(bowline_snapshot_move_state(snapshot, NULL));
+    CHECK_OK(bowline_snapshot_move_state(snapshot, state));
+    CHECK(memcmp(state, "book", snapshot->length) == 0);
+    CHECK(snapshot->length == 0 || bowline_snapshot_move_state(snapshot, state) == BOWLINE_MISUSE);
+    CHECK(bowline_snapshot_move_state(NULL, state) == BOWLINE_INVALID_ARGUMENT);
 }
 
 static void take_turn(time_t began) {

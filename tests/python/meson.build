@@ -6,8 +6,8 @@ environment = [
   'PYTHONDONTWRITEBYTECODE=1',
 ]
 if is_complete
-  foreach part : ['asyncio', 'engine', 'ingest', 'interrupts', 'journal', 'metrics', 'order', 'programs', 'replicas',
-    'requests', 'services', 'spelling', 'starts', 'surface', 'symbols', 'threads', 'topics']
+  foreach part : ['asyncio', 'bulk', 'engine', 'ingest', 'interrupts', 'journal', 'metrics', 'order', 'programs',
+    'replicas', 'requests', 'services', 'spelling', 'starts', 'surface', 'symbols', 'threads', 'topics']
     test('python-' + part, python, args: files(part + '_test.py'), env: environment, depends: [bowline, shared_lib],
       suite: 'dpdk', timeout: 180)
   endforeach

@@ -39,6 +39,8 @@ struct JournalBells {
         std::make_unique<dataplane::Doorbells>(protocol::topics::kTopicsMax);
     /// Has the writing thread look at its logs before its next round. Set before the first link is made. Any thread.
     std::function<void()> hurry = [] {};
+    /// When the writing thread last looked at all logs, by the steady clock.
+    std::atomic<std::int64_t> looked_at_ns{0};
 };
 
 /// All that a topic and its journal share. The topic's side never touches the disk.
@@ -103,7 +105,7 @@ public:
         // Whoever drives the Appender may time it.
         std::atomic<std::int64_t> sync_ns{0};  ///< in all
         std::atomic<std::int64_t> last_sync_ns{0};
-        /// When the thread last found all that was written to be synced, by the steady clock.
+        /// When the thread last found all that was written to be synced, by the steady clock. 0: `looked_at_ns`.
         std::atomic<std::int64_t> unsynced_since_ns{0};
     };
     /// Thread: the reading one.

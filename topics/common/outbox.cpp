@@ -1,6 +1,7 @@
 #include "topics/common/outbox.hpp"
 
 #include <algorithm>
+#include <bit>
 #include <utility>
 
 #include "protocol/check.hpp"
@@ -14,12 +15,22 @@ void Outbox::begin_generation(PeerIndex peer, std::uint32_t generation) {
     // The worker has halted the cursors of earlier generations before it showed this one.
     lent_.erase(lent_.lower_bound({peer, 0}), lent_.upper_bound({peer, protocol::topics::kTopicsMax}));
     returning_.erase(peer);
+    bulk_.erase(peer);
 }
 
 [[gnu::noinline]] void Outbox::give_frame(PeerIndex peer, protocol::topics::Frame frame, std::string_view name) {
     TopicCommand command;
     command.set_frame(frame, name);
     give(peer, command);
+}
+
+void Outbox::send_bulk(PeerIndex peer, std::shared_ptr<dataplane::topics::Bulk> bulk) {
+    const auto address = std::bit_cast<std::uint64_t>(bulk_.emplace(peer, std::move(bulk))->second.get());
+    give(peer, {.kind = TopicCommand::Kind::send_bulk, .frame = {.a = address}, .log = {}, .reading = {}});
+}
+
+void Outbox::free_sent_bulk() {
+    std::erase_if(bulk_, [](const auto& it) { return it.second->is_sent.load(std::memory_order_acquire); });
 }
 
 void Outbox::run(PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t serial,

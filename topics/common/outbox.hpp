@@ -44,6 +44,13 @@ public:
 
     /// Unless there is a backlog() afterwards, no packet that the worker begins from now on has records ahead of this.
     void send(PeerIndex peer, const protocol::topics::Frame& frame, std::string_view name = {});
+    /// Not to the node itself. It is kept until it has been sent and free_sent_bulk() is called.
+    void send_bulk(PeerIndex peer, std::shared_ptr<dataplane::topics::Bulk> bulk);
+    void free_sent_bulk();
+    /// When the peer last said that it is busy. Needs its `hello`.
+    [[nodiscard]] protocol::Time busy_at(PeerIndex peer) const {
+        return protocol::Time::at_ns(shared_state_.mailbox(peer)->busy_at_ns.load(std::memory_order_relaxed));
+    }
     /// `serial`: see Topic::serial(). `memory` is what `reading` points to. It is kept until the cursor has ended.
     void run(PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t serial,
              const dataplane::topics::LogView& log, const dataplane::topics::Reading& reading,
@@ -96,6 +103,7 @@ private:
     std::pmr::map<PeerIndex, std::pmr::deque<TopicCommand>> waiting_;  ///< none is empty
     std::pmr::map<std::pair<PeerIndex, protocol::topics::TopicId>, std::shared_ptr<const void>> lent_;  ///< to cursors
     std::pmr::multimap<PeerIndex, Returning> returning_;
+    std::multimap<PeerIndex, std::shared_ptr<dataplane::topics::Bulk>> bulk_;
 };
 
 /// A command is large, and this kind needs little of it. So it is written in place, if it need not wait.

@@ -155,11 +155,15 @@ bool Appender::sync() {
 }
 
 void Appender::tend(std::uint64_t wall_ns) {
+    has_more_to_tend_ = false;
     if (link_.state != State::failed) {
         // Retention that has to wait does not hold up the messages. The next call tries again.
-        if (const journal::Outcome<void> retained = writer_->retain(wall_ns, link_.keep_from); writer_->fault()) {
+        const journal::Outcome<void> retained =
+            writer_->retain(wall_ns, link_.keep_from, journal::TimeSlice(*pacing_.disk));
+        if (writer_->fault()) {
             check(retained);
         }
+        has_more_to_tend_ = writer_->figures().has_more_to_retire;
         show();
     }
 }

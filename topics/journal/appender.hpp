@@ -19,6 +19,7 @@ namespace bowline::topics::journaling {
 /// What all Appenders of a node go by.
 struct Pacing {
     Delays delays;
+    journal::Disk* disk = nullptr;  ///< for its clock
     std::atomic<bool> is_stopping{false};
     std::atomic<bool> has_jobs{false};  ///< they may read a replica's files
 };
@@ -39,12 +40,25 @@ public:
     [[nodiscard]] bool awaits_round() const { return !obstacle_ && !may_close(); }
     /// Whether somebody waits for the next sync.
     [[nodiscard]] bool is_awaited() const { return writer_->synced() < awaited().synced; }
+    /// Whether that is a program or a job, and not only the topic's close or the room in its log.
+    [[nodiscard]] bool is_urgent() const {
+        return link_.requests.awaits_each_sync || link_.requests.sync_to > link_.synced ||
+               (link_.user.is_replica && (pacing_.has_jobs || link_.requests.is_ending || link_.is_filling(log_)));
+    }
+    /// The log's next number, if only tend() and the close are left to do until that changes. Otherwise 0.
+    [[nodiscard]] std::uint64_t idle_at() const {
+        return !obstacle_ && retry_at_.is_never() && !has_more_to_tend_ && writer_->synced() == log_.next_number()
+                   ? writer_->synced()
+                   : 0;
+    }
+    [[nodiscard]] const dataplane::topics::LogView& log() const { return log_; }
     /// `wall_ns`: the time of day, which the batches get.
     void write(protocol::Time now, std::uint64_t wall_ns);
     /// Follows write(). Returns whether it has tried to sync.
     bool sync_if_due() { return (obstacle_ || rounds_.owes_sync(marks())) && sync(); }
-    /// Retention. About once a second.
+    /// Retention. About once a second, and soon again if it has more.
     void tend(std::uint64_t wall_ns);
+    [[nodiscard]] bool has_more_to_tend() const { return has_more_to_tend_; }
     /// Whether try_close() has no messages left to wait for.
     [[nodiscard]] bool may_close() const {
         return link_.state == State::failed || writer_->synced() == log_.next_number();
@@ -89,6 +103,7 @@ private:
     protocol::Time retry_at_ = protocol::Time::never();
     std::optional<journal::Fault> obstacle_;  ///< the last fault that may pass, until a write succeeds
     protocol::Time blocked_since_ = protocol::Time::never();
+    bool has_more_to_tend_ = false;
     bool is_sync_blocked_ = false;  ///< the next sync waits for `retry_at_` too
     std::uint64_t skipped_to_ = 1;  ///< the end of the last gap, which the Writer may not have recorded yet
 };

@@ -21,7 +21,8 @@ Journal::Journal(std::unique_ptr<journal::Folder> folder, JournalSettings settin
           *folder_, settings_.retain_bytes, settings_.retain_age_ns,
           [this](const std::string& line) { report_(protocol::LogLevel::warning, line); },
           replicas::first_unsummarized),
-      pacing_{.delays = {std::min(settings_.delays.write, settings_.delays.sync), settings_.delays.sync}},
+      pacing_{.delays = {std::min(settings_.delays.write, settings_.delays.sync), settings_.delays.sync},
+              .disk = &folder_->disk()},
       budget_(settings_.replay_rate) {}
 
 bool Journal::keeps(std::string_view topic) const {
@@ -169,6 +170,7 @@ void Journal::serve(topics::JournalLink& link, const std::string& path, const da
         }
         kept.appender.emplace(std::move(writer), link, written, pacing_, report_);
         awaited_count_ += link.requests.awaits_each_sync ? 1U : 0U;
+        own_count_ += link.user.is_replica ? 0U : 1U;
         kept.is_written = true;
     } else {
         --link.threads;
@@ -202,6 +204,15 @@ void Journal::post(std::function<bool()> job) {
     pacing_.has_jobs = true;
 }
 
+void Journal::post_bulk(std::function<void()> job) {
+    if (!take_bulk_job_ || !take_bulk_job_(job)) {
+        post([work = std::move(job)] {
+            work();
+            return true;
+        });
+    }
+}
+
 bool Journal::run_jobs() {
     bool has_finished = false;
     while (pacing_.has_jobs) {
@@ -230,17 +241,71 @@ void let_go(std::atomic<bool>& is_used, topics::JournalLink& link) {
 
 }  // namespace
 
-bool Journal::close_ended(std::uint64_t wall_ns) {
-    bool has_closed = false;
-    for (const std::unique_ptr<Log>& log : logs()) {
-        if (log->is_written.load(std::memory_order_acquire) && log->link->requests.is_ending &&
-            log->appender->may_close() && (log->link->user.is_replica || log->appender->try_close(wall_ns))) {
-            if (!log->link->user.is_replica) {
-                log->appender->close(wall_ns);
+std::size_t Journal::next_busy(std::size_t from) {
+    IdleLog* const all = idle_.data();
+    for (std::size_t index = from, end = count_; index < end; ++index) {
+        IdleLog& idle = all[index];
+        if (idle.next_number != nullptr && idle.next_number->load() == idle.next) {
+            continue;
+        }
+        idle = {};
+        if (const Log& log = *logs_[index]; log.is_written.load(std::memory_order_acquire)) {
+            const std::uint64_t next = log.appender->idle_at();
+            if (next == 0) {
+                return index;
             }
-            log->appender.reset();
-            awaited_count_ -= log->link->requests.awaits_each_sync ? 1U : 0U;
-            let_go(log->is_written, *log->link);
+            idle = {&log.appender->log().header().next_number, next, &log.link->requests.is_ending};
+            log.link->write_figures.unsynced_since_ns.store(0, std::memory_order_relaxed);
+        }
+    }
+    return kNoLog;
+}
+
+std::size_t Journal::next_ended(std::size_t from) const {
+    const IdleLog* const all = idle_.data();
+    for (std::size_t index = from, end = count_; index < end; ++index) {
+        if (all[index].is_ending != nullptr && !all[index].is_ending->load()) {
+            continue;
+        }
+        if (const Log& log = *logs_[index]; log.is_written.load(std::memory_order_acquire) &&
+                                            log.link->requests.is_ending && log.appender->may_close()) {
+            return index;
+        }
+    }
+    return kNoLog;
+}
+
+void Journal::end_appender(std::size_t index) {
+    Log& log = *logs_[index];
+    idle_[index] = {};
+    log.appender.reset();
+    awaited_count_ -= log.link->requests.awaits_each_sync ? 1U : 0U;
+    own_count_ -= log.link->user.is_replica ? 0U : 1U;
+    let_go(log.is_written, *log.link);
+}
+
+bool Journal::close_ended(std::uint64_t wall_ns, const std::function<void()>& after_each) {
+    bool has_closed = false;
+    for (std::size_t index = next_ended(0); index != kNoLog; index = next_ended(index + 1)) {
+        if (Log& log = *logs_[index]; !log.link->user.is_replica) {
+            idle_[index] = {};  // a full disk leaves it something to try again
+            if (!log.appender->try_close(wall_ns)) {
+                continue;
+            }
+            log.appender->close(wall_ns);
+        }
+        end_appender(index);
+        has_closed = true;
+        after_each();
+    }
+    return has_closed;
+}
+
+bool Journal::close_ended_replicas() {
+    bool has_closed = false;
+    for (std::size_t index = next_ended(0); index != kNoLog; index = next_ended(index + 1)) {
+        if (logs_[index]->link->user.is_replica) {
+            end_appender(index);
             has_closed = true;
         }
     }

@@ -12,6 +12,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "journal/folder.hpp"
@@ -83,6 +84,10 @@ public:
                 const dataplane::topics::LogView& written = {});
     /// Has the writing thread call `job` until it returns true. Jobs are done in order.
     void post(std::function<bool()> job);
+    /// For a job that uses no Writer, and may take long. Such jobs are done in order too.
+    void post_bulk(std::function<void()> job);
+    /// `take` has another thread do those jobs. If it returns false, the writing thread does that one.
+    void set_bulk_thread(std::function<bool(std::function<void()>&)> take) { take_bulk_job_ = std::move(take); }
     /// From now on, no message waits for a round.
     void begin_stop() { pacing_.is_stopping = true; }
     /// Call after messages were published. Whether a job or a message has come that must not wait for a round.
@@ -114,10 +119,23 @@ public:
             }
         }
     }
+    /// The same without those that are idle, each of which costs only a look at its log.
+    template <typename Visit>
+    void for_each_busy_appender(Visit&& visit) {
+        for (std::size_t index = next_busy(0); index != kNoLog; index = next_busy(index + 1)) {
+            visit(*logs_[index]->appender, *logs_[index]->link);
+        }
+    }
+    /// Whether it writes a topic that is no replica's.
+    [[nodiscard]] bool has_own_topics() const { return own_count_ != 0; }
     /// How many topics it has had. Any thread.
     [[nodiscard]] std::size_t published() const { return published_; }
     /// Closes the files of the closed topics that are synced, or cannot be. Returns whether there were any.
-    bool close_ended(std::uint64_t wall_ns);
+    /// `after_each` may use this journal.
+    bool close_ended(
+        std::uint64_t wall_ns, const std::function<void()>& after_each = [] {});
+    /// The same for the replicas' topics, which need no disk for that.
+    bool close_ended_replicas();
     /// For the logs that have no Appender. Not to be used after close().
     [[nodiscard]] journal::FolderRetention& retention() { return retention_; }
 
@@ -146,6 +164,17 @@ private:
         std::uint64_t seen;  ///< its next number at the last look
     };
 
+    /// A log that had nothing to write or sync when it was at `next`.
+    struct IdleLog {
+        const std::atomic<std::uint64_t>* next_number = nullptr;  ///< null: it is not known to be idle
+        std::uint64_t next = 0;
+        const std::atomic<bool>* is_ending = nullptr;
+    };
+    static constexpr std::size_t kNoLog = SIZE_MAX;
+
+    [[nodiscard]] std::size_t next_busy(std::size_t from);
+    [[nodiscard]] std::size_t next_ended(std::size_t from) const;
+    void end_appender(std::size_t index);
     [[nodiscard]] std::span<const std::unique_ptr<Log>> logs() const {
         return std::span(logs_).first(count_.load(std::memory_order_acquire));
     }
@@ -162,11 +191,14 @@ private:
     std::vector<std::shared_ptr<journal::Writer>> replica_writers_;
     std::mutex jobs_mutex_;
     std::deque<std::function<bool()>> jobs_;
+    std::function<bool(std::function<void()>&)> take_bulk_job_;
     Pacing pacing_;
     std::vector<AwaitedLog> awaited_;            ///< thread: the application's. May have closed topics
     std::atomic<std::size_t> awaited_count_{0};  ///< of those that have an Appender
     std::array<std::unique_ptr<Log>, protocol::topics::kTopicsMax> logs_;
+    std::vector<IdleLog> idle_{logs_.size()};  ///< by the same index. Thread: the writing one
     std::atomic<std::size_t> count_{0};
+    std::atomic<std::size_t> own_count_{0};
     std::atomic<std::size_t> published_{0};
     std::vector<std::unique_ptr<topics::JournalLink>> links_;  ///< also of closed topics, whose handles read them
     ReplayBudget budget_;

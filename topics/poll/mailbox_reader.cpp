@@ -250,8 +250,10 @@ inline MailboxReader::Outcome MailboxReader::dispatch(PeerInput& input, const Fr
         return outcome_of(router_.on_data(input.peer, frame));
     }
     if (is_of_replication(frame.kind)) {
-        return budget().spend(WorkBudget::kControl) ? outcome_of(router_.on_replication(now_, input.peer, frame))
-                                                    : Outcome::deferred;
+        // A piece of a snapshot is only copied, like records.
+        return budget().spend(WorkBudget::kControl) || frame.kind == FrameKind::snapshot_piece
+                   ? outcome_of(router_.on_replication(now_, input.peer, frame))
+                   : Outcome::deferred;
     }
     const std::optional<bool> is_sound = try_dispatch_other(input, frame);
     return is_sound ? outcome_of(*is_sound) : Outcome::deferred;

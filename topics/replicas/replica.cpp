@@ -285,6 +285,11 @@ bool Replica::advance(Time polled) {
 
 [[gnu::noinline]] void Replica::on_heartbeat() {
     set_.on_heartbeat();
+    set_.hear_busy();
+    if (const Other* const followed = follower_.leader() ? set_.at(*follower_.leader()) : nullptr) {
+        const Time busy_at = earlier(self_.node().outbox.busy_at(*followed->peer), followed->heard_at);
+        follower_.on_heard(std::max(follower_.leader_heard_at(), busy_at));
+    }
     leader_.submissions().review();
     slow_flags_ = Status::kRepairs | snapshots_.flags() | (leader_.has_gateways() ? Status::kHasGateways : 0);
     LocalReplica::Standing standing{.takes_part = set_.is_listed() && self_.is_permitted() && !log_.has_failed() &&

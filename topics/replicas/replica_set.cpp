@@ -112,6 +112,14 @@ bool ReplicaSet::on_status(Time now, PeerIndex peer, const Status& status,
     return !was_partner && is_partner(other);
 }
 
+void ReplicaSet::hear_busy() {
+    for (Other& other : others_) {
+        if (other.status && !protocol::mutated(protocol::Mutant::r44_busy_is_silent)) {  // R44
+            other.heard_at = std::max(other.heard_at, earlier(self_.node().outbox.busy_at(*other.peer), self_.now()));
+        }
+    }
+}
+
 void ReplicaSet::excuse(Duration pause) {
     for (Other& other : others_) {
         self_.excuse(other.heard_at, pause);

@@ -119,6 +119,8 @@ public:
         other.heard_at = now;
     }
     void excuse(Duration pause);
+    /// Counts the frame `busy` as a repeat of the last status.
+    void hear_busy();
     /// Sets `advanced_at` of those for which the predicate holds.
     template <typename Predicate>
     void mark_advanced(Time now, const Predicate& predicate) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -183,6 +184,13 @@ public:
                     Sent& sent = all.emplace_back(Sent{peer, it->frame.kind, Words(it->name_bytes / 8U)});
                     std::ranges::copy_n(it->name.begin(), static_cast<std::ptrdiff_t>(8 * sent.words.size()),
                                         static_cast<char*>(static_cast<void*>(sent.words.data())));
+                } else if (it->kind == Outbox::TopicCommand::Kind::send_bulk) {
+                    dataplane::topics::Bulk& bulk = *std::bit_cast<dataplane::topics::Bulk*>(it->frame.a);
+                    Sent& sent = all.emplace_back(Sent{peer, bulk.header.kind, {bulk.prefix[0], bulk.prefix[1]}});
+                    for (std::size_t index = 0; index != bulk.bytes.size() / 8; ++index) {
+                        sent.words.push_back(word_in(bulk.bytes, index));
+                    }
+                    bulk.is_sent = true;
                 }
             }
         }

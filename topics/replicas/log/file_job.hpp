@@ -1,11 +1,13 @@
 #pragma once
 
 #include <atomic>
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "topics/common/holes.hpp"
 #include "topics/journal/journal.hpp"
@@ -15,6 +17,13 @@ namespace bowline::topics::replicas {
 
 /// A replica's log in the journal. Only the journal's writing thread may use the writer.
 struct ReplicaFiles {
+    /// Frees a snapshot's memory, on another thread if that takes long.
+    void discard(std::vector<std::byte> bytes) const {
+        if (bytes.size() > (std::size_t{4} << 20U)) {
+            journal.post_bulk([kept = std::move(bytes)]() mutable { kept = std::vector<std::byte>(); });
+        }
+    }
+
     Context& node;
     journaling::Journal& journal;
     std::weak_ptr<journal::Writer> writer;
@@ -42,6 +51,22 @@ public:
         });
         is_running_ = true;
         if (!files.node.host.defers_work) {
+            files.node.host.wake();
+        }
+    }
+    /// The same for work that may take long, and so gets only the log's path. See Journal::post_bulk().
+    void start_bulk(const ReplicaFiles& files,
+                    std::function<journal::Outcome<Value>(journal::Disk&, const std::string&)> work) {
+        shared_ = std::make_shared<Shared>();
+        files.journal.post_bulk([shared = shared_, work = std::move(work), path = files.path,
+                                 &disk = files.journal.disk(), &bells = files.node.agenda.journal_bells(),
+                                 replica = files.node.mask] {
+            shared->outcome.emplace(work(disk, path));
+            shared->is_done = true;
+            bells.ring_replicas(replica);
+        });
+        is_running_ = true;
+        if (!files.node.host.defers_work && files.journal.has_jobs()) {
             files.node.host.wake();
         }
     }

@@ -147,8 +147,14 @@ void SnapshotExchange::distrust(Offer offer, bool is_damaged) {
     }
 }
 
+void SnapshotExchange::drop_fetch() {
+    self_.log().files().discard(std::move(fetch_->file.content));
+    fetch_.reset();
+}
+
 void SnapshotExchange::give_up_fetch() {
-    const Offer offer = std::exchange(fetch_, std::nullopt)->file.offer;
+    const Offer offer = fetch_->file.offer;
+    drop_fetch();
     self_.warn(fmt::format("'{}' has not sent the snapshot after message {}, so this replica asks again later",
                            self_.node().name_of(offer.peer), offer.id.number));
     distrust(offer, false);
@@ -172,10 +178,10 @@ bool SnapshotExchange::on_frame(PeerIndex peer, const Frame& frame) {
     }
     Request& request = requests_[peer];
     request.serial = word(0);
-    request.answer.start(self_.log().files(), [id = SnapshotId{word(1), word(2)}, offset = word(3),
-                                               bytes = std::min(self_.settings().history_bytes / 64U, 32'768U)](
-                                                  journal::Disk& disk, journal::Writer& writer) {
-        return read_snapshot_piece(disk, writer.path(), id, offset, bytes);
+    request.answer.start_bulk(self_.log().files(), [id = SnapshotId{word(1), word(2)}, offset = word(3),
+                                                    bytes = std::min(self_.settings().history_bytes / 16U, 1U << 20U)](
+                                                       journal::Disk& disk, const std::string& log) {
+        return read_snapshot_piece(disk, log, id, offset, bytes);
     });
     return true;
 }
@@ -187,6 +193,7 @@ bool SnapshotExchange::on_piece(PeerIndex peer, const Frame& frame) {
     }
     const std::optional<std::vector<std::byte>> answer = fetch_->answer.take(frame);
     if (!answer) {
+        fetch_->answer_by = self_.now() + answer_wait();
         return true;
     }
     const std::uint64_t size = topics::word_in(*answer, 0);
@@ -214,20 +221,33 @@ bool SnapshotExchange::on_piece(PeerIndex peer, const Frame& frame) {
 void SnapshotExchange::forget(PeerIndex peer) {
     holders_.erase(peer);
     requests_.erase(peer);
+    sending_.erase(peer);
     if (fetch_ && fetch_->file.offer.peer == peer) {
-        fetch_.reset();
+        drop_fetch();
     }
 }
 
+/// The frames are those of Context::send_in_pieces(), but longer.
+void SnapshotExchange::send_answer(PeerIndex peer, std::uint64_t serial, std::vector<std::byte> bytes) {
+    bytes.resize((bytes.size() + 7) / 8 * 8);
+    auto bulk = std::make_shared<dataplane::topics::Bulk>();
+    bulk->header = {.kind = FrameKind::snapshot_piece, .a = self_.key(), .b = self_.epoch()};
+    bulk->prefix = {serial, bytes.size()};
+    bulk->bytes = std::move(bytes);
+    sending_[peer] = bulk;
+    self_.node().outbox.send_bulk(peer, std::move(bulk));
+}
+
 bool SnapshotExchange::serve() {
+    self_.node().outbox.free_sent_bulk();
     bool has_met_error = false;
     for (auto next = requests_.begin(); next != requests_.end();) {
-        std::optional<journal::Outcome<std::vector<std::byte>>> answer = next->second.answer.take();
+        std::optional<journal::Outcome<std::vector<std::byte>>> answer =
+            sending_[next->first].expired() ? next->second.answer.take() : std::nullopt;
         if (answer) {
             has_met_error = has_met_error || answer->is(journal::Fault::Kind::unreadable);
-            self_.node().send_in_pieces(next->first, FrameKind::snapshot_piece, self_.key(), self_.epoch(),
-                                        next->second.serial,
-                                        *answer ? *std::move(*answer) : std::vector<std::byte>(kPieceHeaderBytes));
+            send_answer(next->first, next->second.serial,
+                        *answer ? *std::move(*answer) : std::vector<std::byte>(kPieceHeaderBytes));
         }
         next = answer ? requests_.erase(next) : std::next(next);
     }
@@ -239,7 +259,7 @@ bool SnapshotExchange::serve() {
         if (fetch_->answer_by <= self_.now()) {
             give_up_fetch();
         } else if (other == nullptr || !can_ask(*other)) {
-            fetch_.reset();
+            drop_fetch();
         }
     }
     return has_met_error;

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <span>
 #include <vector>
@@ -90,6 +91,8 @@ private:
     [[nodiscard]] Duration answer_wait() const { return self_.settings().repair_wait / 4; }
     void ask_for_piece();
     void give_up_fetch();
+    void drop_fetch();
+    void send_answer(PeerIndex peer, std::uint64_t serial, std::vector<std::byte> bytes);
     bool on_piece(PeerIndex peer, const Frame& frame);
 
     LocalReplica& self_;
@@ -97,6 +100,7 @@ private:
     std::map<PeerIndex, Holder> holders_;
     std::optional<Fetch> fetch_;
     std::map<PeerIndex, Request> requests_;
+    std::map<PeerIndex, std::weak_ptr<dataplane::topics::Bulk>> sending_;  ///< the next answer waits for that
 };
 
 }  // namespace bowline::topics::replicas

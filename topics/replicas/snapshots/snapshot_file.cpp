@@ -37,12 +37,17 @@ std::uint64_t sixteen_digits_at(std::string_view name, std::size_t at) {
 
 }  // namespace
 
-std::vector<std::byte> make_snapshot(SnapshotId id, journal::Bytes state) {
+std::vector<std::byte> make_snapshot(SnapshotId id, journal::Bytes state, const std::function<void()>& meanwhile) {
+    constexpr std::ptrdiff_t kStep = 1 << 20;
     WordWriter out;
     out.bytes.reserve(kSnapshotHeaderBytes + state.size());
     for (const std::uint64_t word :
          {kSnapshotMagic, std::uint64_t{0}, kSnapshotVersion, id.history, id.number, state.size()}) {
         out.add(word);
+    }
+    for (; meanwhile && std::ssize(state) > kStep; state = state.subspan(kStep)) {
+        out.bytes.insert(out.bytes.end(), state.begin(), state.begin() + kStep);
+        meanwhile();
     }
     out.bytes.insert(out.bytes.end(), state.begin(), state.end());
     return std::move(out.bytes);

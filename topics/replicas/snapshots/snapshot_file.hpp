@@ -3,6 +3,7 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
 #include <vector>
@@ -43,8 +44,9 @@ inline constexpr std::size_t kSnapshotStateMax = std::size_t{1} << 30U;
 /// So that there is one before a damaged one.
 inline constexpr std::size_t kSnapshotsKept = 2;
 
-/// A file's content, which still has to be sealed.
-[[nodiscard]] std::vector<std::byte> make_snapshot(SnapshotId id, journal::Bytes state);
+/// A file's content, which still has to be sealed. `meanwhile` is called after each MiB of the copy.
+[[nodiscard]] std::vector<std::byte> make_snapshot(SnapshotId id, journal::Bytes state,
+                                                   const std::function<void()>& meanwhile = {});
 void seal_snapshot(std::span<std::byte> content);
 [[nodiscard]] bool is_sound_snapshot(journal::Bytes content, SnapshotId id);
 

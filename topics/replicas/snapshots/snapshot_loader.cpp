@@ -71,14 +71,12 @@ void SnapshotLoader::serve(bool has_newer) {
     }
 }
 
-void SnapshotLoader::on_read(SnapshotId id, std::vector<std::byte> content) {
+void SnapshotLoader::on_read(SnapshotId id, std::vector<std::byte> state) {
     if (!self_.is_log_in_epoch() || (id.number != 0 && !points_.is_valid(id))) {
-        return;  // a leader may have been forced meanwhile
+        return self_.log().files().discard(std::move(state));  // a leader may have been forced meanwhile
     }
-    content.erase(content.begin(),
-                  content.begin() + static_cast<std::ptrdiff_t>(std::min(kSnapshotHeaderBytes, content.size())));
     results_ = id.number != 0 ? store_.results_before(id) : std::vector<SentResult>();
-    loaded_ = {{id.number, self_.log().summary().history()}, std::move(content)};
+    loaded_ = {{id.number, self_.log().summary().history()}, std::move(state)};
     is_loading_ = false;
 }
 

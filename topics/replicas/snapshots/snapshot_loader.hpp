@@ -32,7 +32,7 @@ public:
     /// Needs is_loading() and an idle store. `has_newer`: another replica has one that this one can get.
     void serve(bool has_newer);
     void on_copied() { has_copied_ = true; }
-    void on_read(SnapshotId id, std::vector<std::byte> content);
+    void on_read(SnapshotId id, std::vector<std::byte> state);
 
 private:
     /// Whether the topics have the results that came before it. Nothing if a leader has yet to tell.

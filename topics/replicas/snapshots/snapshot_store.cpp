@@ -13,6 +13,16 @@ namespace bowline::topics::replicas {
 struct SnapshotStore::Progress {
     static constexpr std::size_t kBytesPerStep = std::size_t{512} << 10U;
 
+    /// One job. The next has to wait for a poll, and for the jobs of other topics.
+    journal::Outcome<bool> take_steps(journal::Disk& disk, const std::string& log) {
+        constexpr int kStepsPerJob = 8;
+        journal::Outcome<bool> is_done = false;
+        for (int count = 0; count != kStepsPerJob && is_done && !*is_done; ++count) {
+            is_done = step(disk, log);
+        }
+        return is_done;
+    }
+
     journal::Outcome<bool> step(journal::Disk& disk, const std::string& log) {
         if (task.kind == Task::Kind::list) {
             return list(disk, log);
@@ -87,16 +97,22 @@ struct SnapshotStore::Progress {
             }
             const journal::Outcome<std::uint64_t> size = file->size();
             BOWLINE_TRY(size);
-            task.content.resize(std::min(*size, kSnapshotHeaderBytes + kSnapshotStateMax));
+            length = std::min(*size, kSnapshotHeaderBytes + kSnapshotStateMax);
         }
+        task.content.reserve(length);
+        task.content.resize(std::min(length, done + kBytesPerStep));
         const std::span<std::byte> piece = next_piece();
         BOWLINE_TRY(file->read(done, piece, {}));
-        if (done += piece.size(); done != task.content.size()) {
+        if (done += piece.size(); done != length) {
             return false;
         }
         file.reset();
         task.is_damaged =
             !is_sound_snapshot(task.content, task.id) && !protocol::mutated(protocol::Mutant::r44_damage_unnoticed);
+        if (task.kind == Task::Kind::read) {
+            const auto header = static_cast<std::ptrdiff_t>(std::min(kSnapshotHeaderBytes, length));
+            task.content.erase(task.content.begin(), task.content.begin() + header);
+        }
         return true;
     }
 
@@ -108,6 +124,7 @@ struct SnapshotStore::Progress {
     bool is_respected = false;
     std::unique_ptr<journal::File> file;
     std::size_t done = 0;
+    std::size_t length = 0;                                    ///< of the file that is read
     std::map<SnapshotId, std::optional<SnapshotNote>> listed;  ///< nothing: the note cannot be read
 };
 
@@ -134,8 +151,8 @@ std::optional<SnapshotStore::Task> SnapshotStore::serve() {
     const std::optional<journal::Outcome<bool>> is_done = step_.take();
     if (!is_done || (*is_done && !**is_done)) {
         if (!is_idle() && !step_.is_running()) {
-            step_.start(files_, [progress = progress_](journal::Disk& disk, journal::Writer& writer) {
-                return progress->step(disk, writer.path());
+            step_.start_bulk(files_, [progress = progress_](journal::Disk& disk, const std::string& log) {
+                return progress->take_steps(disk, log);
             });
         }
         return std::nullopt;

@@ -14,8 +14,8 @@
 
 namespace bowline::topics::replicas {
 
-/// A replica's snapshots on its disk. It does one task at a time on the journal's thread, in small steps, because
-/// commits wait meanwhile.
+/// A replica's snapshots on its disk. It does one task at a time as bulk jobs of the journal. It syncs in small
+/// steps, because commits share the disk.
 class SnapshotStore {
 public:
     struct Task {
@@ -23,7 +23,7 @@ public:
             list,
             save,   ///< seals `content`, and writes it
             copy,   ///< checks `content`, which is another replica's, and writes it
-            read,   ///< into `content`, which it checks
+            read,   ///< checks the file, and leaves its state in `content`
             check,  ///< the same from the disk itself, for its outcome alone
             set_aside,
             remove,

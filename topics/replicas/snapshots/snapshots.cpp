@@ -46,14 +46,15 @@ void Snapshots::use() {
     self_.node().serve_by(Time());
 }
 
-std::string Snapshots::save(SnapshotId id, journal::Bytes state, const std::vector<const Submitter*>& services) {
+std::string Snapshots::save(SnapshotId id, journal::Bytes state, const std::vector<const Submitter*>& services,
+                            const std::function<void()>& meanwhile) {
     if (const Other* const old = set_.old_replica()) {
         return fmt::format("replica '{}' runs Bowline 0.4.0, which keeps no snapshots; upgrade that node", old->name);
     }
     if (state.size() > kSnapshotStateMax) {
         return fmt::format("the state has {} bytes, and may have 1 GiB", state.size());
     }
-    Saved saved{{.kind = Task::Kind::save, .id = id, .content = make_snapshot(id, state)}, {}};
+    Saved saved{{.kind = Task::Kind::save, .id = id, .content = make_snapshot(id, state, meanwhile)}, {}};
     for (const Submitter* const service : services) {
         if (const ServiceInput& input = service->service()->input();
             input.name().empty() || input.replica() == &self_) {
@@ -61,7 +62,10 @@ std::string Snapshots::save(SnapshotId id, journal::Bytes state, const std::vect
                                      service->service()->last_sent()});
         }
     }
-    saved_.resize(std::min<std::size_t>(saved_.size(), 1));
+    if (saved_.size() == 2) {
+        self_.log().files().discard(std::move(saved_.back().task.content));
+        saved_.pop_back();
+    }
     saved_.push_back(std::move(saved));
     use();
     return {};
@@ -104,7 +108,7 @@ void Snapshots::on_ended(Task task) {
     } else if (task.kind != Task::Kind::remove && task.kind != Task::Kind::set_aside) {
         trouble_.clear();
         if (task.kind == Task::Kind::read) {
-            loader_.on_read(task.id, std::move(task.content));
+            loader_.on_read(task.id, std::exchange(task.content, {}));
         } else if (task.kind == Task::Kind::copy) {
             loader_.on_copied();
         }
@@ -112,6 +116,7 @@ void Snapshots::on_ended(Task task) {
             self_.inform(fmt::format("this replica has stored the snapshot after message {}", task.id.number));
         }
     }
+    self_.log().files().discard(std::move(task.content));
 }
 
 void Snapshots::tell() const {
@@ -196,6 +201,7 @@ void Snapshots::store_saved() {
         Task& task = saved_.front().task;
         if (!points_.is_valid(task.id) || std::ranges::any_of(saved_.front().results, is_reported) ||
             points_.newest(task.id.number + 1).number == task.id.number || task.id < points_.newest(newest())) {
+            self_.log().files().discard(std::move(task.content));
             continue;
         }
         std::optional<std::vector<SentResult>> results =
@@ -212,7 +218,7 @@ void Snapshots::store_saved() {
 void Snapshots::store_fetched() {
     const std::optional<SnapshotId> id = exchange_.fetched();
     if (id && !points_.is_within_reach(*id)) {
-        static_cast<void>(exchange_.take_fetched());
+        self_.log().files().discard(std::move(exchange_.take_fetched()->content));
     } else if (id && is_backed(*id)) {
         auto [offer, content, results] = *exchange_.take_fetched();
         copied_ = offer;

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -34,7 +35,9 @@ public:
     [[nodiscard]] std::string trouble() const;
 
     /// Returns why it refuses, or an empty string. `services`: the node's submitters of results.
-    [[nodiscard]] std::string save(SnapshotId id, journal::Bytes state, const std::vector<const Submitter*>& services);
+    /// `meanwhile`: see make_snapshot().
+    [[nodiscard]] std::string save(SnapshotId id, journal::Bytes state, const std::vector<const Submitter*>& services,
+                                   const std::function<void()>& meanwhile = {});
     /// See SnapshotLoader.
     [[nodiscard]] std::optional<Loaded> load(std::vector<const Submitter*> services = {});
     /// Reads its files, and replaces those that are damaged.

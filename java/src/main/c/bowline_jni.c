@@ -81,6 +81,31 @@ METHOD(engineLoadSnapshot, jlong engine, jlong topic, jobject consumer) {
                : end_callbacks(&callback, bowline_engine_load_snapshot(P(engine), P(topic), on_snapshot, &callback));
 }
 
+/* These two lend the array to the library, because the other replicas wait only for a copy that it makes itself. */
+METHOD(engineSaveSnapshot, jlong engine, jlong position, jbyteArray state) {
+    const jsize length = (*env)->GetArrayLength(env, state);
+    void* const bytes = (*env)->GetPrimitiveArrayCritical(env, state, NULL);
+    if (bytes == NULL) {
+        return BOWLINE_NO_MEMORY;
+    }
+    const bowline_status status = bowline_engine_save_snapshot(P(engine), P(position), bytes, U(length));
+    (*env)->ReleasePrimitiveArrayCritical(env, state, bytes, JNI_ABORT);
+    return status;
+}
+
+METHOD(snapshotMoveState, jlong snapshot, jbyteArray to) {
+    if (to == NULL) {
+        return bowline_snapshot_move_state(P(snapshot), NULL);
+    }
+    void* const bytes = (*env)->GetPrimitiveArrayCritical(env, to, NULL);
+    if (bytes == NULL) {
+        return BOWLINE_NO_MEMORY;
+    }
+    const bowline_status status = bowline_snapshot_move_state(P(snapshot), bytes);
+    (*env)->ReleasePrimitiveArrayCritical(env, to, bytes, 0);
+    return status;
+}
+
 /* A stop stores each message and event in `item`, where Java also finds those of a poll. */
 struct Stop {
     struct Callback callback;
@@ -194,8 +219,6 @@ METHOD(engineStopRequested, jlong engine) RETURN(bowline_engine_stop_requested(P
 METHOD(engineDescribe, jlong engine) RETURN(bowline_engine_describe(P(engine)))
 METHOD(enginePeerAt, jlong engine, jlong index) RETURN(bowline_engine_peer_at(P(engine), U(index)))
 METHOD(engineReload, jlong engine, jlong config) RETURN(bowline_engine_reload(P(engine), P(config), NULL, NULL))
-METHOD(engineSaveSnapshot, jlong engine, jlong position, jlong state, jlong length)
-    RETURN(bowline_engine_save_snapshot(P(engine), P(position), P(state), U(length)))
 METHOD(engineDetach, jlong engine) RETURN(bowline_engine_detach(P(engine)))
 METHOD(engineAttach, jlong engine) RETURN(bowline_engine_attach(P(engine)))
 METHOD(engineDestroy, jlong engine) RETURN(bowline_engine_destroy(P(engine)))

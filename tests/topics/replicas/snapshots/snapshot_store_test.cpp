@@ -70,13 +70,13 @@ TEST_F(SnapshotStoreTest, KeepsEachOnceWithTheNewestFirstAsAListingFindsThem) {
 
 // Guards R44.
 TEST_F(SnapshotStoreTest, ALargeOneTakesSeveralStepsAndOutlastsAPowerCut) {
-    const Task saved = run(Kind::save, 10, draft_of(10, 512U << 10U));
+    run(Kind::save, 10, draft_of(10, 4U << 20U));
     EXPECT_EQ(steps, 2);
     it.disk.crash(sim::SimDisk::Crash::power_cut);
     const Task read = run(Kind::read, 10);
     EXPECT_EQ(steps, 2);
     EXPECT_FALSE(read.is_damaged);
-    EXPECT_TRUE(read.content == saved.content);
+    EXPECT_TRUE(read.content == std::vector<std::byte>(4U << 20U, std::byte{5}));
 }
 
 // Guards R44.

@@ -219,7 +219,7 @@ public final class Engine implements AutoCloseable {
         enter();
         try (Arena arguments = new Arena()) {
             final long at = TopicPosition.toStructs(List.of(position), arguments);
-            Native.check(Native.engineSaveSnapshot(handle, at, arguments.bytes(state), state.length));
+            Native.check(Native.engineSaveSnapshot(handle, at, Objects.requireNonNull(state)));
         }
     }
 

@@ -91,7 +91,8 @@ final class Native {
     static native long engineDescribe(long engine);
     static native long enginePeerAt(long engine, long index);
     static native long engineReload(long engine, long config);
-    static native long engineSaveSnapshot(long engine, long position, long state, long length);
+    static native long engineSaveSnapshot(long engine, long position, byte[] state);
+    static native long snapshotMoveState(long snapshot, byte[] to);
     static native long engineLoadSnapshot(long engine, long topic, LongConsumer each);
     static native long engineDetach(long engine);
     static native long engineAttach(long engine);

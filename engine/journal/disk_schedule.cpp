@@ -1,0 +1,136 @@
+#include "engine/journal/disk_schedule.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdint>
+
+#include "os/wall_clock.hpp"
+
+namespace bowline::engine {
+
+std::uint64_t journal_time_ns() { return static_cast<std::uint64_t>(std::max<std::int64_t>(os::unix_time_ns(), 0)); }
+
+/// All are written before any is synced, so that the disk works on them together.
+DiskSchedule::Pass DiskSchedule::run() {
+    has_written_ = false;
+    tend();
+    const protocol::Time now = clock_.now();
+    Pass pass{.deadline = tend_at_};
+    journal_.for_each_busy_appender([&](Appender& appender, topics::JournalLink& link) {
+        const bool is_urgent = appender.is_urgent();
+        const bool has_written = write(appender, link, now);
+        pass.awaits_round = pass.awaits_round || appender.awaits_round();
+        pass.deadline = earlier(pass.deadline, appender.deadline());
+        if (has_written && !is_urgent) {
+            serve_urgent();
+        }
+    });
+    if (has_written_) {
+        on_news_();
+        sync_urgent();
+        sync_others();
+    }
+    journal_.close_ended(journal_time_ns(), [this] {
+        on_news_();
+        serve_urgent();
+    });
+    if (journal_.run_jobs()) {
+        on_news_();
+    }
+    pass.has_written = has_written_;
+    pass.has_more = has_more_to_tend_ || journal_.retention().has_more();
+    return pass;
+}
+
+bool DiskSchedule::write(Appender& appender, topics::JournalLink& link, protocol::Time now) {
+    auto& since_ns = link.write_figures.unsynced_since_ns;
+    if (since_ns == 0 || (link.state == topics::JournalLink::State::writing && link.written == link.synced)) {
+        since_ns.store(std::chrono::steady_clock::now().time_since_epoch().count(), std::memory_order_relaxed);
+    }
+    if (!appender.has_work(now)) {
+        return false;
+    }
+    appender.write(now, journal_time_ns());
+    has_more_to_tend_ = has_more_to_tend_ || appender.has_more_to_tend();
+    has_written_ = true;
+    return true;
+}
+
+bool DiskSchedule::sync(Appender& appender, topics::JournalLink& link) {
+    const protocol::Time before = clock_.now();
+    if (!appender.sync_if_due()) {
+        return false;
+    }
+    on_news_();
+    link.write_figures.last_sync_ns = (clock_.now() - before).ns();
+    link.write_figures.sync_ns += link.write_figures.last_sync_ns;
+    return true;
+}
+
+void DiskSchedule::sync_urgent() {
+    journal_.for_each_busy_appender([this](Appender& appender, topics::JournalLink& link) {
+        if (appender.is_urgent()) {
+            sync(appender, link);
+        }
+    });
+}
+
+void DiskSchedule::sync_others() {
+    for (const bool is_for_awaited : {true, false}) {
+        journal_.for_each_busy_appender([&](Appender& appender, topics::JournalLink& link) {
+            if ((!is_for_awaited || appender.is_awaited()) && sync(appender, link)) {
+                serve_urgent();
+            }
+        });
+    }
+}
+
+void DiskSchedule::serve_urgent() {
+    constexpr protocol::Duration kLookEvery = protocol::Duration::us(200);
+    const protocol::Time began = clock_.now();
+    if (began < urgent_at_) {
+        return;
+    }
+    bool has_any = false;
+    journal_.for_each_busy_appender([&](Appender& appender, topics::JournalLink& link) {
+        has_any = (appender.is_urgent() && write(appender, link, began)) || has_any;
+    });
+    if (has_any) {
+        on_news_();
+        sync_urgent();
+    }
+    if (const bool has_closed = journal_.close_ended_replicas(); journal_.run_jobs() || has_closed) {
+        on_news_();
+    }
+    // The other work keeps a third of the time, however many topics are urgent.
+    const protocol::Time now = clock_.now();
+    urgent_at_ = now + std::max(kLookEvery, (now - began) / 2);
+}
+
+void DiskSchedule::tend() {
+    constexpr protocol::Duration kTendEvery = protocol::Duration::s(1);
+    const protocol::Time now = clock_.now();
+    const bool is_due = tend_at_ <= now;
+    tend_at_ = is_due ? now + kTendEvery : tend_at_;
+    if (is_due || journal_.retention().has_more()) {
+        // It keeps up with the topics that end, however long the passes are.
+        const protocol::Time until = now + (journal_.retention().has_more() ? now - tended_at_ : protocol::Duration());
+        do {
+            journal_.retention().apply();
+            serve_urgent();
+        } while (journal_.retention().has_more() && clock_.now() < earlier(until, now + kTendEvery / 10));
+    }
+    if (std::exchange(has_more_to_tend_, false) || is_due) {
+        journal_.for_each_appender([&](Appender& appender, topics::JournalLink& /*link*/) {
+            if (is_due || appender.has_more_to_tend()) {
+                appender.tend(journal_time_ns());
+                has_more_to_tend_ = has_more_to_tend_ || appender.has_more_to_tend();
+                serve_urgent();
+            }
+        });
+        on_news_();
+    }
+    tended_at_ = clock_.now();
+}
+
+}  // namespace bowline::engine
