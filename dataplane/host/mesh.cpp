@@ -150,7 +150,7 @@ bool Mesh::await(std::uint32_t place, std::chrono::milliseconds patience) {
 bool Mesh::may_link(std::uint32_t place) {
     const std::lock_guard lock(mutex_);
     const auto known = places_.find(place);
-    return !has_looked_ || (known != places_.end() && (known->second.call || known->second.connection != nullptr));
+    return look_.is_first || (known != places_.end() && (known->second.call || known->second.connection != nullptr));
 }
 
 Mesh::Changes Mesh::take_changes() {

@@ -51,6 +51,7 @@ public:
     virtual void restore_slot(dataplane::PeerIndex slot) = 0;
     virtual void copy_figures(dataplane::WorkerSnapshot& out) const = 0;
     [[nodiscard]] virtual bool drained(bool and_handled) const = 0;
+    virtual void say_busy() = 0;
     virtual void stop_admitting() = 0;
     virtual void stop_reading(const dataplane::Doorbells& application) = 0;
     virtual void report_all() = 0;
