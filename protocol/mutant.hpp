@@ -409,6 +409,10 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r46_notices_unrecorded,   ///< a recorder leaves them out of its copy
     r46_journal_ignored,      ///< a restarted ingest begins with the first number that it receives
     r46_unknown_start_untold, ///< one that cannot read its journal's last datagram says nothing of that
+    // R49: freeing feeds
+    r49_position_freed,      ///< a feed's position goes with the feed
+    r49_freed_with_items,    ///< a feed is freed although the application has yet to get its items
+    r49_close_forgotten,     ///< the close of a freed feed is not repeated
     // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor

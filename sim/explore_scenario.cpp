@@ -480,6 +480,7 @@ private:
         plan_multicast(scenario_.seed, static_cast<NodeId>(scenario_.nodes.size()), kActive, plan);
         plan_permissions(scenario_.seed, scenario_.nodes, kActive, plan);
         plan_selections(scenario_.seed, kActive, plan);
+        plan_freed_feeds(scenario_.seed, plan);
         std::ranges::move(plan.settings, std::back_inserter(scenario_.settings));
         for (Action& action : plan.actions) {
             end_ = std::max(end_, action.time);

@@ -99,6 +99,9 @@ public:
     void export_log(std::uint16_t topic, os::Descriptor log);
     /// From now on only these places get the topic's log. Returns false if another place has already been given it.
     [[nodiscard]] bool restrict_log(std::uint16_t topic, std::function<bool(std::uint32_t place)> may_read);
+    /// The place goes to another name. For the logs that it was given, `may_read` is then asked about kFormerPlace.
+    void forget_borrower(std::uint32_t place);
+    static constexpr std::uint32_t kFormerPlace = UINT32_MAX;
     /// Stops handing out the topic's log, and returns its descriptor. That is empty if it was not exported.
     [[nodiscard]] os::Descriptor withdraw_log(std::uint16_t topic);
     /// A socket on which the answer will come; empty unless the place has a link with logs.

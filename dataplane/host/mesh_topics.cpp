@@ -24,6 +24,15 @@ bool Mesh::restrict_log(std::uint16_t topic, std::function<bool(std::uint32_t pl
     return std::ranges::all_of(readers.borrowers, std::cref(readers.may_read));
 }
 
+void Mesh::forget_borrower(std::uint32_t place) {
+    const std::lock_guard lock(mutex_);
+    for (auto& [topic, readers] : exports_.readers) {
+        if (readers.borrowers.erase(place) != 0) {
+            readers.borrowers.insert(kFormerPlace);
+        }
+    }
+}
+
 os::Descriptor Mesh::withdraw_log(std::uint16_t topic) {
     const std::lock_guard lock(mutex_);
     exports_.readers[topic].borrowers.clear();

@@ -32,6 +32,14 @@ struct MulticastPeer {
         return header;
     }
 
+    /// The peer's worker, when the index has gone to another name.
+    void forget_repairs() {
+        repair_rtt = {};
+        for (Count& count : repairs) {
+            count.add(0 - count.get());
+        }
+    }
+
     const PeerIndex peer;
     DeliveryQueue queue;
 

@@ -28,6 +28,14 @@ public:
             count_.store(count + 1, std::memory_order_release);
         }
     }
+    /// Its source may return as another peer.
+    void clear(PeerIndex peer) {
+        for (std::size_t at = 0, count = count_.load(std::memory_order_relaxed); at != count; ++at) {
+            if (entries_[at].peer == peer) {
+                entries_[at].source.store(0, std::memory_order_relaxed);
+            }
+        }
+    }
     [[nodiscard]] std::optional<PeerIndex> find(std::uint64_t source) const {
         for (std::size_t at = 0, count = count_.load(std::memory_order_acquire); at != count; ++at) {
             if (entries_[at].source.load(std::memory_order_relaxed) == source ||

@@ -120,6 +120,11 @@ public:
     void set_barred(TopicId topic, bool is_barred) { is_barred ? barred_.raise(topic) : barred_.lower(topic); }
     /// See Outbox::recall(). The caller rings the worker.
     void recall(TopicId topic) { recalled_.raise(topic); }
+    /// The next generation is with another peer.
+    void vacate() {
+        barred_.for_each([this](TopicId topic) { barred_.lower(topic); });
+        is_vacated_ = true;
+    }
 
     // — the worker —
 
@@ -133,6 +138,7 @@ public:
     void take_recalls(Visit&& visit) {
         recalled_.take_each(visit);
     }
+    [[nodiscard]] bool take_vacated() { return is_vacated_.exchange(false); }
     void set_end(std::uint64_t incarnation, TopicId topic, std::uint64_t number) {
         if (ends_of_ != incarnation) {
             ends_of_ = 0;
@@ -173,6 +179,7 @@ private:
     std::atomic<std::uint32_t> state_{0};
     TopicFlags barred_;
     TopicFlags recalled_;
+    std::atomic<bool> is_vacated_{false};
 };
 
 }  // namespace bowline::dataplane::topics

@@ -176,6 +176,12 @@ void TopicScheduler::restart(Time now, TopicStream& stream, const Peer& peer) {
     if (stream.association.local_tag == 0) {
         return;
     }
+    if (stream.mailbox.take_vacated()) {
+        stream.sent_before = {};
+        if (multicast_ != nullptr) {
+            multicast_->context.peer_state(stream.index)->forget_repairs();
+        }
+    }
     ++stream.generation;
     stream.frames_bytes_max = static_cast<std::uint32_t>(
         std::min<std::size_t>(stream.association.packet_bytes_max, shared_state_.device_packet_bytes) -

@@ -180,7 +180,8 @@ void JournalRecorder::on_event(const Event& event, std::uint64_t first_wanted) {
             const topics::SubscriberCalls subscriptions =
                 detail::Access::state(event.peer).engine->topics.get()->subscriber_calls();
             std::vector<journal::Epoch> epochs;
-            for (const auto& [epoch, first] : subscriptions.epochs_of(event.topic_id)) {
+            for (const auto& [epoch, first] :
+                 subscriptions.epochs_of(detail::Access::state(event.peer).index, topic, event.last)) {
                 epochs.push_back({.id = epoch, .first = first});
             }
             state_->recorder.on_started({event.peer.name(), topic}, {.id = event.last, .first = event.first},

@@ -27,7 +27,7 @@ Result<void> with_submitter(detail::PublisherState* state, const char* verb, Cal
         state->submitter != nullptr ? call(*state->submitter) : "it was published without the option submit";
     if (!refusal.empty()) {
         return Error{Error::Kind::misuse,
-                     fmt::format("cannot {} {}: {}", verb, detail::in_quotes(state->topic.name), refusal)};
+                     fmt::format("cannot {} {}: {}", verb, detail::in_quotes(state->name), refusal)};
     }
     return {};
 } catch (const std::bad_alloc&) {

@@ -55,7 +55,7 @@ void Senders::close(PublisherState& topic) {
 void Senders::close_if_fed(PublisherState& topic) {
     if (std::ranges::none_of(senders_,
                              [&](const OpenSender& it) { return it.topic == &topic && !it.queue->empty(); })) {
-        topic.topics.publisher_calls().close(topic.shown);
+        topic.topics.publisher_calls().close(*topic.shown);
     }
 }
 
@@ -77,7 +77,7 @@ bool Senders::feed_peer(OpenSender& sender) {
 }
 
 bool Senders::feed_topic(OpenSender& sender) {
-    const std::uint64_t before = sender.topic->topic.writer.next_number();
+    const std::uint64_t before = sender.topic->topic->writer.next_number();
     sender.rooms = sender.topic->topics.poll.rooms();
     sender.blocked =
         !sender.queue->feed(kFedPerPoll, [&](std::span<const std::byte> bytes, std::chrono::nanoseconds /*age*/) {
@@ -85,12 +85,12 @@ bool Senders::feed_topic(OpenSender& sender) {
             return publish_queued(*sender.topic, bytes, header.is_keyed ? std::optional(header.key) : std::nullopt,
                                   header.stamp);
         });
-    return sender.topic->topic.writer.next_number() != before;
+    return sender.topic->topic->writer.next_number() != before;
 }
 
 /// `is_final`: the journal has synced, or the replicas have committed, all that they ever will.
 [[gnu::noinline]] void Senders::follow_topic(OpenSender& sender, bool is_final) {
-    const topics::Topic& topic = sender.topic->topic;
+    const topics::Topic& topic = *sender.topic->topic;
     const std::uint64_t sent = topic.writer.next_number() - 1;
     is_final = is_final || (topic.journal != nullptr && topic.journal->state == topics::JournalLink::State::failed);
     std::uint64_t safe = topic.journal != nullptr ? topic.journal->synced.load() : sent;
@@ -117,7 +117,7 @@ bool Senders::feed_topic(OpenSender& sender) {
 
 void Senders::feed() {
     const auto is_idle = [](const OpenSender& it) {
-        return it.queue->is_idle() && (it.topic == nullptr || !it.topic->topic.gate.is_closed());
+        return it.queue->is_idle() && (it.topic == nullptr || !it.topic->topic->gate.is_closed());
     };
     if (!std::ranges::all_of(senders_, is_idle)) {
         feed_all();
@@ -136,7 +136,7 @@ void Senders::feed() {
     bool any_fed = false;
     for (OpenSender& sender : senders_) {
         any_fed = (sender.peer != nullptr ? feed_peer(sender) : feed_topic(sender)) || any_fed;
-        if (sender.topic != nullptr && sender.topic->topic.gate.refuses_owner()) {
+        if (sender.topic != nullptr && sender.topic->topic->gate.refuses_owner()) {
             close_if_fed(*sender.topic);
         }
     }
@@ -203,6 +203,10 @@ bool Senders::has_fed_topics() const {
         senders_, [](const OpenSender& sender) { return sender.topic == nullptr || sender.queue->empty(); });
 }
 
+bool Senders::send_to(const PublisherState& topic) const {
+    return std::ranges::count(senders_, &topic, &OpenSender::topic) != 0;
+}
+
 bool Senders::send_to(const PeerState& peer) const {
     return std::ranges::any_of(
         senders_, [&](const OpenSender& sender) { return sender.peer == &peer && !sender.queue->is_finished(); });
@@ -234,14 +238,14 @@ Result<std::shared_ptr<detail::SenderQueue>> make_queue(detail::EngineState& eng
 
 Result<Sender> Publisher::open_sender(std::size_t queue_bytes) try {
     BOWLINE_TRY(detail::check_running_topic(state_));
-    const topics::Topic& topic = state_->topic;
+    const topics::Topic& topic = *state_->topic;
     if (topic.gate.refuses_owner()) {
         return Error{Error::Kind::misuse,
-                     "cannot open a sender for " + detail::in_quotes(topic.name) + ": it is closed"};
+                     "cannot open a sender for " + detail::in_quotes(state_->name) + ": it is closed"};
     }
     if (state_->submitter != nullptr && state_->submitter->terms().is_service()) {
         return Error{Error::Kind::misuse,
-                     "cannot open a sender for " + detail::in_quotes(topic.name) +
+                     "cannot open a sender for " + detail::in_quotes(state_->name) +
                          ": a service's results have a fixed order, so send them on the engine's thread"};
     }
     Result<std::shared_ptr<detail::SenderQueue>> queue = make_queue(

@@ -34,6 +34,7 @@ public:
     /// Whether no message for a topic is queued. Subscribers must not be told where a topic stops before that.
     [[nodiscard]] bool has_fed_topics() const;
     [[nodiscard]] bool send_to(const PeerState& peer) const;
+    [[nodiscard]] bool send_to(const PublisherState& topic) const;
 
 private:
     struct OpenSender {

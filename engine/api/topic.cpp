@@ -101,13 +101,13 @@ std::string fault_of(const PublishOptions& options) {
     if (refusal != topics::Refusal::held) {
         return refusal == topics::Refusal::too_large ? SendStatus::too_large : SendStatus::too_many_keys;
     }
-    if (state.topic.replica.is_withheld && state.submitter != nullptr && state.submitter->terms().is_service()) {
+    if (state.topic->replica.is_withheld && state.submitter != nullptr && state.submitter->terms().is_service()) {
         return SendStatus::no_cause;
     }
     if (state.topics.manager.deadline() == protocol::Time()) {
         wake_for_topics(state.engine);  // to time the hold
     }
-    if (state.topic.journal != nullptr) {
+    if (state.topic->journal != nullptr) {
         state.engine.journal->hurry();  // the program may not have polled since it began to send
     }
     return SendStatus::back_pressured;
@@ -117,7 +117,7 @@ std::string fault_of(const PublishOptions& options) {
     if (state != nullptr && !state->engine.owner.is_caller()) [[unlikely]] {
         return detail::not_owner_status();
     }
-    return state == nullptr || state->engine.stop.has_begun() || state->topic.gate.refuses_owner()
+    return state == nullptr || state->engine.stop.has_begun() || state->topic->gate.refuses_owner()
                ? SendStatus::closed
                : SendStatus::accepted;
 }
@@ -127,7 +127,7 @@ std::string fault_of(const PublishOptions& options) {
     if (const SendStatus status = admission_to(state); status != SendStatus::accepted) [[unlikely]] {
         return status;
     }
-    const topics::Refusal refusal = state->topics.publisher_calls().make_room(state->topic, size, key);
+    const topics::Refusal refusal = state->topics.publisher_calls().make_room(*state->topic, size, key);
     return refusal == topics::Refusal::none ? SendStatus::accepted : status_of_refusal(*state, refusal);
 }
 
@@ -136,26 +136,26 @@ std::string fault_of(const PublishOptions& options) {
 }
 
 [[gnu::always_inline]] inline std::int64_t stamp_for(const PublisherState& state) {
-    return !state.topic.is_stamped      ? 0
+    return !state.topic->is_stamped     ? 0
            : state.submitter == nullptr ? os::unix_time_ns()
                                         : submission_stamp(*state.submitter);
 }
 
 [[gnu::always_inline]] inline std::byte* in_draft(PublisherState& state, bool is_keyed) {
-    return &state.draft[protocol::topics::RecordWord::of(0, is_keyed).message_offset()];
+    return &state.topic->claim.draft[protocol::topics::RecordWord::of(0, is_keyed).message_offset()];
 }
 
 /// Where the next message is written, for which there is room.
 [[gnu::always_inline]] inline std::byte* place_for(PublisherState& state, std::size_t size, bool is_keyed) {
-    return state.topics.wants_draft() && !state.topic.is_private() &&
-                   size + topics::PublisherCalls::kDraftOverhead <= state.draft.size()
+    return state.topics.wants_draft() && !state.topic->is_private() &&
+                   size + topics::PublisherCalls::kDraftOverhead <= state.topic->claim.draft.size()
                ? in_draft(state, is_keyed)
-               : state.topic.writer.message_of(protocol::topics::RecordWord::of(size, is_keyed));
+               : state.topic->writer.message_of(protocol::topics::RecordWord::of(size, is_keyed));
 }
 
 [[gnu::flatten, gnu::noinline]] std::uint64_t commit_draft(PublisherState& state, std::size_t size,
                                                            std::optional<std::uint64_t> key, std::int64_t stamp) {
-    return state.topics.publisher_calls().commit_draft(state.topic, state.draft.data(), size, key, stamp);
+    return state.topics.publisher_calls().commit_draft(*state.topic, state.topic->claim.draft.data(), size, key, stamp);
 }
 
 /// `message` is from place_for().
@@ -164,8 +164,8 @@ std::string fault_of(const PublishOptions& options) {
     const std::size_t size = message.size();
     const std::uint64_t number = message.data() == in_draft(state, key.has_value())
                                      ? commit_draft(state, size, key, stamp)
-                                     : state.topics.publisher_calls().commit(state.topic, size, key, stamp);
-    state.topic.writer.prefetch_after(size);
+                                     : state.topics.publisher_calls().commit(*state.topic, size, key, stamp);
+    state.topic->writer.prefetch_after(size);
     if (!state.topics.poll.on_published()) [[unlikely]] {
         wake_for_topics(state.engine);
     }
@@ -190,28 +190,6 @@ std::string fault_of(const PublishOptions& options) {
 
 [[gnu::flatten, gnu::noinline]] SendResult send_any_to(PublisherState* state, std::span<const std::byte> bytes) {
     return send_to(state, bytes, std::nullopt);
-}
-
-PublisherStatus status_of_publisher(PublisherState& state) {
-    const bool may_race = state.engine.owner.shared_thread().load(std::memory_order_relaxed) != detail::thread_token();
-    if (may_race) {
-        ++state.readers;
-    }
-    const bool is_freed = state.is_freed;
-    PublisherStatus status{.oldest = is_freed ? state.last_oldest : state.shown.writer.view().oldest_number()};
-    // In this order, so that none is seen to be ahead of the next.
-    if (const topics::JournalLink* const journal = state.topic.journal) {
-        status.is_journaled = true;
-        status.has_journal_failed = journal->state == topics::JournalLink::State::failed;
-        status.oldest = std::min(status.oldest, journal->oldest.load());
-        status.synced = journal->synced;
-        status.written = journal->written;
-    }
-    status.sent = is_freed ? state.shown.closing.last : state.topic.writer.view().next_number() - 1;
-    if (may_race) {
-        --state.readers;
-    }
-    return status;
 }
 
 const topics::Item* item_behind(const detail::PeerState& peer, const detail::Opaque* buffer) {
@@ -271,11 +249,40 @@ Result<engine::Topics*> detail::use_topics(EngineState& engine) {
 
 SendResult detail::publish_queued(PublisherState& state, std::span<const std::byte> bytes,
                                   std::optional<std::uint64_t> key, std::int64_t stamp) {
-    const topics::Refusal refusal = state.topics.publisher_calls().make_room(state.topic, bytes.size(), key);
+    const topics::Refusal refusal = state.topics.publisher_calls().make_room(*state.topic, bytes.size(), key);
     if (refusal != topics::Refusal::none) {
         return {.status = status_of_refusal(state, refusal), .number = 0};
     }
     return copy_to(state, bytes, key, stamp);
+}
+
+detail::PublisherState::Reading::Reading(PublisherState& state) {
+    if (state.engine.owner.shared_thread().load(std::memory_order_relaxed) != detail::thread_token()) {
+        readers_ = &state.readers;
+        ++*readers_;
+    }
+}
+
+PublisherStatus detail::PublisherState::status() const {
+    if (is_freed) {
+        const std::uint64_t synced = is_journaled ? last_sent : 0;
+        return shortfall != nullptr ? shortfall->status
+                                    : PublisherStatus{.oldest = last_oldest,
+                                                      .sent = last_sent,
+                                                      .written = synced,
+                                                      .synced = synced,
+                                                      .is_journaled = is_journaled};
+    }
+    PublisherStatus known{.oldest = shown->writer.view().oldest_number(), .is_journaled = is_journaled};
+    // In this order, so that none is seen to be ahead of the next.
+    if (const topics::JournalLink* const link = topic->journal) {
+        known.has_journal_failed = link->state == topics::JournalLink::State::failed;
+        known.oldest = std::min(known.oldest, link->oldest.load());
+        known.synced = link->synced;
+        known.written = link->written;
+    }
+    known.sent = topic->writer.view().next_number() - 1;
+    return known;
 }
 
 // — Engine —
@@ -378,15 +385,15 @@ Result<SendResult> Publisher::send_with_ingest_events(std::span<const std::byte>
             Error::Kind::misuse,
             "give 1 to 4 events, each an ingest_restarted, or an ingest_gap whose first is not above its last"};
     }
-    if (state_ != nullptr && (!state_->topic.is_stamped || state_->topic.is_replicated())) {
-        return Error{Error::Kind::misuse,
-                     in_quotes(state_->topic.name) +
-                         " cannot have ingest events: publish it with timestamps, and without submit"};
+    if (state_ != nullptr && !state_->takes_notices) {
+        return Error{
+            Error::Kind::misuse,
+            in_quotes(state_->name) + " cannot have ingest events: publish it with timestamps, and without submit"};
     }
     SendResult sent{.status = make_topic_room(state_, bytes.size() + Notices::kBytes, std::nullopt), .number = 0};
     if (sent.status == SendStatus::accepted) {
         sent.number =
-            state_->topics.publisher_calls().commit_with_notices(state_->topic, bytes, stamp_for(*state_), notices);
+            state_->topics.publisher_calls().commit_with_notices(*state_->topic, bytes, stamp_for(*state_), notices);
         if (!state_->topics.poll.on_published()) {
             wake_for_topics(state_->engine);
         }
@@ -404,7 +411,7 @@ Result<SendResult> Publisher::send_with_ingest_events(std::span<const std::byte>
         return send_any_to(state_, bytes);
     }
     engine::Topics& all = state_->topics;
-    topics::Topic& topic = state_->topic;
+    topics::Topic& topic = *state_->topic;
     const auto word = protocol::topics::RecordWord::of(size, false);
     if (!topic.gate.takes_plain_sends() || !topic.writer.has_room(word) || !all.poll.try_note_published(topic.writer))
         [[unlikely]] {
@@ -436,9 +443,9 @@ std::optional<TopicClaim> Publisher::claim(std::optional<std::uint64_t> key, std
         }
         return std::nullopt;
     }
-    state_->claimed_number = state_->topic.writer.next_number();
-    state_->claimed_key = key;
-    return TopicClaim(state_, {place_for(*state_, size, key.has_value()), size}, ++state_->ticket);
+    state_->topic->claim.number = state_->topic->writer.next_number();
+    state_->topic->claim.key = key;
+    return TopicClaim(state_, {place_for(*state_, size, key.has_value()), size}, ++state_->topic->claim.ticket);
 }
 
 SendResult TopicClaim::commit() {
@@ -446,14 +453,14 @@ SendResult TopicClaim::commit() {
         return {.status = status, .number = 0};
     }
     PublisherState& state = *std::exchange(topic_, nullptr);
-    if (state.ticket != ticket_ || state.claimed_number != state.topic.writer.next_number()) {
+    if (state.topic->claim.ticket != ticket_ || state.topic->claim.number != state.topic->writer.next_number()) {
         return {.status = SendStatus::closed, .number = 0};
     }
     // Nothing but a failed journal takes back the room that was granted.
-    if (!state.topic.writer.has_room(state.topic.word_for(bytes_.size(), state.claimed_key.has_value()))) {
+    if (!state.topic->writer.has_room(state.topic->word_for(bytes_.size(), state.topic->claim.key.has_value()))) {
         return {.status = SendStatus::journal_failed, .number = 0};
     }
-    return commit_to(state, bytes_, state.claimed_key, stamp_for(state));
+    return commit_to(state, bytes_, state.topic->claim.key, stamp_for(state));
 }
 
 void Publisher::transmit() {
@@ -464,7 +471,7 @@ void Publisher::transmit() {
 
 Result<void> Publisher::close() try {
     BOWLINE_TRY(detail::check_running_topic(state_));
-    if (state_->topic.gate.refuse_owner()) {
+    if (state_->topic->gate.refuse_owner()) {
         state_->engine.owner.senders.close(*state_);
         wake_for_topics(state_->engine);
     }
@@ -473,26 +480,30 @@ Result<void> Publisher::close() try {
     return os::no_memory();
 }
 
-std::string_view Publisher::name() const { return state_ != nullptr ? state_->topic.name : std::string_view(); }
+std::string_view Publisher::name() const { return state_ != nullptr ? state_->name : std::string_view(); }
 
-std::uint64_t Publisher::epoch() const { return state_ != nullptr ? state_->topic.epoch : 0; }
+std::uint64_t Publisher::epoch() const { return state_ != nullptr ? state_->epoch : 0; }
 
-std::size_t Publisher::message_max() const { return state_ != nullptr ? state_->topic.message_max : 0; }
+std::size_t Publisher::message_max() const { return state_ != nullptr ? state_->message_max : 0; }
 
 PublisherStatus Publisher::status() const {
     if (state_ == nullptr || detail::is_inherited()) {
         return {};
     }
-    const PublisherStatus status = status_of_publisher(*state_);
-    if (status.is_journaled) {
-        state_->topic.journal->on_synced_read(status.sent);
+    const PublisherState::Reading reading(*state_);
+    const PublisherStatus status = state_->status();
+    if (topics::JournalLink* const journal = state_->journal()) {
+        journal->on_synced_read(status.sent);
     }
     return status;
 }
 
 void Publisher::request_sync() {
-    if (state_ != nullptr && state_->topic.journal != nullptr && !detail::is_inherited()) {
-        state_->topic.journal->request_sync(status_of_publisher(*state_).sent);
+    if (state_ != nullptr && !detail::is_inherited()) {
+        const PublisherState::Reading reading(*state_);
+        if (topics::JournalLink* const journal = state_->journal()) {
+            journal->request_sync(state_->status().sent);
+        }
     }
 }
 
@@ -508,8 +519,14 @@ SubmitterStatus Publisher::submitter_status() const {
 }
 
 std::string Publisher::journal_error() const try {
-    const bool is_there = state_ != nullptr && state_->topic.journal != nullptr && !detail::is_inherited();
-    return is_there ? state_->topic.journal->error() : std::string();
+    if (state_ == nullptr || detail::is_inherited()) {
+        return {};
+    }
+    const PublisherState::Reading reading(*state_);
+    if (const topics::JournalLink* const journal = state_->journal()) {
+        return journal->error();
+    }
+    return state_->is_freed && state_->shortfall != nullptr ? state_->shortfall->error : std::string();
 } catch (const std::bad_alloc&) {
     return "no memory";
 }
@@ -519,7 +536,7 @@ std::vector<SubscriberStatus> Publisher::subscribers() const try {
     if (state_ == nullptr || !state_->engine.owner.is_caller()) {
         return all;
     }
-    for (const auto& [peer, it] : state_->shown.subscribers) {
+    for (const auto& [peer, it] : state_->shown->subscribers) {
         if (it.is_listed) {
             all.push_back(
                 {detail::Access::handle(state_->engine.peers[peer]), it.handled, it.is_up, it.holds, it.shares_log});
@@ -575,7 +592,7 @@ std::string_view Event::topic() const {
     const detail::PeerState* const state = topic_id != 0 ? detail::Access::pointer(peer) : nullptr;
     engine::Topics* const topics =
         state != nullptr && state->engine->owner.is_caller() ? state->engine->topics.get() : nullptr;
-    return topics != nullptr ? topics->manager.name_of(topic_id) : std::string_view();
+    return topics != nullptr ? topics->subscriber_calls().text_of(topic_id) : std::string_view();
 }
 
 }  // namespace bowline

@@ -116,7 +116,7 @@ Result<topics::Topic*> IngestStart::publish(const IngestConfig& ingest, topics::
     const Result<detail::PublisherState*> made =
         topics_.publishers.publish({.name = ingest.topic, .settings = settings, .read_journal = read_tail});
     BOWLINE_TRY(made);
-    return &(*made)->topic;
+    return (*made)->topic;
 }
 
 Result<void> IngestStart::add(const IngestConfig& ingest) {

@@ -78,9 +78,11 @@ TopicsReport report_topics(const TopicsSlot& slot, const Config& config) {
         static_cast<topics::Figures&>(report) = topics::figures_of(slot.get()->manager);
         report.replication = slot.get()->replica_calls().figures();
     }
-    for (const TopicsReport::Published& topic : report.published) {
+    for (TopicsReport::Published& topic : report.published) {
         if (topic.journal != nullptr) {
             report.journals.push_back(journal_report(topic));
+            topic.journal = nullptr;
+            topic.keep_journal = nullptr;
         }
     }
     if (!config.multicast.empty()) {

@@ -101,6 +101,12 @@ void BorrowedLogs::give_up(dataplane::PeerIndex peer, protocol::topics::TopicId 
     }
 }
 
+void BorrowedLogs::forget(dataplane::PeerIndex peer) {
+    if (mesh_ != nullptr) {
+        mesh_->forget_borrower(peer);
+    }
+}
+
 void BorrowedLogs::prepare_to_sleep() {
     const std::lock_guard lock(mutex_);
     std::erase_if(lenders_, [](const auto& entry) {

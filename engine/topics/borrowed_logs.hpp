@@ -39,6 +39,7 @@ public:
     void borrow_from(dataplane::host::Mesh& mesh, std::function<void()> wake);
     Answer share(dataplane::PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t epoch) override;
     void give_up(dataplane::PeerIndex peer, protocol::topics::TopicId topic) override;
+    void forget(dataplane::PeerIndex peer) override;
     /// Has the publishers ring at their next messages. Look at the logs afterwards.
     void prepare_to_sleep();
 

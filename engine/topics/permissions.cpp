@@ -31,6 +31,9 @@ bool Publishers::restrict_log(protocol::topics::TopicId id, const std::string& n
         rules.may_offer(engine_.name_of(topics_.shared_state.spread.peers()), name, is_replicated);
     return topics_.mesh->restrict_log(
         id, [rules = std::move(rules), is_published, name, &engine = engine_](std::uint32_t place) {
+            if (place == dataplane::host::Mesh::kFormerPlace) {
+                return is_published && rules.is_public(name);
+            }
             return is_published && rules.may_subscribe(engine.name_of(static_cast<dataplane::PeerIndex>(place)), name);
         });
 }

@@ -56,14 +56,47 @@ detail::PublisherState* Publishers::adopt(topics::Topic& topic, const Memories& 
     } else if (topics_.prefaults && context != nullptr && topics_.publisher_calls().may_multicast(topic)) {
         context->open_channel(topic.id, topic.name, topic.writer.view());
     }
-    publishers_.resize(topic.serial());
-    // NOLINTNEXTLINE(modernize-make-unique): clang 14 cannot initialize an aggregate from parentheses
-    publishers_.back().reset(
-        new detail::PublisherState{engine_, topics_, topic.front(), topic, {memories[0].keep, memories[1].keep}});
-    if (topic.settings.role == topics::Role::submissions) {
-        publishers_.back()->submitter = topics_.manager.replication()->submitter_of(topic.name);
+    std::erase_if(closed_, [this](const auto& entry) { return discard(entry.second); });
+    Adopted& adopted = open_[topic.label] = {&topic, nullptr, {memories[0].keep, memories[1].keep}};
+    if (topic.settings.role == topics::Role::replicated || topic.settings.role == topics::Role::replica_log) {
+        return nullptr;
     }
-    return publishers_.back().get();
+    // NOLINTNEXTLINE(modernize-make-unique): clang 14 cannot initialize an aggregate from parentheses
+    states_.emplace_back().reset(
+        new detail::PublisherState{.engine = engine_,
+                                   .topics = topics_,
+                                   .topic = &topic.front(),
+                                   .shown = &topic,
+                                   .name = topics_.manager.name_of(topic.label),
+                                   .epoch = topic.epoch,
+                                   .message_max = static_cast<std::uint32_t>(topic.message_max),
+                                   .is_journaled = topic.journal != nullptr,
+                                   .takes_notices = topic.is_stamped && !topic.is_replicated()});
+    adopted.state = states_.back().get();
+    if (topic.settings.role == topics::Role::submissions) {
+        adopted.state->submitter = topics_.manager.replication()->submitter_of(topic.name);
+    }
+    return adopted.state;
+}
+
+bool Publishers::discard(const Adopted& closed) {
+    detail::PublisherState* const state = closed.state;
+    if (state != nullptr ? engine_.owner.senders.send_to(*state) : !closed.topic->closing.is_abandoned) {
+        return false;
+    }
+    if (state != nullptr) {
+        if (!state->topic->gate.refuses_owner() || state->submitter != nullptr) {
+            return true;  // an ingest or a submitter goes on looking at it
+        }
+        if (stand_in_ == nullptr) {
+            stand_in_ = state->topic;
+            return true;
+        }
+
+        state->topic = state->shown = stand_in_;
+    }
+    topics_.publisher_calls().discard(*closed.topic);
+    return true;
 }
 
 Result<topics::Topic*> Publishers::add_topic(Wanted wanted, Memories& memories) {
@@ -154,10 +187,9 @@ std::optional<topics::SharedLog> Publishers::own_log(protocol::topics::TopicId i
     if (own == nullptr || own->epoch != epoch) {
         return std::nullopt;
     }
-    const detail::PublisherState* const state =
-        own->serial() <= publishers_.size() ? publishers_[own->serial() - 1].get() : nullptr;
+    const auto adopted = open_.find(own->label);
     return topics::SharedLog{own->writer.view(), &topics_.logs->activity_ring(),
-                             state != nullptr ? state->memories[0] : nullptr, own->journal};
+                             adopted != open_.end() ? adopted->second.memories[0] : nullptr, own->journal};
 }
 
 /// The page thread or a feed of this node may still have the memory, and then unmaps it later. Other processes keep
@@ -175,13 +207,23 @@ void Publishers::release(const topics::Topic& topic) {
     if (topics_.mesh != nullptr) {
         static_cast<void>(topics_.mesh->withdraw_log(topic.id));
     }
-    detail::PublisherState& state = *publishers_[topic.serial() - 1];
-    state.last_oldest = topic.writer.view().oldest_number();
-    state.is_freed = true;
-    while (state.readers != 0) {
-        std::this_thread::yield();
+    Adopted& adopted = open_.at(topic.label);
+    if (detail::PublisherState* const state = adopted.state) {
+        const PublisherStatus last = state->status();
+        state->last_oldest = last.oldest;
+        state->last_sent = topic.closing.last;
+        if (last.is_journaled && (last.synced != last.sent || last.written != last.sent ||
+                                  topic.journal->state != topics::JournalLink::State::writing)) {
+            state->shortfall = std::make_unique<detail::PublisherState::Shortfall>(
+                detail::PublisherState::Shortfall{last, topic.journal->error()});
+        }
+        state->is_freed = true;
+        while (state->readers != 0) {
+            std::this_thread::yield();
+        }
     }
-    state.memories = {};
+    adopted.memories = {};
+    closed_.insert(open_.extract(topic.label));
 }
 
 }  // namespace bowline::engine

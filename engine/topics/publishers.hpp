@@ -5,13 +5,16 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "bowline/config.hpp"
 #include "bowline/engine.hpp"
+#include "bowline/topic.hpp"
 #include "engine/topics/own_logs.hpp"
 #include "journal/disk.hpp"
 #include "topics/calls/publisher_calls.hpp"
@@ -26,24 +29,48 @@ class Submitter;
 
 namespace bowline::detail {
 
-/// The state behind a Publisher handle.
+/// The state behind a Publisher handle. It is all that stays of a closed topic, since the handle stays valid (R49).
 struct PublisherState {
+    /// Of a journal that has not ended with all messages synced.
+    struct Shortfall {
+        PublisherStatus status;
+        std::string error;
+    };
+    /// Lets any thread use the topic and its log, unless it then finds `is_freed` set.
+    class Reading {
+    public:
+        explicit Reading(PublisherState& state);
+        ~Reading() {
+            if (readers_ != nullptr) {
+                --*readers_;
+            }
+        }
+        Reading(const Reading&) = delete;
+        Reading& operator=(const Reading&) = delete;
+
+    private:
+        std::atomic<unsigned>* readers_ = nullptr;
+    };
+
+    /// These two need a Reading.
+    [[nodiscard]] topics::JournalLink* journal() const { return is_freed ? nullptr : topic->journal; }
+    [[nodiscard]] PublisherStatus status() const;
+
     EngineState& engine;
     engine::Topics& topics;
-    topics::Topic& topic;                                 ///< to which it sends
-    topics::Topic& shown;                                 ///< that subscribers read: the same, unless that is a stage
-    std::array<std::shared_ptr<const void>, 2> memories;  ///< of their logs, until it is closed
-    // The open claim.
-    std::uint64_t ticket = 0;
-    std::uint64_t claimed_number = 0;
-    std::optional<std::uint64_t> claimed_key = {};
-    /// For a short record that is written in several steps; see Topics::wants_draft().
-    alignas(8) std::array<std::byte, 256> draft = {};
-    // Another thread may ask for the status while the logs are being freed.
-    std::uint64_t last_oldest = 1;  ///< of the log, once `is_freed` is set
-    std::atomic<bool> is_freed = false;
-    std::atomic<unsigned> readers = 0;
+    topics::Topic* topic;  ///< to which it sends. Once `is_freed` is set, it may be another closed one
+    topics::Topic* shown;  ///< that subscribers read: the same, unless that is a stage
     topics::replicas::Submitter* submitter = nullptr;  ///< with PublishOptions::submit
+    std::string_view name = {};
+    std::uint64_t epoch = 0;
+    std::uint64_t last_oldest = 1;  ///< once `is_freed` is set, like the next two
+    std::uint64_t last_sent = 0;
+    std::unique_ptr<Shortfall> shortfall = {};
+    std::uint32_t message_max = 0;
+    std::atomic<unsigned> readers = 0;
+    std::atomic<bool> is_freed = false;  ///< its logs
+    bool is_journaled = false;
+    bool takes_notices = false;
 };
 
 }  // namespace bowline::detail
@@ -77,7 +104,7 @@ public:
                                     bool is_replicated = false);
     /// For a log that no other process may map.
     static Result<OwnLogs::Memory> private_log(const dataplane::topics::LogShape& shape);
-    /// Takes care of a new topic's memory.
+    /// Takes care of a new topic's memory. A replica's topics get no PublisherState.
     detail::PublisherState* adopt(topics::Topic& topic, const Memories& memories);
     void release(const topics::Topic& topic);
     [[nodiscard]] std::optional<topics::SharedLog> own_log(protocol::topics::TopicId id, std::uint64_t epoch);
@@ -88,6 +115,15 @@ public:
     void follow_permissions(const topics::Topic& topic);
 
 private:
+    struct Adopted {
+        topics::Topic* topic = nullptr;
+        detail::PublisherState* state = nullptr;
+        std::array<std::shared_ptr<const void>, 2> memories;  ///< of its logs, until it is closed
+    };
+    using AdoptedTopics = std::map<topics::Label, Adopted>;
+
+    /// Returns false if the closed topic is still needed.
+    bool discard(const Adopted& closed);
     Result<topics::Topic*> add_topic(Wanted wanted, Memories& memories);
     Result<topics::Topic*> publish_journaled(Wanted wanted, Memories& memories);
     /// Returns false if a neighbour has been given the log, and may not read it under the rules in force.
@@ -95,8 +131,11 @@ private:
 
     detail::EngineState& engine_;
     Topics& topics_;
-    std::vector<std::unique_ptr<detail::PublisherState>> publishers_;  ///< by label; nullptr if memory had run out
-    std::vector<Memories> unowned_;                                    ///< of topics that have no PublisherState
+    std::vector<std::unique_ptr<detail::PublisherState>> states_;
+    AdoptedTopics open_;
+    AdoptedTopics closed_;               ///< the next new topic discards them
+    topics::Topic* stand_in_ = nullptr;  ///< the first closed topic, which refuses the sends to all discarded ones
+    std::vector<Memories> unowned_;      ///< of topics that have no PublisherState
 };
 
 }  // namespace bowline::engine

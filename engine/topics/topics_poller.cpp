@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "engine/state.hpp"
+#include "topics/calls/subscriber_calls.hpp"
 
 namespace bowline::engine {
 namespace {
@@ -84,7 +85,7 @@ std::optional<Event::Kind> event_kind_of(TopicItem::Kind kind) {
     return std::nullopt;
 }
 
-Event event_of(Event::Kind kind, const TopicItem& item, detail::PeerState& peer) {
+Event event_of(Event::Kind kind, const TopicItem& item, detail::PeerState& peer, topics::NameId topic) {
     const bool is_ready = item.kind == TopicItem::Kind::submitter_ready;
     const bool is_uncertain = item.kind == TopicItem::Kind::unsubmitted || (is_ready && item.second != 0) ||
                               (item.kind == TopicItem::Kind::values_complete && item.size != 0);
@@ -93,14 +94,15 @@ Event event_of(Event::Kind kind, const TopicItem& item, detail::PeerState& peer)
             .first = item.number,
             .last = is_ready ? 0 : item.second,
             .certainty = is_uncertain ? Certainty::uncertain : Certainty::undelivered,
-            .topic_id = item.label};
+            .topic_id = topic};
 }
 
 }  // namespace
 
 [[gnu::noinline]] void TopicsPoller::add_other(detail::Batch& batch, TopicItem item, std::size_t index) {
     const std::optional<Event::Kind> kind = event_kind_of(item.kind);
-    kind ? batch.add_event(event_of(*kind, item, parts_.peers[item.peer]))
+    kind ? batch.add_event(
+               event_of(*kind, item, parts_.peers[item.peer], topics::SubscriberCalls(parts_.manager).name_id_of(item)))
          : add_message(batch, item.first_message(), index);
 }
 

@@ -135,8 +135,10 @@ struct Event {
         topic_started,
         /// This node has missed messages `first` to `last` of the peer's topic.
         topic_gap,
-        /// The peer's topic already has `subscribers_max` subscribers. This node starts to read it when one of them
-        /// leaves.
+        /// There is no room to read the peer's topic. If `last` is 0, the topic has `subscribers_max` subscribers. If
+        /// it is
+        /// 1, this node reads as many topics as it can. `first` is that limit, or 0 if the publisher has not stated it.
+        /// This node starts to read the topic when there is room.
         topic_refused,
         /// The peer has subscribed to this node's topic, starting at message `first`.
         subscriber_joined,

@@ -134,6 +134,8 @@ inline constexpr std::uint8_t kKeysDrop = 2;  ///< the whole set
 inline constexpr std::uint8_t kKeysLast = 4;
 inline constexpr std::uint8_t kEndGone = 1;    ///< nothing more will be sent, and the topic's number may be reused
 inline constexpr std::uint8_t kEndFailed = 2;  ///< the topic's ingest has played an incomplete capture
+/// Of a `close`: the subscriber has as many feeds as `a` says, and no room for this one.
+inline constexpr std::uint8_t kCloseNoRoom = 1;
 /// In one topic, and in all key sets of one subscriber together.
 inline constexpr std::uint32_t kKeysMax = 1U << 21U;
 

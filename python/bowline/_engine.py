@@ -63,7 +63,8 @@ class Engine(Receiver):
         super().__init__(node, Peers(self._shared))
         self._handler = ctypes.c_void_p(node.library.bowline_batch_handler(node.inbox.batch))
         self._heeds_stop = False
-        self._publishers: list[Publisher] = []
+        self._publishers: list[Publisher] = []  # that a stop may have to wait for
+        self._publishers_kept = 0
         try:
             node.start(config, self._shared, logger or default_logger())
         except BaseException:
@@ -119,6 +120,10 @@ class Engine(Receiver):
         options = publish_options(history_bytes, hold_for, hold_for_all, hold_limit, keys_max, keyed_message_max,
                                   subscribers_max, deliver, timestamps, restore_latest, submit, expire_after, service)
         self._publishers.append(publisher := Publisher(self._shared, self._peers, topic, options))
+        if len(self._publishers) > 2 * self._publishers_kept + 16:
+            self._publishers = [it for it in self._publishers if not (it._is_closed and it._is_drained())]
+            self._publishers_kept = len(self._publishers)
+            self._node.forget_unused_publishers()
         return publisher
 
     def subscribe(self, pattern: str, *, start: Literal["now", "first"] | datetime = "now",

@@ -75,6 +75,8 @@ class Topics(dict[int, str]):
         self._batch = batch
 
     def __missing__(self, code: int) -> str:
+        if len(self) >= 1 << 17:  # more than can be alive
+            self.clear()
         return self.setdefault(code, library().bowline_batch_topic(self._batch, max(code, -code >> 8)).decode())
 
 

@@ -26,7 +26,7 @@ class EventKind(enum.Enum):
     VIEW_CHANGED = 4
     TOPIC_STARTED = 5  # reading of the peer's log begins with message `first`; `last` is its epoch
     TOPIC_GAP = 6  # its messages `first` to `last` are skipped
-    TOPIC_REFUSED = 7  # it has `subscribers_max` subscribers; it starts when one has left
+    TOPIC_REFUSED = 7  # until there is room; `first` is its `subscribers_max`, or if `last` is 1 this node's limit
     SUBSCRIBER_JOINED = 8  # the peer reads this node's topic from message `first`
     SUBSCRIBER_LEFT = 9  # it has cancelled or is down, and had handled all up to `last`
     HOLD_EXPIRED = 10  # it has blocked the topic for `hold_limit`, and had handled all up to `last`

@@ -47,7 +47,7 @@ class Node(Lane):
         self.groups: dict[int, GroupLane] = {}  # by peer
         self.readings: set[Reading] = set()  # of the subscriptions
         self.has_arrival_times = False
-        self._publishers: list[int] = []
+        self._publishers: dict[int, weakref.ref[object]] = {}
         self.last_words: dict[int, tuple[PublisherStatus, str, SubmitterStatus]] = {}  # of each publisher, at the stop
         self._unread: list[TopicPosition] = []  # where each log stood for the program, if it has ended without stop()
         self.user: weakref.ref[object] | None = None
@@ -105,11 +105,16 @@ class Node(Lane):
             self._peers[peer] = handle
         return super().name_of(peer)
 
-    def add_publisher(self, publisher: int, topic: str) -> None:
+    def add_publisher(self, publisher: int, topic: str, user: object) -> None:
         """From here on enter_peer() and name_of() take it like a peer."""
         self.names[publisher] = topic
         self.name_of(publisher)
-        self._publishers.append(publisher)
+        self._publishers[publisher] = weakref.ref(user)
+
+    def forget_unused_publishers(self) -> None:
+        for publisher in [handle for handle, user in self._publishers.items() if user() is None]:
+            del self._publishers[publisher], self.names[publisher]
+            self._peers.pop(publisher, None)
 
     def stop(self, handler: c_void_p | None, linger: float, is_finished: bool = False) -> None:
         """Without a handler, what is unread is not handed out any more. May be interrupted, and called again."""

@@ -79,7 +79,8 @@ class Publisher(Outlet):
         self._peers, self._submits, self._is_service = peers, bool(options.submit), bool(options.service)
         self.epoch: int = node.library.bowline_publisher_epoch(handle)  # tells this log from those of other runs
         self.message_max: int = node.library.bowline_publisher_message_max(handle)  # bytes, without a key
-        node.add_publisher(self._handle, topic)
+        self._is_closed = False
+        node.add_publisher(self._handle, topic, self)
 
     def __repr__(self) -> str:
         return f"Publisher({self.name!r})"
@@ -142,6 +143,7 @@ class Publisher(Outlet):
         """
         if self._node.handle is not None:
             check(self._node.library.bowline_publisher_close(self._node.enter_peer(self._handle)))
+            self._is_closed = True
 
     def status(self) -> PublisherStatus:
         """Also after the stop, which syncs the journal."""

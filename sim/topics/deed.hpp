@@ -33,6 +33,13 @@ struct TopicDeed {
         Duration limit = Duration::s(10);
         bool operator==(const Hold&) const = default;
     };
+    struct Limits {
+        std::uint32_t subscribers_max = 1024;
+        bool keeps_idle_feeds = true;  ///< for subscribe. Otherwise its process frees them at once
+
+        bool operator==(const Limits&) const = default;
+    };
+
     static constexpr std::uint32_t kKeysMax = 256;
     static constexpr std::uint32_t kHistoryBytesMax = 16U << 20U;
 
@@ -42,7 +49,7 @@ struct TopicDeed {
     // open
     std::uint32_t history_bytes = 64U << 10U;
     Hold hold = {};
-    std::uint32_t subscribers_max = 1024;
+    Limits limits = {};
     bool delivers_synced = false;  ///< only counts with a journal
     bool restores_latest = false;  ///< the same
     bool has_timestamps = false;

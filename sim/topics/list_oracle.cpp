@@ -16,7 +16,7 @@ void ListOracle::on_request(const std::string& pattern) {
         }
         for (const topics::Topic* const topic : world_.ends[publisher]->manager().publishing().table.topics()) {
             if (protocol::topics::matches(pattern, topic->name)) {
-                expected_.push_back({publisher, topic->id, topic->born, topic->front().writer.next_number() - 1});
+                expected_.push_back({publisher, topic->id, topic->born(), topic->front().writer.next_number() - 1});
             }
         }
     }
@@ -47,7 +47,7 @@ const char* ListOracle::owed(NodeId publisher) const {
     const topics::Publishing& publishing = world_.ends[publisher]->manager().publishing();
     const auto is_missing = [&](const Expected& it) {
         if (it.publisher != publisher || publishing.table.at(it.id) == nullptr ||
-            publishing.table.at(it.id)->born != it.born) {
+            publishing.table.at(it.id)->born() != it.born) {
             return false;
         }
         const topics::Topic& topic = *publishing.table.at(it.id);

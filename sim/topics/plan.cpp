@@ -113,7 +113,7 @@ private:
             topic.hold.nodes.push_back(any_node());
         }
         topic.hold.limit = one_in(2) ? up_to(active_) : Duration::ms(200);
-        topic.subscribers_max = one_in(6) ? 1 : topic.subscribers_max;
+        topic.limits.subscribers_max = one_in(6) ? 1 : topic.limits.subscribers_max;
         const std::uint32_t longest = topic.history_bytes / 64 - 16;
         for (std::uint64_t bursts = 1 + random_.below(3); bursts > 0; --bursts) {
             TopicDeed& burst = act(at + up_to(active_ / 2), Action::Kind::publish, node, name);
@@ -156,6 +156,12 @@ TopicPlan plan_topics(std::uint64_t seed, NodeId nodes, const std::vector<Action
 
 TopicPlan plan_any_topics(std::uint64_t seed, NodeId nodes, const std::vector<Action>& others, Duration active) {
     return TopicPlanner(seed, nodes, active).make(others);
+}
+
+void plan_freed_feeds(std::uint64_t seed, TopicPlan& plan) {
+    for (Action& action : plan.actions) {
+        action.topic.limits.keeps_idle_feeds = action.kind != Action::Kind::subscribe || seed % 3 != 0;
+    }
 }
 
 }  // namespace bowline::sim

@@ -23,4 +23,7 @@ struct TopicPlan {
 [[nodiscard]] TopicPlan plan_any_topics(std::uint64_t seed, NodeId nodes, const std::vector<Action>& others,
                                         Duration active);
 
+/// In some seeds, subscribers free their feeds as soon as they can (R49).
+void plan_freed_feeds(std::uint64_t seed, TopicPlan& plan);
+
 }  // namespace bowline::sim

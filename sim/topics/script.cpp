@@ -83,7 +83,7 @@ void parse_topic_option(TopicDeed& deed, LineReader& in, const std::function<Nod
     } else if (key == "hold_limit") {
         deed.hold.limit = in.duration(key);
     } else if (key == "subscribers") {
-        deed.subscribers_max = parse_up_to(in, key, 1024);
+        deed.limits.subscribers_max = parse_up_to(in, key, 1024);
     } else {
         in.fail_unknown("key", key,
                         {"history", "hold_for", "hold_limit", "subscribers", "synced", "restore", "timestamps"});
@@ -115,6 +115,8 @@ void parse_subscribe_option(TopicDeed& deed, LineReader& in) {
         deed.remembers_epochs = true;
     } else if (in.take("replicated")) {
         deed.is_replicated = true;
+    } else if (in.take("frees")) {
+        deed.limits.keeps_idle_feeds = false;
     } else if (in.take("gap")) {
         deed.wants_gaps = true;
     } else if (in.take("since")) {
@@ -141,7 +143,7 @@ void parse_subscribe_option(TopicDeed& deed, LineReader& in) {
     } else {
         in.fail_unknown("word", in.peek(),
                         {"first", "latest", "gap", "since", "resume", "record", "stores", "keys", "initial", "conflate",
-                         "takes", "remembers", "replicated"});
+                         "takes", "remembers", "replicated", "frees"});
     }
 }
 
@@ -259,7 +261,8 @@ std::string format(const TopicDeed& deed, const std::vector<std::string>& nodes)
         add(true, "hold_for=" + nodes[node]);
     }
     add(deed.hold.limit != usual.hold.limit, "hold_limit=" + protocol::format_duration(deed.hold.limit));
-    add(deed.subscribers_max != usual.subscribers_max, fmt::format("subscribers={}", deed.subscribers_max));
+    add(deed.limits.subscribers_max != usual.limits.subscribers_max,
+        fmt::format("subscribers={}", deed.limits.subscribers_max));
     add(deed.delivers_synced, "synced");
     add(deed.kind == TopicDeed::Kind::publish, std::to_string(deed.count));
     add(deed.size != usual.size, "size=" + protocol::format_size(deed.size));
@@ -268,6 +271,7 @@ std::string format(const TopicDeed& deed, const std::vector<std::string>& nodes)
     add(deed.from_first, "first");
     add(deed.wants_latest, "latest");
     add(deed.wants_gaps, "gap");
+    add(!deed.limits.keeps_idle_feeds, "frees");
     add(deed.wants_epochs, "epochs");
     add(deed.remembers_epochs, "remembers");
     add(deed.is_replicated, "replicated");

@@ -188,7 +188,7 @@ const TopicEnd::Own* TopicEnd::open(Time local, const TopicDeed& deed, topics::F
     }
     settings.hold_for_all = deed.hold.is_for_all;
     settings.hold_limit = deed.hold.limit;
-    settings.subscribers_max = deed.subscribers_max;
+    settings.subscribers_max = deed.limits.subscribers_max;
     settings.has_timestamps = deed.has_timestamps;
     const auto buffer = std::make_shared<dataplane::LargeBuffer>(settings.shape.bytes());
     if (buffer->bytes().empty() || !manager_.publishing().table.next_id()) {
@@ -300,6 +300,9 @@ void TopicEnd::subscribe(Time local, const TopicDeed& deed) {
         return;  // as the engine refuses it
     }
     handler_.time = std::max(handler_.time, deed.handler_time);
+    if (!deed.limits.keeps_idle_feeds) {
+        manager_.subscribing().feeds.limits.idle_feeds = 0;
+    }
     if (deed.since) {
         interest.since = static_cast<std::int64_t>(time_of_day(world_.oracle.origin() + *deed.since));
     }

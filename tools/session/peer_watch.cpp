@@ -26,6 +26,21 @@ const char* reason(Event::Down down) {
 
 }  // namespace
 
+namespace {
+
+std::string describe_refusal(const Event& event) {
+    const std::string log = fmt::format("'{}' of '{}'", event.topic(), event.peer.name());
+    if (event.last != 0) {
+        return fmt::format(
+            "{} is not read, because this node reads {} topics, which is the limit: use narrower patterns", log,
+            event.first);
+    }
+    return log + " has no room for another subscriber" +
+           (event.first != 0 ? fmt::format(" (its subscribers_max is {})", event.first) : "");
+}
+
+}  // namespace
+
 std::string describe(const Event& event) {
     const std::string_view name = event.peer.name();
     const std::string_view topic = event.topic();
@@ -47,7 +62,7 @@ std::string describe(const Event& event) {
         case Event::Kind::topic_gap:
             return fmt::format("messages {}..{} of '{}' from '{}' are skipped", event.first, event.last, topic, name);
         case Event::Kind::topic_refused:
-            return fmt::format("'{}' of '{}' has no room for another subscriber", topic, name);
+            return describe_refusal(event);
         case Event::Kind::subscriber_joined:
             return fmt::format("'{}' reads '{}' from message {}", name, topic, event.first);
         case Event::Kind::subscriber_left:

@@ -15,6 +15,7 @@
 #include "tools/output/standard_error.hpp"
 #include "tools/session/keep_polling.hpp"
 #include "tools/session/nap.hpp"
+#include "tools/session/peer_watch.hpp"
 #include "tools/session/session.hpp"
 #include "tools/support/bytes.hpp"
 #include "tools/support/text.hpp"
@@ -197,8 +198,7 @@ public:
             say("bowline record: messages {}..{} of '{}' from '{}' were taken back by its crash\n", event.first,
                 event.last, event.topic(), event.peer.name());
         } else if (event.kind == Event::Kind::topic_refused) {
-            say("bowline record: '{}' has no room for another subscriber of '{}'; waiting for one to leave\n",
-                event.peer.name(), event.topic());
+            say("bowline record: {}; waiting for room\n", describe(event));
         } else if (event.kind == Event::Kind::peer_up) {
             gone_at_.erase(event.peer);
         } else if (event.kind == Event::Kind::peer_down) {

@@ -11,6 +11,7 @@
 #include "tools/output/progress.hpp"
 #include "tools/output/shell_word.hpp"
 #include "tools/output/standard_error.hpp"
+#include "tools/session/peer_watch.hpp"
 #include "tools/traffic/topic_text.hpp"
 
 namespace bowline::tools {
@@ -84,9 +85,8 @@ void SubReport::ingest_notice(const Event& event, bool is_logged) {
 }
 
 void SubReport::refused(const Event& event) {
-    lines_ += json_ ? json_about_log("topic_refused", event, nlohmann::ordered_json::object())
-                    : fmt::format("'{}' of '{}' has no room for another subscriber: waiting for one to leave\n",
-                                  event.topic(), event.peer.name());
+    lines_ += json_ ? json_about_log("topic_refused", event, {{"limit", event.first}})
+                    : describe(event) + (event.last == 0 ? ": waiting for one to leave\n" : "\n");
 }
 
 /// For people, the engine has logged a warning.

@@ -9,6 +9,7 @@
 #include "tools/cli/errors.hpp"
 #include "tools/process/stop_flag.hpp"
 #include "tools/session/nap.hpp"
+#include "tools/session/peer_watch.hpp"
 #include "tools/session/session.hpp"
 #include "tools/support/text.hpp"
 #include "tools/traffic/ingest_tally.hpp"
@@ -149,8 +150,7 @@ void TopicFeed::on_event(const Event& event) {
     } else if (event.kind == Kind::topic_rewound) {
         report_.rewound(event);
     } else if (event.kind == Kind::topic_ended) {
-        sources_[event.peer].open_topics.erase(std::string(event.topic()));
-        report_.ended(event);
+        on_ended(event);
     } else if (event.kind == Kind::leader_down || event.kind == Kind::leader_up) {
         event.kind == Kind::leader_down ? void(leaderless_.emplace(event.topic(), Clock::now()))
                                         : void(leaderless_.erase(std::string(event.topic())));
@@ -168,6 +168,8 @@ void TopicFeed::on_event(const Event& event) {
         ingest_failure_ = describe_ingest_failure(event);
     } else if (event.kind == Kind::topic_refused) {
         report_.refused(event);
+        refusals_[{std::string(event.peer.name()), std::string(event.topic())}] = describe(event);
+        is_done_ = is_done_ || event.last != 0;
     } else if (event.kind == Kind::subscription_denied || event.kind == Kind::publisher_denied) {
         report_.denied(event);
         // To ignore a publisher that has never been read is no failure.
@@ -206,7 +208,24 @@ void TopicFeed::on_range(const Event& event) {
     }
 }
 
+/// A log may begin again, so it is known for about as long as the engine keeps its position.
+void TopicFeed::on_ended(const Event& event) {
+    constexpr std::uint64_t kEndsKept = 65'536;
+    sources_[event.peer].open_topics.erase(std::string(event.topic()));
+    report_.ended(event);
+    logs_[{std::string(event.peer.name()), std::string(event.topic())}].ended_as = ++ends_;
+    if (ends_ % (kEndsKept / 8) == 0) {
+        std::erase_if(logs_, [this](const auto& log) {
+            return log.second.ended_as != 0 && log.second.ended_as + kEndsKept < ends_;
+        });
+    }
+}
+
 void TopicFeed::on_started(const Event& event) {
+    std::erase_if(refusals_, [&](const auto& it) {
+        return it.first.second == event.topic() &&
+               (it.first.first == event.peer.name() || event.peer.name() == own_name_);
+    });
     sources_[event.peer].publishes = true;
     sources_[event.peer].open_topics.emplace(event.topic());
     lift_denials(event.peer, event.topic());
@@ -316,6 +335,9 @@ Result<void> TopicFeed::finish(const Result<void>& outcome, const std::vector<To
     std::vector<std::string> losses;
     if (!ingest_failure_.empty()) {
         losses.push_back(ingest_failure_);
+    }
+    if (!refusals_.empty()) {
+        losses.push_back(refusals_.begin()->second);
     }
     if (report_.gaps() != 0) {
         losses.push_back(fmt::format("missed {} messages, in {} {}", report_.missed(), report_.gaps(),

@@ -87,8 +87,9 @@ private:
 
     struct Log {
         std::uint64_t epoch = 0;
-        std::uint64_t floor = 0;  ///< `--from NUMBER`, unless the log had a position or has replaced another
-        std::uint64_t next = 0;   ///< only kept up to `floor`
+        std::uint64_t floor = 0;     ///< `--from NUMBER`, unless the log had a position or has replaced another
+        std::uint64_t next = 0;      ///< only kept up to `floor`
+        std::uint64_t ended_as = 0;  ///< counts the ends from 1; 0: it has not ended
     };
     struct Source {
         bool publishes = false;
@@ -104,6 +105,7 @@ private:
     void note_what_is_left_out();
     Result<void> check_for_a_stop();
     void on_started(const Event& event);
+    void on_ended(const Event& event);
     void on_range(const Event& event);
     void lift_denials(Peer publisher, std::string_view topic);
     Result<void> look_for_the_end(Clock::time_point now);
@@ -117,6 +119,8 @@ private:
     std::set<std::pair<std::string, std::string>> denials_;
     const std::string own_name_ = engine_.view().self;
     std::string ingest_failure_;
+    std::map<std::pair<std::string, std::string>, std::string> refusals_;  ///< for lack of room, until the log starts
+    std::uint64_t ends_ = 0;
     DeferredMessages deferred_;
     int descriptor_ = -1;
     std::vector<Subscription> subscriptions_;

@@ -42,6 +42,7 @@ public:
     [[nodiscard]] const Topic* find(std::string_view name) const { return side_.table.find(name); }
     [[nodiscard]] const Topic* at(TopicId id) const { return side_.table.at(id); }
     void close(Topic& topic) const { side_.table.close(topic); }
+    void discard(const Topic& topic) const { side_.table.discard(topic); }
 
     // See MessageWriter.
     [[nodiscard, gnu::always_inline]] Refusal make_room(Topic& topic, std::size_t size,

@@ -75,4 +75,21 @@ std::optional<SubscriberCalls::Carrier> SubscriberCalls::carrier_of(const Item& 
     return find_carrier(manager_, feed.peer, ends_run);
 }
 
+NameId SubscriberCalls::name_id_of(const Item& event) const {
+    if (event.label == 0) {
+        return event.kind == Item::Kind::refused ? event.size : 0;
+    }
+    return event.label >= kOwnLabel ? manager_.publishing().table.name_of(event.label)
+                                    : side_.feeds.at(event.label).offer.name;
+}
+
+std::span<const JournalLink::Epoch> SubscriberCalls::epochs_of(PeerIndex publisher, std::string_view topic,
+                                                               std::uint64_t epoch) const {
+    const Feed* feed = side_.feeds.find_replicated(topic);
+    if ((feed == nullptr || feed->epoch != epoch) && publisher <= manager_.context().self()) {
+        feed = side_.feeds.source(publisher).named(topic);
+    }
+    return feed != nullptr ? feed->opening.epochs.list() : std::span<const JournalLink::Epoch>();
+}
+
 }  // namespace bowline::topics

@@ -57,8 +57,13 @@ public:
     // Of the feed with an item's label.
     [[nodiscard]] std::uint64_t epoch_of(Label label) const { return side_.feeds.at(label).epoch; }
     [[nodiscard]] std::uint64_t subscription_of(Label label) const { return side_.feeds.at(label).subscription; }
-    /// Those of its publisher's journal, after ask_for_epochs().
-    [[nodiscard]] decltype(auto) epochs_of(Label label) const { return side_.feeds.at(label).opening.epochs.list(); }
+
+    /// The topic of any event, which the application may keep for longer than its label is valid.
+    [[nodiscard]] NameId name_id_of(const Item& event) const;
+    [[nodiscard]] std::string_view text_of(NameId name) const { return manager_.context().names.text(name); }
+    /// Those of the journal that has started in `epoch`, after ask_for_epochs().
+    [[nodiscard]] std::span<const JournalLink::Epoch> epochs_of(PeerIndex publisher, std::string_view topic,
+                                                                std::uint64_t epoch) const;
     void ask_for_epochs() const { side_.opener.ask_for_epochs(); }
     /// Whether this node has read a replicated topic up to that position.
     [[nodiscard]] bool has_read(std::string_view topic, std::uint64_t epoch, std::uint64_t next) const {

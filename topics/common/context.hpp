@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <functional>
 #include <memory_resource>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "topics/common/exact_clock.hpp"
 #include "topics/common/figures_lock.hpp"
 #include "topics/common/item.hpp"
+#include "topics/common/name_table.hpp"
 #include "topics/common/outbox.hpp"
 #include "topics/common/permission_guard.hpp"
 
@@ -38,17 +40,22 @@ using NameOf = std::function<std::string_view(PeerIndex)>;
 
 /// What all parts of this layer share. They run on the application's thread, and are pure.
 struct TopicContext {
-    TopicContext(dataplane::topics::SharedState& state, NameOf names,
+    TopicContext(dataplane::topics::SharedState& state, NameOf peer_names,
                  std::pmr::memory_resource* resource = std::pmr::new_delete_resource(),
                  FiguresLock::Pause pause = nullptr)
         : shared(state),
           outbox(state, resource),
-          name_of(std::move(names)),
+          name_of(std::move(peer_names)),
           guard(outbox, items, name_of),
           memory(resource),
           lock(pause) {}
 
     [[nodiscard]] PeerIndex self() const { return outbox.self(); }
+    void warn(const std::string& line) const {
+        if (guard.hooks.log) {
+            guard.hooks.log(protocol::LogLevel::warning, line);
+        }
+    }
     /// Whether items are waiting for the application.
     [[nodiscard]] bool has_items() const { return items.data() + first_item != items.data() + items.size(); }
     /// While a poll hands out items: the only one, if that is a run. Otherwise nullptr.
@@ -71,6 +78,7 @@ struct TopicContext {
     ExactClock clock;
     mutable FiguresLock lock;
     Agenda agenda;
+    NameTable names{memory};
 };
 
 }  // namespace bowline::topics

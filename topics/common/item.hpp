@@ -12,7 +12,7 @@ namespace bowline::topics {
 
 using dataplane::PeerIndex;
 
-/// Names a topic for as long as the node runs: one of its own, or one that it has read from a peer. 0: none.
+/// Names one of the node's own topics for as long as it runs, or a feed for as long as an item refers to it. 0: none.
 using Label = std::uint32_t;
 inline constexpr Label kOwnLabel = 1U << 31U;  ///< plus a count of its topics from 0; the others count feeds from 1
 
@@ -25,7 +25,8 @@ struct Item {
         keyed_message,  ///< `second` is its key
         started,        ///< `second` is the epoch
         gap,            ///< up to `second`
-        refused,
+        refused,  ///< `number`: the limit. If that is this node's, `second` is 1, and `size` is the NameId in place of
+                  ///< a label
         joined,
         left,          ///< `second`: handled
         hold_expired,  ///< the same

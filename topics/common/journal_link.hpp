@@ -42,7 +42,7 @@ struct JournalBells {
 };
 
 /// All that a topic and its journal share. The topic's side never touches the disk.
-class JournalLink {
+class JournalLink : public std::enable_shared_from_this<JournalLink> {
 public:
     enum class State : std::uint8_t { writing, full, failed };
     /// The messages of an epoch end where the next one begins.

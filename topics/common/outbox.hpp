@@ -33,6 +33,11 @@ public:
     [[nodiscard]] std::uint32_t generation(PeerIndex peer) const { return generations_[peer]; }
     /// What has not left is void.
     void begin_generation(PeerIndex peer, std::uint32_t generation);
+    /// The peer's stream is never going to flow again. What its cursors may read is kept until the next generation.
+    void forget(PeerIndex peer) {
+        hellos_[peer] = 0;
+        waiting_.erase(peer);
+    }
     /// The flags of the `hello` on the peer's present stream.
     void set_hello(PeerIndex peer, std::uint8_t flags) { hellos_[peer] = flags; }
     [[nodiscard]] bool has_said(PeerIndex peer, std::uint8_t flag) const { return (hellos_[peer] & flag) != 0; }

@@ -151,8 +151,25 @@ void Journal::attach(std::unique_ptr<topics::JournalLink> link, const std::strin
     serve(*links_.emplace_back(std::move(link)), path, shown, std::move(writer), written);
 }
 
+/// A closed topic, a feed or a report may still have one.
+void Journal::free_unused_links() {
+    std::erase_if(links_, [this](const std::shared_ptr<topics::JournalLink>& link) {
+        if (link->threads != 0 || link.use_count() != 1) {
+            return false;
+        }
+        std::erase_if(awaited_, [&](const AwaitedLog& it) { return it.link == link.get(); });
+        for (const std::unique_ptr<Log>& log : logs()) {
+            if (log->link == link.get()) {
+                log->link = nullptr;
+            }
+        }
+        return true;
+    });
+}
+
 void Journal::serve(topics::JournalLink& link, const std::string& path, const dataplane::topics::LogView& shown,
                     std::shared_ptr<journal::Writer> writer, const dataplane::topics::LogView& written) {
+    free_unused_links();
     const auto is_free = [](const std::unique_ptr<Log>& it) { return !it->is_written && !it->is_read; };
     const auto place = static_cast<std::size_t>(std::ranges::find_if(logs(), is_free) - logs().begin());
     if (place == count_) {
@@ -223,6 +240,7 @@ namespace {
 
 /// The calling thread is done with a closed topic.
 void let_go(std::atomic<bool>& is_used, topics::JournalLink& link) {
+    const std::shared_ptr<const void> keep = link.shared_from_this();
     is_used = false;
     --link.threads;
     link.ring();

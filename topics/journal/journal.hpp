@@ -153,6 +153,7 @@ private:
                                                      std::uint64_t wall_ns) const;
     void serve(topics::JournalLink& link, const std::string& path, const dataplane::topics::LogView& shown,
                std::shared_ptr<journal::Writer> writer, const dataplane::topics::LogView& written);
+    void free_unused_links();
     void report_recovery(const std::string& topic, const journal::Writer& writer) const;
 
     std::unique_ptr<journal::Folder> folder_;
@@ -168,7 +169,7 @@ private:
     std::array<std::unique_ptr<Log>, protocol::topics::kTopicsMax> logs_;
     std::atomic<std::size_t> count_{0};
     std::atomic<std::size_t> published_{0};
-    std::vector<std::unique_ptr<topics::JournalLink>> links_;  ///< also of closed topics, whose handles read them
+    std::vector<std::shared_ptr<topics::JournalLink>> links_;  ///< only this thread may destroy one
     ReplayBudget budget_;
     std::size_t turn_ = 0;  ///< of the log after the last that has spent of the budget
 };

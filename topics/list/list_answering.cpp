@@ -118,7 +118,7 @@ void ListAnswering::step(protocol::Time now, PeerIndex peer, Answer& answer) {
 void ListAnswering::send_topic(protocol::Time now, PeerIndex peer, const Answer& answer, const Topic& topic) {
     protocol::wire::TopicFigures figures{
         .sent = topic.front().writer.next_number() - 1,
-        .age_ns = static_cast<std::uint64_t>(std::max<std::int64_t>((now - topic.born).ns(), 0)),
+        .age_ns = static_cast<std::uint64_t>(std::max<std::int64_t>((now - topic.born()).ns(), 0)),
         .oldest = topic.writer.view().oldest_number(),
         .is_replicated = topic.settings.role == Role::replicated,
         .leads = topic.replica.leader_epoch != 0};

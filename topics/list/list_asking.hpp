@@ -54,6 +54,7 @@ public:
 
     void on_hello(PeerIndex peer, const protocol::topics::Frame& frame);
     void on_new_stream(PeerIndex peer);
+    void forget(PeerIndex peer) { sources_.erase(peer); }
     /// Takes a frame of an answer. False if it is malformed, or if it was not asked for.
     bool on_answer(PeerIndex peer, const protocol::topics::Frame& frame);
 

@@ -40,6 +40,7 @@ Figures::Published published_figures(const TopicContext& node, const Topic& topi
     figures.back_pressured = topic.front().gate.refusals();
     figures.group = context != nullptr ? context->setup.group_of(0, topic.name).ip.to_string() : "";
     figures.journal = topic.journal;
+    figures.keep_journal = topic.journal != nullptr ? topic.journal->weak_from_this().lock() : nullptr;
     for (Figures::Subscriber& subscriber : figures.subscribers) {
         subscriber.lag = figures.sent - subscriber.handled;
     }

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -36,8 +37,9 @@ struct Figures {
         std::uint64_t keys = 0;
         std::uint64_t back_pressured = 0;  ///< refused sends
         std::vector<Subscriber> subscribers;
-        std::string group = {};                ///< of line A; empty: none
-        const JournalLink* journal = nullptr;  ///< valid as long as the topic manager, and read on any thread
+        std::string group = {};                         ///< of line A; empty: none
+        const JournalLink* journal = nullptr;           ///< read on any thread
+        std::shared_ptr<const void> keep_journal = {};  ///< must not outlive the topic manager
     };
     /// What this node reads of one publisher under one name.
     struct Feed {

@@ -80,6 +80,7 @@ bool FrameRouter::on_replication(Time now, PeerIndex peer, const Frame& frame) {
             subscribing_.channels.on_frame(peer, frame);
             return true;
         case FrameKind::end:
+            subscribing_.publishers.before_end(now, peer, frame);
             return subscribing_.endings.on_end(peer, frame);
         case FrameKind::end_ack:
             return publishing_.closer.on_end_ack(peer, frame);
@@ -131,6 +132,19 @@ void FrameRouter::on_liveness(Time now, PeerIndex peer, bool is_up) {
     if (replication_ != nullptr) {
         replication_->on_liveness(peer, is_up);
     }
+}
+
+bool FrameRouter::release(PeerIndex peer, std::uint64_t incarnation) {
+    if (publishing_.is_held_by(peer) || !subscribing_.reclaimer().has_read_all_of(peer)) {
+        return false;
+    }
+    node_.guard.set_known_to(peer, false);
+    publishing_.release(peer, incarnation);
+    list_answering_->on_new_stream(peer);
+    list_asking_->forget(peer);
+    const bool has_no_feeds = subscribing_.reclaimer().release(peer);
+    node_.outbox.forget(peer);
+    return has_no_feeds;
 }
 
 void FrameRouter::on_rules(Time now, const Permissions& before) {

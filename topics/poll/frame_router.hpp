@@ -44,6 +44,8 @@ public:
     /// The peer's stream has been replaced: by that of another process if `has_restarted`.
     void on_new_stream(Time now, PeerIndex peer, bool has_restarted);
     void on_liveness(Time now, PeerIndex peer, bool is_up);
+    /// For a peer whose frames have all been read. See Publishing::release() and TopicManager::release_peer().
+    bool release(PeerIndex peer, std::uint64_t incarnation);
     /// The guard has new rules in place of `before`.
     void on_rules(Time now, const Permissions& before);
 

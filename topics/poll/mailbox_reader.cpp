@@ -119,7 +119,7 @@ inline bool MailboxReader::read_mailbox(PeerInput& input, std::size_t packets) {
         borrow(input);
         return true;
     }
-    const auto listens = [&] { return node_.outbox.backlog(peer) < kBacklogMax; };
+    const auto listens = [&] { return node_.outbox.backlog(peer) < kBacklogMax || !state.is_up; };
     // What a stream has delivered comes before its end. A stream that began and ended unseen has only said hello.
     for (; input.read != end && input.read - begin < packets && listens(); ++input.read) {
         const std::uint32_t of = input.mailbox->received(input.read).generation;
@@ -209,6 +209,7 @@ inline bool MailboxReader::read_multicast(PeerIndex peer, std::size_t packets, s
         const std::uint64_t incarnation = shared_state_.mailbox(peer)->incarnation();
         node_.outbox.begin_generation(peer, state.generation);
         router_.on_new_stream(now, peer, std::exchange(input.incarnation, incarnation) != incarnation);
+        publishing_.closer.on_arrival(peer, incarnation);
     }
     if (std::exchange(input.is_up, state.is_up) != state.is_up) {
         router_.on_liveness(now, peer, state.is_up);
@@ -284,6 +285,30 @@ void MailboxReader::release() {
         }
         shared_state_.call_worker(input.peer, *input.mailbox);
     }
+}
+
+/// The positions in the mailbox and its generation go on counting, so nothing of this peer is valid for the next.
+[[gnu::cold]] bool MailboxReader::release_peer(PeerIndex peer) {
+    PeerInput& input = inputs_[peer];
+    if (dataplane::topics::Mailbox* const mailbox = shared_state_.mailbox(peer)) {
+        dataplane::multicast::MulticastContext* const context = shared_state_.multicast_context.get();
+        const dataplane::topics::Mailbox::State state = mailbox->state();
+        if (state.word() != input.state || mailbox->published() != input.read ||
+            (context != nullptr && context->peer_state(peer)->queue.published() != input.multicast_read)) {
+            shared_state_.add_caller(peer);
+            return false;
+        }
+        if (state.is_up || !router_.release(peer, state.has_stopped ? 0 : input.incarnation)) {
+            return false;
+        }
+        mailbox->vacate();
+        if (context != nullptr) {
+            context->sources.clear(peer);
+        }
+    }
+    input.incarnation = 0;
+    shared_state_.set_uses_no_topics(peer, false);
+    return true;
 }
 
 void MailboxReader::check_invariants() const {

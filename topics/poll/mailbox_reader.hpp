@@ -32,6 +32,8 @@ public:
     bool read_again(Time now);
     void skim();
     void read_own(Time now);
+    /// See TopicManager::release_peer(), which also waits for the items. It needs the figures' lock.
+    bool release_peer(PeerIndex peer);
     /// Whether items may point into packets.
     [[nodiscard]] bool has_borrowed() const { return borrowed_ != nullptr; }
     /// Gives those packets back to the workers.

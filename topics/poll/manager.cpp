@@ -15,6 +15,12 @@ namespace {
 /// A refill, and an event for each topic of a peer that has gone.
 constexpr std::size_t kItemsReserved = 2 * kRefillItems + protocol::topics::kTopicsMax;
 
+void take_permissions(Time now, TopicContext& node, FrameRouter& router, Permissions& next) {
+    if (node.agenda.take(News::rules)) {
+        router.on_rules(now, node.guard.replace_rules(std::exchange(next, {})));
+    }
+}
+
 /// Removes the first `count` messages from a run.
 void drop_messages(Item& run, std::size_t count) {
     const std::size_t bytes = protocol::topics::measure_run({run.bytes, run.size}, count).bytes;
@@ -81,6 +87,15 @@ bool TopicManager::is_cancelled(std::uint64_t subscription) const {
            std::ranges::find(cancelled_, subscription) != cancelled_.end();
 }
 
+[[gnu::cold]] bool TopicManager::release_peer(PeerIndex peer) {
+    const auto has_its_items = [&] {
+        return std::ranges::any_of(std::span(node_.items).subspan(node_.first_item),
+                                   [peer](const Item& item) { return item.peer == peer; });
+    };
+    const std::unique_lock lock(node_.lock, std::try_to_lock);
+    return lock && !has_its_items() && mailboxes_.release_peer(peer) && !has_its_items();
+}
+
 void TopicManager::begin_replication(replicas::Host host) {
     publishing_.opens.set_wall_clock(host.wall_ns);
     replication_ = std::make_unique<replicas::Replication>(
@@ -111,13 +126,7 @@ void TopicManager::set_permissions(Permissions rules) {
 
 void TopicManager::apply_permissions(Time now) {
     const std::lock_guard lock(node_.lock);
-    take_permissions(now);
-}
-
-void TopicManager::take_permissions(Time now) {
-    if (node_.agenda.take(News::rules)) {
-        router_.on_rules(now, node_.guard.replace_rules(std::exchange(next_rules_, {})));
-    }
+    take_permissions(now, node_, router_, next_rules_);
 }
 
 // — a poll —
@@ -162,7 +171,7 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
         return;
     }
     if (const std::unique_lock lock(node_.lock, std::try_to_lock); lock) {
-        take_permissions(now);
+        take_permissions(now, node_, router_, next_rules_);
         if (agenda.take(News::searches)) {
             publishing_.opens.answer_searches(now);
         }
@@ -324,8 +333,7 @@ bool TopicManager::is_drained() const {
 
 std::string_view TopicManager::name_of(Label label) const {
     if (label >= kOwnLabel) {
-        const Topic* const topic = publishing_.table.labelled(label);
-        return topic != nullptr ? topic->name : std::string_view();
+        return node_.names.text(publishing_.table.name_of(label));
     }
     return label - 1 < subscribing_.feeds.all().size() ? subscribing_.feeds.all()[label - 1].name : std::string_view();
 }

@@ -48,6 +48,10 @@ public:
     }
     /// Whether it has been cancelled, even if that has not taken effect yet.
     [[nodiscard]] bool is_cancelled(std::uint64_t subscription) const;
+    /// Forgets a peer that is down, so that its index can go to another name (R49). Its present association must never
+    /// come up again, and its name must stay until this has returned true. Until then, poll and call it again: it waits
+    /// for the application to get the peer's items, and for the peer's holds to expire. It leaves out Replication.
+    [[nodiscard]] bool release_peer(PeerIndex peer);
     /// See Denials.
     void know_as_replicated(std::string_view name);
     // The parts, for this layer, the simulator and tests. The engine uses topics/calls/.
@@ -169,7 +173,6 @@ private:
     /// Returns whether there may be more.
     bool read_more(Time now);
     void take_news(Time now);
-    void take_permissions(Time now);
     void release();
     void apply_cancels();
 

@@ -36,7 +36,7 @@ constexpr Duration kQuietAfter = Duration::us(50);
         *kept++ = topic;
         topic->writer.stay_active(!topic->gate.is_quiet());
         if (before != 0) [[unlikely]] {  // otherwise activate() has just made a mark
-            topic->early_times.mark(now - topic->born, next);
+            topic->early_times.mark(now - topic->born(), next);
         }
         if (before == 0 || topic->early_times.wants_every_poll()) {
             topic->gate.mark_next_send();
@@ -91,7 +91,7 @@ void Activity::find_quiet(Time now) {
     }
     node_.agenda.call_replicas(std::exchange(topic.replica.own_leader, 0));
     if (topic.settings.role == Role::plain) {
-        topic.early_times.mark(table_.now(topic.born) - topic.born, topic.writer.next_number() - 1);
+        topic.early_times.mark(table_.now(topic.born()) - topic.born(), topic.writer.next_number() - 1);
     }
     const bool is_looked_at_next = !topic.gate.is_active() && (look_at_.is_never() || look_at_ == Time());
     if (!is_looked_at_next && topic.settings.role != Role::submissions && topic.early_times.wants_every_poll()) {

@@ -86,10 +86,10 @@ Time Closer::hellos_due(const Topic& topic) const {
     }
     for (PeerIndex peer = 0; peer != node_.self(); ++peer) {
         if (node_.outbox.generation(peer) != 0 && !offers_.greeted().contains(peer) && offers_.is_up(peer)) {
-            return topic.born + kHelloTime;
+            return topic.born() + kHelloTime;
         }
     }
-    return table_.labelled(kOwnLabel)->born + kHelloTime;
+    return table_.first_born() + kHelloTime;
 }
 
 /// A peer acknowledges the end only after its open, so one that has subscribed in time is not left out.
@@ -111,6 +111,7 @@ void Closer::tell_gone(Time now, Topic& topic) {
                      .a = topic.epoch,
                      .b = topic.writer.next_number()};
     const LastEnd last_end{gone, topic.journal != nullptr ? topic.journal->first : 1};
+    end_for_absent(last_end);
     topic.peers.refused.clear();
     searches_.erase(topic);
     for (auto& [peer, subscriber] : topic.subscribers) {
@@ -125,7 +126,7 @@ void Closer::tell_gone(Time now, Topic& topic) {
             offers_.warn_of_old_peer(topic, peer,
                                      "it is not told that the topic is closed, and will not read that name again");
         } else if (!subscriber.has_died) {
-            unheard_ends_[{peer, topic.id}] = last_end;
+            unheard_ends_.insert_or_assign({peer, topic.id}, last_end);
         }
     }
     for (const auto& [peer, greeting] : offers_.greeted()) {
@@ -174,7 +175,67 @@ bool Closer::on_end_ack(PeerIndex peer, const Frame& frame) {
     return true;
 }
 
+void Closer::remember(PeerIndex peer, std::uint64_t incarnation) {
+    const auto add = [&](TopicId topic, const std::optional<LastEnd>& end) {
+        absent_.push_back({node_.names.add(node_.name_of(peer)), incarnation, topic, end});
+        if (absent_.size() > kAbsentMax) {
+            absent_.pop_front();
+        }
+    };
+    const auto is_read = [peer](const Topic& topic) {
+        return topic.subscribers.contains(peer) && !topic.subscribers.at(peer).has_died;
+    };
+    for (Absent& it : absent_) {
+        if (it.peer == peer && !is_read(*table_.at(it.topic))) {
+            it.peer.reset();
+        }
+    }
+    for (auto end = unheard_ends_.lower_bound({peer, 0}); end != unheard_ends_.end() && end->first.first == peer;
+         ++end) {
+        add(end->first.second, end->second);
+    }
+    for (const Topic* const topic : table_.topics()) {
+        if (topic->settings.role == Role::plain && is_read(*topic)) {
+            add(topic->id, std::nullopt);
+        }
+    }
+}
+
+void Closer::on_arrival(PeerIndex peer, std::uint64_t incarnation) {
+    const NameId name = absent_.empty() ? 0 : node_.names.find(node_.name_of(peer));
+    if (name == 0) {
+        return;
+    }
+    for (Absent& it : absent_) {
+        if (it.name == name && it.incarnation == incarnation) {
+            it.peer = peer;
+            if (it.end) {
+                unheard_ends_.insert_or_assign({peer, it.topic}, *it.end);
+            }
+        }
+    }
+    absent_.remove_if([](const Absent& it) { return it.peer && it.end; });
+}
+
+/// One that has returned, but has not been offered the topic again, would not be told otherwise.
+void Closer::end_for_absent(const LastEnd& end) {
+    for (Absent& it : absent_) {
+        if (it.topic != end.frame.topic || it.end) {
+            continue;
+        }
+        it.end = end;
+        if (it.peer) {
+            unheard_ends_.insert_or_assign({*it.peer, it.topic}, end);
+            if (node_.outbox.knows_symbols(*it.peer) && !offers_.is_introduced(*table_.at(it.topic), *it.peer)) {
+                send_gone(*it.peer, end);
+            }
+        }
+    }
+    absent_.remove_if([](const Absent& it) { return it.peer && it.end; });
+}
+
 void Closer::on_restart(PeerIndex peer) {
+    absent_.remove_if([peer](const Absent& it) { return it.peer == peer; });
     std::erase_if(unheard_ends_, [peer](const auto& entry) { return entry.first.first == peer; });
     for (Topic* const topic : table_.is_stopping() ? table_.topics() : table_.closing()) {
         topic->peers.unaware.erase(peer);

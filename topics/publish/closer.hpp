@@ -2,7 +2,9 @@
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <map>
+#include <optional>
 #include <utility>
 
 #include "topics/common/context.hpp"
@@ -42,6 +44,10 @@ public:
     void repeat_ends(PeerIndex peer);
     /// Another process has taken the peer's place.
     void on_restart(PeerIndex peer);
+    /// That process loses its index, but may return. Call before its subscribers are removed.
+    void remember(PeerIndex peer, std::uint64_t incarnation);
+    /// That process has got an index, and its stream has yet to say hello.
+    void on_arrival(PeerIndex peer, std::uint64_t incarnation);
     void check_invariants() const;
 
 private:
@@ -51,6 +57,17 @@ private:
         std::uint64_t first = 1;  ///< the first number since it was published
     };
 
+    /// A subscriber that has lost its index, and is owed the end of a topic (R49).
+    struct Absent {
+        NameId name = 0;
+        std::uint64_t incarnation = 0;
+        TopicId topic = 0;
+        std::optional<LastEnd> end = {};     ///< nothing while the topic is there
+        std::optional<PeerIndex> peer = {};  ///< once it has returned
+    };
+    static constexpr std::size_t kAbsentMax = 4096;
+
+    void end_for_absent(const LastEnd& end);
     bool continue_closing(Time now, Topic& topic);
     void tell_gone(Time now, Topic& topic);
     void send_gone(PeerIndex peer, const LastEnd& end);
@@ -68,6 +85,7 @@ private:
     Hooks hooks_;
     /// The last `end` frames that subscribers have not acknowledged, which each new stream repeats.
     std::pmr::map<std::pair<PeerIndex, TopicId>, LastEnd> unheard_ends_{node_.memory};
+    std::pmr::list<Absent> absent_{node_.memory};  ///< oldest first
 };
 
 }  // namespace bowline::topics

@@ -14,7 +14,7 @@ namespace bowline::topics {
 /// the clock for each message would be too slow, so only some have a mark. Thread: the application's. Pure.
 class EarlyTimes {
 public:
-    explicit EarlyTimes(std::pmr::memory_resource* memory) : marks_(memory) {}
+    explicit EarlyTimes(std::pmr::memory_resource* memory, protocol::Time opened = {}) : born(opened), marks_(memory) {}
 
     /// Until then, and after release(), it takes no marks.
     void reserve() { marks_.reserve(kMarksMax); }
@@ -35,6 +35,8 @@ public:
         const auto found = std::ranges::find_if(marks_, [age](const Mark& it) { return it.age >= age; });
         return found != marks_.end() ? found->number : next;
     }
+
+    const protocol::Time born;  ///< ages count from here
 
 private:
     static constexpr std::size_t kPollMarks = 16;

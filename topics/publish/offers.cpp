@@ -80,7 +80,7 @@ void Offers::offer(Time now, Topic& topic, PeerIndex peer) {
     if (is_spent(topic.id, peer)) {
         return warn_of_old_peer(topic, peer, "it cannot read a topic that has taken the place of a closed one");
     }
-    const auto age = static_cast<std::uint64_t>(std::max<std::int64_t>((table_.now(now) - topic.born).ns(), 0));
+    const auto age = static_cast<std::uint64_t>(std::max<std::int64_t>((table_.now(now) - topic.born()).ns(), 0));
     node_.outbox.send(peer,
                       {.kind = FrameKind::offer,
                        .flags = static_cast<std::uint8_t>(

@@ -4,6 +4,8 @@
 #include <cstddef>
 #include <span>
 
+#include <fmt/core.h>
+
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
 #include "topics/common/frame_words.hpp"
@@ -70,7 +72,7 @@ void Opens::open_from_now(Time now, Topic& topic, PeerIndex peer, Frame frame, s
         return starts_.open(now, topic, peer, frame, key_set);
     }
     const std::int64_t wall_ns = is_replicated ? wall_ns_() : 0;
-    const Duration age = std::max(table_.now(now) - topic.born, Duration());
+    const Duration age = std::max(table_.now(now) - topic.born(), Duration());
     const Duration waited = std::max(duration_in(frame.bytes, 4), Duration());
     const Duration latest = age - waited;
     const Duration earliest = is_older ? latest : duration_in(frame.bytes, 3);
@@ -107,6 +109,11 @@ bool Opens::on_close(Time now, PeerIndex peer, const Frame& frame) {
     }
     if (topic != nullptr) {
         remove_subscriber(now, *topic, peer);
+        if ((frame.flags & protocol::topics::kCloseNoRoom) != 0) {
+            node_.warn(
+                fmt::format("topic '{}' is not read by '{}', because that node reads {} topics, which is its limit",
+                            topic->name, node_.name_of(peer), frame.a));
+        }
     }
     return true;
 }

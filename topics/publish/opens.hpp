@@ -38,6 +38,7 @@ public:
     void report_denied(Topic& topic, PeerIndex peer);
     /// The peer has asked for some topic. No other peer is in a Topic.
     void add_opener(PeerIndex peer) { openers_.insert(peer); }
+    void remove_opener(PeerIndex peer) { openers_.erase(peer); }
     [[nodiscard]] bool is_opener(PeerIndex peer) const { return openers_.contains(peer); }
     void check_invariants() const;
 

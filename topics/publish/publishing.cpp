@@ -49,6 +49,20 @@ void Publishing::on_liveness(Time now, PeerIndex peer, bool is_up) {
     }
 }
 
+bool Publishing::is_held_by(PeerIndex peer) const {
+    return opens.is_opener(peer) && std::ranges::any_of(table.topics(), [peer](const Topic* topic) {
+               return topic->subscribers.contains(peer) && topic->subscribers.at(peer).holds;
+           });
+}
+
+void Publishing::release(PeerIndex peer, std::uint64_t incarnation) {
+    if (incarnation != 0) {
+        closer.remember(peer, incarnation);
+    }
+    on_new_stream(table.now(), peer, true);
+    opens.remove_opener(peer);
+}
+
 void Publishing::on_deadline(Time now) {
     node_.agenda.set(Task::topics, activity.serve(now));
     subscribers.serve(now);

@@ -37,6 +37,10 @@ public:
     /// The peer's stream has been replaced: by that of another process if `has_restarted`.
     void on_new_stream(Time now, PeerIndex peer, bool has_restarted);
     void on_liveness(Time now, PeerIndex peer, bool is_up);
+    /// Whether the peer holds a topic back. For one that is down, that ends after the topic's `hold_limit` (R17).
+    [[nodiscard]] bool is_held_by(PeerIndex peer) const;
+    /// Forgets a peer that is down and holds nothing. `incarnation`: 0 if its process cannot return.
+    void release(PeerIndex peer, std::uint64_t incarnation);
     /// For Task::topics. It needs the figures' lock.
     void on_deadline(Time now);
     /// Asks every subscriber to tell its progress promptly.

@@ -9,6 +9,8 @@
 #include <utility>
 #include <vector>
 
+#include <fmt/core.h>
+
 #include "protocol/mutant.hpp"
 #include "topics/common/frame_words.hpp"
 
@@ -90,7 +92,12 @@ void Starts::open(Time now, Topic& topic, PeerIndex peer, Frame frame, std::uint
         if (topic.subscribers.size() >= topic.settings.subscribers_max &&
             std::ranges::count_if(topic.subscribers, is_listed) >= topic.settings.subscribers_max) {
             topic.peers.refused.insert(peer);
-            node_.outbox.send(peer, {.kind = FrameKind::refuse, .topic = topic.id, .a = frame.a});
+            node_.outbox.send(
+                peer,
+                {.kind = FrameKind::refuse, .topic = topic.id, .a = frame.a, .b = topic.settings.subscribers_max});
+            node_.warn(fmt::format(
+                "topic '{}' refuses '{}' until a subscriber leaves, because it has {}, which is its subscribers_max",
+                topic.name, node_.name_of(peer), topic.settings.subscribers_max));
             return;
         }
         found = topic.subscribers.try_emplace(peer).first;

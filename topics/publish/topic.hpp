@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -103,9 +104,19 @@ struct Topic {
         std::pmr::set<PeerIndex> unaware;   ///< they have not acknowledged its end, or that its replica stops
     };
     struct Closing {
-        protocol::Time gone_at;  ///< at the latest, once it is ending
-        std::uint64_t last = 0;  ///< its last number, once it is not open
-        std::uint8_t flags = 0;  ///< of its `end` frames
+        protocol::Time gone_at;                    ///< at the latest, once it is ending
+        std::uint64_t last = 0;                    ///< its last number, once it is not open
+        std::uint8_t flags = 0;                    ///< of its `end` frames
+        bool is_abandoned = false;                 ///< it is closed, and its replica does not look at it any more
+        std::shared_ptr<const void> keep_journal;  ///< until it is discarded
+    };
+    /// The message that the application is writing.
+    struct Claim {
+        std::uint64_t ticket = 0;
+        std::uint64_t number = 0;
+        std::optional<std::uint64_t> key;
+        /// For a short record that is written in several steps; see MessageWriter::commit_draft().
+        alignas(8) std::array<std::byte, 256> draft = {};
     };
     /// Only replicas and submitters change these.
     struct OfReplica {
@@ -132,11 +143,11 @@ struct Topic {
           name(std::move(called)),
           settings(std::move(wanted)),
           epoch(log_epoch),
-          born(now),
+
           subscribers(records),
           peers(records),
           journal(link),
-          early_times(records) {}
+          early_times(records, now) {}
 
     /// The topic to which the application sends: this one, or its stage.
     [[nodiscard]] Topic& front();
@@ -146,6 +157,7 @@ struct Topic {
     [[nodiscard]] protocol::topics::RecordWord word_for(std::size_t size, bool is_keyed) const {
         return protocol::topics::RecordWord::of(size, is_keyed, is_stamped);
     }
+    [[nodiscard]] protocol::Time born() const { return early_times.born; }
     [[nodiscard]] bool is_replicated() const { return settings.role != Role::plain; }
     [[nodiscard]] bool is_private() const { return settings.role >= Role::replica_log; }
     /// Whether a key that has no slot may have had a message all the same.
@@ -170,7 +182,7 @@ struct Topic {
     const std::string name;
     const TopicSettings settings;
     const std::uint64_t epoch;
-    const protocol::Time born;
+
     std::pmr::map<PeerIndex, Subscriber> subscribers;
     Peers peers;
     JournalLink* const journal;
@@ -178,14 +190,15 @@ struct Topic {
     std::unique_ptr<Stage> stage;
     Closing closing;
     OfReplica replica;
-    EarlyTimes early_times;  ///< only of Role::plain
+    EarlyTimes early_times;  ///< its marks are only of Role::plain
+    Claim claim;
 };
 
 /// The private log of a topic that delivers only what is synced. The journal reads this one. The topic's own log gets
 /// each message later, so nothing that reads that, or its keys, needs to know.
 struct Stage {
     Stage(const Topic& shown, std::span<std::byte> memory)
-        : topic(shown.id, shown.label, shown.name, shown.settings, memory, shown.epoch, shown.born, shown.journal),
+        : topic(shown.id, shown.label, shown.name, shown.settings, memory, shown.epoch, shown.born(), shown.journal),
           cursor(topic.writer.view()),
           released(cursor.number() - 1) {
         topic.gate.set_active(true);  // nobody is to be told of it

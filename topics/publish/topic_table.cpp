@@ -32,8 +32,13 @@ Topic& TopicTable::add(Time now, std::string name, TopicSettings settings, std::
     for (std::pmr::vector<Topic*>* const topics : {&topics_, &slots_}) {
         topics->reserve(protocol::topics::kTopicsMax);
     }
-    Topic& topic = made_.emplace_back(next_id().value(), static_cast<Label>(kOwnLabel + made_.size()), std::move(name),
-                                      std::move(settings), memory, epoch, now, journaling.link, node_.memory);
+    first_born_ = names_.empty() ? now : first_born_;
+    const auto label = static_cast<Label>(kOwnLabel + names_.size());
+    names_.push_back(node_.names.add(name));
+    Topic& topic = made_
+                       .try_emplace(label, next_id().value(), label, std::move(name), std::move(settings), memory,
+                                    epoch, now, journaling.link, node_.memory)
+                       .first->second;
     node_.shared.ready.keep_readers_in(topic.id, topic.gate.awaiting());
     const bool is_new_id = topic.id == slots_.size();
     is_new_id ? slots_.push_back(nullptr) : free_ids_.pop_front();
@@ -64,6 +69,7 @@ void TopicTable::close(Topic& topic) {
         topic.front().gate.seal();
         topic.closing.last = topic.front().writer.next_number() - 1;
         topic.front().writer.end_segment();  // so that the next send looks at that
+        topic.closing.keep_journal = topic.journal != nullptr ? topic.journal->weak_from_this().lock() : nullptr;
         closing_.push_back(&topic);
         look_soon();
     }
@@ -78,6 +84,7 @@ bool TopicTable::free(Topic& topic) {
     if (topic.journal != nullptr) {
         journaled_[topic.id] = nullptr;
     }
+    node_.shared.ready.keep_readers_in(topic.id, awaiting_[topic.id]);
     topic.early_times.release();
     topic.phase = Topic::Phase::closed;
     free_ids_.push_back(topic.id);
@@ -85,7 +92,7 @@ bool TopicTable::free(Topic& topic) {
 }
 
 void TopicTable::check_invariants() const {
-    for (const Topic& topic : made_) {
+    for (const auto& [label, topic] : made_) {
         const bool is_readable = !topic.is_private() && topic.phase < Topic::Phase::gone;
         const bool is_closing = topic.phase != Topic::Phase::open && topic.phase != Topic::Phase::closed;
         BOWLINE_CHECK((at(topic.id) == &topic) == is_readable);

@@ -1,9 +1,11 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <list>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -15,7 +17,7 @@
 
 namespace bowline::topics {
 
-/// Every topic that the node has had, by label and by id.
+/// The node's topics, by label and by id.
 class TopicTable {
 public:
     explicit TopicTable(TopicContext& node) : node_(node) {}
@@ -26,12 +28,18 @@ public:
     [[nodiscard]] Topic* at(std::size_t id) const { return id < slots_.size() ? slots_[id] : nullptr; }
     /// No topic has had this id or a higher one.
     [[nodiscard]] std::size_t ids_used() const { return slots_.size(); }
-    /// Any topic that the node has ever had, or nullptr.
+    /// Also a closed one. nullptr once it has been discarded.
     [[nodiscard]] const Topic* labelled(Label label) const {
-        return label - kOwnLabel < made_.size() ? &made_[label - kOwnLabel] : nullptr;
+        return made_.contains(label) ? &made_.at(label) : nullptr;
     }
+    /// Of any topic that the node has ever had.
+    [[nodiscard]] NameId name_of(Label label) const {
+        return label - kOwnLabel < names_.size() ? names_[label - kOwnLabel] : 0;
+    }
+    /// When the first of those was opened.
+    [[nodiscard]] Time first_born() const { return first_born_; }
     /// Whether some topic is private, or has been closed.
-    [[nodiscard]] bool has_unreadable() const { return made_.size() != topics_.size(); }
+    [[nodiscard]] bool has_unreadable() const { return names_.size() != topics_.size(); }
     /// Also one that is still being closed. Only of Role::plain.
     [[nodiscard]] const Topic* find(std::string_view name) const;
     [[nodiscard]] const std::pmr::vector<Topic*>& closing() const { return closing_; }
@@ -55,6 +63,9 @@ public:
     void free_if(IsFree&& is_free) {
         std::erase_if(closing_, [&](Topic* topic) { return is_free(*topic) && free(*topic); });
     }
+    /// Destroys a topic that is closed.
+    void discard(const Topic& topic) { made_.erase(made_.find(topic.label)); }
+
     void begin_stop() { is_stopping_ = true; }
     [[nodiscard]] bool is_stopping() const { return is_stopping_; }
 
@@ -73,7 +84,9 @@ private:
 
     TopicContext& node_;
     ExactClock clock_;
-    std::deque<Topic> made_;  ///< by label. A closed one stays, because the application has its name and its handle
+    std::map<Label, Topic> made_;
+    std::deque<NameId> names_;  ///< by label
+    Time first_born_;
     std::pmr::vector<Topic*> topics_{node_.memory};
     std::pmr::vector<Topic*> slots_{node_.memory};  ///< by id
     std::pmr::list<TopicId> free_ids_{node_.memory};
@@ -81,6 +94,7 @@ private:
     std::vector<Topic*> journaled_;
     bool is_stopping_ = false;
     bool has_met_old_peer_ = false;
+    std::array<std::uint8_t, protocol::topics::kTopicsMax> awaiting_{};  ///< for ReadyTopics, while an id is free
 };
 
 }  // namespace bowline::topics

@@ -2,11 +2,19 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <string_view>
 
 #include "protocol/mutant.hpp"
 
 namespace bowline::topics {
+
+namespace {
+
+/// A topic looks younger than it is by as long as its offer has waited.
+constexpr Duration kOfferDelayMax = Duration::s(60);
+
+}  // namespace
 
 void Acceptor::accept(Feed& feed, TopicId topic, std::uint64_t subscription) {
     Source& source = feeds_.source(feed.peer);
@@ -47,18 +55,34 @@ void Acceptor::begin(Feed& feed, const Offer& offer, std::uint64_t subscription)
         feed.progress.known_epoch = feed.epoch;
         feed.progress.known_next = feed.next;
     }
+    const std::optional<Bookmark> bookmark = feed.subscription == 0 ? bookmarks_.take(feed) : std::nullopt;
+    if (bookmark) {
+        feed.subscription = subscription;
+        feed.progress.known_epoch = bookmark->epoch;
+        feed.progress.known_next = bookmark->next;
+        feed.opening.was_journaled = bookmark->is_journaled;
+        feed.values.lacks_end = !bookmark->values_version && interest.wants_latest && !interest.wants_initial_values;
+        if (bookmark->epochs != nullptr) {
+            feed.opening.epochs = *bookmark->epochs;
+        }
+    }
     if (feed.progress.known_next == 0 && given != interest.positions.end()) {
         feed.progress.known_epoch = given->epoch;
         feed.progress.known_next = given->next;
     }
     feed.opening.is_from_now = feed.progress.known_next == 0 && !interest.from_first && !interest.since;
     feed.opening.subscribed_at = interest.made;
+    const std::optional<Time> dropped_at =
+        feed.progress.known_next == 0 ? bookmarks_.dropped_at(feed, subscription) : std::nullopt;
+    feed.opening.has_lost_position = false;
     const bool is_young = feed.subscription != 0 ||
                           (offer.born >= interest.made && !protocol::mutated(protocol::Mutant::r15_young_log_from_now));
     if (feed.progress.known_next != 0) {
         // A journal may go on from an earlier epoch. Only its publisher knows how far.
         feed.opening.from =
             offer.is_journaled || feed.progress.known_epoch == offer.epoch ? feed.progress.known_next : 1;
+    } else if (dropped_at && (offer.is_journaled || offer.born < *dropped_at + kOfferDelayMax)) {
+        avoid_repeats(feed, offer, *dropped_at);
     } else if (offer.is_journaled && interest.since) {
         feed.opening.from = protocol::topics::kFromTime;
         feed.opening.since = *interest.since;
@@ -89,8 +113,20 @@ void Acceptor::begin(Feed& feed, const Offer& offer, std::uint64_t subscription)
     feed.log.is_shunned = feed.offer.was_refused = feed.end.is_told = feed.end.is_detached = false;
     feed.parts.bytes.clear();
     endings_.forget_end(feed);
+    feed.end.has_stopped = false;
     selections_.attach(feed, subscription);
+    if (bookmark && feed.selection != nullptr && bookmark->values_version == feed.selection->shared.version) {
+        feed.selection->wants_all_values = false;
+    }
     progress_.choose_what_to_report(feed);
+}
+
+/// The application may have had any message from before its position was dropped (R49).
+void Acceptor::avoid_repeats(Feed& feed, const Offer& offer, Time dropped_at) {
+    feed.opening.from =
+        offer.born < dropped_at + kOfferDelayMax ? protocol::topics::kFromNow : protocol::topics::kFromBirth;
+    feed.opening.is_from_now = false;
+    feed.opening.has_lost_position = true;
 }
 
 }  // namespace bowline::topics

@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "topics/common/context.hpp"
+#include "topics/subscribe/bookmarks.hpp"
 #include "topics/subscribe/denials.hpp"
 #include "topics/subscribe/endings.hpp"
 #include "topics/subscribe/feed_table.hpp"
@@ -17,7 +18,7 @@ namespace bowline::topics {
 class Acceptor {
 public:
     Acceptor(TopicContext& node, Subscriptions& subscriptions, FeedTable& feeds, Progress& progress,
-             Selections& selections, Opener& opener, Endings& endings, Denials& denials)
+             Selections& selections, Opener& opener, Endings& endings, Denials& denials, Bookmarks& bookmarks)
         : node_(node),
           subscriptions_(subscriptions),
           feeds_(feeds),
@@ -25,13 +26,16 @@ public:
           selections_(selections),
           opener_(opener),
           endings_(endings),
-          denials_(denials) {}
+          denials_(denials),
+          bookmarks_(bookmarks) {}
 
     /// Answers the offer of `feed.peer` with that number.
     void accept(Feed& feed, TopicId topic, std::uint64_t subscription);
 
 private:
     void begin(Feed& feed, const Offer& offer, std::uint64_t subscription);
+
+    static void avoid_repeats(Feed& feed, const Offer& offer, Time dropped_at);
 
     TopicContext& node_;
     Subscriptions& subscriptions_;
@@ -41,6 +45,7 @@ private:
     Opener& opener_;
     Endings& endings_;
     Denials& denials_;
+    Bookmarks& bookmarks_;
 };
 
 }  // namespace bowline::topics

@@ -69,6 +69,9 @@ void Denials::deny_pattern(PeerIndex peer, std::uint64_t subscription) {
     const Interest* const interest = subscriptions_.find(subscription);
     if (Feed* const feed = interest != nullptr ? feeds_.feed_named(peer, interest->pattern) : nullptr) {
         report_denied(*feed, Denial::subscriber, subscription, peer);
+        feeds_.note_idle(*feed);
+    } else if (interest != nullptr) {
+        feeds_.report_full(peer, interest->pattern);
     }
 }
 

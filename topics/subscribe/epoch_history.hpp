@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory_resource>
@@ -43,6 +44,9 @@ public:
         std::erase_if(left_, [epoch](Place place) { return place.epoch == epoch; });
     }
     void forget_places() { left_.clear(); }
+    [[nodiscard]] bool knows_others_than(std::uint64_t epoch) const {
+        return lineage_.size() > 1 || std::ranges::any_of(left_, [epoch](Place place) { return place.epoch != epoch; });
+    }
 
 private:
     static constexpr std::size_t kKeptMax = 256;

@@ -18,6 +18,7 @@
 #include "protocol/topics/records.hpp"
 #include "topics/common/context.hpp"
 #include "topics/common/journal_link.hpp"
+#include "topics/common/name_table.hpp"
 #include "topics/subscribe/epoch_history.hpp"
 #include "topics/subscribe/selection.hpp"
 
@@ -30,6 +31,7 @@ struct SharedLog {
         nullptr;                       ///< the same for all logs of a process that are kept
     std::shared_ptr<const void> keep;  ///< both are valid while this lives
     JournalLink* journal = nullptr;    ///< if it is this node's own, and has one
+    std::shared_ptr<const void> keep_journal = {};
 };
 
 /// Gets the logs of publishers on this machine.
@@ -52,6 +54,8 @@ public:
     virtual Answer share(PeerIndex peer, TopicId topic, std::uint64_t epoch) = 0;
     /// The answer that may be pending for this topic is not wanted any more.
     virtual void give_up(PeerIndex /*peer*/, TopicId /*topic*/) {}
+    /// The peer's index is going to another name, although its process may still have logs of this node.
+    virtual void forget(PeerIndex /*peer*/) {}
 };
 
 /// How far the application has got in a feed. Progress changes it.
@@ -104,7 +108,8 @@ struct FeedOffer {
     bool is_valid = false;  ///< on the present stream
     bool is_journaled = false;
     bool was_refused = false;
-    Time born;  ///< the topic, on our clock, and not before the truth
+    NameId name = 0;  ///< never changes
+    Time born;        ///< the topic, on our clock, and not before the truth
     /// The last refusal that the application was told since the last start, with its subscription.
     std::pair<Denial, std::uint64_t> denial = {};
 };
@@ -119,9 +124,10 @@ struct FeedOpening {
     Time subscribed_at;
     bool wants_latest = false;
     bool wants_replay = false;
-    bool was_journaled = false;  ///< at the last start
-    bool is_from_now = false;    ///< its subscription gave it neither a position nor a start in the past
-    std::uint8_t repeats = 0;    ///< of such an open, since the last offer
+    bool was_journaled = false;      ///< at the last start
+    bool is_from_now = false;        ///< its subscription gave it neither a position nor a start in the past
+    bool has_lost_position = false;  ///< see Bookmarks. Its next start reports a gap from 1
+    std::uint8_t repeats = 0;        ///< of such an open, since the last offer
     EpochHistory epochs;
 };
 
@@ -145,6 +151,7 @@ struct FeedEnd {
     std::uint64_t closes_at = 0;  ///< the same, once it has said that the topic is closed
     bool has_failed = false;      ///< see kEndFailed
     bool owes_ack = false;
+    bool has_stopped = false;  ///< its publisher has said farewell
     bool is_told = false;      ///< the application has an item that says so
     bool is_detached = false;  ///< its topic is gone, so any offer of its name is a new topic
 };
@@ -179,15 +186,18 @@ struct Feed {
         std::uint64_t number = 0;
     };
 
-    Feed(Label number, PeerIndex first_peer, std::string_view called, std::pmr::memory_resource* memory)
+    /// `called` outlives it.
+    Feed(Label number, PeerIndex first_peer, std::string_view called, std::pmr::memory_resource* memory, NameId id = 0)
         : label(number),
           publisher(first_peer),
           peer(first_peer),
           log{.cursor = {}, .shared = {}, .scratch = std::pmr::vector<std::uint64_t>(memory)},
-          name(called, memory),
+          name(called),
           parts{Bytes(memory)},
           opening(memory),
-          values{std::pmr::vector<ValuesDue>(memory)} {}
+          values{std::pmr::vector<ValuesDue>(memory)} {
+        offer.name = id;
+    }
 
     /// Takes a `records` frame. False if it is malformed; what is left out then becomes a gap.
     bool take_records(std::uint64_t number, std::span<const std::byte> records, std::vector<Item>& items);
@@ -220,6 +230,8 @@ struct Feed {
         return number == next && number < protocol::topics::kNumberLimit;
     }
     [[nodiscard]] bool has_started() const { return next != 0; }
+    /// It only keeps a place in the FeedTable.
+    [[nodiscard]] bool is_free() const { return name.empty(); }
     [[nodiscard]] bool keeps_hold_at_stop() const;
     /// Whether it has read so much since it told its progress that a publisher which it holds may soon lack room.
     [[nodiscard]] bool has_much_untold() const {
@@ -243,7 +255,7 @@ struct Feed {
     std::uint64_t next = 0;  ///< the number after the last item; 0 until the publisher has stated the first
     FeedProgress progress;
     FeedLog log;
-    const std::pmr::string name;
+    const std::string_view name;
     std::uint64_t epoch = 0;
     std::uint64_t subscription = 0;            ///< that it follows; 0: none
     std::shared_ptr<FeedSelection> selection;  ///< if its subscription leaves messages out

@@ -1,6 +1,11 @@
 #include "topics/subscribe/feed_table.hpp"
 
+#include <memory>
+
+#include <fmt/core.h>
+
 #include "protocol/check.hpp"
+#include "protocol/mutant.hpp"
 
 namespace bowline::topics {
 
@@ -38,13 +43,55 @@ Feed* FeedTable::find_replicated(std::string_view name) const {
 }
 
 Feed* FeedTable::add_feed(PeerIndex peer, std::string_view name) {
-    if (all_.size() == kFeedsMax) {
-        node_.items.push_back({.peer = peer, .kind = Item::Kind::refused});
+    if (is_full()) {
         return nullptr;
     }
+    const NameId id = node_.names.add(name);
+    if (has_idle_surplus()) {
+        look_soon();
+    }
+    if (!free_.empty()) {
+        const Label label = free_.back();
+        free_.pop_back();
+        std::destroy_at(&at(label));
+        return std::construct_at(by_label_[label], label, peer, node_.names.text(id), node_.memory, id);
+    }
     by_label_.resize(all_.size() + 2);
-    Feed& made = all_.emplace_back(static_cast<Label>(all_.size() + 1), peer, name, node_.memory);
+    is_idle_.resize(by_label_.size());
+    Feed& made = all_.emplace_back(static_cast<Label>(all_.size() + 1), peer, node_.names.text(id), node_.memory, id);
     return by_label_[made.label] = &made;
+}
+
+[[gnu::cold]] void FeedTable::report_full(PeerIndex peer, std::string_view name) {
+    node_.items.push_back({.number = limits.feeds,
+                           .second = 1,
+                           .size = node_.names.add(name),
+                           .peer = peer,
+                           .kind = Item::Kind::refused});
+    node_.warn(
+        fmt::format("topic '{}' of '{}' is not read, because this node reads {} topics, which is the limit; cancel a "
+                    "subscription, or use narrower patterns",
+                    name, node_.name_of(peer), limits.feeds));
+}
+
+void FeedTable::note_idle(const Feed& feed) {
+    if (!feed.is_replicated && !is_idle_[feed.label]) {
+        idle_.push_back(feed.label);
+        is_idle_[feed.label] = true;
+        look_by(has_idle_surplus() ? Time() : Time::never());
+    }
+}
+
+void FeedTable::free(Feed& feed) {
+    const Label label = free_.emplace_back(feed.label);
+    Source& its = sources_[feed.peer];
+    its.by_name.erase(feed.name);
+    if (its.feed_of(feed.topic) == &feed) {
+        its.feeds[feed.topic] = nullptr;
+        its.owes_close[feed.topic] = !protocol::mutated(protocol::Mutant::r49_close_forgotten);
+    }
+    std::destroy_at(&feed);
+    std::construct_at(by_label_[label], label, node_.self(), std::string_view(), node_.memory);
 }
 
 bool FeedTable::has_items_of(const Feed& feed, std::size_t from) const {
@@ -69,6 +116,7 @@ void FeedTable::check_invariants() const {
     for (const Feed& feed : all_) {
         BOWLINE_CHECK(&at(feed.label) == &feed);
         feed.check_invariants();
+        BOWLINE_CHECK(!feed.is_free() || feed.subscription == 0);
     }
     for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
         for (const Feed* const feed : sources_[peer].feeds) {

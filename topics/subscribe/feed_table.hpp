@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <bitset>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "topics/common/context.hpp"
+#include "topics/common/work_budget.hpp"
 #include "topics/subscribe/feed.hpp"
 
 namespace bowline::topics {
@@ -46,6 +48,8 @@ struct Source {
     bool is_up = true;
     bool has_stopped = false;
     bool wants_patterns = false;  ///< on the present stream
+    /// By topic: the present process may still take this node for a subscriber, although the feed has been freed.
+    std::bitset<protocol::topics::kTopicsMax> owes_close;
 };
 
 /// Whether `list` has exactly the feeds for which `is_marked` holds, each once.
@@ -55,27 +59,56 @@ template <typename IsMarked>
         feeds, [&](const Feed& feed) { return std::ranges::count(list, &feed) == (is_marked(feed) ? 1 : 0); });
 }
 
-/// What each peer offers, and every feed that the node has had. A feed is never removed, because the application has
-/// its label.
+/// What each peer offers, and the feeds. The label of a feed that has been freed goes to a later one (R49).
 class FeedTable {
 public:
     static constexpr std::size_t kFeedsMax = 65'536;
 
+    /// Tests and the simulator lower these.
+    struct Limits {
+        std::size_t feeds = kFeedsMax;
+        std::size_t idle_feeds = 1024;       ///< that are kept although they could be freed
+        std::size_t final_positions = 1024;  ///< see Bookmarks, like the next
+        std::size_t positions = 65'536;
+    };
+
     explicit FeedTable(TopicContext& node);
 
+    /// By label, including the free ones.
     [[nodiscard]] std::pmr::deque<Feed>& all() { return all_; }
     [[nodiscard]] const std::pmr::deque<Feed>& all() const { return all_; }
     [[nodiscard]] Feed& at(Label label) const { return *by_label_[label]; }
     [[nodiscard]] Source& source(PeerIndex peer) { return sources_[peer]; }
     [[nodiscard]] const Source& source(PeerIndex peer) const { return sources_[peer]; }
     [[nodiscard]] Feed* feed_of(PeerIndex peer, TopicId topic) const { return sources_[peer].feed_of(topic); }
-    /// These two make the feed if there is none. nullptr, after an event, if there are too many.
+    /// These two make the feed if there is none. nullptr if it is_full().
     [[nodiscard]] Feed* feed_named(PeerIndex peer, std::string_view name);
     [[nodiscard]] Feed* replicated_feed(std::string_view name);
     /// nullptr if there is none.
     [[nodiscard]] Feed* find_replicated(std::string_view name) const;
     /// Whether the application has yet to get any of the feed's items from that index on.
     [[nodiscard]] bool has_items_of(const Feed& feed, std::size_t from) const;
+
+    [[nodiscard]] std::size_t size() const { return all_.size() - free_.size(); }
+    [[nodiscard]] std::size_t replicated_count() const { return replicated_.size(); }
+    [[nodiscard]] bool is_full() const { return size() >= limits.feeds; }
+    /// Tells the application and the log that there is no feed for that topic.
+    void report_full(PeerIndex peer, std::string_view name);
+
+    /// The feed has been closed, and may never be needed again.
+    void note_idle(const Feed& feed);
+    /// Whether some of those are to be freed.
+    [[nodiscard]] bool has_idle_surplus() const {
+        return idle_.size() > (size() + limits.idle_feeds < limits.feeds ? limits.idle_feeds : 0);
+    }
+    /// It may have been opened or freed since.
+    [[nodiscard]] Feed& oldest_idle() const { return at(idle_.front()); }
+    void pop_idle() {
+        is_idle_[idle_.front()] = false;
+        idle_.pop_front();
+    }
+    /// No item and no other part refers to it.
+    void free(Feed& feed);
 
     /// Has Subscribing::on_deadline() look at all feeds by then.
     void look_by(Time time) { node_.agenda.advance(Task::feeds, time); }
@@ -88,6 +121,9 @@ public:
     void on_chosen(const Feed& feed) { choosing_.erase(feed.label); }
     void check_invariants() const;
 
+    Limits limits;
+    WorkBudget budget;  ///< for the rounds that look_by() asks for
+
 private:
     [[nodiscard]] Feed* add_feed(PeerIndex peer, std::string_view name);
 
@@ -97,6 +133,9 @@ private:
     std::pmr::vector<Feed*> by_label_{node_.memory};  ///< into `all_`, because indexing a deque is slow
     std::pmr::map<std::string_view, Feed*> replicated_{node_.memory};
     std::pmr::set<Label> choosing_{node_.memory};
+    std::pmr::deque<Label> free_{node_.memory};
+    std::pmr::deque<Label> idle_{node_.memory};
+    std::pmr::vector<bool> is_idle_ = std::pmr::vector<bool>(node_.memory);  ///< by label: it is in that queue
 };
 
 }  // namespace bowline::topics

@@ -34,6 +34,11 @@ public:
     void add(const Change& change);
     /// The subscription has been cancelled, and its feeds have lost their selection.
     void drop(std::uint64_t id);
+    void forget(const Feed& feed) {
+        if (const auto upload = by_peer_.find(feed.peer); upload != by_peer_.end()) {
+            std::erase(upload->second.waiting, &feed);
+        }
+    }
     void on_new_stream(PeerIndex peer) { by_peer_.erase(peer); }
     /// Returns false if the feed's open has to wait until the publisher has the key set.
     bool prepare_open(Feed& feed);

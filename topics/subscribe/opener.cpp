@@ -122,7 +122,7 @@ bool Opener::on_answer(PeerIndex peer, const Frame& frame) {
     }
     if (frame.kind == FrameKind::refuse) {
         if (!std::exchange(feed->offer.was_refused, true)) {
-            node_.items.push_back({.label = feed->label, .peer = peer, .kind = Item::Kind::refused});
+            node_.items.push_back({.number = frame.b, .label = feed->label, .peer = peer, .kind = Item::Kind::refused});
         }
         drop(*feed);
         return true;
@@ -168,11 +168,12 @@ void Opener::start(Feed& feed, const Frame& frame) {
         feed.next = protocol::mutated(protocol::Mutant::r15_no_floor) ? 1 : feed.next;
         return progress_.owe(feed);
     }
-    feed.next = frame.b;
-    feed.progress.handled = feed.progress.stored = feed.progress.told = frame.b - 1;
+    feed.next = std::exchange(feed.opening.has_lost_position, false) ? 1 : frame.b;
+    feed.progress.handled = feed.progress.stored = feed.progress.told = feed.next - 1;
     feed.opening.was_journaled = feed.offer.is_journaled;
     feed.opening.epochs.remember(feed.epoch);
-    node_.items.push_back(feed.event(Item::Kind::started, frame.b, feed.epoch));
+    node_.items.push_back(feed.event(Item::Kind::started, feed.next, feed.epoch));
+    feed.skip_to(frame.b, node_.items);
     values_.on_started(feed, frame);
     if (feed.selection != nullptr) {
         requests_.on_started(feed, frame);
@@ -240,6 +241,14 @@ void Opener::drop(Feed& feed) {
     feed.state = Feed::State::closed;
     requests_.end_remote_filter(feed);
     shared_logs_.unshare(feed);
+    feeds_.note_idle(feed);
+}
+
+void Opener::forget(const Feed& feed) {
+    std::erase(caught_up_, &feed);
+    if (const auto waiting = sharing_.find(feed.peer); waiting != sharing_.end()) {
+        std::erase(waiting->second, &feed);
+    }
 }
 
 /// The feed keeps its position. The new serial voids answers that are on their way.

@@ -61,6 +61,8 @@ public:
     /// Closes the feed without a word to the publisher.
     void drop(Feed& feed);
     void leave_replica(Feed& feed);
+    /// For a closed feed that is being freed.
+    void forget(const Feed& feed);
     void check_invariants() const;
 
 private:

@@ -149,6 +149,11 @@ std::vector<Position> Progress::positions(std::uint64_t id) const {
     for (const Position& given : interest.positions) {  // a publisher that has not been met yet keeps its place
         known.try_emplace({given.publisher, given.topic}, given);
     }
+    bookmarks_.for_each([&](std::string_view publisher, std::string_view topic, const Bookmark& it) {
+        if (protocol::topics::matches(interest.pattern, topic) || known.contains({publisher, topic})) {
+            known[{publisher, topic}] = {std::string(publisher), std::string(topic), it.epoch, it.next};
+        }
+    });
     for (const Feed& feed : feeds_.all()) {
         // A program may give one list to all its subscriptions. None of them may return an outdated entry of it.
         const std::pair<std::string_view, std::string_view> log(node_.name_of(feed.publisher), feed.name);
@@ -176,7 +181,7 @@ void Progress::hold_until_stored(std::uint64_t id) {
     if (Interest* const interest = subscriptions_.find(id)) {
         interest->holds_until_stored = true;
         for (Feed& feed : feeds_.all()) {
-            if (protocol::topics::matches(interest->pattern, feed.name)) {
+            if (!feed.is_free() && protocol::topics::matches(interest->pattern, feed.name)) {
                 choose_what_to_report(feed);
             }
         }

@@ -7,6 +7,7 @@
 
 #include "topics/common/context.hpp"
 #include "topics/common/work_budget.hpp"
+#include "topics/subscribe/bookmarks.hpp"
 #include "topics/subscribe/feed_table.hpp"
 #include "topics/subscribe/subscriptions.hpp"
 
@@ -15,8 +16,8 @@ namespace bowline::topics {
 /// How far the application has got in each feed: its positions, and what the publishers are told of them (R15, R17).
 class Progress {
 public:
-    Progress(TopicContext& node, Subscriptions& subscriptions, FeedTable& feeds)
-        : node_(node), subscriptions_(subscriptions), feeds_(feeds) {}
+    Progress(TopicContext& node, Subscriptions& subscriptions, FeedTable& feeds, Bookmarks& bookmarks)
+        : node_(node), subscriptions_(subscriptions), feeds_(feeds), bookmarks_(bookmarks) {}
 
     /// The application has had the first `count` of this item, and the items of its feed before it.
     void on_handled(Time now, const Item& item, std::size_t count);
@@ -53,6 +54,7 @@ private:
     TopicContext& node_;
     Subscriptions& subscriptions_;
     FeedTable& feeds_;
+    Bookmarks& bookmarks_;
     std::pmr::vector<Feed*> owing_{node_.memory};
     std::size_t seen_ = 0;  ///< of those, in this round, which may take several polls
 };

@@ -1,8 +1,12 @@
 #include "topics/subscribe/publishers.hpp"
 
 #include <cstdint>
+#include <span>
 #include <string>
+#include <utility>
 #include <vector>
+
+#include <fmt/core.h>
 
 #include "protocol/mutant.hpp"
 #include "protocol/topics/names.hpp"
@@ -13,12 +17,18 @@ bool Publishers::on_offer(Time now, PeerIndex peer, const Frame& frame) {
     const std::string_view name = text_of(frame);
     Source& source = feeds_.source(peer);
     // A name, a number and an epoch go together until the topic is closed. A feed that had not started is not told
-    // that.
+    // that, and nor is one of an earlier stream whose publisher has forgotten this node (R49).
     if (node_.outbox.knows_symbols(peer)) {
         for (Feed* const old : {feeds_.feed_of(peer, frame.topic), source.named(name)}) {
             if (old != nullptr && feeds_.feed_of(peer, old->topic) == old &&
-                (!old->has_started() || old->state == Feed::State::closed) &&
+                (!old->has_started() || old->state == Feed::State::closed || !old->offer.is_valid) &&
                 (old->topic != frame.topic || old->epoch != frame.a || old->name != name)) {
+                if (old->has_started() && old->state != Feed::State::closed && !old->end.is_told) {
+                    node_.warn(
+                        fmt::format("topic '{}' of '{}' was closed while this node was unreachable; any messages from "
+                                    "{} on are lost",
+                                    old->name, node_.name_of(peer), old->next));
+                }
                 endings_.detach(*old);
             }
         }
@@ -46,8 +56,10 @@ bool Publishers::on_offer(Time now, PeerIndex peer, const Frame& frame) {
 /// While the application has items of a feed before it, the feed's epoch and position must stay as they are.
 bool Publishers::must_postpone(PeerIndex peer, const Frame& offer) const {
     const Feed* const feed = feeds_.source(peer).named(text_of(offer));
-    return feed != nullptr && feed->state == Feed::State::closed && feed->has_started() &&
-           feeds_.has_items_of(*feed, node_.first_item);
+    return feed != nullptr &&
+           (feed->state == Feed::State::closed ||
+            (!feed->offer.is_valid && (feed->epoch != offer.a || feed->topic != offer.topic))) &&
+           feed->has_started() && feeds_.has_items_of(*feed, node_.first_item);
 }
 
 /// Answers an offer.
@@ -64,21 +76,65 @@ void Publishers::consider(PeerIndex peer, TopicId topic) {
             node_.outbox.send(
                 peer,
                 {.kind = FrameKind::close, .topic = topic, .a = feed->opening.serial, .b = feed->progress.value()});
+        } else if (feed == nullptr && feeds_.source(peer).owes_close[topic] && !subscriptions_.has_left()) {
+            node_.outbox.send(peer, {.kind = FrameKind::close, .topic = topic});
         }
         return;
+    }
+    if (feeds_.is_full() &&
+        (offer.is_replicated ? feeds_.find_replicated(offer.name) : feeds_.source(peer).named(offer.name)) == nullptr) {
+        return refuse(peer, topic);
     }
     if (offer.is_replicated) {
         return replicas_.consider(peer, topic);
     }
-    Feed* const named = feeds_.feed_named(peer, offer.name);
-    if (named == nullptr) {
-        return;
-    }
-    Feed& feed = *named;
+    Feed& feed = *feeds_.feed_named(peer, offer.name);
     if (feed.topic != topic && feeds_.feed_of(peer, feed.topic) == &feed) {
         return;  // the peer has offered one name under two numbers
     }
     acceptor_.accept(feed, topic, subscription);
+}
+
+void Publishers::refuse(PeerIndex peer, TopicId topic) {
+    const Offer& offer = feeds_.source(peer).offers[topic];
+    if (std::exchange(refused_[{peer, topic}], offer.epoch) != offer.epoch) {
+        feeds_.report_full(peer, offer.name);
+        node_.outbox.send(peer, {.kind = FrameKind::close,
+                                 .flags = protocol::topics::kCloseNoRoom,
+                                 .topic = topic,
+                                 .a = feeds_.limits.feeds});
+    }
+    feeds_.look_soon();
+}
+
+bool Publishers::consider_refused() {
+    if (refused_.empty() || feeds_.is_full()) {
+        return false;
+    }
+    const auto [peer, topic] = refused_.begin()->first;
+    refused_.erase(refused_.begin());
+    if (const Source& source = feeds_.source(peer);
+        !source.offers[topic].name.empty() && source.feed_of(topic) == nullptr) {
+        consider(peer, topic);
+    }
+    return true;
+}
+
+/// Such an end comes before any offer of its number.
+void Publishers::before_end(Time now, PeerIndex peer, const Frame& end) {
+    const Source& source = feeds_.source(peer);
+    if ((end.flags & protocol::topics::kEndGone) == 0 || source.feed_of(end.topic) != nullptr ||
+        (end.topic < source.offers.size() && !source.offers[end.topic].name.empty())) {
+        return;
+    }
+    if (const auto [name, bookmark] = bookmarks_.find_cut_off(peer, end.a); bookmark != nullptr) {
+        on_offer(now, peer,
+                 {.kind = FrameKind::offer,
+                  .flags = bookmark->is_journaled ? protocol::topics::kOfferJournaled : std::uint8_t{0},
+                  .topic = end.topic,
+                  .a = end.a,
+                  .bytes = std::as_bytes(std::span(name))});
+    }
 }
 
 void Publishers::consider_matching(std::string_view pattern) {
@@ -124,6 +180,7 @@ void Publishers::on_rules(const Permissions& before) {
 void Publishers::on_new_stream(PeerIndex peer, bool has_restarted) {
     Source& source = feeds_.source(peer);
     source.offers.clear();
+    refused_.erase(refused_.lower_bound({peer, 0}), refused_.upper_bound({peer, protocol::topics::kTopicsMax}));
     source.wants_patterns = false;
     feeds_.choose_all_soon();
     if (!protocol::mutated(protocol::Mutant::r30_keys_sent_once)) {
@@ -153,6 +210,8 @@ void Publishers::on_new_stream(PeerIndex peer, bool has_restarted) {
     if (has_restarted) {
         source.feeds.clear();
         source.has_stopped = false;
+        node_.names.has_mark(node_.name_of(peer), NameTable::Mark::was_cut_off) ? source.owes_close.set()
+                                                                                : source.owes_close.reset();
     }
 }
 

@@ -1,9 +1,12 @@
 #pragma once
 
+#include <map>
 #include <string_view>
+#include <utility>
 
 #include "topics/common/context.hpp"
 #include "topics/subscribe/acceptor.hpp"
+#include "topics/subscribe/bookmarks.hpp"
 #include "topics/subscribe/channels.hpp"
 #include "topics/subscribe/denials.hpp"
 #include "topics/subscribe/endings.hpp"
@@ -22,7 +25,7 @@ class Publishers {
 public:
     Publishers(TopicContext& node, Subscriptions& subscriptions, FeedTable& feeds, SharedLogs& shared_logs,
                Channels& channels, ValueRequests& requests, KeyUploads& uploads, Opener& opener, Endings& endings,
-               Denials& denials, Acceptor& acceptor, ReplicaChoice& replicas)
+               Denials& denials, Acceptor& acceptor, ReplicaChoice& replicas, Bookmarks& bookmarks)
         : node_(node),
           subscriptions_(subscriptions),
           feeds_(feeds),
@@ -34,10 +37,15 @@ public:
           endings_(endings),
           denials_(denials),
           acceptor_(acceptor),
-          replicas_(replicas) {}
+          replicas_(replicas),
+          bookmarks_(bookmarks) {}
 
     /// False for a frame that no publisher sends.
     bool on_offer(Time now, PeerIndex peer, const Frame& frame);
+    /// Call before Endings takes the frame. If its feed has been freed before the end, this makes another.
+    void before_end(Time now, PeerIndex peer, const Frame& end);
+    /// Answers one of the offers that have found no room, if there is some now. Returns whether it has done so.
+    bool consider_refused();
     /// Whether an offer has to wait for a later poll.
     [[nodiscard]] bool must_postpone(PeerIndex peer, const Frame& offer) const;
     /// Answers the offers that a new subscription matches.
@@ -53,6 +61,7 @@ public:
 
 private:
     void consider(PeerIndex peer, TopicId topic);
+    void refuse(PeerIndex peer, TopicId topic);
 
     TopicContext& node_;
     Subscriptions& subscriptions_;
@@ -66,6 +75,9 @@ private:
     Denials& denials_;
     Acceptor& acceptor_;
     ReplicaChoice& replicas_;
+    Bookmarks& bookmarks_;
+    /// The epochs of the offers for which the FeedTable had no room. An entry may be outdated.
+    std::pmr::map<std::pair<PeerIndex, TopicId>, std::uint64_t> refused_{node_.memory};
 };
 
 }  // namespace bowline::topics

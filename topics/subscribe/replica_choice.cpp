@@ -1,5 +1,6 @@
 #include "topics/subscribe/replica_choice.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <tuple>
 #include <vector>
@@ -28,6 +29,25 @@ void ReplicaChoice::consider(PeerIndex peer, TopicId topic) {
         feeds_.feed_of(peer, topic) == feed ? opener_.leave_replica(*feed)
                                             : feeds_.choose_soon(*feed);  // each offer gets an answer
     }
+}
+
+void ReplicaChoice::forget(PeerIndex peer) {
+    const auto is_its = [peer](const auto& offer) { return offer.first == peer; };
+    std::erase_if(asked_, is_its);
+    for (auto& [label, replicas] : by_feed_) {
+        std::erase_if(replicas.offers, is_its);
+        if (Feed& feed = feeds_.at(label); feed.peer == peer) {
+            opener_.forget(feed);
+            feed.peer = node_.self();
+        }
+    }
+}
+
+bool ReplicaChoice::watches_log_of(PeerIndex peer) const {
+    return std::ranges::any_of(by_feed_, [&](const auto& entry) {
+        const Feed& feed = feeds_.at(entry.first);
+        return feed.peer == peer && feed.log.is_watched;
+    });
 }
 
 void ReplicaChoice::on_lead(PeerIndex peer, const Frame& frame) {

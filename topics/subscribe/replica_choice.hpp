@@ -36,6 +36,9 @@ public:
     void on_lead(PeerIndex peer, const Frame& frame);
     /// A peer is stopping. If it is a replica, it waits for this node's answer.
     void on_ask(PeerIndex peer, TopicId topic);
+    [[nodiscard]] bool watches_log_of(PeerIndex peer) const;
+    /// Its feeds have left that replica.
+    void forget(PeerIndex peer);
     /// Chooses replicas, watches leaders, and answers the replicas that are stopping.
     void serve(Time now);
     [[nodiscard]] const LeaderWatch& leader_of(const Feed& feed) const { return by_feed_.at(feed.label).leader; }

@@ -9,6 +9,9 @@ namespace bowline::topics {
 bool SharedLogs::ask_neighbours(Feed& feed) {
     Neighbours::Answer answer = neighbours_.share(feed.peer, feed.topic, feed.epoch);
     feed.log.shared = std::move(answer.shared);
+    if (feed.log.shared && feed.log.shared->journal != nullptr) {
+        feed.log.shared->keep_journal = feed.log.shared->journal->weak_from_this().lock();
+    }
     return !answer.is_pending;
 }
 

@@ -28,6 +28,7 @@ public:
     /// Asks for the feed's log. Returns false while the answer is pending.
     bool ask_neighbours(Feed& feed);
     void give_up(const Feed& feed) { neighbours_.give_up(feed.peer, feed.topic); }
+    void forget(PeerIndex peer) { neighbours_.forget(peer); }
     /// The feed begins to read its log itself.
     void share(Feed& feed, std::uint64_t snapshot_end);
     void unshare(Feed& feed);

@@ -32,11 +32,15 @@ std::vector<Label> Subscribing::cancel(std::uint64_t id) {
         return closed;
     }
     denials.announce(id, {});
+    // A handler may have made another subscription since it cancelled this one.
+    const auto heir_of = [this, id](std::string_view name) {
+        const std::uint64_t heir = subscriptions.earliest_for(name);
+        return selections.find(id) != nullptr || selections.find(heir) != nullptr ? 0 : heir;
+    };
+    bookmarks.on_cancel(id, heir_of);
     for (Feed& feed : feeds.all()) {
         if (feed.subscription == id) {
-            // A handler may have made another subscription since it cancelled this one.
-            const std::uint64_t heir = subscriptions.earliest_for(feed.name);
-            feed.subscription = selections.find(id) != nullptr || selections.find(heir) != nullptr ? 0 : heir;
+            feed.subscription = heir_of(feed.name);
             if (feed.subscription == 0) {
                 opener.close(feed);
                 progress.update_given_positions(feed);
@@ -91,13 +95,14 @@ void Subscribing::leave() {
 }
 
 void Subscribing::on_deadline(Time now) {
-    budget_.refill(now);
+    feeds.budget.refill(now);
     opener.set_poll_time(now);
     if (!progress.is_in_round()) {
         node_.agenda.set(Task::feeds, Time::never());
     }
+    const bool has_freed = reclaimer().serve(now, feeds.budget);
     replicas.serve(now);
-    const bool is_done = opener.serve(budget_) && progress.continue_round(now, budget_);
+    const bool is_done = opener.serve(feeds.budget) && progress.continue_round(now, feeds.budget) && has_freed;
     node_.agenda.set(Task::feeds_left_over, !is_done || feeds.has_choices() ? Time() : opener.deadline(now));
 }
 

@@ -7,6 +7,7 @@
 #include "topics/common/context.hpp"
 #include "topics/common/work_budget.hpp"
 #include "topics/subscribe/acceptor.hpp"
+#include "topics/subscribe/bookmarks.hpp"
 #include "topics/subscribe/channels.hpp"
 #include "topics/subscribe/denials.hpp"
 #include "topics/subscribe/endings.hpp"
@@ -17,6 +18,7 @@
 #include "topics/subscribe/opener.hpp"
 #include "topics/subscribe/progress.hpp"
 #include "topics/subscribe/publishers.hpp"
+#include "topics/subscribe/reclaimer.hpp"
 #include "topics/subscribe/replica_choice.hpp"
 #include "topics/subscribe/selections.hpp"
 #include "topics/subscribe/selector.hpp"
@@ -31,7 +33,6 @@ namespace bowline::topics {
 /// sequences its parts, each of which uses only those before it. Thread: the application's. Pure.
 class Subscribing {
     TopicContext& node_;  // before the parts, which are given it
-    WorkBudget budget_;
 
 public:
     Subscribing(TopicContext& node, Neighbours& neighbours) : node_(node), shared_logs(node, neighbours, feeds) {}
@@ -73,6 +74,11 @@ public:
     }
     /// For that task, once the new items have been selected.
     void serve_selections(Time now);
+    /// It has no state of its own.
+    [[nodiscard]] Reclaimer reclaimer() {
+        return {node_,    subscriptions, feeds,  bookmarks, shared_logs, values,    selector,
+                requests, uploads,       opener, endings,   replicas,    publishers};
+    }
     [[nodiscard]] bool has_selections_to_serve() const {
         return uploads.has_work() || !requests.is_idle() || !values.is_idle() || !endings.is_idle();
     }
@@ -80,7 +86,8 @@ public:
 
     Subscriptions subscriptions;
     FeedTable feeds{node_};
-    Progress progress{node_, subscriptions, feeds};
+    Bookmarks bookmarks{node_, subscriptions, feeds};
+    Progress progress{node_, subscriptions, feeds, bookmarks};
     SharedLogs shared_logs;
     ValueReports values{node_, subscriptions, feeds};
     Selections selections{node_};
@@ -92,10 +99,10 @@ public:
     Opener opener{node_, subscriptions, feeds, progress, shared_logs, values, channels, requests, uploads};
     Endings endings{node_, subscriptions, feeds, values, channels, requests, opener};
     Denials denials{node_, subscriptions, feeds, opener};
-    Acceptor acceptor{node_, subscriptions, feeds, progress, selections, opener, endings, denials};
+    Acceptor acceptor{node_, subscriptions, feeds, progress, selections, opener, endings, denials, bookmarks};
     ReplicaChoice replicas{node_, subscriptions, feeds, uploads, opener, acceptor};
-    Publishers publishers{node_,   subscriptions, feeds,   shared_logs, channels, requests,
-                          uploads, opener,        endings, denials,     acceptor, replicas};
+    Publishers publishers{node_,  subscriptions, feeds,   shared_logs, channels, requests, uploads,
+                          opener, endings,       denials, acceptor,    replicas, bookmarks};
     LogReader log_reader{node_, feeds, shared_logs, selector, intake, opener, endings};
 };
 

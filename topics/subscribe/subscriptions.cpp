@@ -33,6 +33,13 @@ void Subscriptions::replace_given(const Position& last) {
     }
 }
 
+void Subscriptions::erase_given(std::string_view publisher, std::string_view topic) {
+    for (auto& [id, interest] : all_) {
+        std::erase_if(interest.positions,
+                      [&](const Position& given) { return given.topic == topic && given.publisher == publisher; });
+    }
+}
+
 /// Only a replicated topic has even epochs.
 void Subscriptions::adopt_position(std::uint64_t id, std::string_view topic, std::string_view own_name) {
     std::vector<Position>& positions = all_.at(id).positions;

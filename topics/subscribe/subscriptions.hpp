@@ -66,6 +66,7 @@ public:
     [[nodiscard]] bool reports_values(std::uint64_t id) const;
     /// Replaces the position that subscriptions were given for the same publisher and topic.
     void replace_given(const Position& last);
+    void erase_given(std::string_view publisher, std::string_view topic);
     /// A position in a replicated topic that another node has stored is as good as this node's own.
     void adopt_position(std::uint64_t id, std::string_view topic, std::string_view own_name);
     void check_invariants() const;

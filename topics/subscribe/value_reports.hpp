@@ -24,6 +24,7 @@ public:
     static void take_end(const Feed& feed, const Frame& frame, std::uint64_t before, ValuesDue& due);
     /// Adds the events that are due, and with `is_last` also those whose values cannot come any more.
     void tell(Feed& feed, bool is_last);
+    void forget(const Feed& feed) { std::erase(completing_, &feed); }
     /// Call in each poll, unless it is_idle().
     void serve();
     [[nodiscard]] bool is_idle() const { return completing_.empty(); }

@@ -350,7 +350,7 @@ TopicDeed any_deed(TopicDeed::Kind kind, NodeId node) {
         deed.hold.nodes.resize(*any_of<std::size_t>(0, 2), node);
         deed.hold.is_for_all = *rc::gen::arbitrary<bool>();
         deed.hold.limit = *any_duration();
-        deed.subscribers_max = *any_of(1U, 1024U);
+        deed.limits.subscribers_max = *any_of(1U, 1024U);
         deed.delivers_synced = *rc::gen::arbitrary<bool>();
     } else if (kind == TopicDeed::Kind::publish) {
         deed.count = *any_of<std::uint64_t>(1, 60);

@@ -175,6 +175,7 @@ void ReplicaLog::continue_change() {
         const std::uint64_t before = whole_from_;
         whole_from_ = last > first ? last : std::min(before, first);
         change_->whole_from = whole_from_ != before ? whole_from_ : 0;
+        stage_->closing.is_abandoned = true;
         stage_ = nullptr;
         post(*change_);
         change_->is_posted = true;

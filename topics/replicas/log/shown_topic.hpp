@@ -40,7 +40,10 @@ public:
     }
     /// Lets go of a topic whose closing has ended.
     void drop_closed() {
-        topic_ = topic_ != nullptr && topic_->phase == topics::Topic::Phase::closed ? nullptr : topic_;
+        if (topic_ != nullptr && topic_->phase == topics::Topic::Phase::closed) {
+            topic_->closing.is_abandoned = true;
+            topic_ = nullptr;
+        }
     }
     /// Goes on with a new stage.
     void attach(const topics::Topic& stage);

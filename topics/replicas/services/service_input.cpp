@@ -77,13 +77,13 @@ bool ServiceInput::on_cause(std::uint64_t cause) {
     const Feed* feed = feed_;
     if (feed == nullptr && !given_.empty()) {
         feed = node_.feeds.find_replicated(given_);
-    } else if (feed == nullptr && feeds_seen_ != node_.feeds.all().size()) {
+    } else if (feed == nullptr && feeds_seen_ != node_.feeds.replicated_count()) {
         feed = infer();
     }
     const std::uint64_t next = feed == nullptr ? 0 : feed->has_started() ? feed->next : feed->progress.known_next;
     if (cause >= next && (feed_ == nullptr || (feed_->has_started() && cause != last_cause_))) {
         if (given_.empty()) {  // its causes are other numbers
-            feeds_seen_ = feed == nullptr || next != 0 ? node_.feeds.all().size() : 0;
+            feeds_seen_ = feed == nullptr || next != 0 ? node_.feeds.replicated_count() : 0;
             feed_ = nullptr;
             replica_ = nullptr;
             history_ = 0;

@@ -1,0 +1,110 @@
+#include "topics/subscribe/bookmarks.hpp"
+
+#include <string>
+
+#include <fmt/core.h>
+
+#include "protocol/mutant.hpp"
+
+namespace bowline::topics {
+
+void Bookmarks::add(const Feed& feed) {
+    const bool is_known = feed.progress.known_next != 0;
+    if (feed.subscription == 0 || (!is_known && !feed.has_started()) ||
+        protocol::mutated(protocol::Mutant::r49_position_freed)) {
+        return;
+    }
+    Bookmark made{.subscription = feed.subscription,
+                  .epoch = is_known ? feed.progress.known_epoch : feed.epoch,
+                  .next = is_known ? feed.progress.known_next : feed.next,
+                  .is_journaled = feed.opening.was_journaled || feed.offer.is_journaled,
+                  .is_cut_off = !feed.end.is_told && !feed.end.has_stopped};
+    if (feed.opening.epochs.knows_others_than(made.epoch)) {
+        made.epochs = std::allocate_shared<EpochHistory>(std::pmr::polymorphic_allocator<>(node_.memory), node_.memory);
+        *made.epochs = feed.opening.epochs;
+    }
+    const FeedSelection* const own = feed.selection.get();
+    if (!feed.values.lacks_end && feed.values.due.empty() &&
+        (own == nullptr || (!own->wants_all_values && !own->awaits_values()))) {
+        made.values_version = own != nullptr ? own->shared.version : 0;
+    }
+    const Key key(node_.names.add(node_.name_of(feed.publisher)), feed.offer.name);
+    if (const auto earlier_one = all_.find(key); earlier_one != all_.end()) {
+        remove(earlier_one);
+    }
+    std::pmr::list<Key>& queue = made.is_final() ? final_ : resumable_;
+    std::pmr::list<Key> place({key}, node_.memory);
+    all_.emplace(key, Entry{std::move(made), place.begin()});
+    queue.splice(queue.end(), place);
+}
+
+Bookmark Bookmarks::remove(Entries::iterator entry) {
+    (entry->second.bookmark.is_final() ? final_ : resumable_).erase(entry->second.place);
+    return std::move(all_.extract(entry).mapped().bookmark);
+}
+
+std::optional<Bookmark> Bookmarks::take(const Feed& feed) {
+    const auto found = all_.empty() || feed.is_replicated
+                           ? all_.end()
+                           : all_.find({node_.names.find(node_.name_of(feed.publisher)), feed.offer.name});
+    return found != all_.end() ? std::optional(remove(found)) : std::nullopt;
+}
+
+std::pair<std::string_view, const Bookmark*> Bookmarks::find_cut_off(PeerIndex peer, std::uint64_t epoch) const {
+    const NameId publisher = node_.names.find(node_.name_of(peer));
+    for (auto it = all_.lower_bound({publisher, 0}); it != all_.end() && it->first.first == publisher; ++it) {
+        if (const Bookmark& found = it->second.bookmark; found.is_cut_off && found.epoch == epoch) {
+            return {node_.names.text(it->first.second), &found};
+        }
+    }
+    return {};
+}
+
+bool Bookmarks::drop_surplus(Time now) {
+    const bool is_final = final_.size() > feeds_.limits.final_positions;
+    if (!is_final && resumable_.size() <= feeds_.limits.positions) {
+        return false;
+    }
+    const Key key = (is_final ? final_ : resumable_).front();
+    const std::string_view publisher = node_.names.text(key.first);
+    const std::string_view topic = node_.names.text(key.second);
+    const Bookmark dropped = remove(all_.find(key));
+    subscriptions_.erase_given(publisher, topic);
+    if (!is_final) {
+        node_.names.mark(key.first, NameTable::Mark::lost_position);
+        node_.names.mark(key.second, NameTable::Mark::lost_position);
+        dropped_at_ = node_.clock.now(now);
+        dropped_before_ = subscriptions_.next_serial();
+        node_.warn(
+            fmt::format("topic '{}' of '{}': this node forgets that it has read up to message {}, because it keeps {} "
+                        "positions of topics that are gone; if the topic returns, reading begins with a gap",
+                        topic, publisher, dropped.next - 1, feeds_.limits.positions));
+    }
+    return true;
+}
+
+std::optional<Time> Bookmarks::dropped_at(const Feed& feed, std::uint64_t subscription) const {
+    const bool may_be_dropped = subscription < dropped_before_ && !feed.is_replicated &&
+                                node_.names.has_mark(feed.name, NameTable::Mark::lost_position) &&
+                                node_.names.has_mark(node_.name_of(feed.publisher), NameTable::Mark::lost_position);
+    return may_be_dropped ? std::optional(dropped_at_) : std::nullopt;
+}
+
+void Bookmarks::on_cancel(std::uint64_t subscription, const std::function<std::uint64_t(std::string_view)>& heir_of) {
+    for (auto next = all_.begin(); next != all_.end();) {
+        const auto entry = next++;
+        Bookmark& it = entry->second.bookmark;
+        if (it.subscription != subscription) {
+            continue;
+        }
+        const std::string_view topic = node_.names.text(entry->first.second);
+        it.subscription = heir_of(topic);
+        if (it.subscription == 0) {
+            subscriptions_.replace_given(
+                {std::string(node_.names.text(entry->first.first)), std::string(topic), it.epoch, it.next});
+            remove(entry);
+        }
+    }
+}
+
+}  // namespace bowline::topics

@@ -1,0 +1,82 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <memory_resource>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "topics/common/context.hpp"
+#include "topics/subscribe/feed_table.hpp"
+#include "topics/subscribe/subscriptions.hpp"
+
+namespace bowline::topics {
+
+/// What is left of a subscribed feed that has been freed.
+struct Bookmark {
+    std::uint64_t subscription = 0;
+    std::uint64_t epoch = 0;
+    std::uint64_t next = 0;
+    std::shared_ptr<EpochHistory> epochs = {};         ///< if it has known others
+    std::optional<std::uint64_t> values_version = {};  ///< of the key set, if it has had all its initial values
+    bool is_journaled = false;
+    bool is_cut_off = false;  ///< its topic has not ended, and its publisher has not stopped
+
+    /// No publisher can go on from there.
+    [[nodiscard]] bool is_final() const { return !is_journaled && !is_cut_off && epochs == nullptr; }
+};
+
+/// The positions of freed feeds, by the names of publisher and topic (R49). A few final ones are kept, for the
+/// application to read. If there are too many of the others, the oldest is dropped. Its names are then marked, so that
+/// its topic is not read twice.
+class Bookmarks {
+public:
+    Bookmarks(TopicContext& node, Subscriptions& subscriptions, FeedTable& feeds)
+        : node_(node), subscriptions_(subscriptions), feeds_(feeds) {}
+
+    /// Keeps the feed's position, if it has one.
+    void add(const Feed& feed);
+    /// Removes the one for a new feed's publisher and name.
+    [[nodiscard]] std::optional<Bookmark> take(const Feed& feed);
+    /// The topic in whose epoch this node was cut off from the peer, or an empty name.
+    [[nodiscard]] std::pair<std::string_view, const Bookmark*> find_cut_off(PeerIndex peer, std::uint64_t epoch) const;
+    /// Drops one if there are too many, and returns whether it has done so.
+    bool drop_surplus(Time now);
+    /// Nothing, unless the subscription's position for that feed may have been dropped. That was no later than this.
+    [[nodiscard]] std::optional<Time> dropped_at(const Feed& feed, std::uint64_t subscription) const;
+
+    /// Calls `visit(publisher, topic, bookmark)` for each.
+    template <typename Visit>
+    void for_each(Visit&& visit) const {
+        for (const auto& [key, entry] : all_) {
+            visit(node_.names.text(key.first), node_.names.text(key.second), entry.bookmark);
+        }
+    }
+    /// Passes those of a cancelled subscription to `heir_of(topic)`, or removes them if that is 0.
+    void on_cancel(std::uint64_t subscription, const std::function<std::uint64_t(std::string_view)>& heir_of);
+
+private:
+    using Key = std::pair<NameId, NameId>;  ///< publisher and topic
+    struct Entry {
+        Bookmark bookmark;
+        std::pmr::list<Key>::iterator place;
+    };
+    using Entries = std::pmr::map<Key, Entry>;
+
+    Bookmark remove(Entries::iterator entry);
+
+    TopicContext& node_;
+    Subscriptions& subscriptions_;
+    FeedTable& feeds_;
+    Entries all_{node_.memory};
+    std::pmr::list<Key> final_{node_.memory};  ///< oldest first, like the next
+    std::pmr::list<Key> resumable_{node_.memory};
+    Time dropped_at_;
+    std::uint64_t dropped_before_ = 0;  ///< no subscription with this id or a higher one has lost a position
+};
+
+}  // namespace bowline::topics

@@ -1,0 +1,84 @@
+#include "topics/subscribe/reclaimer.hpp"
+
+#include <algorithm>
+#include <cstddef>
+
+#include "protocol/mutant.hpp"
+
+namespace bowline::topics {
+
+/// An ingest keeps a pointer to the feed that reads its log in place.
+bool Reclaimer::is_needed(const Feed& feed) const {
+    const Source& source = feeds_.source(feed.peer);
+    return feed.is_replicated || feed.state != Feed::State::closed || feed.log.in_place != nullptr ||
+           (feed.subscription != 0 && source.feed_of(feed.topic) == &feed && !source.has_stopped);
+}
+
+bool Reclaimer::try_free(Feed& feed) {
+    if (feed.progress.is_owed || feed.log.is_watched || feed.end.owes_ack ||
+        (feeds_.has_items_of(feed, node_.first_item) && !protocol::mutated(protocol::Mutant::r49_freed_with_items))) {
+        return false;
+    }
+    bookmarks_.add(feed);
+    values_.forget(feed);
+    uploads_.forget(feed);
+    opener_.forget(feed);
+    endings_.forget_end(feed);
+    if (feed.selection != nullptr) {
+        std::erase(feed.selection->shared.feeds, &feed);
+        feed.selection = nullptr;
+        selector_.forget_detached();
+        requests_.forget_detached();
+    }
+    feeds_.free(feed);
+    return true;
+}
+
+/// Freeing a feed costs less of the budget than opening one, so this keeps up with any peer.
+bool Reclaimer::serve(Time now, WorkBudget& budget) {
+    constexpr Duration kTryAgain = Duration::ms(1);
+    while (!subscriptions_.has_left() && feeds_.has_idle_surplus()) {
+        Feed& feed = feeds_.oldest_idle();
+        if (!feed.is_free() && !is_needed(feed) && !try_free(feed)) {
+            feeds_.look_by(now + kTryAgain);
+            break;
+        }
+        feeds_.pop_idle();
+        bookmarks_.drop_surplus(now);
+        if (!budget.spend(WorkBudget::kOffer)) {
+            return false;
+        }
+    }
+    while (bookmarks_.drop_surplus(now) || publishers_.consider_refused()) {
+        if (!budget.spend(WorkBudget::kControl)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool Reclaimer::has_read_all_of(PeerIndex peer) const {
+    return std::ranges::none_of(feeds_.source(peer).feeds,
+                                [](const Feed* feed) { return feed != nullptr && feed->log.cursor; });
+}
+
+bool Reclaimer::release(PeerIndex peer) {
+    Source& source = feeds_.source(peer);
+    if (!source.has_stopped && !source.feeds.empty()) {
+        node_.names.mark(node_.names.add(node_.name_of(peer)), NameTable::Mark::was_cut_off);
+    }
+    publishers_.on_new_stream(peer, true);
+    feeds_.look_soon();
+    while (!source.by_name.empty() && try_free(*source.by_name.begin()->second)) {
+    }
+    if (!source.by_name.empty() || replicas_.watches_log_of(peer)) {
+        return false;
+    }
+    replicas_.forget(peer);
+    shared_logs_.forget(peer);
+    source.offers.shrink_to_fit();
+    source.feeds.shrink_to_fit();
+    return true;
+}
+
+}  // namespace bowline::topics
