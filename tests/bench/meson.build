@@ -30,6 +30,10 @@ if (cpp.get_id() == 'gcc' and cpp.version().startswith('12.') and get_option('bu
   test('market-costs', python, args: [market_script, market_bench, '--only=bytes', '--only=instructions', '--only=memory'],
     kwargs: under_valgrind + {'suite': ['dpdk', 'slow']})
   if prometheus.found()
+    year = [files('year_test.py'), executable('year', 'year.cpp', kwargs: through_the_api)]
+    test('year-short', python, args: [year, '300', '6000', '10000', '0.2'], kwargs: under_valgrind)
+    test('year', python, args: [year, '10000', '100000', '1000000'], is_parallel: false,
+      kwargs: under_valgrind + {'suite': ['dpdk', 'slow'], 'timeout': 3600})
     test('longest-poll', python,
       args: [files('longest_poll_test.py'), executable('longest-poll', 'longest_poll.cpp', kwargs: through_the_api)],
       priority: 1000,  # the longest of its stage, so it starts before the tests of whole processes

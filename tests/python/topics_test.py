@@ -215,10 +215,20 @@ class Sending(Pair):
         self.assertEqual([(it.peer.name, it.topic, it.first, it.last) for it in heard],
                          [("gateway", "orders", 0, 0), ("b", "orders", 0, 0)])
 
+    def test_closed_publishers_are_forgotten_unless_the_program_has_them(self):
+        kept = self.a.publish("kept")
+        kept.send(b"x")
+        kept.close()
+        for day in range(100):
+            self.a.publish(f"day.{day}", history_bytes=1 << 16).close()
+        self.assertLess(len(self.a._node.names), 40)
+        self.assertEqual(kept.status().sent, 1)
+
     def test_one_subscriber_too_many_is_refused(self):
         self.joined(subscribers_max=1)
         self.a.subscribe("md.x")
-        poll_both(self.b, self.a, lambda items: events_in(items, EventKind.TOPIC_REFUSED))
+        items = poll_both(self.b, self.a, lambda items: events_in(items, EventKind.TOPIC_REFUSED))
+        self.assertEqual([(it.first, it.last) for it in events_in(items, EventKind.TOPIC_REFUSED)], [(1, 0)])
         self.subscription.cancel()
         items = poll_both(self.b, self.a, lambda items: events_in(items, EventKind.TOPIC_STARTED))
         self.assertEqual([it.peer.name for it in events_in(items, EventKind.SUBSCRIBER_LEFT)], ["b"])

@@ -103,6 +103,7 @@ public:
 
     protocol::Time now = protocol::Time() + protocol::Duration::s(1);
     std::optional<SharedLog> shared;  ///< for whichever topic is asked for
+    std::string_view peer_name = "peer";
     std::uint32_t seqno = 1;
     std::uint32_t cum_ack = 1;
     std::uint32_t timestamp = 0;
@@ -113,8 +114,7 @@ public:
     dataplane::topics::SharedState shared_state;
     dataplane::topics::TopicScheduler scheduler{shared_state, 0, TopicWorker::settings()};
     TopicWorker worker{scheduler, shared_state.spread, 0};
-    TopicManager manager{shared_state, *this,
-                         [](PeerIndex peer) { return std::string_view(peer == 0 ? "peer" : "self"); }};
+    TopicManager manager{shared_state, *this, [this](PeerIndex peer) { return peer == 0 ? peer_name : "self"; }};
 
 private:
     dataplane::LargeBuffer memory_{kShape.bytes()};

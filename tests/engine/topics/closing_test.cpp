@@ -48,6 +48,25 @@ TEST_P(Topics, SubscribersGetTheRestOfAClosedTopicAndThenItsEnd) {
     EXPECT_EQ(b->logs["a:md.x"].epoch, topic.epoch());
 }
 
+// Guards R49.
+TEST_P(Topics, TheHandleOfAClosedTopicNeverRefersToALaterOne) {
+    std::vector<Publisher> closed;
+    for (std::size_t day = 0; day != 4; ++day) {
+        const std::string name = "md." + std::to_string(day);
+        topic = closed.emplace_back(*a->engine.publish(name, {.hold_limit = std::chrono::milliseconds(1)}));
+        ASSERT_TRUE(publish(day + 1, 64) && topic.open_sender() && topic.close());
+        ASSERT_TRUE(until([&] { return a->has_heard("topic_closed a:" + name); }));
+    }
+    topic = *a->engine.publish("md.today");
+    for (std::size_t day = 0; day != closed.size(); ++day) {
+        EXPECT_EQ(closed[day].name(), "md." + std::to_string(day));
+        EXPECT_EQ(closed[day].status().sent, day + 1);
+        EXPECT_EQ(closed[day].send(numbered(1, 64)).status, SendStatus::closed);
+        EXPECT_TRUE(closed[day].close() && !closed[day].try_claim(1) && closed[day].subscribers().empty());
+    }
+    EXPECT_EQ(topic.send("x").number, 1U);
+}
+
 // Guards R32.
 TEST_P(Topics, TheFirstTopicOfANodeWaitsForHellos) {
     ASSERT_TRUE(b->engine.subscribe("md.*") && a->engine.peer("b")->send(numbered(1, 64)));

@@ -38,6 +38,21 @@ struct FeedReader {
     }
 };
 
+TEST(TopicFeed, FailsAndNamesTheLimitIfATopicWasRefused) {
+    const ScratchFolder folder;
+    Result<Engine> engine = Engine::start({.name = "feed", .device = "host:" + (folder / "group")});
+    ASSERT_TRUE(engine) << engine.error().message;
+    const SubOptions options;
+    for (const std::uint64_t is_own : {0U, 1U}) {
+        TopicFeed feed(*engine, options, *Beginning::of(options));
+        feed.on_event(
+            {.kind = Event::Kind::topic_refused, .peer = *engine->peer("other"), .first = 77, .last = is_own});
+        EXPECT_EQ(feed.is_done(), is_own != 0);
+        EXPECT_NE(feed.finish({}, {}).error().message.find(is_own != 0 ? "reads 77 topics" : "subscribers_max is 77"),
+                  std::string::npos);
+    }
+}
+
 TEST(TopicFeed, EndsWhenTheLastTopicIsClosedAlthoughItsPublisherStays) {
     const ScratchFolder folder;
     Result<Engine> engine = Engine::start({.name = "feed", .device = "host:" + (folder / "group")});

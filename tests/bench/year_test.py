@@ -1,0 +1,97 @@
+"""Puts a year of peer names, topics and message keys through three replicas and a subscriber, few of them alive at once.
+What those four nodes use must be level over the second half. Guards R49.
+
+Their settings are the defaults, apart from metrics and the journals' retention, without which files have to grow.
+Usage: year_test.py YEAR NAMES TOPICS KEYS [RETAIN_SECONDS]
+"""
+
+import http.client
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import tempfile
+import time
+
+HOST = f"127.{64 + os.getpid() // 256 % 128}.{os.getpid() % 256}.1"  # so that no other program has its ports
+TOPICS_PER_JOB = 3
+# What may stay in the four nodes together: the text of a name, and its handle.
+BYTES_PER_NAME = 4 * 1024
+BYTES_PER_TOPIC = 256
+KEYS_THAT_FILL_THE_LOGS = 500_000  # until then, resident memory grows with the messages
+
+
+def count_series(node):
+    connection = http.client.HTTPConnection(HOST, 19464 + node, timeout=60)
+    connection.request("GET", "/metrics")
+    return sum(line.startswith(b"bowline_") for line in connection.getresponse().read().splitlines())
+
+
+class Year:
+    def __init__(self, program, folder, retain):
+        self.program, self.folder, self.jobs = program, pathlib.Path(folder), 0
+        self.nodes = subprocess.Popen(
+            ["valgrind", "-q", "--tool=callgrind", "--instr-atstart=no", "--collect-atstart=no", "--fair-sched=yes",
+             f"--callgrind-out-file={folder}/counts", program, "nodes", f"{retain * 1000:.0f}ms", HOST],
+            cwd=folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+
+    def ask(self, command, count=0):
+        print(command, count, file=self.nodes.stdin, flush=True)
+        return int(self.nodes.stdout.readline() or sys.exit(f"the nodes have failed in '{command}'"))
+
+    def churn(self, names, topics, keys):
+        steps = names // 100 + 1
+        for step in range(steps):
+            jobs, daily, retired = ((total + step) // steps for total in (names, topics - TOPICS_PER_JOB * names, keys))
+            self.ask("keys", retired)
+            subprocess.run([self.program, "jobs", str(self.jobs), str(jobs)], cwd=self.folder, check=True)
+            self.jobs += jobs
+            self.ask("jobs", jobs)
+            self.ask("topics", daily)
+
+    def count_instructions(self):
+        self.ask("count")
+        totals = []
+        for path in self.folder.glob("counts.*"):
+            totals.append(int(re.search(r"^totals: (\d+)", path.read_text(errors="replace"), re.M)[1]))
+            path.unlink()
+        return min(totals)  # see rounds.hpp
+
+    def measure(self):
+        process = pathlib.Path("/proc", str(self.nodes.pid))
+        return {"instructions": self.count_instructions(),
+                "series": sum(map(count_series, range(4))),
+                "heap": self.ask("heap"),
+                "resident": int((process / "statm").read_text().split()[1]) * os.sysconf("SC_PAGESIZE"),
+                "descriptors": len(os.listdir(process / "fd")),
+                "files": sum(len(files) for _, _, files in os.walk(self.folder))}
+
+
+def main(program, names, topics, keys, retain="10"):
+    names, topics, keys = (int(count) // 2 for count in (names, topics, keys))
+    kept = BYTES_PER_NAME * names + BYTES_PER_TOPIC * topics
+    with tempfile.TemporaryDirectory(prefix="bowline-year.") as folder:
+        year = Year(os.path.abspath(program), folder, float(retain))
+        with year.nodes:
+            year.churn(names, topics, keys)
+            time.sleep(float(retain))  # a killed job stays for that long
+            half = year.measure()
+            print("after half:", half, flush=True)
+            room = {"instructions": half["instructions"] // 10, "series": 0, "heap": kept + (256 << 10),
+                    "descriptors": 6, "files": 12}  # a journal may be about to remove segments
+            if keys >= KEYS_THAT_FILL_THE_LOGS:
+                room["resident"] = kept + (32 << 20)
+            year.churn(names, topics, keys)
+            deadline = time.monotonic() + float(retain) + 20
+            while True:
+                end = year.measure()
+                grown = [name for name in room if not 0 < end[name] <= half[name] + room[name]]
+                if not grown or time.monotonic() > deadline:
+                    break
+    print("at the end:", end, "\nmay grow by:", room)
+    return "not level: " + ", ".join(grown) if grown else 0
+
+
+if __name__ == "__main__":
+    sys.exit(main(*sys.argv[1:]))

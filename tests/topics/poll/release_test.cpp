@@ -1,0 +1,202 @@
+// Freeing feeds, and the indexes of peers. Guards R49.
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <gtest/gtest.h>
+
+#include "../lone_manager.hpp"
+#include "topics/calls/subscriber_calls.hpp"
+
+namespace bowline::topics {
+namespace {
+
+class Releasing : public testing::Test {
+protected:
+    using Kind = Item::Kind;
+
+    void SetUp() override {
+        node.manager.context().guard.hooks.log = [this](protocol::LogLevel /*level*/, std::string_view line) {
+            log += line;
+        };
+        id = node.manager.subscribe(node.now, {.pattern = "md.*", .from_first = true, .positions = {}});
+        meet("peer", 1);
+    }
+    void meet(std::string_view name, std::uint64_t incarnation) {
+        node.peer_name = name;
+        node.associate(incarnation);
+        node.poll();
+        node.sent_kinds.clear();
+        node.receive({.kind = FrameKind::hello, .flags = protocol::topics::kHelloSymbols});
+        node.poll();
+    }
+    std::vector<Item> offer(std::string_view name, std::uint64_t epoch, TopicId topic = 0) {
+        node.receive({.kind = FrameKind::offer, .topic = topic, .a = epoch, .bytes = std::as_bytes(std::span(name))});
+        return node.poll();
+    }
+    /// Starts topic 0 with that message.
+    void start(std::uint64_t number) {
+        static constexpr std::array kRecord = {protocol::topics::RecordWord::of(0, false).value};
+        node.receive({.kind = FrameKind::start, .a = feeds.feed_of(0, 0)->opening.serial, .b = number});
+        node.receive({.kind = FrameKind::records, .a = number, .bytes = std::as_bytes(std::span(kRecord))});
+    }
+    std::vector<Item> end(std::uint64_t epoch, std::uint64_t next) {
+        node.receive({.kind = FrameKind::end, .flags = protocol::topics::kEndGone, .a = epoch, .b = next});
+        std::vector<Item> items = node.poll();
+        pass(Duration::ms(200));
+        return items;
+    }
+    void pass(Duration time) {
+        node.now = node.now + time;
+        node.poll();
+    }
+    bool is_released() {
+        bool is_done = false;
+        for (int tries = 0; tries < 3 && !is_done; ++tries) {
+            is_done = node.manager.release_peer(0);
+            node.poll();
+        }
+        return is_done;
+    }
+    void read_and_lose_peer() {
+        offer("md.a", 7);
+        start(1);
+        node.worker.toggle_liveness(0);
+        node.send();
+        EXPECT_FALSE(node.manager.release_peer(0));
+        EXPECT_EQ(node.poll().size(), 2U);
+        ASSERT_TRUE(is_released());
+        EXPECT_EQ(feeds.size(), 0U);
+    }
+    Topic& lose_subscriber(bool holds) {
+        Topic& topic = node.publish(holds);
+        node.receive({.kind = FrameKind::open, .a = 5, .b = 1});
+        node.poll();
+        node.worker.toggle_liveness(0);
+        node.poll();
+        return topic;
+    }
+    [[nodiscard]] bool has_sent(FrameKind kind) const { return std::ranges::count(node.sent_kinds, kind) != 0; }
+
+    LoneManager node;
+    FeedTable& feeds = node.manager.subscribing().feeds;
+    SubscriberCalls calls{node.manager};
+    std::uint64_t id = 0;
+    std::string log;
+};
+
+TEST_F(Releasing, APositionStaysWithItsNameAndNotWithTheIndex) {
+    read_and_lose_peer();
+    meet("other", 2);
+    offer("md.a", 7);
+    EXPECT_EQ(feeds.feed_of(0, 0)->opening.from, 1U);
+    node.worker.toggle_liveness(0);
+    ASSERT_TRUE(is_released());
+    EXPECT_EQ(calls.positions(id).back().publisher, "peer");
+    meet("peer", 1);
+    offer("md.a", 7);
+    EXPECT_EQ(feeds.feed_of(0, 0)->opening.from, 2U);
+}
+
+TEST_F(Releasing, ATopicThatHasEndedMeanwhileIsReported) {
+    read_and_lose_peer();
+    meet("peer", 1);
+    const std::vector<Item> items = end(7, 10);
+    ASSERT_EQ(items.size(), 3U);
+    EXPECT_TRUE(items[1].kind == Kind::gap && items[1].number == 2 && items[1].second == 9);
+    EXPECT_EQ(items[2].kind, Kind::ended);
+}
+
+TEST_F(Releasing, ADroppedPositionIsReportedAndRepeatsNothing) {
+    feeds.limits.positions = 0;
+    read_and_lose_peer();
+    EXPECT_NE(log.find("'md.a' of 'peer': this node forgets that it has read up to message 1"), std::string::npos);
+    meet("peer", 1);
+    offer("md.a", 7);
+    EXPECT_EQ(feeds.feed_of(0, 0)->opening.from, protocol::topics::kFromNow);
+    start(5);
+    const Item gap = node.poll().at(1);
+    EXPECT_TRUE(gap.kind == Kind::gap && gap.number == 1 && gap.second == 4);
+}
+
+TEST_F(Releasing, AReturningPublisherHearsOfACancel) {
+    read_and_lose_peer();
+    node.manager.cancel(id);
+    meet("peer", 1);
+    offer("md.a", 7);
+    EXPECT_TRUE(has_sent(FrameKind::close));
+}
+
+TEST_F(Releasing, OnlyTheReturningSubscriberIsToldOfAnEnd) {
+    Topic& topic = lose_subscriber(false);
+    ASSERT_TRUE(is_released());
+    EXPECT_TRUE(topic.subscribers.empty());
+    node.manager.publishing().table.close(topic);
+    pass(Duration::s(2));
+    meet("other", 2);
+    EXPECT_FALSE(has_sent(FrameKind::end));
+    node.worker.toggle_liveness(0);
+    ASSERT_TRUE(is_released());
+    meet("peer", 1);
+    EXPECT_TRUE(has_sent(FrameKind::end));
+}
+
+TEST_F(Releasing, AHolderKeepsItsIndexUntilItsHoldExpires) {
+    const Topic& topic = lose_subscriber(true);
+    EXPECT_FALSE(is_released());
+    pass(topic.settings.hold_limit);
+    EXPECT_TRUE(is_released());
+}
+
+TEST_F(Releasing, ANumberIsReadAgainThoughItsEndWasForgotten) {
+    offer("md.a", 7);
+    start(1);
+    node.poll();
+    meet("peer", 1);
+    offer("md.b", 9);
+    EXPECT_EQ(feeds.feed_of(0, 0)->name, "md.b");
+    EXPECT_NE(log.find("any messages from 2 on are lost"), std::string::npos);
+}
+
+TEST_F(Releasing, TheLimitCountsOnlyLiveFeeds) {
+    feeds.limits = {.feeds = 1, .final_positions = 2};
+    for (std::uint64_t day = 1; day != 10; ++day) {
+        ASSERT_TRUE(offer("md." + std::to_string(day), day).empty());
+        start(1);
+        ASSERT_EQ(end(day, 2).size(), 3U);
+    }
+    EXPECT_EQ(calls.positions(id).size(), 2U);
+    offer("md.a", 11);
+    const Item refusal = offer("md.b", 13, 1).at(0);
+    EXPECT_TRUE(refusal.kind == Kind::refused && refusal.number == 1 && refusal.second == 1);
+    EXPECT_EQ(calls.text_of(calls.name_id_of(refusal)), "md.b");
+    EXPECT_TRUE(has_sent(FrameKind::close));
+    end(11, 1);
+    EXPECT_NE(feeds.feed_of(0, 1), nullptr);
+}
+
+TEST_F(Releasing, APublisherLogsItsSubscribersLimit) {
+    node.publish(false);
+    node.receive({.kind = FrameKind::close, .flags = protocol::topics::kCloseNoRoom, .a = 65'536});
+    node.poll();
+    EXPECT_NE(log.find("'own' is not read by 'peer', because that node reads 65536 topics"), std::string::npos);
+}
+
+TEST_F(Releasing, ANameIsKeptOnceAndNeverMoves) {
+    NameTable& names = node.manager.context().names;
+    const auto name_of = [](std::size_t i) { return std::to_string(i) + std::string(i % 124, 'x'); };
+    std::vector<std::string_view> kept(2000);
+    for (std::size_t i = 0; i != kept.size(); ++i) {
+        kept[i] = names.text(names.add(name_of(i)));
+    }
+    for (std::size_t i = 0; i != kept.size(); ++i) {
+        ASSERT_TRUE(kept[i] == name_of(i) && names.text(names.add(name_of(i))).data() == kept[i].data());
+    }
+}
+
+}  // namespace
+}  // namespace bowline::topics
