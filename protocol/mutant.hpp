@@ -420,6 +420,10 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r47_receiver_unsaved,  ///< a peer that returns has to begin its stream anew
     r47_conn_id_unsaved,   ///< the conn-ids for a peer that returns begin at 1 again
     r47_reader_unsaved,    ///< its messages are numbered like those of a new peer
+    // R49: freeing feeds
+    r49_position_freed,      ///< a feed's position goes with the feed
+    r49_freed_with_items,    ///< a feed is freed although the application has yet to get its items
+    r49_close_forgotten,     ///< the close of a freed feed is not repeated
     // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor

@@ -9,6 +9,7 @@
 #include "tools/cli/errors.hpp"
 #include "tools/process/stop_flag.hpp"
 #include "tools/session/nap.hpp"
+#include "tools/session/peer_watch.hpp"
 #include "tools/session/session.hpp"
 #include "tools/support/text.hpp"
 #include "tools/traffic/ingest_tally.hpp"
@@ -170,6 +171,8 @@ void TopicFeed::on_event(const Event& event) {
         ingest_failure_ = describe_ingest_failure(event);
     } else if (event.kind == Kind::topic_refused) {
         report_.refused(event);
+        refusals_[{std::string(event.peer.name()), std::string(event.topic())}] = describe(event);
+        is_done_ = is_done_ || event.last != 0;
     } else if (event.kind == Kind::subscription_denied || event.kind == Kind::publisher_denied) {
         report_.denied(event);
         // To ignore a publisher that has never been read is no failure.
@@ -220,6 +223,10 @@ void TopicFeed::on_started(const Event& event) {
     if (logs_.size() >= prune_at_) {
         prune_logs();
     }
+    std::erase_if(refusals_, [&](const auto& it) {
+        return it.first.second == event.topic() &&
+               (it.first.first == event.peer.name() || event.peer.name() == own_name_);
+    });
     sources_[event.peer].publishes = true;
     sources_[event.peer].open_topics.emplace(event.topic());
     lift_denials(event.peer, event.topic());
@@ -329,6 +336,9 @@ Result<void> TopicFeed::finish(const Result<void>& outcome, const std::vector<To
     std::vector<std::string> losses;
     if (!ingest_failure_.empty()) {
         losses.push_back(ingest_failure_);
+    }
+    if (!refusals_.empty()) {
+        losses.push_back(refusals_.begin()->second);
     }
     if (report_.gaps() != 0) {
         losses.push_back(fmt::format("missed {} messages, in {} {}", report_.missed(), report_.gaps(),

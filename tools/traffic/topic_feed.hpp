@@ -119,6 +119,7 @@ private:
     std::set<std::pair<std::string, std::string>> denials_;
     const std::string own_name_ = engine_.view().self;
     std::string ingest_failure_;
+    std::map<std::pair<std::string, std::string>, std::string> refusals_;  ///< for lack of room, until the log starts
     DeferredMessages deferred_;
     int descriptor_ = -1;
     std::vector<Subscription> subscriptions_;

@@ -43,6 +43,7 @@ Figures::Published published_figures(const TopicContext& node, const Topic& topi
     figures.keys_max = log.shape().keys_max;
     figures.subscribers_max = topic.settings.subscribers_max;
     figures.is_replicated = topic.is_replicated();
+    figures.keep_journal = topic.journal != nullptr ? topic.journal->weak_from_this().lock() : nullptr;
     for (Figures::Subscriber& subscriber : figures.subscribers) {
         subscriber.lag = figures.sent - subscriber.handled;
     }
@@ -102,7 +103,7 @@ Figures figures_of(const TopicManager& manager) {
         figures.patterns.push_back(interest.pattern);
     }
     figures.topics_taken = manager.publishing().table.ids_taken();
-    figures.feeds_taken = subscribing.feeds.feeds_taken();
+    figures.feeds_taken = subscribing.feeds.size();
     figures.subscribed_keys = subscribing.selections.key_count();
     return figures;
 }
