@@ -118,6 +118,31 @@ Result<Gateway::Value> value_in(const Json& range) {
                                           number<std::uint64_t>(pairs.front(), "mod_revision")};
 }
 
+/// In the answer to a transaction of so many ranges.
+Result<std::vector<Gateway::Value>> values_in(const Json& transaction, std::size_t count) {
+    const Json& responses = field(transaction, "responses");
+    if (!responses.is_array() || responses.size() != count) {
+        return not_etcd();
+    }
+    std::vector<Gateway::Value> values;
+    for (const Json& response : responses) {
+        Result<Gateway::Value> value = value_in(field(response, "response_range"));
+        BOWLINE_TRY(value);
+        values.push_back(*std::move(value));
+    }
+    return values;
+}
+
+void add_element(std::string& array, const std::string& element) { array.append(array.empty() ? "" : ",") += element; }
+
+std::string range_operation(const std::string& key) {
+    return fmt::format(R"({{"request_range":{{"key":"{}"}}}})", to_base64(key));
+}
+
+std::string put_operation(const std::string& key, std::string_view value) {
+    return fmt::format(R"({{"request_put":{{"key":"{}","value":"{}"}}}})", to_base64(key), to_base64(value));
+}
+
 template <typename Value>
 Result<void> outcome_of(const Result<Value>& result) {
     return result ? Result<void>() : result.error();
@@ -380,14 +405,17 @@ std::string Gateway::revocations_denied() const {
         config_.cluster);
 }
 
-Result<void> Gateway::try_put(const MemberEntry& entry) { return try_put(key_of(entry)); }
+Result<void> Gateway::try_put(const MemberEntry& entry) { return try_put(std::vector{key_of(entry)}); }
 
-Result<void> Gateway::try_put(const std::string& key) {
+Result<void> Gateway::try_put(std::span<const std::string> keys) {
+    std::string puts;
+    for (const std::string& key : keys) {
+        add_element(puts, put_operation(key, ""));
+    }
     // No key has a negative version, but etcd checks permission and room for both branches of a transaction.
-    return outcome_of(
-        call("/v3/kv/txn", fmt::format(R"({{"compare":[{{"key":"{0}","target":"VERSION","result":"LESS",)"
-                                       R"("version":"0"}}],"success":[{{"request_put":{{"key":"{0}"}}}}]}})",
-                                       to_base64(key))));
+    return outcome_of(call("/v3/kv/txn", fmt::format(R"({{"compare":[{{"key":"{}","target":"VERSION","result":"LESS",)"
+                                                     R"("version":"0"}}],"success":[{}]}})",
+                                                     to_base64(keys.front()), puts)));
 }
 
 Result<void> Gateway::put(const MemberEntry& entry, LeaseId lease) {
@@ -415,23 +443,46 @@ Result<void> Gateway::remove(const MemberEntry& entry) {
     return outcome_of(call("/v3/kv/deleterange", fmt::format(R"({{"key":"{}"}})", to_base64(key_of(entry)))));
 }
 
-Result<Gateway::Value> Gateway::get(const std::string& key) {
-    const Result<Reply> reply = call("/v3/kv/range", fmt::format(R"({{"key":"{}"}})", to_base64(key)));
-    return reply ? value_in(reply->body()) : reply.error();
+Result<std::vector<Gateway::Value>> Gateway::get(std::span<const std::string> keys) {
+    if (keys.size() == 1) {  // a full etcd 3.4 refuses even a transaction that only reads
+        const Result<Reply> reply = call("/v3/kv/range", fmt::format(R"({{"key":"{}"}})", to_base64(keys.front())));
+        const Result<Value> value = reply ? value_in(reply->body()) : reply.error();
+        BOWLINE_TRY(value);
+        return std::vector{*value};
+    }
+    std::string ranges;
+    for (const std::string& key : keys) {
+        add_element(ranges, range_operation(key));
+    }
+    const Result<Reply> reply = call("/v3/kv/txn", fmt::format(R"({{"success":[{}]}})", ranges));
+    return reply ? values_in(reply->body(), keys.size()) : reply.error();
 }
 
-Result<Gateway::Value> Gateway::swap(const std::string& key, std::uint64_t revision, const std::string& wanted) {
-    const Result<Reply> reply =
-        call("/v3/kv/txn",
-             fmt::format(
-                 R"({{"compare":[{{"key":"{0}","target":"MOD","mod_revision":"{1}"}}],)"
-                 R"("success":[{{"request_put":{{"key":"{0}","value":"{2}"}}}},{{"request_range":{{"key":"{0}"}}}}],)"
-                 R"("failure":[{{"request_range":{{"key":"{0}"}}}}]}})",
-                 to_base64(key), revision, to_base64(wanted)));
+Result<std::vector<Gateway::Value>> Gateway::swap(std::span<const Swap> swaps) {
+    std::string comparisons;
+    std::string puts;
+    std::string ranges;
+    for (const Swap& it : swaps) {
+        add_element(comparisons, fmt::format(R"({{"key":"{}","target":"MOD","mod_revision":"{}"}})", to_base64(it.key),
+                                             it.revision));
+        add_element(puts, put_operation(it.key, it.wanted));
+        add_element(ranges, range_operation(it.key));
+    }
+    const Result<Reply> reply = call(
+        "/v3/kv/txn", fmt::format(R"({{"compare":[{}],"success":[{}],"failure":[{}]}})", comparisons, puts, ranges));
     BOWLINE_TRY(reply);
-    const Json& responses = field(reply->body(), "responses");
-    return responses.is_array() && !responses.empty() ? value_in(field(responses.back(), "response_range"))
-                                                      : not_etcd();
+    if (field(reply->body(), "succeeded") != true) {
+        return values_in(reply->body(), swaps.size());
+    }
+    const auto revision = number<std::uint64_t>(field(reply->body(), "header"), "revision");
+    if (revision == 0) {
+        return not_etcd();
+    }
+    std::vector<Value> values;
+    for (const Swap& it : swaps) {
+        values.push_back({it.wanted, revision});
+    }
+    return values;
 }
 
 Result<Gateway::LeaseId> Gateway::grant() {

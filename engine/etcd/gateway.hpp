@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -66,11 +67,17 @@ public:
         std::string text;
         std::uint64_t revision = 0;  ///< of its last change; 0 if it does not exist
     };
-    Result<Value> get(const std::string& key);
-    /// Fails where a write of that key would, and changes nothing.
-    Result<void> try_put(const std::string& key);
-    /// Writes `wanted` only if the key still has that revision. Returns what it has afterwards.
-    Result<Value> swap(const std::string& key, std::uint64_t revision, const std::string& wanted);
+    struct Swap {
+        std::string key;
+        std::uint64_t revision = 0;
+        std::string wanted;
+    };
+    // Each of these three is one request, for one or more different keys.
+    Result<std::vector<Value>> get(std::span<const std::string> keys);
+    /// Fails where a write of those keys would, and changes nothing.
+    Result<void> try_put(std::span<const std::string> keys);
+    /// Writes all if each key still has its revision, and otherwise none. Returns what they have afterwards.
+    Result<std::vector<Value>> swap(std::span<const Swap> swaps);
 
     Result<LeaseId> grant();
     /// Returns false if the lease has expired.

@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdio>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <utility>
@@ -49,15 +50,17 @@ public:
         gateway_.repeat_among(endpoints_);  // a swap may be repeated, since it succeeds at most once
     }
 
-    Result<Stored> exchange(const std::string& topic, const std::optional<std::string>& wanted,
-                            std::uint64_t revision) override {
-        const Result<etcd::Gateway::Value> value = at_any_endpoint<etcd::Gateway::Value>(
-            [&] { return wanted ? gateway_.swap(prefix_ + topic, revision, *wanted) : gateway_.get(prefix_ + topic); });
-        BOWLINE_TRY(value);
-        return Stored{value->text, value->revision};
+    Outcomes read(std::span<const std::string> topics) override {
+        return in_batches(topics, [this](std::span<const std::string> batch) { return gateway_.get(keys_of(batch)); });
     }
-    Result<void> try_write(const std::string& topic) override {
-        return at_any_endpoint<void>([&] { return gateway_.try_put(prefix_ + topic); });
+    Outcomes swap(std::span<const Swap> swaps) override {
+        return in_batches(swaps, [this](std::span<const Swap> batch) { return swap_each(batch); });
+    }
+    Outcomes try_write(std::span<const std::string> topics) override {
+        return in_batches(topics, [this](std::span<const std::string> batch) -> Result<Values> {
+            BOWLINE_TRY(gateway_.try_put(keys_of(batch)));
+            return Values(batch.size());
+        });
     }
     [[nodiscard]] std::string place_of(const std::string& topic) const override {
         return "etcd's key " + prefix_ + topic;
@@ -65,10 +68,69 @@ public:
     void interrupt() override { http_.interrupt(); }
 
 private:
-    template <typename Value, typename Call>
-    Result<Value> at_any_endpoint(Call call) {
+    using Values = std::vector<etcd::Gateway::Value>;
+
+    [[nodiscard]] std::vector<std::string> keys_of(std::span<const std::string> topics) const {
+        std::vector<std::string> keys;
+        for (const std::string& topic : topics) {
+            keys.push_back(prefix_ + topic);
+        }
+        return keys;
+    }
+    /// A transaction fails as a whole. So it is repeated without the keys that have another revision.
+    Result<Values> swap_each(std::span<const Swap> swaps) {
+        Values values;
+        for (const Swap& it : swaps) {
+            values.push_back({"", it.revision});
+        }
+        for (std::size_t open_before = SIZE_MAX;;) {
+            std::vector<etcd::Gateway::Swap> open;
+            std::vector<std::size_t> places;
+            for (std::size_t at = 0; at != swaps.size(); ++at) {
+                if (values[at].revision == swaps[at].revision) {
+                    open.push_back({prefix_ + swaps[at].topic, swaps[at].revision, swaps[at].wanted});
+                    places.push_back(at);
+                }
+            }
+            if (open.empty() || std::exchange(open_before, open.size()) == open.size()) {
+                return values;
+            }
+            const Result<Values> found = gateway_.swap(open);
+            BOWLINE_TRY(found);
+            for (std::size_t at = 0; at != places.size(); ++at) {
+                values[places[at]] = (*found)[at];
+            }
+        }
+    }
+    template <typename Item, typename Call>
+    Outcomes in_batches(std::span<const Item> items, Call call) {
+        Outcomes outcomes;
+        for (std::size_t most = batch_max_; outcomes.size() != items.size();) {
+            const auto batch = items.subspan(outcomes.size(), std::min(most, items.size() - outcomes.size()));
+            const Result<Values> values = at_any_endpoint([&] { return call(batch); });
+            const auto says = [&](const char* words) {
+                return values.error().message.find(words) != std::string::npos;
+            };
+            if (values) {
+                for (const etcd::Gateway::Value& value : *values) {
+                    outcomes.emplace_back(Stored{value.text, value.revision});
+                }
+            } else if (batch.size() > 1 && says("too many operations")) {
+                most = batch_max_ = batch.size() / 2;
+            } else if (!says("permission denied") && !says("database space exceeded")) {
+                outcomes.resize(items.size(), values.error());
+            } else if (batch.size() > 1) {  // some of them may succeed alone
+                most = 1;
+            } else {
+                outcomes.emplace_back(values.error());
+            }
+        }
+        return outcomes;
+    }
+    template <typename Call>
+    Result<Values> at_any_endpoint(Call call) {
         for (std::size_t tries = 1;; ++tries) {
-            Result<Value> result = call();
+            Result<Values> result = call();
             if (result) {
                 return result;
             }
@@ -85,6 +147,7 @@ private:
     const std::vector<std::string> endpoints_;
     etcd::Http http_;
     etcd::Gateway gateway_;
+    std::size_t batch_max_ = 128;  ///< the default of etcd's --max-txn-ops
 };
 
 /// A file is replaced as a whole, so only a swap takes the lock. Whoever may join the host group must be able to do
@@ -94,13 +157,41 @@ public:
     explicit FolderRecordStore(std::string group_folder)
         : group_folder_(std::move(group_folder)), folder_(group_folder_ + "/replica-records") {}
 
-    Result<Stored> exchange(const std::string& topic, const std::optional<std::string>& wanted,
-                            std::uint64_t revision) override {
-        return wanted ? swap(place_of(topic), *wanted, revision) : read(place_of(topic));
+    Outcomes read(std::span<const std::string> topics) override {
+        Outcomes outcomes;
+        for (const std::string& topic : topics) {
+            outcomes.push_back(read_file(place_of(topic)));
+        }
+        return outcomes;
     }
+    Outcomes swap(std::span<const Swap> swaps) override {
+        Outcomes outcomes;
+        for (const Swap& it : swaps) {
+            outcomes.push_back(swap_file(place_of(it.topic), it.wanted, it.revision));
+        }
+        if (const journal::Outcome<void> synced = disk_.sync_folder(folder_); !synced) {
+            std::ranges::replace_if(
+                outcomes, [](const Result<Stored>& it) { return it.has_value(); },
+                Result<Stored>(system_error(synced.fault().message)));
+        }
+        return outcomes;
+    }
+    Outcomes try_write(std::span<const std::string> topics) override {
+        Outcomes outcomes;
+        for (const std::string& topic : topics) {
+            const Result<void> tried = try_file(topic);
+            outcomes.push_back(tried ? Result<Stored>(Stored()) : tried.error());
+        }
+        return outcomes;
+    }
+    [[nodiscard]] std::string place_of(const std::string& topic) const override {
+        return fmt::format("{}/{:016x}.json", folder_, topics::replicas::hash_of(topic));
+    }
+
+private:
     /// It does not take the lock, which a process that is then suspended would keep. It also mends the rights of this
     /// user's files, which Bowline 0.4.0 has left to the umask.
-    Result<void> try_write(const std::string& topic) override {
+    [[nodiscard]] Result<void> try_file(const std::string& topic) const {
         BOWLINE_TRY(make_folder());
         const std::string lock = place_of(topic) + ".lock";
         share(place_of(topic), S_IFREG);
@@ -114,11 +205,6 @@ public:
         }
         return trial && write_all(trial, "trial") ? Result<void>() : cannot_write(folder_, errno);
     }
-    [[nodiscard]] std::string place_of(const std::string& topic) const override {
-        return fmt::format("{}/{:016x}.json", folder_, topics::replicas::hash_of(topic));
-    }
-
-private:
     /// False, with errno, on failure.
     static bool write_all(const os::Descriptor& file, std::string_view text) {
         for (ssize_t written = 0; !text.empty(); text.remove_prefix(static_cast<std::size_t>(written))) {
@@ -157,7 +243,7 @@ private:
         share(folder_, S_IFDIR);
         return {};
     }
-    Result<Stored> read(const std::string& path) {
+    Result<Stored> read_file(const std::string& path) {
         constexpr std::size_t kBytesMax = 8192;
         const auto file = disk_.open(path, journal::Disk::Mode::read);
         if (file.is(journal::Fault::Kind::absent)) {
@@ -173,7 +259,7 @@ private:
         return Stored{text, topics::replicas::hash_of(text) | 1U};
     }
     /// The new file has its rights before it has its name, so a process that is killed here shuts nobody out.
-    Result<void> replace(const std::string& path, std::string_view text) {
+    [[nodiscard]] Result<void> replace(const std::string& path, std::string_view text) const {
         const std::string draft = path + ".new";
         ::unlink(draft.c_str());  // another user may have left one
         const os::Descriptor file(::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, DEFFILEMODE));
@@ -184,10 +270,10 @@ private:
         if (!write_all(file, text) || ::fsync(file.get()) != 0 || ::rename(draft.c_str(), path.c_str()) != 0) {
             return cannot_write(path, errno);
         }
-        const journal::Outcome<void> synced = disk_.sync_folder(folder_);
-        return synced ? Result<void>() : system_error(synced.fault().message);
+        return {};
     }
-    Result<Stored> swap(const std::string& path, const std::string& wanted, std::uint64_t revision) {
+    /// The caller syncs the folder.
+    Result<Stored> swap_file(const std::string& path, const std::string& wanted, std::uint64_t revision) {
         BOWLINE_TRY(make_folder());
         const std::string lock_file = path + ".lock";
         const auto lock = journal::repeat_while([](const auto& it) { return it.is(journal::Fault::Kind::locked); },
@@ -196,12 +282,12 @@ private:
             return system_error(lock.fault().message);
         }
         share(lock_file, S_IFREG);
-        Result<Stored> before = read(path);
+        Result<Stored> before = read_file(path);
         if (!before || before->revision != revision) {
             return before;
         }
         BOWLINE_TRY(replace(path, wanted));
-        return read(path);
+        return read_file(path);
     }
 
     static constexpr std::chrono::milliseconds kPatience{500};

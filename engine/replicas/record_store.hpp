@@ -2,8 +2,9 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
+#include <span>
 #include <string>
+#include <vector>
 
 #include "bowline/config.hpp"
 #include "bowline/result.hpp"
@@ -19,15 +20,22 @@ public:
         std::string text;
         std::uint64_t revision = 0;  ///< 0: there is none
     };
+    struct Swap {
+        std::string topic;
+        std::uint64_t revision = 0;
+        std::string wanted;
+    };
+    /// One for each topic of a call, in their order. No call names a topic twice.
+    using Outcomes = std::vector<Result<Stored>>;
 
     virtual ~RecordStore() = default;
 
-    /// Stores `wanted`, if given, provided that the topic still has that revision. Returns what it has afterwards.
-    /// After an error, the swap may still take effect.
-    virtual Result<Stored> exchange(const std::string& topic, const std::optional<std::string>& wanted,
-                                    std::uint64_t revision) = 0;
-    /// Fails where a swap would, and changes no record.
-    virtual Result<void> try_write(const std::string& topic) = 0;
+    virtual Outcomes read(std::span<const std::string> topics) = 0;
+    /// Stores each text whose topic still has that revision. Returns what the topics have afterwards. After an error,
+    /// a swap may still take effect.
+    virtual Outcomes swap(std::span<const Swap> swaps) = 0;
+    /// Fails where a swap would, and changes no record. It returns no texts.
+    virtual Outcomes try_write(std::span<const std::string> topics) = 0;
     /// Where that topic's text is, for an operator.
     [[nodiscard]] virtual std::string place_of(const std::string& topic) const = 0;
     /// Makes the present call and later ones return soon.

@@ -14,6 +14,19 @@ namespace bowline::engine {
 using topics::replicas::StoreAnswer;
 using topics::replicas::StoreRequest;
 
+namespace {
+
+std::vector<std::string> topics_asked(const std::list<StoreRequest>& requests) {
+    std::vector<std::string> names;
+    names.reserve(requests.size());
+    for (const StoreRequest& request : requests) {
+        names.push_back(request.topic);
+    }
+    return names;
+}
+
+}  // namespace
+
 StoreThread::StoreThread(std::unique_ptr<RecordStore> store, Answer answer, const std::vector<int>& cpus)
     : store_(std::move(store)), answer_(std::move(answer)), thread_(os::start_thread([this, cpus] {
           os::confine_this_thread(cpus);
@@ -34,68 +47,124 @@ StoreThread::~StoreThread() {
 void StoreThread::ask(StoreRequest request) {
     {
         const std::lock_guard lock(mutex_);
-        // A failover should not wait for the routine reads of other topics.
-        request.wanted ? requests_.push_front(std::move(request)) : requests_.push_back(std::move(request));
+        Requests& waiting = request.wanted ? swaps_ : reads_;
+        waiting.push_back(std::move(request));
     }
     has_work_.notify_one();
 }
 
 void StoreThread::run() {
     for (std::unique_lock lock(mutex_);
-         has_work_.wait(lock, [this] { return is_ending_ || !requests_.empty(); }), !is_ending_;) {
-        const StoreRequest request = std::move(requests_.front());
-        requests_.pop_front();
+         has_work_.wait(lock, [this] { return is_ending_ || !swaps_.empty() || !reads_.empty(); }), !is_ending_;) {
+        gather(lock);
+        Requests swaps = std::exchange(swaps_, {});
+        Requests reads = std::exchange(reads_, {});
         lock.unlock();
-        const bool is_answered = os::try_allocating([&] { answer_(carry_out(request)); });
-        if (!is_answered) {
+        if (!os::try_allocating([&] {
+                swap_records(swaps);
+                read_records(reads);
+                try_writes(reads);
+            })) {
             std::this_thread::sleep_for(os::kMemoryPause);
         }
         lock.lock();
-        if (!is_answered) {
-            os::try_allocating([&] { requests_.push_front(request); });
+        swaps_.splice(swaps_.begin(), swaps);
+        reads_.splice(reads_.begin(), reads);
+    }
+}
+
+void StoreThread::gather(std::unique_lock<std::mutex>& lock) {
+    constexpr int kPausesMax = 8;
+    std::size_t before = 0;
+    for (int pauses = 0; pauses != kPausesMax; ++pauses) {
+        const std::size_t waiting = swaps_.size() + reads_.size();
+        if (waiting >= trials_.size() || std::exchange(before, waiting) == waiting) {
+            return;
+        }
+        lock.unlock();
+        std::this_thread::sleep_for(std::chrono::microseconds(500));
+        lock.lock();
+    }
+}
+
+void StoreThread::swap_records(Requests& swaps) {
+    if (swaps.empty()) {
+        return;
+    }
+    std::vector<RecordStore::Swap> texts;
+    for (const StoreRequest& request : swaps) {
+        texts.push_back({request.topic, request.revision, write_record(request.topic, *request.wanted)});
+    }
+    for (const Result<RecordStore::Stored>& stored : store_->swap(texts)) {
+        StoreAnswer answer = answer_of(swaps.front().topic, stored);
+        Trial& trial = trials_[answer.topic];
+        if (answer.error.empty()) {
+            trial.error.clear();
+            trial.told = answer;
+        } else {  // otherwise a read that succeeds would hide that swaps keep failing
+            trial.due = {};
+        }
+        answer_(std::move(answer));
+        swaps.pop_front();
+    }
+}
+
+void StoreThread::read_records(Requests& reads) {
+    const auto now = std::chrono::steady_clock::now();
+    for (auto request = reads.begin(); request != reads.end();) {
+        if (const Trial& trial = trials_[request->topic]; now < trial.due && !trial.error.empty()) {
+            answer_again(request->topic);  // after an error, a replica asks many times a second
+            request = reads.erase(request);
+        } else {
+            ++request;
         }
     }
+    auto request = reads.begin();
+    for (const Result<RecordStore::Stored>& stored : store_->read(topics_asked(reads))) {
+        StoreAnswer answer = answer_of(request->topic, stored);
+        Trial& trial = trials_[answer.topic];
+        // News is never held back: a replica that cannot write must still learn whom to follow.
+        const bool is_news =
+            trial.told.topic.empty() || answer.revision != trial.told.revision || answer.record != trial.told.record;
+        if (answer.error.empty() && is_news) {
+            trial.error.clear();
+            trial.told = answer;
+        } else if (answer.error.empty() && trial.due <= now) {
+            ++request;
+            continue;
+        }
+        answer_(std::move(answer));
+        request = reads.erase(request);
+    }
 }
 
-StoreAnswer StoreThread::carry_out(const StoreRequest& request) {
+void StoreThread::try_writes(Requests& reads) {
     constexpr std::chrono::seconds kTryEvery(5);
     constexpr std::chrono::seconds kTryAgainAfter(1);
-    Trial& trial = trials_[request.topic];
-    const bool is_due = trial.due <= std::chrono::steady_clock::now();
-    if (!request.wanted && !is_due && !trial.error.empty()) {
-        return {.topic = request.topic, .error = trial.error};  // after an error, a replica asks many times a second
-    }
-    StoreAnswer answer = exchange(request);
-    if (!answer.error.empty()) {
-        // Otherwise a read that succeeds would hide that swaps keep failing.
-        trial.due = request.wanted ? std::chrono::steady_clock::time_point() : trial.due;
-        return answer;
-    }
-    // News is never held back: a replica that cannot write must still learn whom to follow.
-    const bool is_news =
-        trial.told.topic.empty() || answer.revision != trial.told.revision || answer.record != trial.told.record;
-    if (request.wanted || is_news) {
-        trial.error.clear();
-        return trial.told = std::move(answer);
-    }
-    if (is_due) {
-        const Result<void> tried = store_->try_write(request.topic);
+    const RecordStore::Outcomes outcomes = store_->try_write(topics_asked(reads));
+    const auto now = std::chrono::steady_clock::now();
+    const auto common_turn = now - now.time_since_epoch() % kTryEvery + kTryEvery;
+    for (const Result<RecordStore::Stored>& tried : outcomes) {
+        Trial& trial = trials_[reads.front().topic];
         trial.error = tried ? "" : "a trial write has failed: " + tried.error().message;
-        trial.due = std::chrono::steady_clock::now() + (tried ? kTryEvery : kTryAgainAfter);
+        trial.due = tried ? common_turn : now + kTryAgainAfter;
+        answer_again(reads.front().topic);
+        reads.pop_front();
     }
-    return trial.error.empty() ? answer : StoreAnswer{.topic = request.topic, .error = trial.error};
 }
 
-StoreAnswer StoreThread::exchange(const StoreRequest& request) const {
-    const Result<RecordStore::Stored> stored = store_->exchange(
-        request.topic, request.wanted ? std::optional(write_record(request.topic, *request.wanted)) : std::nullopt,
-        request.revision);
+void StoreThread::answer_again(const std::string& topic) {
+    const Trial& trial = trials_[topic];
+    answer_(trial.error.empty() ? trial.told : StoreAnswer{.topic = topic, .error = trial.error});
+}
+
+StoreAnswer StoreThread::answer_of(const std::string& topic, const Result<RecordStore::Stored>& stored) const {
     if (!stored) {
-        return {.topic = request.topic, .error = stored.error().message};
+        return {.topic = topic, .error = stored.error().message};
     }
-    StoreAnswer answer{.topic = request.topic, .record = read_record(stored->text), .revision = stored->revision};
+    StoreAnswer answer{.topic = topic, .record = read_record(stored->text), .revision = stored->revision};
     if (!answer.record && answer.revision != 0) {
-        answer.error = store_->place_of(request.topic) +
+        answer.error = store_->place_of(topic) +
                        " is damaged, or was written by a later Bowline; upgrade this node, or delete that record";
     }
     return answer;

@@ -2,8 +2,8 @@
 
 #include <chrono>
 #include <condition_variable>
-#include <deque>
 #include <functional>
+#include <list>
 #include <map>
 #include <memory>
 #include <mutex>
@@ -18,6 +18,7 @@ namespace bowline::engine {
 
 /// The thread that waits for the record store, so that no message does. A store that can be read but not written would
 /// go unnoticed until a failover needs it. So some reads are followed by a trial write, and fail if that does.
+/// The requests of all topics that are waiting go to the store together, the swaps first.
 ///
 /// Thread: the owner.
 class StoreThread {
@@ -40,16 +41,28 @@ private:
         topics::replicas::StoreAnswer told;  ///< the last answer without an error
     };
 
+    using Requests = std::list<topics::replicas::StoreRequest>;
+
     void run();
-    [[nodiscard]] topics::replicas::StoreAnswer carry_out(const topics::replicas::StoreRequest& request);
-    [[nodiscard]] topics::replicas::StoreAnswer exchange(const topics::replicas::StoreRequest& request) const;
+    /// Waits briefly for the other requests of the poll that has made one.
+    void gather(std::unique_lock<std::mutex>& lock);
+    // These remove each request that they have answered, so they can be repeated after std::bad_alloc.
+    void swap_records(Requests& swaps);
+    void read_records(Requests& reads);
+    /// For the reads that read_records() has left.
+    void try_writes(Requests& reads);
+    /// Repeats the last answer, unless the last trial write has failed.
+    void answer_again(const std::string& topic);
+    [[nodiscard]] topics::replicas::StoreAnswer answer_of(const std::string& topic,
+                                                          const Result<RecordStore::Stored>& stored) const;
 
     const std::unique_ptr<RecordStore> store_;
     const Answer answer_;
     std::map<std::string, Trial> trials_;  ///< by topic; only the thread uses them
     std::mutex mutex_;
     std::condition_variable has_work_;
-    std::deque<topics::replicas::StoreRequest> requests_;
+    Requests swaps_;
+    Requests reads_;
     bool is_ending_ = false;
     std::thread thread_;
 };

@@ -55,7 +55,9 @@ RecordKeeper::News RecordKeeper::on_answer(Time now, const StoreAnswer& answer) 
         return News::no_record;
     }
     retry_at_ = now;
-    read_at_ = now + kReadEvery;
+    // A node's replicas read at the same times, so that one request to the store serves them all.
+    const bool is_alone = self_.node().common->replicas.size() <= 1;
+    read_at_ = is_alone ? now + kReadEvery : Time() + kReadEvery * (now.ns() / kReadEvery.ns() + 1);
     revision_ = answer.revision;
     if (answer.record && names_other_leader(*answer.record)) {
         epoch_won_twice_ = answer.record->epoch;
