@@ -371,6 +371,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r41_commit_forgotten,     ///< a replica that is killed forgets what it knew to be committed
     r41_lacking_claims,       ///< a replica takes over although another has committed messages that it lacks
     r41_shorter_claims,       ///< a replica takes over although it hears an in-sync one that has more
+    r41_forces_empty,         ///< an empty replica lets itself be forced without the flag
     r41_forces_worse,         ///< a replica lets itself be forced although it hears a better copy
     // R42: expiry and withdrawal
     r42_orders_expired,    ///< a leader puts a message in order that has expired on its way

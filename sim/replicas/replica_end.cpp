@@ -242,6 +242,21 @@ void ReplicaEnd::read(Time local, const std::string& topic) {
     parts_.manager.subscribe(local, std::move(interest));
 }
 
+namespace {
+
+/// An operator who sees that adds the flag which an empty copy needs.
+bool are_all_empty(const replicas::Replication& replication, const std::string& topic) {
+    const replicas::Replica* const named = replication.replica_of(topic);
+    return named != nullptr &&
+           std::ranges::all_of(replication.figures().replicas, [&](const replicas::ReplicaFigures& it) {
+               return (it.topic != topic && (it.group.empty() || it.group != named->group().name)) ||
+                      std::ranges::all_of(it.members,
+                                          [](const auto& member) { return member.is_up && member.last == 0; });
+           });
+}
+
+}  // namespace
+
 void ReplicaEnd::command(const std::string& topic, const ReplicaDeed& deed) {
     using Kind = replicas::Command::Kind;
     const auto kind = static_cast<Kind>(static_cast<int>(deed.kind) - static_cast<int>(ReplicaDeed::Kind::hand_over));
@@ -253,7 +268,8 @@ void ReplicaEnd::command(const std::string& topic, const ReplicaDeed& deed) {
             oracle->was_forced_anyway = oracle->was_forced_anyway || deed.is_insisting;
         }
     }
-    replication().command(std::make_shared<replicas::Command>(deed.is_insisting ? Kind::force_worse : kind, topic,
+    const bool insists = deed.is_insisting || (kind == Kind::force && are_all_empty(replication(), topic));
+    replication().command(std::make_shared<replicas::Command>(insists ? Kind::force_worse : kind, topic,
                                                               has_old ? parts_.world.names[deed.nodes.front()] : "",
                                                               has_new ? parts_.world.names[deed.nodes.back()] : ""));
 }

@@ -223,7 +223,8 @@ void print_verdict(const JournalLog& log, const journal::Verdict& verdict) {
     if (!verdict.is_sound() && log.publisher == journal::kReplicaPublisher) {
         fmt::print(
             "  to fetch damaged messages from the other replicas, run `bowline ctl repair {}` on this one\n"
-            "  if it does not start, move its journal away; it then fetches all that the others have\n",
+            "  if it does not start, and `bowline ctl replicas` on another replica shows a leader for each of its "
+            "topics,\n  move its journal away; it then fetches all that the others have\n",
             protocol::printable(log.topic));
     }
     print_other_files(verdict.other_files, "  ");

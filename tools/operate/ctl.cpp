@@ -142,7 +142,7 @@ void bind(Command& command, CtlOptions& options) {
                 }
                 if (known.name == "force-leader") {
                     sub.add_flag("--discard-better-copy", options.call.discards_better_copy,
-                                 "force this replica even if another one that is up has a better copy");
+                                 "force this replica even if it is empty, or another one has a better copy");
                 }
                 break;
         }

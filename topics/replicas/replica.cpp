@@ -409,7 +409,8 @@ void Replica::describe(ReplicaFigures& figures) const {
         };
         member.is_up = other == nullptr || set_.is_heard(*other);
         member.is_in_sync = keeper_.record() && std::ranges::any_of(keeper_.record()->in_sync, is_its_copy);
-        member.is_best = figures.leader.empty() && other == set_.better_copy();
+        member.is_best = figures.leader.empty() && other == set_.better_copy() &&
+                         (!set_.is_empty(other) || set_.count_heard() > set_.others().size());
         member.last = other == nullptr ? log_.last() : last_of(*other);
         member.lag = furthest - std::min(furthest, member.last);
     }

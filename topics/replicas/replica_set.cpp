@@ -15,6 +15,14 @@ std::size_t ReplicaSet::count_heard() const {
            static_cast<std::size_t>(std::ranges::count_if(others_, [this](const Other& it) { return is_heard(it); }));
 }
 
+bool ReplicaSet::is_empty(const Other* replica) const {
+    return group_.all([replica](const ReplicaSet& it) {
+        const Other* const other = replica != nullptr ? it.named(replica->name) : nullptr;
+        return replica == nullptr ? it.self_.log().last() == 0
+                                  : other == nullptr || !other->status || other->status->log_end <= 1;
+    });
+}
+
 const Other* ReplicaSet::present(const Member& member) const {
     return find(
         [&](const Other& it) { return is_heard(it) && it.status->copy == member.copy && it.name == member.name; });

@@ -74,6 +74,8 @@ public:
     }
     /// This one included.
     [[nodiscard]] std::size_t count_heard() const;
+    /// Whether that replica, or this one for nullptr, has had no message in any topic of its group.
+    [[nodiscard]] bool is_empty(const Other* replica) const;
 
     // — these return nullptr if there is none —
 

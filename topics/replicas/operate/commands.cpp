@@ -131,7 +131,7 @@ std::optional<std::string> Commands::change_replicas(const Command& command) {
             wanted.in_sync.size(), least);
     }
     if (keeper_.lacks_record()) {
-        return trouble_.present();
+        return "its record is lost, so its replicas cannot be changed; `bowline ctl replicas` says what to do";
     }
     if (keeper_.may_ask()) {
         begun_in_epoch_ = self_.epoch();
@@ -185,6 +185,12 @@ std::optional<std::string> Commands::force(bool discards_better_copy) {
             "'{}' has a better copy, so force that replica; to discard what only that one has, add "
             "--discard-better-copy",
             best->name);
+    }
+    if (set_.is_empty(nullptr) && !self_.leads() && !discards_better_copy &&
+        !protocol::mutated(protocol::Mutant::r41_forces_empty)) {
+        return "this replica is empty, so forcing it would discard every message of the topic, also on replicas that "
+               "it "
+               "cannot reach; force one that has messages, or to begin again without any, add --discard-better-copy";
     }
     std::optional<std::string> loss;
     if (!self_.leads() && !discards_better_copy && !protocol::mutated(protocol::Mutant::r44_forced_without) &&

@@ -7,6 +7,23 @@
 
 namespace bowline::topics::replicas {
 
+namespace {
+
+/// `names`: in quotes.
+std::string advice_to_reach(const std::string& names) {
+    return fmt::format(
+        "this replica does not hear {}, which may be down, be unreachable or have refused this node; look at `bowline "
+        "ctl members` and the diagnostic log, here and there; if a machine is lost for good, start a new replica under "
+        "its name",
+        names);
+}
+
+bool advises_loss(const std::string& trouble) {
+    return trouble.find("ctl force-leader") != std::string::npos || trouble.find("journal away") != std::string::npos;
+}
+
+}  // namespace
+
 std::string Trouble::advice_to_force() const {
     if (const Other* const leader = self_.leads() ? nullptr : set_.heard_leader()) {
         return fmt::format("run `bowline ctl force-leader {}` on the leader, '{}'", self_.settings().topic,
@@ -15,10 +32,12 @@ std::string Trouble::advice_to_force() const {
     const Other* const best = self_.leads() ? nullptr : set_.better_copy();
     const bool lacks_snapshot = best != nullptr ? best->status->has(Status::kLacksSnapshot)
                                                 : !self_.leads() && snapshots_.starting_points().is_lacking();
+    const std::string flaw = !self_.leads() && set_.is_empty(best) ? ", but no message at all"
+                             : lacks_snapshot ? ", but no snapshot from which a program could start"
+                                              : "";
     return fmt::format("run `bowline ctl force-leader {}{}` on '{}', which has the best copy of those that are up{}",
-                       self_.settings().topic, lacks_snapshot ? " --discard-better-copy" : "",
-                       best != nullptr ? best->name : self_.name(),
-                       lacks_snapshot ? ", but no snapshot from which a program could start" : "");
+                       self_.settings().topic, flaw.empty() ? "" : " --discard-better-copy",
+                       best != nullptr ? best->name : self_.name(), flaw);
 }
 
 std::optional<std::string> Trouble::with_forcing() const {
@@ -35,6 +54,19 @@ std::optional<std::string> Trouble::with_forcing() const {
         self_.log().whole_from() - 1, self_.settings().topic);
 }
 
+std::string Trouble::with_record_of(const Other& other, const std::string& lost) const {
+    if (other.status->version == 0) {
+        return fmt::format("{}, and '{}' has not read one yet; if that lasts, run `bowline ctl replicas` there", lost,
+                           other.name);
+    }
+    const bool may_be_foreign = !keeper_.is_store_empty() && self_.log().epoch() != 0 &&
+                                history_of(self_.log().epoch()) != history_of(other.status->epoch);
+    return fmt::format("{}, but '{}' has one; give all replicas the same etcd and cluster{}", lost, other.name,
+                       may_be_foreign
+                           ? ", or if this journal is from another deployment, stop this node and move the journal away"
+                           : "");
+}
+
 std::string Trouble::without_record() const {
     const bool is_new = self_.log().epoch() == 0 && std::ranges::all_of(set_.others(), [](const Other& it) {
                             return !it.status || it.status->log_epoch == 0;
@@ -44,7 +76,6 @@ std::string Trouble::without_record() const {
     const std::string advice = self_.leads()                    ? "this leader goes on, but no other can take over"
                                : set_.heard_leader() != nullptr ? "the leader goes on, but no other can take over"
                                                                 : "nothing is committed until there is one again";
-    const std::string force = advice_to_force();
     for (const Other& other : set_.others()) {
         if (!set_.is_heard(other)) {
             return is_new
@@ -52,16 +83,24 @@ std::string Trouble::without_record() const {
                              "it begins once all its replicas are up, and '{}' is not; start that node with the same "
                              "setting 'replicas', or correct the list",
                              other.name)
-                       : fmt::format("{}, and {}; start replica '{}', or else {}", lost, advice, other.name, force);
+                       : fmt::format("{}, and {}; {}", lost, advice, advice_to_reach("'" + other.name + "'"));
         }
         if (!other.status->has(Status::kLacksRecord)) {
-            return fmt::format(
-                "{}, but '{}' has one; give all replicas the same etcd and cluster, or if this journal is from "
-                "another deployment, stop this node and move the journal away",
-                is_new ? "this replica finds no record" : lost, other.name);
+            return with_record_of(other, is_new ? "this replica finds no record" : lost);
         }
     }
-    return is_new ? "" : fmt::format("{}, and a replica may have lost messages; {}; {}", lost, advice, force);
+    if (is_new) {
+        return {};
+    }
+    // A group also needs a replica that is the furthest in every topic.
+    const bool are_whole =
+        !self_.is_in_group() && set_.was_in_sync() &&
+        std::ranges::all_of(set_.others(), [](const Other& it) { return it.status->has(Status::kWasInSync); });
+    if (are_whole || keeper_.is_swapping()) {
+        return lost +
+               ", and the replicas are creating it again; if that lasts, run `bowline ctl replicas` on the others";
+    }
+    return fmt::format("{}, and a replica may have lost messages; {}; {}", lost, advice, advice_to_force());
 }
 
 std::string Trouble::present() const {
@@ -164,63 +203,102 @@ std::string Trouble::with_others() const {
 }
 
 std::string Trouble::with_leading() const {
-    std::string absent;
-    std::size_t counted = 0;
-    for (const Member& member : keeper_.record()->in_sync) {
-        const bool is_there = member == self_.member() || set_.present(member) != nullptr;
-        counted += is_there ? 1 : 0;
-        absent += is_there ? "" : (absent.empty() ? "'" : ", '") + member.name + "'";
-    }
+    const auto counted =
+        static_cast<std::size_t>(std::ranges::count_if(keeper_.record()->in_sync, [this](const Member& it) {
+            return it == self_.member() || set_.present(it) != nullptr;
+        }));
     if (self_.leads() ? counted >= set_.in_sync_min() : follower_.hears_leader()) {
         return {};
     }
-    if (counted == 0) {
-        return fmt::format(
-            "it has stopped, because no in-sync copy is left: those of {} are down, or may have lost messages, as "
-            "their diagnostic logs then say; bring one back, or if none can return, accept a loss and {}",
-            absent, advice_to_force());
-    }
-    if (self_.leads() || set_.count_heard() < set_.in_sync_min()) {
+    if (self_.leads() || (counted != 0 && set_.count_heard() < set_.in_sync_min())) {
         return fmt::format(
             "nothing is committed, because {} replicas must be up and in sync, but only {} can be counted; start the "
             "others, or {}",
             set_.in_sync_min(), counted,
             self_.leads() ? "replace one" : "start a new replica with an empty journal under the name of a lost one");
     }
-    if (const Other* const ahead = set_.ahead_in_commits();
-        ahead != nullptr && keeper_.record()->is_in_sync(self_.member())) {
-        return fmt::format(
-            "this replica does not take over, because it lacks committed messages that '{}' has; if no other does, {}",
-            ahead->name, advice_to_force());
-    }
-    const auto goes_first = [this](const Other& it) {
-        return set_.is_available(it) && it.is_in_sync(*keeper_.record()) && !it.status->has(Status::kIsLowPriority);
+    return keeper_.is_swapping() ? "it has no leader yet; this replica is taking over, and waits for the record store"
+                                 : without_leader();
+}
+
+std::string Trouble::without_leader() const {
+    const Record& record = *keeper_.record();
+    const auto goes_first = [&](const Other& it) {
+        return set_.is_available(it) && it.is_in_sync(record) && !it.status->has(Status::kIsLowPriority);
     };
     if (const Other* const first = set_.is_low_priority() ? set_.find(goes_first) : nullptr) {
         return fmt::format("it has no leader yet; this replica has a low priority, and waits for '{}' to take over",
                            first->name);
     }
-    if (!absent.empty()) {
-        return fmt::format(
-            "no replica takes over, as when the owner or mode of its files has changed, and the in-sync copies of {} "
-            "are down or may have lost messages; bring those back, or {}",
-            absent, advice_to_force());
+    std::string unheard;
+    std::string changed;
+    for (const Member& member : record.in_sync) {
+        if (member != self_.member() && set_.present(member) == nullptr) {
+            const Other* const other = set_.named(member.name);
+            std::string& names = other != nullptr && !set_.is_heard(*other) ? unheard : changed;
+            names += (names.empty() ? "'" : ", '") + member.name + "'";
+        }
     }
-    return "this replica hears no leader; check the network between the replicas";
+    if (!unheard.empty()) {
+        return "no leader is known here, and " + advice_to_reach(unheard);
+    }
+    const char* const network = "this replica hears no leader; check the network between the replicas";
+    if (set_.find([this](const Other& it) {
+            return set_.says(it, Status::kHearsLeader) && it.status->epoch >= self_.epoch();
+        }) != nullptr) {
+        return network;
+    }
+    if (!record.is_in_sync(self_.member())) {
+        const Other* const heir = set_.find([&](const Other& it) { return it.is_in_sync(record); });
+        return heir != nullptr
+                   ? fmt::format(
+                         "it has no leader yet, and '{}' is in sync; if that lasts, run `bowline ctl replicas` there",
+                         heir->name)
+                   : fmt::format(
+                         "it has stopped, because no in-sync copy is left: those of {} may have lost messages, as "
+                         "their "
+                         "diagnostic logs say; bring an original journal back, or accept a loss and {}",
+                         changed, advice_to_force());
+    }
+    if (const Other* const ahead = set_.ahead_in_commits()) {
+        return fmt::format(
+            "this replica does not take over, because it lacks committed messages that '{}' has; {}", ahead->name,
+            ahead->is_in_sync(record) || !set_.is_heard(*ahead) ? "run `bowline ctl replicas` there"
+                                                                : "if no other does, " + advice_to_force());
+    }
+    if (!changed.empty() && self_.log().is_touched()) {
+        return fmt::format(
+            "this replica does not take over, because the owner or mode of its files has changed, and the in-sync "
+            "copies "
+            "of {} may have lost messages; if no other does, {}",
+            changed, advice_to_force());
+    }
+    return network;
 }
 
 /// Most trouble passes by itself, as at a start or a failover. So it is reported only once it has lasted,
 /// unless messages may be removed meanwhile.
 void Trouble::report() {
-    std::string trouble = self_.is_stopping() ? "" : present();
-    if (std::exchange(is_troubled_, !trouble.empty()) == trouble.empty()) {
-        since_ = self_.now();
+    const std::string trouble = self_.is_stopping() ? "" : present();
+    if (trouble != last_.text) {
+        since_ = last_.text.empty() ? self_.now() : since_;
+        last_ = {trouble, self_.now(), keeper_.answers()};
     }
-    const bool has_lasted = self_.now() >= since_ + std::max(Duration::s(1), self_.failover_after() * 2);
-    if (trouble != reported_ && (!is_troubled_ || has_lasted || trouble == with_retention())) {
-        reported_ = std::move(trouble);
+    if (trouble == reported_) {
+        return;
+    }
+    if (!trouble.empty() && advises_loss(reported_)) {
+        reported_.clear();  // it no longer holds
+    }
+    const Duration lasting = std::max(Duration::s(1), self_.failover_after() * 2);
+    // The first answer may be to a request from before the trouble.
+    const bool has_lasted = advises_loss(trouble) ? self_.now() >= std::max(since_, last_.since) + lasting &&
+                                                        keeper_.answers() >= last_.answers + 2
+                                                  : self_.now() >= since_ + lasting;
+    if (trouble.empty() || has_lasted || trouble == with_retention()) {
+        reported_ = trouble;
         since_ = self_.now();
-        is_troubled_ ? self_.warn(reported_) : self_.inform("replication works again");
+        trouble.empty() ? self_.inform("replication works again") : self_.warn(reported_);
     }
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -10,7 +11,8 @@
 
 namespace bowline::topics::replicas {
 
-/// Tells an operator what is wrong with a replica, and what to do.
+/// Tells an operator what is wrong with a replica, and what to do. It advises a step that can lose messages only if it
+/// hears every replica that could make the step unnecessary, and the record store has confirmed the trouble.
 class Trouble {
 public:
     Trouble(const LocalReplica& self, const ReplicaSet& set, const RecordKeeper& keeper, const Follower& follower,
@@ -32,13 +34,17 @@ public:
         since_ = self_.now();
     }
 
-    void check_invariants() const { BOWLINE_CHECK(reported_.empty() || is_troubled_); }
+    void check_invariants() const { BOWLINE_CHECK(reported_.empty() || !last_.text.empty()); }
 
 private:
     [[nodiscard]] std::string without_record() const;
     [[nodiscard]] std::string with_others() const;
     [[nodiscard]] std::string with_retention() const;
     [[nodiscard]] std::string with_leading() const;
+    /// For a replica that neither leads nor hears a leader.
+    [[nodiscard]] std::string without_leader() const;
+    /// `lost`: what is wrong with the record, which that replica does not lack.
+    [[nodiscard]] std::string with_record_of(const Other& other, const std::string& lost) const;
     [[nodiscard]] std::string advice_to_force() const;
 
     const LocalReplica& self_;
@@ -47,7 +53,12 @@ private:
     const Follower& follower_;
     const Repair& repair_;
     const Snapshots& snapshots_;
-    bool is_troubled_ = false;  ///< at the last heartbeat
+    /// The trouble at the last heartbeat, and when it began to be exactly that.
+    struct {
+        std::string text;
+        Time since;
+        std::uint64_t answers = 0;  ///< see RecordKeeper::answers()
+    } last_;
     Time since_;
     std::string reported_;
 };

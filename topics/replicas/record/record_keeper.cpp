@@ -42,18 +42,20 @@ void RecordKeeper::ask(Record wanted) {
         record_->in_sync = wanted.in_sync;
     }
     begin_asking();
+    is_swapping_ = true;
     self_.node().host.ask_store({.topic = self_.record_name(), .wanted = std::move(wanted), .revision = revision_});
 }
 
 RecordKeeper::News RecordKeeper::on_answer(Time now, const StoreAnswer& answer) {
     // A takeover then needs only the swap, and finds an endpoint that works.
     constexpr Duration kReadEvery = Duration::s(1);
-    is_asking_ = false;
+    is_asking_ = is_swapping_ = false;
     error_ = answer.error;
     if (!error_.empty()) {
         read_at_ = retry_at_ = now + std::min(self_.interval(), kReadEvery);
         return News::no_record;
     }
+    ++answers_;
     retry_at_ = now;
     // A node's replicas read at the same times, so that one request to the store serves them all.
     const bool is_alone = self_.node().common->replicas.size() <= 1;

@@ -32,6 +32,10 @@ public:
     [[nodiscard]] bool is_store_empty() const { return revision_ == 0; }
     /// Of the last request; empty if that has been answered.
     [[nodiscard]] const std::string& error() const { return error_; }
+    /// How many requests the store has answered without an error.
+    [[nodiscard]] std::uint64_t answers() const { return answers_; }
+    /// Whether a swap of its group is under way.
+    [[nodiscard]] bool is_swapping() const { return group_.any(&RecordKeeper::is_swapping_); }
     [[nodiscard]] bool may_ask() const {
         return !is_asking_ && retry_at_ <= self_.now() && self_.settings().group.decides;
     }
@@ -78,7 +82,9 @@ private:
     std::uint64_t revision_ = 0;  ///< of what the store had at its last answer
     std::uint64_t epoch_when_asked_ = 0;
     std::optional<std::uint64_t> epoch_won_twice_;
+    std::uint64_t answers_ = 0;
     bool is_asking_ = false;
+    bool is_swapping_ = false;
     bool lacks_record_ = false;
     std::string error_;
     Time read_at_;
