@@ -349,6 +349,8 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r38_resumes_from_commit,  ///< a new leader tells a submitter to go on before it has committed its own log
     r38_table_not_sent,       ///< NATS 6486: a new replica lacks the submitters from before retention
     r38_forgets_silently,     ///< a restarted submitter that the topic has forgotten is taken for a new one
+    r38_forgotten_resends,    ///< a running submitter that the topic has forgotten sends its messages again
+    r38_newcomer_doubts,      ///< one that came after the topic last forgot a name reports its messages as uncertain
     r38_summary_late,         ///< retention waits for a summary that is stored only once a minute
     r38_trims_before_start,   ///< retention removes what the summary lacks before the replica has opened its log
     r38_gap_forgets,          ///< a follower that falls behind retention does not ask for the summary

@@ -285,7 +285,7 @@ bool Replica::advance(Time polled) {
 
 [[gnu::noinline]] void Replica::on_heartbeat() {
     set_.on_heartbeat();
-    leader_.submissions().review();
+    leader_.submissions().on_heartbeat();
     slow_flags_ = Status::kRepairs | snapshots_.flags() | (leader_.has_gateways() ? Status::kHasGateways : 0);
     LocalReplica::Standing standing{.takes_part = set_.is_listed() && self_.is_permitted() && !log_.has_failed() &&
                                                   !log_.cannot_store()};

@@ -42,6 +42,7 @@ public:
     [[nodiscard]] const Snapshots& snapshots() const { return snapshots_; }
     [[nodiscard]] const LocalReplica& local() const { return self_; }
     [[nodiscard]] const ReplicaLog& log() const { return log_; }
+    [[nodiscard]] const std::vector<std::string>& names() const { return set_.names(); }
     [[nodiscard]] bool leads() const { return self_.leads(); }
     [[nodiscard]] std::uint64_t epoch() const { return self_.epoch(); }
     [[nodiscard]] std::uint64_t commit() const { return self_.commit(); }
@@ -60,6 +61,7 @@ public:
         leader_.submissions().review();
     }
     void on_new_stream(PeerIndex peer);
+    void on_liveness(PeerIndex peer) { leader_.submissions().on_liveness(peer); }
     /// The node has new rules. By its return, a replica that they exclude gets no later message (R29).
     void on_rules();
     /// False for a frame that no replica or submitter sends.

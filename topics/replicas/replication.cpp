@@ -282,8 +282,22 @@ void Replication::on_rules() {
 
 void Replication::on_liveness(PeerIndex peer, bool is_up) {
     node_.common->is_up[peer] = is_up;
+    std::ranges::for_each(replicas_, [peer](const auto& replica) { replica->on_liveness(peer); });
     std::ranges::for_each(submitters_, [&](Submitter* submitter) { submitter->on_liveness(peer, is_up); });
     serve_all_soon();
+}
+
+bool Replication::uses_peer(PeerIndex peer) const {
+    const std::string_view name = node_.name_of(peer);
+    return std::ranges::any_of(replicas_,
+                               [name](const auto& it) { return std::ranges::count(it->names(), name) != 0; });
+}
+
+/// How far a submitter has got is kept under its name. All that is kept by index belongs to one stream.
+void Replication::forget_peer(PeerIndex peer) {
+    node_.common->is_up[peer] = false;
+    routes_[peer].clear();
+    on_new_stream(peer);
 }
 
 [[gnu::flatten]] bool Replication::on_frame(Time polled, PeerIndex peer, const Frame& frame) {

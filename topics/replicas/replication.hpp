@@ -61,6 +61,11 @@ public:
     void on_new_stream(PeerIndex peer);
     void on_rules();
     void on_liveness(PeerIndex peer, bool is_up);
+    /// Whether that slot has to keep its name, because the peer is another replica of one of this node's topics.
+    [[nodiscard]] bool uses_peer(PeerIndex peer) const;
+    /// The slot is going to get another name. It may give the outbox commands for that peer, so call it before the
+    /// outbox forgets the peer. If the peer returns, both nodes must begin a new stream.
+    void forget_peer(PeerIndex peer);
     /// These two return false for a frame that is malformed. The first takes those of is_of_replication().
     bool on_frame(Time polled, PeerIndex peer, const Frame& frame);
     bool on_data(PeerIndex peer, const Frame& frame);

@@ -13,8 +13,8 @@ namespace bowline::topics::replicas {
 using protocol::topics::RecordWord;
 using protocol::topics::Submission;
 
-std::uint64_t Submissions::submitters_up() const {
-    return static_cast<std::uint64_t>(
+void Submissions::count_up() {
+    up_ = static_cast<std::uint64_t>(
         std::ranges::count_if(clients_, [this](const auto& entry) { return node_.common->is_up[entry.first]; }));
 }
 
@@ -29,8 +29,36 @@ bool Submissions::has_gateways() const {
 
 void Submissions::remove(PeerIndex peer) {
     std::erase_if(busy_, [peer](const Entry* entry) { return entry->first == peer; });
-    clients_.erase(peer);
+    if (const auto gone = clients_.extract(peer); gone && gone.mapped().results != nullptr) {
+        gone.mapped().results->instances.erase(peer);
+    }
+    count_up();
     review();
+}
+
+void Submissions::on_liveness(PeerIndex peer) {
+    const auto found = clients_.find(peer);
+    if (found == clients_.end()) {
+        return;
+    }
+    if (TakenResults* const results = found->second.results.get()) {
+        node_.common->is_up[peer] ? void(results->instances.insert(peer)) : void(results->instances.erase(peer));
+    }
+    count_up();
+    review();
+}
+
+void Submissions::on_heartbeat() {
+    review();
+    if (!log_.summary().may_forget()) {
+        return;
+    }
+    for (const auto& [peer, client] : clients_) {
+        if (node_.common->is_up[peer]) {
+            log_.live_submitters().see(name_of(peer, client), log_.summary().forgotten_up_to());
+        }
+    }
+    log_.live_submitters().end_round();
 }
 
 void Submissions::on_rules() {
@@ -50,6 +78,7 @@ bool Submissions::on_join(PeerIndex peer, const Frame& frame) {
         return false;
     }
     clients_.try_emplace(peer, topics::word_in(frame.bytes, 0), std::move(terms), node_.memory);
+    count_up();
     return true;
 }
 
@@ -155,6 +184,10 @@ void Submissions::end_leading() {
     must_review_ = has_terms_ = false;
     for (Entry& entry : clients_) {
         auto& [peer, client] = entry;
+        if (!node_.common->is_up[peer] && client.is_permitted && client.phase > Client::Phase::waiting &&
+            client.told.at >= client.told.final_at && set_.old_replica() == nullptr) {
+            continue;
+        }
         if (!client.is_permitted) {
             client.is_permitted =
                 client.terms.are_permitted(node_.guard.rules(), node_.name_of(peer), self_.settings().topic);
@@ -201,7 +234,10 @@ bool Submissions::serve(PeerIndex peer, Client& client) {
     if (client.phase != Client::Phase::reading) {
         return client.phase != Client::Phase::resumed;
     }
-    return client.told.at < std::max(client.told.final_at, log_.summary().number()) || peer == node_.self();
+    if (client.told.at < log_.summary().number()) [[unlikely]] {  // its stream is blocked
+        return node_.common->is_up[peer];
+    }
+    return client.told.at < client.told.final_at || peer == node_.self();
 }
 
 [[gnu::noinline]] void Submissions::deny(PeerIndex peer, Client& client, const Other* old) {
@@ -223,7 +259,9 @@ bool Submissions::serve(PeerIndex peer, Client& client) {
                    !protocol::mutated(protocol::Mutant::r43_only_committed_count);
         });
         client.results = instance != clients_.end() ? instance->second.results : std::make_shared<TakenResults>();
-        client.results->instances.insert(peer);
+        if (node_.common->is_up[peer]) {
+            client.results->instances.insert(peer);
+        }
     }
 }
 
@@ -233,6 +271,9 @@ bool Submissions::serve(PeerIndex peer, Client& client) {
     auto* end = std::ranges::copy(words, all.data()).out;
     if (client.terms.is_service()) {
         end = std::ranges::copy(log_.summary().results_of(client.service).words(), end).out;
+    } else {
+        *end++ = log_.summary().number();
+        *end++ = log_.summary().known_from(name_of(peer, client));
     }
     node_.send(peer, kind, self_.key(), self_.epoch(), std::span(all.data(), end));
 }

@@ -30,10 +30,8 @@ public:
     Submissions(LocalReplica& self, const ReplicaSet& set, Commit& commit, FindSubmitter own)
         : self_(self), set_(set), commit_(commit), own_submitter_(std::move(own)) {}
 
-    [[nodiscard]] std::uint64_t submitters_up() const;
-    [[nodiscard, gnu::always_inline]] bool has_submitters() const {
-        return std::ranges::any_of(clients_, [this](const auto& entry) { return node_.common->is_up[entry.first]; });
-    }
+    [[nodiscard]] std::uint64_t submitters_up() const { return up_; }
+    [[nodiscard]] bool has_submitters() const { return up_ != 0; }
 
     /// Whether one of them is neither a service nor on a replica. Those others would reach any leader that can commit.
     [[nodiscard]] bool has_gateways() const;
@@ -44,6 +42,9 @@ public:
     std::optional<bool> on_records(PeerIndex peer, const Frame& frame);
     void on_new_stream(PeerIndex peer) { remove(peer); }
     void on_rules();
+    /// One that is down keeps its state, since its stream may go on. No commit looks at it meanwhile.
+    void on_liveness(PeerIndex peer);
+    void on_heartbeat();
     /// Has the next serve() look at all submitters, since the replicas may have changed.
     void review() { must_review_ = true; }
     /// Needs LocalReplica::is_leading_log().
@@ -115,6 +116,7 @@ private:
     }
     using Entry = std::pair<const PeerIndex, Client>;
     void remove(PeerIndex peer);
+    void count_up();
     void mark_busy(Entry& entry) {
         if (!std::exchange(entry.second.is_busy, true)) {
             busy_.push_back(&entry);
@@ -129,7 +131,7 @@ private:
     static bool on_skip(Client& client, const Frame& frame);
     bool on_start(PeerIndex peer, Client& client, const Frame& frame) const;
     [[nodiscard]] Origin origin_of(PeerIndex peer, const Client& client) const;
-    /// Sends `words`, followed by a service's committed results.
+    /// Sends `words`, followed by a service's committed results, or else by the part of the log that they cover.
     void answer(PeerIndex peer, const Client& client, FrameKind kind, std::initializer_list<std::uint64_t> words) const;
     /// `old`: the replica that cannot keep the client's terms; nullptr if the rules forbid it.
     void deny(PeerIndex peer, Client& client, const Other* old);
@@ -160,6 +162,7 @@ private:
     std::pmr::vector<Entry*> busy_{node_.memory};
     const std::size_t message_max_ =
         std::min(kMessageMax, self_.settings().history_bytes / dataplane::topics::kSegments - 128);
+    std::uint64_t up_ = 0;
     bool must_review_ = false;
     bool has_terms_ = false;  ///< some client has, as of the last review
 };

@@ -61,6 +61,7 @@ public:
     /// Why it takes no messages, or an empty string.
     [[nodiscard]] std::string trouble() const;
     [[nodiscard]] const Summary& summary() const { return summary_; }
+    [[nodiscard]] LiveSubmitters& live_submitters() { return summary_.live(); }
     [[nodiscard]] ShownTopic& shown() { return shown_; }
     [[nodiscard]] const ShownTopic& shown() const { return shown_; }
     [[nodiscard]] std::uint64_t in_sync_among() const { return keeper_.state().in_sync_among; }

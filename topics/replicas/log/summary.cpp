@@ -33,10 +33,7 @@ LastResults Summary::results_of(std::string_view service) const {
     }
     const bool is_new = found == submitters_.end();
     if (is_new && submitters_.size() == kSubmittersMax) {
-        const auto oldest = std::ranges::min_element(submitters_, {}, [](const auto& it) { return it.second.at; });
-        earlier_results_.erase(oldest->first);
-        submitters_.erase(oldest);
-        has_forgotten_ = true;
+        forget_oldest();
     }
     found = is_new ? submitters_.try_emplace(std::string(submitter)).first : found;
     if (found->second.run != run && submitter.starts_with(kServicePrefix)) {
@@ -49,7 +46,44 @@ LastResults Summary::results_of(std::string_view service) const {
     return found->second;
 }
 
+std::uint64_t Summary::rank_of(std::string_view submitter, const Latest& latest) const {
+    return latest.at + (live_.find(submitter) ? protocol::topics::kNumberLimit : 0);
+}
+
+void Summary::find_oldest() {
+    constexpr std::ptrdiff_t kFoundAtOnce = 256;
+    std::vector<std::pair<std::uint64_t, std::string_view>> all;
+    all.reserve(submitters_.size());
+    for (const auto& [name, latest] : submitters_) {
+        all.emplace_back(rank_of(name, latest), name);
+    }
+    std::partial_sort(all.begin(), all.begin() + kFoundAtOnce, all.end());
+    for (auto it = all.rend() - kFoundAtOnce; it != all.rend(); ++it) {
+        if (it->first < protocol::topics::kNumberLimit || it + 1 == all.rend()) {  // a live one only if all are
+            oldest_.emplace_back(it->first, it->second);
+        }
+    }
+}
+
+[[gnu::noinline]] void Summary::forget_oldest() {
+    for (; submitters_.size() == kSubmittersMax; oldest_.pop_back()) {
+        if (oldest_.empty()) {
+            find_oldest();
+        }
+        const auto& [rank, name] = oldest_.back();
+        if (const auto found = submitters_.find(name);
+            found != submitters_.end() && rank_of(name, found->second) == rank) {
+            has_forgotten_ = true;
+            forgotten_up_to_ = std::max(forgotten_up_to_, found->second.at);
+            live_.erase(name);
+            earlier_results_.erase(name);
+            submitters_.erase(found);
+        }
+    }
+}
+
 void Summary::forget_submitters(std::uint64_t end) {
+    live_ = {};
     std::erase_if(submitters_, [end](const auto& it) { return !it.second.is_upper_bound() || it.second.at + 1 < end; });
     std::erase_if(earlier_results_, [this](const auto& it) { return !submitters_.contains(it.first); });
     recent_ = nullptr;
@@ -57,7 +91,7 @@ void Summary::forget_submitters(std::uint64_t end) {
 
 [[gnu::noinline]] void Summary::skip_to(std::uint64_t end) {
     if (end > number_ + 1) {
-        number_ = end - 1;
+        forgotten_up_to_ = number_ = end - 1;
         forget_submitters(end);
         has_forgotten_ = true;
     }
@@ -100,6 +134,7 @@ Summary Summary::read(WordReader& in) {
     Summary summary;
     summary.number_ = in.number();
     summary.has_forgotten_ = in.word() != 0;
+    summary.forgotten_up_to_ = summary.has_forgotten_ ? summary.number_ : 0;
     summary.histories_ = in.epochs();
     std::uint64_t left = in.word();
     for (in.require(left <= kSubmittersMax); left != 0 && in.is_sound(); --left) {
@@ -118,6 +153,10 @@ void Summary::write_results(WordWriter& out) const {
             out.add(word);
         }
     }
+    if (has_forgotten_ || !live_.is_empty()) {
+        out.add(forgotten_up_to_ + 1);
+        live_.write(out);
+    }
 }
 
 void Summary::read_results(WordReader& in) {
@@ -125,6 +164,10 @@ void Summary::read_results(WordReader& in) {
         const std::string name = in.name();
         in.require(submitters_.contains(name));
         earlier_results_[name] = LastResults::read([&in] { return in.number(); });
+    }
+    if (const std::uint64_t known = in.word_if_any(); known != 0) {
+        forgotten_up_to_ = known - 1;
+        live_.read(in);
     }
 }
 

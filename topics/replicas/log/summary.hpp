@@ -6,9 +6,12 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <utility>
+#include <vector>
 
 #include "protocol/topics/records.hpp"
 #include "topics/replicas/epochs.hpp"
+#include "topics/replicas/log/live_submitters.hpp"
 #include "topics/replicas/services/last_results.hpp"
 #include "topics/replicas/words.hpp"
 
@@ -18,7 +21,7 @@ namespace bowline::topics::replicas {
 /// submitter has got (R38), and the topic's histories. Only committed messages count, so it is never rolled back.
 class Summary {
 public:
-    /// Beyond so many names, the submitter that has been silent for longest is forgotten.
+    /// Beyond so many names, the submitter that has been silent for longest is forgotten, but a live() one last.
     static constexpr std::size_t kSubmittersMax = 4096;
 
     /// A submitter's latest message.
@@ -38,6 +41,15 @@ public:
     /// It covers the messages up to this one.
     [[nodiscard]] std::uint64_t number() const { return number_; }
     [[nodiscard]] bool has_forgotten() const { return has_forgotten_; }
+    /// It knows the submitter of every later message.
+    [[nodiscard]] std::uint64_t forgotten_up_to() const { return forgotten_up_to_; }
+    /// If it does not know that name, then no message from this one on has it.
+    [[nodiscard]] std::uint64_t known_from(std::string_view submitter) const {
+        return live_.find(submitter).value_or(forgotten_up_to_) + 1;
+    }
+    /// Whether it has so many names that live() has to be kept up to date.
+    [[nodiscard]] bool may_forget() const { return submitters_.size() >= kSubmittersMax / 2; }
+    [[nodiscard]] LiveSubmitters& live() { return live_; }
     /// False if no message that it covers has a key.
     [[nodiscard]] bool may_have_keys() const { return may_have_keys_; }
     /// For one of version 0.4.0, which did not note that.
@@ -83,6 +95,10 @@ public:
 private:
     /// For the next message of that run, which has that number in the log.
     Latest& entry_of(std::string_view submitter, std::uint64_t run, std::uint64_t number);
+    void forget_oldest();
+    void find_oldest();
+    /// The lowest is forgotten first.
+    [[nodiscard]] std::uint64_t rank_of(std::string_view submitter, const Latest& latest) const;
     /// Keeps only the upper bounds that cover the messages before `end`.
     void forget_submitters(std::uint64_t end);
 
@@ -94,6 +110,10 @@ private:
     /// Of the services among those, apart from the results of their latest run.
     std::map<std::string, LastResults, std::less<>> earlier_results_;
     Latest* recent_ = nullptr;
+    std::uint64_t forgotten_up_to_ = 0;
+    LiveSubmitters live_;
+    /// The next to be forgotten, from the back, each with its rank when it was found. So few commits search all names.
+    std::vector<std::pair<std::uint64_t, std::string>> oldest_;
 };
 
 }  // namespace bowline::topics::replicas

@@ -305,6 +305,7 @@ bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
         }
         begin(last, may_be_forgotten && !protocol::mutated(protocol::Mutant::r38_forgets_silently));
     } else if (const bool is_forced = history_of(frame.b) != history_of(epoch_);
+               !(may_be_forgotten && !is_forced && has_nothing_new(frame)) &&
                !reconcile(run, last, may_be_forgotten, is_forced)) {
         node_.host.log(
             protocol::LogLevel::error,
@@ -317,10 +318,18 @@ bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
         return true;
     }
     epoch_ = frame.b;
+    logged_.resumed_at = terms_.is_service() ? 0 : word_in(frame.bytes, 6);
     is_denied_ = false;
     set_source(Source{.peer = peer, .serial = word_in(frame.bytes, 1)});
     service_ != nullptr ? serve_service() : start_messages(word_in(frame.bytes, 5));
     return true;
+}
+
+bool Submitter::has_nothing_new(const Frame& resume) const {
+    const std::uint64_t known_from = word_in(resume.bytes, 7);  // 0 from a leader up to 0.5.0
+    return (known_from != 0 && known_from - 1 <= logged_.resumed_at &&
+            !protocol::mutated(protocol::Mutant::r38_newcomer_doubts)) ||
+           protocol::mutated(protocol::Mutant::r38_forgotten_resends);
 }
 
 void Submitter::resume_service(const Frame& resume, bool may_be_forgotten) {

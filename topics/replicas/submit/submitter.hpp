@@ -108,6 +108,8 @@ private:
     void refuse_old_replica(std::string_view replica);
     /// Opens the private topic behind the last message of this node's earlier processes.
     void begin(std::uint64_t last, bool may_be_forgotten);
+    /// Whether that proves the topic to have none of the messages since the last `resume`, although it lacks this name.
+    [[nodiscard]] bool has_nothing_new(const Frame& resume) const;
     /// Compares the leader's latest message under this node's name with what this process knows. Returns false if
     /// another process has taken its place.
     bool reconcile(std::uint64_t run, std::uint64_t last, bool may_be_forgotten, bool is_forced);
@@ -128,8 +130,10 @@ private:
     const Terms terms_;
     /// What it knows of the messages under its name.
     struct {
-        std::uint64_t last = 0;      ///< the last number that is in the log
-        std::uint64_t before = 0;    ///< the same, among those of earlier runs
+        std::uint64_t last = 0;    ///< the last number that is in the log
+        std::uint64_t before = 0;  ///< the same, among those of earlier runs
+        std::uint64_t resumed_at =
+            0;                       ///< what it has sent since the last `resume` lies behind this message of the topic
         bool was_forgotten = false;  ///< by its first leader
     } logged_;
     const std::unique_ptr<Service> service_ =
