@@ -327,10 +327,13 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
                                                 ? "it is still being closed; poll until its topic_closed event"
                                                 : "this node publishes it already; copy that Publisher");
     }
-    if (!publishing.next_id()) {
+    if (!publishing.has_room_for_topic()) {
         return failure(Error::Kind::misuse,
                        "a node has at most 1024 topics; close one, or tell things apart by keys within one, to which "
-                       "nodes can subscribe");
+                       "nodes can subscribe" +
+                           std::string(state_->config.replicas.empty()
+                                           ? ""
+                                           : "; each topic of which this node is a replica counts as two"));
     }
     const topics::replicas::Terms terms{protocol::Duration::ns(options.expire_after.count()), options.service};
     const std::uint32_t stamp_bytes =

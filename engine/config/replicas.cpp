@@ -92,10 +92,6 @@ ReplicaList parse_replica_list(std::string_view entry) {
 }
 
 std::optional<std::string> fault_of_replica_lists(const std::vector<std::string>& entries) {
-    if (entries.size() > topics::replicas::kReplicatedTopicsMax) {
-        return fmt::format("must have at most {} topics; tell things apart by message keys within one",
-                           topics::replicas::kReplicatedTopicsMax);
-    }
     std::set<std::string> topics;
     for (const std::string& entry : entries) {
         std::optional<std::string> fault = fault_of_replica_list(entry);
@@ -174,7 +170,14 @@ std::optional<std::string> check_replica_keys(const Config& config) {
                 protocol::excerpt(pattern));
         }
     }
-    for (const ReplicaList& list : own_replica_lists(config)) {
+    const std::vector<ReplicaList> own = own_replica_lists(config);
+    if (own.size() > topics::replicas::kReplicatedTopicsMax) {
+        return fmt::format(
+            "key 'replicas': lists this node for {} topics, but a node can be a replica of at most {}; give "
+            "some to other nodes, or tell things apart by message keys within one",
+            own.size(), topics::replicas::kReplicatedTopicsMax);
+    }
+    for (const ReplicaList& list : own) {
         if (config.journal.empty()) {
             return fmt::format(
                 "key 'replicas': this node is a replica of '{}', and needs a folder for it: set 'journal'", list.topic);

@@ -291,9 +291,10 @@ Result<void> start_ingests(detail::EngineState& engine, const control::LogSink& 
     BOWLINE_TRY(topics);
     IngestStart start(engine, **topics);
     for (const IngestConfig& ingest : ingests) {
-        const Result<void> added = (*topics)->publisher_calls().next_id()
-                                       ? start.add(ingest)
-                                       : Error{Error::Kind::configuration, "a node has at most 1024 topics"};
+        const Result<void> added =
+            (*topics)->publisher_calls().has_room_for_topic()
+                ? start.add(ingest)
+                : Error{Error::Kind::configuration, "a node has at most 1024 topics, and each replica counts as two"};
         if (!added) {
             return ingest_error(ingest, added.error());
         }

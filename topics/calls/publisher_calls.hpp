@@ -39,6 +39,7 @@ public:
 
     // See TopicTable.
     [[nodiscard]] std::optional<TopicId> next_id() const { return side_.table.next_id(); }
+    [[nodiscard]] bool has_room_for_topic() const { return side_.table.has_room_for_program(); }
     [[nodiscard]] const Topic* find(std::string_view name) const { return side_.table.find(name); }
     [[nodiscard]] const Topic* at(TopicId id) const { return side_.table.at(id); }
     void close(Topic& topic) const { side_.table.close(topic); }

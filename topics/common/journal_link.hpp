@@ -20,7 +20,7 @@ namespace bowline::topics {
 
 class Holes;
 
-/// A bit for each of the node's replicas.
+/// A bit for each of the node's replicas. Beyond 64, several have the same.
 using ReplicaMask = std::uint64_t;
 
 /// What the journal's threads and the application's raise for each other. The flags wake nobody.

@@ -147,6 +147,7 @@ struct Topic {
         return protocol::topics::RecordWord::of(size, is_keyed, is_stamped);
     }
     [[nodiscard]] bool is_replicated() const { return settings.role != Role::plain; }
+    [[nodiscard]] bool is_of_program() const { return !is_replicated() || settings.role == Role::submissions; }
     [[nodiscard]] bool is_private() const { return settings.role >= Role::replica_log; }
     /// Whether a key that has no slot may have had a message all the same.
     [[nodiscard]] bool may_lack_values() const {

@@ -37,6 +37,7 @@ Topic& TopicTable::add(Time now, std::string name, TopicSettings settings, std::
     node_.shared.ready.keep_readers_in(topic.id, topic.gate.awaiting());
     const bool is_new_id = topic.id == slots_.size();
     is_new_id ? slots_.push_back(nullptr) : free_ids_.pop_front();
+    claimed_ += topic.is_of_program() ? 1U : 0U;
     topic.replica.is_withheld = topic.settings.role == Role::replicated || topic.settings.role == Role::submissions;
     if (!topic.is_private()) {
         topics_.push_back(slots_[topic.id] = &topic);
@@ -80,6 +81,7 @@ bool TopicTable::free(Topic& topic) {
     }
     topic.early_times.release();
     topic.phase = Topic::Phase::closed;
+    claimed_ -= topic.is_of_program() ? 1U : 0U;
     free_ids_.push_back(topic.id);
     return true;
 }

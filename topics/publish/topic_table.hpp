@@ -40,6 +40,9 @@ public:
 
     /// That add() is going to give; nothing if all are taken.
     [[nodiscard]] std::optional<TopicId> next_id() const;
+    /// A replica makes new logs at each change of the leader, so the program must leave it that many ids.
+    void reserve_for_replica(std::size_t ids) { claimed_ += ids; }
+    [[nodiscard]] bool has_room_for_program() const { return claimed_ < protocol::topics::kTopicsMax && next_id(); }
     /// A release up to 0.3.0 cannot read a topic whose id it has seen before, so from now on ids are reused as late as
     /// possible.
     void meet_old_peer() { has_met_old_peer_ = true; }
@@ -79,6 +82,7 @@ private:
     std::pmr::list<TopicId> free_ids_{node_.memory};
     std::pmr::vector<Topic*> closing_{node_.memory};
     std::vector<Topic*> journaled_;
+    std::size_t claimed_ = 0;  ///< the ids of the program's topics, and those reserved for replicas
     bool is_stopping_ = false;
     bool has_met_old_peer_ = false;
 };

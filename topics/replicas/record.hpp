@@ -14,7 +14,9 @@ namespace bowline::topics::replicas {
 inline constexpr std::size_t kReplicasMin = 2;
 inline constexpr std::size_t kReplicasMax = 5;
 /// Of which one node can be a replica.
-inline constexpr std::size_t kReplicatedTopicsMax = 64;
+inline constexpr std::size_t kReplicatedTopicsMax = 256;
+/// Of the node's topics: the stage and the shown topic.
+inline constexpr std::size_t kLogsPerReplica = 2;
 
 /// A replica together with the id of its copy of the log, which changes whenever it may have lost messages.
 struct Member {

@@ -9,7 +9,7 @@
 
 namespace bowline::topics::replicas {
 
-static_assert(kReplicatedTopicsMax <= 8 * sizeof(ReplicaMask));
+static_assert(kReplicatedTopicsMax <= 256, "a route has one byte");
 
 Replication::Unit& Replication::add_unit() {
     Unit& unit = *all_units_.emplace_back(std::make_unique<Unit>(node_));
@@ -35,11 +35,16 @@ void Replication::add_to(Unit& unit, Time now, ReplicaSettings settings, journal
                                    settings.topic, opened.loss));
     }
     const auto own = [this, key = hash_of(settings.topic)] { return submitter_with(key); };
-    unit.node.mask = ReplicaMask{1} << replicas_.size();
+    if (unit.replicas.empty()) {
+        const std::size_t bit = units_by_record_.size() % units_by_bit_.size();
+        unit.node.mask = ReplicaMask{1} << bit;
+        unit.same_bit = std::exchange(units_by_bit_[bit], &unit);
+    }
+    node_.publishing.table.reserve_for_replica(kLogsPerReplica);
     replicas_.push_back(
         std::make_unique<Replica>(unit.node, std::move(settings), journal, std::move(opened), own, now));
     node_.common->replicas.push_back(&replicas_.back()->local());
-    units_by_replica_.push_back(&unit);
+    units_by_record_.emplace(replicas_.back()->record_name(), &unit);
     unit.replicas.push_back(replicas_.back().get());
     replicas_by_key_.emplace(replicas_.back()->key(), replicas_.back().get());
 }
@@ -149,22 +154,17 @@ void Replication::take_mail(Time now) {
         return node_.agenda.advance(Task::replication, Time());
     }
     has_mail_ = false;
-    for (const std::unique_ptr<Replica>& replica : replicas_) {
-        for (const StoreAnswer& answer : std::span(answers_.begin() + answers_taken_, answers_.end())) {
-            if (answer.topic == replica->record_name()) {
-                replica->on_answer(now, answer);
-                replica->local().node().serve_by(Time());
-            }
-        }
-        for (std::shared_ptr<Command>& command : commands_) {
-            if (command != nullptr && addressee_of(*command) == replica.get()) {
-                replica->on_command(now, std::exchange(command, nullptr));
-                replica->local().node().serve_by(Time());
-            }
+    for (const StoreAnswer& answer : std::span(answers_.begin() + answers_taken_, answers_.end())) {
+        if (const auto found = units_by_record_.find(answer.topic); found != units_by_record_.end()) {
+            std::ranges::for_each(found->second->replicas, [&](Replica* it) { it->on_answer(now, answer); });
+            found->second->node.serve_by(Time());
         }
     }
     for (const std::shared_ptr<Command>& command : commands_) {
-        if (command != nullptr) {
+        if (Replica* const replica = addressee_of(*command)) {
+            replica->on_command(now, command);
+            replica->local().node().serve_by(Time());
+        } else {
             command->finish("this node is not one of its replicas; `bowline ctl replicas` lists those that it is");
         }
     }
@@ -197,7 +197,11 @@ void Replication::serve(Time polled) {
         take_mail(now);
     }
     for (ReplicaMask called = node_.agenda.take_called_replicas(); called != 0; called &= called - 1) {
-        replicas_[static_cast<std::size_t>(std::countr_zero(called))]->local().node().serve_by(Time());
+        Unit* unit = units_by_bit_[static_cast<std::size_t>(std::countr_zero(called))];
+        do {
+            unit->node.serve_by(Time());
+            unit = unit->same_bit;
+        } while (unit != nullptr);
     }
     if (node_.common->next_timer <= now) [[unlikely]] {
         take_timers(now);
@@ -212,16 +216,18 @@ void Replication::serve(Time polled) {
 
 [[gnu::flatten]] void Replication::advance(Time polled) {
     for (ReplicaMask& left = node_.agenda.advancing; left != 0;) {
-        Unit& unit =
-            *units_by_replica_[static_cast<std::size_t>(std::countr_zero(std::exchange(left, left & (left - 1))))];
-        for (Replica* const replica : unit.replicas) {
-            if (unit.node.due <= polled || !replica->advance(polled)) [[unlikely]] {
-                unit.node.serve_by(Time());
+        Unit* unit = units_by_bit_[static_cast<std::size_t>(std::countr_zero(std::exchange(left, left & (left - 1))))];
+        do {
+            for (Replica* const replica : unit->replicas) {
+                if (unit->node.due <= polled || !replica->advance(polled)) [[unlikely]] {
+                    unit->node.serve_by(Time());
+                }
             }
-        }
-        for (Submitter* const service : unit.services) {
-            service->serve(polled);
-        }
+            for (Submitter* const service : unit->services) {
+                service->serve(polled);
+            }
+            unit = unit->same_bit;
+        } while (unit != nullptr);
     }
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -85,6 +86,7 @@ private:
 
         Context node;
         std::vector<Replica*> replicas;
+        Unit* same_bit = nullptr;  ///< the next with that Context::mask
         Submitter* submitter = nullptr;
         std::pmr::vector<Submitter*> services{node.memory};  ///< whose input is one of those replicas
     };
@@ -107,7 +109,8 @@ private:
     Context node_;
     std::vector<std::unique_ptr<Unit>> all_units_;  ///< by Context::unit
     std::vector<Unit*> units_;                      ///< without those of closed topics
-    std::vector<Unit*> units_by_replica_;
+    std::array<Unit*, 8 * sizeof(ReplicaMask)> units_by_bit_{};
+    std::unordered_map<std::string_view, Unit*> units_by_record_;
     std::vector<std::size_t> serving_;
     std::unordered_map<std::uint64_t, Replica*> replicas_by_key_;
     std::unordered_map<std::uint64_t, Submitter*> submitters_by_key_;
