@@ -12,12 +12,17 @@ namespace bowline::topics::replicas {
 static_assert(kReplicatedTopicsMax <= 256, "a route has one byte");
 
 Replication::Unit& Replication::add_unit() {
-    Unit& unit = *all_units_.emplace_back(std::make_unique<Unit>(node_));
-    units_.push_back(&unit);
-    node_.common->ready.reserve(all_units_.capacity());
-    serving_.reserve(all_units_.capacity());
-    unit.node.unit = all_units_.size() - 1;
-    unit.node.due = Time::never();
+    if (free_units_.empty()) {
+        Unit& made = *all_units_.emplace_back(std::make_unique<Unit>(node_));
+        made.node.unit = all_units_.size() - 1;
+        made.node.due = Time::never();
+        node_.common->ready.reserve(all_units_.capacity());
+        serving_.reserve(all_units_.capacity());
+        free_units_.reserve(all_units_.capacity());
+        free_units_.push_back(&made);
+    }
+    Unit& unit = *units_.emplace_back(free_units_.back());
+    free_units_.pop_back();
     unit.node.serve_by(Time());
     return unit;
 }
@@ -180,7 +185,8 @@ void Replication::drop_closed_submitters() {
             return false;
         }
         Submitter* const closed = std::exchange(unit->submitter, nullptr);
-        closed->leave();
+        closed->on_closed();
+        free_units_.push_back(unit);
         std::erase(submitters_, closed);
         submitters_by_key_.erase(closed->key());
         for (const LocalReplica* const replica : node_.common->replicas) {

@@ -109,6 +109,7 @@ private:
     Context node_;
     std::vector<std::unique_ptr<Unit>> all_units_;  ///< by Context::unit
     std::vector<Unit*> units_;                      ///< without those of closed topics
+    std::vector<Unit*> free_units_;                 ///< the others
     std::array<Unit*, 8 * sizeof(ReplicaMask)> units_by_bit_{};
     std::unordered_map<std::string_view, Unit*> units_by_record_;
     std::vector<std::size_t> serving_;

@@ -314,8 +314,9 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
     }
     if (Submitter* const own = peer == node_.self() ? own_submitter_() : nullptr) {
         constexpr std::size_t kBytesPerPoll = 32'768;
-        append(peer, client, own->local_reader(), kBytesPerPoll);
-        own->local_reader().has_next() ? node_.serve_by(Time()) : own->await_next(node_.mask);
+        RecordReader& reader = own->local_reader();
+        append(peer, client, reader, kBytesPerPoll);
+        reader.has_next() ? node_.serve_by(Time()) : own->await_next(node_.mask);
     }
     if (client.told.at == summary.number()) {
         return;

@@ -9,8 +9,8 @@ namespace bowline::topics::replicas {
 
 void Backlog::seek(std::uint64_t from) {
     // The reader may have stood at the end of a segment that has been used again since.
-    if (std::exchange(next_, from) != from || (reader_.has_next() && reader_.record() == nullptr)) {
-        reader_.read(log_.writer.view(), {.first = from});
+    if (std::exchange(next_, from) != from || (reader_->has_next() && reader_->record() == nullptr)) {
+        reader_->read(log_.writer.view(), {.first = from});
     }
 }
 

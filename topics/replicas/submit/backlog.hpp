@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <utility>
 
@@ -31,14 +32,14 @@ public:
     /// stamps, and still has `from`.
     template <typename Passes>
     [[nodiscard]] std::uint64_t pass_while(std::uint64_t from, const Passes& passes) {
-        for (seek(from); reader_.has_next() && passes(stamp()); ++next_) {
-            reader_.pop(protocol::topics::word_of(reader_.record()).size());
+        for (seek(from); reader_->has_next() && passes(stamp()); ++next_) {
+            reader_->pop(protocol::topics::word_of(reader_->record()).size());
         }
         return next_;
     }
     /// Of the message at which that has stopped.
     [[nodiscard]] std::uint64_t stamp() const {
-        return static_cast<std::uint64_t>(*protocol::topics::stamp_of(reader_.record())) & ~kStampOfOtherEpoch;
+        return static_cast<std::uint64_t>(*protocol::topics::stamp_of(reader_->record())) & ~kStampOfOtherEpoch;
     }
     /// Sets kStampOfOtherEpoch in the stamp of the message that is being added, until unmark().
     [[nodiscard]] std::uint64_t mark(std::uint64_t stamp);
@@ -52,12 +53,18 @@ public:
     [[nodiscard]] const Ranges& skipped() const { return skipped_; }
     /// The first of them, if it begins at that number or before.
     [[nodiscard]] std::optional<std::pair<std::uint64_t, std::uint64_t>> take_skipped(std::uint64_t number);
+    /// The log is closed, and nothing else is called afterwards.
+    void release() {
+        reader_.reset();
+        withdrawn_.clear();
+        skipped_.clear();
+    }
 
 private:
     void seek(std::uint64_t from);
 
     const topics::Topic& log_;
-    RecordReader reader_;
+    std::unique_ptr<RecordReader> reader_ = std::make_unique<RecordReader>();
     std::uint64_t next_ = 0;  ///< of the reader
     Ranges withdrawn_;        ///< of which a leader may have any. They may overlap
     Ranges skipped_;

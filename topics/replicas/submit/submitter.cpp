@@ -74,7 +74,7 @@ void Submitter::join_again() {
     node_.outbox.set_barred(source_->peer, log_.id, true);
     node_.outbox.halt(source_->peer, log_.id);
     node_.outbox.recall(source_->peer, log_.id);
-    local_.expect(1);
+    local_->expect(1);
     on_hello(source_->peer);
 }
 
@@ -222,7 +222,7 @@ void Submitter::set_source(std::optional<Source> source) {
     if (source_ && (!source || source->peer != source_->peer) && node_.knows_cause_epochs(source_->peer)) {
         node_.outbox.recall(source_->peer, log_.id);
     }
-    local_.expect(1);
+    local_->expect(1);
     source_ = source;
     shown_source_ = source ? std::int32_t{source->peer} : -1;
     node_.serve_by(Time());
@@ -392,7 +392,7 @@ void Submitter::start(std::uint64_t end) {
     node_.send(peer, FrameKind::submitter_start, key_, epoch_, {source_->serial, reading.first, end, source_->epoch},
                log_.id);
     if (peer == node_.self()) {
-        local_.read(log_.writer.view(), reading);
+        local_->read(log_.writer.view(), reading);
     } else {
         node_.outbox.set_barred(peer, log_.id, false);
         node_.outbox.run(peer, log_.id, log_.serial(), log_.writer.view(), reading);
@@ -507,6 +507,12 @@ void Submitter::give_up() {
         node_.publishing.table.close(log_);
         leave();
     }
+}
+
+void Submitter::on_closed() {
+    leave();
+    local_.reset();
+    backlog_.release();
 }
 
 void Submitter::leave() {

@@ -45,7 +45,7 @@ public:
     [[nodiscard]] std::optional<PeerIndex> leader() const;
     [[nodiscard]] bool is_drained() const { return committed_ + 1 == log_.writer.next_number(); }
     /// For a leader on this node.
-    [[nodiscard]] RecordReader& local_reader() { return local_; }
+    [[nodiscard]] RecordReader& local_reader() { return *local_; }
     /// That has read all, and wants to be served at the next message.
     void await_next(ReplicaMask leader) {
         log_.replica.own_leader = leader;
@@ -69,8 +69,10 @@ public:
     bool on_frame(PeerIndex peer, const Frame& frame);
     /// Reports what is not committed, and takes no more messages.
     void give_up();
-    /// Call once its topic is closed.
+    /// Tells the replicas that it has ended.
     void leave();
+    /// Call once its topic is closed. It leaves, and keeps only what the program can still ask for.
+    void on_closed();
 
     void check_invariants() const {
         BOWLINE_CHECK(committed_ < log_.writer.next_number() && (!source_ || first_ != 0));
@@ -143,7 +145,7 @@ private:
     std::atomic<std::int32_t> shown_source_{-1};
     bool is_denied_ = false;
     bool has_given_up_ = false;
-    RecordReader local_;
+    std::unique_ptr<RecordReader> local_ = std::make_unique<RecordReader>();
     Backlog backlog_{log_};
     Reports reports_;
     CommitTimes commit_times_;
