@@ -49,8 +49,11 @@ public:
 
     /// That add() is going to give; nothing if all are taken.
     [[nodiscard]] std::optional<TopicId> next_id() const;
-    /// The ids that are taken, also by private topics and those that are being closed. Any thread.
-    [[nodiscard]] std::size_t ids_taken() const { return ids_taken_; }
+    /// A replica makes new logs at each change of the leader, so the program must leave it that many ids.
+    void reserve_for_replica(std::size_t ids) { claimed_ += ids; }
+    [[nodiscard]] bool has_room_for_program() const { return claimed_ < protocol::topics::kTopicsMax && next_id(); }
+    /// The ids that the program cannot get, also those of topics that are being closed. Any thread.
+    [[nodiscard]] std::size_t ids_taken() const { return claimed_; }
     /// A release up to 0.3.0 cannot read a topic whose id it has seen before, so from now on ids are reused as late as
     /// possible.
     void meet_old_peer() { has_met_old_peer_ = true; }
@@ -95,7 +98,7 @@ private:
     std::pmr::list<TopicId> free_ids_{node_.memory};
     std::pmr::vector<Topic*> closing_{node_.memory};
     std::vector<Topic*> journaled_;
-    std::atomic<std::size_t> ids_taken_{0};
+    std::atomic<std::size_t> claimed_{0};  ///< the ids of the program's topics, and those reserved for replicas
     bool is_stopping_ = false;
     bool has_met_old_peer_ = false;
     std::array<std::uint8_t, protocol::topics::kTopicsMax> awaiting_{};  ///< for ReadyTopics, while an id is free

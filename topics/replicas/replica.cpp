@@ -290,7 +290,7 @@ bool Replica::advance(Time polled) {
         const Time busy_at = earlier(self_.node().outbox.busy_at(*followed->peer), followed->heard_at);
         follower_.on_heard(std::max(follower_.leader_heard_at(), busy_at));
     }
-    leader_.submissions().review();
+    leader_.submissions().on_heartbeat();
     slow_flags_ = Status::kRepairs | snapshots_.flags() | (leader_.has_gateways() ? Status::kHasGateways : 0);
     LocalReplica::Standing standing{.takes_part = set_.is_listed() && self_.is_permitted() && !log_.has_failed() &&
                                                   !log_.cannot_store()};
@@ -414,7 +414,8 @@ void Replica::describe(ReplicaFigures& figures) const {
         };
         member.is_up = other == nullptr || set_.is_heard(*other);
         member.is_in_sync = keeper_.record() && std::ranges::any_of(keeper_.record()->in_sync, is_its_copy);
-        member.is_best = figures.leader.empty() && other == set_.better_copy();
+        member.is_best = figures.leader.empty() && other == set_.better_copy() &&
+                         (!set_.is_empty(other) || set_.count_heard() > set_.others().size());
         member.last = other == nullptr ? log_.last() : last_of(*other);
         member.lag = furthest - std::min(furthest, member.last);
     }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -61,6 +62,11 @@ public:
     void on_new_stream(PeerIndex peer);
     void on_rules();
     void on_liveness(PeerIndex peer, bool is_up);
+    /// Whether that slot has to keep its name, because the peer is another replica of one of this node's topics.
+    [[nodiscard]] bool uses_peer(PeerIndex peer) const;
+    /// The slot is going to get another name. It may give the outbox commands for that peer, so call it before the
+    /// outbox forgets the peer. If the peer returns, both nodes must begin a new stream.
+    void forget_peer(PeerIndex peer);
     /// These two return false for a frame that is malformed. The first takes those of is_of_replication().
     bool on_frame(Time polled, PeerIndex peer, const Frame& frame);
     bool on_data(PeerIndex peer, const Frame& frame);
@@ -80,6 +86,7 @@ private:
 
         Context node;
         std::vector<Replica*> replicas;
+        Unit* same_bit = nullptr;  ///< the next with that Context::mask
         Submitter* submitter = nullptr;
         std::pmr::vector<Submitter*> services{node.memory};  ///< whose input is one of those replicas
     };
@@ -102,7 +109,9 @@ private:
     Context node_;
     std::vector<std::unique_ptr<Unit>> all_units_;  ///< by Context::unit
     std::vector<Unit*> units_;                      ///< without those of closed topics
-    std::vector<Unit*> units_by_replica_;
+    std::vector<Unit*> free_units_;                 ///< the others
+    std::array<Unit*, 8 * sizeof(ReplicaMask)> units_by_bit_{};
+    std::unordered_map<std::string_view, Unit*> units_by_record_;
     std::vector<std::size_t> serving_;
     std::unordered_map<std::uint64_t, Replica*> replicas_by_key_;
     std::unordered_map<std::uint64_t, Submitter*> submitters_by_key_;

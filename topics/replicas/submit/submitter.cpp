@@ -74,7 +74,7 @@ void Submitter::join_again() {
     node_.outbox.set_barred(source_->peer, log_.id, true);
     node_.outbox.halt(source_->peer, log_.id);
     node_.outbox.recall(source_->peer, log_.id);
-    local_.expect(1);
+    local_->expect(1);
     on_hello(source_->peer);
 }
 
@@ -222,7 +222,7 @@ void Submitter::set_source(std::optional<Source> source) {
     if (source_ && (!source || source->peer != source_->peer) && node_.knows_cause_epochs(source_->peer)) {
         node_.outbox.recall(source_->peer, log_.id);
     }
-    local_.expect(1);
+    local_->expect(1);
     source_ = source;
     shown_source_ = source ? std::int32_t{source->peer} : -1;
     node_.serve_by(Time());
@@ -305,6 +305,7 @@ bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
         }
         begin(last, may_be_forgotten && !protocol::mutated(protocol::Mutant::r38_forgets_silently));
     } else if (const bool is_forced = history_of(frame.b) != history_of(epoch_);
+               !(may_be_forgotten && !is_forced && has_nothing_new(frame)) &&
                !reconcile(run, last, may_be_forgotten, is_forced)) {
         node_.host.log(
             protocol::LogLevel::error,
@@ -317,10 +318,18 @@ bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
         return true;
     }
     epoch_ = frame.b;
+    logged_.resumed_at = terms_.is_service() ? 0 : word_in(frame.bytes, 6);
     is_denied_ = false;
     set_source(Source{.peer = peer, .serial = word_in(frame.bytes, 1)});
     service_ != nullptr ? serve_service() : start_messages(word_in(frame.bytes, 5));
     return true;
+}
+
+bool Submitter::has_nothing_new(const Frame& resume) const {
+    const std::uint64_t known_from = word_in(resume.bytes, 7);  // 0 from a leader up to 0.5.0
+    return (known_from != 0 && known_from - 1 <= logged_.resumed_at &&
+            !protocol::mutated(protocol::Mutant::r38_newcomer_doubts)) ||
+           protocol::mutated(protocol::Mutant::r38_forgotten_resends);
 }
 
 void Submitter::resume_service(const Frame& resume, bool may_be_forgotten) {
@@ -383,7 +392,7 @@ void Submitter::start(std::uint64_t end) {
     node_.send(peer, FrameKind::submitter_start, key_, epoch_, {source_->serial, reading.first, end, source_->epoch},
                log_.id);
     if (peer == node_.self()) {
-        local_.read(log_.writer.view(), reading);
+        local_->read(log_.writer.view(), reading);
     } else {
         node_.outbox.set_barred(peer, log_.id, false);
         node_.outbox.run(peer, log_.id, log_.serial(), log_.writer.view(), reading);
@@ -498,6 +507,12 @@ void Submitter::give_up() {
         node_.publishing.table.close(log_);
         leave();
     }
+}
+
+void Submitter::on_closed() {
+    leave();
+    local_.reset();
+    backlog_.release();
 }
 
 void Submitter::leave() {

@@ -45,7 +45,7 @@ public:
     [[nodiscard]] std::optional<PeerIndex> leader() const;
     [[nodiscard]] bool is_drained() const { return committed_ + 1 == log_.writer.next_number(); }
     /// For a leader on this node.
-    [[nodiscard]] RecordReader& local_reader() { return local_; }
+    [[nodiscard]] RecordReader& local_reader() { return *local_; }
     /// That has read all, and wants to be served at the next message.
     void await_next(ReplicaMask leader) {
         log_.replica.own_leader = leader;
@@ -69,8 +69,10 @@ public:
     bool on_frame(PeerIndex peer, const Frame& frame);
     /// Reports what is not committed, and takes no more messages.
     void give_up();
-    /// Call once its topic is closed.
+    /// Tells the replicas that it has ended.
     void leave();
+    /// Call once its topic is closed. It leaves, and keeps only what the program can still ask for.
+    void on_closed();
 
     void check_invariants() const {
         BOWLINE_CHECK(committed_ < log_.writer.next_number() && (!source_ || first_ != 0));
@@ -108,6 +110,8 @@ private:
     void refuse_old_replica(std::string_view replica);
     /// Opens the private topic behind the last message of this node's earlier processes.
     void begin(std::uint64_t last, bool may_be_forgotten);
+    /// Whether that proves the topic to have none of the messages since the last `resume`, although it lacks this name.
+    [[nodiscard]] bool has_nothing_new(const Frame& resume) const;
     /// Compares the leader's latest message under this node's name with what this process knows. Returns false if
     /// another process has taken its place.
     bool reconcile(std::uint64_t run, std::uint64_t last, bool may_be_forgotten, bool is_forced);
@@ -128,8 +132,10 @@ private:
     const Terms terms_;
     /// What it knows of the messages under its name.
     struct {
-        std::uint64_t last = 0;      ///< the last number that is in the log
-        std::uint64_t before = 0;    ///< the same, among those of earlier runs
+        std::uint64_t last = 0;    ///< the last number that is in the log
+        std::uint64_t before = 0;  ///< the same, among those of earlier runs
+        std::uint64_t resumed_at =
+            0;                       ///< what it has sent since the last `resume` lies behind this message of the topic
         bool was_forgotten = false;  ///< by its first leader
     } logged_;
     const std::unique_ptr<Service> service_ =
@@ -139,7 +145,7 @@ private:
     std::atomic<std::int32_t> shown_source_{-1};
     bool is_denied_ = false;
     bool has_given_up_ = false;
-    RecordReader local_;
+    std::unique_ptr<RecordReader> local_ = std::make_unique<RecordReader>();
     Backlog backlog_{log_};
     Reports reports_;
     CommitTimes commit_times_;
