@@ -314,7 +314,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r31_no_lag,                  ///< messages are dropped before they have waited
     r31_pass_restarts,           ///< a pass is conflated again before it is done, so that busy keys starve
     r31_oldest_restored,         ///< a restarted publisher restores the oldest message of a key
-    r31_replica_forgets_values,  ///< a restarted replica offers its topic without the newest message of each key
+    r31_replica_forgets_values,  ///< a restarted replica does not restore the newest message of each key
     // R32: a topic ends after its last message
     r32_ends_early,          ///< the end is told before the remaining messages
     r32_waits_for_nobody,    ///< a closed topic is freed before its subscribers have finished
@@ -423,6 +423,12 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r47_receiver_unsaved,  ///< a peer that returns has to begin its stream anew
     r47_conn_id_unsaved,   ///< the conn-ids for a peer that returns begin at 1 again
     r47_reader_unsaved,    ///< its messages are numbered like those of a new peer
+    // R48: retired and restored keys
+    r48_slot_kept,            ///< a retired key keeps its slot
+    r48_restored_anyway,      ///< a key that the journal has retired is restored
+    r48_restored_too_late,    ///< a key that is retired while the journal is being read is restored
+    r48_snapshot_too_early,   ///< a subscriber gets the newest of each key while the journal is being read
+    r48_values_too_early,     ///< it gets its initial values then
     // R49: freeing feeds
     r49_position_freed,      ///< a feed's position goes with the feed
     r49_freed_with_items,    ///< a feed is freed although the application has yet to get its items

@@ -210,7 +210,7 @@ void TopicCursor::fall_behind() {
     if (passed_ == protocol::topics::kPassedFiltered) {  // before a gap can get mixed with them (R30)
         tell_passed(out);
     } else if (find()) {
-        state_ = keys_ != nullptr || (strips_stamps_ && log_.is_stamped()) ? State::selecting : State::reading;
+        state_ = keys_ != nullptr || (strips_stamps_ && log_.may_have_stamps()) ? State::selecting : State::reading;
         has_read_ = true;
         tell_passed(out);
     } else if (state_ != State::broken) {

@@ -66,13 +66,16 @@ struct LogHeader {
     std::atomic<std::uint32_t> is_active;          ///< see ActivityRing and LogView::activity()
 
     alignas(128) std::atomic<std::uint64_t> next_number;
-    std::atomic<std::uint32_t> keys;
+    std::atomic<std::uint32_t> keys;  ///< the slots that have ever been used
     /// The latest run of numbers whose messages all have keys. Releases up to 0.3.0 leave both 0.
     std::atomic<std::uint64_t> keyed_first;
     std::atomic<std::uint64_t> keyed_end;
+    std::atomic<std::uint32_t> free_slots;  ///< among `keys`
+    std::uint32_t first_free;               ///< the writer's: a slot plus one, or 0
 
     alignas(128) std::array<std::atomic<std::uint64_t>, kSegments> first_numbers;
-    std::atomic<std::uint32_t> has_moved;  ///< see mark_as_moved()
+    std::atomic<std::uint32_t> has_moved;        ///< see mark_as_moved()
+    std::atomic<std::uint32_t> has_some_stamps;  ///< whatever its magic number says
 };
 static_assert(sizeof(LogHeader) <= LogShape::kHeaderBytes);
 
@@ -130,6 +133,7 @@ public:
         return word != 0 ? word | 1U : 0;
     }
     [[nodiscard]] bool is_stamped() const { return header().magic == LogHeader::kStampedMagic; }
+    [[nodiscard]] bool may_have_stamps() const { return is_stamped() || header().has_some_stamps != 0; }
     /// Whether all messages from `first` to before `end` are known to have keys.
     [[nodiscard]] bool has_only_keyed(std::uint64_t first, std::uint64_t end) const {
         return header().keyed_end.load(std::memory_order_acquire) >= end &&
@@ -149,7 +153,12 @@ public:
         const std::uint32_t keys = header().keys.load(std::memory_order_acquire);
         return keys < shape_.keys_max ? keys : shape_.keys_max;
     }
-    /// The number of the record in a key's slot; 0 while it is being replaced.
+    /// Those of the keys() slots that are not free.
+    [[nodiscard]] std::uint32_t keys_in_use() const {
+        const std::uint32_t unused = header().free_slots.load(std::memory_order_acquire);
+        return keys() - unused;
+    }
+    /// The number of the record in a key's slot; 0 while it is being replaced, or is free.
     [[nodiscard]] std::uint64_t number_in(std::uint32_t slot) const {
         return at<std::atomic<std::uint64_t>>(shape_.numbers_at() + 8 * std::size_t{slot})
             .load(std::memory_order_acquire);

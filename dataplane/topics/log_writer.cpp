@@ -76,8 +76,41 @@ std::optional<std::uint32_t> TopicWriter::find_slot(std::uint64_t key) const {
     return std::nullopt;
 }
 
-/// The new bucket has the slot's number. It takes its share of the one bucket that it divides.
+inline std::atomic_ref<std::uint64_t> TopicWriter::number_at(std::uint32_t slot) const {
+    return std::atomic_ref(
+        *static_cast<std::uint64_t*>(static_cast<void*>(memory_ + view_.shape().numbers_at() + 8 * std::size_t{slot})));
+}
+
+void TopicWriter::free_key(std::uint64_t key) {
+    const std::optional<std::uint32_t> slot = find_slot(key);
+    if (!slot) {
+        return;
+    }
+    std::uint32_t* link = &head_of(bucket_of(key, view_.keys()));
+    while (*link != *slot + 1) {
+        link = &link_of(*link - 1);
+    }
+    *link = link_of(*slot);
+    link_of(*slot) = std::exchange(header_->first_free, *slot + 1);
+    number_at(*slot).store(0, std::memory_order_release);
+    header_->free_slots.store(header_->free_slots + 1, std::memory_order_release);
+}
+
+void TopicWriter::free_all_keys() {
+    for (std::uint32_t slot = view_.keys(); slot-- != 0;) {
+        free_key(key_in(slot));
+    }
+    header_->keyed_end.store(0, std::memory_order_release);
+}
+
+/// A slot that is new brings a bucket with its number. That takes its share of the one bucket that it divides.
 [[gnu::noinline]] void TopicWriter::add_to_index(std::uint32_t slot) {
+    if (header_->first_free != 0) {
+        header_->first_free = link_of(slot);
+        link_of(slot) = std::exchange(head_of(bucket_of(key_in(slot), view_.keys())), slot + 1);
+        header_->free_slots.store(header_->free_slots - 1, std::memory_order_release);
+        return;
+    }
     link_of(slot) = slot != 0 ? std::exchange(head_of(slot - std::bit_floor(slot)), 0U) : 0;
     for (std::uint32_t next = slot + 1; next != 0;) {
         std::uint32_t& head = head_of(bucket_of(key_in(next - 1), slot + 1));
@@ -90,9 +123,11 @@ std::optional<std::uint32_t> TopicWriter::find_slot(std::uint64_t key) const {
 [[gnu::always_inline]] inline void TopicWriter::keep_newest(const std::byte* record, RecordWord word,
                                                             std::uint64_t number) {
     const std::optional<std::uint32_t> known = find_slot(protocol::wire::load_le64(record + RecordWord::kBytes));
-    const std::uint32_t slot = known ? *known : view_.keys();
-    const std::atomic_ref its_number(
-        *static_cast<std::uint64_t*>(static_cast<void*>(memory_ + view_.shape().numbers_at() + 8 * std::size_t{slot})));
+    const std::uint32_t slot = known ? *known : header_->first_free != 0 ? header_->first_free - 1 : view_.keys();
+    if (!known && slot == view_.shape().keys_max) {
+        return;
+    }
+    const std::atomic_ref<std::uint64_t> its_number = number_at(slot);
     std::byte* const copy = slots_ + slot * slot_bytes_;
     its_number.store(0, std::memory_order_relaxed);
     std::atomic_thread_fence(std::memory_order_release);
@@ -102,6 +137,9 @@ std::optional<std::uint32_t> TopicWriter::find_slot(std::uint64_t key) const {
     if (!known) {
         add_to_index(slot);
     }
+}
+
+[[gnu::always_inline]] inline void TopicWriter::extend_keyed_run(std::uint64_t number) {
     if (header_->keyed_end.load(std::memory_order_relaxed) != number) {
         header_->keyed_first.store(number, std::memory_order_relaxed);
     }
@@ -111,18 +149,34 @@ std::optional<std::uint32_t> TopicWriter::find_slot(std::uint64_t key) const {
 /// The slot comes before the log, so whoever has seen a number finds it, or a later one, among the keys.
 [[gnu::flatten]] std::uint64_t TopicWriter::commit_keyed(RecordWord word, std::uint64_t key) {
     protocol::wire::store_le64(at_ + RecordWord::kBytes, key);
-    keep_newest(at_, word, next_number_);
+    const std::uint64_t number = next_number_;
+    keep_newest(at_, word, number);
+    extend_keyed_run(number);
     return commit(word);
 }
 
 void TopicWriter::restore(const std::byte* record, std::uint64_t number) {
     keep_newest(record, {protocol::wire::load_le32(record)}, number);
+    extend_keyed_run(number);
+}
+
+void TopicWriter::restore_earlier(const std::byte* record, std::uint64_t number) {
+    keep_newest(record, {protocol::wire::load_le32(record)}, number);
+}
+
+void TopicWriter::join_keyed_runs(const LogView& earlier) {
+    const std::uint64_t end = earlier.header().keyed_end;
+    if (header_->keyed_end == 0 || header_->keyed_first == end) {
+        header_->keyed_first = earlier.header().keyed_first.load();
+        header_->keyed_end = std::max(end, header_->keyed_end.load());
+    }
 }
 
 std::uint64_t TopicWriter::oldest_keyed() const {
     std::uint64_t oldest = next_number_;
     for (std::uint32_t slot = 0; slot < view_.keys(); ++slot) {
-        oldest = std::min(oldest, view_.number_in(slot));
+        const std::uint64_t number = view_.number_in(slot);
+        oldest = number != 0 ? std::min(oldest, number) : oldest;
     }
     return oldest;
 }

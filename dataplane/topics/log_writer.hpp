@@ -77,12 +77,21 @@ public:
     /// The key's slot, if it has one.
     [[nodiscard]] std::optional<std::uint32_t> find_slot(std::uint64_t key) const;
     [[nodiscard]] bool has_room_for_key(std::uint64_t key) const {
-        return view_.keys() < view_.shape().keys_max || find_slot(key);
+        return view_.keys() < view_.shape().keys_max || header_->first_free != 0 || find_slot(key);
     }
-    /// commit() for a key that it has room for.
+    /// commit() with a key. Without room for that, the record gets no slot.
     std::uint64_t commit_keyed(RecordWord word, std::uint64_t key);
     /// Makes a record from elsewhere the newest of its key. It must fit a slot, and there must be room for the key.
     void restore(const std::byte* record, std::uint64_t number);
+    /// The same, out of the order of numbers.
+    void restore_earlier(const std::byte* record, std::uint64_t number);
+    /// Call when it has got all keys of a log that ends where this one begins. See LogView::has_only_keyed().
+    void join_keyed_runs(const LogView& earlier);
+    /// Frees the key's slot for another, if it has one (R48).
+    void free_key(std::uint64_t key);
+    void free_all_keys();
+    /// Call before a log without timestamps gets a record that has one.
+    void allow_stamps() { header_->has_some_stamps = 1; }
     /// The lowest number among the newest of each key; next_number() if there is no key.
     [[nodiscard]] std::uint64_t oldest_keyed() const;
 
@@ -114,10 +123,12 @@ private:
     }
     /// Copies a record into the slot of its key. The word may not be in the record yet.
     void keep_newest(const std::byte* record, RecordWord word, std::uint64_t number);
+    void extend_keyed_run(std::uint64_t number);
+    [[nodiscard]] std::atomic_ref<std::uint64_t> number_at(std::uint32_t slot) const;
 
     // The index is a hash table with chaining that grows by one bucket for each key (linear hashing). So it takes
     // memory in proportion to the keys, and no message waits for a rehash. Entry n has the head of bucket n and the
-    // link of slot n. Each is a slot plus one, or 0.
+    // link of slot n. Each is a slot plus one, or 0. The free slots form a chain of their own.
     [[nodiscard]] std::uint32_t& head_of(std::uint32_t bucket) const {
         return static_cast<std::uint32_t*>(static_cast<void*>(index_))[2 * std::size_t{bucket}];
     }

@@ -84,6 +84,9 @@ bool Senders::feed_topic(OpenSender& sender) {
     sender.blocked =
         !sender.queue->feed(kFedPerPoll, [&](std::span<const std::byte> bytes, std::chrono::nanoseconds /*age*/) {
             const SenderQueue::TopicHeader header = SenderQueue::header_of(bytes);
+            if (header.retires_key) [[unlikely]] {
+                return publish_last(*sender.topic, bytes, header.key, header.stamp);
+            }
             return publish_queued(*sender.topic, bytes, header.is_keyed ? std::optional(header.key) : std::nullopt,
                                   header.stamp);
         });
@@ -308,6 +311,11 @@ SendResult Sender::send_keyed(std::uint64_t key, Piece message) { return send_ke
 SendResult Sender::send_keyed_within(std::uint64_t key, Piece message, std::chrono::nanoseconds timeout) {
     return queue_ != nullptr && !detail::is_inherited() ? queue_->push_within(message.bytes, timeout, key)
                                                         : send(message);
+}
+
+SendResult Sender::retire_key(std::uint64_t key, Piece last_message, std::chrono::nanoseconds timeout) {
+    return queue_ != nullptr && !detail::is_inherited() ? queue_->push_within<true>(last_message.bytes, timeout, key)
+                                                        : send(last_message);
 }
 
 std::optional<Sender::Report> Sender::take_report() {

@@ -49,6 +49,7 @@ public:
         std::uint64_t key = 0;
         std::int64_t stamp = 0;  ///< ns since 1970
         bool is_keyed = false;
+        bool retires_key = false;
     };
 
     /// With `expire_after`, each message is queued with its time.
@@ -72,6 +73,7 @@ public:
 
     // — sender —
 
+    template <bool kRetiresKey = false>
     SendResult push(std::span<const std::byte> bytes, std::optional<std::uint64_t> key = {}) {
         if (const SendStatus status = status_.load();
             status != SendStatus::accepted && (status != kAskHold || !try_end_hold())) {
@@ -88,7 +90,8 @@ public:
             return {.status = SendStatus::back_pressured};
         }
         if (topic_) {
-            const TopicHeader header{key.value_or(0), topic_->is_stamped ? os::unix_time_ns() : 0, key.has_value()};
+            const TopicHeader header{key.value_or(0), kRetiresKey || topic_->is_stamped ? os::unix_time_ns() : 0,
+                                     key.has_value(), kRetiresKey};
             std::memcpy(room, &header, sizeof header);
         } else if (header_bytes_ != 0) {
             const Stamp now = stamp_now();
@@ -100,9 +103,10 @@ public:
         return {.status = SendStatus::accepted, .number = ++pushed_};
     }
     /// Sleeps while there is no room. A negative timeout never expires.
+    template <bool kRetiresKey = false>
     SendResult push_within(std::span<const std::byte> bytes, std::chrono::nanoseconds timeout,
                            std::optional<std::uint64_t> key = {}) {
-        SendResult sent = push(bytes, key);
+        SendResult sent = push<kRetiresKey>(bytes, key);
         if (sent.status != SendStatus::back_pressured || timeout.count() == 0 || thread_token() == owner_ ||
             reports_.is_holding) {
             return sent;
@@ -110,7 +114,7 @@ public:
         const Stamp began = stamp_now();
         for (std::int64_t left_ns = 1; sent.status == SendStatus::back_pressured && left_ns > 0;) {
             room_.arm();
-            sent = push(bytes, key);
+            sent = push<kRetiresKey>(bytes, key);
             left_ns = timeout.count() < 0 ? INT64_MAX : timeout.count() - (stamp_now() - began);
             left_ns = reports_.is_holding ? 0 : left_ns;
             room_.sleep(protocol::Duration::ns(sent.status == SendStatus::back_pressured ? left_ns : 0));

@@ -285,6 +285,21 @@ PublisherStatus detail::PublisherState::status() const {
     return known;
 }
 
+SendResult detail::publish_last(PublisherState& state, std::span<const std::byte> bytes, std::uint64_t key,
+                                std::int64_t sent_ns) {
+    const topics::PublisherCalls calls = state.topics.publisher_calls();
+    if (const topics::Refusal refusal = calls.make_room_to_retire(*state.topic, bytes.size());
+        refusal != topics::Refusal::none) {
+        return {.status = status_of_refusal(state, refusal), .number = 0};
+    }
+    const bool is_result = state.submitter != nullptr && state.submitter->terms().is_service();
+    const std::uint64_t number = calls.retire(*state.shown, key, bytes, is_result ? stamp_for(state) : sent_ns);
+    if (!state.topics.poll.on_published()) {
+        wake_for_topics(state.engine);
+    }
+    return {.status = SendStatus::accepted, .number = number};
+}
+
 // — Engine —
 
 Result<Publisher> Engine::publish(std::string_view name) { return publish(name, {}); }
@@ -348,7 +363,7 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
     const Result<PublisherState*> made = (*topics)->publishers.publish(
         {.name = std::string(name),
          .settings = {.shape = {.history_bytes = static_cast<std::uint32_t>(options.history_bytes),
-                                .keys_max = options.keys_max,
+                                .keys_max = options.submit ? 0 : options.keys_max,
                                 .keyed_message_max = options.keyed_message_max + stamp_bytes},
                       .hold_for = options.hold_for,
                       .hold_for_all = options.hold_for_all,
@@ -429,6 +444,13 @@ Result<SendResult> Publisher::send_with_ingest_events(std::span<const std::byte>
 
 [[gnu::flatten]] SendResult Publisher::send_keyed(std::uint64_t key, std::span<const std::byte> bytes) {
     return send_to(state_, bytes, key);
+}
+
+SendResult Publisher::retire_key(std::uint64_t key, std::span<const std::byte> last_message) {
+    if (const SendStatus status = admission_to(state_); status != SendStatus::accepted) {
+        return {.status = status, .number = 0};
+    }
+    return detail::publish_last(*state_, last_message, key, os::unix_time_ns());
 }
 
 std::optional<TopicClaim> Publisher::try_claim(std::size_t size, SendStatus* why) {
@@ -573,6 +595,11 @@ std::optional<std::uint64_t> Message::key() const {
 bool Message::is_initial_value() const {
     const topics::Item* const item = item_behind(*peer_.state_, buffer_);
     return item != nullptr && item->kind == topics::Item::Kind::initial_value;
+}
+
+bool Message::retires_key() const {
+    const std::byte* const record = record_around(*peer_.state_, buffer_, data_);
+    return record != nullptr && protocol::topics::retires_key(record);
 }
 
 std::optional<std::chrono::system_clock::time_point> Message::send_time() const {

@@ -38,5 +38,8 @@ std::string in_quotes(std::string_view text);
 /// is stopping. Thread: the owner.
 SendResult publish_queued(PublisherState& state, std::span<const std::byte> bytes, std::optional<std::uint64_t> key,
                           std::int64_t stamp);
+/// The same for the last message of a key, also if the owner sends it.
+SendResult publish_last(PublisherState& state, std::span<const std::byte> bytes, std::uint64_t key,
+                        std::int64_t sent_ns);
 
 }  // namespace bowline::detail

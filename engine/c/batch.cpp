@@ -96,6 +96,7 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
         batch.details.resize(batch.items.size() + 1);  // first, so that no item is left without its detail
         on_message(context, message);
         batch.details.back() = detail;
+        batch.details.back().flags |= known.retires_key() ? uint64_t{BOWLINE_BATCH_RETIRES_KEY} : 0;
         if (detail.submission_number != 0) {
             const uint32_t topic = batch.latest_topic;
             batch.details.back().submitter = batch.number_of(known.submitter());
@@ -132,6 +133,7 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
                       (known.is_initial_value() ? uint32_t{BOWLINE_BATCH_INITIAL_VALUE} : 0);
         entry.epoch = known.epoch();
         entry.send_time_ns = bowline::c_abi::unix_ns_of(known.send_time());
+        entry.flags |= key && entry.send_time_ns != 0 && known.retires_key() ? uint32_t{BOWLINE_BATCH_RETIRES_KEY} : 0;
         entry.submission_number = known.submission_number();
         entry.submitter = entry.submission_number != 0 ? number_of(known.submitter()) : 0;
         entry.topic = number_of(topic);

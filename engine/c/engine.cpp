@@ -282,6 +282,7 @@ bowline_status bowline_message_hold(const bowline_message* message, bowline_held
                                          current.send_time(),
                                          current.arrival_time(),
                                          current.is_initial_value(),
+                                         current.retires_key(),
                                          std::string(current.submitter()),
                                          current.submission_number(),
                                          bowline::c_abi::current_subscription(poller)};

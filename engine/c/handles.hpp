@@ -108,6 +108,7 @@ struct bowline_held_message {
     std::optional<std::chrono::system_clock::time_point> send_time;
     std::optional<std::chrono::system_clock::time_point> arrival_time;
     bool is_initial_value;
+    bool retires_key;
     std::string submitter;
     std::uint64_t submission_number;
     std::uint64_t subscription;

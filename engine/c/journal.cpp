@@ -21,6 +21,7 @@ static_assert(BOWLINE_ENTRY_INGEST_RESTARTED == static_cast<int>(bowline::Journa
 static_assert(BOWLINE_CAUSE_FOREIGN == static_cast<int>(bowline::JournalEntry::Cause::foreign));
 static_assert(BOWLINE_JOURNAL_HAS_KEY == bowline::JournalBatch::kHasKey);
 static_assert(BOWLINE_JOURNAL_HAS_SEND_TIME == bowline::JournalBatch::kHasSendTime);
+static_assert(BOWLINE_JOURNAL_RETIRES_KEY == bowline::JournalBatch::kRetiresKey);
 
 struct bowline_journal_reader {
     bowline::JournalReader reader;

@@ -34,6 +34,7 @@ bowline_status ask(bowline_peer* peer, Request request) {
     });
 }
 
+template <bool kRetiresKey = false>
 bowline_status queue_message(bowline_sender* sender, std::optional<uint64_t> key, const void* data, size_t length,
                              int64_t timeout_ns, uint64_t* number) {
     if (sender == nullptr || (data == nullptr && length > 0)) {
@@ -41,8 +42,9 @@ bowline_status queue_message(bowline_sender* sender, std::optional<uint64_t> key
         return fail_null(sender == nullptr ? "sender" : "data");
     }
     const std::chrono::nanoseconds timeout(timeout_ns);
-    const SendResult sent = key ? sender->sender.send_keyed_within(*key, {data, length}, timeout)
-                                : sender->sender.send_within({data, length}, timeout);
+    const SendResult sent = kRetiresKey && key ? sender->sender.retire_key(*key, {data, length}, timeout)
+                            : key              ? sender->sender.send_keyed_within(*key, {data, length}, timeout)
+                                               : sender->sender.send_within({data, length}, timeout);
     set_number(number, sent.number);
     return status_of(sender->sender, sent.status, length);
 }
@@ -166,6 +168,11 @@ bowline_status bowline_sender_send_keyed(bowline_sender* sender, uint64_t key, c
 bowline_status bowline_sender_send_keyed_within(bowline_sender* sender, uint64_t key, const void* data, size_t length,
                                                 int64_t timeout_ns, uint64_t* number) {
     return queue_message(sender, key, data, length, timeout_ns, number);
+}
+
+bowline_status bowline_sender_retire_key(bowline_sender* sender, uint64_t key, const void* data, size_t length,
+                                         int64_t timeout_ns, uint64_t* number) {
+    return queue_message<true>(sender, key, data, length, timeout_ns, number);
 }
 
 bowline_status bowline_sender_take_report(bowline_sender* sender, uint64_t* first, uint64_t* last,

@@ -66,6 +66,7 @@ bowline_status status_in_topic(const bowline_publisher& publisher, bowline::Send
     return status_of(publisher.publisher, status, size);
 }
 
+template <bool kRetiresKey = false>
 bowline_status publish_message(bowline_publisher* publisher, std::optional<std::uint64_t> key, const void* data,
                                std::size_t length, std::uint64_t* number) {
     if (publisher == nullptr || (data == nullptr && length > 0)) {
@@ -74,8 +75,9 @@ bowline_status publish_message(bowline_publisher* publisher, std::optional<std::
     }
     return guarded([&] {
         const std::span bytes(static_cast<const std::byte*>(data), length);
-        const bowline::SendResult sent =
-            key ? publisher->publisher.send_keyed(*key, bytes) : publisher->publisher.send(bytes);
+        const bowline::SendResult sent = !key          ? publisher->publisher.send(bytes)
+                                         : kRetiresKey ? publisher->publisher.retire_key(*key, bytes)
+                                                       : publisher->publisher.send_keyed(*key, bytes);
         if (sent.status != bowline::SendStatus::wrong_thread) {  // otherwise the claim is another thread's
             publisher->claim.reset();
         }
@@ -144,6 +146,11 @@ bowline_status bowline_publisher_send(bowline_publisher* publisher, const void* 
 bowline_status bowline_publisher_send_keyed(bowline_publisher* publisher, uint64_t key, const void* data, size_t length,
                                             uint64_t* number) {
     return publish_message(publisher, key, data, length, number);
+}
+
+bowline_status bowline_publisher_retire_key(bowline_publisher* publisher, uint64_t key, const void* data, size_t length,
+                                            uint64_t* number) {
+    return publish_message<true>(publisher, key, data, length, number);
 }
 
 bowline_status bowline_publisher_try_claim(bowline_publisher* publisher, size_t length, void** data) {

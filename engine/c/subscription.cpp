@@ -292,6 +292,11 @@ int bowline_message_is_initial_value(const bowline_message* message) {
     return current != nullptr && current->is_initial_value() ? 1 : 0;
 }
 
+int bowline_message_retires_key(const bowline_message* message) {
+    const bowline::Message* const current = message_in_handler(message);
+    return current != nullptr && current->retires_key() ? 1 : 0;
+}
+
 int bowline_message_send_time(const bowline_message* message, int64_t* time_ns) {
     const bowline::Message* const current = message_in_handler(message);
     return store_time(current == nullptr ? std::nullopt : current->send_time(), time_ns);
@@ -332,6 +337,10 @@ int bowline_held_message_key(const bowline_held_message* held, uint64_t* key) {
 
 int bowline_held_message_is_initial_value(const bowline_held_message* held) {
     return held != nullptr && held->is_initial_value ? 1 : 0;
+}
+
+int bowline_held_message_retires_key(const bowline_held_message* held) {
+    return held != nullptr && held->retires_key ? 1 : 0;
 }
 
 int bowline_held_message_send_time(const bowline_held_message* held, int64_t* time_ns) {

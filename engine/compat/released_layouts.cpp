@@ -348,6 +348,9 @@ Result<void> check_fits_v5(const Config& config, const char* release) {
     if (config.rx_descriptors != 0) {
         return lacking(release, "key 'rx_descriptors'");
     }
+    if (config.replica_keyed_message_max != Config().replica_keyed_message_max) {
+        return lacking(release, "key 'replica_keyed_message_max'");
+    }
     if (copy_ingests<IngestConfig>(config.ingests) != config.ingests) {
         return lacking(release, "retransmissions and lists of captures for an ingest");
     }

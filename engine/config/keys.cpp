@@ -416,6 +416,8 @@ const std::array kKeys = {
         "majority. All replicas must use the same value.")),
     number("replica_keys_max", &Config::replica_keys_max, {0, 2'097'152},
            "For how many message keys a replicated topic keeps the newest message."),
+    size("replica_keyed_message_max", &Config::replica_keyed_message_max, {1, 61'440},
+         "The largest message that a replicated topic keeps as the newest of its message key."),
     text("replica_groups", &Config::replica_groups, protocol::is_printable,
          "a list of groups with 2 or more replicated topics each, such as 'desk=orders,reports'",
          "The [groups of replicated topics](../operate/REPLICAS.md#one-leader-for-several-topics) that have one "

@@ -53,8 +53,9 @@ public:
         std::memcpy(&payloads_[bytes_], record + word.message_offset(), length);
         bytes_ += length;
         offsets_[count_ + 1] = bytes_;
-        flags_[count_++] = static_cast<std::uint8_t>((word.is_keyed() ? JournalBatch::kHasKey : 0) |
-                                                     (word.is_stamped() ? JournalBatch::kHasSendTime : 0));
+        flags_[count_++] = static_cast<std::uint8_t>(
+            (word.is_keyed() ? JournalBatch::kHasKey : 0) | (word.is_stamped() ? JournalBatch::kHasSendTime : 0) |
+            (protocol::topics::retires_key(record) ? JournalBatch::kRetiresKey : 0));
         return true;
     }
 

@@ -101,6 +101,7 @@ Result<void> Replicas::start() {
                                            .in_sync_min = config.in_sync_min,
                                            .is_synced = is_synced,
                                            .keys_max = config.replica_keys_max,
+                                           .keyed_message_max = config.replica_keyed_message_max,
                                            .is_low_priority = config.replica_priority == Config::ReplicaPriority::low,
                                            .retains_since_snapshot = is_in(config.journal_retain_since_snapshot)};
         if (const std::string group = group_of(config, list.topic); !group.empty()) {

@@ -43,9 +43,10 @@ typedef struct bowline_batch_item {
 
 /** The bits in the `flags` of a bowline_batch_detail or a bowline_batch_entry. More may be added. */
 typedef enum bowline_batch_flag {
-    BOWLINE_BATCH_INITIAL_VALUE = 1, /**< see bowline_message_is_initial_value() */
-    BOWLINE_BATCH_KEYED = 2,         /**< only in an entry: the message has a message key */
-    BOWLINE_BATCH_LATER_FRAGMENT = 4 /**< only in an entry: a fragment that is not the first of its message */
+    BOWLINE_BATCH_INITIAL_VALUE = 1,  /**< see bowline_message_is_initial_value() */
+    BOWLINE_BATCH_KEYED = 2,          /**< only in an entry: the message has a message key */
+    BOWLINE_BATCH_LATER_FRAGMENT = 4, /**< only in an entry: a fragment that is not the first of its message */
+    BOWLINE_BATCH_RETIRES_KEY = 8     /**< see bowline_message_retires_key() */
 } bowline_batch_flag;
 
 /**

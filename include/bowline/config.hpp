@@ -369,6 +369,8 @@ struct [[gnu::abi_tag("v6")]] Config {
 
     OnUndelivered on_undelivered = OnUndelivered::proceed;  ///< whether a send may overtake a report
     std::uint32_t rx_descriptors = 0;  ///< how many packets a receive queue of the device holds; 0: automatic
+    /// The largest message that a replicated topic keeps as the newest of its message key.
+    std::uint32_t replica_keyed_message_max = 1024;
 
     /// `failover_after_ns` as a duration.
     [[nodiscard]] std::chrono::nanoseconds failover_after() const {

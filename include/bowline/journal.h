@@ -131,8 +131,9 @@ typedef struct bowline_journal_entry {
 
 /** The bits in the `flags` of a batch. */
 typedef enum bowline_journal_flag {
-    BOWLINE_JOURNAL_HAS_KEY = 1,      /**< the message has a message key */
-    BOWLINE_JOURNAL_HAS_SEND_TIME = 2 /**< the message's time is its send time */
+    BOWLINE_JOURNAL_HAS_KEY = 1,       /**< the message has a message key */
+    BOWLINE_JOURNAL_HAS_SEND_TIME = 2, /**< the message's time is its send time */
+    BOWLINE_JOURNAL_RETIRES_KEY = 4    /**< see bowline_message_retires_key() */
 } bowline_journal_flag;
 
 /**

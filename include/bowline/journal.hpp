@@ -125,6 +125,7 @@ struct JournalBatch {
     static constexpr std::size_t kDefaultMessages = 8192;  ///< how many messages next_batch() returns by default
     static constexpr std::uint8_t kHasKey = 1;             ///< in `flags`: the message has a message key
     static constexpr std::uint8_t kHasSendTime = 2;        ///< in `flags`: the message's time is its send time
+    static constexpr std::uint8_t kRetiresKey = 4;         ///< in `flags`: see Message::retires_key()
 
     /// If the batch has messages, only its `kind` is set, to `message`. Otherwise it is what next() would return.
     JournalEntry entry = {};
@@ -133,7 +134,7 @@ struct JournalBatch {
     /// returns the times by which it has merged.
     std::span<const std::int64_t> times_ns = {};
     std::span<const std::uint64_t> keys = {};         ///< the message keys; 0 for a message without one
-    std::span<const std::uint8_t> flags = {};         ///< kHasKey and kHasSendTime
+    std::span<const std::uint8_t> flags = {};         ///< kHasKey, kHasSendTime and kRetiresKey
     std::span<const std::uint32_t> log_indices = {};  ///< see JournalEntry::log_index
     /// Where each message begins in `payloads`. One more element says where the last message ends.
     std::span<const std::uint64_t> offsets = {};

@@ -62,6 +62,8 @@ public:
     /// Whether this is the *initial value* of a message key: its newest message from before this node began to read
     /// that key. number() may then be lower than that of the previous message. See SubscribeOptions::initial_values.
     [[nodiscard]] bool is_initial_value() const;
+    /// Whether this is the last message of its message key. See Publisher::retire_key().
+    [[nodiscard]] bool retires_key() const;
     /// When the message was sent, by the publisher's system clock. Only a topic with PublishOptions::timestamps has
     /// this time. In a replicated topic, it is the time at which the leader has put the message in order.
     [[nodiscard]] std::optional<std::chrono::system_clock::time_point> send_time() const;

@@ -59,6 +59,8 @@ public:
     SendResult send_keyed(std::uint64_t key, Piece message);
     /// Like send_within(), for a message with a message key.
     SendResult send_keyed_within(std::uint64_t key, Piece message, std::chrono::nanoseconds timeout);
+    /// Like send_keyed_within(), for the last message of a message key. See Publisher::retire_key().
+    SendResult retire_key(std::uint64_t key, Piece last_message, std::chrono::nanoseconds timeout = {});
     /// Removes and returns the next report, if there is one. The call takes a lock only if there is a report. Once
     /// 1,024 reports are unread, further reports are merged into the last one, which becomes a single `uncertain`
     /// range.

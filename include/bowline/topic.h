@@ -103,6 +103,12 @@ bowline_status bowline_publisher_send(bowline_publisher* publisher, const void* 
 bowline_status bowline_publisher_send_keyed(bowline_publisher* publisher, uint64_t key, const void* data, size_t length,
                                             uint64_t* number);
 /**
+ * Like bowline_publisher_send_keyed(), for the last message of `key`. That frees the key's place among `keys_max`, and
+ * leaves it without an initial value. Never returns BOWLINE_TOO_MANY_KEYS. See Publisher::retire_key.
+ */
+bowline_status bowline_publisher_retire_key(bowline_publisher* publisher, uint64_t key, const void* data, size_t length,
+                                            uint64_t* number);
+/**
  * Reserves `length` bytes in the topic log. Write the message at `*data`, then call bowline_publisher_commit(). The
  * call fails like bowline_publisher_send(), and then sets `*data` to NULL.
  *
@@ -194,6 +200,9 @@ bowline_status bowline_sender_send_keyed(bowline_sender* sender, uint64_t key, c
 /** Like bowline_sender_send_within(), for a message with a message key. */
 bowline_status bowline_sender_send_keyed_within(bowline_sender* sender, uint64_t key, const void* data, size_t length,
                                                 int64_t timeout_ns, uint64_t* number);
+/** Like bowline_sender_send_keyed_within(), for the last message of `key`. See bowline_publisher_retire_key(). */
+bowline_status bowline_sender_retire_key(bowline_sender* sender, uint64_t key, const void* data, size_t length,
+                                         int64_t timeout_ns, uint64_t* number);
 
 /** The topic's name, valid for the engine's lifetime. Any thread may call this function and the next four. */
 const char* bowline_publisher_name(const bowline_publisher* publisher);
@@ -462,6 +471,8 @@ int bowline_message_key(const bowline_message* message, uint64_t* key);
  * key. Its `number` may then be lower than that of the previous message. Otherwise returns 0.
  */
 int bowline_message_is_initial_value(const bowline_message* message);
+/** Returns 1 if this is the last message of its message key, otherwise 0. See bowline_publisher_retire_key(). */
+int bowline_message_retires_key(const bowline_message* message);
 /**
  * Returns 1 if the message's topic has `timestamps`, otherwise 0. `time_ns`, unless NULL, receives the Unix time at
  * which the message was sent, by the publisher's system clock, or 0.
@@ -489,6 +500,8 @@ uint64_t bowline_held_message_epoch(const bowline_held_message* held);
 int bowline_held_message_key(const bowline_held_message* held, uint64_t* key);
 /** Like bowline_message_is_initial_value(). */
 int bowline_held_message_is_initial_value(const bowline_held_message* held);
+/** Like bowline_message_retires_key(). */
+int bowline_held_message_retires_key(const bowline_held_message* held);
 /** Like bowline_message_send_time(). */
 int bowline_held_message_send_time(const bowline_held_message* held, int64_t* time_ns);
 /** Like bowline_message_submitter(). */

@@ -52,7 +52,7 @@ struct [[gnu::abi_tag("v3")]] PublishOptions {
     /// has caught up again.
     std::chrono::nanoseconds hold_limit = std::chrono::seconds(10);
     /// The maximum number of distinct message keys, up to 2,097,152. The topic keeps the newest message for each. Each
-    /// key that is in use takes `keyed_message_max` bytes of memory, plus about 30.
+    /// key that is in use takes `keyed_message_max` bytes of memory, plus about 30. See Publisher::retire_key().
     std::uint32_t keys_max = 4096;
     /// The maximum size in bytes of a message that has a message key, up to 65,536.
     std::uint32_t keyed_message_max = 1024;
@@ -63,15 +63,17 @@ struct [[gnu::abi_tag("v3")]] PublishOptions {
     /// Whether each message carries the time at which it was sent. See Message::send_time(). The time takes 8 bytes of
     /// the largest message.
     bool timestamps = false;
-    /// Whether Engine::publish() reads the whole journal to find the newest message for each message key. Otherwise a
-    /// restarted publisher knows only the messages that it has sent itself. Requires the setting `journal`.
+    /// Whether the topic reads its whole journal to find the newest message for each message key. Otherwise a restarted
+    /// publisher knows only the messages that it has sent itself. Engine::publish() reads a journal of up to 32 MiB.
+    /// Polls read a longer one while the topic is in use. Requires the setting `journal`.
     bool restore_latest = false;
     /// Whether to submit messages to the replicated topic of that name, instead of publishing a topic of this node's
     /// own. Each accepted message then appears there exactly once and in order, or is reported. See SubmitterStatus.
     ///
     /// Sends return `back_pressured` until the `submitter_ready` event, and while `history_bytes` of messages are not
-    /// committed yet. A message has at most 262,016 bytes, or 1,024 with a message key. `hold_for`, `hold_for_all`,
-    /// `deliver` and `restore_latest` cannot be used.
+    /// committed yet. A message has at most 262,016 bytes, and `keyed_message_max` can be up to 61,440. `keys_max` is
+    /// ignored: the replicas' settings `replica_keys_max` and `replica_keyed_message_max` limit the newest messages
+    /// that they keep. `hold_for`, `hold_for_all`, `deliver` and `restore_latest` cannot be used.
     bool submit = false;
     /// With `submit`: no leader puts a message in order later than this after it was sent. A `submissions_dropped`
     /// event reports it instead. This compares the system clocks of this node and of the leader. 0: no limit.
@@ -257,6 +259,17 @@ public:
     /// An overload for text.
     SendResult send_keyed(std::uint64_t key, std::string_view text) {
         return send_keyed(key, std::as_bytes(std::span(text.data(), text.size())));
+    }
+    /// Sends the last message of a message key, and frees the key's place among `keys_max`. The key then has no initial
+    /// value, also on replicas and after PublishOptions::restore_latest. A later send_keyed() may use it again.
+    ///
+    /// Subscribers get `last_message` like any other, so give one that they understand. It may be empty. It always has
+    /// a send time, and Message::retires_key() identifies it. The results are those of send_keyed(), but never
+    /// `too_many_keys`: the topic need not know the key. The message must be 112 bytes shorter than message_max().
+    SendResult retire_key(std::uint64_t key, std::span<const std::byte> last_message);
+    /// An overload for text.
+    SendResult retire_key(std::uint64_t key, std::string_view last_message) {
+        return retire_key(key, std::as_bytes(std::span(last_message.data(), last_message.size())));
     }
     /// Reserves space for a message of `size` bytes, so that you can write the message in place. Returns `std::nullopt`
     /// if send() would reject the message. `why`, unless it is null, then receives the reason.

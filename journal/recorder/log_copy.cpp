@@ -83,13 +83,17 @@ void LogCopy::add(std::uint64_t number, std::optional<std::uint64_t> key, std::s
     if (!notices.empty() && !protocol::mutated(protocol::Mutant::r46_notices_unrecorded)) {
         notices.store(record + word.message_offset() + message.size() + RecordWord::kStampBytes);
     }
-    if (!submission.name.empty()) {
+    if (submission.bytes() != 0) {
         std::byte* const to = record + word.message_offset() + message.size() + RecordWord::kStampBytes;
         protocol::wire::store_le64(to, submission.number);
         std::byte* const name = to + protocol::topics::Submission::kNameOffset;
         std::ranges::copy(std::as_bytes(std::span(submission.name)), name);
         if (!submission.node.empty()) {
             std::ranges::copy(std::as_bytes(std::span(submission.node)), name + submission.name.size() + 1);
+        }
+        if (submission.retires_key) {
+            protocol::wire::store_le16(to + protocol::topics::Submission::kRetirementOffset,
+                                       protocol::topics::Submission::kRetirement);
         }
     }
 }

@@ -36,14 +36,20 @@ struct RunSize {
 struct Submission {
     static constexpr std::size_t kNameOffset = 16;
     static constexpr std::uint32_t kBytesMax = 96;
+    /// In the last message of a key, it has kBytesMax, and ends with this u16 (R48). Its low byte ends the names.
+    static constexpr std::uint16_t kRetirement = 0x0100;
+    static constexpr std::size_t kRetirementOffset = kBytesMax - 2;
 
     /// `name_bytes` is at most 80. It includes the node, and the zero before that.
     [[nodiscard]] static constexpr std::uint32_t bytes_for(std::size_t name_bytes) {
         return static_cast<std::uint32_t>((kNameOffset + name_bytes + 31) / 32 * 32);
     }
 
-    /// In a record; 0 without a name.
+    /// In a record; 0 if it has nothing to say.
     [[nodiscard]] constexpr std::uint32_t bytes() const {
+        if (retires_key) {
+            return kBytesMax;
+        }
         return name.empty() ? 0 : bytes_for(name.size() + (node.empty() ? 0 : 1 + node.size()));
     }
 
@@ -51,12 +57,19 @@ struct Submission {
     std::uint64_t run = 0;       ///< tells the submitter's processes apart
     std::string_view name;       ///< in the record
     std::string_view node = {};  ///< that has sent a service's result, cut to fit; otherwise empty
+    bool retires_key = false;    ///< then it needs no name, and its topic need not be replicated
 };
 /// Where a record has that, or nullptr.
 [[nodiscard]] inline const std::byte* submission_in(const std::byte* record) {
     const RecordWord word = word_of(record);
     return word.submission_bytes() != 0 ? record + word.message_offset() + word.length() + RecordWord::kStampBytes
                                         : nullptr;
+}
+/// Whether it is the last message of its key.
+[[nodiscard]] inline bool retires_key(const std::byte* record) {
+    constexpr std::uint32_t kBits = RecordWord::kKeyed | RecordWord::kSubmissionMask;
+    return (word_of(record).value & kBits) == kBits &&
+           wire::load_le16(submission_in(record) + Submission::kRetirementOffset) == Submission::kRetirement;
 }
 [[nodiscard]] inline std::optional<Submission> submission_of(const std::byte* record) {
     const std::byte* const at = submission_in(record);
@@ -69,6 +82,7 @@ struct Submission {
     if (const std::size_t from = found.name.size() + 1; from < padded.size() && padded[from] != '\0') {
         found.node = padded.substr(from, padded.find('\0', from) - from);
     }
+    found.retires_key = retires_key(record);
     return found;
 }
 /// The same from the address of a message that is still in its record. Without a submission, the name is empty.

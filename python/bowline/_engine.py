@@ -108,7 +108,7 @@ class Engine(Receiver):
         seconds. None stands for the default, as in PublishOptions of bowline/topic.hpp. With the key `journal` the
         topic goes on where it ended, and with deliver="synced" subscribers get only what no crash can take back.
 
-        With `timestamps`, each message has a `send_time_ns`. With `restore_latest`, this call reads the whole journal
+        With `timestamps`, each message has a `send_time_ns`. With `restore_latest`, the topic reads its whole journal
         to find the newest message of each key.
 
         With `submit`, the messages go to the replicated topic of that name instead, where each appears exactly once and

@@ -12,7 +12,7 @@ from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 from ._calls import HEADER_BYTES, REQUEST_MARK, id_in
 from ._inbox import KEYED, UNKEYED, Parcel, has_only_messages, kinds_of
 from ._library import (BATCH_ITEM, DETAIL_WORDS, FIRST_FRAGMENT, INITIAL_VALUE, JOURNAL_FAILED, LATER_FRAGMENT,
-                       MESSAGE, PUBLICATION_DENIED, TOPIC_STARTED, Data)
+                       MESSAGE, PUBLICATION_DENIED, RETIRES_KEY, TOPIC_STARTED, Data)
 
 if TYPE_CHECKING:
     from ._peer import Peer
@@ -90,7 +90,7 @@ class Message(NamedTuple):
         return None
 
 
-_DETAILS = "is_initial_value", "send_time_ns", "arrival_time_ns", "submitter", "submission_number"
+_DETAILS = "is_initial_value", "retires_key", "send_time_ns", "arrival_time_ns", "submitter", "submission_number"
 
 
 class _Detailed:
@@ -193,6 +193,7 @@ class TopicMessage(_Detailed, _OfTopic, Message):  # type: ignore[misc]
     key: int | None = None
     send_time_ns: int | None = None
     is_initial_value = False
+    retires_key = False  # it is the last of its key: see Publisher.retire_key()
     submitter: str | None = None
     submission_number: int | None = None
 
@@ -284,6 +285,8 @@ def _add_details(items: list[Any], details: bytes, names: Mapping[int, str]) -> 
     if any(flags):
         for message in compress(items, map(INITIAL_VALUE.__and__, flags)):
             message.is_initial_value = True
+        for message in compress(items, map(RETIRES_KEY.__and__, flags)):
+            message.retires_key = True
     if any(numbers):
         submitters = map(names.__getitem__, compress(words[4::DETAIL_WORDS].tolist(), numbers))
         deque(map(setattr, compress(items, numbers), repeat("submitter"), submitters), 0)

@@ -24,6 +24,7 @@ class JournalBatch:
 
     HAS_KEY: ClassVar[int] = 1  # in `flags`: the message has a message key
     HAS_SEND_TIME: ClassVar[int] = 2  # in `flags`: the message's time is its send time
+    RETIRES_KEY: ClassVar[int] = 4  # in `flags`: the message is the last of its key
 
     numbers: memoryview  # uint64: the sequence numbers
     times_ns: memoryview  # int64, since 1970: when each message was sent, or else when it was journaled

@@ -14,7 +14,7 @@ from typing import Any
 from ._errors import BY_STATUS, Error
 
 BATCH_ITEM = struct.Struct("PQQIiII")
-DETAIL_WORDS, INITIAL_VALUE = 5, 1  # of a bowline_batch_detail, and one of its flags
+DETAIL_WORDS, INITIAL_VALUE, RETIRES_KEY = 5, 1, 8  # of a bowline_batch_detail, and two of its flags
 DETAIL_BYTES = 8 * DETAIL_WORDS
 MESSAGE, FIRST_FRAGMENT, PEER_DOWN, UNDELIVERED = -1, -2, 1, 2  # kinds of such items
 LATER_FRAGMENT = -3  # those below it are messages of topics
@@ -108,6 +108,7 @@ SIGNATURES: dict[str, list[Any]] = {
     "peer_open_sender": [c_int, c_void_p, c_size_t, c_void_p],
     "sender_send_within": [c_int, c_void_p, c_char_p, c_size_t, c_int64, c_void_p],
     "sender_send_keyed_within": [c_int, c_void_p, c_uint64, c_char_p, c_size_t, c_int64, c_void_p],
+    "sender_retire_key": [c_int, c_void_p, c_uint64, c_char_p, c_size_t, c_int64, c_void_p],
     "sender_take_report": [c_int, c_void_p, c_void_p, c_void_p, c_void_p],
     "sender_acknowledged": [c_uint64, c_void_p],
     "sender_handled": [c_uint64, c_void_p],
@@ -115,6 +116,7 @@ SIGNATURES: dict[str, list[Any]] = {
     "engine_publish": [c_int, c_void_p, c_char_p, c_void_p, c_void_p],
     "publisher_send": [c_int, c_void_p, c_char_p, c_size_t, c_void_p],
     "publisher_send_keyed": [c_int, c_void_p, c_uint64, c_char_p, c_size_t, c_void_p],
+    "publisher_retire_key": [c_int, c_void_p, c_uint64, c_char_p, c_size_t, c_void_p],
     "publisher_send_batch": [c_int, c_void_p, c_char_p, c_void_p, c_size_t, c_void_p, c_void_p],
     "publisher_try_claim": [c_int, c_void_p, c_size_t, c_void_p],
     "publisher_try_claim_keyed": [c_int, c_void_p, c_uint64, c_size_t, c_void_p],

@@ -107,7 +107,28 @@ class Publisher(Outlet):
 
     async def send_async(self, data: Data, timeout: float | None = None, *, key: Key | None = None) -> int:
         """Waits for room, after the tasks that came earlier. If it is cancelled, it has sent nothing."""
-        driver, send = self._node.drive(), partial(self.send, as_bytes(data), key=key)
+        return await self._send_in_turn(partial(self.send, as_bytes(data), key=key), timeout)
+
+    def retire_key(self, key: Key, last_message: Data, timeout: float | None = 0) -> int:
+        """Sends the last message of `key` like send(), and frees the key's place among `keys_max`.
+
+        The key then has no initial value. Subscribers get the message like any other, with `retires_key` set.
+        """
+        node, payload, number = self._node, as_bytes(last_message), c_uint64()
+        status = node.library.bowline_publisher_retire_key(
+            node.enter_peer(self._handle), as_key(key), payload, len(payload), byref(number))
+        if status == BACK_PRESSURED and timeout != 0:
+            with self._awaiting_room():
+                return _waiting.with_room(node, partial(self.retire_key, key, payload), Deadline(timeout))
+        check(status)
+        return number.value
+
+    async def retire_key_async(self, key: Key, last_message: Data, timeout: float | None = None) -> int:
+        """Like retire_key(), and waits for room like send_async()."""
+        return await self._send_in_turn(partial(self.retire_key, key, as_bytes(last_message)), timeout)
+
+    async def _send_in_turn(self, send: partial[int], timeout: float | None) -> int:
+        driver = self._node.drive()
         if not driver.has_line(self._handle):
             try:
                 return send()

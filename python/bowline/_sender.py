@@ -5,6 +5,7 @@ from __future__ import annotations
 import operator
 import threading
 import time
+from collections.abc import Callable
 from ctypes import byref, c_int, c_uint64, c_void_p
 from functools import partial
 from typing import NamedTuple
@@ -65,7 +66,13 @@ class Sender:
                             "a topic have keys: leave out `key`, or use Publisher.open_sender()")
         lib = self._library
         send = lib.bowline_sender_send_within if key is None else lib.bowline_sender_send_keyed_within
-        keys = () if key is None else (as_key(key),)
+        return self._queue(send, () if key is None else (as_key(key),), data, timeout)
+
+    def retire_key(self, key: Key, last_message: Data, timeout: float | None = 0) -> int:
+        """Like Publisher.retire_key(). Peers have no keys, so a sender to a peer raises TooManyKeys."""
+        return self._queue(self._library.bowline_sender_retire_key, (as_key(key),), last_message, timeout)
+
+    def _queue(self, send: Callable[..., int], keys: tuple[int, ...], data: Data, timeout: float | None) -> int:
         payload, number, deadline = as_bytes(data), c_uint64(), Deadline(timeout)
         may_wait = threading.get_ident() != self._owner
         while True:

@@ -56,7 +56,10 @@ fn optional<T: Default>(call: impl FnOnce(*mut T) -> i32) -> Option<T> {
 
 /// What [`Message`] and [`HeldMessage`] get from functions of the same form. `self.raw` is valid while `self` exists.
 macro_rules! properties {
-    ($subscription:ident, $epoch:ident, $key:ident, $initial:ident, $sent:ident, $arrived:ident, $submitter:ident) => {
+    (
+        $subscription:ident, $epoch:ident, $key:ident, $initial:ident, $retires:ident, $sent:ident, $arrived:ident,
+        $submitter:ident
+    ) => {
         /// The subscription that the message belongs to. If several match its topic, that is the earliest one.
         #[inline]
         pub fn subscription(&self) -> Option<SubscriptionId> {
@@ -84,6 +87,13 @@ macro_rules! properties {
         pub fn is_initial_value(&self) -> bool {
             // SAFETY: the message is valid.
             unsafe { sys::$initial(self.raw) != 0 }
+        }
+
+        /// Whether this is the last message of its key. See [`Publisher::retire_key`](crate::Publisher::retire_key).
+        #[inline]
+        pub fn retires_key(&self) -> bool {
+            // SAFETY: the message is valid.
+            unsafe { sys::$retires(self.raw) != 0 }
         }
 
         /// When the message was sent, by the publisher's clock, if its topic has timestamps.
@@ -140,6 +150,7 @@ impl<'a> Message<'a> {
         bowline_message_epoch,
         bowline_message_key,
         bowline_message_is_initial_value,
+        bowline_message_retires_key,
         bowline_message_send_time,
         bowline_message_arrival_time,
         bowline_message_submitter
@@ -198,6 +209,7 @@ impl HeldMessage {
         bowline_held_message_epoch,
         bowline_held_message_key,
         bowline_held_message_is_initial_value,
+        bowline_held_message_retires_key,
         bowline_held_message_send_time,
         bowline_held_message_arrival_time,
         bowline_held_message_submitter

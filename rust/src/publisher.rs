@@ -119,6 +119,17 @@ impl Publisher {
         })
     }
 
+    /// Like [`send_keyed`](Self::send_keyed), for the last message of a key. That frees the key's place among
+    /// `keys_max`, and leaves it without an initial value.
+    pub fn retire_key(&self, key: u64, last_message: impl AsRef<[u8]>) -> Result<u64> {
+        let bytes = last_message.as_ref();
+        self.node.check_no_claim()?;
+        // SAFETY: the library copies the bytes.
+        numbered(|out| unsafe {
+            sys::bowline_publisher_retire_key(self.raw, key, bytes.as_ptr().cast(), bytes.len(), out)
+        })
+    }
+
     /// Publishes without a copy. `fill` writes the message into the topic log, by the rules of [`Peer::send_with`].
     #[inline]
     pub fn send_with(&self, key: Option<u64>, length: usize, fill: impl FnOnce(&mut [u8])) -> Result<u64> {

@@ -64,6 +64,16 @@ impl Sender {
         })
     }
 
+    /// Like [`send_keyed_within`](Self::send_keyed_within), for the last message of a key. See
+    /// [`Publisher::retire_key`](crate::Publisher::retire_key).
+    pub fn retire_key(&mut self, key: u64, last_message: impl AsRef<[u8]>, timeout: Duration) -> Result<u64> {
+        let (bytes, timeout) = (last_message.as_ref(), nanoseconds(timeout));
+        // SAFETY: the library copies the bytes.
+        numbered(|out| unsafe {
+            sys::bowline_sender_retire_key(self.raw, key, bytes.as_ptr().cast(), bytes.len(), timeout, out)
+        })
+    }
+
     /// Takes the next report, if there is one.
     pub fn take_report(&mut self) -> Result<Option<Report>> {
         let (mut first, mut last, mut certainty) = (0, 0, 0);

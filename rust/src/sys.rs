@@ -465,6 +465,13 @@ extern "C" {
         length: usize,
         number: *mut u64,
     ) -> u32;
+    pub fn bowline_publisher_retire_key(
+        publisher: *mut bowline_publisher,
+        key: u64,
+        data: *const c_void,
+        length: usize,
+        number: *mut u64,
+    ) -> u32;
     pub fn bowline_publisher_try_claim(publisher: *mut bowline_publisher, length: usize, data: *mut *mut c_void)
         -> u32;
     pub fn bowline_publisher_try_claim_keyed(
@@ -503,6 +510,14 @@ extern "C" {
         publisher: *mut bowline_publisher,
         queue_bytes: usize,
         sender: *mut *mut bowline_sender,
+    ) -> u32;
+    pub fn bowline_sender_retire_key(
+        sender: *mut bowline_sender,
+        key: u64,
+        data: *const c_void,
+        length: usize,
+        timeout_ns: i64,
+        number: *mut u64,
     ) -> u32;
     pub fn bowline_sender_send_keyed_within(
         sender: *mut bowline_sender,
@@ -570,6 +585,7 @@ extern "C" {
     pub fn bowline_message_epoch(message: *const bowline_message) -> u64;
     pub fn bowline_message_key(message: *const bowline_message, key: *mut u64) -> c_int;
     pub fn bowline_message_is_initial_value(message: *const bowline_message) -> c_int;
+    pub fn bowline_message_retires_key(message: *const bowline_message) -> c_int;
     pub fn bowline_message_send_time(message: *const bowline_message, time_ns: *mut i64) -> c_int;
     pub fn bowline_message_submitter(message: *const bowline_message, name: *mut c_char) -> u64;
     pub fn bowline_event_topic(event: *const bowline_event) -> *const c_char;
@@ -578,6 +594,7 @@ extern "C" {
     pub fn bowline_held_message_epoch(held: *const bowline_held_message) -> u64;
     pub fn bowline_held_message_key(held: *const bowline_held_message, key: *mut u64) -> c_int;
     pub fn bowline_held_message_is_initial_value(held: *const bowline_held_message) -> c_int;
+    pub fn bowline_held_message_retires_key(held: *const bowline_held_message) -> c_int;
     pub fn bowline_held_message_send_time(held: *const bowline_held_message, time_ns: *mut i64) -> c_int;
     pub fn bowline_held_message_submitter(held: *const bowline_held_message, name: *mut c_char) -> u64;
     pub fn bowline_journal_state_name(state: u32) -> *const c_char;

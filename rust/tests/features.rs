@@ -122,6 +122,20 @@ fn keys_come_and_go() {
 }
 
 #[test]
+fn a_retired_key_makes_room() {
+    let folder = Folder::new();
+    let engine = folder.start("a", &[]);
+    engine.subscribe("t").unwrap();
+    let topic = engine.publish_with("t", &PublishOptions::new().keys_max(1)).unwrap();
+    topic.send_keyed(1, "quote").unwrap();
+    topic.retire_key(1, "expired").unwrap();
+    topic.send_keyed(2, "quote").unwrap();
+    topic.open_sender(4096).unwrap().retire_key(2, "expired", Duration::ZERO).unwrap();
+    let marks = receive(&engine, 4, |it| (it.retires_key(), it.hold().unwrap().retires_key()));
+    assert_eq!(marks, [(false, false), (true, true), (false, false), (true, true)]);
+}
+
+#[test]
 fn a_late_subscriber_gets_the_latest_values() {
     let folder = Folder::new();
     let engine = folder.start("a", &[]);

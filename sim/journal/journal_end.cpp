@@ -57,7 +57,8 @@ topics::Topic* JournalEnd::publish(Time local, const TopicDeed& deed, topics::To
     if (delivers_synced && stage.empty()) {
         throw std::runtime_error("no room for the simulated topic " + name);
     }
-    if (deed.restores_latest && !journal_->restore_latest(**log, name, settings.shape, {memory, stage})) {
+    if (deed.latest.is_restored && !journal_->restore_latest(**log, name, settings.shape, {memory, stage},
+                                                             deed.latest.is_restored_later ? 0 : SIZE_MAX)) {
         return nullptr;
     }
     const std::string path = (*log)->writer->path();
@@ -71,7 +72,7 @@ topics::Topic* JournalEnd::publish(Time local, const TopicDeed& deed, topics::To
     topics::Topic& topic =
         journal_->publish(local, parts_.manager, *std::move(log), name, std::move(settings), memory, stage);
     kept_.push_back({parts_.oracle.on_recovery(parts_.node, topic, path), path, topic.journal});
-    if (deed.restores_latest) {
+    if (deed.latest.is_restored) {
         parts_.oracle.on_latest_restored(kept_.back().id);
     }
     find_newest_file(kept_.back());

@@ -85,7 +85,8 @@ void SimulatedRecorder::on_item(const std::string& publisher, const topics::Feed
         const auto key = item.kind == Kind::keyed_message ? std::optional(item.second) : std::nullopt;
         const std::byte* const record =
             item.bytes - protocol::topics::RecordWord::of(0, key.has_value()).message_offset();
-        recorder_->on_message(source, item.number, key, {item.bytes, item.size}, protocol::topics::stamp_of(record), {},
+        recorder_->on_message(source, item.number, key, {item.bytes, item.size}, protocol::topics::stamp_of(record),
+                              {.name = {}, .retires_key = protocol::topics::retires_key(record)},
                               protocol::topics::Notices::of(record));
     } else if (item.kind == Kind::gap) {
         recorder_->on_gap(source, item.second + 1);

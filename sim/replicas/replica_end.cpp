@@ -341,8 +341,8 @@ void ReplicaEnd::check_replica(const std::string& topic, Watching& watching) {
             watching.reader.read(shown->writer.view(), {.first = shown->journal->first});
             watching.is_offered = false;
         }
-        if (!shown->replica.is_withheld && !std::exchange(watching.is_offered, true) && !oracle.was_damaged &&
-            !oracle.was_forced) {
+        if (!shown->replica.is_withheld && !shown->replica.is_restoring && !std::exchange(watching.is_offered, true) &&
+            !oracle.was_damaged && !oracle.was_forced) {
             check_keys(*shown);
         }
         for (replicas::RecordReader& reader = watching.reader; reader.has_next();) {

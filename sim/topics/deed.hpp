@@ -40,6 +40,13 @@ struct TopicDeed {
         bool operator==(const Limits&) const = default;
     };
 
+    /// What becomes of the newest message of each key.
+    struct Latest {
+        bool is_restored = false;        ///< by open, with a journal
+        bool is_restored_later = false;  ///< as from a long journal
+        bool is_retired = false;         ///< by publish
+        bool operator==(const Latest&) const = default;
+    };
     static constexpr std::uint32_t kKeysMax = 256;
     static constexpr std::uint32_t kHistoryBytesMax = 16U << 20U;
 
@@ -51,7 +58,7 @@ struct TopicDeed {
     Hold hold = {};
     Limits limits = {};
     bool delivers_synced = false;  ///< only counts with a journal
-    bool restores_latest = false;  ///< the same
+    Latest latest = {};
     bool has_timestamps = false;
 
     // publish

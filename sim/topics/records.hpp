@@ -54,6 +54,7 @@ struct MessageRecord {
     bool is_written = false;  ///< `write` has succeeded
     bool is_stamped = false;  ///< with the true time of day at `published`
     std::shared_ptr<const DatagramRecord> datagram = {};
+    bool retires_key = false;
 };
 
 /// The system clock of a machine.
@@ -117,6 +118,7 @@ struct LogRecord {
     /// With a journal, also those of earlier processes. A number that recovery has passed over has none.
     std::map<std::uint64_t, MessageRecord> messages = {};
     std::map<std::uint64_t, std::uint64_t> newest = {};  ///< numbers, by key
+    std::set<std::uint64_t> retired = {};                ///< keys, at any time
     std::map<NodeId, Hold> holds = {};
     std::set<NodeId> openers = {};  ///< whose opens this process has had
     std::optional<JournalRecord> journal = {};
@@ -125,5 +127,15 @@ struct LogRecord {
     std::uint64_t parent_synced = 0;  ///< in those files
     bool is_superseded = false;       ///< a backup has been restored since its process ran
 };
+
+/// Call in the order of numbers.
+inline void note_newest(LogRecord& log, std::uint64_t number, const MessageRecord& message) {
+    if (message.key && message.retires_key) {
+        log.newest.erase(*message.key);
+        log.retired.insert(*message.key);
+    } else if (message.key) {
+        log.newest[*message.key] = number;
+    }
+}
 
 }  // namespace bowline::sim

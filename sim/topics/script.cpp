@@ -62,8 +62,8 @@ std::string format_keys(const std::vector<std::uint64_t>& keys) {
 
 void parse_topic_option(TopicDeed& deed, LineReader& in, const std::function<NodeId()>& node) {
     for (const auto& [word, flag] :
-         {std::pair("synced", &deed.delivers_synced), std::pair("restore", &deed.restores_latest),
-          std::pair("timestamps", &deed.has_timestamps)}) {
+         {std::pair("synced", &deed.delivers_synced), std::pair("restore", &deed.latest.is_restored),
+          std::pair("later", &deed.latest.is_restored_later), std::pair("timestamps", &deed.has_timestamps)}) {
         if (in.take(word)) {
             *flag = true;
             return;
@@ -85,12 +85,17 @@ void parse_topic_option(TopicDeed& deed, LineReader& in, const std::function<Nod
     } else if (key == "subscribers") {
         deed.limits.subscribers_max = parse_up_to(in, key, 1024);
     } else {
-        in.fail_unknown("key", key,
-                        {"history", "hold_for", "hold_limit", "subscribers", "synced", "restore", "timestamps"});
+        in.fail_unknown(
+            "key", key,
+            {"history", "hold_for", "hold_limit", "subscribers", "synced", "restore", "later", "timestamps"});
     }
 }
 
 void parse_publish_option(TopicDeed& deed, LineReader& in) {
+    if (in.take("retire")) {
+        deed.latest.is_retired = true;
+        return;
+    }
     const std::string key = protocol::lower_case(in.next());
     in.keyword("=");
     if (key == "size") {
@@ -100,7 +105,7 @@ void parse_publish_option(TopicDeed& deed, LineReader& in) {
     } else if (key == "every") {
         deed.every = in.duration(key);
     } else {
-        in.fail_unknown("key", key, {"size", "keys", "every"});
+        in.fail_unknown("key", key, {"size", "keys", "every", "retire"});
     }
 }
 
@@ -278,7 +283,9 @@ std::string format(const TopicDeed& deed, const std::vector<std::string>& nodes)
     add(deed.since.has_value(), "since=" + protocol::format_duration(deed.since.value_or(Duration())));
     add(deed.resumes, "resume");
     add(deed.records, "record");
-    add(deed.restores_latest, "restore");
+    add(deed.latest.is_restored, "restore");
+    add(deed.latest.is_restored_later, "later");
+    add(deed.latest.is_retired, "retire");
     add(deed.has_timestamps, "timestamps");
     if (deed.key_set) {
         add(true, (deed.kind == TopicDeed::Kind::subscribe ? "keys=" : "") + format_keys(*deed.key_set));

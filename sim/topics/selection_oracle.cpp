@@ -31,9 +31,7 @@ void TopicOracle::on_keys_removed(NodeId node, std::uint64_t id, std::span<const
 void TopicOracle::on_latest_restored(LogId id) {
     LogRecord& log = logs_[id - 1];
     for (const auto& [number, message] : log.messages) {
-        if (message.key) {
-            log.newest[*message.key] = number;
-        }
+        note_newest(log, number, message);
     }
 }
 
@@ -86,7 +84,8 @@ std::string TopicOracle::pass_over(NodeId node, const LogRecord& log, Reading& r
         }
         const std::optional<std::uint64_t> key = message->second.key;
         const bool is_before_join = reading.wants_latest && reading.next <= reading.joined_by;
-        if (!is_wanted(*subscription, reading, key, reading.next) || (is_before_join && !key)) {
+        if (!is_wanted(*subscription, reading, key, reading.next) ||
+            (is_before_join && (!key || message->second.retires_key))) {
             continue;
         }
         const auto has_key = [&key](const auto& later) { return later.second.key == key; };
@@ -126,7 +125,8 @@ std::string TopicOracle::check_values(const Subscription& subscription, const Lo
                                     ? key != subscription.keys.end() && key->second == complete.second
                                     : message.key.has_value();
         if (is_covered && number <= reading.joined_by && number < complete.number && message.log == log.id &&
-            !reading.newest.contains(message.key.value_or(0)) && reading.gaps.empty()) {
+            !reading.newest.contains(message.key.value_or(0)) && reading.gaps.empty() &&
+            !log.retired.contains(message.key.value_or(0))) {
             return fmt::format("its initial values are called complete, but it has none of key {}",
                                message.key.value_or(0));
         }

@@ -10,6 +10,7 @@
 #include "sim/content.hpp"
 #include "sim/ingest/ingest_end.hpp"
 #include "sim/replicas/replica_end.hpp"
+#include "topics/calls/publisher_calls.hpp"
 #include "topics/calls/replica_calls.hpp"
 #include "topics/calls/subscriber_calls.hpp"
 
@@ -379,7 +380,10 @@ void TopicEnd::publish(Time local, Job& job) {
     while (job.done != deed.count && !job.is_held && job.due <= local) {
         const std::optional<std::uint64_t> key =
             deed.keys != 0 ? std::optional(job.done % deed.keys + 1) : std::nullopt;
-        const topics::Refusal refusal = manager_.publishing().writer.make_room(topic, deed.size, key);
+        const topics::PublisherCalls calls(manager_);
+        const bool retires = key && deed.latest.is_retired;
+        const topics::Refusal refusal =
+            retires ? calls.make_room_to_retire(topic, deed.size) : calls.make_room(topic, deed.size, key);
         if (refusal == topics::Refusal::journal_failed) {
             world_.oracle.on_final_refusal(job.own.id);
         }
@@ -388,13 +392,16 @@ void TopicEnd::publish(Time local, Job& job) {
             job.done = job.is_held ? job.done : deed.count;
             break;
         }
-        fill_content(
-            {.incarnation = job.own.id, .number = topic.writer.next_number()},
-            {topic.writer.message_of(protocol::topics::RecordWord::of(deed.size, key.has_value())), deed.size});
+        std::vector<std::byte> last(retires ? deed.size : 0);
+        fill_content({.incarnation = job.own.id, .number = topic.writer.next_number()},
+                     {retires ? last.data()
+                              : topic.writer.message_of(protocol::topics::RecordWord::of(deed.size, key.has_value())),
+                      deed.size});
         const auto stamp = static_cast<std::int64_t>(time_of_day(world_.clock.now()));
         ++world_.accepted;
-        world_.oracle.on_publish(job.own.id, manager_.publishing().writer.commit(topic, deed.size, key, stamp),
-                                 deed.size, key);
+        const std::uint64_t number =
+            retires ? calls.retire(*job.own.topic, *key, last, stamp) : calls.commit(topic, deed.size, key, stamp);
+        world_.oracle.on_publish(job.own.id, number, deed.size, key, retires);
         ++job.done;
         job.due = local + deed.every;
     }

@@ -33,10 +33,15 @@ LogId TopicOracle::on_open(NodeId node, const topics::Topic& topic) {
     return logs_.size();
 }
 
-void TopicOracle::on_publish(LogId id, std::uint64_t number, std::size_t size, std::optional<std::uint64_t> key) {
+void TopicOracle::on_publish(LogId id, std::uint64_t number, std::size_t size, std::optional<std::uint64_t> key,
+                             bool retires_key) {
     LogRecord& log = logs_[id - 1];
-    log.messages[++log.last] = {
-        .log = id, .size = size, .key = key, .published = clock_.now(), .is_stamped = log.topic->is_stamped};
+    log.messages[++log.last] = {.log = id,
+                                .size = size,
+                                .key = key,
+                                .published = clock_.now(),
+                                .is_stamped = log.topic->is_stamped || retires_key,
+                                .retires_key = retires_key};
     if (number != log.last) {
         fail(log.node, fmt::format("message {} of {} got the number {}", log.last, log.name, number));
     }
@@ -49,8 +54,12 @@ void TopicOracle::on_publish(LogId id, std::uint64_t number, std::size_t size, s
 void TopicOracle::on_shown(LogId id) {
     LogRecord& log = logs_[id - 1];
     while (log.shown + 1 < log.topic->writer.next_number()) {
-        if (const std::optional<std::uint64_t> key = log.messages[++log.shown].key) {
-            log.newest[*key] = log.shown;
+        ++log.shown;
+        note_newest(log, log.shown, log.messages[log.shown]);
+    }
+    for (const std::uint64_t key : log.retired) {
+        if (!log.newest.contains(key) && log.topic->writer.find_slot(key)) {
+            fail(log.node, fmt::format("{} keeps the key {}, which is retired", log.name, key));
         }
     }
     if (log.journal && log.journal->delivers_synced && log.shown > log.journal->synced) {

@@ -71,7 +71,8 @@ public:
     [[nodiscard]] std::uint64_t next_epoch() const { return logs_.size() + 1; }
     /// `topic` lives until on_end(). Without a journal, it has next_epoch().
     LogId on_open(NodeId node, const topics::Topic& topic);
-    void on_publish(LogId id, std::uint64_t number, std::size_t size, std::optional<std::uint64_t> key);
+    void on_publish(LogId id, std::uint64_t number, std::size_t size, std::optional<std::uint64_t> key,
+                    bool retires_key = false);
     /// Call whenever the topic may have got messages from its stage.
     void on_shown(LogId id);
     /// Call whenever the topic's holders may have changed.

@@ -7,7 +7,8 @@ environment = [
 ]
 if is_complete
   foreach part : ['asyncio', 'bulk', 'engine', 'ingest', 'interrupts', 'journal', 'metrics', 'order', 'programs',
-    'replicas', 'requests', 'services', 'spelling', 'starts', 'stops', 'surface', 'symbols', 'threads', 'topics']
+    'replicas', 'requests', 'retiring', 'services', 'spelling', 'starts', 'stops', 'surface', 'symbols',
+    'threads', 'topics']
     test('python-' + part, python, args: files(part + '_test.py'), env: environment, depends: [bowline, shared_lib],
       suite: 'dpdk', timeout: 180)
   endforeach

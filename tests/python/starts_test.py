@@ -121,7 +121,7 @@ class Copies(Nodes):
         self.assertEqual([it.data for it in messages_in(items)], [b"only in the original"] + [b"original"] * 4)
 
 
-class Replicated(Nodes):
+class Replicas(Nodes):
     def replica(self, name, **changes):
         keys = self.keys(name, log_level="error", journal=f"{self.folder}/{name}", replicas="orders=r1,r2",
                          **{"failover_after": "1min", **changes})
@@ -131,6 +131,8 @@ class Replicated(Nodes):
         self.addCleanup(process.kill)
         return process
 
+
+class Replicated(Replicas):
     def submit(self, *keys):
         with self.node("gateway") as engine:
             orders = engine.publish("orders", submit=True)

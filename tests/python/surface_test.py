@@ -48,6 +48,7 @@ TWINS = {
     "TopicMessage.epoch": "message_epoch held_message_epoch",
     "TopicMessage.key": "message_key held_message_key",
     "TopicMessage.is_initial_value": "message_is_initial_value held_message_is_initial_value",
+    "TopicMessage.retires_key": "message_retires_key held_message_retires_key",
     "TopicMessage.send_time_ns": "message_send_time held_message_send_time",
     "TopicMessage.submitter": "message_submitter held_message_submitter",
     "Message.arrival_time_ns": "message_arrival_time held_message_arrival_time",

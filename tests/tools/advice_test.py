@@ -20,7 +20,7 @@ class Replicated(Commands):
                        "-o", "failover_after=1min", "-o", "control_socket=none")
 
     def record(self, topic, data):
-        self.run_as("old", "pub", topic, "--lines", "--keyed", "--keyed-message-max", "4KiB", "-o", "journal=day",
+        self.run_as("old", "pub", topic, "--lines", "--keyed", "--keyed-message-max", "64KiB", "-o", "journal=day",
                     stdin=data)
 
     def read(self, topic, count, *options):
@@ -42,9 +42,9 @@ class Replicated(Commands):
         self.assertEqual(self.read("fills", 4), b"A fills\nB fills\nA orders\nB orders\n")
 
     def test_a_day_that_does_not_fit_is_refused_whole(self):
-        self.record("orders", b"A 1\nA " + 1023 * b"x" + b"\n")
+        self.record("orders", b"A 1\nA " + 61439 * b"x" + b"\n")
         for options in LISTED, ["--submit"]:
-            self.run_as("gateway", "pub", "--replay", "day", *options, status=1, says="1025 bytes, and may have 1024")
+            self.run_as("gateway", "pub", "--replay", "day", *options, status=1, says="61441 bytes, and may have 61440")
 
     def test_a_capture_is_submitted(self):
         frame = bytes(12) + b"\x08\x00" + struct.pack(">BxH4xBB10x4H", 0x45, 33, 64, 17, 1, 1, 13, 0) + b"order"

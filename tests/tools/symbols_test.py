@@ -25,6 +25,18 @@ class Symbols(Commands):
         self.assertEqual(self.ends(reader)[0], lines(SPELLINGS + OTHERS[1:3]))
         self.assertNotIn("has the symbol", said)
 
+    def test_a_retired_key_stays_free_in_a_recording_and_its_replay(self):
+        day = lines(["A 1", "A gone", "B 2", '"B", "gone"\r', "C 3", "C\tgone now", "D gone2"])
+        self.publish(day, "--keys-max", "1", status=1, says="line 3 .*--retire-on")
+        recorder = self.start("sub", "md", "--journal", "copy", "--count", "7", "--name", "recorder", *self.on_host)
+        self.publish(day, "--keys-max", "1", "--retire-on", "gone", "--wait-for", "1", "--hold-for", "recorder")
+        self.ends(recorder)
+        self.run_as("feed", "pub", "--replay", "copy", "--speed", "max", "-o", "journal=again")
+        self.publish(b"D 4\nE 5\n", "--keys-max", "1", "--restore-latest", "-o", "journal=again", status=1,
+                     says="line 2 .*has a new key")
+        self.publish(b"A gone " + 950 * b"x", "--retire-on", "gone", "--history", "64KiB", status=1,
+                     says="112 more bytes.*--history")
+
     def test_journal_cat_reads_its_keys_alike(self):
         self.publish(lines(SPELLINGS + OTHERS), "-o", "journal=day")
         for key, wanted, says in (("AAPL", SPELLINGS, "^"), ('\ufeff"AAPL"\r', SPELLINGS, "^"),

@@ -146,7 +146,8 @@ Result<void> Playback::measure(JournalLog& log, const Deadline& deadline) {
         last = batch->size() != 0 ? batch->numbers.back() : batch->entry.last;
         for (std::size_t i = 0; i < batch->size(); ++i) {
             const std::size_t bytes = batch->payload(i).size();
-            needs.message_bytes = std::max(needs.message_bytes, bytes);
+            const bool retires_key = (batch->flags[i] & JournalBatch::kRetiresKey) != 0;
+            needs.message_bytes = std::max(needs.message_bytes, bytes + (retires_key ? kRetirementBytes : 0));
             if ((batch->flags[i] & JournalBatch::kHasKey) != 0) {
                 needs.keyed_message_bytes = std::max(needs.keyed_message_bytes, bytes);
                 needs.keys += needs.keys < kTopicKeysMax && keys_.insert(batch->keys[i]).second ? 1U : 0U;
@@ -174,7 +175,8 @@ Result<void> Playback::send(Publication& publication, const Publisher& publisher
     const auto key =
         (batch.flags[index] & JournalBatch::kHasKey) != 0 ? std::optional(batch.keys[index]) : std::nullopt;
     Result<SendStatus> sent =
-        publication.send_at(due, publisher, key, batch.payload(index), std::exchange(ingest_events_, {}));
+        publication.send_at(due, publisher, key, batch.payload(index), std::exchange(ingest_events_, {}),
+                            (batch.flags[index] & JournalBatch::kRetiresKey) != 0);
     // Several publishers, or several runs of one, can together have used more keys than a topic may have.
     if (sent && *sent == SendStatus::too_many_keys) {
         if (topics_out_of_keys_.emplace(publisher.name()).second) {

@@ -50,6 +50,7 @@ struct PubOptions {
     bool lines = false;
     bool keyed = false;
     bool stay = false;
+    std::string retire_on;   ///< empty: never
     std::uint64_t size = 0;  ///< bytes per block; 0: default
     double rate = 0;         ///< 0: as fast as it goes
 };
@@ -175,6 +176,14 @@ private:
         return true;
     }
 
+    [[nodiscard]] bool retires_key(std::string_view line) const {
+        if (options_.retire_on.empty()) {
+            return false;
+        }
+        const std::string_view rest = without_padding(first_field(line).rest);
+        return first_field(rest.substr(rest.starts_with(',') ? 1 : 0)).symbol == options_.retire_on;
+    }
+
     Hindrance publish_one() {
         if (!message_) {
             const InputBlocks::State state = input_.next();
@@ -193,8 +202,9 @@ private:
             return Hindrance::pace;
         }
         Publisher publisher = topic_.publisher();
-        const SendResult sent =
-            options_.keyed ? publisher.send_keyed(key_of_line(*message_), *message_) : publisher.send(*message_);
+        const SendResult sent = !options_.keyed          ? publisher.send(*message_)
+                                : retires_key(*message_) ? publisher.retire_key(key_of_line(*message_), *message_)
+                                                         : publisher.send_keyed(key_of_line(*message_), *message_);
         if (sent.status == SendStatus::back_pressured) {
             return Hindrance::held;
         }
@@ -212,9 +222,12 @@ private:
     [[nodiscard]] std::string refusal(SendStatus status) const {
         if (status == SendStatus::too_many_keys) {
             const unsigned keys = options_.publication.keys_max;
-            return fmt::format("has a new key, and the topic has {} already; {}", keys,
+            return fmt::format("has a new key, and the topic has {} already; {}, or free keys with --retire-on", keys,
                                keys < kTopicKeysMax ? fmt::format("raise --keys-max, up to {}", kTopicKeysMax)
                                                     : "divide the symbols among several topics");
+        }
+        if (status == SendStatus::too_large && message_ && message_->size() <= message_max()) {
+            return fmt::format("needs {} more bytes to retire its key; raise --history", kRetirementBytes);
         }
         return status == SendStatus::too_large ? "is " + too_long() : fmt::format("was refused: {}", to_string(status));
     }
@@ -448,10 +461,15 @@ void bind(Command& command, PubOptions& options) {
         .check(from_1_to(std::uint64_t{16} << 20U));
     add_rate(command, "--rate", options.rate, "maximum messages per second").excludes(replay);
     bind_publication(command, publication);
+    const Option keyed = command
+                             .add_flag("--keyed", options.keyed,
+                                       "use each line's first field as its message key, for `sub --key` and conflation")
+                             .needs(lines);
     command
-        .add_flag("--keyed", options.keyed,
-                  "use each line's first field as its message key, for `sub --key` and conflation")
-        .needs(lines);
+        .add_option("--retire-on", options.retire_on,
+                    "a line with this second field is the last of its message key, and frees that key")
+        .type_name("WORD")
+        .needs(keyed);
     command.add_option("--keys-max", publication.keys_max, "maximum number of distinct message keys, up to 2097152")
         .type_name("N")
         .capture_default_str()

@@ -279,7 +279,8 @@ Result<void> Publication::turn(std::chrono::nanoseconds length, pollfd other) {
 }
 
 Result<SendStatus> Publication::send_at(Clock::time_point due, Publisher publisher, std::optional<std::uint64_t> key,
-                                        std::span<const std::byte> message, std::span<const Event> ingest_events) {
+                                        std::span<const std::byte> message, std::span<const Event> ingest_events,
+                                        bool retires_key) {
     // A sleep may last longer than asked, so the end of each wait is spent polling.
     constexpr std::chrono::nanoseconds kAwake = std::chrono::milliseconds(1);
     // Also one that is never early has to poll.
@@ -289,7 +290,8 @@ Result<SendStatus> Publication::send_at(Clock::time_point due, Publisher publish
         if (const Clock::time_point now = Clock::now(); now < due) {
             sleep = due - now - kAwake;
         } else if (sent_since_turn_ < kTimedSendsPerTurn) {
-            const Result<SendResult> sent = key ? publisher.send_keyed(*key, message)
+            const Result<SendResult> sent = key && retires_key ? publisher.retire_key(*key, message)
+                                            : key              ? publisher.send_keyed(*key, message)
                                             : ingest_events.empty()
                                                 ? publisher.send(message)
                                                 : publisher.send_with_ingest_events(message, ingest_events);

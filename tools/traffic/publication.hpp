@@ -80,7 +80,8 @@ public:
     Result<void> turn(std::chrono::nanoseconds length = {}, pollfd other = kNoDescriptor);
     /// Polls until `due`, and sends the message once the topic takes it. Any other refusal is the value.
     Result<SendStatus> send_at(Clock::time_point due, Publisher publisher, std::optional<std::uint64_t> key,
-                               std::span<const std::byte> message, std::span<const Event> ingest_events = {});
+                               std::span<const std::byte> message, std::span<const Event> ingest_events = {},
+                               bool retires_key = false);
     /// Waits until all that was sent is committed or synced, and until the subscribers have it. Fails if one for which
     /// a topic holds may not have.
     Result<void> finish();

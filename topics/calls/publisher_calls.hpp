@@ -61,6 +61,15 @@ public:
                                                     const protocol::topics::Notices& notices) const {
         return side_.writer.commit_with_notices(topic, message, stamp, notices);
     }
+    [[nodiscard]] Refusal make_room_to_retire(Topic& topic, std::size_t size) const {
+        return side_.writer.make_room_to_retire(topic, size);
+    }
+    /// `shown`: the topic that subscribers read, and not its stage.
+    [[nodiscard]] std::uint64_t retire(Topic& shown, std::uint64_t key, std::span<const std::byte> message,
+                                       std::int64_t stamp) const {
+        side_.starts.allow_stamps(shown);
+        return side_.writer.retire(shown.front(), key, message, stamp);
+    }
     [[nodiscard]] std::uint64_t commit_draft(Topic& topic, std::byte* record, std::size_t size,
                                              std::optional<std::uint64_t> key, std::int64_t stamp) const {
         return side_.writer.commit_draft(topic, record, size, key, stamp);

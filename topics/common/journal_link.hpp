@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstdint>
 #include <functional>
+#include <limits>
 #include <memory>
 #include <memory_resource>
 #include <mutex>
@@ -54,6 +55,9 @@ public:
     };
     /// One peer's way into the files.
     struct Reader {
+        /// In place of a peer: the node itself restores the newest message of each key.
+        static constexpr PeerIndex kRestorer = std::numeric_limits<PeerIndex>::max();
+
         Reader(PeerIndex index, std::atomic<bool>& is_awaited, Reader* earlier)
             : peer(index), next(earlier), queue(is_awaited) {}
 

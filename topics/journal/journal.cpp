@@ -101,16 +101,17 @@ void Journal::report_recovery(const std::string& topic, const journal::Writer& w
     }
 }
 
-journal::Outcome<void> Journal::restore_latest(const Opened& log, const std::string& topic,
+journal::Outcome<void> Journal::restore_latest(Opened& log, const std::string& topic,
                                                const dataplane::topics::LogShape& shape,
-                                               std::array<std::span<std::byte>, 2> memories) {
+                                               std::array<std::span<std::byte>, 2> memories, std::size_t bytes_max) {
     std::vector<dataplane::topics::TopicWriter> writers;
     for (const std::span<std::byte> memory : memories) {
         if (!memory.empty()) {
             writers.emplace_back(memory, shape, log.writer->epoch(), log.link->first);
         }
     }
-    const auto restored = restore_latest_values(folder_->disk(), log.writer->path(), log.link->first, writers);
+    const auto restored =
+        restore_latest_values(folder_->disk(), log.writer->path(), log.link->first, writers, bytes_max);
     BOWLINE_TRY(restored);
     if (restored->has_too_many_keys || restored->too_long != 0) {
         return journal::Fault{
@@ -123,6 +124,7 @@ journal::Outcome<void> Journal::restore_latest(const Opened& log, const std::str
                               "(--keyed-message-max) to {}",
                               restored->too_long, restored->too_long + protocol::topics::RecordWord::kStampBytes)};
     }
+    log.restores_later = restored->is_unfinished;
     log.link->has_restored_values = restored->lost_first == 0;
     if (restored->lost_first != 0) {
         report_(
@@ -143,6 +145,9 @@ topics::Topic& Journal::publish(protocol::Time now, topics::TopicManager& manage
         manager.publish(now, std::move(name), std::move(settings), memory, log->writer->epoch(), {&link, stage});
     const std::string path = log->writer->path();
     serve(link, path, topic.writer.view(), std::move(log->writer), topic.front().writer.view());
+    if (log->restores_later) {
+        manager.publishing().restorations.begin(topic, link.oldest, false);
+    }
     return topic;
 }
 

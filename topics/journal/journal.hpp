@@ -26,6 +26,7 @@ namespace bowline::topics::journaling {
 
 /// The epoch of a replica's log until it has had a leader.
 inline constexpr std::uint64_t kNoLeaderYet = 1;
+inline constexpr std::size_t kRestoredAtOnceBytes = std::size_t{32} << 20U;
 
 struct JournalSettings {
     std::string publisher;              ///< the node's name
@@ -46,6 +47,7 @@ public:
     struct Opened {
         std::unique_ptr<journal::Writer> writer;
         std::unique_ptr<topics::JournalLink> link;
+        bool restores_later = false;  ///< see restore_latest()
     };
     /// One topic's part. A thread uses it only while its flag is set, so a later topic can take its place.
     struct Log {
@@ -66,9 +68,11 @@ public:
     journal::Outcome<std::unique_ptr<Opened>> open(topics::TopicManager& manager, const std::string& topic,
                                                    bool delivers_synced, std::uint64_t entropy, std::uint64_t wall_ns);
     /// Optional, after open(): see restore_latest_values(). `memories`: the topic's log, and its stage or nothing.
-    journal::Outcome<void> restore_latest(const Opened& log, const std::string& topic,
+    /// A journal of more than `bytes_max` is left to Restorations, which reads it once the topic is published.
+    journal::Outcome<void> restore_latest(Opened& log, const std::string& topic,
                                           const dataplane::topics::LogShape& shape,
-                                          std::array<std::span<std::byte>, 2> memories);
+                                          std::array<std::span<std::byte>, 2> memories,
+                                          std::size_t bytes_max = kRestoredAtOnceBytes);
     /// TopicManager::publish() for what open() has returned. `stage`: as much memory again, if it delivers what is
     /// synced.
     topics::Topic& publish(protocol::Time now, topics::TopicManager& manager, std::unique_ptr<Opened> log,

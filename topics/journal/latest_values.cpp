@@ -1,41 +1,42 @@
 #include "topics/journal/latest_values.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <memory>
 #include <optional>
 #include <vector>
 
+#include "journal/format.hpp"
 #include "journal/reader.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/topics/records.hpp"
 
 namespace bowline::topics::journaling {
 
-namespace {
-
-/// Returns false if it does not fit. An earlier process may have had other options.
-bool restore_record(const std::byte* record, std::uint64_t number, std::span<dataplane::topics::TopicWriter> writers,
-                    Restored& restored) {
+bool restore_record(dataplane::topics::TopicWriter& writer, const std::byte* record, std::uint64_t number) {
     const std::optional<std::uint64_t> key = protocol::topics::key_of(record);
-    if (!key || (protocol::mutated(protocol::Mutant::r31_oldest_restored) && writers.front().find_slot(*key))) {
+    if (!key || (protocol::mutated(protocol::Mutant::r31_oldest_restored) && writer.find_slot(*key))) {
         return true;
     }
-    const protocol::topics::RecordWord word = protocol::topics::word_of(record);
-    restored.too_long = word.size() > writers.front().view().shape().slot_bytes() ? word.length() : 0;
-    restored.has_too_many_keys = !writers.front().has_room_for_key(*key);
-    if (restored.too_long != 0 || restored.has_too_many_keys) {
-        return false;
+    const bool retires =
+        protocol::topics::retires_key(record) && !protocol::mutated(protocol::Mutant::r48_restored_anyway);
+    // An earlier process may have had other options.
+    if (retires || protocol::topics::word_of(record).size() > writer.view().shape().slot_bytes() ||
+        !writer.has_room_for_key(*key)) {
+        writer.free_key(*key);
+        return retires;
     }
-    for (dataplane::topics::TopicWriter& writer : writers) {
-        writer.restore(record, number);
-    }
+    writer.restore(record, number);
     return true;
 }
 
-}  // namespace
-
 journal::Outcome<Restored> restore_latest_values(journal::Disk& disk, const std::string& path, std::uint64_t end,
-                                                 std::span<dataplane::topics::TopicWriter> writers) {
+                                                 std::span<dataplane::topics::TopicWriter> writers,
+                                                 std::size_t bytes_max) {
+    const auto free_keys = [writers] {
+        std::ranges::for_each(writers, &dataplane::topics::TopicWriter::free_all_keys);
+    };
+    free_keys();  // of an attempt that has met a busy disk
     Restored restored;
     if (end == 1) {
         return restored;  // on a full disk, the files may not exist yet
@@ -43,7 +44,11 @@ journal::Outcome<Restored> restore_latest_values(journal::Disk& disk, const std:
     const journal::Outcome<std::unique_ptr<journal::Reader>> reader = journal::Reader::open(disk, path);
     BOWLINE_TRY(reader);
     std::vector<std::byte> buffer;
-    while ((*reader)->position() < end) {
+    for (std::size_t bytes = 0; (*reader)->position() < end;) {
+        if (bytes >= bytes_max) {
+            free_keys();
+            return Restored{.is_unfinished = true};
+        }
         const journal::Outcome<journal::Item> item = (*reader)->next_growing(buffer);
         BOWLINE_TRY(item);
         if (item->kind == journal::Item::Kind::end) {
@@ -55,11 +60,17 @@ journal::Outcome<Restored> restore_latest_values(journal::Disk& disk, const std:
         }
         const std::byte* record = item->records.data();
         for (std::uint64_t index = 0; item->kind == journal::Item::Kind::batch && index != item->count; ++index) {
-            if (!restore_record(record, item->first + index, writers, restored)) {
-                return restored;
+            const protocol::topics::RecordWord word = protocol::topics::word_of(record);
+            for (dataplane::topics::TopicWriter& writer : writers) {
+                if (!restore_record(writer, record, item->first + index)) {
+                    restored.too_long = word.size() > writer.view().shape().slot_bytes() ? word.length() : 0;
+                    restored.has_too_many_keys = restored.too_long == 0;
+                    return restored;
+                }
             }
-            record += protocol::topics::word_of(record).size();
+            record += word.size();
         }
+        bytes += journal::kBatchHeaderBytes + item->records.size();
     }
     return restored;
 }

@@ -105,8 +105,8 @@ void Replayer::serve(Time now, ReplayBudget& budget, const Ring& ring, Progress&
         budget.renew(session->permit);
         if (take_turn(now, shared->queue, *session, budget, progress)) {
             ring(shared->peer);
-            if (link_.user.is_replica) {
-                link_.ring();  // the replica itself may be the reader
+            if (link_.user.is_replica || shared->peer == topics::JournalLink::Reader::kRestorer) {
+                link_.ring();  // the node itself may be the reader
             }
             progress.has_read = true;
             turn_ = (index + 1) % clients_.size();

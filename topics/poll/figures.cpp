@@ -36,7 +36,7 @@ Figures::Published published_figures(const TopicContext& node, const Topic& topi
     figures.oldest = topic.writer.view().oldest_number();
     figures.sent = log.next_number() - 1;  // last, so that no lag is negative
     figures.history_bytes = log.shape().history_bytes;
-    figures.keys = log.keys();
+    figures.keys = log.keys_in_use();
     figures.back_pressured = topic.front().gate.refusals();
     figures.group = context != nullptr ? context->setup.group_of(0, topic.name).ip.to_string() : "";
     figures.journal = topic.journal;

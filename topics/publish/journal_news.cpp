@@ -16,6 +16,9 @@ void JournalNews::take() {
     node_.agenda.journal_bells().topics->answer([this](TopicId id) {
         if (Topic* const topic = table_.journaled().empty() ? nullptr : table_.journaled()[id]) {
             pass_events(*topic);
+            if (topic->replica.is_restoring) {
+                table_.look_soon();
+            }
             if (topic->stage != nullptr && topic->phase < Topic::Phase::ending) {
                 release_synced(*topic);
             }
@@ -51,11 +54,19 @@ void JournalNews::release_synced(Topic& topic) {
         const std::span<const std::byte> record = ahead.take(end, 0).records;
         const protocol::topics::RecordWord word{protocol::wire::load_le32(record.data())};
         const std::optional<std::uint64_t> key = protocol::topics::key_of(record.data());
-        if (writer_.make_room(topic, word.length(), key) != Refusal::none) {
+        const std::span<const std::byte> message = record.subspan(word.message_offset(), word.length());
+        const bool retires = key && protocol::topics::retires_key(record.data());
+        if ((retires ? writer_.make_room_to_retire(topic, message.size())
+                     : writer_.make_room(topic, message.size(), key)) != Refusal::none) {
             break;  // by a subscriber that holds; see subscribers_.note_room()
         }
-        std::memcpy(topic.writer.message_of(word), record.data() + word.message_offset(), word.length());
-        writer_.commit(topic, word.length(), key, protocol::topics::stamp_of(record.data()).value_or(0));
+        const std::int64_t stamp = protocol::topics::stamp_of(record.data()).value_or(0);
+        if (retires) {
+            writer_.retire(topic, *key, message, stamp);
+        } else {
+            std::memcpy(topic.writer.message_of(word), message.data(), message.size());
+            writer_.commit(topic, message.size(), key, stamp);
+        }
         stage.cursor = ahead;
         bytes += record.size();
     }

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "protocol/check.hpp"
+#include "protocol/mutant.hpp"
 #include "topics/common/frame_words.hpp"
 
 namespace bowline::topics {
@@ -63,6 +64,31 @@ const KeySets::Set* KeySets::find(PeerIndex peer, std::uint64_t id) const {
     return sets != by_peer_.end() && sets->second.contains(id) ? &sets->second.at(id) : nullptr;
 }
 
+void KeySets::on_new_stream(PeerIndex peer) {
+    by_peer_.erase(peer);
+    std::erase_if(deferred_, [peer](const auto& entry) { return entry.first.second == peer; });
+}
+
+/// A subscriber waits only for the answers to its latest two requests, which have up to 17 frames together.
+void KeySets::defer(PeerIndex peer, const Frame& frame) {
+    constexpr std::size_t kFramesMax = 64;
+    std::pmr::list<Request>& requests = deferred_[{frame.topic, peer}];
+    requests.push_back({frame, std::pmr::vector<std::byte>(frame.bytes.begin(), frame.bytes.end(), node_.memory)});
+    requests.back().frame.bytes = requests.back().keys;
+    if (requests.size() > kFramesMax) {
+        requests.pop_front();
+    }
+}
+
+void KeySets::answer_deferred(TopicId topic) {
+    for (auto it = deferred_.lower_bound({topic, 0}); it != deferred_.end() && it->first.first == topic;
+         it = deferred_.erase(it)) {
+        for (const Request& request : it->second) {
+            on_value_request(it->first.second, request.frame);
+        }
+    }
+}
+
 /// This thread writes the slots, so it reads them without a race. Only a subscriber gets an answer (R29).
 bool KeySets::on_value_request(PeerIndex peer, const Frame& frame) {
     if (frame.bytes.size() % 8 != 0 || frame.bytes.size() / 8 > FrameWords::kMost) {
@@ -70,6 +96,10 @@ bool KeySets::on_value_request(PeerIndex peer, const Frame& frame) {
     }
     Topic* const topic = table_.at(frame.topic);
     if (topic == nullptr || !topic->subscribers.contains(peer) || topic->subscribers.at(peer).has_died) {
+        return true;
+    }
+    if (topic->replica.is_restoring && !protocol::mutated(protocol::Mutant::r48_values_too_early)) {
+        defer(peer, frame);
         return true;
     }
     const dataplane::topics::LogView& log = topic->writer.view();

@@ -1,8 +1,12 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <list>
 #include <map>
 #include <memory>
+#include <utility>
+#include <vector>
 
 #include "topics/common/context.hpp"
 #include "topics/publish/topic_table.hpp"
@@ -22,17 +26,26 @@ public:
     /// These two return false for a frame that no subscriber sends.
     bool on_keys(PeerIndex peer, const Frame& frame);
     bool on_value_request(PeerIndex peer, const Frame& frame);
-    void on_new_stream(PeerIndex peer) { by_peer_.erase(peer); }
+    /// Answers the requests that have come while the topic was restoring its keys. It may be gone.
+    void answer_deferred(TopicId topic);
+    void on_new_stream(PeerIndex peer);
     /// nullptr if the peer has sent none with that id.
     [[nodiscard]] const Set* find(PeerIndex peer, std::uint64_t id) const;
     void check_invariants() const;
 
 private:
     using PeerKeys = std::pmr::map<std::uint64_t, Set>;
+    struct Request {
+        Frame frame;
+        std::pmr::vector<std::byte> keys;
+    };
+
+    void defer(PeerIndex peer, const Frame& frame);
 
     TopicContext& node_;
     TopicTable& table_;
     std::pmr::map<PeerIndex, PeerKeys> by_peer_{node_.memory};  ///< on the present streams
+    std::pmr::map<std::pair<TopicId, PeerIndex>, std::pmr::list<Request>> deferred_{node_.memory};  ///< likewise
 };
 
 }  // namespace bowline::topics

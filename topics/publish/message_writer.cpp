@@ -20,8 +20,12 @@ namespace bowline::topics {
     if (size > topic.message_max || (key && size > topic.keyed_message_max)) {
         return Refusal::too_large;
     }
-    if (key && !topic.writer.has_room_for_key(*key)) {
-        return Refusal::too_many_keys;
+    if (key && !topic.writer.has_room_for_key(*key) && !topic.is_private()) {  // a submitter's replicas keep its keys
+        if (topic.stage == nullptr) {
+            return Refusal::too_many_keys;
+        }
+        topic.replica.has_slotless_keys = true;  // restored keys have taken the room since the stage accepted this one
+        free_key(topic, *key);
     }
     if (topic.writer.has_room(topic.word_for(size, key.has_value()))) {
         return grant();
@@ -55,6 +59,34 @@ namespace bowline::topics {
     protocol::wire::store_le64(end, static_cast<std::uint64_t>(stamp));
     notices.store(end + RecordWord::kStampBytes);
     return commit_record(topic, word, std::nullopt);
+}
+
+[[gnu::noinline]] Refusal MessageWriter::make_room_to_retire(Topic& topic, std::size_t size) {
+    const std::size_t besides = RecordWord::kKeyBytes + protocol::topics::Submission::kBytesMax +
+                                (topic.is_stamped ? 0 : RecordWord::kStampBytes);
+    return size > topic.keyed_message_max ? Refusal::too_large : make_any_room(topic, size + besides, std::nullopt);
+}
+
+/// The record does not count as keyed for LogView::has_only_keyed(), so a snapshot that leaves it out reports a gap.
+[[gnu::noinline]] std::uint64_t MessageWriter::retire(Topic& topic, std::uint64_t key,
+                                                      std::span<const std::byte> message, std::int64_t stamp) {
+    using protocol::topics::Submission;
+    const RecordWord word = RecordWord::of_submission(message.size(), true, Submission::kBytesMax);
+    BOWLINE_DCHECK(topic.writer.has_room(word));
+    protocol::wire::store_le64(topic.writer.message_of(word) - RecordWord::kKeyBytes, key);
+    std::byte* const end = std::ranges::copy(message, topic.writer.message_of(word)).out;
+    protocol::wire::store_le64(end, static_cast<std::uint64_t>(stamp));
+    protocol::wire::store_le16(std::fill_n(end + RecordWord::kStampBytes, Submission::kRetirementOffset, std::byte{}),
+                               Submission::kRetirement);
+    free_key(topic, key);
+    return commit_record(topic, word, std::nullopt);
+}
+
+[[gnu::noinline]] void MessageWriter::free_key(Topic& topic, std::uint64_t key) {
+    restorations_.leave_out(topic, key);
+    if (!protocol::mutated(protocol::Mutant::r48_slot_kept)) {
+        topic.writer.free_key(key);
+    }
 }
 
 bool MessageWriter::begin_segment(Topic& topic) {

@@ -8,6 +8,7 @@
 #include "protocol/check.hpp"
 #include "protocol/topics/notices.hpp"
 #include "topics/publish/activity.hpp"
+#include "topics/publish/restorations.hpp"
 #include "topics/publish/subscribers.hpp"
 #include "topics/publish/topic_table.hpp"
 
@@ -24,8 +25,8 @@ public:
     static constexpr std::size_t kDraftOverhead =
         2 * RecordWord::kBytes + RecordWord::kKeyBytes + RecordWord::kStampBytes;
 
-    MessageWriter(TopicTable& table, Activity& activity, Subscribers& subscribers)
-        : table_(table), activity_(activity), subscribers_(subscribers) {}
+    MessageWriter(TopicTable& table, Activity& activity, Subscribers& subscribers, Restorations& restorations)
+        : table_(table), activity_(activity), subscribers_(subscribers), restorations_(restorations) {}
 
     [[nodiscard]] Refusal make_room(Topic& topic, std::size_t size, std::optional<std::uint64_t> key) {
         if (topic.gate.is_plain(size) && topic.writer.has_room(RecordWord::of(size, key.has_value())) &&
@@ -73,6 +74,12 @@ public:
     std::uint64_t commit_with_notices(Topic& topic, std::span<const std::byte> message, std::int64_t stamp,
                                       const protocol::topics::Notices& notices);
 
+    /// These two add the last message of a key (R48). Its record has `stamp` in any topic: see Starts::allow_stamps().
+    [[nodiscard]] Refusal make_room_to_retire(Topic& topic, std::size_t size);
+    std::uint64_t retire(Topic& topic, std::uint64_t key, std::span<const std::byte> message, std::int64_t stamp);
+    /// Call before committing a message of that key which gets no slot, so that no older one counts as its newest.
+    void free_key(Topic& topic, std::uint64_t key);
+
     /// For a replica: where a whole record goes, to be followed by commit_record(). nullptr while the topic is held.
     [[nodiscard]] std::byte* reserve(Topic& topic, RecordWord word) {
         return topic.writer.has_room(word) || begin_segment(topic)
@@ -101,6 +108,7 @@ private:
     TopicTable& table_;
     Activity& activity_;
     Subscribers& subscribers_;
+    Restorations& restorations_;
 };
 
 }  // namespace bowline::topics

@@ -96,7 +96,9 @@ void Opens::open_from_now(Time now, Topic& topic, PeerIndex peer, Frame frame, s
 
 void Opens::answer_searches(Time now) {
     searches_.take_answered([&](const Searches::Found& found) {
-        starts_.open(now, *table_.at(found.open.topic), found.peer, found.open, found.key_set, found.number);
+        Frame open = found.open;
+        open.bytes = found.epoch;
+        starts_.open(now, *table_.at(open.topic), found.peer, open, found.key_set, found.number);
         table_.look_at_closing();
     });
 }

@@ -68,6 +68,7 @@ void Publishing::on_deadline(Time now) {
     subscribers.serve(now);
     closer.serve(now);
     first_readers.serve(now);
+    restorations.serve();
 }
 
 void Publishing::begin_stop() {

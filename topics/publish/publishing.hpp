@@ -15,6 +15,7 @@
 #include "topics/publish/offers.hpp"
 #include "topics/publish/opens.hpp"
 #include "topics/publish/read_permissions.hpp"
+#include "topics/publish/restorations.hpp"
 #include "topics/publish/searches.hpp"
 #include "topics/publish/starts.hpp"
 #include "topics/publish/subscribers.hpp"
@@ -55,11 +56,12 @@ public:
     Activity activity;
     Offers offers{node_, table};
     Subscribers subscribers{node_, table, offers};
-    MessageWriter writer{table, activity, subscribers};
-    JournalNews journal_news{node_, table, subscribers, writer};
     KeySets key_sets{node_, table};
+    Restorations restorations{node_, table, key_sets};
+    MessageWriter writer{table, activity, subscribers, restorations};
+    JournalNews journal_news{node_, table, subscribers, writer};
     Searches searches{node_, table, offers};
-    Starts starts{node_, table, offers, subscribers, key_sets};
+    Starts starts{node_, table, offers, subscribers, key_sets, searches};
     Opens opens{node_, table, offers, subscribers, key_sets, searches, starts};
     ReadPermissions access{node_, table, offers, searches, opens};
     Closer closer{node_, table, activity, offers, subscribers, journal_news, searches};

@@ -48,8 +48,20 @@ bool Searches::defer(const Topic& topic, PeerIndex peer, const Frame& open, std:
     return true;
 }
 
+void Searches::await_keys(PeerIndex peer, const Frame& open, std::uint64_t key_set, std::uint64_t now_at) {
+    Search search{.open = open, .reader = nullptr, .key_set = key_set, .now_from = now_at, .awaits_keys = true};
+    protocol::wire::store_le64(search.epoch.data(), word_in(open.bytes, 0));
+    search.open.bytes = {};
+    all_[{peer, open.topic}] = search;
+}
+
 std::optional<Searches::Found> Searches::result_of(Key key, Search& search) {
     const Topic& topic = *table_.at(key.second);
+    if (search.awaits_keys) {
+        return topic.replica.is_restoring
+                   ? std::nullopt
+                   : std::optional(Found{key.first, search.open, search.key_set, search.now_from, search.epoch});
+    }
     JournalLink::Reader* const reader = search.reader;
     if (reader != nullptr && reader->answered != reader->asked) {
         return std::nullopt;
@@ -80,7 +92,7 @@ bool Searches::is_being_opened(const Topic& topic) const {
         return entry.first.second == topic.id && offers_.is_up(entry.first.first) &&
                (it.reader != nullptr
                     ? it.reader->answered != it.reader->asked || it.reader->found <= topic.writer.next_number()
-                    : it.open.b == kToBeRepeated);
+                    : it.awaits_keys || it.open.b == kToBeRepeated);
     });
 }
 

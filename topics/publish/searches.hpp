@@ -1,5 +1,7 @@
 #pragma once
 
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -11,8 +13,8 @@
 
 namespace bowline::topics {
 
-/// The opens that cannot be answered yet: the journal has to find a time, a replicated topic has to reach a number, or
-/// the subscriber has been asked to repeat its open.
+/// The opens that cannot be answered yet: the journal has to find a time, a replicated topic has to reach a number,
+/// the topic has to restore its keys, or the subscriber has been asked to repeat its open.
 class Searches {
 public:
     /// An open that can be answered now.
@@ -21,6 +23,7 @@ public:
         Frame open;
         std::uint64_t key_set;
         std::uint64_t number;
+        std::array<std::byte, 8> epoch = {};  ///< the bytes of `open`
     };
 
     Searches(TopicContext& node, TopicTable& table, Offers& offers) : node_(node), table_(table), offers_(offers) {}
@@ -30,6 +33,8 @@ public:
                    std::uint64_t now_from = 0);
     /// Keeps an open until a replicated topic has reached its number. Returns false if it can be answered now.
     bool defer(const Topic& topic, PeerIndex peer, const Frame& open, std::uint64_t key_set);
+    /// Keeps an open until the topic has restored its keys. `now_at`: the number that kFromNow stands for.
+    void await_keys(PeerIndex peer, const Frame& open, std::uint64_t key_set, std::uint64_t now_at);
     void await_repeat(const Topic& topic, PeerIndex peer) {
         all_[{peer, topic.id}] = {{.b = kToBeRepeated}, nullptr, 0};
     }
@@ -62,13 +67,15 @@ public:
 
 private:
     using Key = std::pair<PeerIndex, TopicId>;
-    /// Without a reader, it is ahead of the topic, or is to be repeated.
+    /// Without a reader, it is ahead of the topic, awaits its keys, or is to be repeated.
     struct Search {
         Frame open;
         JournalLink::Reader* reader;
         std::uint64_t key_set;
         std::uint64_t truncations = 0;  ///< of the files, when the reader was asked
         std::uint64_t now_from = 0;
+        bool awaits_keys = false;
+        std::array<std::byte, 8> epoch = {};
     };
     static constexpr std::uint64_t kToBeRepeated = UINT64_MAX;
 

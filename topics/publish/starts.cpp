@@ -53,6 +53,13 @@ std::uint8_t place_in_journal(const Topic& topic, Frame& open) {
     return protocol::topics::kStartRewound;
 }
 
+/// A snapshot goes by rising number, so the restored keys cannot follow later. One that begins behind them needs none.
+bool needs_restored_keys(const Topic& topic, const Frame& open) {
+    return topic.replica.is_restoring && (open.flags & protocol::topics::kOpenLatest) != 0 &&
+           (open.b < topic.journal->first || open.b == protocol::topics::kFromFirst) &&
+           !protocol::mutated(protocol::Mutant::r48_snapshot_too_early);
+}
+
 dataplane::topics::Reading reading_for(const Topic& topic, const Frame& open, std::uint64_t now_at) {
     const bool wants_latest = (open.flags & protocol::topics::kOpenLatest) != 0;
     const std::uint64_t next = topic.writer.next_number();
@@ -78,7 +85,11 @@ dataplane::topics::Reading reading_for(const Topic& topic, const Frame& open, st
 }  // namespace
 
 void Starts::open(Time now, Topic& topic, PeerIndex peer, Frame frame, std::uint64_t key_set, std::uint64_t now_at) {
+    const Frame asked = frame;
     const std::uint8_t rewound = topic.journal != nullptr ? place_in_journal(topic, frame) : 0;
+    if (needs_restored_keys(topic, frame)) {
+        return searches_.await_keys(peer, asked, key_set, std::min(now_at, topic.writer.next_number()));
+    }
     auto found = topic.subscribers.find(peer);
     const bool succeeds_holder = found != topic.subscribers.end() && found->second.has_died && found->second.holds;
     if (found != topic.subscribers.end() && (found->second.serial != frame.a || found->second.has_died)) {
@@ -145,6 +156,26 @@ void Starts::open(Time now, Topic& topic, PeerIndex peer, Frame frame, std::uint
     }
 }
 
+/// A subscriber passes over what its new cursor repeats. One that shares the log gives that up by itself.
+void Starts::allow_stamps(Topic& topic) {
+    if (topic.writer.view().may_have_stamps()) {
+        return;
+    }
+    topic.writer.allow_stamps();
+    for (auto& [peer, subscriber] : topic.subscribers) {
+        if (offers_.greeted().contains(peer) && !node_.outbox.knows_symbols(peer) && !subscriber.shares_log &&
+            !subscriber.has_died) {
+            dataplane::topics::Reading reading = subscriber.reading;
+            reading.first = subscriber.handled + 1;
+            if (std::exchange(subscriber.listens_as, std::nullopt)) {
+                node_.outbox.halt(peer, topic.id);
+                node_.outbox.send(peer, {.kind = FrameKind::uncast, .topic = topic.id});
+            }
+            run_cursor(topic, peer, reading, nullptr);
+        }
+    }
+}
+
 void Starts::send_epochs(const Topic& topic, PeerIndex peer, std::uint64_t serial) {
     using protocol::topics::kEpochEntryBytes;
     const std::size_t most =
@@ -178,14 +209,16 @@ void Starts::run_cursor(const Topic& topic, PeerIndex peer, dataplane::topics::R
         reading.replay = &topic.journal->reader(peer, node_.memory).queue;
     }
     // An earlier process may have written timestamps into the journal.
-    reading.strips_stamps = !node_.outbox.knows_symbols(peer) && (topic.is_stamped || topic.journal != nullptr);
+    reading.strips_stamps =
+        !node_.outbox.knows_symbols(peer) && (topic.writer.view().may_have_stamps() || topic.journal != nullptr);
     node_.outbox.run(peer, topic.id, topic.serial(), topic.writer.view(), reading, std::move(memory));
 }
 
 /// Without memory for the channel, the subscriber simply stays on its stream.
 bool Starts::open_channel(const Topic& topic, PeerIndex peer) {
     dataplane::multicast::MulticastContext* const context = node_.outbox.multicast_context();
-    return context != nullptr && peer != node_.self() && (!topic.is_stamped || node_.outbox.knows_symbols(peer)) &&
+    return context != nullptr && peer != node_.self() &&
+           (!topic.writer.view().may_have_stamps() || node_.outbox.knows_symbols(peer)) &&
            (offers_.may_multicast(node_.guard.rules(), topic) ||
             protocol::mutated(protocol::Mutant::r29_restricted_is_cast)) &&
            context->open_channel(topic.id, topic.name, topic.writer.view());

@@ -118,11 +118,12 @@ struct Topic {
         /// For a short record that is written in several steps; see MessageWriter::commit_draft().
         alignas(8) std::array<std::byte, 256> draft = {};
     };
-    /// Only replicas and submitters change these.
+    /// Replicas and submitters change these, and Restorations the two about keys.
     struct OfReplica {
         bool is_withheld = false;        ///< a replicated topic is not offered yet, or submissions are not accepted yet
         bool has_heir = false;           ///< this node is stopping, and another replica goes on serving the subscribers
         bool has_slotless_keys = false;  ///< it has had a message with a key for which there was no room
+        bool is_restoring = false;       ///< its slots still lack the keys from before its first number
         std::uint64_t leader_epoch = 0;  ///< in which this node leads it; 0: it does not
         ReplicaMask own_leader = 0;      ///< this node's replica, if it waits for the next submission
     };

@@ -42,6 +42,7 @@ struct ReplicaSettings {
     std::uint32_t in_sync_min = 0;  ///< 0: 1 of two replicas, and otherwise a majority
     bool is_synced = true;          ///< otherwise it acknowledges what is in memory
     std::uint32_t keys_max = 4096;
+    std::uint32_t keyed_message_max = 1024;
     std::uint32_t history_bytes = 16U << 20U;  ///< of the committed messages. The private log has four times as much
     Duration store_state_every = Duration::s(60);
     Duration repair_wait = Duration::s(30);  ///< for a replica that may have messages which this one lacks

@@ -125,6 +125,7 @@ inline constexpr std::uint64_t kFollowState = UINT64_MAX;
 
 /// What a replica's logs are made for, whatever a submitter has chosen for its own.
 inline constexpr std::size_t kMessageMax = (std::size_t{256} << 10U) - 128;
-inline constexpr std::uint32_t kKeyedMessageMax = 1024;
+/// With its timestamp and its submitter, such a message still fits the largest slot.
+inline constexpr std::uint32_t kKeyedMessageMax = 60U << 10U;
 
 }  // namespace bowline::topics::replicas

@@ -32,10 +32,13 @@ void ValueReports::on_started(Feed& feed, const Frame& start) {
     const bool wants_values =
         feed.opening.wants_latest || (feed.selection != nullptr && feed.selection->shared.wants_initial_values);
     if ((start.flags & protocol::topics::kStartSlotless) != 0 && wants_values && node_.guard.hooks.log) {
-        node_.guard.hooks.log(protocol::LogLevel::warning,
-                              fmt::format("topic '{}' has more message keys than '{}' keeps the newest message for, so "
-                                          "initial values may be missing; raise 'replica_keys_max' on the replicas",
-                                          std::string_view(feed.name), node_.name_of(feed.peer)));
+        node_.guard.hooks.log(
+            protocol::LogLevel::warning,
+            fmt::format("topic '{}' has message keys for which '{}' does not keep the newest message, so "
+                        "initial values may be missing; raise {}",
+                        std::string_view(feed.name), node_.name_of(feed.peer),
+                        feed.is_replicated ? "'replica_keys_max' or 'replica_keyed_message_max' on the replicas"
+                                           : "its keys_max or keyed_message_max"));
     }
 }
 

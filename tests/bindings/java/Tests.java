@@ -617,6 +617,23 @@ final class Tests {
         stopA();
     }
 
+    void testARetiredKeyMakesRoom() {
+        a.engine.subscribe("md");
+        final Publisher topic = a.engine.publish("md", new PublishOptions().keysMax(1));
+        topic.sendKeyed(1, new byte[1]);
+        topic.retireKey(1, new byte[1]);
+        topic.sendKeyed(2, new byte[1]);
+        try (Sender sender = topic.openSender()) {
+            sender.retireKey(2, new byte[0], Duration.ZERO);
+        }
+        final List<Boolean> marks = new ArrayList<>();
+        Node.until(() -> {
+            a.engine.poll(message -> marks.add(message.retiresKey()));
+            return marks.size() == 4;
+        }, b);
+        expect(marks, List.of(false, true, false, true));
+    }
+
     /** A subscriber from now may also get what was sent just before (R15), so the log overwrites the two. */
     void testConflationKeepsTheNewestOfAKey() {
         final Publisher topic = b.engine.publish("md", new PublishOptions().historyBytes(1 << 16));

@@ -30,6 +30,14 @@ for medium in by_name on_udp; do
     tail -n 100 "$work/ticks" | sort | cmp - <(sort "$work/b.out") || fail "it has: $(head "$work/b.out")"
     stop_publisher a
 
+    step "$medium: the old subscriber gets the last messages of keys, in a topic without timestamps"
+    awk '{ print } NR % 1000 == 0 { print $1, "expired" }' "$work/ticks" >"$work/expiring"
+    start b old "$medium" b sub md --lines --count 20020
+    input=$work/expiring start a "$medium" a pub md --lines --keyed --retire-on expired "${hold[@]}"
+    finish_ok a 120
+    finish_ok b 120
+    same_file "$work/expiring" "$work/b.out"
+
     step "$medium: the old release refuses that journal"
     ! "$OLD_BOWLINE" journal cat "$work/$medium" md >"$work/cat.out" 2>"$work/cat.err" || fail "it reads the journal"
     is_empty "$work/cat.out" || fail "it prints: $(head -c 100 "$work/cat.out")"

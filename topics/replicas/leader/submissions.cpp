@@ -138,6 +138,12 @@ Submissions::Origin Submissions::origin_of(PeerIndex peer, const Client& client)
     return origin;
 }
 
+Submissions::Origin Submissions::Origin::retiring() const {
+    Origin marked{bytes, Submission::kBytesMax};
+    protocol::wire::store_le16(&marked.bytes[Submission::kRetirementOffset], Submission::kRetirement);
+    return marked;
+}
+
 bool Submissions::on_start(PeerIndex peer, Client& client, const Frame& frame) const {
     const std::uint64_t first = topics::word_in(frame.bytes, 1);
     const std::uint64_t epoch = topics::word_in(frame.bytes, 3);
@@ -408,7 +414,12 @@ bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reade
         const std::byte* const record = reader.record();
         const RecordWord given = record != nullptr ? protocol::topics::word_of(record) : RecordWord();
         const Step step = kHasTerms ? step_for(client, reader, now_ns) : record != nullptr ? Step::take : Step::refuse;
-        if (step == Step::refuse || given.length() > message_max_) [[unlikely]] {
+        // The last message of a key counts as too long here, so that other messages need no test for that.
+        const std::uint32_t length =
+            (given.value & (RecordWord::kSubmissionMask | RecordWord::kLengthMask)) - given.trailer_bytes();
+        const bool is_unusual = step == Step::refuse || length > message_max_;
+        if (is_unusual && (step == Step::refuse || given.length() > message_max_ ||
+                           !protocol::topics::retires_key(record))) [[unlikely]] {
             client.phase = Client::Phase::resumed;  // and no start has this serial, so nothing more is read
             client.serial = self_.next_serial();
             is_sound = false;
@@ -419,28 +430,35 @@ bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reade
             bytes += given.size();
             continue;
         }
-        const RecordWord word = RecordWord::of_submission(given.length(), given.is_keyed(), client.origin.size);
-        std::byte* const to =
-            stage != nullptr && step == Step::take ? node_.publishing.writer.reserve(*stage, word) : nullptr;
-        if (to == nullptr) [[unlikely]] {
+        const auto store = [&](std::uint32_t message_bytes, const Origin& origin) __attribute__((always_inline)) {
+            const RecordWord word = RecordWord::of_submission(message_bytes, given.is_keyed(), origin.size);
+            std::byte* const to =
+                stage != nullptr && step == Step::take ? node_.publishing.writer.reserve(*stage, word) : nullptr;
+            if (to == nullptr) [[unlikely]] {
+                return false;
+            }
+            const std::uint64_t number =
+                is_result ? static_cast<std::uint64_t>(*protocol::topics::stamp_of(record)) : reader.number();
+            const std::size_t trailer_at = word.message_offset() + message_bytes;
+            protocol::wire::store_le32(to + word.size() - 4, 0);  // the padding
+            dataplane::copy_message(to + RecordWord::kBytes, record + RecordWord::kBytes,
+                                    trailer_at - RecordWord::kBytes);
+            protocol::wire::store_le64(to + trailer_at, static_cast<std::uint64_t>(now_ns));
+            dataplane::copy_message(to + trailer_at + RecordWord::kStampBytes, origin.bytes.data(), origin.size);
+            protocol::wire::store_le64(to + trailer_at + RecordWord::kStampBytes, number);
+            node_.publishing.writer.commit_record(*stage, word, std::nullopt);
+            if (is_result) {
+                client.results->add({client.epoch, number}, record);
+            }
+            reader.pop(given.size());
+            bytes += word.size();
+            return true;
+        };
+        if (is_unusual ? !store(given.length(), client.origin.retiring()) : !store(length, client.origin))
+            [[unlikely]] {
             client.phase = Client::Phase::joined;
             break;
         }
-        const std::uint64_t number =
-            is_result ? static_cast<std::uint64_t>(*protocol::topics::stamp_of(record)) : reader.number();
-        const std::size_t trailer_at = word.message_offset() + given.length();
-        protocol::wire::store_le32(to + word.size() - 4, 0);  // the padding
-        dataplane::copy_message(to + RecordWord::kBytes, record + RecordWord::kBytes, trailer_at - RecordWord::kBytes);
-        protocol::wire::store_le64(to + trailer_at, static_cast<std::uint64_t>(now_ns));
-        dataplane::copy_message(to + trailer_at + RecordWord::kStampBytes, client.origin.bytes.data(),
-                                client.origin.size);
-        protocol::wire::store_le64(to + trailer_at + RecordWord::kStampBytes, number);
-        node_.publishing.writer.commit_record(*stage, word, std::nullopt);
-        if (is_result) {
-            client.results->add({client.epoch, number}, record);
-        }
-        reader.pop(given.size());
-        bytes += word.size();
     }
     client.told.final_at = log_.last();
     if (is_result) {

@@ -72,6 +72,9 @@ private:
     };
     /// The Submission in each record since a submitter's last start, apart from its number.
     struct Origin {
+        /// For the last message of a key (R48).
+        [[nodiscard, gnu::cold, gnu::noinline]] Origin retiring() const;
+
         std::array<std::byte, protocol::topics::Submission::kBytesMax> bytes{};
         std::uint32_t size = 0;
     };

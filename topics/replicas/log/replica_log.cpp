@@ -220,7 +220,7 @@ void ReplicaLog::serve(Time now) {
     const bool is_stuck = keeper_.fault() != nullptr && keeper_.fault()->kind == journal::Fault::Kind::full;
     stage_->journal->keep_from = std::min(
         (is_stuck && !must_store_summary_ ? summary_.number() : keeper_.durable_number()) + 1, keeper_.retained_from());
-    shown_.restore_keys();
+    shown_.notice_restored_keys();
 }
 
 // — the stage —
@@ -271,7 +271,7 @@ void ReplicaLog::change(Epochs steps) {
     whole_from_ = whole_from();
     const std::uint64_t first = steps.front().first;
     const bool leaves_gap = steps.back().first > next();
-    shown_.detach(first);
+    shown_.detach();
     if (first <= shown_.last() || (leaves_gap && summary_.number() > shown_.last())) {
         shown_.close();
     }
@@ -340,7 +340,7 @@ void ReplicaLog::run_cursor(PeerIndex peer, std::uint64_t first) const {
     link->has_restored_values = !summary_.may_have_keys();
     Topic* const topic =
         add_topic(now,
-                  {.shape = {settings_.history_bytes, settings_.keys_max, kKeyedMessageMax + kTrailerMax},
+                  {.shape = {settings_.history_bytes, settings_.keys_max, settings_.keyed_message_max + kTrailerMax},
                    .hold_for = {},
                    .role = topics::Role::replicated},
                   summary_.history(), *link);

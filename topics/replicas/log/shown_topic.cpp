@@ -20,9 +20,8 @@ void ShownTopic::open(Topic& topic, const Topic& stage, std::uint64_t offer_at) 
     is_restoring_ =
         last() != 0 && summary_.may_have_keys() && !protocol::mutated(protocol::Mutant::r31_replica_forgets_values);
     if (is_restoring_) {
-        scan_.begin(last() + 1);
-        scan_.attach(stage, node_.self());
-        node_.serve_by(Time());
+        const std::uint64_t oldest = stage.journal->oldest;
+        node_.publishing.restorations.begin(topic, oldest, oldest > 1);
     }
 }
 
@@ -37,12 +36,6 @@ void ShownTopic::attach(const Topic& stage) {
     if (is_open()) {
         read(stage);
     }
-    scan_.attach(stage, node_.self());
-}
-
-void ShownTopic::detach(std::uint64_t end) {
-    committed_.expect(1);
-    scan_.detach(end);
 }
 
 [[gnu::noinline]] void ShownTopic::close() {
@@ -54,7 +47,7 @@ void ShownTopic::detach(std::uint64_t end) {
 }
 
 void ShownTopic::announce(Time now, std::uint64_t epoch) {
-    if (!is_restoring_ && (topic_->replica.is_withheld || topic_->replica.leader_epoch != epoch)) {
+    if (topic_->replica.is_withheld || topic_->replica.leader_epoch != epoch) {
         node_.publishing.offers.announce(now, *topic_, epoch);
     }
 }
@@ -156,20 +149,35 @@ std::size_t ShownTopic::copy_run(std::uint64_t commit, std::size_t bytes_max) {
     const RecordWord word = protocol::topics::word_of(record);
     std::memcpy(to + RecordWord::kBytes, record + RecordWord::kBytes, word.size() - RecordWord::kBytes);
     std::optional<std::uint64_t> key = protocol::topics::key_of(record);
-    if (word.size() > topic.writer.view().shape().slot_bytes() || !topic.writer.has_room_for_key(*key)) [[unlikely]] {
+    if (word.size() > topic.writer.view().shape().slot_bytes() || !topic.writer.has_room_for_key(*key) ||
+        protocol::topics::retires_key(record)) [[unlikely]] {
+        leave_slotless(record, *key);
         key.reset();  // the record keeps it
-        topic.replica.has_slotless_keys = true;
-        if (!std::exchange(has_warned_of_keys_, true)) {
-            node_.host.log(
-                protocol::LogLevel::warning,
-                fmt::format("topic '{}' has more than {} message keys, so the newest message is not kept for "
-                            "the others; raise 'replica_keys_max'",
-                            settings_.topic, settings_.keys_max));
-        }
     }
     summary_.add(node_.publishing.writer.commit_record(topic, word, key), record);
     committed_.pop(word.size());
     return word.size();
+}
+
+[[gnu::noinline]] void ShownTopic::leave_slotless(const std::byte* record, std::uint64_t key) {
+    node_.publishing.writer.free_key(*topic_, key);
+    if (protocol::topics::retires_key(record)) {
+        return;
+    }
+    topic_->replica.has_slotless_keys = true;
+    if (std::exchange(has_warned_of_keys_, true)) {
+        return;
+    }
+    const RecordWord word = protocol::topics::word_of(record);
+    node_.host.log(
+        protocol::LogLevel::warning,
+        word.size() > topic_->writer.view().shape().slot_bytes()
+            ? fmt::format("topic '{}' has a message of {} bytes, which is not kept as the newest of its key; "
+                          "raise 'replica_keyed_message_max', which is {}",
+                          settings_.topic, word.length(), settings_.keyed_message_max)
+            : fmt::format("topic '{}' has more than {} message keys, so the newest message is not kept for "
+                          "the others; raise 'replica_keys_max', or have the submitters retire keys",
+                          settings_.topic, settings_.keys_max));
 }
 
 /// The topic's link has no Appender, but operators and subscribers read these from it. Its `written` is how far
@@ -187,18 +195,9 @@ void ShownTopic::mirror_journal(const JournalLink& from) {
     }
 }
 
-void ShownTopic::restore_keys() {
-    if (!is_restoring_) {
-        return;
-    }
-    if (scan_.step(is_open() ? topic_ : nullptr)) {
-        node_.serve_by(Time());
-    }
-    if (scan_.is_running()) {
-        return;
-    }
-    if (std::exchange(is_restoring_, false) && is_open()) {
-        topic_->journal->has_restored_values = !scan_.has_gap();
+void ShownTopic::notice_restored_keys() {
+    if (is_restoring_ && is_open() && !topic_->replica.is_restoring) {
+        is_restoring_ = false;
         if (topic_->writer.view().keys() == 0 && !topic_->replica.has_slotless_keys && last() == summary_.number()) {
             summary_.clear_may_have_keys();
         }

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "protocol/check.hpp"
-#include "topics/replicas/log/log_scan.hpp"
+#include "topics/replicas/log/record_reader.hpp"
 #include "topics/replicas/log/state_keeper.hpp"
 
 namespace bowline::topics::replicas {
@@ -47,8 +47,8 @@ public:
     }
     /// Goes on with a new stage.
     void attach(const topics::Topic& stage);
-    /// Call before the stage is closed. `end`: where the log is going to end.
-    void detach(std::uint64_t end);
+    /// Call before the stage is closed.
+    void detach() { committed_.expect(1); }
     void on_files_changed() const {
         if (topic_ != nullptr) {
             ++topic_->journal->truncations;
@@ -59,8 +59,8 @@ public:
     void show(Time now, const topics::Topic& stage, std::uint64_t commit);
     /// The next show() also renews the journal's figures for operators.
     void renew_figures() { owes_figures_ = true; }
-    /// Goes on with giving a new topic the newest message of each key.
-    void restore_keys();
+    /// Tells the summary if the restoring has ended without any key.
+    void notice_restored_keys();
     /// Offers it as its leader. Needs is_open().
     void announce(Time now, std::uint64_t epoch);
     /// Takes that back.
@@ -76,6 +76,8 @@ private:
     /// These two need room for the next record, and return how many bytes they have copied.
     std::size_t copy_run(std::uint64_t commit, std::size_t bytes_max);
     std::size_t copy_keyed(std::byte* to);
+    /// For a record that retires its key, or fits no slot.
+    void leave_slotless(const std::byte* record, std::uint64_t key);
     void mirror_journal(const topics::JournalLink& from);
 
     Context& node_;
@@ -84,10 +86,9 @@ private:
     StateKeeper& keeper_;
     topics::Topic* topic_ = nullptr;
     RecordReader committed_;
-    LogScan scan_;
     std::uint64_t behind_gap_ = 0;  ///< not 0: the next topic begins there
     std::uint64_t offer_at_ = 0;
-    bool is_restoring_ = false;  ///< the scan has yet to give the topic its keys
+    bool is_restoring_ = false;  ///< as of the last notice_restored_keys()
     bool has_warned_of_keys_ = false;
     bool owes_figures_ = true;
 };

@@ -114,6 +114,11 @@ public final class Message extends Payload {
         return Native.messageIsInitialValue(handle()) != 0;
     }
 
+    /** Returns whether this is the last message of its key. See {@link Publisher#retireKey}. */
+    public boolean retiresKey() {
+        return Native.messageRetiresKey(handle()) != 0;
+    }
+
     /** Returns when the message was sent, in nanoseconds since 1970, or 0 if the topic has no timestamps. */
     public long sendTimeNanos() {
         return fetch(Native::messageSendTime);

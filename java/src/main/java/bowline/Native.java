@@ -58,12 +58,14 @@ final class Native {
     static native long peerOpenSender(long peer, long bytes);
     static native long publisherSend(long topic, long data, long length);
     static native long publisherSendKeyed(long topic, long key, long data, long length);
+    static native long publisherRetireKey(long topic, long key, long data, long length);
     static native long publisherTryClaim(long topic, long length);
     static native long publisherTryClaimKeyed(long topic, long key, long length);
     static native long publisherCommit(long topic);
     static native long publisherOpenSender(long topic, long bytes);
     static native long senderSend(long sender, long data, long length, long timeout);
     static native long senderSendKeyed(long sender, long key, long data, long length, long timeout);
+    static native long senderRetireKey(long sender, long key, long data, long length, long timeout);
     static native long subscriptionAddKeys(long subscription, long keys, long count);
     static native long readerOpen(long folder, long topic, long publisher);
     static native long readerOpenLog(long path);
@@ -89,6 +91,7 @@ final class Native {
     static native long messageEpoch(long message);
     static native long messageKey(long message, long key);
     static native long messageIsInitialValue(long message);
+    static native long messageRetiresKey(long message);
     static native long messageSendTime(long message, long time);
     static native long messageArrivalTime(long message, long time);
     static native long messageSubmitter(long message, long name);

@@ -70,6 +70,16 @@ public final class Publisher extends Outlet implements AutoCloseable {
         return sent(Native.publisherSendKeyed(handle, key, payload.address(), payload.length()));
     }
 
+    /**
+     * Like {@link #sendKeyed(long, byte[])}, for the last message of a key. That frees the key's place among
+     * {@link PublishOptions#keysMax}, and leaves it without an initial value.
+     */
+    public long retireKey(long key, byte[] lastMessage) {
+        engine.enter();
+        final long address = staging.addressOf(lastMessage, 0, lastMessage.length);
+        return sent(Native.publisherRetireKey(handle, key, address, lastMessage.length));
+    }
+
     /** Like {@link #tryClaim(int)}, with a message key. */
     public Claim tryClaimKeyed(long key, int length) {
         enterToClaim(length);

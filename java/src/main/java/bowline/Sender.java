@@ -66,6 +66,17 @@ public final class Sender implements AutoCloseable {
         return send(Native::senderSendKeyed, key, buffer, Times.nanos(timeout));
     }
 
+    /** Like {@link Publisher#retireKey}, and waits for room like {@link #send(byte[], Duration)}. Only for a topic. */
+    public long retireKey(long key, byte[] lastMessage, Duration timeout) {
+        enter();
+        try {
+            final long address = staging.addressOf(lastMessage, 0, lastMessage.length);
+            return Outlet.sent(Native.senderRetireKey(handle, key, address, lastMessage.length, Times.nanos(timeout)));
+        } finally {
+            leave();
+        }
+    }
+
     /** Takes the next range of messages that were given up. */
     public Optional<Report> takeReport() {
         synchronized (lock) {
