@@ -38,6 +38,7 @@ Simulation::Simulation(std::uint64_t seed, std::span<const NodeConfig> nodes, Ar
     topics_.oracle.node_of_peer = [this](NodeId self, dataplane::PeerIndex peer) {
         return node(self).application().node_of(peer);
     };
+    topics_.oracle.peer_of_node = [this](NodeId self, NodeId other) { return node(self).peer_of(other); };
     topics_.is_cut = [this](NodeId from, NodeId to) { return network_.link(from, to).cut; };
     while (arena.pools.size() < nodes.size()) {
         arena.pools.push_back(std::make_unique<PacketPool>());

@@ -21,7 +21,8 @@ bool SlotRotation::attempt() const {
             if (host != nullptr) {
                 host->hang_up(slot);
             }
-            are_drained = controller.has_departed(slot) && slots.drain(slot) && topics == nullptr && are_drained;
+            are_drained = controller.has_departed(slot) && slots.drain(slot) &&
+                          (topics == nullptr || topics->release_peer(slot)) && are_drained;
         }
     }
     if (!are_drained) {

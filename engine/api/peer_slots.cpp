@@ -17,7 +17,9 @@ bool vacate_slot(EngineState& engine, dataplane::PeerIndex slot, engine::PeerNam
         return false;
     }
     engine::Workers& workers = *engine.runtime->workers;
-    if (!workers.drain_slot(slot) || !workers.vacate_slot(slot, name.saved->streams)) {
+    engine::Topics* const topics = engine.topics.get();
+    if (!workers.drain_slot(slot) || (topics != nullptr && !topics->manager.release_peer(slot)) ||
+        !workers.vacate_slot(slot, name.saved->streams)) {
         return false;
     }
     peer.thread = nullptr;

@@ -137,9 +137,9 @@ RejectionText& RejectionText::operator<<(std::size_t number) {
 
 SendLimits send_limits_of(const Publisher& publisher) {
     const PublisherState& state = *Access::state_of(publisher);
-    return {.message_max = state.topic.message_max,
-            .keyed_message_max = state.topic.keyed_message_max,
-            .keys_max = state.topic.settings.shape.keys_max,
+    return {.message_max = state.topic->message_max,
+            .keyed_message_max = state.topic->keyed_message_max,
+            .keys_max = state.topic->settings.shape.keys_max,
             .is_topic = true,
             .is_submitted = state.submitter != nullptr};
 }
@@ -160,7 +160,7 @@ RejectionText explain_rejection(const Publisher& publisher, SendStatus status, s
     const bool is_own = state != nullptr && state->engine.owner.is_caller();
     const Rejecter by{publisher.name(), is_own ? send_limits_of(publisher) : SendLimits{.is_topic = true}};
     if (status == SendStatus::closed && is_own && !state->engine.stop.has_begun() &&
-        !state->topic.gate.refuses_owner() && !state->topic.gate.is_sealed()) {
+        !state->topic->gate.refuses_owner() && !state->topic->gate.is_sealed()) {
         return RejectionText() << "closed: the claim on " << by
                                << " has ended with a commit, or with another send or claim: claim again";
     }

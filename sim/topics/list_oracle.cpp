@@ -27,9 +27,7 @@ const char* ListOracle::owed(NodeId publisher) const {
     if (!list_.has_request()) {
         return nullptr;
     }
-    dataplane::PeerIndex peer = 0;
-    for (; world_.oracle.node_of_peer(node_, peer) != publisher; ++peer) {
-    }
+    const dataplane::PeerIndex peer = world_.oracle.peer_of_node(node_, publisher);
     if (list_.state_of(peer) != ListAsking::State::answered) {
         return "the list of topics";
     }

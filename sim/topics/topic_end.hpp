@@ -85,6 +85,7 @@ public:
     [[nodiscard]] dataplane::topics::TopicScheduler& scheduler() { return scheduler_; }
     [[nodiscard]] const dataplane::topics::TopicScheduler& scheduler() const { return scheduler_; }
     [[nodiscard]] const topics::TopicManager& manager() const { return manager_; }
+    [[nodiscard]] bool release_peer(dataplane::PeerIndex peer) { return manager_.release_peer(peer); }
 
     [[nodiscard]] SimTopicsPoller& poller() { return poller_; }
     /// nullptr unless it uses a replicated topic.

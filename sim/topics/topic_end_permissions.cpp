@@ -32,7 +32,7 @@ void TopicEnd::permit(Time local, const TopicDeed& deed) {
 
 TopicEnd::Answer TopicEnd::lend(NodeId reader, protocol::topics::TopicId topic, std::uint64_t epoch) {
     const topics::Topic* const own = manager_.publishing().table.at(topic);
-    const auto peer = static_cast<dataplane::PeerIndex>(reader < options_.node ? reader : reader - 1);
+    const auto peer = world_.oracle.peer_of_node(options_.node, reader);
     if (own == nullptr || own->epoch != epoch || !manager_.publishing().offers.may_subscribe(peer, *own)) {
         return {};
     }
@@ -46,8 +46,7 @@ TopicEnd::Answer TopicEnd::lend(NodeId reader, protocol::topics::TopicId topic, 
 
 void TopicEnd::restrict_log(const topics::Topic& topic) {
     const auto may_read = [&](NodeId reader) {
-        return manager_.publishing().offers.may_subscribe(
-            static_cast<dataplane::PeerIndex>(reader < options_.node ? reader : reader - 1), topic);
+        return manager_.publishing().offers.may_subscribe(world_.oracle.peer_of_node(options_.node, reader), topic);
     };
     if (const auto lent = lent_.find(topic.id);
         lent != lent_.end() && !std::ranges::all_of(lent->second.borrowers, may_read)) {

@@ -29,8 +29,9 @@ namespace bowline::sim {
 /// keeps its own record of every log, and only records violations. Thread: the one that runs the simulation.
 class TopicOracle {
 public:
-    /// The node that `self` has in this slot. The simulation sets it.
+    /// The node that `self` has in this slot, and the reverse. The simulation sets both.
     std::function<NodeId(NodeId self, dataplane::PeerIndex peer)> node_of_peer;
+    std::function<dataplane::PeerIndex(NodeId self, NodeId node)> peer_of_node;
 
     /// What a process has had of one publisher under one name, over all epochs.
     struct Reading {

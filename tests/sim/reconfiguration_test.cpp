@@ -16,12 +16,12 @@ TEST(Reconfiguration, MessagesGoOnWhereTheyWereWhenAPeerIsBack) {
     const std::uint64_t before = pair.delivered();
     ASSERT_GT(before, 0U);
     ASSERT_LT(before, count);
-    pair.b().remove_peer(kA);
+    pair.b().set_configured(kA, false);
     pair->run_for(Duration::ms(100));
     EXPECT_FALSE(pair.a().settled_with(kB));
     const std::uint64_t meanwhile = pair.delivered();
     EXPECT_LT(meanwhile, count);
-    pair.b().add_peer(kA);
+    pair.b().set_configured(kA, true);
     pair.finish();
     EXPECT_EQ(pair.delivered(), count);
     EXPECT_EQ(pair->oracle().reported(), 0U);
@@ -33,7 +33,7 @@ TEST(Reconfiguration, WhatIsOwedToARemovedPeerIsReportedAfterTheRetainTime) {
     pair.network().link(kB, kA).cut = true;
     pair.b().send({.to = kA, .count = 10});
     pair->run_for(Duration::us(100));
-    pair.b().remove_peer(kA);
+    pair.b().set_configured(kA, false);
     pair->run_for(Duration::ms(1));
     pair.network().link(kB, kA).cut = false;
     const auto greetings = [&] { return pair.sent(kB, Type::hello) + pair.sent(kB, Type::hello_ack); };
@@ -43,7 +43,7 @@ TEST(Reconfiguration, WhatIsOwedToARemovedPeerIsReportedAfterTheRetainTime) {
     EXPECT_EQ(pair->oracle().reported(), 10U);
     EXPECT_EQ(pair.b().worker().data_packets(), 0U) << "their packets are for others";
     EXPECT_EQ(greetings(), greeted) << "it is neither greeted nor answered";
-    pair.b().add_peer(kA);
+    pair.b().set_configured(kA, true);
     pair.b().send({.to = kA, .count = 5, .persistent = true});
     pair.finish();
     EXPECT_EQ(pair.delivered(), 5U);
@@ -62,9 +62,9 @@ TEST(Reconfiguration, AgainAndAgainWhileEachSendsOverALossyNetwork) {
             const NodeId node = (seed + static_cast<std::uint64_t>(round)) % 3 == 0 ? kA : kB;
             const NodeId other = node == kA ? kB : kA;
             pair->run_for(Duration::us(static_cast<std::int64_t>(100 + 977 * seed % 1500) * (round + 1)));
-            pair->node(node).remove_peer(other);
+            pair->node(node).set_configured(other, false);
             pair->run_for(Duration::us(round % 2 == 0 ? 1 : 20'000));
-            pair->node(node).add_peer(other);
+            pair->node(node).set_configured(other, true);
             ASSERT_EQ(pair->failure(), "") << "seed " << seed;
         }
         pair.finish(Duration::s(60));

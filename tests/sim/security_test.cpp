@@ -271,11 +271,11 @@ TEST(Security, ASessionOutlivesANewOwnKeyButNotForEver) {
 TEST(Security, ARemovedPeerLosesItsKeysAndMayComeBack) {
     Secured pair;
     pair.meet();
-    pair.a().remove_peer(kB);
+    pair.a().set_configured(kB, false);
     pair->run_for(Duration::s(1));
     EXPECT_EQ(pair.count(kB, Counter::peers_stopped), 1U);
     EXPECT_GT(pair.a().worker().counters().rx_unknown_key, 0U);
-    pair.a().add_peer(kB);
+    pair.a().set_configured(kB, true);
     pair.send(kA, kB, 5);
     pair.finish();
     EXPECT_EQ(pair.delivered(), 5U);

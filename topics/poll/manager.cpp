@@ -93,7 +93,14 @@ bool TopicManager::is_cancelled(std::uint64_t subscription) const {
                                    [peer](const Item& item) { return item.peer == peer; });
     };
     const std::unique_lock lock(node_.lock, std::try_to_lock);
-    return lock && !has_its_items() && mailboxes_.release_peer(peer) && !has_its_items();
+    if (!lock || (replication_ != nullptr && replication_->uses_peer(peer)) || has_its_items() ||
+        !mailboxes_.release_peer(peer)) {
+        return false;
+    }
+    if (replication_ != nullptr) {
+        replication_->forget_peer(peer);
+    }
+    return !has_its_items();
 }
 
 void TopicManager::begin_replication(replicas::Host host) {

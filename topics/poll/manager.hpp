@@ -50,7 +50,7 @@ public:
     [[nodiscard]] bool is_cancelled(std::uint64_t subscription) const;
     /// Forgets a peer that is down, so that its index can go to another name (R49). Its present association must never
     /// come up again, and its name must stay until this has returned true. Until then, poll and call it again: it waits
-    /// for the application to get the peer's items, and for the peer's holds to expire. It leaves out Replication.
+    /// for the application to get the peer's items, and for the peer's holds to expire. A replica keeps its slot.
     [[nodiscard]] bool release_peer(PeerIndex peer);
     /// See Denials.
     void know_as_replicated(std::string_view name);

@@ -68,13 +68,7 @@ public final class Sender implements AutoCloseable {
 
     /** Like {@link Publisher#retireKey}, and waits for room like {@link #send(byte[], Duration)}. Only for a topic. */
     public long retireKey(long key, byte[] lastMessage, Duration timeout) {
-        enter();
-        try {
-            final long address = staging.addressOf(lastMessage, 0, lastMessage.length);
-            return Outlet.sent(Native.senderRetireKey(handle, key, address, lastMessage.length, Times.nanos(timeout)));
-        } finally {
-            leave();
-        }
+        return send(Native::senderRetireKey, key, lastMessage, Times.nanos(timeout));
     }
 
     /** Takes the next range of messages that were given up. */
