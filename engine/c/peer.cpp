@@ -153,8 +153,8 @@ bowline_status bowline_sender_send(bowline_sender* sender, const void* data, siz
     return bowline_sender_send_within(sender, data, length, 0, number);
 }
 
-bowline_status bowline_sender_send_within(bowline_sender* sender, const void* data, size_t length, int64_t timeout_ns,
-                                          uint64_t* number) {
+[[gnu::flatten]] bowline_status bowline_sender_send_within(bowline_sender* sender, const void* data, size_t length,
+                                                           int64_t timeout_ns, uint64_t* number) {
     return queue_message(sender, std::nullopt, data, length, timeout_ns, number);
 }
 

@@ -21,11 +21,12 @@ OTHER_FORMS = {
     "Rust": f"{BATCH_POLL} {ITEM_POLL} {SHORTHANDS} config_set_log held_message_peer",
     "Java": f"{BATCH_POLL} {SHORTHANDS} engine_poll engine_break_poll config_set_log config_create counters_count "
             "engine_reload_file event_restarted down_name event_kind_name gap_cause_name journal_state_name "
-            "publisher_name",
+            "publisher_name snapshot_move_state",
     "C++": f"{BATCH_POLL} {ITEM_POLL} *_create *_destroy *_free *_abandon *_count *_at *_text *_name log_queue_* "
            "config_set_log* config_get counters_value view_* held_message_* journal_list *_open_log* *_seek_time "
-           "message_request message_fragment requests_certainty last_error version",
-    "C": "*::explain *::wait_for *::text Peer::send_now PeerGroup::is_over Engine::describe Requests::open",
+           "message_request message_fragment requests_certainty last_error version snapshot_move_state",
+    "C": "*::explain *::wait_for *::text Peer::send_now PeerGroup::is_over Engine::describe Engine::peers "
+         "Requests::open",
 }
 
 
@@ -44,12 +45,7 @@ CPP_METHODS = {f"{name}::{method}"
 
 
 def matching(patterns):
-    found = set()
-    for pattern in patterns:
-        names = fnmatch.filter(CPP_METHODS if "::" in pattern else C_FUNCTIONS, pattern)
-        assert names, f"no function matches {pattern}"
-        found.update(names)
-    return found
+    return {name for it in patterns for name in fnmatch.filter(CPP_METHODS if "::" in it else C_FUNCTIONS, it)}
 
 
 def left_out(language):
@@ -59,8 +55,9 @@ def left_out(language):
         lacking = set(languages.split(", "))
         assert advice and lacking <= LANGUAGES, what
         assert "C" not in lacking or lacking == LANGUAGES - {"C++"}, f"{what}: the bindings have only what C has"
-        if language in lacking:
-            found |= matching(re.findall(r"`(.*?)`", functions))
+        for pattern in re.findall(r"`(.*?)`", functions) if language in lacking else []:
+            assert (names := matching([pattern])), f"no function matches {pattern}"
+            found |= names
     return found
 
 
