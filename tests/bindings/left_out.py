@@ -21,7 +21,7 @@ OTHER_FORMS = {
     "Rust": f"{BATCH_POLL} {ITEM_POLL} {SHORTHANDS} config_set_log held_message_peer",
     "Java": f"{BATCH_POLL} {SHORTHANDS} engine_poll engine_break_poll config_set_log config_create counters_count "
             "engine_reload_file event_restarted down_name event_kind_name gap_cause_name journal_state_name "
-            "publisher_name snapshot_move_state",
+            "publisher_name",
     "C++": f"{BATCH_POLL} {ITEM_POLL} *_create *_destroy *_free *_abandon *_count *_at *_text *_name log_queue_* "
            "config_set_log* config_get counters_value view_* held_message_* journal_list *_open_log* *_seek_time "
            "message_request message_fragment requests_certainty last_error version snapshot_move_state",

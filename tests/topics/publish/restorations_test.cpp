@@ -135,7 +135,7 @@ TEST_F(RestorationsTest, WaitsAtAHoleAndMayLackValuesOnceThatIsGivenUp) {
     it.damage(2);
     reopen();
     EXPECT_FALSE(run());
-    log.holes().set_given_up({{1, 4}});
+    log.files().holes->set_given_up({{1, 4}});
     it.pass(Duration::s(1));
     ASSERT_TRUE(run());
     EXPECT_TRUE(shown().may_lack_values());

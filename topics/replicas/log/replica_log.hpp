@@ -73,7 +73,6 @@ public:
     [[nodiscard]] std::uint64_t committed() const { return committed_number_; }
     [[nodiscard]] CommitPoint commit_point() const;
     [[nodiscard]] const ReplicaFiles& files() const { return files_; }
-    [[nodiscard]] topics::Holes& holes() const { return *files_.holes; }
     /// How often a change has removed messages.
     [[nodiscard]] std::uint64_t truncations() const { return truncations_; }
     /// Names the topic in events.

@@ -55,9 +55,9 @@ void Repair::check() {
 }
 
 void Repair::continue_check() {
-    check_.serve(log_.files(), log_.holes());
+    check_.serve(log_.files(), *log_.files().holes);
     const auto is_open = [](const auto& entry) { return !entry.second.is_given_up; };
-    if (check_.is_running() || log_.holes().has_found() || std::ranges::any_of(holes_, is_open)) {
+    if (check_.is_running() || log_.files().holes->has_found() || std::ranges::any_of(holes_, is_open)) {
         return;
     }
     is_checking_ = false;
@@ -85,10 +85,10 @@ void Repair::drop_outdated() {
 }
 
 void Repair::take_found(Time now) {
-    if (!log_.holes().has_found()) {
+    if (!log_.files().holes->has_found()) {
         return;
     }
-    for (const auto& [first, found] : log_.holes().take_found()) {
+    for (const auto& [first, found] : log_.files().holes->take_found()) {
         const auto later = holes_.upper_bound(first);
         const std::uint64_t end = std::min({found.end, log_.next(), later != holes_.end() ? later->first : UINT64_MAX});
         if (end <= first || (later != holes_.begin() && std::prev(later)->second.end > first)) {
@@ -227,7 +227,7 @@ void Repair::publish_given_up() const {
             ends.emplace(first, hole.end);
         }
     }
-    log_.holes().set_given_up(std::move(ends));
+    log_.files().holes->set_given_up(std::move(ends));
 }
 
 void Repair::on_new_stream(PeerIndex peer) {

@@ -28,7 +28,7 @@ public:
     Repair(Context& node, const ReplicaSettings& settings, ReplicaLog& log)
         : node_(node), settings_(settings), log_(log) {}
 
-    [[nodiscard]] bool has_work() const { return !holes_.empty() || log_.holes().has_found() || is_checking_; }
+    [[nodiscard]] bool has_work() const { return !holes_.empty() || log_.files().holes->has_found() || is_checking_; }
     /// Looks for holes in all files. Needs a log that is ready.
     void check();
     void serve(Time now, const std::vector<Source>& sources);

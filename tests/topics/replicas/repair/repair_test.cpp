@@ -25,7 +25,7 @@ public:
 
     /// As a replay does. Returns the number with which that goes on.
     std::uint64_t meet(std::uint64_t first = 4, std::uint64_t end = 7, bool is_damage = true) {
-        return it.self.log().holes().meet({first, end, is_damage});
+        return it.self.log().files().holes->meet({first, end, is_damage});
     }
     /// Whom it asks after that time, and for which range.
     std::string asks_after(Duration time = {}) {
