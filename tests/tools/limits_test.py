@@ -39,6 +39,14 @@ def can(*command):
     return subprocess.run(command, capture_output=True).returncode == 0
 
 
+class AddressSpace(Commands):
+    def test_unused_peer_slots_reserve_nothing_for_long_messages(self):
+        program = "import sys, bowline; bowline.Engine(name='a', device=sys.argv[1], control_socket='none', peers_max=4096).stop()"
+        done = subprocess.run(["prlimit", f"--as={4 << 30}", sys.executable, "-c", program, f"host:{self.folder}/group"],
+                              capture_output=True, text=True, timeout=PATIENCE)
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+
 class LockedMemory(Commands):
     def measure(self, device, through=()):
         done = subprocess.run([*through, sys.executable, "-c", LOCKING_PROGRAM, device],
