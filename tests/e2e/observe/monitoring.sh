@@ -142,7 +142,9 @@ await_data 'count(bowline_overall_subscriber_handled_messages{instance="market"}
 await_data 'bowline_overall_subscriber_topics{instance="market", peer="screen"} == 1000'
 await_data 'bowline_overall_feeds_open{instance="screen"} == 1000'
 await_data 'sum(bowline_replica_in_sync{instance="r1"}) == 2 and count(bowline_replica_committed_message > 0) == 2'
-await_data 'absent(ALERTS{alertname!="BowlinePacketLoss"})' # on busy cores, a late acknowledgement counts as a loss
+await_data 'ALERTS{alertname="BowlineTableFilling", instance="market", table="topics"}' # 1,000 of 1,024
+# On busy cores, a late acknowledgement counts as a loss.
+await_data 'absent(ALERTS{alertname!="BowlinePacketLoss"} unless ALERTS{instance="market", table="topics"})'
 
 step "the desk has all its series, and 1,000 topics have a limited number"
 await_data 'sum(bowline_omitted_series{instance!~"market|screen"}) == 0'

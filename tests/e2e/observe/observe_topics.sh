@@ -72,7 +72,7 @@ epoch=$(ctl a topics | awk 'NR == 2 { print $2 }')
 kill -CONT "${pids[c]}"
 wait_for 30 "c to catch up" holds c topics "answer['subscriptions'] == [{'pattern': 'md.>'}] and feed.pop('missed') > 0 and feed == {
     'name': topic, 'publisher': 'a', 'state': 'open', 'epoch': '$epoch', 'handled': 10000, 'shares_log': True,
-    'way': 'unicast', 'group': None, 'filtered': 0, 'conflated': 0}"
+    'way': 'unicast', 'group': None, 'filtered': 0, 'conflated': 0, 'has_leader': None}"
 missed=$(ctl c topics | awk 'END { print $6 }')
 wait_for 20 "c to have written the rest" lines_in "$work/c.out" $((10000 - missed))
 (($(wc -l <"$work/c.out") + missed == 10000)) || fail "c has written more than it has not missed"
