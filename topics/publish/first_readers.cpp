@@ -27,7 +27,7 @@ void FirstReaders::serve(Time now) {
         Topic* const topic = table_.at(entry->first);
         const bool is_open = topic != nullptr && topic->phase == Topic::Phase::open;  // otherwise the Closer waits
         const bool waits =
-            is_open && now < topic->born + kHelloTime && (ask_peers(*topic, entry->second) || awaits_hello);
+            is_open && now < topic->born() + kHelloTime && (ask_peers(*topic, entry->second) || awaits_hello);
         if (is_open && !waits) {
             topic->peers.unaware.clear();  // a release up to 0.5.0 never answers
         }
