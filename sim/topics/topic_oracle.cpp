@@ -313,11 +313,16 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
         reading.rewound.push_back({item.number, item.second});
         ++rewinds_;
     } else if (item.kind == Item::Kind::started) {
-        wrong =
-            reading.is_open && !reading.has_ended && !was_kept_out && &log <= log_of(log.node, log.name, reading.epoch)
-                ? "it starts again"
-            : item.second != feed.epoch ? "it starts with another epoch"
-                                        : check_start(node, log, reading, item);
+        // A feed that was freed while it was owed initial values starts again, to ask for them (R49).
+        const bool asks_again = (feed.selection != nullptr || feed.opening.wants_latest) && reading.is_open &&
+                                !reading.has_ended && reading.rewound.empty() && reading.epoch == item.second &&
+                                reading.next == item.number;
+        wrong = asks_again ? ""
+                : reading.is_open && !reading.has_ended && !was_kept_out &&
+                        &log <= log_of(log.node, log.name, reading.epoch)
+                    ? "it starts again"
+                : item.second != feed.epoch ? "it starts with another epoch"
+                                            : check_start(node, log, reading, item);
         if (wrong.empty() && !feed.opening.epochs.list().empty() &&
             !is_epoch_list_of(log, feed.opening.epochs.list())) {
             wrong = "it is told other epochs than the journal has";

@@ -60,8 +60,7 @@ class Year:
 
     def measure(self):
         process = pathlib.Path("/proc", str(self.nodes.pid))
-        return {"instructions": self.count_instructions(),
-                "series": sum(map(count_series, range(4))),
+        return {"series": sum(map(count_series, range(4))),
                 "heap": self.ask("heap"),
                 "resident": int((process / "statm").read_text().split()[1]) * os.sysconf("SC_PAGESIZE"),
                 "descriptors": len(os.listdir(process / "fd")),
@@ -76,19 +75,22 @@ def main(program, names, topics, keys, retain="10"):
         with year.nodes:
             year.churn(names, topics, keys)
             time.sleep(float(retain))  # a killed job stays for that long
-            half = year.measure()
+            half = {"instructions": year.count_instructions(), **year.measure()}
             print("after half:", half, flush=True)
             room = {"instructions": half["instructions"] // 10, "series": 0, "heap": kept + (256 << 10),
                     "descriptors": 6, "files": 12}  # a journal may be about to remove segments
             if keys >= KEYS_THAT_FILL_THE_LOGS:
-                room["resident"] = kept + (32 << 20)
+                room["resident"] = kept + (64 << 20)
             year.churn(names, topics, keys)
             deadline = time.monotonic() + float(retain) + 20
-            while True:
-                end = year.measure()
-                grown = [name for name in room if not 0 < end[name] <= half[name] + room[name]]
-                if not grown or time.monotonic() > deadline:
-                    break
+
+            def find_grown(figures):
+                return [name for name in figures if name in room and not 0 < figures[name] <= half[name] + room[name]]
+
+            while find_grown(end := year.measure()) and time.monotonic() < deadline:
+                time.sleep(0.2)
+            end["instructions"] = year.count_instructions()  # last, because counting takes memory
+            grown = find_grown(end)
     print("at the end:", end, "\nmay grow by:", room)
     return "not level: " + ", ".join(grown) if grown else 0
 

@@ -14,6 +14,21 @@ namespace {
 /// A topic looks younger than it is by as long as its offer has waited.
 constexpr Duration kOfferDelayMax = Duration::s(60);
 
+/// The application notices nothing, unless the topic is another one or initial values are owed.
+void resume_at(const Bookmark& bookmark, Feed& feed) {
+    if (bookmark.values_version != (feed.selection != nullptr ? feed.selection->shared.version : 0)) {
+        return;
+    }
+    if (feed.selection != nullptr) {
+        feed.selection->wants_all_values = false;
+    }
+    if (bookmark.has_started && bookmark.epoch == feed.epoch) {
+        feed.next = bookmark.next;
+        feed.progress.handled = bookmark.next - 1;
+        feed.progress.known_next = 0;
+    }
+}
+
 }  // namespace
 
 void Acceptor::accept(Feed& feed, TopicId topic, std::uint64_t subscription) {
@@ -115,10 +130,10 @@ void Acceptor::begin(Feed& feed, const Offer& offer, std::uint64_t subscription)
     endings_.forget_end(feed);
     feed.end.has_stopped = false;
     selections_.attach(feed, subscription);
-    if (bookmark && feed.selection != nullptr && bookmark->values_version == feed.selection->shared.version) {
-        feed.selection->wants_all_values = false;
-    }
     progress_.choose_what_to_report(feed);
+    if (bookmark) {
+        resume_at(*bookmark, feed);
+    }
 }
 
 /// The application may have had any message from before its position was dropped (R49).

@@ -18,7 +18,8 @@ void Bookmarks::add(const Feed& feed) {
                   .epoch = is_known ? feed.progress.known_epoch : feed.epoch,
                   .next = is_known ? feed.progress.known_next : feed.next,
                   .is_journaled = feed.opening.was_journaled || feed.offer.is_journaled,
-                  .is_cut_off = !feed.end.is_told && !feed.end.has_stopped};
+                  .is_cut_off = !feed.end.is_told && !feed.end.has_stopped,
+                  .has_started = !is_known && !feed.end.is_told && !feed.end.is_detached};
     if (feed.opening.epochs.knows_others_than(made.epoch)) {
         made.epochs = std::allocate_shared<EpochHistory>(std::pmr::polymorphic_allocator<>(node_.memory), node_.memory);
         *made.epochs = feed.opening.epochs;

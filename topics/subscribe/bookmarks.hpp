@@ -24,7 +24,8 @@ struct Bookmark {
     std::shared_ptr<EpochHistory> epochs = {};         ///< if it has known others
     std::optional<std::uint64_t> values_version = {};  ///< of the key set, if it has had all its initial values
     bool is_journaled = false;
-    bool is_cut_off = false;  ///< its topic has not ended, and its publisher has not stopped
+    bool is_cut_off = false;   ///< its topic has not ended, and its publisher has not stopped
+    bool has_started = false;  ///< and has not ended
 
     /// No publisher can go on from there.
     [[nodiscard]] bool is_final() const { return !is_journaled && !is_cut_off && epochs == nullptr; }

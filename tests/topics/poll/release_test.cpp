@@ -82,7 +82,7 @@ protected:
     }
     [[nodiscard]] bool has_sent(FrameKind kind) const { return std::ranges::count(node.sent_kinds, kind) != 0; }
 
-    LoneManager node;
+    test::LoneManager node;
     FeedTable& feeds = node.manager.subscribing().feeds;
     SubscriberCalls calls{node.manager};
     std::uint64_t id = 0;
