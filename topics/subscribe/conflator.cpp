@@ -19,6 +19,12 @@ namespace {
 /// Below this size, conflating the later items saves too little memory to be worth the time.
 constexpr std::size_t kLaterBytesMin = std::size_t{1} << 20U;
 
+/// The last message of a key counts like one without a key. Otherwise keys that come and go would pile up without
+/// limit.
+bool may_be_superseded(const std::byte* record) {
+    return protocol::topics::word_of(record).is_keyed() && !protocol::topics::retires_key(record);
+}
+
 }  // namespace
 
 void Conflator::Queue::add(Entry entry, const std::byte* record) {
@@ -26,7 +32,7 @@ void Conflator::Queue::add(Entry entry, const std::byte* record) {
     if (entry.item.has_records()) {
         records.resize(entry.offset + entry.item.size);
         std::memcpy(&records[entry.offset], record, entry.item.size);
-        unkeyed_bytes += protocol::topics::word_of(record).is_keyed() ? 0 : entry.item.size + sizeof(Entry);
+        unkeyed_bytes += may_be_superseded(record) ? 0 : entry.item.size + sizeof(Entry);
     }
     entries.push_back(entry);
 }
@@ -56,7 +62,7 @@ void Conflator::drop_superseded(Queue& queue, std::size_t first) {
             entry.item.has_records() ? protocol::topics::key_of(&queue.records[entry.offset]) : std::nullopt;
         if (key || (entry.item.is_message() && protocol::mutated(Mutant::r31_drops_unkeyed))) {
             seen_.reserve(1);
-            if (!seen_.insert(key.value_or(0))) {
+            if (!seen_.insert(key.value_or(0)) && !protocol::topics::retires_key(&queue.records[entry.offset])) {
                 dropped_ += entry.item.is_message() ? 1U : 0U;
                 entry.item.count = 0;
             }
@@ -114,7 +120,7 @@ Item Conflator::pop() {
     if (item.has_records()) {
         item.bytes = &pass_.records[entry.offset];
         item.second = static_cast<std::uint64_t>(std::max<std::int64_t>((entry.pushed_at - Time()).ns(), 1));
-        pass_.unkeyed_bytes -= protocol::topics::word_of(item.bytes).is_keyed() ? 0 : item.size + sizeof(Entry);
+        pass_.unkeyed_bytes -= may_be_superseded(item.bytes) ? 0 : item.size + sizeof(Entry);
     }
     return item;
 }
