@@ -8,6 +8,7 @@
 #include "tools/operate/config_reader.hpp"
 #include "tools/operate/node_printer.hpp"
 #include "tools/operate/reload_signal.hpp"
+#include "tools/session/node_kind.hpp"
 #include "tools/session/session.hpp"
 
 namespace bowline::tools {
@@ -53,9 +54,15 @@ Result<void> run(const NodeOptions& options) {
     NodePrinter printer(options.common.json, *session);
     printer.started();
     IdleBackoff idle;
+    // Naps take a tenth of a core, so a few dozen nodes on one machine would keep each other from joining.
+    const bool is_woken = uses_device(*config, "udp") || uses_device(*config, "host");
     while (!stop_requested()) {
         if (config->replicas.empty() && config->ingests.empty()) {
-            idle.turn(session->engine.poll(printer));
+            const std::size_t items = session->engine.poll(printer);
+            if (items != 0 || !is_woken ||
+                session->engine.wait_for(std::chrono::milliseconds(50)).status == WaitStatus::failed) {
+                idle.turn(items);
+            }
         } else {  // the work of replicas and ingests yields no items, and would wait for the end of a nap
             static_cast<void>(session->engine.wait_for(std::chrono::milliseconds(10)));
             session->engine.poll(printer);

@@ -122,6 +122,9 @@ with bowline.Engine(name="b", device="udp", address=":7002", peers={"a": "127.0.
         ((per_second > 0 && per_second < 400)) || fail "an idle program goes to sleep $per_second times a second"
     fi
     kill_hard waiter
+    start idle on_loopback a node
+    await_long_sleeps idle 5000
+    kill_hard idle
 }
 
 several_workers() {
