@@ -398,7 +398,7 @@ const std::array kKeys = {
                  "How fast subscribers may catch up from the journal, in bytes per second on top of the rate at which "
                  "new messages are published. The limit applies to all such subscribers together. 0: no limit.")),
     text("replicas", &Config::replicas, protocol::is_printable,
-         "a list of up to 64 topics with 2 to 5 nodes each, such as 'orders=r1,r2,r3'",
+         "a list of topics with 2 to 5 nodes each, such as 'orders=r1,r2,r3'",
          "The [replicated topics](../operate/REPLICAS.md). A node that is listed keeps a replica in its `journal`, and "
          "other nodes refuse to publish an ordinary topic of that name. Write an array in a file, or "
          "`orders=r1,r2,fills=r2,r3` with `-o`."),
