@@ -381,8 +381,10 @@ bool ReplicaEnd::handle(const topics::Item& item) {
         ReplicaOracle& oracle = world_.oracles[topic];
         expect(topic, item.second != 0 ? oracle.on_forgotten(name()) : oracle.on_ready(name(), item.number - 1));
     } else if (item.kind == Kind::unsubmitted) {
-        world_.oracles[topic].on_reported(name(), {item.number, item.second});
-        expect(topic, is_stopping_ || world_.oracles[topic].was_forced ? "" : "submissions are reported for no reason");
+        ReplicaOracle& oracle = world_.oracles[topic];
+        oracle.on_reported(name(), {item.number, item.second});
+        expect(topic,
+               is_stopping_ || oracle.was_forced || oracle.was_damaged ? "" : "submissions are reported for no reason");
     }
     return parts_.manager.publishing().table.labelled(item.label)->settings.role != topics::Role::plain;
 }

@@ -43,6 +43,15 @@ class Replicas(Case):
         self.addCleanup(process.kill)
         return process
 
+    def test_a_program_that_fills_the_table_of_topics_leaves_room_for_its_replica(self):
+        with self.node("r1", **self.replica_keys("r1"), journal_topics="orders") as engine:
+            orders = engine.publish("orders", submit=True)
+            for number in range(1021):
+                engine.publish(f"t{number}", history_bytes=65536, keys_max=1)
+            self.assertRaisesRegex(bowline.Error, "is a replica counts as two", engine.publish, "more")
+            self.replica("r2")
+            orders.wait_for_commit(orders.send(b"buy", timeout=PATIENCE), timeout=PATIENCE)
+
     def test_an_order_that_waits_too_long_expires(self):
         leader, _ = self.replica("r1"), self.replica("r2")
         with self.node("gateway") as engine:

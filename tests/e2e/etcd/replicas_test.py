@@ -2,6 +2,7 @@
 
 import base64
 import json
+import tempfile
 import threading
 import time
 
@@ -86,3 +87,51 @@ class Replicas(Cluster):
         self.etcd.call("maintenance/alarm", action="DEACTIVATE", **alarm)
         wait_for("the errors to end", lambda: not any(errors()))
         self.takes_over(*nodes)
+
+    def many(self, count, url):
+        """Returns three replicas of so many topics, once all are in sync."""
+        topics = ",".join(f"t{number}=r1,r2,r3" for number in range(count))
+        journals = self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm"))
+        nodes = [self.node(f"r{host}", host, device="udp", address=f"127.0.0.1:{7000 + host}", etcd=url, etcd_timeout="30s",
+                           journal=f"{journals}/r{host}", replicas=topics, failover_after="2s") for host in (1, 2, 3)]
+        self.await_leaders(nodes, count)
+        return nodes
+
+    def await_leaders(self, nodes, count):
+        def is_led(topic):
+            return bool(topic["leader"]) and sum(it["in_sync"] for it in topic["replicas"]) == len(nodes)
+
+        for node in nodes:
+            wait_for("all topics", lambda: sum(map(is_led, node.ask("replicas").get("topics", ()))) == count, 90)
+
+    def test_many_topics_share_their_requests(self):
+        relay, bodies = self.relay(), []
+        relay.answer = lambda path, body: bodies.append(body) or time.sleep(0.05)
+        first, *others = self.many(70, relay.url)
+        bodies.clear()
+        first.kill()
+        self.await_leaders(others, 70)
+        self.assertLess(sum(b'"MOD"' in body for body in bodies), 25)
+        bodies.clear()
+        wait_for("each record to be read", lambda: sum(body.count(b"request_range") for body in bodies) >= 2 * 70)
+        self.assertLess(len(bodies), 25)
+        for node in others:
+            self.assertNotRegex(node.log(), "force-leader|journal away")
+
+    def test_a_lost_swap_or_a_low_limit_of_etcd_fails_no_other_topic(self):
+        def rewrite_a_key(path, body):
+            compared = json.loads(body)["compare"] if b'"MOD"' in body else ()
+            if 2 <= len(compared) <= 4 and not rewritten:
+                pair, = self.etcd.call("kv/range", key=compared[0]["key"])["kvs"]
+                rewritten.append(self.etcd.call("kv/put", key=pair["key"], value=pair["value"]))
+            time.sleep(0.05)
+
+        self.etcd = self.new_etcd("--max-txn-ops=4")
+        relay, rewritten = self.relay(), []
+        first, *others = self.many(12, relay.url)
+        relay.answer = rewrite_a_key
+        first.kill()
+        self.await_leaders(others, 12)
+        self.assertTrue(rewritten)
+        self.etcd.call("maintenance/alarm", action="ACTIVATE", alarm="NOSPACE", memberID=self.etcd.answers()["header"]["member_id"])
+        wait_for("the advice", lambda: all("alarm disarm" in (it["error"] or "") for it in others[0].ask("replicas")["topics"]))

@@ -51,11 +51,13 @@ kill_replicas r2 r3
 rm -r "$work/r3"
 copy_journal r2
 replicas r1 r2
+wait_for 60 "the advice" shows r1 "does not hear 'r3',.* start a new replica under its name"
+replicas r3
 wait_for 60 "the advice" shows r1 "force-leader orders. on 'r2'"
 [[ $(ctl r1 replicas | awk '$NF == "best" { print $2 }') == r2 ]] || fail "ctl shows: $(ctl r1 replicas)"
 refuses r1 "'r2' has a better copy" force-leader orders
 ctl r2 force-leader orders >/dev/null
-await_in_sync r2 r1
+await_in_sync r2 r1 r3
 read_orders 200 | cmp - <(seq 200)
 "$BOWLINE" journal cat "$work"/r1/discarded/* orders --lines | cmp - <(seq -f 'uncommitted %g' 500)
 "$BOWLINE" journal verify "$work/r1" >"$work/verify.out"
@@ -71,7 +73,7 @@ kill_replicas r2 r3
 rm -r "$work/r3"
 copy_journal r2
 replicas r1 r2
-wait_for 60 "the advice" shows r1 'force-leader'
+wait_for 60 "the advice" shows r1 "does not hear 'r3',"
 ctl r1 force-leader orders --discard-better-copy >/dev/null
 wait_for 60 "the report" says gateway 'submissions 101 to 800 may be missing'
 await_event gateway submissions_uncertain first=101 last=800

@@ -53,5 +53,14 @@ TEST(ReplicaKeys, SayWhatIsWrong) {
     EXPECT_EQ(fault_of_replicas("device = 'host'\nreplicas = ['orders=r2,r3']"), "");
 }
 
+TEST(ReplicaKeys, OnlyTheNodesOwnTopicsCountTowardsTheLimit) {
+    std::string keys = "device = 'host'\njournal = 'j'\nreplicas = [";
+    for (int topic = 0; topic != 600; ++topic) {
+        keys += "'t" + std::to_string(topic) + (topic < 256 ? "=r1,r2'," : "=r2,r3',");
+    }
+    EXPECT_EQ(fault_of_replicas(keys + "]"), "");
+    EXPECT_NE(fault_of_replicas(keys + "'more=r1,r2']").find("at most 256"), std::string::npos);
+}
+
 }  // namespace
 }  // namespace bowline::engine

@@ -188,6 +188,13 @@ public:
         }
         return all;
     }
+    [[nodiscard]] Replication& replication() { return *manager_.replication(); }
+    /// A whole replica besides `self`, which the node serves.
+    void add_replica(const std::string& topic) {
+        ReplicaSettings settings = self.settings();
+        settings.topic = topic;
+        replication().add_replica(now, std::move(settings), journal_, *open_copy(journal_, topic, false, 5, 1));
+    }
     /// A log of Role::submissions.
     Topic& add_submissions() {
         const TopicSettings settings{.shape = {.history_bytes = 64U << 10U}, .hold_for = {}, .role = Role::submissions};

@@ -53,5 +53,45 @@ TEST(Submissions, RefusesAnExpiryWhileAReplicaIsOfAnOlderVersion) {
     EXPECT_EQ(refusal.words, (LoneReplica::Words{77, 'c'}));
 }
 
+TEST(Submissions, NoCommitWorksForADeadSubmitterAndOnlyALiveOneIsKept) {
+    LoneReplica it;
+    ReplicaSet set(it.self);
+    RecordKeeper keeper(it.self, set);
+    it.store(keeper, LoneReplica::record_of(keeper));
+    it.begin_epoch();
+    it.self.set_leads(true);
+    const InSyncSet in_sync(it.self, set, keeper);
+    Commit commit(it.self, set, keeper, in_sync);
+    Submissions submissions(it.self, set, commit, [] { return nullptr; });
+    commit.begin_at(1);
+    EXPECT_TRUE(submissions.on_frame(LoneReplica::kGateway, it.frame(FrameKind::submitter_join, {77, 1000})));
+    for (Status ack = LoneReplica::ack(0); ack.round < 2; ++ack.round) {
+        it.hear(set, LoneReplica::kB, ack);
+        it.hear(set, LoneReplica::kC, ack);
+        commit.serve();
+        submissions.serve();
+    }
+    WordWriter crowded;
+    crowded.add(1U);
+    crowded.add(std::uint64_t{0});
+    crowded.add(it.self.log().summary().histories());
+    crowded.add(Summary::kSubmittersMax);
+    for (std::size_t who = 0; who != Summary::kSubmittersMax; ++who) {
+        crowded.add(std::to_string(who));
+        crowded.bytes.resize(crowded.bytes.size() + sizeof(Summary::Latest));
+    }
+    WordReader in(crowded.bytes);
+    it.self.log().adopt(Summary::read(in));
+    for (const bool is_up : {false, true}) {
+        it.node.common->is_up[LoneReplica::kGateway] = is_up;
+        submissions.on_liveness(LoneReplica::kGateway);
+        submissions.on_heartbeat();
+        submissions.serve();
+        EXPECT_EQ(submissions.follows_each_message(), is_up);
+        EXPECT_EQ(it.self.log().live_submitters().find("gateway").has_value(), is_up);
+        submissions.check_invariants();
+    }
+}
+
 }  // namespace
 }  // namespace bowline::topics::replicas::test

@@ -49,5 +49,38 @@ TEST(ReplicaSummary, ForgetsTheSubmitterThatHasBeenSilentForLongestAndSaysSo) {
     EXPECT_EQ(read.latest("4097").at, 4098U);
 }
 
+// Guards R38.
+TEST(ReplicaSummary, RemembersAQuietSubmitterAmongTenThousandThatComeAndGo) {
+    Summary summary;
+    commit_from(summary, 1, 7);
+    for (std::uint64_t who = 10'001; who <= 20'000; ++who) {
+        commit_from(summary, who, 1);
+        if (summary.may_forget()) {
+            summary.live().see(std::to_string(who), summary.forgotten_up_to());
+            if (who % 1000 > 200) {  // they take a while to join the restarted replica
+                summary.live().see("1", summary.forgotten_up_to());
+                summary.live().see("standby", summary.forgotten_up_to());
+            }
+            summary.live().end_round();
+        }
+        if (who % 1000 == 0) {
+            WordWriter stored;
+            summary.write(stored);
+            summary.write_results(stored);
+            EXPECT_LT(stored.bytes.size(), 170'000U);
+            WordReader in(stored.bytes);
+            summary = Summary::read(in);
+            EXPECT_EQ(summary.forgotten_up_to(), summary.has_forgotten() ? summary.number() : 0) << "as from 0.5.0";
+            summary.read_results(in);
+            ASSERT_TRUE(in.is_sound());
+        }
+    }
+    EXPECT_EQ(summary.latest("1").number, 7U);
+    EXPECT_EQ(summary.known_from("standby"), 1U);
+    EXPECT_EQ(summary.latest("15905").run, 0U);
+    EXPECT_EQ(summary.known_from("15905"), summary.latest("15906").at);
+    summary.check_invariants();
+}
+
 }  // namespace
 }  // namespace bowline::topics::replicas

@@ -1,5 +1,7 @@
 #include "topics/replicas/operate/trouble.hpp"
 
+#include <string>
+
 #include <gtest/gtest.h>
 
 #include "../lone_replica.hpp"
@@ -25,23 +27,64 @@ TEST(Trouble, IsReportedOnlyOnceItHasLasted) {
     trouble.check_invariants();
 }
 
-TEST(Trouble, AFollowerWithoutARecordAdvisesToForceItsLeader) {
+/// A replica that has no leader.
+struct TroubleAdvice : testing::Test {
+    void hear(PeerIndex peer, Status status) {
+        status.settings = set.settings_hash();
+        it.hear(set, peer, status);
+    }
+    [[nodiscard]] bool says(const char* words) const { return trouble.present().find(words) != std::string::npos; }
+
     LoneReplica it;
+    ReplicaSet set{it.self};
+    RecordKeeper keeper{it.self, set};
+    const Repair repair{it.node, it.self.settings(), it.self.log()};
+    const Follower follower{it.self, set};
+    const Snapshots snapshots{it.self, set};
+    Trouble trouble{it.self, set, keeper, follower, repair, snapshots};
+};
+
+TEST_F(TroubleAdvice, WithoutARecordIsToForceTheLeaderOnceAllAreHeard) {
     it.begin_epoch();
-    ReplicaSet set(it.self);
-    RecordKeeper keeper(it.self, set);
-    const Repair repair(it.node, it.self.settings(), it.self.log());
-    const Follower follower(it.self, set);
-    const Snapshots snapshots(it.self, set);
-    const Trouble trouble(it.self, set, keeper, follower, repair, snapshots);
-    it.pass({});
     keeper.on_answer(it.now, {.topic = "orders"});
-    Status leading = LoneReplica::ack(0, Status::kLeads | Status::kLacksRecord);
-    leading.settings = set.settings_hash();
-    it.hear(set, LoneReplica::kB, leading);
-    EXPECT_EQ(trouble.present(),
-              "its record is lost, and the leader goes on, but no other can take over; start replica 'c', or else run "
-              "`bowline ctl force-leader orders` on the leader, 'b'");
+    hear(LoneReplica::kB, LoneReplica::ack(0, Status::kLeads | Status::kLacksRecord));
+    EXPECT_TRUE(says("does not hear 'c'") && !says("force-leader"));
+    hear(LoneReplica::kC, LoneReplica::ack(0, 0));
+    EXPECT_TRUE(says("'c' has not read one yet") && !says("journal away"));
+    hear(LoneReplica::kC, LoneReplica::ack(0, Status::kLacksRecord));
+    EXPECT_TRUE(says("run `bowline ctl force-leader orders` on the leader, 'b'"));
+    keeper.ask(LoneReplica::record_of(keeper));
+    EXPECT_FALSE(says("force-leader"));
+}
+
+TEST_F(TroubleAdvice, IsNotToForceWhileAReplicaCanTakeOver) {
+    it.store(keeper, LoneReplica::record_of(keeper));
+    hear(LoneReplica::kB, LoneReplica::ack(0, 0));
+    EXPECT_FALSE(says("force-leader"));
+    keeper.ask(LoneReplica::record_of(keeper));
+    EXPECT_TRUE(says("waits for the record store"));
+}
+
+TEST_F(TroubleAdvice, IsToForceOnlyOnceTheOthersAndTheStoreHaveConfirmedALoss) {
+    Record record = LoneReplica::record_of(keeper);
+    record.in_sync = {{"b", LoneReplica::kCopy + 1}};
+    it.store(keeper, record);
+    EXPECT_TRUE(says("have refused this node") && !says("force-leader") && !says("has stopped"));
+    hear(LoneReplica::kB, LoneReplica::ack(0, 0));
+    EXPECT_TRUE(says("force-leader orders --discard-better-copy` on 'b'"));
+    for (int second = 0; second != 6; ++second) {
+        EXPECT_EQ(trouble.reported(), "");
+        it.pass(Duration::s(1));
+        hear(LoneReplica::kB, LoneReplica::ack(5, 0));
+        if (second >= 4) {
+            it.store(keeper, record);
+        }
+        trouble.report();
+    }
+    EXPECT_NE(trouble.reported().find("force-leader orders` on 'b'"), std::string::npos);
+    it.pass(it.self.failover_after());
+    trouble.report();
+    EXPECT_EQ(trouble.reported(), "");
 }
 
 }  // namespace
