@@ -139,7 +139,8 @@ private:
     const std::uint64_t key_ = hash_of(settings_.topic);
     const bool had_snapshots_;
     ReplicaLog log_;
-    const Member member_{std::string(node_.name_of(node_.self())), is_in_group() ? settings_.group.copy : log_.copy()};
+    const Member member_{std::string(node_.name_of(node_.self())),
+                         is_in_group() ? settings_.group.copy : log_.state().copy};
     const Time started_at_;
     Time now_ = started_at_;
     std::uint64_t epoch_ = log_.stored_epoch();

@@ -54,7 +54,9 @@ public:
     /// This replica's. A replica of 0.4.0 would wait for its turn all the same, so it then has the usual one.
     [[nodiscard]] bool is_low_priority() const { return self_.settings().is_low_priority && old_replica() == nullptr; }
     /// See Status::kWasInSync.
-    [[nodiscard]] bool was_in_sync() const { return self_.log().in_sync_among() == hash_ && !self_.log().has_failed(); }
+    [[nodiscard]] bool was_in_sync() const {
+        return self_.log().state().in_sync_among == hash_ && !self_.log().has_failed();
+    }
 
     [[nodiscard]] const std::vector<Other>& others() const { return others_; }
     [[nodiscard]] bool is_heard(const Other& other) const {

@@ -34,7 +34,7 @@ public:
     /// Stores the state. Call just before the journal is closed.
     void end();
 
-    [[nodiscard]] std::uint64_t copy() const { return keeper_.state().copy; }
+    [[nodiscard]] const CopyState& state() const { return keeper_.state(); }
     [[nodiscard]] const Epochs& epochs() const { return epochs_; }
     /// The last; 0 if it has never had a leader.
     [[nodiscard]] std::uint64_t epoch() const { return epochs_.empty() ? 0 : epochs_.back().epoch; }
@@ -64,7 +64,6 @@ public:
     [[nodiscard]] LiveSubmitters& live_submitters() { return summary_.live(); }
     [[nodiscard]] ShownTopic& shown() { return shown_; }
     [[nodiscard]] const ShownTopic& shown() const { return shown_; }
-    [[nodiscard]] std::uint64_t in_sync_among() const { return keeper_.state().in_sync_among; }
     void set_in_sync_among(std::uint64_t replicas) { keeper_.set_in_sync_among(replicas); }
     /// See StateKeeper for these two.
     [[nodiscard]] bool is_touched() const { return keeper_.is_touched(); }
