@@ -28,6 +28,11 @@ RejectionText& operator<<(RejectionText& text, const Rejecter& by) {
 }
 
 void explain_topics_size(RejectionText& text, const SendLimits& limits, std::size_t size) {
+    if (size <= limits.message_max && size <= limits.keyed_message_max) {
+        text << "the topic's limit, which is " << limits.message_max
+             << ", since retiring a key takes 112 bytes more: shorten it, or raise the topic's option history_bytes";
+        return;
+    }
     if (size <= limits.message_max) {
         const std::size_t most =
             limits.is_submitted ? topics::replicas::kKeyedMessageMax : dataplane::topics::kKeyedMessageMax;

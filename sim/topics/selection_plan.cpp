@@ -13,7 +13,8 @@ namespace {
 
 class SelectionPlanner {
 public:
-    SelectionPlanner(std::uint64_t seed, Duration active) : random_(seed ^ 0x4B657973), active_(active) {}  // "Keys"
+    SelectionPlanner(std::uint64_t seed, Duration active)
+        : random_(seed ^ 0x4B657973), retirements_(~seed), active_(active) {}  // "Keys"
 
     bool one_in(std::uint64_t cases) { return random_.below(cases) == 0; }
 
@@ -27,6 +28,7 @@ public:
             }
         } else if (action.kind == Action::Kind::publish && action.topic.keys == 0 && !one_in(3)) {
             action.topic.keys = static_cast<std::uint32_t>(1 + random_.below(8));
+            action.topic.latest.is_retired = retirements_.below(4) == 0;
         }
     }
     std::vector<Action> take_added() { return std::move(added_); }
@@ -70,6 +72,7 @@ private:
     }
 
     protocol::Random random_;
+    protocol::Random retirements_;
     const Duration active_;
     std::vector<Action> added_;
 };
