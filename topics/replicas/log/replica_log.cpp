@@ -158,8 +158,8 @@ void ReplicaLog::notice_failure() {
         failure_ = jobs_->failure;
     } else if (stage_ != nullptr && stage_->journal->state == JournalLink::State::failed) {
         failure_ = stage_->journal->error();
-    } else if (holes().has_failed()) {
-        failure_ = holes().failure();
+    } else if (files_.holes->has_failed()) {
+        failure_ = files_.holes->failure();
     } else if (keeper_.fault() != nullptr && !keeper_.fault()->may_pass()) {
         failure_ = keeper_.fault()->message;
     } else {
