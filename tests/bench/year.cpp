@@ -65,7 +65,7 @@ void await(const char* what, const auto& turn, const auto& is_done) {
 Config config_of(const std::string& name) {
     Config config;
     config.name = name;
-    config.device = "host:group";
+    config.device = "host:./group";
     config.control_socket = "none";
     return config;
 }

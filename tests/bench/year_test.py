@@ -1,4 +1,4 @@
-"""Puts a year of peer names, topics and message keys through three replicas and a subscriber, few of them alive at once.
+"""Puts a year of peer names, topics and message keys through three replicas and a subscriber, few alive at once.
 What those four nodes use must be level over the second half. Guards R49.
 
 Their settings are the defaults, apart from metrics and the journals' retention, without which files have to grow.
