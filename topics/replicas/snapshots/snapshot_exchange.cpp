@@ -14,6 +14,12 @@ namespace {
 
 constexpr std::size_t kPieceHeaderBytes = 16;
 
+/// About a window of packets. The simulator's logs are small, and its snapshots should have several pieces too.
+std::uint32_t snapshot_piece_bytes(const ReplicaSettings& settings) {
+    constexpr std::uint32_t kMost = 1U << 20U;
+    return settings.history_bytes > kMost ? kMost : settings.history_bytes / 64U;
+}
+
 /// The file's size, the piece's size, and the piece. The note follows the last one.
 journal::Outcome<std::vector<std::byte>> read_snapshot_piece(journal::Disk& disk, const std::string& log, SnapshotId id,
                                                              std::uint64_t offset, std::uint64_t bytes_max) {
@@ -178,11 +184,10 @@ bool SnapshotExchange::on_frame(PeerIndex peer, const Frame& frame) {
     }
     Request& request = requests_[peer];
     request.serial = word(0);
-    request.answer.start_bulk(self_.log().files(), [id = SnapshotId{word(1), word(2)}, offset = word(3),
-                                                    bytes = std::min(self_.settings().history_bytes / 16U, 1U << 20U)](
-                                                       journal::Disk& disk, const std::string& log) {
-        return read_snapshot_piece(disk, log, id, offset, bytes);
-    });
+    request.answer.start_bulk(
+        self_.log().files(),
+        [id = SnapshotId{word(1), word(2)}, offset = word(3), bytes = snapshot_piece_bytes(self_.settings())](
+            journal::Disk& disk, const std::string& log) { return read_snapshot_piece(disk, log, id, offset, bytes); });
     return true;
 }
 

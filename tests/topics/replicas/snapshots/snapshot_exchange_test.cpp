@@ -162,17 +162,17 @@ TEST_F(SnapshotExchangeTest, AFetchEndsWithoutBlameIfItsReplicaGoesAway) {
 }
 
 TEST_F(SnapshotExchangeTest, SendsAFileInBoundedPiecesAndAnEmptyOneForWhatItLacks) {
-    std::vector<std::byte> file(4104);
-    file[4096] = std::byte{9};
+    std::vector<std::byte> file(1032);
+    file[1024] = std::byte{9};
     it.disk.put(snapshot_path(it.path(), kTen), file);
     const auto words_of = [](const std::vector<std::byte>& piece) {
         return Words{piece.size(), word_in(piece, 0), word_in(piece, 1), word_in(piece, 2)};
     };
     EXPECT_TRUE(list(LoneReplica::kB, 0));
     EXPECT_EQ(words_of(piece_of(11, 0)), (Words{16, 0, 0, 0}));
-    EXPECT_EQ(words_of(piece_of(10, 0)), (Words{16 + 4096, 4104, 4096, 0}));
-    EXPECT_EQ(words_of(piece_of(10, 4096)), (Words{16 + 8, 4104, 8, 9}));
-    EXPECT_EQ(words_of(piece_of(10, UINT64_MAX)), (Words{16, 4104, 0, 0}));
+    EXPECT_EQ(words_of(piece_of(10, 0)), (Words{16 + 1024, 1032, 1024, 0}));
+    EXPECT_EQ(words_of(piece_of(10, 1024)), (Words{16 + 8, 1032, 8, 9}));
+    EXPECT_EQ(words_of(piece_of(10, UINT64_MAX)), (Words{16, 1032, 0, 0}));
     EXPECT_TRUE(exchange.is_sending(kTen));
     EXPECT_FALSE(exchange.is_sending({11, kHistory}));
     pass(wait / 4);
