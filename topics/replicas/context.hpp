@@ -141,7 +141,7 @@ struct Context {
     topics::Agenda& agenda;
     topics::FiguresLock& lock;
     std::pmr::memory_resource* memory;  ///< see TopicContext
-    const topics::FeedTable& feeds;
+    topics::FeedTable& feeds;
     std::shared_ptr<CommonState> common = std::make_shared<CommonState>(CommonState{std::vector(self() + 1U, true)});
     std::size_t unit = 0;
     ReplicaMask mask = 0;  ///< by which others call a replica's unit

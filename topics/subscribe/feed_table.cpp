@@ -75,7 +75,7 @@ Feed* FeedTable::add_feed(PeerIndex peer, std::string_view name) {
 }
 
 void FeedTable::note_idle(const Feed& feed) {
-    if (!feed.is_replicated && !is_idle_[feed.label]) {
+    if ((!feed.is_replicated || feed.subscription == 0) && !is_idle_[feed.label]) {
         idle_.push_back(feed.label);
         is_idle_[feed.label] = true;
         look_by(has_idle_surplus() ? Time() : Time::never());
@@ -85,7 +85,8 @@ void FeedTable::note_idle(const Feed& feed) {
 void FeedTable::free(Feed& feed) {
     const Label label = free_.emplace_back(feed.label);
     Source& its = sources_[feed.peer];
-    its.by_name.erase(feed.name);
+    (feed.is_replicated ? replicated_ : its.by_name).erase(feed.name);
+    choosing_.erase(label);
     if (its.feed_of(feed.topic) == &feed) {
         its.feeds[feed.topic] = nullptr;
         its.owes_close[feed.topic] = !protocol::mutated(protocol::Mutant::r49_close_forgotten);

@@ -122,7 +122,8 @@ public:
     void check_invariants() const;
 
     Limits limits;
-    WorkBudget budget;  ///< for the rounds that look_by() asks for
+    bool keeps_replicated = false;  ///< the node runs a service, which follows its input without a subscription
+    WorkBudget budget;              ///< for the rounds that look_by() asks for
 
 private:
     [[nodiscard]] Feed* add_feed(PeerIndex peer, std::string_view name);

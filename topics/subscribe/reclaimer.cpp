@@ -10,7 +10,10 @@ namespace bowline::topics {
 /// An ingest keeps a pointer to the feed that reads its log in place.
 bool Reclaimer::is_needed(const Feed& feed) const {
     const Source& source = feeds_.source(feed.peer);
-    return feed.is_replicated || feed.state != Feed::State::closed || feed.log.in_place != nullptr ||
+    if (feed.is_replicated && (feeds_.keeps_replicated || subscriptions_.reader_of(feed.name) != 0)) {
+        return true;
+    }
+    return feed.state != Feed::State::closed || feed.log.in_place != nullptr ||
            (feed.subscription != 0 && source.feed_of(feed.topic) == &feed && !source.has_stopped);
 }
 
@@ -24,6 +27,7 @@ bool Reclaimer::try_free(Feed& feed) {
     uploads_.forget(feed);
     opener_.forget(feed);
     endings_.forget_end(feed);
+    replicas_.forget(feed);
     if (feed.selection != nullptr) {
         std::erase(feed.selection->shared.feeds, &feed);
         feed.selection = nullptr;

@@ -72,6 +72,7 @@ const Offer* ReplicaChoice::offer_of(const Feed& feed, PeerIndex peer, TopicId t
 bool ReplicaChoice::choose(Feed& feed) {
     const std::uint64_t subscription = subscriptions_.reader_of(feed.name);
     if (subscription == 0) {
+        feeds_.note_idle(feed);
         return true;
     }
     const auto merit_of = [&](PeerIndex peer, TopicId topic) {

@@ -39,6 +39,7 @@ public:
     [[nodiscard]] bool watches_log_of(PeerIndex peer) const;
     /// Its feeds have left that replica.
     void forget(PeerIndex peer);
+    void forget(const Feed& feed) { by_feed_.erase(feed.label); }
     /// Chooses replicas, watches leaders, and answers the replicas that are stopping.
     void serve(Time now);
     [[nodiscard]] const LeaderWatch& leader_of(const Feed& feed) const { return by_feed_.at(feed.label).leader; }

@@ -179,6 +179,19 @@ TEST_F(Releasing, TheLimitCountsOnlyLiveFeeds) {
     EXPECT_NE(feeds.feed_of(0, 1), nullptr);
 }
 
+TEST_F(Releasing, AReplicatedTopicCountsUntilItsSubscriptionIsCancelled) {
+    feeds.limits = {.feeds = 1};
+    Subscribing& side = node.manager.subscribing();
+    side.replicas.expect("md.orders");
+    node.poll();
+    EXPECT_TRUE(feeds.is_full());
+    side.cancel(id);
+    node.poll();
+    node.poll();
+    EXPECT_EQ(feeds.size(), 0U);
+    EXPECT_EQ(feeds.find_replicated("md.orders"), nullptr);
+}
+
 TEST_F(Releasing, APublisherLogsItsSubscribersLimit) {
     node.publish(false);
     node.receive({.kind = FrameKind::close, .flags = protocol::topics::kCloseNoRoom, .a = 65'536});

@@ -14,7 +14,9 @@ namespace bowline::topics::replicas {
 class ServiceInput {
 public:
     /// `results`: the name of the topic to which the service submits. Both outlive this.
-    ServiceInput(const Context& node, const std::string& results) : node_(node), results_(results) {}
+    ServiceInput(const Context& node, const std::string& results) : node_(node), results_(results) {
+        node.feeds.keeps_replicated = true;
+    }
 
     /// Empty while it is not known.
     [[nodiscard]] std::string_view name() const { return feed_ != nullptr ? feed_->name : std::string_view(); }
