@@ -3,16 +3,15 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include "engine/api/peer_group.hpp"
+#include "engine/c/batch_names.hpp"
 #include "engine/c/handler.hpp"
 #include "engine/c/handles.hpp"
 
@@ -40,7 +39,7 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
         batch.payloads.insert(batch.payloads.end(), bytes, bytes + message->length);
         const bowline::Message& part = *bowline::c_abi::poller_of(*message).current;
         if (const std::string_view topic = part.topic(); !topic.empty()) {
-            return batch.add_published(*message, part, batch.number_of(topic));
+            return batch.add_published(*message, part, batch.names.number_of_topic(topic));
         }
         const int32_t kind = !part.is_first() ? -3 : part.remaining() != 0 ? -2 : -1;
         batch.items.push_back(
@@ -76,7 +75,7 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
         entry.first = event->first;
         entry.last = event->last;
         entry.kind = static_cast<int32_t>(event->kind);
-        entry.topic = topic != nullptr ? batch.number_of(topic) : 0;
+        entry.topic = topic != nullptr ? batch.names.number_of_topic(topic) : 0;
         entry.certainty = event->certainty;
         entry.down = event->down;
         batch.entries.push_back(entry);
@@ -98,9 +97,7 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
         batch.details.back() = detail;
         batch.details.back().flags |= known.retires_key() ? uint64_t{BOWLINE_BATCH_RETIRES_KEY} : 0;
         if (detail.submission_number != 0) {
-            const uint32_t topic = batch.latest_topic;
-            batch.details.back().submitter = batch.number_of(known.submitter());
-            batch.latest_topic = topic;
+            batch.details.back().submitter = batch.names.number_of(known.submitter());
         }
     }
     static void on_event(void* context, const bowline_event* event) {
@@ -111,11 +108,11 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
         // The Python package of 0.3.0 takes `down` for a bowline_down in every event that it does not know.
         if (topic != nullptr && event->kind >= BOWLINE_EVENT_TOPIC_ENDED) {
             item.down = event->certainty;
-            item.certainty = batch.number_of(topic);
+            item.certainty = batch.names.number_of_topic(topic);
         } else if (topic != nullptr && event->kind >= BOWLINE_EVENT_SUBSCRIPTION_DENIED) {
-            item.last = batch.number_of(topic);
+            item.last = batch.names.number_of_topic(topic);
         } else if (topic != nullptr) {
-            item.down = batch.number_of(topic);
+            item.down = batch.names.number_of_topic(topic);
         }
         batch.items.push_back(item);
     }
@@ -135,23 +132,11 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
         entry.send_time_ns = bowline::c_abi::unix_ns_of(known.send_time());
         entry.flags |= key && entry.send_time_ns != 0 && known.retires_key() ? uint32_t{BOWLINE_BATCH_RETIRES_KEY} : 0;
         entry.submission_number = known.submission_number();
-        entry.submitter = entry.submission_number != 0 ? number_of(known.submitter()) : 0;
-        entry.topic = number_of(topic);
+        entry.submitter = entry.submission_number != 0 ? names.number_of(known.submitter()) : 0;
+        entry.topic = names.number_of_topic(topic);
     }
     [[nodiscard]] bool has_entries() const { return handler.on_event == on_event_as_entry; }
     [[nodiscard]] std::size_t count() const { return has_entries() ? entries.size() : items.size(); }
-    /// The batch has numbers and names of its own, since it may outlive an engine, or serve several.
-    uint32_t number_of(std::string_view topic) {
-        if (latest_topic == 0 || topics[latest_topic - 1] != topic) {
-            auto found = topic_numbers.find(topic);
-            if (found == topic_numbers.end()) {
-                const std::string& name = topics.emplace_back(topic);
-                found = topic_numbers.emplace(name, static_cast<uint32_t>(topics.size())).first;
-            }
-            latest_topic = found->second;
-        }
-        return latest_topic;
-    }
 
     bowline_handler handler = {sizeof(bowline_handler), this, on_message, on_event};
     std::vector<bowline_batch_item> items;
@@ -159,9 +144,7 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
     std::vector<std::byte> payloads;
     std::vector<bowline_batch_detail> details;  ///< until it is taken, only up to the last item that has one
     bool is_taken = false;
-    std::deque<std::string> topics;
-    std::unordered_map<std::string_view, uint32_t> topic_numbers;
-    uint32_t latest_topic = 0;  ///< messages come in runs
+    bowline::c_abi::BatchNames names;
 };
 
 namespace {
@@ -278,7 +261,7 @@ bowline_status bowline_batch_take(bowline_batch* batch, bowline_batch_content* c
 }
 
 const char* bowline_batch_topic(const bowline_batch* batch, uint32_t number) {
-    return batch != nullptr && number - 1 < batch->topics.size() ? batch->topics[number - 1].c_str() : nullptr;
+    return batch != nullptr ? batch->names.text_of(number) : nullptr;
 }
 
 bowline_status bowline_engine_collect(bowline_engine* engine, bowline_batch* batch, size_t limit, size_t* count) {

@@ -124,7 +124,8 @@ const bowline_handler* bowline_batch_handler(bowline_batch* batch);
 bowline_status bowline_batch_take(bowline_batch* batch, bowline_batch_content* content);
 /**
  * Returns the name of the topic that has this number in the batch's items, or NULL. Topic numbers start at 1. The
- * numbers and the names are valid for the batch's lifetime.
+ * names are valid for the batch's lifetime. So are the numbers, until the batch has met 8,388,607 names. After that,
+ * a new name takes the number of one that has not occurred while the last four million came.
  */
 const char* bowline_batch_topic(const bowline_batch* batch, uint32_t number);
 
