@@ -92,8 +92,9 @@ class Replicas(Cluster):
         """Returns three replicas of so many topics, once all are in sync."""
         topics = ",".join(f"t{number}=r1,r2,r3" for number in range(count))
         journals = self.enterContext(tempfile.TemporaryDirectory(dir="/dev/shm"))
-        nodes = [self.node(f"r{host}", host, device="udp", address=f"127.0.0.1:{7000 + host}", etcd=url, etcd_timeout="30s",
-                           journal=f"{journals}/r{host}", replicas=topics, failover_after="2s") for host in (1, 2, 3)]
+        nodes = [self.node(f"r{host}", host, device="udp", address=f"127.0.0.1:{7000 + host}", etcd=url,
+                           etcd_timeout="30s", journal=f"{journals}/r{host}", replicas=topics, failover_after="2s")
+                 for host in (1, 2, 3)]
         self.await_leaders(nodes, count)
         return nodes
 
@@ -133,5 +134,7 @@ class Replicas(Cluster):
         first.kill()
         self.await_leaders(others, 12)
         self.assertTrue(rewritten)
-        self.etcd.call("maintenance/alarm", action="ACTIVATE", alarm="NOSPACE", memberID=self.etcd.answers()["header"]["member_id"])
-        wait_for("the advice", lambda: all("alarm disarm" in (it["error"] or "") for it in others[0].ask("replicas")["topics"]))
+        self.etcd.call("maintenance/alarm", action="ACTIVATE", alarm="NOSPACE",
+                       memberID=self.etcd.answers()["header"]["member_id"])
+        wait_for("the advice", lambda: all("alarm disarm" in (it["error"] or "")
+                                           for it in others[0].ask("replicas")["topics"]))
