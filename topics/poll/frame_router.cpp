@@ -142,6 +142,9 @@ bool FrameRouter::release(PeerIndex peer, std::uint64_t incarnation) {
     publishing_.release(peer, incarnation);
     list_answering_->on_new_stream(peer);
     list_asking_->forget(peer);
+    if (replication_ != nullptr) {
+        replication_->forget_peer(peer);
+    }
     const bool has_no_feeds = subscribing_.reclaimer().release(peer);
     node_.outbox.forget(peer);
     return has_no_feeds;

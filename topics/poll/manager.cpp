@@ -97,9 +97,6 @@ bool TopicManager::is_cancelled(std::uint64_t subscription) const {
         !mailboxes_.release_peer(peer)) {
         return false;
     }
-    if (replication_ != nullptr) {
-        replication_->forget_peer(peer);
-    }
     return !has_its_items();
 }
 
