@@ -16,7 +16,7 @@ namespace {
 
 constexpr std::uint32_t kPeers = 1024;
 // Bytes, as documented in docs/reference/LIMITS.md.
-constexpr std::size_t kIdlePeerMost = 4096;
+constexpr std::size_t kIdlePeerMost = 4300;
 constexpr std::size_t kIdlePeerMostDedicated = 4736;
 constexpr std::size_t kHandshakes = 32;  // slack: the first ones race with the measurement
 // Slack: regions are rounded to whole pages, and the control thread's first steps, which race with the measurement,

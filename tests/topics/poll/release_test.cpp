@@ -106,9 +106,9 @@ TEST_F(Releasing, ATopicThatHasEndedMeanwhileIsReported) {
     read_and_lose_peer();
     meet("peer", 1);
     const std::vector<Item> items = end(7, 10);
-    ASSERT_EQ(items.size(), 3U);
-    EXPECT_TRUE(items[1].kind == Kind::gap && items[1].number == 2 && items[1].second == 9);
-    EXPECT_EQ(items[2].kind, Kind::ended);
+    ASSERT_EQ(items.size(), 2U) << "its start has been told already";
+    EXPECT_TRUE(items[0].kind == Kind::gap && items[0].number == 2 && items[0].second == 9);
+    EXPECT_EQ(items[1].kind, Kind::ended);
 }
 
 TEST_F(Releasing, ADroppedPositionIsReportedAndRepeatsNothing) {
