@@ -99,4 +99,5 @@ if __name__ == "__main__":
         unittest.main()
     with tempfile.TemporaryDirectory() as scratch:
         subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", f"-o{scratch}/slow.so"], input=SLOW.encode(), check=True)
+        os.environ.pop("MALLOC_PERTURB_", None)  # with meson's setting, malloc writes to all that it hands out
         sys.exit(subprocess.call([sys.executable, *sys.argv], env=os.environ | {"LD_PRELOAD": f"{scratch}/slow.so"}))

@@ -51,7 +51,7 @@ TEST(Explore, AScenarioOfASeedIsTheSameFromItsFile) {
 }
 
 TEST(Explore, EveryActionAndFaultOfTheLanguageOccurs) {
-    std::set<Action::Kind> kinds;
+    std::set<std::string> unused(kActionWords.begin(), kActionWords.end());
     std::set<PacketKind> packets;
     std::set<std::size_t> sizes;
     for (std::uint64_t seed = 1; seed <= 500; ++seed) {
@@ -59,17 +59,16 @@ TEST(Explore, EveryActionAndFaultOfTheLanguageOccurs) {
         sizes.insert(scenario.nodes.size());
         for (const Statement& statement : scenario.statements) {
             if (const auto* action = std::get_if<Action>(&statement.what)) {
-                kinds.insert(action->kind);
+                unused.erase(name_of(action->kind));
                 packets.insert(action->packet);
             }
         }
     }
     EXPECT_EQ(sizes, (std::set<std::size_t>{2, 3, 4, 5}));
     EXPECT_EQ(packets.size(), 17U) << "any, and each of sixteen";
-    // `withdraw` is unused, because the key of that name picks the messages. `remove` and `add` change the
-    // configuration, as the tests of members do. `replace` and `return` have scenarios of their own, and
-    // `replicas` has seeds of its own.
-    EXPECT_EQ(kinds.size(), kActionWords.size() - 6);
+    // `withdraw` is unused, because the key of that name picks the messages. `replace` and `return` have scenarios of
+    // their own, and `replicas` has seeds of its own.
+    EXPECT_EQ(unused, (std::set<std::string>{"withdraw", "replace", "return", "replicas"}));
 }
 
 TEST(Explore, SomeNodesOfSomeSeedsHaveSwift) {
