@@ -120,7 +120,7 @@ void ReplicaPlanner::disturb(std::uint64_t time) {
         at(time, "disk " + node + " restore");
         restart(end, node);
     } else if (kind == 5 || kind == 6) {
-        at(time, "pause " + node);
+        at(time, (kind == 6 && time % 2 == 0 ? "busy " : "pause ") + node);
         at(end, "resume " + node);
     } else if (kind >= 7 && kind <= 9) {
         cut(time, end, node);

@@ -67,8 +67,8 @@ TEST(Explore, EveryActionAndFaultOfTheLanguageOccurs) {
     EXPECT_EQ(sizes, (std::set<std::size_t>{2, 3, 4, 5}));
     EXPECT_EQ(packets.size(), 17U) << "any, and each of sixteen";
     // `withdraw` is unused, because the key of that name picks the messages. `replace` and `return` have scenarios of
-    // their own, and `replicas` has seeds of its own.
-    EXPECT_EQ(unused, (std::set<std::string>{"withdraw", "replace", "return", "replicas"}));
+    // their own, and `replicas` and `busy` occur in the seeds of replicas.
+    EXPECT_EQ(unused, (std::set<std::string>{"withdraw", "replace", "return", "replicas", "busy"}));
 }
 
 TEST(Explore, SomeNodesOfSomeSeedsHaveSwift) {
