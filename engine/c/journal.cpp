@@ -108,7 +108,8 @@ bowline_status fill_journal_entry(bowline_journal_entry& entry, const bowline::J
                                         .log_index = found.log_index,
                                         .submitter = submitter.data(),
                                         .submitter_length = submitter.size(),
-                                        .submission_number = submitter.empty() ? 0 : found.submission_number()});
+                                        .submission_number = submitter.empty() ? 0 : found.submission_number(),
+                                        .retires_key = found.send_time && found.retires_key() ? 1U : 0U});
 }
 
 template <typename Read>

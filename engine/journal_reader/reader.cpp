@@ -59,6 +59,11 @@ std::string_view JournalEntry::submitter_node() const {
 
 std::uint64_t JournalEntry::submission_number() const { return submission_around(*this).number; }
 
+bool JournalEntry::retires_key() const {
+    return kind == Kind::message && key && send_time &&
+           protocol::topics::retires_key(bytes.data() - protocol::topics::RecordWord::of(0, true).message_offset());
+}
+
 struct detail::JournalReaderState {
     /// Changes nothing if it fails.
     journal::Outcome<void> open(const std::string& path) {

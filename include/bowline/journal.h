@@ -127,6 +127,7 @@ typedef struct bowline_journal_entry {
     const char* submitter;
     size_t submitter_length;    /**< the size of that name; 0 if there is no submitter */
     uint64_t submission_number; /**< the number that the submitter has given the message, or 0 */
+    uint64_t retires_key;       /**< 1 or 0, as from bowline_message_retires_key() */
 } bowline_journal_entry;
 
 /** The bits in the `flags` of a batch. */

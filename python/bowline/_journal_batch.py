@@ -69,7 +69,8 @@ class BatchStruct(ctypes.Structure):
 
 def batch_of_one(entry: EntryStruct) -> JournalBatch:
     values = (entry.number, entry.send_time_ns if entry.has_send_time else entry.time_ns, entry.key,
-              entry.has_key * JournalBatch.HAS_KEY | entry.has_send_time * JournalBatch.HAS_SEND_TIME, entry.log_index)
+              entry.has_key * JournalBatch.HAS_KEY | entry.has_send_time * JournalBatch.HAS_SEND_TIME
+              | entry.retires_key * JournalBatch.RETIRES_KEY, entry.log_index)
     numbers, times, keys, flags, logs = (_view(struct.pack(code, it), code) for it, code in zip(values, _FORMATS))
     return JournalBatch(numbers, times, keys, flags, logs, _view(struct.pack("2Q", 0, entry.length), "Q"),
                         entry.payload())

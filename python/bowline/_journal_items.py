@@ -32,6 +32,7 @@ class _TimeOfStamped(int):
     send_time_ns: int
     submitter: str | None = None
     submission_number: int | None = None
+    retires_key = False
 
 
 class JournalMessage(NamedTuple):
@@ -67,6 +68,11 @@ class JournalMessage(NamedTuple):
     def submission_number(self) -> int | None:
         """The number that its submitter has given it."""
         return getattr(self.time_ns, "submission_number", None)
+
+    @property
+    def retires_key(self) -> bool:
+        """Whether it is the last of its key: see Publisher.retire_key()."""
+        return getattr(self.time_ns, "retires_key", False)
 
 
 class JournalGap(NamedTuple):
@@ -118,7 +124,8 @@ class EntryStruct(ctypes.Structure):
                 ("epoch", c_uint64), ("time_ns", c_int64), ("data", c_void_p), ("length", c_size_t),
                 ("file", c_char_p), ("key", c_uint64), ("has_key", c_uint32), ("reserved", c_uint32),
                 ("send_time_ns", c_int64), ("has_send_time", c_uint32), ("log_index", c_uint32),
-                ("submitter", c_void_p), ("submitter_length", c_size_t), ("submission_number", c_uint64)]
+                ("submitter", c_void_p), ("submitter_length", c_size_t), ("submission_number", c_uint64),
+                ("retires_key", c_uint64)]
 
     def __init__(self) -> None:
         super().__init__(ctypes.sizeof(EntryStruct))
@@ -132,6 +139,8 @@ class EntryStruct(ctypes.Structure):
     def stamped_time(self) -> int:
         time_ns = _TimeOfStamped(self.time_ns)
         time_ns.send_time_ns = self.send_time_ns
+        if self.retires_key:
+            time_ns.retires_key = True
         if self.submitter_length:
             time_ns.submitter = ctypes.string_at(self.submitter, self.submitter_length).decode(errors="replace")
             time_ns.submission_number = self.submission_number

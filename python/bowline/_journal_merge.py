@@ -40,6 +40,11 @@ class MergedMessage(NamedTuple):
         return getattr(self.time_ns, "submission_number", None)
 
     @property
+    def retires_key(self) -> bool:
+        """Whether it is the last of its key: see Publisher.retire_key()."""
+        return getattr(self.time_ns, "retires_key", False)
+
+    @property
     def time(self) -> datetime:
         """`time_ns` in UTC."""
         return datetime_of(self.time_ns)
@@ -134,7 +139,7 @@ class MergedJournalReader(Reading[MergedMessage, _Report]):
     def _message(self) -> MergedMessage:
         entry = self._entry
         return MergedMessage(entry.number, entry.payload(), entry.epoch, entry.key if entry.has_key else None,
-                             entry.stamped_time() if entry.submitter_length else entry.time_ns,
+                             entry.stamped_time() if entry.submitter_length or entry.retires_key else entry.time_ns,
                              entry.send_time_ns if entry.has_send_time else None, self.logs[entry.log_index])
 
     def _report(self, handle: c_void_p) -> _Report:

@@ -114,6 +114,8 @@ pub struct JournalMessage<'a> {
     pub send_time: Option<SystemTime>,
     /// Who has submitted it, if its topic is replicated.
     pub submission: Option<Submission>,
+    /// Whether it is the last message of its key.
+    pub retires_key: bool,
 }
 
 /// What a reader finds. It borrows from the reader until the next call.
@@ -187,6 +189,7 @@ unsafe fn read_entry<'a>(
             time: system_time(raw.time_ns),
             send_time: (raw.has_send_time != 0).then(|| system_time(raw.send_time_ns)),
             submission: Submission::named(submitter, raw.submission_number),
+            retires_key: raw.retires_key != 0,
         }),
         2 => Entry::Gap { numbers: raw.number..=raw.last, cause: GapCause::from_raw(raw.cause), file },
         3 => Entry::Rewound { numbers: raw.number..=raw.last },

@@ -218,6 +218,7 @@ pub struct bowline_journal_entry {
     pub submitter: *const c_char,
     pub submitter_length: usize,
     pub submission_number: u64,
+    pub retires_key: u64,
 }
 
 #[repr(C)]

@@ -124,7 +124,8 @@ fn keys_come_and_go() {
 #[test]
 fn a_retired_key_makes_room() {
     let folder = Folder::new();
-    let engine = folder.start("a", &[]);
+    let journal = folder.0.join("journal");
+    let engine = folder.start("a", &[("journal", journal.to_str().unwrap())]);
     engine.subscribe("t").unwrap();
     let topic = engine.publish_with("t", &PublishOptions::new().keys_max(1)).unwrap();
     topic.send_keyed(1, "quote").unwrap();
@@ -133,6 +134,12 @@ fn a_retired_key_makes_room() {
     topic.open_sender(4096).unwrap().retire_key(2, "expired", Duration::ZERO).unwrap();
     let marks = receive(&engine, 4, |it| (it.retires_key(), it.hold().unwrap().retires_key()));
     assert_eq!(marks, [(false, false), (true, true), (false, false), (true, true)]);
+    topic.request_sync().unwrap();
+    until(|| engine.poll(|_| {}).is_ok() && topic.status().unwrap().synced == 4);
+    let mut reader = JournalReader::open(&journal, "t", None).unwrap();
+    for (mark, _) in marks {
+        assert!(matches!(reader.read().unwrap(), Some(Entry::Message(it)) if it.retires_key == mark));
+    }
 }
 
 #[test]

@@ -53,6 +53,14 @@ class Published(Nodes):
                     self.assertEqual(await quotes.retire_key_async(key, b"expired"), 2 * key)
         asyncio.run(run())
 
+    def test_each_reader_of_a_journal_shows_the_mark(self):
+        with self.feed() as feed:
+            quotes = feed.publish("md", timestamps=True)
+            quotes.send(b"bid", key=1), quotes.retire_key(1, b"expired"), quotes.send(b"news")
+        for kind in bowline.JournalReader, bowline.MergedJournalReader:
+            with kind(self.folder + "/journal", "md") as reader:
+                self.assertEqual([it.retires_key for it in reader], [False, True, False])
+
     def test_a_long_journal_is_read_while_messages_are_delivered(self):
         with self.feed() as feed:
             quotes = feed.publish("md")

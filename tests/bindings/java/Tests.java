@@ -632,6 +632,10 @@ final class Tests {
             return marks.size() == 4;
         }, b);
         expect(marks, List.of(false, true, false, true));
+        stopA();
+        try (JournalReader reader = JournalReader.open(journal, "md")) {
+            marks.forEach(mark -> expect(reader.next().retiresKey(), mark));
+        }
     }
 
     /** A subscriber from now may also get what was sent just before (R15), so the log overwrites the two. */

@@ -30,8 +30,8 @@ int main(void) {
     STORED("EPOCH", epoch), STORED("TIME", time_ns), STORED("DATA", data), STORED("LENGTH", length);
     STORED("FILE", file), STORED("KEY", key), STORED("HAS_KEY", has_key), STORED("SEND_TIME", send_time_ns);
     STORED("LOG_INDEX", log_index), STORED("SUBMITTER", submitter), STORED("SUBMITTER_LENGTH", submitter_length);
-    STORED("SUBMISSION_NUMBER", submission_number);
-    SAVED("POSITION", position), SAVED("STATE", state), SAVED("LENGTH", length);
+    STORED("SUBMISSION_NUMBER", submission_number), STORED("RETIRES_KEY", retires_key);
+    SAVED("POSITION", position), SAVED("LENGTH", length);
     say("Dispatcher", "ITEM_BYTES", sizeof(bowline_item)), say("Dispatcher", "CONTENT", offsetof(bowline_item, as));
     say("Peer", "HANDLED", offsetof(bowline_peer_status, handled));
     say("Publisher", "SYNCED", offsetof(bowline_publisher_status, synced));

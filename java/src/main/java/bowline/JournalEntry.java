@@ -3,7 +3,7 @@ package bowline;
 /** What a journal reader has found. It is valid until the next call on that reader. Only a message has bytes. */
 public final class JournalEntry extends Payload {
     // The size of a bowline_journal_entry, and the offsets of its fields.
-    static final int STRUCT_BYTES = 128;
+    static final int STRUCT_BYTES = 136;
     private static final int KIND = 8;
     private static final int CAUSE = 12;
     private static final int NUMBER = 16;
@@ -20,6 +20,7 @@ public final class JournalEntry extends Payload {
     private static final int SUBMITTER = 104;
     private static final int SUBMITTER_LENGTH = 112;
     private static final int SUBMISSION_NUMBER = 120;
+    private static final int RETIRES_KEY = 128;
     private static final Kind[] KINDS = Kind.values();
     private static final Cause[] CAUSES = Cause.values();
 
@@ -125,6 +126,11 @@ public final class JournalEntry extends Payload {
     /** Returns the message key, or 0 if there is none. */
     public long key() {
         return fields().getLong(KEY);
+    }
+
+    /** Returns whether the message is the last of its key, as {@link Message#retiresKey} does. */
+    public boolean retiresKey() {
+        return fields().getLong(RETIRES_KEY) != 0;
     }
 
     /** Returns who has submitted the message of a replicated topic, or null. */
