@@ -158,8 +158,8 @@ void Membership::warn_of_full_members(Time now, Plan& plan) {
             due_at_ = earlier(due_at_, warn_at);
         } else if (!before->second.is_known_full) {
             log(LogLevel::warning,
-                fmt::format("'{}' has no room for this node: all its {} peer slots are in use; raise "
-                            "`peers_max` there and restart it",
+                fmt::format("'{}' has no room for this node: all its {} peer slots are in use; a dead peer's is free "
+                            "after `retain_time`; otherwise raise `peers_max` there and restart it",
                             name, member.entry.full_at));
         }
     }

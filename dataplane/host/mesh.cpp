@@ -467,7 +467,8 @@ void Mesh::on_place(std::uint32_t number) {
         const std::uint16_t slots = received.greeting.lane;  // 0 from releases up to 0.5.0
         report(describe_socket(place.assignment.name) + " has no room for this node: all its " +
                (slots != 0 ? std::to_string(slots) + " " : "") +
-               "peer slots are in use; raise `peers_max` there and restart it");
+               "peer slots are in use; a dead peer's is free after `retain_time`; otherwise raise `peers_max` there "
+               "and restart it");
     }
 }
 

@@ -311,8 +311,9 @@ private:
             const std::string why = stall == "-" ? "" : ", stalled: " + stall;
             if (peer["up"] != "yes") {
                 add("BowlinePeerDown", check,
-                    "down" + why + "; if names, keys or levels differ, the node's log says so", "",
-                    Verdict::unreachable);
+                    "down" + why +
+                        "; if names, keys or levels differ, or its peer slots are full, the node's log says so",
+                    "", Verdict::unreachable);
             } else if (stall == "no_answer" || stall == "device_full" || stall == "pool_empty" ||
                        stall == "peer_not_reading") {
                 add("BowlinePeerStalled", check, "up" + why, "", Verdict::slows);
