@@ -41,8 +41,10 @@ def can(*command):
 
 class AddressSpace(Commands):
     def test_unused_peer_slots_reserve_nothing_for_long_messages(self):
-        program = "import sys, bowline; bowline.Engine(name='a', device=sys.argv[1], control_socket='none', peers_max=4096).stop()"
-        done = subprocess.run(["prlimit", f"--as={4 << 30}", sys.executable, "-c", program, f"host:{self.folder}/group"],
+        program = ("import bowline\n"
+                   f"bowline.Engine(name='a', device='host:{self.folder}/group', control_socket='none', "
+                   "peers_max=4096).stop()")
+        done = subprocess.run(["prlimit", f"--as={4 << 30}", sys.executable, "-c", program],
                               capture_output=True, text=True, timeout=PATIENCE)
         self.assertEqual(done.returncode, 0, done.stderr)
 
