@@ -87,8 +87,7 @@ void Acceptor::begin(Feed& feed, const Offer& offer, std::uint64_t subscription)
     }
     feed.opening.is_from_now = feed.progress.known_next == 0 && !interest.from_first && !interest.since;
     feed.opening.subscribed_at = interest.made;
-    const std::optional<Time> dropped_at =
-        feed.progress.known_next == 0 ? bookmarks_.dropped_at(feed, subscription) : std::nullopt;
+    const std::optional<Time> dropped_at = bookmarks_.dropped_at(feed, subscription);
     feed.opening.has_lost_position = false;
     const bool is_young = feed.subscription != 0 ||
                           (offer.born >= interest.made && !protocol::mutated(protocol::Mutant::r15_young_log_from_now));
