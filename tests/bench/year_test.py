@@ -31,6 +31,7 @@ def count_series(node):
 class Year:
     def __init__(self, program, folder, retain):
         self.program, self.folder, self.jobs = program, pathlib.Path(folder), 0
+        self.most_series = 0  # those of departed peers go when their slots are freed, which is many at a time
         self.nodes = subprocess.Popen(
             ["valgrind", "-q", "--tool=callgrind", "--instr-atstart=no", "--collect-atstart=no", "--fair-sched=yes",
              f"--callgrind-out-file={folder}/counts", program, "nodes", f"{retain * 1000:.0f}ms", HOST],
@@ -41,7 +42,7 @@ class Year:
         return int(self.nodes.stdout.readline() or sys.exit(f"the nodes have failed in '{command}'"))
 
     def churn(self, names, topics, keys):
-        steps = names // 100 + 1
+        steps = max(names // 100, 10)
         for step in range(steps):
             jobs, daily, retired = ((total + step) // steps for total in (names, topics - TOPICS_PER_JOB * names, keys))
             self.ask("keys", retired)
@@ -49,6 +50,7 @@ class Year:
             self.jobs += jobs
             self.ask("jobs", jobs)
             self.ask("topics", daily)
+            self.most_series = max(self.most_series, sum(map(count_series, range(4))))
 
     def count_instructions(self):
         self.ask("count")
@@ -75,7 +77,7 @@ def main(program, names, topics, keys, retain="10"):
         with year.nodes:
             year.churn(names, topics, keys)
             time.sleep(float(retain))  # a killed job stays for that long
-            half = {"instructions": year.count_instructions(), **year.measure()}
+            half = {"instructions": year.count_instructions(), **year.measure(), "series": year.most_series}
             print("after half:", half, flush=True)
             room = {"instructions": half["instructions"] // 10, "series": 0, "heap": kept + (256 << 10),
                     "descriptors": 6, "files": 12}  # a journal may be about to remove segments
