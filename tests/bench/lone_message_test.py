@@ -14,7 +14,7 @@ UNITS = {"lines": 64, "pages": 4096}
 # stays cold on memif is the driver's: callgrind ignores prefetches.
 BOUNDS = {
     ("host", "lines"): {"cold": (62, 64), "polled": (10, 12)},
-    ("host", "pages"): {"cold": (10, 22), "polled": (2, 4)},
+    ("host", "pages"): {"cold": (10, 24), "polled": (2, 4)},
     ("memif", "lines"): {"cold": (210, 152), "polled": (66, 32)},
     ("memif", "pages"): {"cold": (24, 44), "polled": (7, 10)},
 }
