@@ -8,13 +8,25 @@
 
 namespace bowline::dataplane {
 
-/// Takes the place of a port's device in a dry run: what is transmitted is received again, and reaches nobody else.
-///
-/// Thread: the worker's. Whoever has the port empties the loop before that goes.
-class PacketLoop {
+/// Takes the place of a port's device in a dry run or a simulation. No real message passes through one.
+class SoftwareQueue {
 public:
     /// As in Port.
-    std::uint16_t tx_burst(protocol::Packet** packets, std::uint16_t count) {
+    virtual std::uint16_t tx_burst(protocol::Packet** packets, std::uint16_t count) noexcept = 0;
+    virtual std::uint16_t rx_burst(protocol::Packet** packets, std::uint16_t most) noexcept = 0;
+
+protected:
+    ~SoftwareQueue() = default;
+};
+
+/// The queue of a dry run: what is transmitted is received again, and reaches nobody else.
+///
+/// Thread: the worker's. Whoever has the port empties the loop before that goes.
+class PacketLoop final : public SoftwareQueue {
+public:
+    virtual ~PacketLoop() = default;
+
+    std::uint16_t tx_burst(protocol::Packet** packets, std::uint16_t count) noexcept override {
         const std::uint16_t taken = std::min(count, static_cast<std::uint16_t>(packets_.size() - count_));
         for (std::uint16_t i = 0; i < taken; ++i) {
             packets_[count_++ % packets_.size()] = packets[i];
@@ -22,7 +34,7 @@ public:
         return taken;
     }
     /// Gives all or nothing.
-    std::uint16_t rx_burst(protocol::Packet** packets, std::uint16_t most) {
+    std::uint16_t rx_burst(protocol::Packet** packets, std::uint16_t most) noexcept override {
         const std::uint16_t given = count_ <= most ? count_ : std::uint16_t{0};
         for (std::uint16_t i = 0; i < given; ++i) {
             packets[i] = packets_[i];

@@ -104,6 +104,14 @@ public:
     [[nodiscard]] virtual bool may_take_packets() const = 0;
 };
 
+/// For a transport whose packets wake the worker in another way.
+class NoDeviceAlarm final : public DeviceAlarm {
+public:
+    bool arm() override { return true; }
+    void disarm() override {}
+    [[nodiscard]] bool may_take_packets() const override { return true; }
+};
+
 /// Held by a thread for as long as it uses a port; made and destroyed on that thread.
 class PortThread {
 public:

@@ -4,14 +4,16 @@
 #include <functional>
 #include <utility>
 
+#include "engine/config/cpu_list.hpp"
 #include "engine/config/device.hpp"
 #include "engine/journal/journal_threads.hpp"
 
 namespace bowline::detail {
 
-EngineState::EngineState(const Config& c)
+EngineState::EngineState(const Config& c, engine::SimulatedMachine* machine)
     : config(c),
       roster(c),
+      background{engine::background_cpus_of(c), machine},
       owner(c),
       holds(c.held_max, c.mode == Config::Mode::dedicated),
       channels(c.workers, static_cast<std::uint16_t>(roster.capacity()), engine::has_host_device(c)) {

@@ -19,7 +19,6 @@
 #include "engine/api/peer_group.hpp"
 #include "engine/api/peer_handles.hpp"
 #include "engine/api/thread_end.hpp"
-#include "engine/config/cpu_list.hpp"
 #include "engine/lifecycle/reload.hpp"
 #include "engine/lifecycle/runtime.hpp"
 #include "engine/lifecycle/sizing.hpp"
@@ -34,6 +33,7 @@
 #include "engine/threads/channels.hpp"
 #include "engine/threads/clock.hpp"
 #include "engine/threads/control_thread.hpp"
+#include "engine/threads/task.hpp"
 #include "engine/topics/topics_slot.hpp"
 
 namespace spdlog {
@@ -46,12 +46,12 @@ class JournalThreads;
 
 namespace bowline::detail {
 
-/// What is behind an Engine handle, in the order in which it is made. ARCHITECTURE.md lists the few parts that see it
+/// What is behind an Engine handle, in the order in which it is made. CODE_MAP.md lists the few parts that see it
 /// whole. Every other part is given what it needs.
 ///
 /// Thread: owner, unless noted otherwise.
 struct EngineState : std::enable_shared_from_this<EngineState> {
-    explicit EngineState(const Config& c);
+    explicit EngineState(const Config& c, engine::SimulatedMachine* machine = nullptr);
     ~EngineState();
     EngineState(const EngineState&) = delete;
     EngineState& operator=(const EngineState&) = delete;
@@ -60,6 +60,8 @@ struct EngineState : std::enable_shared_from_this<EngineState> {
     [[nodiscard]] const std::string& name_of(dataplane::PeerIndex index) const {
         return index < roster.capacity() ? roster.name(index) : config.name;
     }
+    /// nullptr unless the engine is simulated. Not to be used after the stop.
+    [[nodiscard]] engine::SimulatedMachine* machine() const { return background.machine; }
     /// Fails on another thread than the owner, and once the engine is stopping.
     [[nodiscard]] Result<void> check_running() const;
     /// Queues a request for the control thread; see ControlInbox.
@@ -75,7 +77,7 @@ struct EngineState : std::enable_shared_from_this<EngineState> {
     std::string description;
     engine::Clock clock;
     /// Where the threads run that start later. By then, the owner may have pinned itself to a core of its own.
-    const std::vector<int> background_cpus = engine::background_cpus_of(config);
+    const engine::TaskPlace background;
 
     // — the application's side —
     Owner owner;
@@ -125,6 +127,8 @@ struct Access {
 };
 
 // engine.cpp
+/// Creates the owner's waiter if there is none.
+Result<void> make_waiter(EngineState& state);
 /// Peer::send() for a message that a Sender has accepted, which a stopping engine still takes.
 SendResult offer_message(PeerState& peer, std::span<const std::byte> bytes);
 /// The peer's thread: offer_message() with `on_undelivered = hold`.

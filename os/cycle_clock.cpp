@@ -1,11 +1,11 @@
 #include "os/cycle_clock.hpp"
 
-#include <ctime>
-
 #include <cpuid.h>
 
 #include "os/clock_calibration.hpp"
 #include "os/injected_clock.hpp"
+#include "os/simulation.hpp"
+#include "os/wall_clock.hpp"
 
 namespace bowline::os {
 
@@ -26,13 +26,11 @@ std::uint64_t CycleClock::monotonic_ns() {
     if (injected_clock_ns != nullptr) [[unlikely]] {
         return injected_clock_ns();
     }
-    timespec now;  // not zeroed: without an invariant counter, this is on the path of every message
-    clock_gettime(CLOCK_MONOTONIC, &now);
-    return static_cast<std::uint64_t>(now.tv_sec) * 1'000'000'000U + static_cast<std::uint64_t>(now.tv_nsec);
+    return static_cast<std::uint64_t>(steady_time_ns());
 }
 
 CycleClock CycleClock::calibrate(std::uint64_t span_ns) {
-    if (injected_clock_ns != nullptr || !has_invariant_counter()) {
+    if (injected_clock_ns != nullptr || Simulation::of_this_thread() != nullptr || !has_invariant_counter()) {
         return {false, 1.0};
     }
     const auto read_counter = [] {

@@ -6,10 +6,15 @@
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "os/simulation.hpp"
+
 namespace bowline::os {
 
 /// Differs on each call and in each process; not for keys.
 inline std::uint64_t entropy() {
+    if (Simulation* const simulation = Simulation::of_this_thread()) {
+        return simulation->entropy();
+    }
     std::uint64_t value = 0;
     if (getrandom(&value, sizeof value, 0) != sizeof value) {
         timespec now{};

@@ -20,20 +20,20 @@ public:
         .cuts_short = true, .keeps_arrivals = true, .unrefs_unshared = true, .calls_kernel = true};
 
     UdpPort(PacketPool& pool, Queue* queue) : PoolCache(pool), queue_(queue) {}
-    UdpPort(PacketPool& pool, PacketLoop& loop) : PoolCache(pool), loop_(&loop) {}
+    UdpPort(PacketPool& pool, SoftwareQueue& software) : PoolCache(pool), software_(&software) {}
 
     std::uint16_t rx_burst(Packet** packets, std::uint16_t count) {
         if (queue_ != nullptr) {
             return queue_->rx_burst(*this, packets, count);
         }
-        return loop_ != nullptr ? loop_->rx_burst(packets, count) : 0;
+        return software_ != nullptr ? software_->rx_burst(packets, count) : 0;
     }
     std::uint16_t tx_burst(Packet** packets, std::uint16_t count) {
         if (queue_ != nullptr) {
             return queue_->tx_burst(*this, packets, count);
         }
-        if (loop_ != nullptr) {
-            return loop_->tx_burst(packets, count);
+        if (software_ != nullptr) {
+            return software_->tx_burst(packets, count);
         }
         free_bulk(packets, count);
         return count;
@@ -42,7 +42,7 @@ public:
 
 private:
     Queue* queue_ = nullptr;
-    PacketLoop* loop_ = nullptr;
+    SoftwareQueue* software_ = nullptr;
 };
 
 static_assert(Port<UdpPort>);

@@ -385,10 +385,7 @@ void HeldMessage::release() {
 
 // — Engine —
 
-namespace {
-
-/// Creates the owner's waiter if there is none.
-Result<void> make_waiter(EngineState& state) try {
+Result<void> detail::make_waiter(EngineState& state) try {
     detail::Owner& owner = state.owner;
     if (Result<void> usable = state.check_running(); !usable || owner.waiter != nullptr) {
         return usable;
@@ -397,7 +394,7 @@ Result<void> make_waiter(EngineState& state) try {
         return state.stop.has_begun() || (state.stop_request.is_made && !std::exchange(has_seen_request, true)) ||
                state.owner.senders.can_feed() || state.owner.batch.reasons.has(polling::Reason::slots);
     };
-    auto made = owner.poller->make_waiter({owner.batch, owner.alarm, must_poll, owner.sends});
+    auto made = owner.poller->make_waiter({owner.batch, owner.alarm, must_poll, owner.sends, state.machine()});
     BOWLINE_TRY(made->open(state.peers));
     if (state.topics.get() != nullptr) {
         BOWLINE_TRY(made->watch(state.topics.get()->waiter));
@@ -408,8 +405,6 @@ Result<void> make_waiter(EngineState& state) try {
 } catch (const std::bad_alloc&) {
     return os::no_memory();
 }
-
-}  // namespace
 
 Engine::Engine(std::shared_ptr<EngineState> state) : state_(std::move(state)) {}
 Engine::Engine(Engine&& other) noexcept = default;
@@ -469,6 +464,9 @@ std::vector<Peer> Engine::peers() const try {
 
 Result<int> Engine::descriptor() {
     BOWLINE_TRY(detail::check_running_handle(state_.get()));
+    if (state_->machine() != nullptr) {
+        return Error{Error::Kind::misuse, "a simulated engine has no descriptor: call its wait() instead"};
+    }
     BOWLINE_TRY(make_waiter(*state_));
     return state_->owner.waiter->descriptor();
 }

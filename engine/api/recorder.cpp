@@ -12,6 +12,7 @@
 #include <fmt/format.h>
 
 #include "engine/errors.hpp"
+#include "engine/simulation/simulated_machine.hpp"
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
 #include "journal/posix_disk.hpp"
@@ -28,7 +29,8 @@ namespace bowline {
 struct detail::RecorderState {
     explicit RecorderState(journal::Recorder::Options options) : recorder(std::move(options)) {}
 
-    journal::PosixDisk disk;
+    journal::PosixDisk real_disk;
+    journal::Disk& disk = engine::callers_disk(real_disk);
     journal::Recorder recorder;
     std::vector<Subscription> subscriptions;
 };
@@ -36,8 +38,7 @@ struct detail::RecorderState {
 namespace {
 
 journal::ClockReading recorder_clocks() {
-    return {static_cast<std::uint64_t>(std::chrono::steady_clock::now().time_since_epoch().count()),
-            static_cast<std::uint64_t>(os::unix_time_ns())};
+    return {static_cast<std::uint64_t>(os::steady_time_ns()), static_cast<std::uint64_t>(os::unix_time_ns())};
 }
 
 [[gnu::cold]] journal::Recorder::Options recorder_options(const RecorderOptions& options) {

@@ -14,6 +14,7 @@
 #include "control/registration.hpp"
 #include "engine/etcd/gateway.hpp"
 #include "engine/etcd/status.hpp"
+#include "engine/members/member_store.hpp"
 #include "engine/threads/clock.hpp"
 #include "protocol/random.hpp"
 
@@ -21,9 +22,7 @@ namespace bowline::engine::etcd {
 
 /// The thread that talks to etcd: keeps this node's entry there and follows the others'. After any failure it moves to
 /// the next endpoint, lists again and watches from that revision, for ever.
-///
-/// Thread: owner for start() and stop(); any for the rest.
-class Session {
+class Session final : public MemberStore {
 public:
     /// Called on the session's thread.
     struct Hooks {
@@ -34,20 +33,14 @@ public:
     };
 
     Session(const Config& config, control::MemberEntry self, const Clock& clock, Hooks hooks);
-    ~Session() { stop(); }
+    ~Session() override { Session::stop(); }
 
-    /// Returns once the node has joined, or etcd has proved unreachable. Errors: refused credentials; a rival; a
-    /// revoked key.
-    Result<void> start();
-    /// Puts the node's public key into its entry. If first called before start(), later calls take a second at most.
-    void publish_key(const protocol::PublicKey& key);
-    /// Revokes the lease if etcd answers promptly.
-    void stop();
-
-    /// The entries, if they have changed since the last call.
-    [[nodiscard]] std::optional<std::vector<control::MemberEntry>> take_entries();
-    void set_peers(control::Registration::Peers peers) { peers_ = peers; }
-    [[nodiscard]] Status status() const;
+    Result<void> start() override;
+    void publish_key(const protocol::PublicKey& key) override;
+    void stop() override;
+    [[nodiscard]] std::optional<std::vector<control::MemberEntry>> take_entries() override;
+    void set_peers(control::Registration::Peers peers) override { peers_ = peers; }
+    [[nodiscard]] Status status() const override;
 
 private:
     void run();

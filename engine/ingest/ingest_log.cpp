@@ -6,7 +6,6 @@
 #include <fmt/format.h>
 
 #include "os/memory_limit.hpp"
-#include "os/threads.hpp"
 
 namespace bowline::engine {
 
@@ -25,29 +24,25 @@ std::int64_t least_silence_ns(const topics::IngestFigures& figures) {
 }  // namespace
 
 IngestLog::IngestLog(const topics::Ingests& ingests, const Clock& clock, const dataplane::Transport& transport,
-                     DeviceDrops& drops, control::LogSink log)
+                     DeviceDrops& drops, control::LogSink log, SimulatedMachine* machine)
     : ingests_(ingests),
       clock_(clock),
       transport_(transport),
       drops_(drops),
       log_(std::move(log)),
-      told_(ingests.all().size()) {
-    thread_ = os::start_thread([this] {
-        for (bool is_last = false; !is_last;) {
-            alarm_.arm();
-            if (!is_ending_) {
-                alarm_.sleep(protocol::Duration::ms(250));
-            }
-            is_last = is_ending_;
-            static_cast<void>(os::try_allocating([this] { look(); }));
-        }
+      told_(ingests.all().size()),
+      task_({.machine = machine}, {}) {
+    task_.start([this] {
+        task_.alarm().arm();
+        look();
+        return Task::Pause{protocol::Duration::ms(250)};
     });
 }
 
 IngestLog::~IngestLog() {
+    task_.end();
     is_ending_ = true;
-    alarm_.ring();
-    thread_.join();
+    os::try_allocating([this] { look(); });
 }
 
 void IngestLog::look() {

@@ -1,15 +1,13 @@
 #pragma once
 
-#include <atomic>
 #include <cstdint>
-#include <thread>
 #include <vector>
 
 #include "control/log.hpp"
 #include "dataplane/transport.hpp"
 #include "engine/ingest/device_drops.hpp"
 #include "engine/threads/clock.hpp"
-#include "engine/threads/futex_alarm.hpp"
+#include "engine/threads/task.hpp"
 #include "topics/ingest/ingests.hpp"
 
 namespace bowline::engine {
@@ -20,7 +18,7 @@ class IngestLog {
 public:
     /// The first four outlive this, which keeps `drops` up to date. Throws as os::start_thread() does.
     IngestLog(const topics::Ingests& ingests, const Clock& clock, const dataplane::Transport& transport,
-              DeviceDrops& drops, control::LogSink log);
+              DeviceDrops& drops, control::LogSink log, SimulatedMachine* machine);
     ~IngestLog();
     IngestLog(const IngestLog&) = delete;
     IngestLog& operator=(const IngestLog&) = delete;
@@ -57,9 +55,8 @@ private:
     const control::LogSink log_;
     Growth device_dropped_;
     std::vector<Told> told_;
-    FutexAlarm alarm_;
-    std::atomic<bool> is_ending_{false};
-    std::thread thread_;
+    bool is_ending_ = false;
+    Task task_;
 };
 
 }  // namespace bowline::engine

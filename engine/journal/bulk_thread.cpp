@@ -1,28 +1,27 @@
 #include "engine/journal/bulk_thread.hpp"
 
-#include <chrono>
-#include <new>
 #include <stdexcept>
+#include <utility>
 
-#include <pthread.h>
-
-#include "os/cpus.hpp"
-#include "os/threads.hpp"
+#include "os/memory_limit.hpp"
 
 namespace bowline::engine {
 
 bool BulkThread::take(std::function<void()>& job) {
     const std::lock_guard lock(mutex_);
     try {
-        if (!is_closed_ && !thread_.joinable()) {
-            thread_ = os::start_thread([this] { run(); });
+        if (!is_closed_ && !task_.is_running()) {
+            task_.start([this] {
+                task_.alarm().arm();
+                return run_next_job() ? Task::Pause() : Task::Pause{Task::kLongPause};
+            });
         }
     } catch (const std::runtime_error&) {
         is_closed_ = true;  // for good, so that the jobs stay in order
     }
     if (!is_closed_) {
         jobs_.push_back(std::move(job));
-        has_changed_.notify_one();
+        task_.alarm().ring();
     }
     return !is_closed_;
 }
@@ -31,35 +30,28 @@ void BulkThread::finish() {
     {
         const std::lock_guard lock(mutex_);
         is_closed_ = true;
-        has_changed_.notify_one();
     }
-    if (thread_.joinable()) {
-        thread_.join();
-    }
-}
-
-void BulkThread::run() {
-    os::confine_this_thread(cpus_);
-    ::pthread_setname_np(::pthread_self(), "bowline-bulk");
-    for (std::unique_lock lock(mutex_);;) {
-        has_changed_.wait(lock, [this] { return is_closed_ || !jobs_.empty(); });
-        if (jobs_.empty()) {
-            return;
-        }
-        std::function<void()>& job = jobs_.front();  // a deque does not move it
-        lock.unlock();
-        try {
-            job();
-            owner_.ring();
-            job = nullptr;  // which may free much memory
-        } catch (const std::bad_alloc&) {
-            std::this_thread::sleep_for(std::chrono::milliseconds(100));
-        }
-        lock.lock();
-        if (!job || is_closed_) {
+    task_.end();
+    while (!jobs_.empty()) {
+        if (!os::try_allocating([this] { run_next_job(); })) {
             jobs_.pop_front();
         }
     }
+}
+
+bool BulkThread::run_next_job() {
+    std::unique_lock lock(mutex_);
+    if (jobs_.empty()) {
+        return false;
+    }
+    std::function<void()>& job = jobs_.front();  // a deque does not move it
+    lock.unlock();
+    job();
+    owner_.ring();
+    job = nullptr;  // which may free much memory
+    lock.lock();
+    jobs_.pop_front();
+    return true;
 }
 
 }  // namespace bowline::engine

@@ -1,14 +1,11 @@
 #pragma once
 
-#include <condition_variable>
 #include <deque>
 #include <functional>
 #include <mutex>
-#include <thread>
-#include <utility>
-#include <vector>
 
 #include "engine/threads/alarm.hpp"
+#include "engine/threads/task.hpp"
 
 namespace bowline::engine {
 
@@ -16,27 +13,26 @@ namespace bowline::engine {
 /// thread starts with the first job. Thread: the owner.
 class BulkThread {
 public:
-    /// It runs on `cpus`, and rings `owner` after each job. That outlives this.
-    BulkThread(std::vector<int> cpus, Alarm& owner) : cpus_(std::move(cpus)), owner_(owner) {}
+    /// It rings `owner` after each job. That outlives this.
+    BulkThread(const TaskPlace& place, Alarm& owner) : task_(place, {"bowline-bulk", true}), owner_(owner) {}
     ~BulkThread() { finish(); }
     BulkThread(const BulkThread&) = delete;
     BulkThread& operator=(const BulkThread&) = delete;
 
     /// Moves the job away, unless it returns false: the system has refused a thread, or this has finished.
     bool take(std::function<void()>& job);
-    /// Waits for the jobs, and ends the thread.
+    /// Ends the thread, and does the jobs that are left.
     void finish();
 
 private:
-    void run();
+    /// False if there is none.
+    bool run_next_job();
 
-    const std::vector<int> cpus_;
+    Task task_;
     Alarm& owner_;
     std::mutex mutex_;
-    std::condition_variable has_changed_;
     std::deque<std::function<void()>> jobs_;
     bool is_closed_ = false;
-    std::thread thread_;
 };
 
 }  // namespace bowline::engine

@@ -45,7 +45,7 @@ DiskSchedule::Pass DiskSchedule::run() {
 bool DiskSchedule::write(Appender& appender, topics::JournalLink& link, protocol::Time now) {
     auto& since_ns = link.write_figures.unsynced_since_ns;
     if (since_ns == 0 || (link.state == topics::JournalLink::State::writing && link.written == link.synced)) {
-        since_ns.store(std::chrono::steady_clock::now().time_since_epoch().count(), std::memory_order_relaxed);
+        since_ns.store(os::steady_time_ns(), std::memory_order_relaxed);
     }
     if (!appender.has_work(now)) {
         return false;

@@ -1,137 +1,133 @@
 #include "engine/journal/journal_threads.hpp"
 
 #include <algorithm>
-#include <cerrno>
-#include <chrono>
 #include <cstddef>
-#include <new>
+#include <functional>
 #include <stdexcept>
 #include <utility>
 
-#include <poll.h>
-#include <pthread.h>
-#include <sys/prctl.h>
-
 #include "engine/journal/disk_schedule.hpp"
+#include "engine/journal/pauses.hpp"
+#include "engine/simulation/simulated_machine.hpp"
 #include "journal/marks.hpp"
-#include "os/cpus.hpp"
-#include "os/epoll_wait.hpp"
-#include "os/threads.hpp"
+#include "os/wall_clock.hpp"
 
 namespace bowline::engine {
 
 using topics::JournalLink;
 using topics::journaling::Appender;
 
-namespace {
-
-constexpr protocol::Duration kFirstNap = protocol::Duration::us(4);
-constexpr protocol::Duration kLongestSleep = protocol::Duration::s(1);
-
-/// How a thread of the journal waits.
-class Sleeper {
+/// The step of the writing thread.
+class JournalThreads::Writing {
 public:
-    Sleeper(const char* name, Alarm& alarm) : alarm_(alarm) {
-        ::pthread_setname_np(::pthread_self(), name);
-        ::prctl(PR_SET_TIMERSLACK, 1000UL);  // this thread's own
-    }
+    explicit Writing(JournalThreads& threads) : threads_(threads) {}
 
-    /// Nobody ends a nap, so it costs other threads no system call.
-    void nap(protocol::Duration time) {
-        is_armed_ = false;
-        wait(time, 0);
-    }
-    /// The first call arms the alarm and returns, so that the caller looks for work once more. The second sleeps.
-    void sleep(protocol::Duration most) { std::exchange(is_armed_, !is_armed_) ? void(wait(most, 1)) : alarm_.arm(); }
-    /// The same, but if nobody rings, the alarm stays armed, and the next call sleeps at once.
-    void sleep_on(protocol::Duration most) { is_armed_ ? void(is_armed_ = !wait(most, 1)) : sleep(most); }
-    [[nodiscard]] bool is_armed() const { return is_armed_; }
-    void on_work() { is_armed_ = false; }
-
-private:
-    /// Returns whether it has ended early.
-    bool wait(protocol::Duration time, nfds_t alarms) const {
-        pollfd alarm{.fd = alarm_.fd(), .events = POLLIN, .revents = 0};
-        const timespec limit = os::timespec_of(std::max<std::int64_t>(time.ns(), 0));
-        return ::ppoll(&alarm, alarms, &limit, nullptr) != 0;
-    }
-
-    Alarm& alarm_;
-    bool is_armed_ = false;
-};
-
-/// How long the writing thread waits when it has nothing to do, and what may end that.
-class WriterPauses {
-public:
-    struct Pause {
-        enum class End : std::uint8_t { time, urgent_work, any_message };
-        End end;
-        protocol::Duration most;
-    };
-
-    WriterPauses(const topics::journaling::Journal& journal, bool is_never_woken)
-        : journal_(journal), is_never_woken_(is_never_woken) {}
-
-    void on_work(protocol::Time now) {
-        on_messages(now);
-        naps_until_ = must_watch() ? now + kNapsFor : naps_until_;
-        nap_ = kFirstNap;
-    }
-    /// It goes on with its rounds for a while, so that a pause in the traffic does not cost the owner a system call.
-    void on_messages(protocol::Time now) { rounds_until_ = now + kLongestSleep; }
-    /// If nobody wakes this thread, it has to watch for the next request by itself.
-    void on_hurry(protocol::Time now) { naps_until_ = is_never_woken_ ? now + kNapsFor : naps_until_; }
-
-    Pause next(protocol::Time now) {
-        if (now < naps_until_) {
-            return {Pause::End::time, std::exchange(nap_, std::min(nap_ + kFirstNap, kLongestNap))};
+    Task::Pause step() {
+        using End = WriterPauses::Pause::End;
+        if (sleeper_.is_still_armed()) {
+            threads_.wakes_for_any_message_.exchange(end_ == End::any_message);
         }
-        const protocol::Duration to_round = topics::journaling::Rounds::next_round(now, journal_.delays().write) - now;
-        if (is_never_woken_) {
-            return {Pause::End::time, must_watch() ? kWatchEvery : std::min(kLookEvery, to_round)};
+        if (journal_.published() != 0) {
+            threads_.bells_->looked_at_ns = os::steady_time_ns();
         }
-        if (now < rounds_until_ && !must_watch()) {
-            return {Pause::End::urgent_work, to_round};
+        const DiskSchedule::Pass pass = schedule_.run();
+        if (pass.has_written || pass.awaits_round || topics_ != journal_.published()) {
+            topics_ = journal_.published();
+            threads_.release_files_if_short();
         }
-        // Only a poll wakes this thread, and the program may be busy for long after a send. A replica gets its
-        // messages only in polls.
-        return {Pause::End::any_message,
-                journal_.has_own_topics()
-                    ? (journal_.delays().write < kIdleRound ? kIdleRound : std::min(to_round, kLongestSleep))
-                    : kLongestSleep};
+        const protocol::Time now = threads_.clock_.now();
+        if (threads_.is_hurried_ && threads_.is_hurried_.exchange(false)) {
+            pauses_.on_hurry(now);
+        }
+        if (pass.has_written || pass.has_more) {
+            pauses_.on_work(now);
+            sleeper_.on_work();
+            return {};
+        }
+        if (pass.awaits_round) {
+            pauses_.on_messages(now);
+        }
+        const WriterPauses::Pause pause = pauses_.next(now);
+        // A sleep for which the owner was not told to wake it must begin anew.
+        if (std::exchange(end_, pause.end) != pause.end) {
+            sleeper_.on_work();
+        }
+        const protocol::Duration most = std::min(pause.most, pass.deadline - now);
+        return end_ == End::time ? sleeper_.nap(most) : sleeper_.sleep(most);
     }
 
 private:
-    static constexpr protocol::Duration kLongestNap = protocol::Duration::us(50);
-    static constexpr protocol::Duration kNapsFor = protocol::Duration::ms(10);
-    /// These delay the first awaited sync after a pause.
-    static constexpr protocol::Duration kWatchEvery = protocol::Duration::us(100);
-    static constexpr protocol::Duration kLookEvery = protocol::Duration::ms(1);
-    static constexpr protocol::Duration kIdleRound = protocol::Duration::ms(10);
-
-    /// The next message may be urgent, and nobody would say so.
-    [[nodiscard]] bool must_watch() const {
-        return journal_.must_watch_logs() || (is_never_woken_ && journal_.has_awaited_logs());
-    }
-
-    const topics::journaling::Journal& journal_;
-    const bool is_never_woken_;
-    protocol::Time naps_until_;
-    protocol::Time rounds_until_;
-    protocol::Duration nap_ = kFirstNap;
+    JournalThreads& threads_;
+    topics::journaling::Journal& journal_ = *threads_.journal_;
+    Sleeper sleeper_{threads_.writer_.alarm()};
+    WriterPauses pauses_{journal_, threads_.is_never_woken_};
+    WriterPauses::Pause::End end_{};  ///< of the last pause
+    std::size_t topics_ = 0;
+    DiskSchedule schedule_{journal_, threads_.clock_, [this] { threads_.tell_owner(); }};
 };
 
-}  // namespace
+/// The step of the reading thread. After a read, the pauses double. A subscriber that reads fast finds its queue filled
+/// again, and a slow one costs few wake-ups. The later pauses end early if a cursor asks, but a dedicated worker cannot
+/// while the owner sleeps.
+class JournalThreads::Reading {
+public:
+    Reading(JournalThreads& threads, dataplane::topics::SharedState& shared_state)
+        : threads_(threads), ring_([&owner = threads.owner_, &shared_state](dataplane::PeerIndex peer) {
+              if (peer < shared_state.spread.peers()) {
+                  shared_state.ring_worker(peer);
+              }
+              owner.ring();
+          }) {}
+
+    Task::Pause step() {
+        const bool is_armed = sleeper_.is_still_armed();
+        threads_.bells_->is_awaited.exchange(false);
+        const topics::journaling::Replayer::Progress progress = threads_.journal_->replay(threads_.clock_.now(), ring_);
+        threads_.tell_owner();
+        if (progress.has_read) {
+            pause_ = kJournalFirstNap;
+            sleeper_.on_work();
+            return {};
+        }
+        const protocol::Duration idle = threads_.is_never_woken_ ? kLongestPause : kJournalLongestSleep;
+        const protocol::Duration most =
+            std::min(pause_ < kLongestPause ? pause_ : idle, progress.deadline - threads_.clock_.now());
+        const bool naps = threads_.is_never_woken_ || pause_ < kLongestNap;
+        pause_ = naps || is_armed ? std::min(pause_ * 2, kLongestPause) : pause_;
+        return naps ? sleeper_.nap(most) : sleeper_.sleep(most);
+    }
+
+private:
+    static constexpr protocol::Duration kLongestNap = protocol::Duration::us(100);
+    static constexpr protocol::Duration kLongestPause = protocol::Duration::ms(10);
+
+    JournalThreads& threads_;
+    const topics::journaling::Replayer::Ring ring_;
+    Sleeper sleeper_{threads_.reader_.alarm()};
+    protocol::Duration pause_ = kLongestPause;
+};
+
+JournalThreads::JournalThreads(const Clock& clock, Alarm& owner, const TaskPlace& place, bool is_never_woken)
+    : clock_(clock),
+      owner_(owner),
+      disk_(place.machine != nullptr ? place.machine->disk() : real_disk_),
+      is_never_woken_(is_never_woken),
+      writer_(place, {"bowline-journal", true}),
+      reader_(place, {"bowline-replay", true}),
+      bulk_(place, owner) {}
+
+void JournalThreads::start_writing() {
+    if (!writer_.is_running()) {
+        writer_.start(std::bind_front(&Writing::step, std::make_shared<Writing>(*this)));
+    }
+}
 
 Error error_of(const journal::Fault& fault) { return {Error::Kind::system, fault.message}; }
 
 Result<std::unique_ptr<JournalThreads>> JournalThreads::open(const Config& config, const Clock& clock, Alarm& owner,
-                                                             std::vector<int> cpus, control::LogSink log) {
+                                                             const TaskPlace& place, control::LogSink log) {
     std::unique_ptr<JournalThreads> made(
-        new JournalThreads(clock, owner, std::move(cpus), config.prefault == Config::Prefault::on));
-    if (!made->writer_alarm_.open() || !made->reader_alarm_.open()) {
-        return Error{Error::Kind::system, "no descriptor for the journal: " + os::explain_errno(errno)};
-    }
+        new JournalThreads(clock, owner, place, config.prefault == Config::Prefault::on));
     journal::Outcome<std::unique_ptr<journal::Folder>> folder =
         journal::repeat_while_busy([&] { return journal::Folder::open(made->disk_, config.journal); });
     if (!folder) {
@@ -154,7 +150,7 @@ Result<std::unique_ptr<JournalThreads>> JournalThreads::open(const Config& confi
     made->journal_->set_bulk_thread([&bulk = made->bulk_](std::function<void()>& job) { return bulk.take(job); });
     if (made->journal_->retention().has_limit()) {
         try {  // retention also runs on a node that publishes nothing
-            made->writer_ = os::start_thread([threads = made.get()] { threads->write(); });
+            made->start_writing();
         } catch (const std::runtime_error& refusal) {
             return Error{Error::Kind::system, refusal.what()};
         }
@@ -167,15 +163,13 @@ Result<void> JournalThreads::start(dataplane::topics::SharedState& shared_state,
         bells.hurry = [this] { hurry(); };
         bells_ = &bells;
     }
-    if (!writer_.joinable()) {
-        writer_ = os::start_thread([this] { write(); });
-    }
-    if (!reader_.joinable()) {
-        reader_ = os::start_thread([this, &shared_state] { read(shared_state); });
+    start_writing();
+    if (!reader_.is_running()) {
+        reader_.start(std::bind_front(&Reading::step, std::make_shared<Reading>(*this, shared_state)));
     }
     if (disk_.is_short_of_descriptors()) {  // the threads close their files when they wake
-        writer_alarm_.ring();
-        reader_alarm_.ring();
+        writer_.alarm().ring();
+        reader_.alarm().ring();
     }
     return {};
 } catch (const std::runtime_error& refusal) {
@@ -183,17 +177,12 @@ Result<void> JournalThreads::start(dataplane::topics::SharedState& shared_state,
 }
 
 void JournalThreads::close() {
-    if (is_ending_.exchange(true)) {
+    if (std::exchange(is_closed_, true)) {
         return;
     }
-    writer_alarm_.ring();
-    reader_alarm_.ring();
+    writer_.end();
+    reader_.end();
     bulk_.finish();
-    for (std::thread* const thread : {&writer_, &reader_}) {
-        if (thread->joinable()) {
-            thread->join();
-        }
-    }
     if (journal_ != nullptr) {
         // close() reports the fault, if it stays.
         static_cast<void>(journal::repeat_while_busy([this] { return journal_->try_close(journal_time_ns()); }));
@@ -211,85 +200,6 @@ void JournalThreads::release_files_if_short() {
     if (disk_.is_short_of_descriptors()) {
         journal_->for_each_appender([](Appender& appender, JournalLink& /*link*/) { appender.release_files(); });
         tell_owner();
-    }
-}
-
-void JournalThreads::write() {
-    using End = WriterPauses::Pause::End;
-    os::confine_this_thread(cpus_);
-    Sleeper sleeper("bowline-journal", writer_alarm_);
-    WriterPauses pauses(*journal_, is_never_woken_);
-    WriterPauses::Pause pause{};
-    std::size_t topics = 0;
-    DiskSchedule schedule(*journal_, clock_, [this] { tell_owner(); });
-    while (!is_ending_) {
-        try {
-            if (journal_->published() != 0) {
-                bells_->looked_at_ns = std::chrono::steady_clock::now().time_since_epoch().count();
-            }
-            const DiskSchedule::Pass pass = schedule.run();
-            if (pass.has_written || pass.awaits_round || topics != journal_->published()) {
-                topics = journal_->published();
-                release_files_if_short();
-            }
-            const protocol::Time now = clock_.now();
-            if (is_hurried_ && is_hurried_.exchange(false)) {
-                pauses.on_hurry(now);
-            }
-            if (pass.has_written || pass.has_more) {
-                pauses.on_work(now);
-                sleeper.on_work();
-                continue;
-            }
-            if (pass.awaits_round) {
-                pauses.on_messages(now);
-            }
-            // A sleep for which the owner was not told to wake it must begin anew.
-            if (const End before = pause.end; (pause = pauses.next(now)).end != before) {
-                sleeper.on_work();
-            }
-            const protocol::Duration most = std::min(pause.most, pass.deadline - now);
-            pause.end == End::time ? sleeper.nap(most) : sleeper.sleep_on(most);
-            if (sleeper.is_armed()) {
-                wakes_for_any_message_.exchange(pause.end == End::any_message);
-            }
-        } catch (const std::bad_alloc&) {
-            sleeper.nap(kLongestSleep / 10);
-        }
-    }
-}
-
-/// After a read, the pauses double. A subscriber that reads fast finds its queue filled again, and a slow one costs few
-/// wake-ups. The later pauses end early if a cursor asks, but a dedicated worker cannot while the owner sleeps.
-void JournalThreads::read(dataplane::topics::SharedState& shared_state) {
-    constexpr protocol::Duration kLongestNap = protocol::Duration::us(100);
-    constexpr protocol::Duration kLongestPause = protocol::Duration::ms(10);
-    os::confine_this_thread(cpus_);
-    Sleeper sleeper("bowline-replay", reader_alarm_);
-    const topics::journaling::Replayer::Ring ring = [&](dataplane::PeerIndex peer) {
-        if (peer < shared_state.spread.peers()) {
-            shared_state.ring_worker(peer);
-        }
-        owner_.ring();
-    };
-    for (protocol::Duration pause = kLongestPause; !is_ending_;) {
-        try {
-            bells_->is_awaited.exchange(false);
-            const topics::journaling::Replayer::Progress progress = journal_->replay(clock_.now(), ring);
-            tell_owner();
-            if (progress.has_read) {
-                pause = kFirstNap;
-                sleeper.on_work();
-                continue;
-            }
-            const protocol::Duration idle = is_never_woken_ ? kLongestPause : kLongestSleep;
-            const protocol::Duration most =
-                std::min(pause < kLongestPause ? pause : idle, progress.deadline - clock_.now());
-            is_never_woken_ || pause < kLongestNap ? sleeper.nap(most) : sleeper.sleep(most);
-            pause = sleeper.is_armed() ? pause : std::min(pause * 2, kLongestPause);
-        } catch (const std::bad_alloc&) {
-            sleeper.nap(kLongestSleep / 10);
-        }
     }
 }
 

@@ -11,6 +11,7 @@
 #include <fmt/format.h>
 
 #include "engine/errors.hpp"
+#include "engine/simulation/simulated_machine.hpp"
 #include "journal/paths.hpp"
 #include "journal/posix_disk.hpp"
 #include "os/memory_limit.hpp"
@@ -168,7 +169,8 @@ namespace bowline {
 Result<std::vector<JournalLog>> list_journal(const std::string& folder) try {
     namespace reading = engine::journal_reader;
     BOWLINE_TRY(reading::check_path(folder));
-    journal::PosixDisk disk;
+    journal::PosixDisk real_disk;
+    journal::Disk& disk = engine::callers_disk(real_disk);
     const journal::Outcome<std::vector<journal::LogInfo>> found = journal::list(disk, folder);
     if (!found) {
         return reading::error_of(found.fault());

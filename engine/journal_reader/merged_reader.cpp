@@ -25,6 +25,7 @@
 #include "engine/journal_reader/ingest_events.hpp"
 #include "engine/journal_reader/logs.hpp"
 #include "engine/journal_reader/merge_track.hpp"
+#include "engine/simulation/simulated_machine.hpp"
 #include "journal/listing.hpp"
 #include "journal/posix_disk.hpp"
 #include "journal/reader.hpp"
@@ -163,7 +164,8 @@ struct detail::MergedReaderState {
         return os::no_memory();
     }
 
-    journal::PosixDisk disk;
+    journal::PosixDisk real_disk;
+    journal::Disk& disk = engine::callers_disk(real_disk);
     std::vector<JournalLog> logs;
     std::vector<Track> tracks;                       ///< one for each of `logs`
     std::optional<std::vector<std::uint64_t>> keys;  ///< sorted

@@ -15,12 +15,14 @@
 #include <utility>
 #include <vector>
 
+#include "bowline/clock.hpp"
 #include "bowline/journal.hpp"
 #include "engine/errors.hpp"
 #include "engine/journal_reader/batch_builder.hpp"
 #include "engine/journal_reader/ingest_events.hpp"
 #include "engine/journal_reader/logs.hpp"
 #include "engine/journal_reader/successor.hpp"
+#include "engine/simulation/simulated_machine.hpp"
 #include "journal/listing.hpp"
 #include "journal/posix_disk.hpp"
 #include "os/memory_limit.hpp"
@@ -173,7 +175,9 @@ struct detail::JournalReaderState {
     bool sleep(std::chrono::nanoseconds most) {
         const timespec length{.tv_sec = 0, .tv_nsec = std::min(nap, most).count()};
         nap = std::min(2 * nap, kJournalNapMax);
-        return ::nanosleep(&length, nullptr) == 0;
+        engine::SimulatedMachine* const machine = engine::callers_machine();
+        return machine != nullptr ? machine->sleep(protocol::Duration::ns(length.tv_nsec))
+                                  : ::nanosleep(&length, nullptr) == 0;
     }
 
     /// Like read_across_logs(), but it waits at the end.
@@ -181,7 +185,9 @@ struct detail::JournalReaderState {
         if (pending) {
             return *std::exchange(pending, std::nullopt);
         }
-        const auto began = std::chrono::steady_clock::now();
+        // The thread of a simulation can also read real files.
+        const auto read_clock = engine::callers_machine() != nullptr ? steady_now : std::chrono::steady_clock::now;
+        const auto began = read_clock();
         while (true) {
             const journal::Outcome<JournalEntry> entry = read_across_logs();
             if (!entry) {
@@ -190,7 +196,7 @@ struct detail::JournalReaderState {
             if (entry->kind != JournalEntry::Kind::end) {
                 return *entry;
             }
-            const std::chrono::nanoseconds waited = std::chrono::steady_clock::now() - began;
+            const std::chrono::nanoseconds waited = read_clock() - began;
             if (waited >= timeout || !sleep(timeout - waited)) {
                 return *entry;
             }
@@ -204,7 +210,8 @@ struct detail::JournalReaderState {
         reader->seek(to);
     }
 
-    journal::PosixDisk disk;
+    journal::PosixDisk real_disk;
+    journal::Disk& disk = engine::callers_disk(real_disk);
     std::unique_ptr<journal::Reader> reader;
     JournalLog log;
     std::optional<engine::journal_reader::SuccessorSearch> successors;  ///< if the reader was opened by topic

@@ -10,6 +10,7 @@
 #include "bowline/journal.hpp"
 #include "engine/errors.hpp"
 #include "engine/journal_reader/logs.hpp"
+#include "engine/simulation/simulated_machine.hpp"
 #include "journal/posix_disk.hpp"
 #include "os/memory_limit.hpp"
 
@@ -26,7 +27,8 @@ JournalTimeline::~JournalTimeline() = default;
 
 Result<JournalTimeline> JournalTimeline::open(const JournalLog& log) try {
     BOWLINE_TRY(engine::journal_reader::check_path(log.path));
-    journal::PosixDisk disk;
+    journal::PosixDisk real_disk;
+    journal::Disk& disk = engine::callers_disk(real_disk);
     journal::Outcome<journal::Timeline> timeline = journal::Timeline::of_log(disk, log.path);
     if (!timeline) {
         return engine::system_error(timeline.fault().message);
@@ -37,7 +39,8 @@ Result<JournalTimeline> JournalTimeline::open(const JournalLog& log) try {
 }
 
 Result<JournalTimeline> JournalTimeline::for_merged_logs() try {
-    journal::PosixDisk disk;
+    journal::PosixDisk real_disk;
+    journal::Disk& disk = engine::callers_disk(real_disk);
     return JournalTimeline(std::make_unique<detail::TimelineState>(journal::Timeline::of_merged_logs(disk)));
 } catch (const std::bad_alloc&) {
     return os::no_memory();

@@ -25,6 +25,7 @@
 #include "engine/observe/log.hpp"
 #include "engine/operate/serving.hpp"
 #include "engine/security/key_files.hpp"
+#include "engine/simulation/simulated_machine.hpp"
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
 #include "os/memory_limit.hpp"
@@ -125,8 +126,12 @@ Result<void> apply_peers(EngineState& engine, const Config& merged, const std::o
 }
 
 /// Requires the lock of `engine.reloading`.
-Result<std::vector<ConfigChange>> apply_config(EngineState& engine, const Config& wanted) {
-    BOWLINE_TRY(wanted.validate());
+Result<std::vector<ConfigChange>> apply_config(EngineState& engine, const Config& given) {
+    BOWLINE_TRY(given.validate());
+    const Result<Config> adapted =
+        engine.machine() != nullptr && !engine.stop.is_done() ? engine.machine()->adapt(given) : given;
+    BOWLINE_TRY(adapted);
+    const Config& wanted = *adapted;
     std::vector<ConfigChange> differences = engine::compare_configs(engine.config, wanted);
     Config merged = engine::merge_configs(engine.config, wanted);
     const bool in_part = std::any_of(differences.begin(), differences.end(),

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <bit>
 #include <exception>
+#include <functional>
 #include <initializer_list>
 #include <memory>
 #include <new>
@@ -35,6 +36,8 @@
 #include "engine/observe/telemetry.hpp"
 #include "engine/operate/metrics_socket.hpp"
 #include "engine/operate/serving.hpp"
+#include "engine/simulation/simulated_machine.hpp"
+#include "engine/simulation/summary.hpp"
 #include "engine/state.hpp"
 #include "engine/transport/machine_sizing.hpp"
 #include "os/limits.hpp"
@@ -67,6 +70,16 @@ Result<void> check_start(const Config& config) {
     return is_free ? detail::mark_process() : is_free;
 }
 
+std::function<void()> stop_request_of(EngineState& state, const StartOptions& options) {
+    return [&state, callback = options.on_stop_request] {
+        state.stop_request.is_made = true;
+        state.owner.alarm->ring();
+        if (callback) {
+            callback();
+        }
+    };
+}
+
 /// The steps of a start. It is a transaction: after a failure, the destructor of the state undoes whatever was done.
 class Start {
 public:
@@ -93,7 +106,7 @@ public:
 private:
     Result<void> take(std::initializer_list<Result<void> (Start::*)()> steps) {
         const os::ThreadCpusScope background(config_.background_cpus.empty() ? std::span<const int>()
-                                                                             : state_.background_cpus);
+                                                                             : state_.background.cpus);
         for (const auto step : steps) {
             BOWLINE_TRY((this->*step)());
         }
@@ -122,6 +135,8 @@ private:
     const StartOptions& options_;
     const os::PrefaultScope& prefaulting_;
     control::LogSink log_;
+    std::function<void()> trim_ = [] {};  ///< see ControlParts
+    std::function<void()> prefault_ = [] {};
 };
 
 Result<void> Start::read_secrets() {
@@ -144,7 +159,7 @@ Result<void> Start::open_journal() {
         return {};
     }
     Result<std::unique_ptr<JournalThreads>> opened = JournalThreads::open(
-        with_files_in(starting_directory(), config_), state_.clock, *state_.owner.alarm, state_.background_cpus, log_);
+        with_files_in(starting_directory(), config_), state_.clock, *state_.owner.alarm, state_.background, log_);
     BOWLINE_TRY(opened);
     state_.journal = *std::move(opened);
     return {};
@@ -163,7 +178,9 @@ Result<void> Start::size() {
 
 Result<void> Start::open() {
     route_driver_log(config_, make_driver_log_sink(*state_.logger, config_));
-    Result<OpenedTransport> opened = open_transport(config_, state_.sizing, log_);
+    Result<OpenedTransport> opened = state_.machine() != nullptr
+                                         ? open_simulated_transport(config_, state_.sizing, *state_.machine())
+                                         : open_transport(config_, state_.sizing, log_);
     BOWLINE_TRY(opened);
     runtime_.opened = *std::move(opened);
     state_.holds.open(runtime_.opened.pool);
@@ -214,8 +231,8 @@ Result<void> Start::make_records() {
 Result<void> Start::make_workers() {
     runtime_.controller = make_controller(config_, runtime_.node, runtime_.transport().info(),
                                           state_.secrets ? &*state_.secrets : nullptr, state_.channels.activity, log_);
-    state_.control = std::make_unique<ControlThread>(*runtime_.controller, runtime_.transport(), config_.device,
-                                                     state_.channels, state_.clock, log_);
+    state_.control = std::make_unique<ControlThread>(runtime_.controller->view(), state_.channels, state_.clock, log_,
+                                                     state_.machine());
     Result<std::unique_ptr<Workers>> workers = runtime_.opened.make_workers({.config = config_,
                                                                              .sizing = state_.sizing,
                                                                              .node = runtime_.node,
@@ -252,18 +269,19 @@ Result<void> Start::make_workers() {
 Result<void> Start::plan_memory() {
     IdleMemory memory(state_.roster, *state_.owner.poller, runtime_.transport());
     if (config_.prefault == Config::Prefault::off) {
-        state_.control->trim_with([memory] { memory.trim(); });
+        trim_ = [memory] { memory.trim(); };
         return {};
     }
     BOWLINE_TRY(prefaulting_.result("lower 'peers_max' or 'packet_pool'"));
     BOWLINE_TRY(memory.prefault());
     os::touch_code();
-    state_.control->prefault_with([memory, log = log_]() mutable {
+    state_.control->poll_notices();
+    prefault_ = [memory, log = log_]() mutable {
         if (const Result<void> done = memory.prefault(); !done) {
             log(control::LogLevel::warning,
                 "long messages of a new peer may cause page faults: " + done.error().message);
         }
-    });
+    };
     return {};
 }
 
@@ -275,12 +293,10 @@ Result<void> Start::make_observers() {
     const auto wake = [&control = *state_.control] { static_cast<void>(control.post({})); };
     runtime_.host_names = std::make_unique<HostNames>(
         peer_specs(config_), HostNames::Parts{state_.roster, *runtime_.controller, resolve_by_system, wake, log_});
-    state_.control->follow(*runtime_.host_names);
     if (config_.views == Config::Views::etcd) {
-        runtime_.discovery =
-            std::make_unique<Discovery>(Discovery::Parts{config_, state_.roster, *runtime_.controller, *state_.control,
-                                                         runtime_.transport(), *state_.records, state_.clock, log_});
-        state_.control->follow(*runtime_.discovery);
+        runtime_.discovery = std::make_unique<Discovery>(
+            Discovery::Parts{config_, state_.roster, *runtime_.controller, *state_.control, runtime_.transport(),
+                             *state_.records, state_.clock, log_, state_.machine()});
     }
     const auto ask_owner = [&owner = state_.owner] {
         owner.batch.reasons.set(polling::Reason::slots);
@@ -289,7 +305,6 @@ Result<void> Start::make_observers() {
     runtime_.slot_reclaimer =
         std::make_unique<SlotReclaimer>(SlotReclaimer::Parts{state_.roster, *runtime_.controller, state_.channels,
                                                              runtime_.host.get(), runtime_.discovery.get(), ask_owner});
-    state_.control->follow(*runtime_.slot_reclaimer);
     runtime_.reporter = std::make_unique<Reporter>(Reporter{
         config_, state_.roster, state_.peers, state_.clock, *state_.records, runtime_.transport(), *runtime_.controller,
         *state_.control, *runtime_.workers, state_.topics, runtime_.host.get(), runtime_.discovery.get()});
@@ -335,20 +350,29 @@ Result<void> Start::start_threads() {
         const os::ThreadCpusScope polling({});
         runtime_.workers->start();
     }
-    const bool is_behind_share = runtime_.host != nullptr && state_.control->follow(*runtime_.host);
+    bool is_behind_share = false;
+    if (runtime_.host != nullptr) {
+        runtime_.host->assign_peers(*runtime_.controller);
+        is_behind_share = runtime_.host->start([&control = *state_.control] { control.wake(); });
+    }
     if (probe->ns() > 0 && (is_behind_share || runtime_.transport().info().may_have_other_hosts)) {
         runtime_.controller->probe_address_first(*probe);
     }
     const Reporter& reporter = *runtime_.reporter;
-    const auto request_stop = [&state = state_, callback = options_.on_stop_request] {
-        state.stop_request.is_made = true;
-        state.owner.alarm->ring();
-        if (callback) {
-            callback();
-        }
-    };
-    state_.control->start([&reporter](const dataplane::WorkerSnapshot* figures) { return reporter.report(figures); },
-                          [&reporter] { return reporter.peek(); }, request_stop);
+    state_.control->start({.controller = *runtime_.controller,
+                           .transport = runtime_.transport(),
+                           .device = config_.device,
+                           .channels = state_.channels,
+                           .host = runtime_.host.get(),
+                           .discovery = runtime_.discovery.get(),
+                           .host_names = *runtime_.host_names,
+                           .slots = *runtime_.slot_reclaimer,
+                           .log = log_,
+                           .make_report = std::bind_front(&Reporter::report, &reporter),
+                           .peek = std::bind_front(&Reporter::peek, &reporter),
+                           .trim = trim_,
+                           .prefault = prefault_},
+                          stop_request_of(state_, options_));
     return await_address_probe(config_, *runtime_.controller, runtime_.transport(), *runtime_.workers, *probe);
 }
 
@@ -383,8 +407,36 @@ void delete_unless_inherited(const EngineState* state) {
     }
 }
 
+Result<Engine> build_simulated_engine(const Config& given, const StartOptions& options) {
+    SimulatedMachine* const machine = callers_machine();
+    if (machine == nullptr || machine->has_engine()) {
+        return Error{Error::Kind::misuse,
+                     "this thread has a simulated world, in which each node has one engine: start this one as a node "
+                     "of the world, or on another thread"};
+    }
+    BOWLINE_TRY(given.validate());
+    const Result<Config> config = machine->adapt(given);
+    BOWLINE_TRY(config);
+    BOWLINE_TRY(detail::mark_process());
+    const os::PrefaultScope prefaulting(false);
+    std::shared_ptr<EngineState> state(new EngineState(*config, machine), delete_unless_inherited);
+    state->reloading.given = detail::Reloading(given).given;
+    BOWLINE_TRY(Start(*state, options, prefaulting).run());
+    BOWLINE_TRY(detail::make_waiter(*state));
+    EngineState& engine = *state;
+    machine->on_started(
+        {.alarm = engine.owner.alarm.get(),
+         .request_stop = stop_request_of(engine, options),
+         .kill = [&engine] { detail::end_threads(engine); },
+         .describe = [&engine] { return summarize(engine.roster, engine.control->view(), engine.admin->topics()); }});
+    return detail::Access::handle(std::move(state));
+}
+
 /// May throw when a limit of the process is reached.
 Result<Engine> build_engine(const Config& config, const StartOptions& options) {
+    if (os::Simulation::of_this_thread() != nullptr) {
+        return build_simulated_engine(config, options);
+    }
     BOWLINE_TRY(check_start(config));
     const os::PrefaultScope prefaulting(config.prefault == Config::Prefault::on);
     std::shared_ptr<EngineState> state(new EngineState(config), delete_unless_inherited);

@@ -245,7 +245,8 @@ void IngestStart::finish(const control::LogSink& log) {
     send_requests(log);
     const auto threads = std::make_shared<IngestThreads>();
     engine_.runtime->ingest_threads = threads;
-    threads->log.emplace(*topics_.manager.ingests(), engine_.clock, engine_.runtime->transport(), *drops, log);
+    threads->log.emplace(*topics_.manager.ingests(), engine_.clock, engine_.runtime->transport(), *drops, log,
+                         engine_.machine());
     const auto wake = [calls = calls_, &alarm = *engine_.owner.alarm] {
         calls.on_captured();
         alarm.ring();

@@ -10,6 +10,7 @@
 
 #include "engine/journal/journal_threads.hpp"
 #include "engine/observe/log.hpp"
+#include "engine/simulation/simulated_machine.hpp"
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
 #include "protocol/printable.hpp"
@@ -228,6 +229,9 @@ void end_threads(EngineState& engine) {
     }
     if (engine.logger != nullptr) {
         engine::end_log_callback(*engine.logger);
+    }
+    if (engine.machine() != nullptr) {
+        engine.machine()->on_stopped();
     }
     engine.stop.threads_have_ended.store(true, std::memory_order_release);
 }

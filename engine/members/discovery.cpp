@@ -5,8 +5,10 @@
 
 #include "engine/config/paths.hpp"
 #include "engine/config/peer.hpp"
+#include "engine/etcd/session.hpp"
 #include "engine/members/host_group.hpp"
 #include "engine/members/reserved_names.hpp"
+#include "engine/simulation/simulated_machine.hpp"
 
 namespace bowline::engine {
 
@@ -53,6 +55,15 @@ etcd::Session::Hooks hooks_of(const Discovery::Parts& parts, const std::atomic<b
     return hooks;
 }
 
+std::unique_ptr<MemberStore> open_member_store(const Discovery::Parts& parts, const std::atomic<bool>& lacks_room) {
+    const control::MemberEntry self = entry_of(parts.controller.local());
+    const etcd::Session::Hooks hooks = hooks_of(parts, lacks_room);
+    if (parts.machine != nullptr) {
+        return parts.machine->open_member_store(parts.config, self, hooks.has_entries);
+    }
+    return std::make_unique<etcd::Session>(with_files_in(starting_directory(), parts.config), self, parts.clock, hooks);
+}
+
 }  // namespace
 
 Discovery::Discovery(const Parts& parts)
@@ -61,14 +72,13 @@ Discovery::Discovery(const Parts& parts)
       membership_(
           controller_, peer_specs(parts.config), protocol::Duration::ns(parts.config.etcd_lease_ns),
           [this](const std::string& name) { return slot_of(name); }, log_of(parts)),
-      session_(with_files_in(starting_directory(), parts.config), entry_of(controller_.local()), parts.clock,
-               hooks_of(parts, lacks_room_)) {}
+      session_(open_member_store(parts, lacks_room_)) {}
 
 Result<void> Discovery::join(const std::optional<protocol::PublicKey>& key) {
     if (key) {
-        session_.publish_key(*key);
+        session_->publish_key(*key);
     }
-    return session_.start();
+    return session_->start();
 }
 
 PeerIndex Discovery::slot_of(const std::string& name) {
@@ -79,7 +89,7 @@ PeerIndex Discovery::slot_of(const std::string& name) {
 }
 
 Time Discovery::tend(Time now) {
-    if (std::optional<std::vector<control::MemberEntry>> entries = session_.take_entries()) {
+    if (std::optional<std::vector<control::MemberEntry>> entries = session_->take_entries()) {
         membership_.set_entries(*std::move(entries));
     }
     if (membership_.next_deadline() <= now) {
@@ -105,12 +115,12 @@ void Discovery::count(Time now) {
     lacks_room_ = membership_.lacks_room();
     refused_ = membership_.refusals().size();
     using Peers = control::Registration::Peers;
-    session_.set_peers(answering > 0 ? Peers::some_answer : listed > 0 ? Peers::all_silent : Peers::none);
+    session_->set_peers(answering > 0 ? Peers::some_answer : listed > 0 ? Peers::all_silent : Peers::none);
 }
 
 void Discovery::add_counters(const Discovery* discovery, std::vector<Counter>& counters) {
     const bool exists = discovery != nullptr;
-    const etcd::Status status = exists ? discovery->session_.status() : etcd::Status();
+    const etcd::Status status = exists ? discovery->session_->status() : etcd::Status();
     counters.insert(counters.end(), {
                                         {"members_listed", exists ? discovery->listed_.load() : 0},
                                         {"members_answering", exists ? discovery->answering_.load() : 0},

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,7 +10,7 @@
 #include "bowline/engine.hpp"
 #include "control/membership.hpp"
 #include "dataplane/transport.hpp"
-#include "engine/etcd/session.hpp"
+#include "engine/members/member_store.hpp"
 #include "engine/members/roster.hpp"
 #include "engine/observe/records.hpp"
 #include "engine/threads/control_thread.hpp"
@@ -31,11 +32,12 @@ public:
         Records& records;
         const Clock& clock;
         control::LogSink log;
+        SimulatedMachine* machine;  ///< nullptr: a real one
     };
     /// Owner, before the control thread starts.
     explicit Discovery(const Parts& parts);
 
-    /// Owner, once the control thread runs. See Session::start(). `key`: this node's, if it has one.
+    /// Owner, once the control thread runs. See MemberStore::start(). `key`: this node's, if it has one.
     Result<void> join(const std::optional<protocol::PublicKey>& key);
     /// Does what is due, and returns when to call again at the latest.
     protocol::Time tend(protocol::Time now);
@@ -43,7 +45,7 @@ public:
     /// A slot has become free.
     void on_room() { membership_.on_room(); }
     [[nodiscard]] const control::Membership& membership() const { return membership_; }
-    [[nodiscard]] etcd::Session& session() { return session_; }
+    [[nodiscard]] MemberStore& session() { return *session_; }
 
     /// Any thread. Without a `discovery` the counters are all 0.
     static void add_counters(const Discovery* discovery, std::vector<Counter>& counters);
@@ -59,7 +61,7 @@ private:
     std::atomic<std::uint64_t> answering_{0};
     std::atomic<std::uint64_t> refused_{0};
     std::atomic<bool> lacks_room_{false};
-    etcd::Session session_;
+    const std::unique_ptr<MemberStore> session_;
 };
 
 /// Control thread: everybody that the engine knows of, with any source of views.

@@ -33,7 +33,9 @@ Result<Report> Admin::ask(ControlRequest request) {
     if (const ControlInbox::Posted posted = control_.post(std::move(request)); posted != ControlInbox::Posted::yes) {
         return control_.has_failed() ? ControlThread::failure() : refusal(posted);
     }
-    std::optional<Result<Report>> report = answer->wait(needs_poll ? kPollPatience : kPatience);
+    std::optional<Result<Report>> report = answer->wait(control_.step_if_simulated() ? protocol::Duration()
+                                                        : needs_poll                 ? kPollPatience
+                                                                                     : kPatience);
     if (!report && needs_poll) {
         return ask({.kind = ControlRequest::Kind::peek, .peers = {}, .answer = nullptr});
     }

@@ -1,6 +1,5 @@
 #include "engine/observe/log.hpp"
 
-#include <chrono>
 #include <cstdio>
 #include <memory>
 #include <mutex>
@@ -16,6 +15,7 @@
 #include <spdlog/spdlog.h>
 
 #include "engine/observe/json_line.hpp"
+#include "os/wall_clock.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::engine {
@@ -44,12 +44,11 @@ public:
     explicit JsonFormatter(std::string node) : node_(std::move(node)) {}
 
     void format(const spdlog::details::log_msg& message, spdlog::memory_buf_t& out) override {
-        const std::chrono::nanoseconds since = message.time.time_since_epoch();
         const bool is_from_dpdk = std::string_view(message.logger_name.data(), message.logger_name.size()) == kDpdk;
         // The destructor of a JSON object allocates, and so would end a process that has no memory left.
         const std::string text =
             fmt::format(R"({{"time":"{}","level":"{}","node":{},"message":{}{}}})",
-                        json_time(since.count(), TimeDigits::microseconds),
+                        json_time(os::unix_time_ns(), TimeDigits::microseconds),
                         spdlog::level::to_string_view(message.level), json_line(node_),
                         json_line(std::string_view(message.payload.data(), message.payload.size())),
                         is_from_dpdk ? R"(,"source":"dpdk")" : "") +

@@ -8,6 +8,7 @@
 #include "engine/config/multicast.hpp"
 #include "engine/topics/topics.hpp"
 #include "engine/topics/topics_slot.hpp"
+#include "os/wall_clock.hpp"
 #include "topics/calls/ingest_calls.hpp"
 #include "topics/common/journal_link.hpp"
 #include "topics/poll/manager.hpp"
@@ -23,7 +24,7 @@ TopicsReport::Journal journal_report(const TopicsReport::Published& topic) {
     const std::uint64_t synced = link.synced;  // before `written`, which it must not pass
     const std::int64_t own_since = link.write_figures.unsynced_since_ns;
     const std::int64_t since = own_since != 0 ? own_since : link.bells.looked_at_ns.load();
-    const std::int64_t now = std::chrono::steady_clock::now().time_since_epoch().count();
+    const std::int64_t now = os::steady_time_ns();
     const auto duration = [](std::int64_t ns) { return static_cast<std::uint64_t>(std::max<std::int64_t>(ns, 0)); };
     return {.name = topic.name,
             .state = state == State::writing ? "writing"

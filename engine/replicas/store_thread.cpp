@@ -2,12 +2,9 @@
 
 #include <utility>
 
-#include <pthread.h>
-
+#include "bowline/clock.hpp"
 #include "engine/replicas/record_json.hpp"
-#include "os/cpus.hpp"
 #include "os/memory_limit.hpp"
-#include "os/threads.hpp"
 
 namespace bowline::engine {
 
@@ -27,21 +24,14 @@ std::vector<std::string> topics_asked(const std::list<StoreRequest>& requests) {
 
 }  // namespace
 
-StoreThread::StoreThread(std::unique_ptr<RecordStore> store, Answer answer, const std::vector<int>& cpus)
-    : store_(std::move(store)), answer_(std::move(answer)), thread_(os::start_thread([this, cpus] {
-          os::confine_this_thread(cpus);
-          ::pthread_setname_np(::pthread_self(), "bowline-records");
-          run();
-      })) {}
+StoreThread::StoreThread(std::unique_ptr<RecordStore> store, Answer answer, const TaskPlace& place)
+    : store_(std::move(store)), answer_(std::move(answer)), task_(place, {"bowline-records", true}) {
+    task_.start([this] { return step(); });
+}
 
 StoreThread::~StoreThread() {
-    {
-        const std::lock_guard lock(mutex_);
-        is_ending_ = true;
-    }
-    has_work_.notify_one();
     store_->interrupt();
-    thread_.join();
+    task_.end();
 }
 
 void StoreThread::ask(StoreRequest request) {
@@ -50,41 +40,38 @@ void StoreThread::ask(StoreRequest request) {
         Requests& waiting = request.wanted ? swaps_ : reads_;
         waiting.push_back(std::move(request));
     }
-    has_work_.notify_one();
+    task_.alarm().ring();
 }
 
-void StoreThread::run() {
-    for (std::unique_lock lock(mutex_);
-         has_work_.wait(lock, [this] { return is_ending_ || !swaps_.empty() || !reads_.empty(); }), !is_ending_;) {
-        gather(lock);
-        Requests swaps = std::exchange(swaps_, {});
-        Requests reads = std::exchange(reads_, {});
-        lock.unlock();
-        if (!os::try_allocating([&] {
-                swap_records(swaps);
-                read_records(reads);
-                try_writes(reads);
-            })) {
-            std::this_thread::sleep_for(os::kMemoryPause);
-        }
-        lock.lock();
-        swaps_.splice(swaps_.begin(), swaps);
-        reads_.splice(reads_.begin(), reads);
+Task::Pause StoreThread::step() {
+    task_.alarm().arm();
+    std::unique_lock lock(mutex_);
+    if (swaps_.empty() && reads_.empty()) {
+        return {Task::kLongPause};
     }
+    if (gathers(swaps_.size() + reads_.size())) {
+        return {protocol::Duration::us(500), true};
+    }
+    Requests swaps = std::exchange(swaps_, {});
+    Requests reads = std::exchange(reads_, {});
+    lock.unlock();
+    const bool had_memory = os::try_allocating([&] {
+        swap_records(swaps);
+        read_records(reads);
+        try_writes(reads);
+    });
+    lock.lock();
+    swaps_.splice(swaps_.begin(), swaps);
+    reads_.splice(reads_.begin(), reads);
+    return {protocol::Duration::ms(had_memory ? 0 : os::kMemoryPause.count()), !had_memory};
 }
 
-void StoreThread::gather(std::unique_lock<std::mutex>& lock) {
+bool StoreThread::gathers(std::size_t waiting) {
     constexpr int kPausesMax = 8;
-    std::size_t before = 0;
-    for (int pauses = 0; pauses != kPausesMax; ++pauses) {
-        const std::size_t waiting = swaps_.size() + reads_.size();
-        if (waiting >= trials_.size() || std::exchange(before, waiting) == waiting) {
-            return;
-        }
-        lock.unlock();
-        std::this_thread::sleep_for(std::chrono::microseconds(500));
-        lock.lock();
-    }
+    const bool pauses = gathering_pauses_ != kPausesMax && waiting < trials_.size() && waiting != gathered_;
+    gathering_pauses_ = pauses ? gathering_pauses_ + 1 : 0;
+    gathered_ = pauses ? waiting : 0;
+    return pauses;
 }
 
 void StoreThread::swap_records(Requests& swaps) {
@@ -110,7 +97,7 @@ void StoreThread::swap_records(Requests& swaps) {
 }
 
 void StoreThread::read_records(Requests& reads) {
-    const auto now = std::chrono::steady_clock::now();
+    const auto now = steady_now();
     for (auto request = reads.begin(); request != reads.end();) {
         if (const Trial& trial = trials_[request->topic]; now < trial.due && !trial.error.empty()) {
             answer_again(request->topic);  // after an error, a replica asks many times a second
@@ -142,7 +129,7 @@ void StoreThread::try_writes(Requests& reads) {
     constexpr std::chrono::seconds kTryEvery(5);
     constexpr std::chrono::seconds kTryAgainAfter(1);
     const RecordStore::Outcomes outcomes = store_->try_write(topics_asked(reads));
-    const auto now = std::chrono::steady_clock::now();
+    const auto now = steady_now();
     const auto common_turn = now - now.time_since_epoch() % kTryEvery + kTryEvery;
     for (const Result<RecordStore::Stored>& tried : outcomes) {
         Trial& trial = trials_[reads.front().topic];

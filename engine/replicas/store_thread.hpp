@@ -1,17 +1,16 @@
 #pragma once
 
 #include <chrono>
-#include <condition_variable>
 #include <functional>
 #include <list>
 #include <map>
 #include <memory>
 #include <mutex>
 #include <string>
-#include <thread>
 #include <vector>
 
 #include "engine/replicas/record_store.hpp"
+#include "engine/threads/task.hpp"
 #include "topics/replicas/record.hpp"
 
 namespace bowline::engine {
@@ -26,7 +25,7 @@ public:
     using Answer = std::function<void(topics::replicas::StoreAnswer)>;
 
     /// Throws as os::start_thread() does. `answer` is called on the thread, once for each request.
-    StoreThread(std::unique_ptr<RecordStore> store, Answer answer, const std::vector<int>& cpus);
+    StoreThread(std::unique_ptr<RecordStore> store, Answer answer, const TaskPlace& place);
     ~StoreThread();
     StoreThread(const StoreThread&) = delete;
     StoreThread& operator=(const StoreThread&) = delete;
@@ -43,9 +42,9 @@ private:
 
     using Requests = std::list<topics::replicas::StoreRequest>;
 
-    void run();
-    /// Waits briefly for the other requests of the poll that has made one.
-    void gather(std::unique_lock<std::mutex>& lock);
+    Task::Pause step();
+    /// Whether to wait briefly for the other requests of the poll that has made one.
+    bool gathers(std::size_t waiting);
     // These remove each request that they have answered, so they can be repeated after std::bad_alloc.
     void swap_records(Requests& swaps);
     void read_records(Requests& reads);
@@ -60,11 +59,11 @@ private:
     const Answer answer_;
     std::map<std::string, Trial> trials_;  ///< by topic; only the thread uses them
     std::mutex mutex_;
-    std::condition_variable has_work_;
     Requests swaps_;
     Requests reads_;
-    bool is_ending_ = false;
-    std::thread thread_;
+    std::size_t gathered_ = 0;  ///< the requests that were waiting before the last such pause
+    int gathering_pauses_ = 0;
+    Task task_;
 };
 
 }  // namespace bowline::engine

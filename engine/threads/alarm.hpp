@@ -23,10 +23,13 @@ public:
     }
     [[nodiscard]] int fd() const { return fd_.get(); }
     void arm() {
-        eventfd_t ignored = 0;
-        ::eventfd_read(fd_.get(), &ignored);
+        if (eventfd_t ignored = 0; fd_) {
+            ::eventfd_read(fd_.get(), &ignored);
+        }
         armed_.exchange(true, std::memory_order_seq_cst);
     }
+    /// For a simulated sleeper, which needs no open().
+    [[nodiscard]] bool armed() const { return armed_.load(); }
     /// Whether there has been a note_room() since the last call.
     [[nodiscard]] bool take_room() { return room_.exchange(false, std::memory_order_relaxed); }
 
@@ -34,7 +37,7 @@ public:
 
     /// Makes the descriptor readable until the next arm().
     void ring() {
-        if (armed_.exchange(false, std::memory_order_seq_cst)) {
+        if (armed_.exchange(false, std::memory_order_seq_cst) && fd_) {
             ::eventfd_write(fd_.get(), 1);
         }
     }

@@ -7,13 +7,15 @@
 
 #include <sys/mman.h>
 
+#include "bowline/clock.hpp"
+
 namespace bowline::engine {
 
 LongCopy::LongCopy(Workers& workers, const Config& config)
     : workers_(workers), interval_(std::min(config.heartbeat_ns, config.failover_after_ns / 8)) {}
 
 void LongCopy::keep_alive() {
-    if (const auto now = std::chrono::steady_clock::now(); due_ <= now) {
+    if (const auto now = steady_now(); due_ <= now) {
         due_ = now + interval_;
         workers_.say_busy();
     }

@@ -5,12 +5,8 @@
 #include <stdexcept>
 #include <utility>
 
-#include <pthread.h>
-
-#include "os/cpus.hpp"
 #include "os/memory_limit.hpp"
 #include "os/prefault.hpp"
-#include "os/threads.hpp"
 
 namespace bowline::engine {
 
@@ -34,11 +30,10 @@ std::size_t lead_bytes_for(std::size_t logs) {
 }  // namespace
 
 bool PageThread::start() try {
-    if (!thread_.joinable()) {
-        thread_ = os::start_thread([this] {
-            ::pthread_setname_np(::pthread_self(), "bowline-pages");
-            os::confine_this_thread(cpus_);
-            os::outlast_memory_shortage([this] { run(); });
+    if (!task_.is_running()) {
+        task_.start([this] {
+            task_.alarm().arm();
+            return Task::Pause{step()};
         });
     }
     return true;
@@ -47,17 +42,13 @@ bool PageThread::start() try {
 }
 
 void PageThread::end() {
-    is_ending_ = true;
-    if (thread_.joinable()) {
-        alarm_.ring();
-        thread_.join();
-    }
+    task_.end();
     borrowed_.end();
     logs_.clear();
 }
 
 void PageThread::follow(const dataplane::topics::LogView& log, std::shared_ptr<const void> memory) {
-    if (prefaults_ || !start()) {
+    if (prefaults_ || task_.is_simulated() || !start()) {  // a page fault takes no simulated time
         return;
     }
     LogPages pages(log, os::PageAccess::write);
@@ -66,13 +57,7 @@ void PageThread::follow(const dataplane::topics::LogView& log, std::shared_ptr<c
         const std::lock_guard lock(mutex_);
         added_.push_back({pages, std::move(memory), true});
     });
-    alarm_.ring();
-}
-
-void PageThread::run() {
-    for (alarm_.arm(); !is_ending_; alarm_.arm()) {
-        alarm_.sleep(step());
-    }
+    task_.alarm().ring();
 }
 
 void PageThread::on_mapped(const topics::SharedLog& shared) {

@@ -3,11 +3,10 @@
 #include <atomic>
 #include <memory>
 #include <mutex>
-#include <thread>
 #include <vector>
 
 #include "dataplane/topics/layout.hpp"
-#include "engine/threads/futex_alarm.hpp"
+#include "engine/threads/task.hpp"
 #include "engine/topics/borrowed_logs.hpp"
 #include "engine/topics/log_pages.hpp"
 #include "protocol/time.hpp"
@@ -20,10 +19,10 @@ namespace bowline::engine {
 /// Thread: the owner.
 class PageThread {
 public:
-    /// With `prefaults`, it touches a borrowed log whole before the owner gets it, and the owner never wakes it. It
-    /// runs on `cpus`. `borrowed` outlives this.
-    PageThread(BorrowedLogs& borrowed, bool prefaults, std::vector<int> cpus)
-        : borrowed_(borrowed), prefaults_(prefaults), cpus_(std::move(cpus)) {}
+    /// With `prefaults`, it touches a borrowed log whole before the owner gets it, and the owner never wakes it.
+    /// `borrowed` outlives this.
+    PageThread(BorrowedLogs& borrowed, bool prefaults, const TaskPlace& place)
+        : borrowed_(borrowed), prefaults_(prefaults), task_(place, {"bowline-pages"}) {}
     ~PageThread() { end(); }
     PageThread(const PageThread&) = delete;
     PageThread& operator=(const PageThread&) = delete;
@@ -37,7 +36,7 @@ public:
     /// The BorrowedLogs have a request.
     void wake() {
         if (!prefaults_) {
-            alarm_.ring();
+            task_.alarm().ring();
         }
     }
 
@@ -48,20 +47,16 @@ private:
         bool is_own;
     };
 
-    void run();
     /// Returns the time until the next step.
     protocol::Duration step();
     void on_mapped(const topics::SharedLog& shared);
 
     BorrowedLogs& borrowed_;
     const bool prefaults_;
-    const std::vector<int> cpus_;
     std::atomic<std::size_t> log_count_{0};
     std::mutex mutex_;
     std::vector<Followed> added_;  ///< under the lock
-    std::atomic<bool> is_ending_{false};
-    FutexAlarm alarm_;
-    std::thread thread_;
+    Task task_;
 
     // — owner: the thread —
     std::vector<Followed> logs_;

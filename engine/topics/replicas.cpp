@@ -15,8 +15,8 @@
 #include "engine/config/replicas.hpp"
 #include "engine/errors.hpp"
 #include "engine/observe/log.hpp"
-#include "engine/replicas/deferred_thread.hpp"
 #include "engine/replicas/store_thread.hpp"
+#include "engine/simulation/simulated_machine.hpp"
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
 #include "engine/topics/with_heartbeats.hpp"
@@ -32,7 +32,9 @@ namespace replicas = topics::replicas;
 
 struct Replicas::Threads {
     std::optional<StoreThread> store;
-    std::optional<DeferredThread> deferred;  ///< with `prefault`. It asks the store, so it ends first
+    /// With `prefault`, for the replicas' DeferredWork. The owner may not wake it, so it looks regularly. It is not the
+    /// StoreThread, which can wait for seconds. It asks the store, so it ends first.
+    std::optional<Task> deferred;
 };
 
 replicas::Replication& Replicas::use_replication() {
@@ -66,13 +68,14 @@ Result<void> Replicas::start() {
     topics_.poll.journal = engine_.journal.get();
     threads_ = std::make_shared<Threads>();
     threads_->store.emplace(
-        config.views == Config::Views::etcd ? make_etcd_store(with_files_in(starting_directory(), config))
-                                            : make_folder_store(engine_.runtime->host->folder()),
+        engine_.machine() != nullptr          ? engine_.machine()->open_record_store(config)
+        : config.views == Config::Views::etcd ? make_etcd_store(with_files_in(starting_directory(), config))
+                                              : make_folder_store(engine_.runtime->host->folder()),
         [this, &replication](replicas::StoreAnswer answer) {
             replication.answer(std::move(answer));
             engine_.owner.alarm->ring();
         },
-        engine_.background_cpus);
+        engine_.background);
     std::map<std::string, std::vector<std::pair<replicas::ReplicaSettings, replicas::OpenedCopy>>> groups;
     for (ReplicaList& list : own_replica_lists(config)) {
         if (!topics_.publisher_calls().permissions().may_replicate(config.name, list.topic)) {
@@ -116,7 +119,10 @@ Result<void> Replicas::start() {
                                           topics_.poll.journal->journal());
     }
     if (topics_.prefaults) {
-        threads_->deferred.emplace(replication, engine_.background_cpus);
+        threads_->deferred.emplace(engine_.background, Task::Kind{"bowline-replica"}).start([&replication] {
+            replication.finish_deferred_work();
+            return Task::Pause{protocol::Duration::ms(5), true};
+        });
     }
     return {};
 }

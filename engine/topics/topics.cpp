@@ -62,7 +62,7 @@ void TopicsSlot::fill(std::unique_ptr<Topics> topics) {
 TopicCounters TopicsSlot::counters() const { return get() != nullptr ? get()->counters() : TopicCounters(); }
 
 Result<std::unique_ptr<Topics>> Topics::open(detail::EngineState& engine) {
-    Result<TopicsWaiter::Descriptors> descriptors = TopicsWaiter::Descriptors::open();
+    Result<TopicsWaiter::Descriptors> descriptors = TopicsWaiter::Descriptors::open(engine.machine());
     BOWLINE_TRY(descriptors);
     const os::PrefaultScope prefaulting(engine.config.prefault == Config::Prefault::on);
     Result<std::unique_ptr<OwnLogs>> own = OwnLogs::open(mesh_of(engine));
@@ -86,7 +86,7 @@ Topics::Topics(detail::EngineState& engine, std::unique_ptr<OwnLogs> own, Topics
       publishers(engine, *this),
       borrowed(waiter.descriptor(), engine.channels.spread.peers(),
                [this](protocol::topics::TopicId id, std::uint64_t epoch) { return publishers.own_log(id, epoch); }),
-      page_thread(borrowed, prefaults, engine.background_cpus),
+      page_thread(borrowed, prefaults, engine.background),
       records(prefaults ? dataplane::LargeBuffer(kRecordsBytes) : dataplane::LargeBuffer()),
       shared_state(engine.channels.spread, engine.runtime->node.packet_bytes_max, logs->activity_ring(),
                    multicast_setup(engine)),

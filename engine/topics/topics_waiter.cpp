@@ -8,12 +8,16 @@
 #include <sys/timerfd.h>
 
 #include "engine/errors.hpp"
+#include "engine/simulation/simulated_machine.hpp"
 #include "engine/topics/topics.hpp"
 #include "os/epoll_wait.hpp"
 
 namespace bowline::engine {
 
-Result<TopicsWaiter::Descriptors> TopicsWaiter::Descriptors::open() {
+Result<TopicsWaiter::Descriptors> TopicsWaiter::Descriptors::open(SimulatedMachine* machine) {
+    if (machine != nullptr) {
+        return Descriptors{{}, {}, machine};
+    }
     os::Descriptor epoll(::epoll_create1(EPOLL_CLOEXEC));
     os::Descriptor timer(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK));
     epoll_event expiry{.events = EPOLLIN, .data = {.u64 = 1}};
@@ -35,7 +39,7 @@ bool TopicsWaiter::arm() {
     constexpr protocol::Duration kLongestSleep = protocol::Duration::s(1);
     std::array<epoll_event, 16> events{};
     bool has_expired = false;
-    for (int count = events.size(); count == events.size();) {
+    for (int count = events.size(); machine_ == nullptr && count == events.size();) {
         count = ::epoll_wait(epoll_.get(), events.data(), events.size(), 0);
         has_expired = has_expired || std::any_of(events.begin(), events.begin() + std::max(count, 0),
                                                  [](const epoll_event& event) { return event.data.u64 != 0; });
@@ -58,7 +62,10 @@ bool TopicsWaiter::arm() {
     } else if (topics_.poll.is_inline()) {
         deadline = earlier(deadline, topics_.schedulers.front()->deadline());
     }
-    if (has_expired || deadline < timer_at_) {  // setting a timer is slow, so one that fires too early is left alone
+    // Setting a real timer is slow, so one that fires too early is left alone.
+    if (machine_ != nullptr) {
+        machine_->set_timer(deadline - now);
+    } else if (has_expired || deadline < timer_at_) {
         timer_at_ = deadline;
         const itimerspec once{.it_interval = {},
                               .it_value = os::timespec_of(std::max<std::int64_t>((deadline - now).ns(), 1))};

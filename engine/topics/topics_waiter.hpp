@@ -16,14 +16,19 @@ struct Topics;
 class TopicsWaiter final : public Waiter::Guest {
 public:
     struct Descriptors {
-        static Result<Descriptors> open();
+        static Result<Descriptors> open(SimulatedMachine* machine);
 
         os::Descriptor epoll;  ///< the timer, and the alarms of publishers on this machine
         os::Descriptor timer;
+        SimulatedMachine* machine = nullptr;  ///< takes the place of both
     };
 
     TopicsWaiter(Topics& topics, const Clock& clock, Descriptors descriptors)
-        : topics_(topics), clock_(clock), epoll_(std::move(descriptors.epoll)), timer_(std::move(descriptors.timer)) {}
+        : topics_(topics),
+          clock_(clock),
+          epoll_(std::move(descriptors.epoll)),
+          timer_(std::move(descriptors.timer)),
+          machine_(descriptors.machine) {}
 
     [[nodiscard]] int descriptor() const override { return epoll_.get(); }
     [[nodiscard]] bool has_work() override;
@@ -34,6 +39,7 @@ private:
     const Clock& clock_;
     os::Descriptor epoll_;
     os::Descriptor timer_;
+    SimulatedMachine* machine_;
     protocol::Time timer_at_ = protocol::Time::never();
     struct {
         protocol::Time at;          ///< when arm() first found the device full

@@ -15,7 +15,7 @@ namespace bowline::engine {
 /// batch.
 template <typename Work>
 auto run_with_heartbeats(detail::EngineState& engine, Work work) {
-    if (engine.config.mode == Config::Mode::dedicated) {
+    if (engine.config.mode == Config::Mode::dedicated || engine.machine() != nullptr) {
         return work();
     }
     const protocol::Duration interval = protocol::Duration::ns(engine.config.heartbeat_ns);

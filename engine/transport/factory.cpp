@@ -11,6 +11,7 @@
 #include "engine/config/ingest.hpp"
 #include "engine/config/multicast.hpp"
 #include "engine/errors.hpp"
+#include "engine/simulation/simulated_machine.hpp"
 #include "engine/transport/driver.hpp"
 #include "engine/transport/host_transport.hpp"
 #include "engine/transport/kernel_paths.hpp"
@@ -121,6 +122,18 @@ Result<OpenedTransport> open_transport(const Config& config, const Sizing& sizin
     for (const MulticastWarning& warning : multicast_warnings(config)) {
         log(control::LogLevel::warning, fmt::format("key '{}': {}: {}", warning.key, warning.problem, warning.remedy));
     }
+    return opened;
+}
+
+Result<OpenedTransport> open_simulated_transport(const Config& config, const Sizing& sizing,
+                                                 SimulatedMachine& machine) {
+    Result<SimulatedMachine::Device> device = machine.open_device(config, sizing.all_pkts());
+    BOWLINE_TRY(device);
+    OpenedTransport opened = on_pool(std::move(device->transport), *device->pool, nullptr);
+    opened.description = "simulated";
+    opened.make_workers = [&pool = *device->pool, &queue = *device->queue](const WorkerSetup& setup) {
+        return make_simulated_worker(setup, pool, queue);
+    };
     return opened;
 }
 

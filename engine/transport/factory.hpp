@@ -16,6 +16,7 @@
 
 namespace bowline::engine {
 
+class SimulatedMachine;
 class Workers;
 struct WorkerSetup;
 
@@ -37,6 +38,7 @@ Result<void> check_transport_is_free(const Config& config);
 /// Opens the transport that `config.device` names. Only a DPDK device, or `telemetry`, starts DPDK. Warnings go to
 /// `log`. Throws as os::start_thread() does.
 Result<OpenedTransport> open_transport(const Config& config, const Sizing& sizing, const control::LogSink& log);
+Result<OpenedTransport> open_simulated_transport(const Config& config, const Sizing& sizing, SimulatedMachine& machine);
 
 /// If the configuration starts DPDK, its log goes to `sink` from now on, also after the engine has stopped.
 void route_driver_log(const Config& config, const control::LogSink& sink);

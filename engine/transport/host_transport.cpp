@@ -14,13 +14,6 @@ namespace {
 
 constexpr std::uint32_t kHostPacketBytes = 8400;  // between neighbours, whatever `mtu` says: 8 KiB with its headers
 
-class NothingArrives final : public dataplane::DeviceAlarm {
-public:
-    bool arm() override { return true; }
-    void disarm() override {}
-    [[nodiscard]] bool may_take_packets() const override { return true; }
-};
-
 }  // namespace
 
 Result<std::unique_ptr<HostTransport>> HostTransport::open(std::uint32_t mtu, std::uint32_t pool_packets,
@@ -46,7 +39,7 @@ std::unique_ptr<dataplane::AnyPort> HostTransport::make_port(std::uint16_t /*que
 }
 
 std::unique_ptr<dataplane::DeviceAlarm> HostTransport::make_alarm(int /*epoll*/) {
-    return std::make_unique<NothingArrives>();
+    return std::make_unique<dataplane::NoDeviceAlarm>();
 }
 
 }  // namespace bowline::engine

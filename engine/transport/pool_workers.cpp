@@ -18,4 +18,9 @@ Result<std::unique_ptr<Workers>> make_pool_workers(const WorkerSetup& setup, dat
                                                  [&] { return make_dedicated_workers(setup, pool, udp); });
 }
 
+Result<std::unique_ptr<Workers>> make_simulated_worker(const WorkerSetup& setup, dataplane::PacketPool& pool,
+                                                       dataplane::SoftwareQueue& queue) {
+    return make_inline_worker<dataplane::udp::UdpPort>(setup, Poller::Kind::inline_on_pool, pool, queue);
+}
+
 }  // namespace bowline::engine

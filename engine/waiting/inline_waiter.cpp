@@ -4,6 +4,7 @@
 
 #include <sys/timerfd.h>
 
+#include "engine/simulation/simulated_machine.hpp"
 #include "os/epoll_wait.hpp"
 
 namespace bowline::engine {
@@ -18,10 +19,12 @@ constexpr protocol::Duration kLongestSleep = protocol::Duration::ms(100);
 }  // namespace
 
 bool InlineWaiter::attach(int epoll) {
-    timer_ = os::Descriptor(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK), os::InChild::kept);
-    if (!timer_ || !os::add_to_epoll(epoll, timer_.get()) ||
-        (host_ != nullptr && !os::add_to_epoll(epoll, host_->wake_ups()))) {
-        return false;
+    if (machine() == nullptr) {
+        timer_ = os::Descriptor(timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK), os::InChild::kept);
+        if (!timer_ || !os::add_to_epoll(epoll, timer_.get()) ||
+            (host_ != nullptr && !os::add_to_epoll(epoll, host_->wake_ups()))) {
+            return false;
+        }
     }
     device_ = transport_.make_alarm(epoll);
     return true;
@@ -55,7 +58,9 @@ bool InlineWaiter::arm_sources() {
 /// Setting a timer is slow, so one that fires too early is left alone. Setting it also clears its expiry.
 void InlineWaiter::set_timer(protocol::Time now, protocol::Time deadline) {
     // The kernel's clock and ours drift apart, so a timer that is nearly due may have fired.
-    if (deadline < timer_at_ || timer_at_ <= now + kTimedPoll) {
+    if (machine() != nullptr) {
+        machine()->set_timer(deadline - now);
+    } else if (deadline < timer_at_ || timer_at_ <= now + kTimedPoll) {
         timer_at_ = deadline;
         const itimerspec once{.it_interval = {},
                               .it_value = os::timespec_of(std::max<std::int64_t>((deadline - now).ns(), 1))};

@@ -5,11 +5,17 @@
 
 #include <sys/epoll.h>
 
+#include "engine/simulation/simulated_machine.hpp"
 #include "os/epoll_wait.hpp"
 
 namespace bowline::engine {
 
 Result<void> Waiter::open(detail::PeerStates peers) {
+    if (machine() != nullptr) {
+        attach(-1);
+        static_cast<void>(descriptor());
+        return {};
+    }
     bool opened = alarm()->open();
     if (opened) {
         epoll_ = os::Descriptor(epoll_create1(EPOLL_CLOEXEC), os::InChild::kept);
@@ -30,7 +36,7 @@ Result<void> Waiter::open(detail::PeerStates peers) {
 }
 
 Result<void> Waiter::watch(Guest& guest) {
-    if (!os::add_to_epoll(epoll_.get(), guest.descriptor())) {
+    if (machine() == nullptr && !os::add_to_epoll(epoll_.get(), guest.descriptor())) {
         return Error{Error::Kind::system, "cannot wait for topics: " + std::generic_category().message(errno) +
                                               "; raise fs.epoll.max_user_watches"};
     }
@@ -68,6 +74,9 @@ WaitResult Waiter::wait(std::chrono::nanoseconds timeout, const void* frame) {
         return {WaitStatus::failed, {Error::Kind::misuse, "called from within a handler: return from it first"}};
     }
     begin_waiting();
+    if (machine() != nullptr) {
+        return machine()->wait(timeout);
+    }
     if (!exported_ && !arm()) {
         return {WaitStatus::ready};
     }
@@ -91,12 +100,16 @@ bool Waiter::arm() {
     if (has_work()) {  // the first look saves the system calls under load
         return false;
     }
+    if (machine() != nullptr) {
+        machine()->clear_timer();
+    }
     alarm()->arm();
     return !has_work() && (guest_ == nullptr || guest_->arm()) && arm_sources();
 }
 
 [[gnu::noinline]] void Waiter::after_poll() {
     constexpr unsigned kPollsOfBusyThread = 64;
+    const bool had_items = !batch().items().empty();
     has_room_ = has_made_room();
     if (!exported_ && !has_room_ && ++polls_since_wait_ >= kPollsOfBusyThread) {
         setup_.batch.reasons.clear(polling::Reason::waiting);
@@ -104,6 +117,9 @@ bool Waiter::arm() {
     }
     if (exported_ && !arm()) {
         alarm()->ring();
+    }
+    if (exported_ && machine() != nullptr) {
+        machine()->after_poll(had_items);
     }
 }
 

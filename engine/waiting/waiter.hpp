@@ -16,6 +16,8 @@
 
 namespace bowline::engine {
 
+class SimulatedMachine;
+
 /// Lets a polling thread sleep until its next poll has work. It exists from that thread's first wait() or descriptor().
 /// Whoever has work for the thread rings its Alarm; its Poller knows what else there is to wait for.
 /// Polls call it only for Reason::waiting, which ends when the thread has gone back to polling without pause.
@@ -28,6 +30,8 @@ public:
         std::shared_ptr<Alarm> alarm;
         std::function<bool()> must_poll;  ///< for a reason outside the poller, such as a stop
         detail::SendDetour& sends;
+        /// Waits in place of the descriptors. Every poll leaves the alarm up to date for it.
+        SimulatedMachine* machine = nullptr;
     };
 
     /// A source of work beside the poller.
@@ -83,6 +87,7 @@ protected:
     [[nodiscard]] virtual bool has_made_room() { return false; }
 
     [[nodiscard]] const std::shared_ptr<Alarm>& alarm() const { return setup_.alarm; }
+    [[nodiscard]] SimulatedMachine* machine() const { return setup_.machine; }
     [[nodiscard]] const detail::Batch& batch() const { return setup_.batch; }
     /// While the thread sleeps on the exported descriptor, a send has to make that readable.
     void set_asleep(bool asleep) { setup_.sends.set_wakes(asleep && exported_); }

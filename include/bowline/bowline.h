@@ -98,6 +98,12 @@ const char* bowline_last_error(void);
 /** Returns the library version, such as "0.1.0". The string is static. Any thread. */
 const char* bowline_version(void);
 
+/** Returns the nanoseconds of CLOCK_MONOTONIC, or simulated ones on the thread of a bowline_world. Any thread. */
+int64_t bowline_steady_time_ns(void);
+
+/** Returns the nanoseconds since 1970, or simulated ones on the thread of a bowline_world. Any thread. */
+int64_t bowline_system_time_ns(void);
+
 /* ---- configuration ---- */
 
 /** Creates a configuration with default values. The caller must destroy it. */

@@ -2,6 +2,7 @@
 
 /// @file
 /// Bowline: reliable, ordered, exactly-once messaging between nodes, at device speed. See README.md.
+#include "bowline/clock.hpp"           // IWYU pragma: export
 #include "bowline/config.hpp"          // IWYU pragma: export
 #include "bowline/engine.hpp"          // IWYU pragma: export
 #include "bowline/journal.hpp"         // IWYU pragma: export

@@ -308,6 +308,7 @@ public:
     /// 0. Once you have called this function, poll() makes system calls to keep the descriptor up to date.
     ///
     /// Fails on the wrong thread, if the engine is stopping, or if the process is out of file descriptors.
+    /// A simulated engine has no descriptor, but it can wait.
     Result<int> descriptor();
     /// Sleeps until descriptor() would be readable, `timeout` has passed or a signal arrives. The result says which of
     /// these happened. A negative timeout never expires. Do not call this from a handler.

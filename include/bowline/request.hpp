@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "bowline/clock.hpp"
 #include "bowline/engine.hpp"
 
 /// @file
@@ -143,7 +144,7 @@ public:
         if (!sent) {
             return sent;
         }
-        const Clock::time_point now = Clock::now();
+        const Clock::time_point now = steady_now();
         const bool expires = timeout.count() >= 0 && timeout < Clock::time_point::max() - now;
         const Clock::time_point deadline = expires ? now + timeout : Clock::time_point::max();
         open_.emplace(next_id_, Open{peer, detail::lifetime_of(peer), sent.number, deadline, std::move(on_reply)});
@@ -187,7 +188,7 @@ public:
     /// Ends the requests whose deadline has passed.
     void expire() {
         finish_due();
-        const Clock::time_point now = Clock::now();
+        const Clock::time_point now = steady_now();
         while (!deadlines_.empty() && deadlines_.begin()->first < now) {
             finish({Reply::Outcome::timed_out, deadlines_.begin()->second});
         }
@@ -199,7 +200,7 @@ public:
             return {};
         }
         return deadlines_.empty() ? Clock::duration(-1)
-                                  : std::max(deadlines_.begin()->first - Clock::now(), Clock::duration(0));
+                                  : std::max(deadlines_.begin()->first - steady_now(), Clock::duration(0));
     }
     /// The number of open requests.
     [[nodiscard]] std::size_t open() const { return open_.size(); }
@@ -239,8 +240,8 @@ private:
 
     std::size_t open_max_;
     /// Starts at the time of day, so that a late reply to an earlier process matches nothing.
-    std::uint64_t next_id_ = static_cast<std::uint64_t>(
-        std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count());
+    std::uint64_t next_id_ =
+        static_cast<std::uint64_t>(std::chrono::nanoseconds(system_now().time_since_epoch()).count());
     std::map<std::uint64_t, Open> open_;
     std::set<std::pair<Clock::time_point, std::uint64_t>> deadlines_;
     std::deque<Reply> due_;  ///< requests that an event has ended and whose callbacks have not run yet

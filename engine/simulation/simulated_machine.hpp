@@ -1,0 +1,102 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "bowline/config.hpp"
+#include "bowline/engine.hpp"
+#include "bowline/result.hpp"
+#include "control/member_entry.hpp"
+#include "dataplane/packet_loop.hpp"
+#include "dataplane/pool/packet_pool.hpp"
+#include "dataplane/transport.hpp"
+#include "engine/members/member_store.hpp"
+#include "engine/replicas/record_store.hpp"
+#include "engine/threads/alarm.hpp"
+#include "engine/threads/task.hpp"
+#include "journal/disk.hpp"
+#include "os/simulation.hpp"
+#include "protocol/time.hpp"
+
+// All that the engine knows of testing/, which is a library of its own. The two must have the same version.
+
+namespace bowline::engine {
+
+/// What a simulated engine uses in place of threads, a device, a disk and etcd. It outlives the engine's stop.
+class SimulatedMachine {
+public:
+    /// What the machine can do with its engine, until on_stopped().
+    struct Controls {
+        const Alarm* alarm = nullptr;  ///< the owner's: a poll has work unless it is armed
+        std::function<void()> request_stop;
+        std::function<void()> kill;  ///< ends the engine without the stages of a stop
+        std::function<std::string()> describe;
+    };
+    struct Device {
+        std::unique_ptr<dataplane::Transport> transport;
+        dataplane::PacketPool* pool = nullptr;  ///< these two last as long as the transport
+        dataplane::SoftwareQueue* queue = nullptr;
+    };
+
+    /// Turns a valid configuration into the one that runs on this machine.
+    virtual Result<Config> adapt(const Config& config) = 0;
+    virtual Result<Device> open_device(const Config& config, std::uint32_t pool_packets) = 0;
+    virtual journal::Disk& disk() = 0;
+    virtual std::unique_ptr<RecordStore> open_record_store(const Config& config) = 0;
+    virtual std::unique_ptr<MemberStore> open_member_store(const Config& config, control::MemberEntry self,
+                                                           std::function<void()> has_entries) = 0;
+    virtual void add(Task& task) = 0;
+    virtual void remove(Task& task) = 0;
+
+    [[nodiscard]] virtual bool has_engine() const = 0;
+    virtual void on_started(Controls controls) = 0;
+    virtual void on_stopped() = 0;
+
+    virtual void clear_timer() = 0;
+    /// A poll has work after this time at the latest.
+    virtual void set_timer(protocol::Duration after) = 0;
+    // The rest of the simulation may run within these three.
+    virtual WaitResult wait(std::chrono::nanoseconds timeout) = 0;
+    /// False if the caller should give up.
+    virtual bool sleep(protocol::Duration time) = 0;
+    virtual void after_poll(bool had_items) = 0;
+
+protected:
+    ~SimulatedMachine() = default;
+};
+
+/// The machines of one thread.
+class Simulation : public os::Simulation {
+public:
+    /// The one whose code is running, or nullptr if it is the test's.
+    [[nodiscard]] virtual SimulatedMachine* current_machine() = 0;
+
+protected:
+    ~Simulation() = default;
+};
+
+/// nullptr unless the caller is a simulated program.
+inline SimulatedMachine* callers_machine() {
+    auto* const simulation =
+        static_cast<Simulation*>(os::Simulation::of_this_thread());  // NOLINT(*-static-cast-downcast): all are
+    return simulation != nullptr ? simulation->current_machine() : nullptr;
+}
+
+/// The disk of a simulated program's machine, and otherwise `real`.
+inline journal::Disk& callers_disk(journal::Disk& real) {
+    SimulatedMachine* const machine = callers_machine();
+    return machine != nullptr ? machine->disk() : real;
+}
+
+}  // namespace bowline::engine
+
+// Exported for libbowline-testing alone, and no part of the API.
+extern "C" {
+/// Gives the calling thread a simulation, or none. Returns a bowline_status.
+int bowline_private_simulate(const char* version, bowline::engine::Simulation* simulation);
+/// Sets bowline_last_error().
+void bowline_private_set_error(const char* text);
+}
