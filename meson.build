@@ -45,7 +45,7 @@ endif
 # Enforce layering: each layer has its own include path, with one symlink per layer it may use. Any other include fails
 # to resolve.
 layer_paths = {}
-foreach layer : ['os', 'protocol', 'journal', 'dataplane', 'control', 'topics', 'poll', 'sim', 'engine']
+foreach layer : ['os', 'protocol', 'journal', 'dataplane', 'control', 'topics', 'poll', 'sim', 'engine', 'testing']
   dir = meson.current_build_dir() / 'layers' / layer
   run_command('sh', '-c', 'mkdir -p "$1" && ln -sfn "$2" "$1/$3"', 'sh', dir, meson.current_source_dir() / layer, layer,
     check: true)
@@ -123,6 +123,8 @@ foreach name, library : {'DPDK': dpdk, 'ETCD': curl, 'METRICS': prometheus}
   endif
 endforeach
 
+has_command = get_option('command').enabled() or (get_option('command').auto() and not meson.is_subproject())
+
 subdir('include')
 subdir('os')
 subdir('protocol')
@@ -131,18 +133,18 @@ subdir('dataplane')
 subdir('control')
 subdir('topics')
 subdir('engine')
+subdir('sim')
+subdir('testing')
 subdir('packaging')
 
-if get_option('command').disabled() or (get_option('command').auto() and meson.is_subproject())
+if not has_command
   subdir_done()
 endif
 
-tbb = dependency('tbb')
 cli11 = dependency('CLI11')
 # Its compile flags only define macros that C++ compilers imply, and would need another precompiled header.
 ncurses = dependency('ncurses').partial_dependency(link_args: true, links: true)
 
-subdir('sim')
 subdir('bench/command')
 subdir('bench/tick_to_trade')
 subdir('tools')

@@ -28,6 +28,7 @@ endforeach
 foreach name, folder : {
   'bowline.pc': 'pkgconfig',
   'bowline-shared.pc': 'pkgconfig',
+  'bowline-testing.pc': 'pkgconfig',
   'bowline-config.cmake': 'cmake/bowline',
   'bowline-config-version.cmake': 'cmake/bowline',
 }

@@ -4,7 +4,28 @@ sim_disk_lib = static_library('bowline-sim-disk', 'journal/sim_disk.cpp',
   cpp_args: sim_args + isa_args,
   implicit_include_directories: false)
 sim_disk_dep = declare_dependency(link_with: sim_disk_lib, dependencies: journal_dep)
-sim_deps = [sim_disk_dep, protocol, dataplane_dep, transports_dep, control_dep, topics_dep, fmt, tbb, threads]
+sim_network_lib = static_library('bowline-sim-network',
+  files(
+    'bottleneck.cpp',
+    'envelope_audit.cpp',
+    'forger.cpp',
+    'multicast/groups.cpp',
+    'multicast/repair_oracle.cpp',
+    'network.cpp',
+    'stations.cpp',
+  ),
+  dependencies: control_dep,
+  cpp_args: sim_args + isa_args + few_headers,
+  override_options: hot_simulated,
+  implicit_include_directories: false)
+sim_network_dep = declare_dependency(link_with: sim_network_lib, dependencies: control_dep)
+# The rest is for `bowline sim`.
+if not has_command
+  subdir_done()
+endif
+
+tbb = dependency('tbb')
+sim_deps = [sim_disk_dep, sim_network_dep, protocol, dataplane_dep, transports_dep, control_dep, topics_dep, fmt, tbb, threads]
 sim_options = {
   'dependencies': sim_deps,
   'cpp_args': sim_args + isa_args,
@@ -57,21 +78,15 @@ sim_replicas_lib = static_library('bowline-sim-replicas',
 sim_lib = static_library('bowline-sim',
   files(
     'application.cpp',
-    'bottleneck.cpp',
     'content.cpp',
-    'envelope_audit.cpp',
     'explore.cpp',
     'faults.cpp',
-    'forger.cpp',
     'host_end.cpp',
     'journal/journal_end.cpp',
     'journal/journal_oracle.cpp',
     'journal/machine.cpp',
     'multicast/group_faults.cpp',
-    'multicast/groups.cpp',
     'multicast/multicast_end.cpp',
-    'multicast/repair_oracle.cpp',
-    'network.cpp',
     'node.cpp',
     'node_state.cpp',
     'node_step.cpp',
@@ -83,7 +98,6 @@ sim_lib = static_library('bowline-sim',
     'scribble.cpp',
     'sim_port.cpp',
     'simulation.cpp',
-    'stations.cpp',
     'topics/list_oracle.cpp',
     'topics/permission_oracle.cpp',
     'topics/selection_oracle.cpp',

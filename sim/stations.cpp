@@ -22,6 +22,8 @@ constexpr NodeId kBridge = 251;         // the source of everything that a conta
 constexpr std::uint16_t kNatPort = 65'535;
 constexpr wire::Verify kUnverified{.ip_checksum = false, .udp_checksum = false};
 
+}  // namespace
+
 Stations::Bytes make_datagram(const wire::Endpoints& endpoints, std::span<const std::byte> payload, bool has_checksum) {
     const wire::HeaderTemplate headers(endpoints);
     Stations::Bytes buffer(wire::HeaderTemplate::kWriteBytes + payload.size());
@@ -34,8 +36,6 @@ Stations::Bytes make_datagram(const wire::Endpoints& endpoints, std::span<const 
     buffer.erase(buffer.begin(), buffer.begin() + (start - buffer.data()));
     return buffer;
 }
-
-}  // namespace
 
 NodeId Stations::first_on_machine_of(NodeId node) const {
     if (!of(node).shares_machine()) {

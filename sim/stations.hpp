@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "protocol/wire/address.hpp"
+#include "protocol/wire/header_template.hpp"
 #include "sim/clock.hpp"
 
 namespace bowline::sim {
@@ -64,5 +65,9 @@ private:
 
     std::vector<Station> stations_;
 };
+
+/// A whole frame.
+[[nodiscard]] Stations::Bytes make_datagram(const protocol::wire::Endpoints& endpoints,
+                                            std::span<const std::byte> payload, bool has_checksum);
 
 }  // namespace bowline::sim

@@ -34,6 +34,11 @@ public:
     /// Crashes in the midst of a change (a write, a sync, a new name...), after `changes` more have succeeded. All
     /// calls then fail until restart().
     void crash_after(std::uint64_t changes, Crash how);
+    /// Crashes now, and stays down likewise.
+    void shut_down(Crash how) {
+        crash(how);
+        is_down_ = true;
+    }
     [[nodiscard]] bool is_down() const { return is_down_; }
     /// Also calls off a crash that has not happened.
     void restart();

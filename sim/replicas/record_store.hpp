@@ -48,14 +48,19 @@ public:
     void advance(Time now) {
         for (; !requests_.empty() && requests_.begin()->first <= now; requests_.erase(requests_.begin())) {
             auto& [request, answer] = requests_.begin()->second;
-            auto& [record, revision] = stored_[request.topic];
-            if (request.wanted && request.revision == revision) {
-                record = request.wanted;
-                revision = ++last_revision_;
-            }
-            answer->record = record;
-            answer->revision = revision;
+            const topics::replicas::StoreAnswer stored = apply(request);
+            answer->record = stored.record;
+            answer->revision = stored.revision;
         }
+    }
+    /// Has a request take effect at once.
+    topics::replicas::StoreAnswer apply(const topics::replicas::StoreRequest& request) {
+        auto& [record, revision] = stored_[request.topic];
+        if (request.wanted && request.revision == revision) {
+            record = request.wanted;
+            revision = ++last_revision_;
+        }
+        return {request.topic, record, revision};
     }
     /// As of the last advance(); nullptr if there is none.
     [[nodiscard]] const topics::replicas::Record* record_of(const std::string& topic) const {

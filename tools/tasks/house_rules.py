@@ -27,6 +27,7 @@ LAYERS = {
     "poll/": ("protocol/", "dataplane/", "topics/"),
     "sim/": ("protocol/", "dataplane/", "journal/", "control/", "topics/", "poll/"),
     "engine/": ("os/", "protocol/", "dataplane/", "journal/", "control/", "topics/", "poll/", "bowline/"),
+    "testing/": ("protocol/", "dataplane/", "journal/", "control/", "topics/", "sim/", "engine/", "bowline/"),
     "examples/": ("bowline/",),
     "packaging/": ("bowline/",),
 }
