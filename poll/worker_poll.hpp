@@ -236,20 +236,21 @@ private:
             return filled.begin_handing_out();
         }
         worker().receive(time());
-        const auto on_message = [this](PeerIndex peer, const std::byte* bytes, std::uint32_t size, std::uint64_t number,
+        const auto handle_of = [this](PeerIndex peer) -> decltype(auto) { return host().peer_at(peer); };
+        const auto on_message = [this](auto&& peer, const std::byte* bytes, std::uint32_t size, std::uint64_t number,
                                        protocol::Packet* packet) {
-            open_batch().add_message(host().peer_at(peer), bytes, size, number, packet);
+            open_batch().add_message(peer, bytes, size, number, packet);
         };
-        const auto on_event = [this](PeerIndex peer, const dataplane::PeerEvent& event) {
-            open_batch().add_event(host().peer_at(peer), event);
+        const auto on_event = [this](auto&& peer, const dataplane::PeerEvent& event) {
+            open_batch().add_event(peer, event);
         };
-        const auto on_fragment = [this](PeerIndex peer, const dataplane::Fragment& fragment) {
-            open_batch().add_fragment(host().peer_at(peer), fragment);
+        const auto on_fragment = [this](auto&& peer, const dataplane::Fragment& fragment) {
+            open_batch().add_fragment(peer, fragment);
         };
         if constexpr (ToRewind) {
-            worker().read_any(limit, on_message, on_event, on_fragment);
+            worker().read_any(limit, on_message, on_event, on_fragment, handle_of);
         } else {
-            worker().read(limit, on_message, on_event, on_fragment);
+            worker().read(limit, on_message, on_event, on_fragment, handle_of);
         }
         return filled.begin_handing_out();
     }

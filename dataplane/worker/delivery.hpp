@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 
 #include "dataplane/peer_list.hpp"
 #include "dataplane/port.hpp"
@@ -48,36 +49,40 @@ public:
 
     [[nodiscard]] bool readable() const { return !ready_.empty(); }
 
-    template <typename OnMessage, typename OnEvent, typename OnFragment = NoFragments>
-    std::size_t read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event, OnFragment&& on_fragment = {}) {
+    template <typename OnMessage, typename OnEvent, typename OnFragment = NoFragments,
+              typename HandleOf = std::identity>
+    std::size_t read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event, OnFragment&& on_fragment = {},
+                     HandleOf handle_of = {}) {
         constexpr std::uint32_t header = wire::kFrameHeaderBytes;
         const ReceiveRing::Slot* const slot = lone_packet_;
         if (slot == nullptr ||
             (slot->each + header != slot->bytes && !mutated(protocol::Mutant::short_packet_drops_rest)) || limit == 0) {
-            return ready_.empty() ? 0 : read_any(limit, on_message, on_event, on_fragment);
+            return ready_.empty() ? 0 : read_any(limit, on_message, on_event, on_fragment, handle_of);
         }
         Peer& peer = *ready_.front();
         lone_packet_ = nullptr;
         peer.ready = false;
         ready_.clear();
         reading_.push(&peer);
-        on_message(peer.index, slot->content + header, slot->each, peer.reader.pass_lone(), slot->packet);
+        on_message(handle_of(peer.index), slot->content + header, slot->each, peer.reader.pass_lone(), slot->packet);
         return 1;
     }
 
-    template <typename OnMessage, typename OnEvent, typename OnFragment>
+    template <typename OnMessage, typename OnEvent, typename OnFragment, typename HandleOf>
     [[gnu::flatten, gnu::noinline]] std::size_t read_any(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event,
-                                                         OnFragment&& on_fragment) {
+                                                         OnFragment&& on_fragment, HandleOf handle_of) {
         lone_packet_ = nullptr;
         const auto read_from = [&](Peer* peer, std::size_t most) {
             reading_.push(peer);
+            // Once for each peer. The compiler would repeat it after each store of the callbacks.
+            auto&& handle = handle_of(peer->index);
             return peer->reader.read(
                 most,
                 [&](const std::byte* bytes, std::uint32_t size, std::uint64_t number, Packet* packet) {
-                    on_message(peer->index, bytes, size, number, packet);
+                    on_message(handle, bytes, size, number, packet);
                 },
-                [&](const PeerEvent& event) { on_event(peer->index, event); },
-                [&](const Fragment& fragment) { on_fragment(peer->index, fragment); });
+                [&](const PeerEvent& event) { on_event(handle, event); },
+                [&](const Fragment& fragment) { on_fragment(handle, fragment); });
         };
         const auto has_more_to_read = [](Peer* peer) {
             peer->ready = peer->reader.has_work();

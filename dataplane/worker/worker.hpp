@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <span>
 #include <utility>
@@ -244,15 +245,18 @@ public:
     // — reading, on the worker's own thread (inline mode) —
 
     /// Delivers at most `limit` messages and events across all peers; see MessageReader. Call finish_batch() before
-    /// receive().
-    template <typename OnMessage, typename OnEvent, typename OnFragment = NoFragments>
-    std::size_t read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event, OnFragment&& on_fragment = {}) {
-        return core_.delivery.read(limit, on_message, on_event, on_fragment);
+    /// receive(). Each callback's first argument is `handle_of(index)` for the item's peer.
+    template <typename OnMessage, typename OnEvent, typename OnFragment = NoFragments,
+              typename HandleOf = std::identity>
+    std::size_t read(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event, OnFragment&& on_fragment = {},
+                     HandleOf handle_of = {}) {
+        return core_.delivery.read(limit, on_message, on_event, on_fragment, handle_of);
     }
     /// read() for a caller that may rewind() to before the first item.
-    template <typename OnMessage, typename OnEvent, typename OnFragment>
-    std::size_t read_any(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event, OnFragment&& on_fragment) {
-        return core_.delivery.read_any(limit, on_message, on_event, on_fragment);
+    template <typename OnMessage, typename OnEvent, typename OnFragment, typename HandleOf>
+    std::size_t read_any(std::size_t limit, OnMessage&& on_message, OnEvent&& on_event, OnFragment&& on_fragment,
+                         HandleOf handle_of) {
+        return core_.delivery.read_any(limit, on_message, on_event, on_fragment, handle_of);
     }
     /// The application has had only the first `count` of the peer's items in this batch; read() delivers the others
     /// again. Call before send(), which takes the batch for handled.
