@@ -58,9 +58,11 @@ groups:
           summary: "{{ $labels.instance }} gets no updates from etcd."
           runbook: docs/operate/MONITORING.md#bowlineetcddisconnected
 
-      # Only a reload adds configured peers, and it tells the operator if there is no room.
+      # By default, a node has 16 spare slots for any number of configured peers.
       - alert: BowlineTableFilling
-        expr: bowline_table_used_entries{table!="configured_peers"} / bowline_table_limit_entries >= 0.8
+        expr: >-
+          bowline_table_used_entries / bowline_table_limit_entries >= 0.8
+          unless bowline_table_limit_entries{table="configured_peers"} - bowline_table_used_entries >= 4
         for: 1m
         labels:
           severity: warning

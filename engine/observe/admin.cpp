@@ -91,7 +91,7 @@ TopicsReport Admin::topics() const {
                                 .peers_max = roster_.capacity(),
                                 .held = holds_.count(),
                                 .held_max = config_.held_max},
-                               report);
+                               report, report.replication);
     return report;
 }
 

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "protocol/topics/frames.hpp"
+#include "topics/replicas/log/summary.hpp"
 #include "topics/subscribe/feed_table.hpp"
 
 namespace bowline::engine {
@@ -23,7 +24,8 @@ void add_fullest(std::vector<TableUse>& uses, std::vector<TableUse> of_topics) {
 
 }  // namespace
 
-std::vector<TableUse> table_uses(const EngineTables& engine, const topics::Figures& figures) {
+std::vector<TableUse> table_uses(const EngineTables& engine, const topics::Figures& figures,
+                                 const topics::replicas::Figures& replication) {
     std::vector<TableUse> uses = {
         {engine.discovers_peers ? "peer_slots" : TableUse::kConfiguredPeers, engine.peers, engine.peers_max,
          "raise the setting 'peers_max', and restart the node"},
@@ -52,9 +54,17 @@ std::vector<TableUse> table_uses(const EngineTables& engine, const topics::Figur
             {"topic_subscribers", topic.subscribers.size(), topic.subscribers_max,
              topic.is_replicated ? "let fewer nodes read the topic" : "raise the topic's subscribers_max", topic.name});
     }
+    // Departed submitters do not count, because a topic forgets those first.
+    std::vector<TableUse> submitters;
+    submitters.reserve(replication.replicas.size());
+    for (const topics::replicas::ReplicaFigures& replica : replication.replicas) {
+        submitters.push_back({"replica_submitters", replica.submitters, topics::replicas::Summary::kSubmittersMax,
+                              "let fewer nodes submit to the topic", replica.topic});
+    }
     add_fullest(uses, std::move(keys));
     add_fullest(uses, std::move(replica_keys));
     add_fullest(uses, std::move(subscribers));
+    add_fullest(uses, std::move(submitters));
     return uses;
 }
 

@@ -6,17 +6,21 @@
 #include <vector>
 
 #include "topics/poll/figures.hpp"
+#include "topics/replicas/figures.hpp"
 
 namespace bowline::engine {
 
 /// How full one of a node's tables is. The metrics, `ctl limits`, `doctor` and `stat` show every such table, so a new
 /// one needs only a line in table_uses(), and a row in MONITORING.md.
 struct TableUse {
-    /// Only a reload adds to it, and tells the operator if there is no room. Many peers fill most of it by default.
     static constexpr std::string_view kConfiguredPeers = "configured_peers";
+    /// By default, that table has 16 spare slots for any number of peers. With fewer than this, 80% of those are gone.
+    static constexpr std::uint64_t kSparePeersMin = 4;
 
     /// As the alert BowlineTableFilling judges it.
-    [[nodiscard]] bool is_filling() const { return table != kConfiguredPeers && 100 * used >= 80 * limit; }
+    [[nodiscard]] bool is_filling() const {
+        return 100 * used >= 80 * limit && (table != kConfiguredPeers || used + kSparePeersMin > limit);
+    }
 
     std::string_view table;
     std::uint64_t used = 0;
@@ -35,6 +39,7 @@ struct EngineTables {
 };
 
 /// Of the tables that each topic has, the fullest comes first, and only those that are filling follow. Pure.
-std::vector<TableUse> table_uses(const EngineTables& engine, const topics::Figures& figures);
+std::vector<TableUse> table_uses(const EngineTables& engine, const topics::Figures& figures,
+                                 const topics::replicas::Figures& replication);
 
 }  // namespace bowline::engine

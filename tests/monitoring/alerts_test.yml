@@ -636,3 +636,18 @@ tests:
             exp_annotations:
               summary: "The table peer_slots of r1 is at least 80% full."
               runbook: docs/operate/MONITORING.md#bowlinetablefilling
+
+  - name: BowlineTableFilling for configured peers
+    interval: 1m
+    input_series:
+      - {series: 'bowline_table_used_entries{instance="r1",table="configured_peers"}', values: 112x3 113x3}
+      - {series: 'bowline_table_limit_entries{instance="r1",table="configured_peers"}', values: 116x7}
+    alert_rule_test:
+      - {eval_time: 3m, alertname: BowlineTableFilling, exp_alerts: []}
+      - eval_time: 6m
+        alertname: BowlineTableFilling
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: r1, table: configured_peers}
+            exp_annotations:
+              summary: "The table configured_peers of r1 is at least 80% full."
+              runbook: docs/operate/MONITORING.md#bowlinetablefilling

@@ -185,6 +185,7 @@ class OfNodes(Commands):
             orders.send(b"buy", key=key)
         self.run_until(lambda: self.tables().get(("replica_keys", "orders")) == (4, 5))
         self.assertEqual(self.tables()["topics", None], (3, 1024))
+        self.run_until(lambda: self.tables()["replica_submitters", "orders"] == (1, 4096))
         for command, mock in answers(1, ill=True).items():
             self.assert_has_fields(self.ctl(command), mock)
         for _ in range(2):
@@ -231,12 +232,19 @@ class OfNodes(Commands):
         self.run_until(lambda: self.tables()["topics", None] == (2, 1024))
         self.assertEqual([self.tables()[table, None][0] for table in ("subscriptions", "subscription_keys")], [0, 0])
 
-    def test_configured_peers_raise_no_alert(self):
+    def test_configured_peers_raise_the_alert_when_few_slots_are_spare(self):
+        peers = {f"p{index}": f"127.0.0.1:{free_port()}" for index in range(17)}
+        for slots, is_filling in ((21, False), (20, True)):
+            self.start("a", device="udp", address="127.0.0.1", port=free_port(), peers_max=slots, peers=peers)
+            self.assertEqual(self.ctl("limits")["tables"][0]["filling"], is_filling)
+            self.engines.pop().stop(0)
+
+    def test_a_full_node_that_does_not_poll(self):
         self.start("a", device="udp", address="127.0.0.1", port=free_port(), peers_max=1,
                    peers={"b": f"127.0.0.1:{free_port()}"})
         self.assertEqual(self.tables()["configured_peers", None], (1, 1))
         self.engines.clear()
-        self.assertEqual(names(self.stat_alerts()), {"BowlineNotPolling", "BowlinePeerDown"})
+        self.assertEqual(names(self.stat_alerts()), {"BowlineNotPolling", "BowlinePeerDown", "BowlineTableFilling"})
 
 
 if __name__ == "__main__":
