@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "dataplane/no_room.hpp"
 #include "protocol/mutant.hpp"
 
 namespace bowline::control {
@@ -157,10 +158,7 @@ void Membership::warn_of_full_members(Time now, Plan& plan) {
         if (!member.is_known_full) {
             due_at_ = earlier(due_at_, warn_at);
         } else if (!before->second.is_known_full) {
-            log(LogLevel::warning,
-                fmt::format("'{}' has no room for this node: all its {} peer slots are in use; a dead peer's is free "
-                            "after `retain_time`; otherwise raise `peers_max` there and restart it",
-                            name, member.entry.full_at));
+            log(LogLevel::warning, dataplane::no_room_text("'" + name + "'", member.entry.full_at));
         }
     }
 }

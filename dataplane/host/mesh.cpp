@@ -10,6 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "dataplane/no_room.hpp"
 #include "os/memory_limit.hpp"
 #include "os/prefault.hpp"
 #include "os/threads.hpp"
@@ -133,6 +134,15 @@ std::map<std::string, std::chrono::nanoseconds> Mesh::refused() {
     return all;
 }
 
+std::map<std::string, Mesh::Refuser> Mesh::refusers() {
+    const std::lock_guard lock(mutex_);
+    std::map<std::string, Refuser> all;
+    for (const auto& [name, full] : full_) {
+        all.emplace(node_of_socket(name).value_or(name), Refuser{Clock::now() - full.first, full.slots});
+    }
+    return all;
+}
+
 void Mesh::start_over(protocol::wire::MacAddress mac) {
     const std::lock_guard lock(mutex_);
     options_.own.mac = mac;
@@ -221,6 +231,7 @@ void Mesh::look_around() {
         return report("cannot read '" + folder_.path() + "': " + os::explain_errno(errno));
     }
     std::erase_if(waiting_, [&](const auto& it) { return std::ranges::count(*names, socket_name(it.first)) == 0; });
+    std::erase_if(full_, [&](const auto& it) { return std::ranges::count(*names, it.first) == 0; });
     for (const std::string& name : *names) {
         if (options_.assignment_for) {
             meet(name);
@@ -465,10 +476,8 @@ void Mesh::on_place(std::uint32_t number) {
                (options_.node.empty() ? "address" : "name") + " among its peers: add it there");
     } else if (received.greeting.kind == Kind::no_room) {
         const std::uint16_t slots = received.greeting.lane;  // 0 from releases up to 0.5.0
-        report(describe_socket(place.assignment.name) + " has no room for this node: all its " +
-               (slots != 0 ? std::to_string(slots) + " " : "") +
-               "peer slots are in use; a dead peer's is free after `retain_time`; otherwise raise `peers_max` there "
-               "and restart it");
+        full_.try_emplace(place.assignment.name, Full{Clock::now()}).first->second.slots = slots;
+        report(no_room_text(describe_socket(place.assignment.name), slots));
     }
 }
 
@@ -545,6 +554,7 @@ void Mesh::complete(std::uint32_t number, std::shared_ptr<Connection> connection
     watch(connection->socket, Source::place, number, EPOLLRDHUP | EPOLLONESHOT);
     changes_.places[number] = connection;  // first, because it allocates
     places_.at(number).connection = std::move(connection);
+    full_.erase(places_.at(number).assignment.name);
     announce_change();
 }
 

@@ -81,6 +81,10 @@ public:
         std::map<std::uint32_t, std::shared_ptr<Connection>> places;  ///< as they are now; nullptr: no link
         std::vector<std::string> news;                                ///< warnings
     };
+    struct Refuser {
+        std::chrono::nanoseconds waited{};
+        std::uint16_t slots = 0;  ///< 0: unknown
+    };
 
     /// Takes the process's names in the folder. Callers wait until start().
     static Result<std::unique_ptr<Mesh>> open(const GroupFolder& folder, Options options);
@@ -97,6 +101,8 @@ public:
     void call_refused();
     /// The members that are refused for lack of room, and how long each has waited.
     [[nodiscard]] std::map<std::string, std::chrono::nanoseconds> refused();
+    /// The members that have no room for this one.
+    [[nodiscard]] std::map<std::string, Refuser> refusers();
     /// `share`: hangs up on everybody, who then call again and learn the address.
     void start_over(protocol::wire::MacAddress mac);
     /// Waits until the place has a link or nobody is there to answer. True if it has.
@@ -144,6 +150,11 @@ private:
         Clock::time_point first;
         Clock::time_point last;
     };
+    /// When a member first said that it has no room, and its limit.
+    struct Full {
+        Clock::time_point first;
+        std::uint16_t slots = 0;
+    };
 
     Mesh(GroupFolder folder, Options options)
         : folder_(std::move(folder)), kept_(folder_.path()), options_(std::move(options)) {}
@@ -190,6 +201,7 @@ private:
     std::map<std::uint32_t, Place> places_;
     std::multimap<std::string, std::uint32_t> by_name_;
     std::map<std::string, Waiting> waiting_;
+    std::map<std::string, Full> full_;  ///< by the name of its socket
     NextLook look_;
     TopicExports exports_;
     Changes changes_;

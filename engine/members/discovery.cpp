@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "dataplane/no_room.hpp"
 #include "engine/config/paths.hpp"
 #include "engine/config/peer.hpp"
 #include "engine/members/host_group.hpp"
@@ -147,6 +148,9 @@ std::vector<MemberStatus> members_of(const Roster& roster, const control::Contro
             member.source = "etcd";
             member.listed = known.listed;
             member.incarnation = known.entry.incarnation;
+            if (known.is_known_full && !member.answers) {
+                member.refusal = dataplane::no_room_text("it", known.entry.full_at);
+            }
         }
         if (member.answers) {
             member.incarnation = controller.handshake(peer).agreement().peer.incarnation;
@@ -173,6 +177,16 @@ std::vector<MemberStatus> members_of(const Roster& roster, const control::Contro
                                .refusal = control::Membership::kNoRoom,
                                .since_ns = now.ns() - waited.count() + wall_offset_ns,
                                .listed = true});
+        }
+        for (const auto& [name, refuser] : host->refusers()) {
+            auto member = std::ranges::find(members, name, &MemberStatus::name);
+            if (member == members.end()) {
+                member = members.insert(
+                    member,
+                    {.name = name, .source = "host", .since_ns = now.ns() - refuser.waited.count() + wall_offset_ns});
+            }
+            member->listed = true;
+            member->refusal = dataplane::no_room_text("it", refuser.slots);
         }
     }
     std::ranges::stable_sort(members, {}, &MemberStatus::name);

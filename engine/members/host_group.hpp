@@ -46,8 +46,9 @@ public:
     /// nullptr if this node keeps its messages in envelopes.
     [[nodiscard]] dataplane::host::Mesh* mesh_for_logs() const { return offers_logs_ ? mesh_.get() : nullptr; }
     [[nodiscard]] const std::string& folder() const { return folder_.path(); }
-    /// See Mesh::refused().
+    /// See Mesh::refused() and Mesh::refusers().
     [[nodiscard]] auto refused() const { return mesh_->refused(); }
+    [[nodiscard]] auto refusers() const { return mesh_->refusers(); }
     [[nodiscard]] bool may_link(dataplane::PeerIndex peer) const { return mesh_->may_link(peer); }
     void set_tap(dataplane::FrameTap* tap);
     /// `group` may be nullptr.

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "dataplane/no_room.hpp"
 #include "engine/observe/counter_reference.hpp"
 #include "engine/operate/known_metric.hpp"
 
@@ -85,7 +86,7 @@ void add_members(std::vector<MetricFamily>& families, const Report& report) {
                        MetricType::Gauge,
                        {}};
     for (const MemberStatus& member : report.members) {
-        if (member.refusal.empty()) {
+        if (member.refusal.empty() || dataplane::is_no_room_text(member.refusal)) {
             const std::vector<ClientMetric::Label> labels = {{"peer", member.name}, {"source", member.source}};
             listed.metric.push_back(valued(MetricType::Gauge, member.listed ? 1 : 0, labels));
             answers.metric.push_back(valued(MetricType::Gauge, member.answers ? 1 : 0, labels));

@@ -239,6 +239,17 @@ class OfNodes(Commands):
             self.assertEqual(self.ctl("limits")["tables"][0]["filling"], is_filling)
             self.engines.pop().stop(0)
 
+    def test_a_refused_node_lists_the_full_one_until_that_stops(self):
+        self.start("full", peers_max=1)
+        self.start("b")
+        self.run_until(lambda: any(it.answers for it in self.engines[0].members()))
+        self.start("a")
+        self.run_until(lambda: len(self.ctl("members")["members"]) == 2)
+        self.assertIn("'full' refuses: it has no room for this node: all its 1 peer slots are in use",
+                      self.run_command("ctl", "--socket", self.socket_of("a"), "members"))
+        self.engines.pop(0).stop(0)
+        self.run_until(lambda: [it["name"] for it in self.ctl("members")["members"]] == ["b"])
+
     def test_a_full_node_that_does_not_poll(self):
         self.start("a", device="udp", address="127.0.0.1", port=free_port(), peers_max=1,
                    peers={"b": f"127.0.0.1:{free_port()}"})

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "dataplane/no_room.hpp"
 #include "engine/observe/report_json.hpp"
 #include "protocol/printable.hpp"
 #include "tools/operate/answer_fields.hpp"
@@ -111,8 +112,9 @@ std::string members_text(const Json& answer) {
     for (const Json& member : list(answer, "members")) {
         table.add({cell(member, "name"), cell(member, "address"), cell(member, "source"), cell(member, "listed"),
                    cell(member, "answers"), cell(member, "since"), cell(member, "incarnation")});
-        if (cell(member, "refusal") != "-") {
-            refusals += fmt::format("'{}' is refused: {}\n", cell(member, "name"), cell(member, "refusal"));
+        if (const std::string why = cell(member, "refusal"); why != "-") {
+            refusals += fmt::format("'{}' {}: {}\n", cell(member, "name"),
+                                    dataplane::is_no_room_text(why) ? "refuses" : "is refused", why);
         }
     }
     return head + table.text() + refusals;

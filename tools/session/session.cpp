@@ -170,7 +170,7 @@ Error absent_error(Session& session, Peer peer, Duration waited) {
                                           : fmt::format("etcd at {}: {}", health->etcd_endpoint, health->etcd_error)));
         }
         if (!member->refusal.empty()) {
-            return system_error(fmt::format("peer '{}' is refused: {}", peer.name(), member->refusal));
+            return system_error(fmt::format("'{}' cannot be a peer: {}", peer.name(), member->refusal));
         }
         address = member->address;
     }

@@ -132,8 +132,11 @@ class Members(Cluster):
         a.sees("b")
         c = self.node("c", 3)
         c.says("'a' has no room for this node: all its 1 peer slots are in use")
+        self.assertIn("'a' refuses: it has no room for this node: all its 1 peer slots", c.ctl("members"))
         b.process.terminate()
         a.sees("c")
+        c.sees("a")
+        self.assertIsNone(c.members()["a"]["refusal"])
         a.counts("peer_slots_freed")
 
     def test_operators_see_sources_times_metrics_and_events(self):

@@ -90,9 +90,12 @@ TEST_P(WithoutAddresses, ANameBeyondPeersMaxIsRefusedAndBothEndsSayWhy) {
     EXPECT_EQ(a.peers(), NameSet{"b"});
     EXPECT_NE(a.engine->peer("c").error().message.find("raise 'peers_max'"), std::string::npos);
     EXPECT_NE(a.engine->members()->back().refusal.find("raise `peers_max`"), std::string::npos);
+    EXPECT_EQ(c.engine->members()->front().name, "a");
+    EXPECT_TRUE(c.engine->members()->front().refusal.starts_with("it has no room for this node: all its 1 peer"));
 
     stop(b);
-    ASSERT_TRUE(until([&] { return a.up == NameSet{"c"}; }));
+    ASSERT_TRUE(until([&] { return a.up == NameSet{"c"} && c.up == NameSet{"a"}; }));
+    EXPECT_EQ(c.engine->members()->front().refusal, "");
     EXPECT_EQ(a.engine->members()->back().refusal, "");
 }
 
