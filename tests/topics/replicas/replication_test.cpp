@@ -82,11 +82,12 @@ TEST(Replication, AClosedSubmitterKeepsLittleMemory) {
             it.node.publishing.table.close(log);
             it.settle();
             it.take_sent();
+            it.node.publishing.table.discard(log);
         }
         return ::mallinfo2().uordblks;
     };
     const std::size_t before = open_and_close(5);
-    EXPECT_LT(open_and_close(50), before + std::size_t{50} * 3000);
+    EXPECT_LT(open_and_close(50), before + std::size_t{50} * 1024);
 }
 
 }  // namespace

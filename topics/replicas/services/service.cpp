@@ -54,7 +54,7 @@ std::string Service::set_input(std::string_view topic) {
     return {};
 }
 
-std::string Service::set_cause(std::uint64_t cause) {
+std::string Service::check_cause(std::uint64_t cause) const {
     if (input_.is_rewound()) {
         return fmt::format("'{}' has been rewound; publish the service again, and continue from load_snapshot",
                            input_.name());
@@ -62,6 +62,13 @@ std::string Service::set_cause(std::uint64_t cause) {
     if (cause < cause_.value_or(0) || cause > kCauseMax) {
         return fmt::format("the cause is {}, but must be from {} to {}: causes never decrease", cause,
                            cause_.value_or(0), kCauseMax);
+    }
+    return {};
+}
+
+std::string Service::set_cause(std::uint64_t cause) {
+    if (std::string refusal = check_cause(cause); !refusal.empty()) {
+        return refusal;
     }
     if (!input_.on_cause(cause)) {
         return fmt::format("this node has not read message {} of the input '{}'; give the number of a message", cause,

@@ -26,7 +26,7 @@ enum class Verdict : std::uint8_t {
 /// the program of those that are missing. Its Submitter sends them.
 class Service {
 public:
-    /// `node` and `log` outlive this.
+    /// `node` outlives this. Once `log` is discarded, only set_input() and the const functions may be called.
     Service(Context& node, topics::Topic& log, const std::string& name);
 
     /// Stands for the topic and the service's name.
@@ -52,6 +52,8 @@ public:
     /// These two return why they refuse, or an empty string.
     [[nodiscard]] std::string set_input(std::string_view topic);
     [[nodiscard]] std::string set_cause(std::uint64_t cause);
+    /// The refusals of set_cause() that also apply to a closed topic.
+    [[nodiscard]] std::string check_cause(std::uint64_t cause) const;
     /// For the message that is being added to the log.
     [[nodiscard]] std::uint64_t number_result();
     /// Call for each result in turn, until it is taken or doubtful. The instance then relies on one that is taken.

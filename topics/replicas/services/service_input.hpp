@@ -13,7 +13,7 @@ namespace bowline::topics::replicas {
 /// The replicated topic whose messages are a service's causes. It tells the epoch of a cause (R43).
 class ServiceInput {
 public:
-    /// `results`: the name of the topic to which the service submits. Both outlive this.
+    /// `results`: the name of the topic to which the service submits. Only take_reused() and on_cause() use it.
     ServiceInput(const Context& node, const std::string& results) : node_(node), results_(results) {
         node.feeds.keeps_replicated = true;
     }

@@ -40,7 +40,8 @@ std::string Submitter::withdraw(std::uint64_t first, std::uint64_t last) {
     if (terms_.is_service()) {
         return "another instance of the service would send the same results";
     }
-    if (first_ == 0 || first < first_ || last < first || last >= log_.writer.next_number()) {
+    const std::uint64_t sent = is_closed() ? committed_.load() : log_.writer.next_number() - 1;
+    if (first_ == 0 || first < first_ || last < first || last > sent) {
         return fmt::format("this process has not sent messages {} to {}; give numbers that send() has returned", first,
                            last);
     }
@@ -83,8 +84,10 @@ std::string Submitter::set_input(std::string_view topic) {
 }
 
 std::string Submitter::set_cause(std::uint64_t cause) {
-    return service_ != nullptr ? service_->set_cause(cause)
-                               : "only a service's results have causes; set the option service";
+    if (service_ == nullptr) {
+        return "only a service's results have causes; set the option service";
+    }
+    return is_closed() ? service_->check_cause(cause) : service_->set_cause(cause);
 }
 
 /// A frame could be overtaken by the record, since the worker may be reading the log. So the record itself stops the
@@ -480,7 +483,7 @@ void Submitter::advance(std::uint64_t number) {
         committed_ = number;
         if (log_.gate.timed_number() != 0 && log_.gate.timed_number() <= number) {
             const Duration taken = node_.clock.now() - log_.gate.timed_at();
-            commit_times_.record(static_cast<std::uint64_t>(std::max<std::int64_t>(taken.ns(), 0)));
+            commit_times_->record(static_cast<std::uint64_t>(std::max<std::int64_t>(taken.ns(), 0)));
             log_.gate.time_next_send();
         }
         node_.publishing.subscribers.note_room();
@@ -512,6 +515,7 @@ void Submitter::give_up() {
 void Submitter::on_closed() {
     leave();
     local_.reset();
+    commit_times_.reset();
     backlog_.release();
 }
 

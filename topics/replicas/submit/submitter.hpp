@@ -40,7 +40,7 @@ public:
     [[nodiscard]] const Reports& reports() const { return reports_; }
     /// Whether it is of this run, committed and not reported.
     [[nodiscard]] bool is_committed(std::uint64_t number) const;
-    [[nodiscard]] const CommitTimes& commit_times() const { return commit_times_; }
+    [[nodiscard]] const CommitTimes& commit_times() const { return *commit_times_; }
     /// The one that it submits to, if that is up. Any thread.
     [[nodiscard]] std::optional<PeerIndex> leader() const;
     [[nodiscard]] bool is_drained() const { return committed_ + 1 == log_.writer.next_number(); }
@@ -71,7 +71,8 @@ public:
     void give_up();
     /// Tells the replicas that it has ended.
     void leave();
-    /// Call once its topic is closed. It leaves, and keeps only what the program can still ask for.
+    /// Call once its topic is closed. It leaves, and keeps only what the program and snapshots can still ask for.
+    /// Their calls do not use the topic, which may then be discarded.
     void on_closed();
 
     void check_invariants() const {
@@ -89,6 +90,7 @@ private:
         std::uint64_t epoch = 0;   ///< of a service's causes
     };
 
+    [[nodiscard]] bool is_closed() const { return local_ == nullptr; }
     [[nodiscard]] bool is_source(PeerIndex peer) const { return source_ && source_->peer == peer; }
     bool on_resume(PeerIndex peer, const Frame& frame);
     /// The same for a service.
@@ -148,7 +150,7 @@ private:
     std::unique_ptr<RecordReader> local_ = std::make_unique<RecordReader>();
     Backlog backlog_{log_};
     Reports reports_;
-    CommitTimes commit_times_;
+    std::unique_ptr<CommitTimes> commit_times_ = std::make_unique<CommitTimes>();
     topics::LeaderWatch watch_;
 };
 
