@@ -85,8 +85,8 @@ bool Publishers::discard(const Adopted& closed) {
         return false;
     }
     if (state != nullptr) {
-        if (!state->topic->gate.refuses_owner() || state->submitter != nullptr) {
-            return true;  // an ingest or a submitter goes on looking at it
+        if (!state->topic->gate.refuses_owner()) {
+            return true;  // an ingest goes on looking at it
         }
         if (stand_in_ == nullptr) {
             stand_in_ = state->topic;
