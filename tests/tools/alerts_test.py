@@ -195,6 +195,20 @@ class OfNodes(Commands):
         self.run_until(lambda: self.ctl("replicas")["topics"][0]["error"] in
                        [it["reason"] for it in self.doctor_alerts()])
 
+    def test_a_topic_without_replicas_is_down_and_not_closed(self):
+        def feeds():
+            return [(it["state"], it["has_leader"]) for it in self.ctl("topics")["feeds"]]
+
+        self.start("a", replicas="orders=b,c").subscribe("orders")
+        self.run_until(feeds)
+        self.assertRegex(self.stat(), r"\norders +\S+ +down ")
+        for name in "bc":
+            self.start(name, journal=f"{self.folder}/{name}", replicas="orders=b,c")
+        self.run_until(lambda: feeds() == [("open", True)])
+        for _ in range(2):
+            self.engines.pop().stop(0)
+        self.run_until(lambda: feeds() == [("down", False)])
+
     def test_tables_fill_and_empty(self):
         port = free_port()
         a = self.start("a", peers_max=5, held_max=7, metrics=f"127.0.0.1:{port}")

@@ -50,14 +50,21 @@ Figures::Published published_figures(const TopicContext& node, const Topic& topi
     return figures;
 }
 
+const char* feed_state(const TopicManager& manager, const Feed& feed) {
+    if (feed.state == Feed::State::closed) {
+        const bool is_rejected = feed.offer.was_refused || feed.offer.denial.first != Denial::none;
+        return feed.is_replicated && !is_rejected ? "down" : "closed";  // it waits for a replica's offer
+    }
+    if (feed.state == Feed::State::away || !manager.mailboxes().is_up(feed.peer)) {
+        return "down";
+    }
+    return feed.state == Feed::State::open ? "open" : "opening";
+}
+
 Figures::Feed feed_figures(const TopicManager& manager, const Feed& feed) {
-    const char* const state = feed.state == Feed::State::closed                                          ? "closed"
-                              : feed.state == Feed::State::away || !manager.mailboxes().is_up(feed.peer) ? "down"
-                              : feed.state == Feed::State::open                                          ? "open"
-                                                                                                         : "opening";
     Figures::Feed figures{.name = std::string(feed.name),
                           .publisher = std::string(manager.context().name_of(feed.peer)),
-                          .state = state,
+                          .state = feed_state(manager, feed),
                           .epoch = feed.epoch,
                           .handled = feed.progress.handled,
                           .missed = feed.counts.missed,
