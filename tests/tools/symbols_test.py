@@ -37,6 +37,13 @@ class Symbols(Commands):
         self.publish(b"A gone " + 950 * b"x", "--retire-on", "gone", "--history", "64KiB", status=1,
                      says="112 more bytes.*--history")
 
+    def test_journal_cat_marks_the_message_that_retires_a_key(self):
+        self.publish(lines(["A 1", "A gone", "A 2"]), "--retire-on", "gone", "-o", "journal=day")
+        for topic in ("md", "*"):
+            reader = self.start("journal", "cat", "day", topic, "--lines", "--label", "--retirements")
+            self.assertEqual(self.ends(reader)[0],
+                             lines(["feed md 1 - A 1", "feed md 2 retires A gone", "feed md 3 - A 2"]))
+
     def test_journal_cat_reads_its_keys_alike(self):
         self.publish(lines(SPELLINGS + OTHERS), "-o", "journal=day")
         for key, wanted, says in (("AAPL", SPELLINGS, "^"), ('\ufeff"AAPL"\r', SPELLINGS, "^"),

@@ -53,6 +53,7 @@ struct JournalCatOptions {
     bool timestamps = false;
     bool send_times = false;
     bool submitters = false;
+    bool retirements = false;
     bool follow = false;
     bool json = false;
     Duration timeout;
@@ -169,6 +170,9 @@ private:
             const std::string_view name = message.submitter();
             const std::string_view node = message.submitter_node();
             batch_ += fmt::format("'{}{}{}' {} ", name, node.empty() ? "" : "@", node, message.submission_number());
+        }
+        if (options_.retirements) {
+            batch_ += message.retires_key() ? "retires " : "- ";
         }
         batch_ += message.text();
         if (options_.lines) {
@@ -425,6 +429,10 @@ void bind_journal_cat(Command& command, JournalCatOptions& options) {
     command
         .add_flag("--submitters", options.submitters,
                   "prefix each message with its submitter in quotes, and its submission number")
+        .needs(lines);
+    command
+        .add_flag("--retirements", options.retirements,
+                  "prefix each message with 'retires' if it retires its message key, or else with -")
         .needs(lines);
     command
         .add_option_function(
