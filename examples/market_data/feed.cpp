@@ -19,10 +19,18 @@
 
 namespace {
 
+/// Closing a topic does not wait for a screen that counts as down, so that one would never hear of the day's end. A
+/// busy machine can pause a process for longer than the default of one second. One that dies is still noticed at once.
+bowline::Config feed_config(const std::string& device) {
+    bowline::Config config{.name = "feed", .device = device};
+    config.set_suspect_after(std::chrono::minutes(1));
+    return config;
+}
+
 class Feed {
 public:
     explicit Feed(const std::string& device)
-        : engine_(value_of(bowline::Engine::start({.name = "feed", .device = device}))),
+        : engine_(value_of(bowline::Engine::start(feed_config(device)))),
           // The feed waits for the strategy, which needs every message of its symbols. It never waits for a screen.
           topic_(value_of(engine_.publish(
               kTopic, {.hold_for = {"strategy"}, .keys_max = 65'536, .keyed_message_max = 128, .timestamps = true}))) {}

@@ -60,7 +60,13 @@ input=$work/day start feed "$program" feed - 3 0 "$group"
 start strategy "$program" strategy AAPL MSFT "$group"
 start screen "$program" screen "$group"
 start tap by_name tap sub md.xnas --key NVDA --until-end
-for name in feed strategy screen tap; do
+# On a busy machine the feed can be slower than the screen, which then has nothing to conflate. So the screen is paused
+# for the rest of the day, unless it has already ended. The released feeds do not wait for a paused screen.
+wait_for 60 "the first screen" says screen symbols
+[[ -n ${EXAMPLES_OF_A_RELEASE:-} ]] || kill -STOP "${pids[screen]}" 2>/dev/null || true
+finish_ok strategy 60
+kill -CONT "${pids[screen]}" 2>/dev/null || true
+for name in feed screen tap; do
     finish_ok "$name" 60
 done
 while read -r name line; do
@@ -73,6 +79,9 @@ if [[ ${EXAMPLES_OF_A_RELEASE:-} != 0.4.0 ]]; then # that one has no `live`, and
     start feed "$program" live "$work/live.toml" 1 "$group"
     start strategy "$program" strategy AAPL MSFT "$group"
     wait_for 60 "the ingest" says feed listening
+    # The control thread joins the groups, and may do so later.
+    has_joined() { (($(ip -4 maddress show dev lo | grep -cF 239.255.0.) == 2)); }
+    wait_for 60 "the ingest's groups" has_joined
     "$program" exchange "$work/day" 30000
     finish_ok feed 60
     finish_ok strategy 60
