@@ -52,6 +52,28 @@ class Replicas(Case):
             self.replica("r2")
             orders.wait_for_commit(orders.send(b"buy", timeout=PATIENCE), timeout=PATIENCE)
 
+    def test_a_closed_submitter_answers_after_its_topic_is_discarded(self):
+        self.replica("r1"), self.replica("r2")
+        with self.node("gateway") as engine:
+            closed = []
+            for options in {}, {"expire_after": 60}, {"service": "matcher"}, {}:
+                orders = engine.publish("orders", submit=True, **options)
+                orders.wait_for_leader(PATIENCE)
+                if "service" in options:
+                    orders.set_cause(7)
+                closed.append((orders, orders.send(b"buy", timeout=PATIENCE)))
+                orders.close()
+                poll_until(engine, lambda items: events_in(items, EventKind.TOPIC_CLOSED))
+            self.assertEqual([it.submitter_status().committed for it, _ in closed], [1, 2, 1, 3])
+            for orders, number in closed:
+                self.assertEqual((orders.is_committed(number), orders.is_committed(number + 1)), (True, False))
+                self.assertRaises(bowline.Closed, orders.send, b"late")
+            expiring, service = closed[1][0], closed[2][0]
+            expiring.withdraw(2)
+            self.assertRaisesRegex(bowline.Error, "has not sent messages 3 to 3", expiring.withdraw, 3)
+            service.set_cause(8)
+            self.assertRaisesRegex(bowline.Error, "causes never decrease", service.set_cause, 6)
+
     def test_an_order_that_waits_too_long_expires(self):
         leader, _ = self.replica("r1"), self.replica("r2")
         with self.node("gateway") as engine:
