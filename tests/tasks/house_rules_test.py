@@ -11,7 +11,7 @@ import house_rules  # noqa: E402
 
 FOLDERS = "control dataplane dataplane/dpdk dataplane/log dataplane/worker engine engine/api engine/transport"
 PROJECT = {
-    "docs/ARCHITECTURE.md": " ".join(f"`{folder}/`" for folder in FOLDERS.split()),
+    "docs/internals/CODE_MAP.md": " ".join(f"`{folder}/`" for folder in FOLDERS.split()),
     "os/pair.hpp": "",
     "python/bowline/__init__.py": "from ._a import A\n",
     "python/bowline/_a.py": "from ._b import B\n",

@@ -211,7 +211,7 @@ def class_sizes(tree: Tree) -> Iterator[str]:
 
 
 def folders_are_described(tree: Tree) -> Iterator[str]:
-    page = "docs/ARCHITECTURE.md"
+    page = "docs/internals/CODE_MAP.md"
     folders = {"/".join(PurePath(path).parent.parts[:2])
                for path in tree.files("dataplane/", "engine/", "control/", "topics/")}
     for folder in sorted(folders):
