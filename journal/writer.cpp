@@ -459,7 +459,8 @@ Outcome<void> Writer::begin_epoch(std::uint64_t epoch, std::uint64_t first) {
     if (epoch == this->epoch() && first == end_ && head_.announced.empty()) {
         return {};
     }
-    BOWLINE_TRY(note(seal(written_.offset)));
+    // One head ends the old epoch's segment and names the new epoch, as in recover(). Its serial counts both changes.
+    head_.serial += head_.is_sealed ? 0U : 1U;
     add_epoch(epoch, first);
     std::vector<Epoch>& announced = head_.announced;
     announced.erase(announced.begin(),
@@ -467,7 +468,7 @@ Outcome<void> Writer::begin_epoch(std::uint64_t epoch, std::uint64_t first) {
     head_.first = std::min(head_.first, first);
     head_.end.number = std::min(head_.end.number, first);
     end_ = written_.number = synced_.number = first;
-    return note(store_head());
+    return note(head_.is_sealed ? store_head() : seal(written_.offset));
 }
 
 Outcome<void> Writer::retain(std::uint64_t now_ns, std::uint64_t keep_from, const TimeSlice& slice) {
