@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -78,6 +79,23 @@ struct ClockReading {
     std::uint64_t wall_ns = 0;       ///< the system clock, since 1970
 };
 
+/// Runs tasks that wait for the disk, and do not depend on each other. This one runs them in order, on the calling
+/// thread. Another may run them at the same time, so that their syncs overlap. Thread: one.
+class TaskRunner {
+public:
+    using Task = std::function<void(std::size_t)>;
+
+    virtual ~TaskRunner() = default;
+
+    /// Calls `task` for each index below `count`, and returns when no call is running any more. If a call throws, so
+    /// does this, and others may have been left out.
+    virtual void run(std::size_t count, const Task& task) {
+        for (std::size_t index = 0; index != count; ++index) {
+            task(index);
+        }
+    }
+};
+
 /// All that the journal needs of a file system. A new or changed name is durable once its folder is synced.
 ///
 /// Thread: PosixDisk, any; the simulated one, one.
@@ -115,6 +133,8 @@ public:
     virtual std::uint64_t created_ns(const std::string& path) = 0;
     /// The clocks of the machine that uses the disk. Without them, the journal takes every timestamp as it is.
     virtual std::optional<ClockReading> read_clocks() { return std::nullopt; }
+    /// The disk outlives it.
+    virtual std::unique_ptr<TaskRunner> make_task_runner() { return std::make_unique<TaskRunner>(); }
 
     /// How often a Segment has treated a read error as damage. If this grows, a second read may give another result.
     std::atomic<std::uint64_t> read_errors = 0;

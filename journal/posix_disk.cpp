@@ -25,6 +25,7 @@
 #include <unistd.h>
 
 #include "journal/paths.hpp"
+#include "journal/posix_tasks.hpp"
 #include "os/descriptor.hpp"
 #include "os/kernel_release.hpp"
 #include "protocol/printable.hpp"
@@ -447,5 +448,7 @@ bool PosixDisk::is_locked(const std::string& path) {
     struct flock range = whole_file(F_WRLCK);
     return fcntl(fd.get(), F_OFD_GETLK, &range) != 0 || range.l_type != F_UNLCK;
 }
+
+std::unique_ptr<TaskRunner> PosixDisk::make_task_runner() { return make_threaded_runner(*this); }
 
 }  // namespace bowline::journal

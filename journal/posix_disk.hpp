@@ -56,6 +56,7 @@ public:
     std::uint64_t changed_ns(const std::string& path, Syncing syncing) override;
     std::uint64_t created_ns(const std::string& path) override;
     std::optional<ClockReading> read_clocks() override;
+    std::unique_ptr<TaskRunner> make_task_runner() override;
 
 private:
     std::chrono::milliseconds patience_ = kBusyPatience;

@@ -7,6 +7,7 @@ topics_cold_lib = static_library('bowline-topics-cold',
   files(
     'calls/replica_calls.cpp',
     'common/permission_guard.cpp',
+    'journal/job_queues.cpp',
     'journal/journal.cpp',
     'list/list_answering.cpp',
     'list/list_asking.cpp',

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <cstddef>
 #include <cstdint>
 
 #include "os/wall_clock.hpp"
@@ -10,31 +11,37 @@ namespace bowline::engine {
 
 std::uint64_t journal_time_ns() { return static_cast<std::uint64_t>(std::max<std::int64_t>(os::unix_time_ns(), 0)); }
 
-/// All are written before any is synced, so that the disk works on them together.
+/// The logs that are not urgent are all written before any is synced, so that the disk works on them together.
 DiskSchedule::Pass DiskSchedule::run() {
+    if (runner_ == nullptr) {
+        runner_ = journal_.disk().make_task_runner();
+    }
     has_written_ = false;
     tend();
+    write_and_sync_urgent();
     const protocol::Time now = clock_.now();
     Pass pass{.deadline = tend_at_};
     journal_.for_each_busy_appender([&](Appender& appender, topics::JournalLink& link) {
-        const bool is_urgent = appender.is_urgent();
-        const bool has_written = write(appender, link, now);
+        const bool writes = !appender.is_urgent() && has_work(appender, link, now);
+        if (writes) {
+            appender.write(now, journal_time_ns());
+            note_written(appender);
+        }
         pass.awaits_round = pass.awaits_round || appender.awaits_round();
         pass.deadline = earlier(pass.deadline, appender.deadline());
-        if (has_written && !is_urgent) {
+        if (writes) {
             serve_urgent();
         }
     });
     if (has_written_) {
         on_news_();
-        sync_urgent();
         sync_others();
     }
     journal_.close_ended(journal_time_ns(), [this] {
         on_news_();
         serve_urgent();
     });
-    if (journal_.run_jobs()) {
+    if (journal_.run_jobs(*runner_)) {
         on_news_();
     }
     pass.has_written = has_written_;
@@ -42,18 +49,17 @@ DiskSchedule::Pass DiskSchedule::run() {
     return pass;
 }
 
-bool DiskSchedule::write(Appender& appender, topics::JournalLink& link, protocol::Time now) {
+bool DiskSchedule::has_work(const Appender& appender, topics::JournalLink& link, protocol::Time now) {
     auto& since_ns = link.write_figures.unsynced_since_ns;
     if (since_ns == 0 || (link.state == topics::JournalLink::State::writing && link.written == link.synced)) {
         since_ns.store(std::chrono::steady_clock::now().time_since_epoch().count(), std::memory_order_relaxed);
     }
-    if (!appender.has_work(now)) {
-        return false;
-    }
-    appender.write(now, journal_time_ns());
+    return appender.has_work(now);
+}
+
+void DiskSchedule::note_written(const Appender& appender) {
     has_more_to_tend_ = has_more_to_tend_ || appender.has_more_to_tend();
     has_written_ = true;
-    return true;
 }
 
 bool DiskSchedule::sync(Appender& appender, topics::JournalLink& link) {
@@ -67,12 +73,24 @@ bool DiskSchedule::sync(Appender& appender, topics::JournalLink& link) {
     return true;
 }
 
-void DiskSchedule::sync_urgent() {
-    journal_.for_each_busy_appender([this](Appender& appender, topics::JournalLink& link) {
-        if (appender.is_urgent()) {
-            sync(appender, link);
+/// The write is a part of the task, because one that begins a segment syncs four times.
+void DiskSchedule::write_and_sync_urgent() {
+    const protocol::Time now = clock_.now();
+    urgent_.clear();
+    journal_.for_each_busy_appender([&](Appender& appender, topics::JournalLink& link) {
+        if (appender.is_urgent() && has_work(appender, link, now)) {
+            urgent_.emplace_back(&appender, &link);
         }
     });
+    runner_->run(urgent_.size(), [this, now](std::size_t index) {
+        const auto [appender, link] = urgent_[index];
+        appender->write(now, journal_time_ns());
+        on_news_();
+        sync(*appender, *link);
+    });
+    for (const auto& [appender, link] : urgent_) {
+        note_written(*appender);
+    }
 }
 
 void DiskSchedule::sync_others() {
@@ -91,15 +109,8 @@ void DiskSchedule::serve_urgent() {
     if (began < urgent_at_) {
         return;
     }
-    bool has_any = false;
-    journal_.for_each_busy_appender([&](Appender& appender, topics::JournalLink& link) {
-        has_any = (appender.is_urgent() && write(appender, link, began)) || has_any;
-    });
-    if (has_any) {
-        on_news_();
-        sync_urgent();
-    }
-    if (const bool has_closed = journal_.close_ended_replicas(); journal_.run_jobs() || has_closed) {
+    write_and_sync_urgent();
+    if (const bool has_closed = journal_.close_ended_replicas(); journal_.run_jobs(*runner_) || has_closed) {
         on_news_();
     }
     // The other work keeps a third of the time, however many topics are urgent.

@@ -2,7 +2,9 @@
 
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <utility>
+#include <vector>
 
 #include "engine/threads/clock.hpp"
 #include "topics/journal/journal.hpp"
@@ -13,7 +15,8 @@ namespace bowline::engine {
 [[nodiscard]] std::uint64_t journal_time_ns();
 
 /// The order in which a journal's writing thread uses the disk. *Urgent* work is what a program or a replica waits for.
-/// All other work is done in steps, between which the urgent work comes first. Thread: the writing one.
+/// All other work is done in steps, between which the urgent work comes first. The disk may do the urgent work of
+/// several logs at the same time. Thread: the writing one.
 class DiskSchedule {
 public:
     /// What one pass over the logs has found.
@@ -24,7 +27,8 @@ public:
         protocol::Time deadline;
     };
 
-    /// Both outlive this. `on_news` is called after whatever the application may be waiting for.
+    /// Both outlive this. `on_news` is called after whatever the application may be waiting for, also by the
+    /// tasks of the disk's TaskRunner.
     DiskSchedule(topics::journaling::Journal& journal, const Clock& clock, std::function<void()> on_news)
         : journal_(journal), clock_(clock), on_news_(std::move(on_news)) {}
 
@@ -34,9 +38,10 @@ public:
 private:
     using Appender = topics::journaling::Appender;
 
-    bool write(Appender& appender, topics::JournalLink& link, protocol::Time now);
+    static bool has_work(const Appender& appender, topics::JournalLink& link, protocol::Time now);
+    void note_written(const Appender& appender);
     bool sync(Appender& appender, topics::JournalLink& link);
-    void sync_urgent();
+    void write_and_sync_urgent();
     void sync_others();
     /// Call after each step of other work. It may end a replica's Appender.
     void serve_urgent();
@@ -45,6 +50,8 @@ private:
     topics::journaling::Journal& journal_;
     const Clock& clock_;
     const std::function<void()> on_news_;
+    std::unique_ptr<journal::TaskRunner> runner_;                     ///< from the first run() on
+    std::vector<std::pair<Appender*, topics::JournalLink*>> urgent_;  ///< kept for its memory
     protocol::Time tend_at_;
     protocol::Time tended_at_;  ///< the end of the last tend()
     protocol::Time urgent_at_;  ///< until then, serve_urgent() does nothing

@@ -101,6 +101,7 @@ engine_tests = executable('engine-tests',
     'api/engine_test.cpp',
     'fork_test.cpp',
     'idle_test.cpp',
+    'journal/disk_schedule_test.cpp',
     'journal_reader/merged_reader_test.cpp',
     'journal_reader/reader_test.cpp',
     'observe/snapshot_taker_test.cpp',
@@ -110,7 +111,7 @@ engine_tests = executable('engine-tests',
     'warming/send_now_test.cpp',
   ),
   dpdk.found() ? files('memory_test.cpp', 'restart_test.cpp') : [],
-  kwargs: as_a_library)
+  kwargs: as_a_library + {'dependencies': as_a_library['dependencies'] + [sim_disk_dep]})
 whole_engine = 'EngineTest.*:SnapshotTakerTest.*'
 engine_parts = {
   # ThreadSanitizer would rightly report Reporter::peek(), which answers for an inline worker that a busy machine holds up.
@@ -119,7 +120,7 @@ engine_parts = {
   'engine-threads': {'filter': 'ThreadsTest.*', 'suite': api_suites},
   'arrival-times': {'filter': 'ArrivalTime*:Ways/ArrivalTime*', 'suite': api_suites + 'devices'},
   'warming': {'filter': 'DryRun.*:WarmTimer.*:Modes/Warming.*:Modes/SendNow.*', 'suite': api_suites + 'devices'},
-  'journal-reader': {'filter': 'JournalMerging.*:JournalReading.*', 'suite': api_suites},
+  'journal-reader': {'filter': 'DiskSchedule.*:JournalMerging.*:JournalReading.*', 'suite': api_suites},
 }
 if dpdk.found()
   engine_parts += {

@@ -220,15 +220,9 @@ void Journal::request_seen_syncs() const {
     }
 }
 
-void Journal::post(std::function<bool()> job) {
-    const std::lock_guard lock(jobs_mutex_);
-    jobs_.push_back(std::move(job));
-    pacing_.has_jobs = true;
-}
-
 void Journal::post_bulk(std::function<void()> job) {
     if (!take_bulk_job_ || !take_bulk_job_(job)) {
-        post([work = std::move(job)] {
+        post({}, [work = std::move(job)] {
             work();
             return true;
         });
@@ -236,20 +230,8 @@ void Journal::post_bulk(std::function<void()> job) {
 }
 
 bool Journal::run_jobs() {
-    bool has_finished = false;
-    while (pacing_.has_jobs) {
-        std::unique_lock lock(jobs_mutex_);
-        const std::function<bool()>& job = jobs_.front();  // a deque does not move it
-        lock.unlock();
-        if (!job()) {
-            break;
-        }
-        lock.lock();
-        jobs_.pop_front();
-        pacing_.has_jobs = !jobs_.empty();
-        has_finished = true;
-    }
-    return has_finished;
+    journal::TaskRunner in_order;
+    return run_jobs(in_order);
 }
 
 namespace {

@@ -4,7 +4,6 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -18,6 +17,7 @@
 #include "journal/folder.hpp"
 #include "journal/folder_retention.hpp"
 #include "topics/journal/appender.hpp"
+#include "topics/journal/job_queues.hpp"
 #include "topics/journal/replayer.hpp"
 #include "topics/journal/rounds.hpp"
 #include "topics/poll/manager.hpp"
@@ -86,8 +86,9 @@ public:
     void attach(std::unique_ptr<topics::JournalLink> link, const std::string& path,
                 const dataplane::topics::LogView& shown, std::shared_ptr<journal::Writer> writer = {},
                 const dataplane::topics::LogView& written = {});
-    /// Has the writing thread call `job` until it returns true. Jobs are done in order.
-    void post(std::function<bool()> job);
+    /// Has the writing thread call `job` until it returns true. The jobs of the log at `path` are done in order,
+    /// while its Appender is not in use. Those of other logs may run at the same time.
+    void post(const std::string& path, JobQueues::Job job) { jobs_.post(path, std::move(job)); }
     /// For a job that uses no Writer, and may take long. Such jobs are done in order too.
     void post_bulk(std::function<void()> job);
     /// `take` has another thread do those jobs. If it returns false, the writing thread does that one.
@@ -112,7 +113,11 @@ public:
     }
     [[nodiscard]] const Delays& delays() const { return pacing_.delays; }
     /// Returns whether it has finished any.
+    bool run_jobs(journal::TaskRunner& runner) { return jobs_.run(runner); }
+    /// The same, one after another.
     bool run_jobs();
+    /// A job holds this while it writes files that belong to several logs.
+    [[nodiscard]] std::mutex& shared_files_mutex() { return shared_files_mutex_; }
 
     /// Calls `visit(appender, link)` for each topic that is being written.
     template <typename Visit>
@@ -194,10 +199,10 @@ private:
     const protocol::LogSink report_;
     journal::FolderRetention retention_;
     std::vector<std::shared_ptr<journal::Writer>> replica_writers_;
-    std::mutex jobs_mutex_;
-    std::deque<std::function<bool()>> jobs_;
+    std::mutex shared_files_mutex_;
     std::function<bool(std::function<void()>&)> take_bulk_job_;
     Pacing pacing_;
+    JobQueues jobs_{pacing_.has_jobs};
     std::vector<AwaitedLog> awaited_;            ///< thread: the application's. May have closed topics
     std::atomic<std::size_t> awaited_count_{0};  ///< of those that have an Appender
     std::array<std::unique_ptr<Log>, protocol::topics::kTopicsMax> logs_;

@@ -41,14 +41,14 @@ public:
     /// The outcome of one that is running is dropped. Any one thread if Host::defers_work.
     void start(const ReplicaFiles& files, Work work) {
         shared_ = std::make_shared<Shared>();
-        files.journal.post([shared = shared_, work = std::move(work), writer = files.writer,
-                            &disk = files.journal.disk(), &bells = files.node.agenda.journal_bells(),
-                            replica = files.node.mask] {
-            shared->outcome.emplace(work(disk, *writer.lock()));
-            shared->is_done = true;
-            bells.ring_replicas(replica);
-            return true;
-        });
+        files.journal.post(
+            files.path, [shared = shared_, work = std::move(work), writer = files.writer, &disk = files.journal.disk(),
+                         &bells = files.node.agenda.journal_bells(), replica = files.node.mask] {
+                shared->outcome.emplace(work(disk, *writer.lock()));
+                shared->is_done = true;
+                bells.ring_replicas(replica);
+                return true;
+            });
         is_running_ = true;
         if (!files.node.host.defers_work) {
             files.node.host.wake();

@@ -107,11 +107,13 @@ void ReplicaLog::learn(const CommitPoint& point) {
 void ReplicaLog::post(Change change) {
     keeper_.finish_deferred_work();
     jobs_->is_pending = true;
-    files_.journal.post([change = std::move(change), jobs = jobs_, kept = files_.writer, &disk = files_.journal.disk(),
-                         &bells = node_.agenda.journal_bells(), replica = node_.mask]() mutable {
+    auto job = [change = std::move(change), jobs = jobs_, kept = files_.writer, &disk = files_.journal.disk(),
+                &bells = node_.agenda.journal_bells(), &shared_files = files_.journal.shared_files_mutex(),
+                replica = node_.mask]() mutable {
         journal::Writer& writer = *kept.lock();
         const auto take_steps = [&]() -> journal::Outcome<void> {
             if (change.aside_for != 0) {
+                const std::lock_guard lock(shared_files);  // other topics may use the same journal for that
                 BOWLINE_TRY(keep_discarded(disk, writer, change.steps.front().first, change.aside_for));
                 change.aside_for = 0;
             }
@@ -142,7 +144,8 @@ void ReplicaLog::post(Change change) {
         jobs->is_pending = false;
         bells.ring_replicas(replica);
         return true;
-    });
+    };
+    files_.journal.post(files_.path, std::move(job));
     node_.host.wake();
 }
 
