@@ -148,10 +148,10 @@ std::uint32_t batch_header_crc(const std::byte* header, const Place& place) {
 
 }  // namespace
 
-std::uint32_t crc32c(Bytes bytes) {
+std::uint32_t crc32c(Bytes bytes, std::uint32_t before) {
     // ISA-L only reads the buffer, and leaves both inversions to its caller.
     auto* const data = const_cast<unsigned char*>(reinterpret_cast<const unsigned char*>(bytes.data()));
-    return ~crc32_iscsi(data, static_cast<int>(bytes.size()), UINT32_MAX);
+    return ~crc32_iscsi(data, static_cast<int>(bytes.size()), ~before);
 }
 
 bool is_blank(Bytes bytes) {

@@ -32,7 +32,8 @@ inline constexpr std::string_view kBatchMagic = "\xB7\x42\x57\x4C";
 inline constexpr std::array<std::byte, 4> kBatchTrailer = {std::byte{0xE5}, std::byte{'E'}, std::byte{'N'},
                                                            std::byte{'D'}};
 
-[[nodiscard]] std::uint32_t crc32c(Bytes bytes);
+/// `before`: the CRC of the bytes that precede these.
+[[nodiscard]] std::uint32_t crc32c(Bytes bytes, std::uint32_t before = 0);
 [[nodiscard]] bool is_blank(Bytes bytes);
 
 /// A place between two batches of a segment.

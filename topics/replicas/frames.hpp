@@ -97,6 +97,7 @@ public:
         if (size == 0 || size > kBytesMax) {
             return std::nullopt;
         }
+        bytes_.reserve(size);
         bytes_.insert(bytes_.end(), frame.bytes.begin() + 16, frame.bytes.end());
         return bytes_.size() >= size ? std::optional(std::exchange(bytes_, {})) : std::nullopt;
     }

@@ -13,6 +13,8 @@ namespace bowline::topics::replicas {
 namespace {
 
 constexpr std::size_t kPieceHeaderBytes = 16;
+/// So many pieces may wait for the disk. They get one sync, which commits may have to wait for.
+constexpr std::uint64_t kWaitingPiecesMax = 4;
 
 /// About a window of packets. The simulator's logs are small, and its snapshots should have several pieces too.
 std::uint32_t snapshot_piece_bytes(const ReplicaSettings& settings) {
@@ -129,21 +131,26 @@ void SnapshotExchange::tell(std::span<const SnapshotId> kept) const {
 void SnapshotExchange::fetch(Offer offer) {
     self_.inform(fmt::format("this replica fetches the snapshot after message {} from '{}'", offer.id.number,
                              self_.node().name_of(offer.peer)));
-    fetch_.emplace(Fetch{.file = {offer}});
+    fetch_.emplace(Fetch{.snapshot = {offer}, .file = FetchedFile(self_.log().files())});
     ask_for_piece();
 }
 
 void SnapshotExchange::ask_for_piece() {
-    const auto& [offer, content, results] = fetch_->file;
+    const Offer offer = fetch_->snapshot.offer;
+    fetch_->stage = Fetch::Stage::asked;
     fetch_->serial = self_.next_serial();
     fetch_->answer_by = self_.now() + answer_wait();
     self_.send(offer.peer, FrameKind::snapshot_request,
-               {fetch_->serial, offer.id.number, offer.id.history, content.size()});
+               {fetch_->serial, offer.id.number, offer.id.history, fetch_->file.size()});
 }
 
 std::optional<SnapshotExchange::Fetched> SnapshotExchange::take_fetched() {
-    return fetch_ && fetch_->is_whole ? std::optional(std::move(std::exchange(fetch_, std::nullopt)->file))
-                                      : std::nullopt;
+    if (!fetched()) {
+        return std::nullopt;
+    }
+    Fetched snapshot = std::move(fetch_->snapshot);
+    fetch_.reset();
+    return snapshot;
 }
 
 void SnapshotExchange::distrust(Offer offer, bool is_damaged) {
@@ -154,12 +161,12 @@ void SnapshotExchange::distrust(Offer offer, bool is_damaged) {
 }
 
 void SnapshotExchange::drop_fetch() {
-    self_.log().files().discard(std::move(fetch_->file.content));
+    fetch_->file.remove();
     fetch_.reset();
 }
 
 void SnapshotExchange::give_up_fetch() {
-    const Offer offer = fetch_->file.offer;
+    const Offer offer = fetch_->snapshot.offer;
     drop_fetch();
     self_.warn(fmt::format("'{}' has not sent the snapshot after message {}, so this replica asks again later",
                            self_.node().name_of(offer.peer), offer.id.number));
@@ -192,11 +199,11 @@ bool SnapshotExchange::on_frame(PeerIndex peer, const Frame& frame) {
 }
 
 bool SnapshotExchange::on_piece(PeerIndex peer, const Frame& frame) {
-    if (!fetch_ || fetch_->is_whole || fetch_->file.offer.peer != peer ||
+    if (!fetch_ || fetch_->stage != Fetch::Stage::asked || fetch_->snapshot.offer.peer != peer ||
         topics::word_in(frame.bytes, 0) != fetch_->serial) {
         return true;
     }
-    const std::optional<std::vector<std::byte>> answer = fetch_->answer.take(frame);
+    std::optional<std::vector<std::byte>> answer = fetch_->answer.take(frame);
     if (!answer) {
         fetch_->answer_by = self_.now() + answer_wait();
         return true;
@@ -208,26 +215,50 @@ bool SnapshotExchange::on_piece(PeerIndex peer, const Frame& frame) {
         give_up_fetch();
         return is_sound;
     }
-    const journal::Bytes piece = std::span(*answer).subspan(kPieceHeaderBytes, length);
-    std::vector<std::byte>& content = fetch_->file.content;
-    content.reserve(size);
-    content.insert(content.end(), piece.begin(), piece.end());
-    fetch_->is_whole = content.size() >= size;
-    if (fetch_->is_whole) {
+    const bool is_last = fetch_->file.size() + length >= size;
+    if (is_last) {
         const journal::Bytes rest = std::span(*answer).subspan(kPieceHeaderBytes + length);
         WordReader note(rest);
-        fetch_->file.results = SnapshotNote::read(note).results;
-    } else {
-        ask_for_piece();
+        fetch_->snapshot.results = SnapshotNote::read(note).results;
     }
+    fetch_->file.add(*std::move(answer), kPieceHeaderBytes, length);
+    fetch_->stage = is_last ? Fetch::Stage::received : Fetch::Stage::paused;
+    continue_fetch();
     return true;
+}
+
+void SnapshotExchange::continue_fetch() {
+    const Offer offer = fetch_->snapshot.offer;
+    FetchedFile& file = fetch_->file;
+    file.serve();
+    if (file.fault()) {
+        fault_ = file.fault()->message;
+        drop_fetch();
+    } else if (fetch_->stage < Fetch::Stage::received) {
+        const Other* const other = set_.at(offer.peer);
+        if (fetch_->stage == Fetch::Stage::asked && fetch_->answer_by <= self_.now()) {
+            give_up_fetch();
+        } else if (other == nullptr || !can_ask(*other)) {
+            drop_fetch();
+        } else if (fetch_->stage == Fetch::Stage::paused &&
+                   file.waiting_bytes() < kWaitingPiecesMax * snapshot_piece_bytes(self_.settings())) {
+            ask_for_piece();
+        }
+    } else if (file.is_synced() && file.is_sound(offer.id)) {
+        fetch_->stage = Fetch::Stage::stored;
+    } else if (file.is_synced()) {
+        drop_fetch();
+        self_.warn(fmt::format("the snapshot after message {} is damaged on '{}', so it is not used", offer.id.number,
+                               self_.node().name_of(offer.peer)));
+        distrust(offer, true);
+    }
 }
 
 void SnapshotExchange::forget(PeerIndex peer) {
     holders_.erase(peer);
     requests_.erase(peer);
     sending_.erase(peer);
-    if (fetch_ && fetch_->file.offer.peer == peer) {
+    if (fetch_ && fetch_->snapshot.offer.peer == peer) {
         drop_fetch();
     }
 }
@@ -259,13 +290,8 @@ bool SnapshotExchange::serve() {
     for (auto& [peer, holder] : holders_) {
         std::erase_if(holder.distrusted, [this](const auto& entry) { return entry.second.until <= self_.now(); });
     }
-    if (fetch_ && !fetch_->is_whole) {
-        const Other* const other = set_.at(fetch_->file.offer.peer);
-        if (fetch_->answer_by <= self_.now()) {
-            give_up_fetch();
-        } else if (other == nullptr || !can_ask(*other)) {
-            drop_fetch();
-        }
+    if (fetch_) {
+        continue_fetch();
     }
     return has_met_error;
 }

@@ -8,9 +8,12 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include "topics/replicas/replica_set.hpp"
+#include "topics/replicas/snapshots/fetched_file.hpp"
 #include "topics/replicas/snapshots/snapshot_file.hpp"
 
 namespace bowline::topics::replicas {
@@ -23,9 +26,9 @@ public:
         PeerIndex peer = 0;
         SnapshotId id = {};
     };
+    /// A snapshot that is sound, and synced at fetched_snapshot_path().
     struct Fetched {
         Offer offer;
-        std::vector<std::byte> content = {};  ///< not checked yet
         std::vector<SentResult> results = {};
     };
 
@@ -51,9 +54,15 @@ public:
     void fetch(Offer offer);
     /// The one that take_fetched() would return.
     [[nodiscard]] std::optional<SnapshotId> fetched() const {
-        return fetch_ && fetch_->is_whole ? std::optional(fetch_->file.offer.id) : std::nullopt;
+        return fetch_ && fetch_->stage == Fetch::Stage::stored ? std::optional(fetch_->snapshot.offer.id)
+                                                               : std::nullopt;
     }
+    /// The caller renames or removes the file, in a bulk job that it starts before the next fetch().
     [[nodiscard]] std::optional<Fetched> take_fetched();
+    /// Removes its file. Needs is_fetching().
+    void drop_fetch();
+    /// Why this replica's disk has ended a fetch since the last call, or an empty string.
+    [[nodiscard]] std::string take_fault() { return std::exchange(fault_, {}); }
     /// That replica's file is damaged, or it does not send it. It is not asked for again soon.
     void distrust(Offer offer, bool is_damaged);
     /// False if it is malformed.
@@ -75,11 +84,19 @@ private:
         Time requested_at = {};
     };
     struct Fetch {
-        Fetched file;
+        enum class Stage : std::uint8_t {
+            asked,     ///< for a piece
+            paused,    ///< until the disk has taken the earlier pieces
+            received,  ///< all pieces
+            stored,
+        };
+
+        Fetched snapshot;
+        FetchedFile file;
+        Stage stage = Stage::asked;
         std::uint64_t serial = 0;
         Time answer_by = {};
         Pieces answer = {};
-        bool is_whole = false;
     };
     /// Another replica's.
     struct Request {
@@ -91,7 +108,7 @@ private:
     [[nodiscard]] Duration answer_wait() const { return self_.settings().repair_wait / 4; }
     void ask_for_piece();
     void give_up_fetch();
-    void drop_fetch();
+    void continue_fetch();
     void send_answer(PeerIndex peer, std::uint64_t serial, std::vector<std::byte> bytes);
     bool on_piece(PeerIndex peer, const Frame& frame);
 
@@ -99,6 +116,7 @@ private:
     const ReplicaSet& set_;
     std::map<PeerIndex, Holder> holders_;
     std::optional<Fetch> fetch_;
+    std::string fault_;
     std::map<PeerIndex, Request> requests_;
     std::map<PeerIndex, std::weak_ptr<dataplane::topics::Bulk>> sending_;  ///< the next answer waits for that
 };

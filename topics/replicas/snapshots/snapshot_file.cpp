@@ -57,11 +57,25 @@ void seal_snapshot(std::span<std::byte> content) {
     protocol::wire::store_le64(&content[8], journal::crc32c(content.subspan(kSnapshotCheckedFrom)));
 }
 
+void SnapshotCheck::add(journal::Bytes piece) {
+    const auto before = [&](std::size_t offset) { return std::min(piece.size(), offset - std::min(offset, size_)); };
+    const journal::Bytes of_header = piece.first(before(kSnapshotHeaderBytes));
+    header_.insert(header_.end(), of_header.begin(), of_header.end());
+    crc_ = journal::crc32c(piece.subspan(before(kSnapshotCheckedFrom)), crc_);
+    size_ += piece.size();
+}
+
+bool SnapshotCheck::is_sound(SnapshotId id) const {
+    WordReader in(header_);
+    return size_ >= kSnapshotHeaderBytes && in.word() == kSnapshotMagic && in.word() == crc_ &&
+           in.word() == kSnapshotVersion && in.word() == id.history && in.word() == id.number &&
+           in.word() == size_ - kSnapshotHeaderBytes;
+}
+
 bool is_sound_snapshot(journal::Bytes content, SnapshotId id) {
-    WordReader in(content);
-    return content.size() >= kSnapshotHeaderBytes && in.word() == kSnapshotMagic &&
-           in.word() == journal::crc32c(content.subspan(kSnapshotCheckedFrom)) && in.word() == kSnapshotVersion &&
-           in.word() == id.history && in.word() == id.number && in.word() == content.size() - kSnapshotHeaderBytes;
+    SnapshotCheck check;
+    check.add(content);
+    return check.is_sound(id);
 }
 
 std::string snapshot_path(const std::string& log, SnapshotId id) {

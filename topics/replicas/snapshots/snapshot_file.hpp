@@ -50,6 +50,21 @@ inline constexpr std::size_t kSnapshotsKept = 2;
 void seal_snapshot(std::span<std::byte> content);
 [[nodiscard]] bool is_sound_snapshot(journal::Bytes content, SnapshotId id);
 
+/// The same check for a file that comes in pieces.
+class SnapshotCheck {
+public:
+    void add(journal::Bytes piece);
+    [[nodiscard]] std::uint64_t size() const { return size_; }
+    [[nodiscard]] bool is_sound(SnapshotId id) const;
+
+private:
+    std::vector<std::byte> header_;
+    std::uint64_t size_ = 0;
+    std::uint32_t crc_ = 0;
+};
+
+/// Where a snapshot is while it is being fetched. All have one name, so crashes leave at most one.
+[[nodiscard]] inline std::string fetched_snapshot_path(const std::string& log) { return log + "/snapshot.fetched.new"; }
 [[nodiscard]] std::string snapshot_path(const std::string& log, SnapshotId id);
 /// An empty one if its file is missing or damaged.
 journal::Outcome<SnapshotNote> load_snapshot_note(journal::Disk& disk, const std::string& log, SnapshotId id);

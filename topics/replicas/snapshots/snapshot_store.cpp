@@ -34,7 +34,7 @@ struct SnapshotStore::Progress {
         if (task.reads()) {
             return read(disk, log);
         }
-        journal::Outcome<bool> written = write(disk, log);
+        journal::Outcome<bool> written = task.kind == Task::Kind::save ? write(disk, log) : name_draft(disk, log);
         if (!written) {
             file.reset();
             static_cast<void>(disk.remove(draft_in(log)));  // the journal may need the room
@@ -42,10 +42,16 @@ struct SnapshotStore::Progress {
         return written;
     }
 
-    /// All drafts have one name, so crashes leave at most one.
-    static std::string draft_in(const std::string& log) { return log + "/snapshot.new"; }
+    /// All saves use one name, so crashes leave at most one of their drafts.
+    [[nodiscard]] std::string draft_in(const std::string& log) const {
+        return task.kind == Task::Kind::copy ? fetched_snapshot_path(log) : log + "/snapshot.new";
+    }
 
+    /// It comes before the first fetch.
     journal::Outcome<bool> list(journal::Disk& disk, const std::string& log) {
+        if (disk.examine(fetched_snapshot_path(log))) {
+            static_cast<void>(disk.remove(fetched_snapshot_path(log)));  // otherwise the next fetch replaces it
+        }
         auto ids = list_snapshots(disk, log);
         BOWLINE_TRY(ids);
         for (const SnapshotId id : *ids) {
@@ -61,11 +67,7 @@ struct SnapshotStore::Progress {
 
     journal::Outcome<bool> write(journal::Disk& disk, const std::string& log) {
         if (file == nullptr) {
-            if (task.kind == Task::Kind::save) {
-                seal_snapshot(task.content);
-            } else if (task.is_damaged = !is_sound_snapshot(task.content, task.id); task.is_damaged) {
-                return true;
-            }
+            seal_snapshot(task.content);
             auto opened = disk.open(draft_in(log), journal::Disk::Mode::create);
             BOWLINE_TRY(opened);
             file = *std::move(opened);
@@ -77,6 +79,10 @@ struct SnapshotStore::Progress {
             return false;
         }
         file.reset();
+        return name_draft(disk, log);
+    }
+
+    journal::Outcome<bool> name_draft(journal::Disk& disk, const std::string& log) const {
         BOWLINE_TRY(store_snapshot_note(disk, log, task.id, {task.id.epoch, task.results}));
         BOWLINE_TRY(disk.rename(draft_in(log), snapshot_path(log, task.id)));
         BOWLINE_TRY(disk.sync_folder(log));

@@ -22,7 +22,7 @@ public:
         enum class Kind : std::uint8_t {
             list,
             save,   ///< seals `content`, and writes it
-            copy,   ///< checks `content`, which is another replica's, and writes it
+            copy,   ///< gives the file at fetched_snapshot_path() its note and its name
             read,   ///< checks the file, and leaves its state in `content`
             check,  ///< the same from the disk itself, for its outcome alone
             set_aside,
@@ -35,7 +35,7 @@ public:
         SnapshotId id = {};
         std::vector<std::byte> content = {};
         std::vector<SentResult> results = {};  ///< for its note
-        bool is_damaged = false;               ///< after `copy`, `read` or `check`
+        bool is_damaged = false;               ///< after `read` or `check`
         std::string fault = {};                ///< why the disk has refused
     };
 

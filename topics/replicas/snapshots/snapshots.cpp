@@ -89,11 +89,7 @@ bool Snapshots::on_frame(PeerIndex peer, const Frame& frame) {
 }
 
 void Snapshots::on_ended(Task task) {
-    if (task.is_damaged && task.kind == Task::Kind::copy) {
-        self_.warn(fmt::format("the snapshot after message {} is damaged on '{}', so it is not used", task.id.number,
-                               self_.node().name_of(copied_.peer)));
-        exchange_.distrust(copied_, true);
-    } else if (task.is_damaged) {
+    if (task.is_damaged) {
         self_.warn(
             fmt::format("the snapshot after message {} is damaged, so this replica sets it aside, and takes another "
                         "replica's or the one before",
@@ -218,13 +214,11 @@ void Snapshots::store_saved() {
 void Snapshots::store_fetched() {
     const std::optional<SnapshotId> id = exchange_.fetched();
     if (id && !points_.is_within_reach(*id)) {
-        self_.log().files().discard(std::move(exchange_.take_fetched()->content));
+        exchange_.drop_fetch();
     } else if (id && is_backed(*id)) {
-        auto [offer, content, results] = *exchange_.take_fetched();
-        copied_ = offer;
+        auto [offer, results] = *exchange_.take_fetched();
         offer.id.epoch = id->epoch != 0 ? id->epoch : epoch_at(self_.log().epochs(), id->number).epoch;
-        store_.begin(
-            {.kind = Task::Kind::copy, .id = offer.id, .content = std::move(content), .results = std::move(results)});
+        store_.begin({.kind = Task::Kind::copy, .id = offer.id, .results = std::move(results)});
     }
 }
 
@@ -253,6 +247,9 @@ void Snapshots::serve(bool is_heartbeat) {
     }
     if (exchange_.serve()) {
         check();
+    }
+    if (std::string fault = exchange_.take_fault(); !fault.empty()) {
+        on_ended({.kind = Task::Kind::copy, .fault = std::move(fault)});
     }
     std::optional<Task> ended = store_.serve();
     const bool has_ended = ended.has_value();

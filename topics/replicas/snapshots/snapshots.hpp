@@ -93,7 +93,6 @@ private:
     bool owes_list_ = false;
     bool has_failed_ = false;            ///< a task, since the last heartbeat
     std::vector<Saved> saved_;           ///< the one that has waited longest for its results, and the latest
-    SnapshotExchange::Offer copied_;     ///< what the last `copy` was for
     Time behind_since_ = Time::never();  ///< another replica's newest
     Time retry_at_;                      ///< after the disk has refused
     Time reread_at_;                     ///< the unreadable ones

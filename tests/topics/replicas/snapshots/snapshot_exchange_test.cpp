@@ -1,9 +1,11 @@
 #include "topics/replicas/snapshots/snapshot_exchange.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -45,6 +47,24 @@ public:
         answer.insert(answer.begin(), {serial, 8 * answer.size()});
         return exchange.on_frame(peer, it.frame(FrameKind::snapshot_piece, std::move(answer)));
     }
+    static std::vector<std::byte> file_of(SnapshotId id, std::size_t bytes) {
+        std::vector<std::byte> file =
+            make_snapshot(id, std::vector<std::byte>(bytes - kSnapshotHeaderBytes, std::byte{5}));
+        seal_snapshot(file);
+        return file;
+    }
+    void give_part(std::uint64_t serial, journal::Bytes file, std::size_t offset, std::size_t length) {
+        Words answer(2 + (length + 7) / 8);
+        answer[0] = file.size();
+        answer[1] = length;
+        std::ranges::copy(file.subspan(offset, length), std::as_writable_bytes(std::span(answer)).begin() + 16);
+        EXPECT_TRUE(give(serial, std::move(answer)));
+    }
+    void finish_jobs() {
+        while (it.run_jobs()) {
+            exchange.serve();
+        }
+    }
     /// What "b" gets for a request.
     std::vector<std::byte> piece_of(std::uint64_t number, std::uint64_t offset) {
         EXPECT_TRUE(
@@ -62,6 +82,7 @@ public:
     }
 
     LoneReplica it;
+    const std::string draft = fetched_snapshot_path(it.path());
     const Duration wait = it.self.settings().repair_wait;
     ReplicaSet set{it.self};
     SnapshotExchange exchange{it.self, set};
@@ -100,19 +121,70 @@ TEST_F(SnapshotExchangeTest, NeitherTellsNorAwaitsAReplicaOfAnOlderVersion) {
 TEST_F(SnapshotExchangeTest, FetchesPieceByPieceAndTakesOnlyTheOneThatIsDue) {
     const std::uint64_t serial = fetch();
     EXPECT_TRUE(give(serial, {11, 8, 99}, LoneReplica::kC));
-    EXPECT_TRUE(give(serial, {11, 8, 1}));
+    const std::vector<std::byte> file = file_of(kTen, 51);
+    give_part(serial, file, 0, 8);
     EXPECT_EQ(it.take_sent().at(0).words, (Words{serial + 1, 10, kHistory, 8}));
     EXPECT_TRUE(give(serial, {11, 8, 99}));
     EXPECT_FALSE(exchange.take_fetched());
-    EXPECT_TRUE(give(serial + 1, {11, 3, 2}));
+    give_part(serial + 1, file, 8, 43);
     EXPECT_TRUE(give(serial + 1, {11, 3, 99}));
     pass(wait);
-    const std::optional<SnapshotExchange::Fetched> fetched = exchange.take_fetched();
-    ASSERT_TRUE(fetched);
-    ASSERT_EQ(fetched->content.size(), 11U);
-    EXPECT_TRUE(fetched->content[0] == std::byte{1} && fetched->content[8] == std::byte{2});
+    EXPECT_FALSE(exchange.fetched());
+    finish_jobs();
+    ASSERT_TRUE(exchange.take_fetched());
+    ASSERT_TRUE(it.disk.sync_folder(it.path()));
+    it.disk.crash(sim::SimDisk::Crash::power_cut);
+    EXPECT_TRUE(it.disk.content(draft) == file);
     EXPECT_FALSE(exchange.is_fetching());
     EXPECT_TRUE(it.take_sent().empty());
+}
+
+TEST_F(SnapshotExchangeTest, WritesWhileItFetchesAndPausesForASlowDiskWithoutBlame) {
+    const std::vector<std::byte> file = file_of(kTen, 6144);
+    const std::uint64_t serial = fetch();
+    const std::uint64_t syncs = it.disk.syncs();
+    for (std::size_t piece = 0; piece != 5; ++piece) {
+        give_part(serial + piece, file, 1024 * piece, 1024);
+    }
+    pass(wait);
+    EXPECT_EQ(it.take_sent().size(), 4U);
+    finish_jobs();
+    EXPECT_EQ(it.disk.content(draft).size(), 5120U);
+    EXPECT_EQ(it.disk.syncs() - syncs, 2U);
+    EXPECT_EQ(it.take_sent().at(0).words, (Words{serial + 5, 10, kHistory, 5120}));
+    give_part(serial + 5, file, 5120, 1024);
+    finish_jobs();
+    EXPECT_TRUE(exchange.fetched() == kTen && it.disk.content(draft) == file);
+}
+
+// Guards R44.
+TEST_F(SnapshotExchangeTest, KeepsOnlyASoundFileOfThatSnapshot) {
+    std::vector<std::byte> damaged = file_of(kTen, 100);
+    damaged.back() = std::byte{6};
+    for (const std::vector<std::byte>& file : {damaged, file_of({11, kHistory}, 100)}) {
+        give_part(fetch(), file, 0, 100);
+        finish_jobs();
+        EXPECT_FALSE(exchange.is_fetching() || exchange.may_get(wants_any) || it.disk.examine(draft));
+        pass(wait);
+    }
+}
+
+TEST_F(SnapshotExchangeTest, AFailedSyncEndsTheFetchWithoutBlameAndLeavesNoFile) {
+    it.disk.fail_sync_after(0);
+    give_part(fetch(), file_of(kTen, 100), 0, 50);
+    finish_jobs();
+    EXPECT_FALSE(exchange.is_fetching() || it.disk.examine(draft));
+    EXPECT_NE(exchange.take_fault(), "");
+    EXPECT_EQ(exchange.take_fault(), "");
+    EXPECT_EQ(newest(), 10U);
+}
+
+TEST_F(SnapshotExchangeTest, TheJobsOfADroppedFetchDoNotHarmTheNextOne) {
+    give_part(fetch(), file_of(kTen, 200), 0, 200);
+    exchange.drop_fetch();
+    give_part(fetch(), file_of(kTen, 100), 0, 100);
+    finish_jobs();
+    EXPECT_TRUE(exchange.fetched() && it.disk.content(draft) == file_of(kTen, 100));
 }
 
 TEST_F(SnapshotExchangeTest, APieceThatIsEmptyCutShortOrOfTooLargeAFileEndsTheFetch) {

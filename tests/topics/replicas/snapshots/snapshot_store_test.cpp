@@ -80,15 +80,20 @@ TEST_F(SnapshotStoreTest, ALargeOneTakesSeveralStepsAndOutlastsAPowerCut) {
 }
 
 // Guards R44.
-TEST_F(SnapshotStoreTest, CopiesOnlyASoundFileOfThatSnapshot) {
-    std::vector<std::byte> content = draft_of(10);
-    EXPECT_TRUE(run(Kind::copy, 10, content).is_damaged);
-    seal_snapshot(content);
-    EXPECT_TRUE(run(Kind::copy, 11, content).is_damaged);
+TEST_F(SnapshotStoreTest, AFetchedFileGetsItsNameDurably) {
+    EXPECT_NE(run(Kind::copy, 10).fault, "");
     EXPECT_TRUE(store.kept().empty() && list_snapshots(it.disk, it.path())->empty());
-    EXPECT_FALSE(run(Kind::copy, 10, content).is_damaged);
+    it.disk.put(fetched_snapshot_path(it.path()), draft_of(10));
+    EXPECT_EQ(run(Kind::copy, 10).fault, "");
     ASSERT_EQ(kept(), LoneReplica::Words{10});
-    EXPECT_TRUE(it.disk.content(path_of(10)) == content);
+    it.disk.crash(sim::SimDisk::Crash::power_cut);
+    EXPECT_TRUE(it.disk.content(path_of(10)) == draft_of(10));
+}
+
+TEST_F(SnapshotStoreTest, TheListingRemovesWhatAnEarlierProcessHasFetchedInPart) {
+    it.disk.put(fetched_snapshot_path(it.path()), draft_of(10));
+    run(Kind::list);
+    EXPECT_FALSE(it.disk.examine(fetched_snapshot_path(it.path())));
 }
 
 // Guards R44.
