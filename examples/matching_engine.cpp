@@ -10,297 +10,22 @@
 //
 // An engine takes no orders while `reports` has no room. A timer ends the orders that are valid for a limited time.
 //
-// A second argument names another host group, or a configuration file that replaces the settings in main(). A node
+// A second argument names another host group, or a configuration file that replaces config_of(). A node
 // with a journal is an engine, and any other is a gateway.
-#include <algorithm>
+#include "matching_engine.hpp"
+
 #include <chrono>
 #include <csignal>
-#include <cstddef>
-#include <cstdint>
-#include <deque>
+#include <exception>
 #include <iostream>
-#include <map>
-#include <optional>
 #include <random>
-#include <set>
-#include <span>
-#include <sstream>
 #include <string>
-#include <string_view>
-#include <utility>
 
 #include "bowline/bowline.hpp"
 
 namespace {
 
-using namespace std::chrono_literals;
-using Kind = bowline::Event::Kind;
-
-volatile std::sig_atomic_t interrupted = 0;
-
-/// Milliseconds since 1970.
-using Time = std::uint64_t;
-
-Time time_of(std::chrono::system_clock::time_point point) { return static_cast<Time>(point.time_since_epoch() / 1ms); }
-
-/// A gateway submits the first three fields as text, such as `buy 30 99`. With `buy 30 99 for 500`, the order is valid
-/// for 500 ms from when the leader put it in order.
-struct Order {
-    std::string side;
-    std::int64_t quantity = 0;
-    std::int64_t price = 0;
-    std::string gateway;
-    std::uint64_t number = 0;  ///< the gateway's own
-    Time end = 0;              ///< of its validity; 0: none
-};
-
-/// Matches by price, and then by time. It reads no clock, so its state and its reports depend only on the orders.
-class Book {
-public:
-    explicit Book(const std::string& saved) {
-        std::istringstream lines(saved);
-        for (std::string line; std::getline(lines, line);) {
-            std::istringstream in(line);
-            if (Order it; in >> it.side >> it.quantity >> it.price >> it.gateway >> it.number) {
-                in >> it.end;
-                rest(it);
-            } else {
-                std::istringstream(line) >> time_;
-            }
-        }
-    }
-
-    [[nodiscard]] std::string save() const {
-        std::ostringstream out;
-        for (const Side* const side : {&bids_, &asks_}) {
-            for (const auto& [key, level] : *side) {
-                for (const Order& it : level) {
-                    out << it.side << ' ' << it.quantity << ' ' << it.price << ' ' << it.gateway << ' ' << it.number
-                        << (it.end != 0 ? ' ' + std::to_string(it.end) : "") << '\n';
-                }
-            }
-        }
-        out << time_ << '\n';
-        return out.str();
-    }
-
-    /// Calls `report(order, text)` for both orders of each trade, and last for the new order.
-    template <typename Report>
-    void match(Order order, const Report& report) {
-        Side& other = order.side == "buy" ? asks_ : bids_;
-        while (order.quantity != 0 && !other.empty() && other.begin()->first <= -key_of(order)) {
-            std::deque<Order>& level = other.begin()->second;
-            const std::int64_t quantity = std::min(order.quantity, level.front().quantity);
-            const std::string fill =
-                "filled " + std::to_string(quantity) + " at " + std::to_string(level.front().price);
-            report(level.front(), fill);
-            report(order, fill);
-            order.quantity -= quantity;
-            level.front().quantity -= quantity;
-            if (level.front().quantity == 0) {
-                remove(level.begin());
-            }
-        }
-        report(order, "accepted, " + std::to_string(order.quantity) + " left");
-        if (order.quantity != 0) {
-            // The timer never fires again for a time that has passed, even if the leader's clock is behind.
-            order.end = order.end != 0 ? std::max(order.end, time_ + 1) : 0;
-            rest(order);
-        }
-    }
-
-    /// Removes and reports the orders whose validity has ended by `time`.
-    template <typename Report>
-    void advance(Time time, const Report& report) {
-        time_ = std::max(time_, time);
-        while (!ends_.empty() && next_end() <= time_) {
-            const auto [end, key] = *ends_.begin();
-            const auto order = std::ranges::find(side_of(key).at(key), end, &Order::end);
-            report(*order, "ended, " + std::to_string(order->quantity) + " left");
-            remove(order);
-        }
-    }
-    /// 0 if no order has an end.
-    [[nodiscard]] Time next_end() const { return ends_.empty() ? 0 : ends_.begin()->first; }
-
-private:
-    /// The key is the price of an ask, or the negative price of a bid. So the best level comes first.
-    using Side = std::map<std::int64_t, std::deque<Order>>;
-
-    static std::int64_t key_of(const Order& order) { return order.side == "buy" ? -order.price : order.price; }
-    Side& side_of(std::int64_t key) { return key < 0 ? bids_ : asks_; }
-    void rest(const Order& order) {
-        const std::int64_t key = key_of(order);
-        side_of(key)[key].push_back(order);
-        if (order.end != 0) {
-            ends_.emplace(order.end, key);
-        }
-    }
-    void remove(const std::deque<Order>::iterator& order) {
-        const std::int64_t key = key_of(*order);
-        if (order->end != 0) {
-            ends_.erase(ends_.find({order->end, key}));
-        }
-        std::deque<Order>& level = side_of(key).at(key);
-        level.erase(order);
-        if (level.empty()) {
-            side_of(key).erase(key);
-        }
-    }
-
-    Side bids_;
-    Side asks_;
-    std::multiset<std::pair<Time, std::int64_t>> ends_;  ///< each with the key of its order's level
-    Time time_ = 0;                                      ///< of the timer's last message
-};
-
-/// Submits a time to `orders` when it has come, so that all engines read it at the same place among the orders.
-///
-/// The time is both the cause and the text. So the topic takes it once, from whichever engine is first, and takes no
-/// earlier time afterwards. None is needed, because a time also stands for all earlier ones.
-class Timer {
-public:
-    explicit Timer(bowline::Publisher orders) : orders_(orders) {}
-
-    /// Returns how long the caller may sleep.
-    std::chrono::milliseconds fire_at(Time time) {
-        constexpr Time kLongestSleep = 1000;  // the clock may be set meanwhile
-        Time sleep = kLongestSleep;
-        if (time > covered_) {
-            time = std::max(time, unused_);
-            if (const Time now = time_of(std::chrono::system_clock::now()); now < time) {
-                sleep = std::min(sleep, time - now);
-            } else if (orders_.set_cause(time)) {
-                unused_ = time + 1;
-                covered_ = orders_.send(std::to_string(time)).accepted() ? time : covered_;
-            }
-        }
-        return std::chrono::milliseconds(sleep);
-    }
-    /// A forced leader may lack what was sent. Causes never decrease, so a later time then takes its place.
-    void on_loss() { covered_ = 0; }
-
-private:
-    bowline::Publisher orders_;
-    Time covered_ = 0;  ///< the latest time that is in the topic, or on its way there
-    Time unused_ = 0;   ///< the lowest cause that it can still use
-};
-
-void print_trouble(const bowline::Event& event) {
-    if (event.kind == Kind::results_missing) {
-        std::cerr << "causes " << event.first << " to " << event.last << " may lack results in " << event.topic()
-                  << '\n';
-    } else if (event.kind == Kind::results_differ) {
-        std::cerr << "the engines have different results for cause " << event.first << " in " << event.topic() << '\n';
-    }
-}
-
-class MatchingEngine {
-public:
-    MatchingEngine(bowline::Engine& engine, bowline::Publisher reports, Timer timer, Book book,
-                   bowline::TopicPosition position)
-        : engine_(engine), reports_(reports), timer_(timer), book_(std::move(book)), position_(std::move(position)) {}
-
-    /// Returns why it cannot go on, or nothing if it was interrupted.
-    std::string run() {
-        while (interrupted == 0 && failure_.empty()) {
-            if (!orders_ && finish_order()) {
-                const auto subscribed = engine_.subscribe("orders", {.positions = {position_}});
-                if (!subscribed) {
-                    return subscribed.error().message;
-                }
-                orders_ = *subscribed;
-            }
-            if (!engine_.wait(timer_.fire_at(book_.next_end()))) {
-                break;
-            }
-            engine_.poll(*this);
-        }
-        engine_.stop(*this, 20s);  // a leader hands over, and the last replica waits for subscribers
-        return failure_;
-    }
-
-    void on_message(const bowline::Message& message) {
-        constexpr std::uint64_t kSnapshotEvery = 500;
-        if (!failure_.empty() || message.topic() != "orders") {
-            return;
-        }
-        if (const auto caused = reports_.set_cause(message.number()); !caused) {
-            failure_ = caused.error().message;
-            return;
-        }
-        apply(message);
-        position_.epoch = message.epoch();
-        position_.next = message.number() + 1;
-        is_snapshot_due_ = message.number() % kSnapshotEvery == 0;
-        if (!finish_order()) {
-            // Unread orders would hold up the commits that make room. So they stay in the topic until run() subscribes
-            // again.
-            static_cast<void>(std::exchange(orders_, {}).cancel());
-            engine_.break_poll();
-        }
-    }
-    void on_event(const bowline::Event& event) {
-        print_trouble(event);
-        if (event.kind == Kind::topic_gap) {
-            failure_ = "this engine has missed orders; start it again";
-        } else if (event.kind == Kind::topic_rewound) {
-            failure_ = "a forced leader lacks orders that this engine has matched; start it again";
-        } else if (event.kind == Kind::submissions_uncertain && event.topic() == "orders") {
-            timer_.on_loss();
-        }
-    }
-
-private:
-    void apply(const bowline::Message& message) {
-        const auto report = [this](const Order& it, const std::string& text) {
-            unsent_.emplace_back(bowline::symbol_key(it.gateway), std::to_string(it.number) + ' ' + text);
-        };
-        Order order{.side = {}, .gateway = std::string(message.submitter()), .number = message.submission_number()};
-        std::istringstream in{std::string(message.text())};
-        if (Time time = 0; message.submitter() == "service timer" && in >> time) {
-            book_.advance(time, report);
-        } else if (in >> order.side >> order.quantity >> order.price && order.quantity > 0 && order.price > 0) {
-            std::string word;
-            if (std::uint32_t validity = 0; in >> word >> validity && word == "for") {
-                order.end = time_of(*message.send_time()) + validity;
-            }
-            book_.match(order, report);
-        } else {
-            report(order, "refused");
-        }
-    }
-
-    /// Sends the reports of the last order, and only then saves its snapshot. Returns false if some have to wait.
-    bool finish_order() {
-        for (; !unsent_.empty(); unsent_.pop_front()) {
-            const bowline::SendResult sent = reports_.send_keyed(unsent_.front().first, unsent_.front().second);
-            if (!sent.accepted()) {
-                if (sent.status != bowline::SendStatus::back_pressured) {
-                    failure_ = "cannot send a report: " + reports_.explain(sent.status, unsent_.front().second.size());
-                }
-                return false;
-            }
-        }
-        if (std::exchange(is_snapshot_due_, false)) {
-            const std::string state = book_.save();
-            if (const auto saved = engine_.save_snapshot(position_, std::as_bytes(std::span(state))); !saved) {
-                std::cerr << saved.error().message << '\n';
-            }
-        }
-        return true;
-    }
-
-    bowline::Engine& engine_;
-    bowline::Publisher reports_;
-    Timer timer_;
-    Book book_;
-    bowline::TopicPosition position_;                           ///< after the last order in the book
-    bowline::Subscription orders_;                              ///< none while reports wait for room
-    std::deque<std::pair<std::uint64_t, std::string>> unsent_;  ///< the message key and text of one order's reports
-    bool is_snapshot_due_ = false;
-    std::string failure_;
-};
+bowline::Waker waker;
 
 int fail(const std::string& why) {
     std::cerr << "matching_engine: " << why << '\n';
@@ -308,117 +33,50 @@ int fail(const std::string& why) {
 }
 
 int run_engine(bowline::Engine& engine) {
-    constexpr std::size_t kUncommittedBytes = std::size_t{256} << 10U;
-    const auto reports =
-        engine.publish("reports", {.history_bytes = kUncommittedBytes, .submit = true, .service = "matcher"});
-    if (!reports) {
-        return fail(reports.error().message);
+    matching::MatchingEngine matcher(engine, std::cerr);
+    while (matcher.step()) {
     }
-    const auto times = engine.publish("orders", {.submit = true, .service = "timer"});
-    if (!times) {
-        std::cerr << "this engine has no timer: " << times.error().message << '\n';
-    }
-    std::optional<bowline::Snapshot> snapshot;
-    while (!snapshot) {
-        if (interrupted != 0 || !engine.wait()) {
-            return 0;
-        }
-        engine.poll([](const bowline::Message& /*message*/) {}, print_trouble);
-        auto loaded = engine.load_snapshot("orders");
-        if (!loaded) {
-            return fail(loaded.error().message);
-        }
-        snapshot = *std::move(loaded);
-    }
-    std::cerr << "matching from order " << snapshot->position.next << " on\n";
-    std::string saved(snapshot->state.size(), ' ');
-    std::ranges::copy(snapshot->state, std::as_writable_bytes(std::span(saved)).begin());
-    MatchingEngine matching(engine, *reports, Timer(times ? *times : bowline::Publisher()), Book(saved),
-                            snapshot->position);
-    const std::string failure = matching.run();
-    return failure.empty() ? 0 : fail(failure);
+    return matcher.failure().empty() ? 0 : fail(matcher.failure());
 }
 
-/// Sends an order every millisecond until it is interrupted, and then waits for the outcome of the open ones.
-int run_gateway(bowline::Engine& engine, const std::string& name) {
-    auto orders = engine.publish("orders", {.submit = true, .expire_after = 50ms});
-    const auto reports = engine.subscribe("reports", {.keys = {{bowline::symbol_key(name)}}});
-    if (!orders || !reports) {
-        return fail(orders ? reports.error().message : orders.error().message);
+/// Trades until it is interrupted, and then waits for the outcome of the open orders.
+int run_gateway(bowline::Engine& engine) {
+    matching::Gateway gateway(engine, std::cout, std::random_device{}());
+    while (!engine.stop_requested()) {
+        gateway.step();
     }
-    constexpr std::size_t kOpenMax = 100'000;  // it then waits for the engines
-    std::set<std::uint64_t> open;
-    bool reads_reports = false;
-    const auto on_report = [&](const bowline::Message& report) {
-        if (report.topic() != "reports") {
-            return;  // any node can send to this one
-        }
-        std::cout << "report " << report.text() << '\n';
-        if (report.text().find("filled") == std::string::npos) {
-            open.erase(std::stoull(std::string(report.text())));
-        }
-    };
-    const auto on_event = [&](const bowline::Event& event) {
-        reads_reports = reads_reports || event.kind == Kind::topic_started;
-        if (event.kind == Kind::submissions_dropped || event.kind == Kind::submissions_uncertain) {
-            std::cout << (event.kind == Kind::submissions_dropped ? "expired " : "uncertain ") << event.first << ' '
-                      << event.last << '\n';
-            open.erase(open.lower_bound(event.first), open.upper_bound(event.last));
-        } else if (event.kind == Kind::topic_gap) {
-            std::cout << "missed reports\n";
-        } else if (event.kind == Kind::topic_rewound) {
-            std::cout << "rewound " << event.first << ' ' << event.last << '\n';
-        }
-    };
-    std::mt19937 random(std::random_device{}());
-    auto due = std::chrono::steady_clock::now();
-    while (interrupted == 0 || (!open.empty() && std::chrono::steady_clock::now() < due + 60s)) {
-        static_cast<void>(engine.wait_for(1ms));
-        engine.poll(on_report, on_event);
-        if (const auto now = std::chrono::steady_clock::now();
-            interrupted == 0 && reads_reports && now >= due && open.size() < kOpenMax) {
-            due = now + 1ms;
-            const std::string order = (random() % 2 == 0 ? "buy " : "sell ") + std::to_string(1 + random() % 100) +
-                                      ' ' + std::to_string(95 + random() % 11) +
-                                      (random() % 10 == 0 ? " for " + std::to_string(random() % 2000) : "");
-            if (const bowline::SendResult sent = orders->send(order); sent.accepted()) {
-                open.insert(sent.number);
-                std::cout << "sent " << sent.number << ' ' << order << " at "
-                          << std::chrono::system_clock::now().time_since_epoch().count() << '\n';
-            }
-        }
-        std::cout.flush();
+    gateway.stop_trading();
+    const auto deadline = bowline::steady_now() + std::chrono::minutes(1);
+    while (gateway.has_open_orders() && bowline::steady_now() < deadline) {
+        gateway.step();
     }
-    engine.stop(on_report, on_event);
-    return open.empty() ? 0 : fail("some orders have had no report");
+    engine.stop(gateway);
+    return gateway.has_open_orders() ? fail("some orders have had no report") : 0;
 }
 
 }  // namespace
 
-int main(int argc, char** argv) {
+int main(int argc, char** argv) try {
     if (argc < 2 || argv[1][0] == '-') {
         std::cerr << "usage: matching_engine primary|standby|GATEWAY [host:GROUP|FILE.toml]\n";
         return 2;
     }
-    std::signal(SIGINT, [](int) { interrupted = 1; });
-    std::signal(SIGTERM, [](int) { interrupted = 1; });
-    const std::string name = argv[1];
+    // A signal waits until there is an engine to stop.
+    sigset_t signals;
+    sigemptyset(&signals);
+    for (const int signal : {SIGINT, SIGTERM}) {
+        sigaddset(&signals, signal);
+        pthread_sigmask(SIG_BLOCK, &signals, nullptr);
+        std::signal(signal, [](int) { waker.request_stop(); });
+    }
     const std::string where = argc > 2 ? argv[2] : "host";
-    auto config = where.ends_with(".toml")
-                      ? bowline::Config::load(where)
-                      : bowline::Config{.device = where,
-                                        .journal = name == "primary" || name == "standby" ? name + ".journal" : "",
-                                        .journal_retain_bytes = std::int64_t{256} << 20U,
-                                        .replicas = {"orders=primary,standby", "reports=primary,standby"},
-                                        .replica_groups = {"exchange=orders,reports"},
-                                        .journal_retain_since_snapshot = {"orders"}};
-    if (!config) {
-        return fail(config.error().message);
-    }
-    config->name = name;
-    auto engine = bowline::Engine::start(*config);
-    if (!engine) {
-        return fail(engine.error().message);
-    }
-    return config->journal.empty() ? run_gateway(*engine, name) : run_engine(*engine);
+    bowline::Config config = where.ends_with(".toml") ? matching::or_throw(bowline::Config::load(where))
+                                                      : matching::config_of(argv[1], where);
+    config.name = argv[1];
+    bowline::Engine engine = matching::or_throw(bowline::Engine::start(config));
+    waker = matching::or_throw(engine.open_waker());
+    pthread_sigmask(SIG_UNBLOCK, &signals, nullptr);
+    return config.journal.empty() ? run_gateway(engine) : run_engine(engine);
+} catch (const std::exception& error) {
+    return fail(error.what());
 }
