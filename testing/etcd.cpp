@@ -1,5 +1,6 @@
 #include "testing/etcd.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <span>
 #include <utility>
@@ -100,6 +101,11 @@ public:
             etcd_.scheduler_.call_at(entry->second.expires_at, [&etcd = etcd_] { etcd.refresh(); });
         }
     }
+    void expect(const std::string& node, const control::MemberEntry& peer) {
+        if (node == self_.name && expected_.try_emplace(peer.name, peer).second) {
+            read_entries();
+        }
+    }
     void read_entries() {
         std::vector<control::MemberEntry> entries;
         for (const auto& [name, entry] : etcd_.entries_) {
@@ -107,7 +113,13 @@ public:
                 entries.push_back(entry.member);
             }
         }
-        if (is_connected_() && entries != seen_) {
+        entries = is_connected_() ? entries : seen_;
+        for (const auto& [name, entry] : expected_) {
+            if (std::ranges::count(entries, name, &control::MemberEntry::name) == 0) {
+                entries.push_back(entry);
+            }
+        }
+        if (entries != seen_) {
             seen_ = std::move(entries);
             if (!std::exchange(is_news_, true)) {
                 has_entries_();
@@ -123,6 +135,7 @@ private:
     const std::function<void()> has_entries_;
     const IsConnected is_connected_;
     std::vector<control::MemberEntry> seen_;
+    std::map<std::string, control::MemberEntry> expected_;
     bool is_news_ = false;
 };
 
@@ -133,6 +146,12 @@ std::unique_ptr<engine::RecordStore> Etcd::open_records(const Config& config, Is
 std::unique_ptr<engine::MemberStore> Etcd::open_members(const Config& config, control::MemberEntry self,
                                                         std::function<void()> has_entries, IsConnected is_connected) {
     return std::make_unique<Client>(*this, config, std::move(self), std::move(has_entries), std::move(is_connected));
+}
+
+void Etcd::expect(const std::string& node, const control::MemberEntry& peer) {
+    for (Client* const client : clients_) {
+        client->expect(node, peer);
+    }
 }
 
 void Etcd::refresh() {

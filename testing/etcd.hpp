@@ -23,6 +23,8 @@ public:
     std::unique_ptr<engine::RecordStore> open_records(const Config& config, IsConnected is_connected);
     std::unique_ptr<engine::MemberStore> open_members(const Config& config, control::MemberEntry self,
                                                       std::function<void()> has_entries, IsConnected is_connected);
+    /// Shows that node this entry while the peer has none of its own.
+    void expect(const std::string& node, const control::MemberEntry& peer);
     /// Call when a node may have gained or lost its connection.
     void refresh();
 

@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "engine/config/device.hpp"
 #include "engine/errors.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/settings_text.hpp"
@@ -43,9 +44,9 @@ Machine::Machine(Scheduler& scheduler, Links& links, Etcd& etcd, std::string nam
       name_(std::move(name)),
       id_(id),
       number_(scheduler.add(*this)),
-      disk_(scheduler.entropy()) {
+      disk_(std::make_shared<sim::SimDisk>(scheduler.entropy())) {
     scheduler_.network().attach(id_, *this);
-    disk_.set_clocks([this] {
+    disk_->set_clocks([this] {
         const Scoped current(scheduler_.current, this);
         return journal::ClockReading{static_cast<std::uint64_t>(scheduler_.steady_time_ns()),
                                      static_cast<std::uint64_t>(scheduler_.unix_time_ns())};
@@ -66,7 +67,7 @@ void Machine::start() {
     }
     scheduler_.note(name_ + " starts");
     state_ = State::running;
-    disk_.restart();
+    disk_->restart();
     call(program_.start);
     if (!scheduler_.failure().empty()) {
         return crash(sim::SimDisk::Crash::kill);
@@ -98,10 +99,10 @@ void Machine::crash(sim::SimDisk::Crash how) {
     const State before = std::exchange(state_, State::down);
     disconnect();
     if (before == State::running) {  // the end may come in the middle of the work that was about to finish
-        disk_.crash_after(scheduler_.entropy() % 8, how);
+        disk_->crash_after(scheduler_.entropy() % 8, how);
         tasks_.run(scheduler_.now() + Duration::ms(1));
     }
-    disk_.shut_down(how);
+    disk_->shut_down(how);
     kill_engine();
     if (before <= State::paused) {
         end_program(State::down);
@@ -119,7 +120,7 @@ void Machine::set_paused(bool is_paused) {
 void Machine::set_disk_full(bool is_full) {
     if (std::exchange(is_disk_full_, is_full) != is_full) {
         scheduler_.note(name_ + (is_full ? " has a full disk" : " has room on its disk"));
-        is_full ? disk_.refuse_after(0, journal::Fault::Kind::full) : disk_.stop_refusing();
+        is_full ? disk_->refuse_after(0, journal::Fault::Kind::full) : disk_->stop_refusing();
     }
 }
 
@@ -201,7 +202,7 @@ void Machine::end_program(State state) {
     call(program_.end);
     state_ = state;
     disconnect();
-    disk_.shut_down(sim::SimDisk::Crash::kill);
+    disk_->shut_down(sim::SimDisk::Crash::kill);
     kill_engine();  // if the program has kept it
 }
 
@@ -234,6 +235,7 @@ Result<Config> Machine::adapt(const Config& config) {
     }
     Result<Config> adapted = with_stand_ins(config, links_);
     BOWLINE_TRY(adapted);
+    is_in_host_group_ = engine_ ? is_in_host_group_ : engine::views_of(config) == Config::Views::host;
     adapted->on_log = [this, programs = config.on_log](Config::LogLevel level, std::string_view line) {
         if (is_up()) {
             log_.add(scheduler_.now(), std::string(line));
@@ -250,6 +252,15 @@ Result<engine::SimulatedMachine::Device> Machine::open_device(const Config& conf
     auto device = std::make_unique<simulated::Device>(scheduler_.network(), id_, config, *std::move(pool));
     device_ = device.get();
     return SimulatedMachine::Device{std::move(device), &device_->pool(), device_};
+}
+
+Result<void> Machine::expect_peer(const std::string& name) {
+    if (is_in_host_group_) {
+        const Result<NodeId> peer = links_.add_node(name);
+        BOWLINE_TRY(peer);
+        etcd_.expect(name_, {.name = name, .ip = sim::Network::ip_of(*peer), .port = Links::kPort});
+    }
+    return {};
 }
 
 bool Machine::reaches_etcd() const { return state_ == State::running && !scheduler_.network().link(id_, kEtcd).cut; }

@@ -27,7 +27,7 @@ public:
     };
 
     Machine(Scheduler& scheduler, Links& links, Etcd& etcd, std::string name, NodeId id);
-    virtual ~Machine() = default;
+    virtual ~Machine() { disk_->set_clocks({}); }
 
     [[nodiscard]] const std::string& name() const { return name_; }
     [[nodiscard]] NodeId id() const { return id_; }
@@ -60,7 +60,9 @@ public:
 
     Result<Config> adapt(const Config& config) override;
     Result<SimulatedMachine::Device> open_device(const Config& config, std::uint32_t pool_packets) override;
-    journal::Disk& disk() override { return disk_; }
+    [[nodiscard]] bool is_in_host_group() const override { return is_in_host_group_; }
+    Result<void> expect_peer(const std::string& name) override;
+    std::shared_ptr<journal::Disk> disk() override { return disk_; }
     std::unique_ptr<engine::RecordStore> open_record_store(const Config& config) override;
     std::unique_ptr<engine::MemberStore> open_member_store(const Config& config, control::MemberEntry self,
                                                            std::function<void()> has_entries) override;
@@ -105,13 +107,14 @@ private:
     const std::string name_;
     const NodeId id_;
     const std::uint32_t number_;  ///< in the Scheduler
-    sim::SimDisk disk_;
+    const std::shared_ptr<sim::SimDisk> disk_;
     bool is_disk_full_ = false;
     Duration clock_skew_;
     Notes log_{10};
     bowline_program program_{};
     State state_ = State::down;
     bool is_busy_ = false;
+    bool is_in_host_group_ = false;
     std::optional<Controls> engine_;
     simulated::Device* device_ = nullptr;
     Tasks tasks_{scheduler_};

@@ -9,6 +9,7 @@
 #include "engine/api/peer_slots.hpp"
 #include "engine/errors.hpp"
 #include "engine/observe/admin.hpp"
+#include "engine/simulation/simulated_machine.hpp"
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
 #include "os/memory_limit.hpp"
@@ -437,6 +438,9 @@ Result<Peer> Engine::peer(std::string_view name) const try {
             const engine::PeerName* const former =
                 state_->roster.discovers() ? state_->roster.slots().find_former(name) : nullptr;
             return former != nullptr ? Result<Peer>(Peer(former->handle)) : number.error();
+        }
+        if (state_->machine() != nullptr && state_->owner.is_caller() && !state_->stop.is_done()) {
+            BOWLINE_TRY(state_->machine()->expect_peer(std::string(name)));
         }
         // Otherwise other threads have given the slot to another name meanwhile.
         if (PeerState& found = state_->peers.latest(*number); *found.name == name) {

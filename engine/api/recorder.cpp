@@ -29,8 +29,8 @@ namespace bowline {
 struct detail::RecorderState {
     explicit RecorderState(journal::Recorder::Options options) : recorder(std::move(options)) {}
 
-    journal::PosixDisk real_disk;
-    journal::Disk& disk = engine::callers_disk(real_disk);
+    const std::shared_ptr<journal::Disk> kept_disk = engine::callers_disk();
+    journal::Disk& disk = *kept_disk;
     journal::Recorder recorder;
     std::vector<Subscription> subscriptions;
 };

@@ -110,7 +110,7 @@ private:
 JournalThreads::JournalThreads(const Clock& clock, Alarm& owner, const TaskPlace& place, bool is_never_woken)
     : clock_(clock),
       owner_(owner),
-      disk_(place.machine != nullptr ? place.machine->disk() : real_disk_),
+      disk_(place.machine != nullptr ? *place.machine->disk() : real_disk_),
       is_never_woken_(is_never_woken),
       writer_(place, {"bowline-journal", true}),
       reader_(place, {"bowline-replay", true}),

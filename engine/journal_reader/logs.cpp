@@ -169,8 +169,8 @@ namespace bowline {
 Result<std::vector<JournalLog>> list_journal(const std::string& folder) try {
     namespace reading = engine::journal_reader;
     BOWLINE_TRY(reading::check_path(folder));
-    journal::PosixDisk real_disk;
-    journal::Disk& disk = engine::callers_disk(real_disk);
+    const std::shared_ptr<journal::Disk> kept_disk = engine::callers_disk();
+    journal::Disk& disk = *kept_disk;
     const journal::Outcome<std::vector<journal::LogInfo>> found = journal::list(disk, folder);
     if (!found) {
         return reading::error_of(found.fault());

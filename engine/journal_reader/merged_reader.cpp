@@ -164,8 +164,8 @@ struct detail::MergedReaderState {
         return os::no_memory();
     }
 
-    journal::PosixDisk real_disk;
-    journal::Disk& disk = engine::callers_disk(real_disk);
+    const std::shared_ptr<journal::Disk> kept_disk = engine::callers_disk();
+    journal::Disk& disk = *kept_disk;
     std::vector<JournalLog> logs;
     std::vector<Track> tracks;                       ///< one for each of `logs`
     std::optional<std::vector<std::uint64_t>> keys;  ///< sorted

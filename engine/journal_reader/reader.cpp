@@ -210,8 +210,8 @@ struct detail::JournalReaderState {
         reader->seek(to);
     }
 
-    journal::PosixDisk real_disk;
-    journal::Disk& disk = engine::callers_disk(real_disk);
+    const std::shared_ptr<journal::Disk> kept_disk = engine::callers_disk();
+    journal::Disk& disk = *kept_disk;
     std::unique_ptr<journal::Reader> reader;
     JournalLog log;
     std::optional<engine::journal_reader::SuccessorSearch> successors;  ///< if the reader was opened by topic

@@ -27,8 +27,8 @@ JournalTimeline::~JournalTimeline() = default;
 
 Result<JournalTimeline> JournalTimeline::open(const JournalLog& log) try {
     BOWLINE_TRY(engine::journal_reader::check_path(log.path));
-    journal::PosixDisk real_disk;
-    journal::Disk& disk = engine::callers_disk(real_disk);
+    const std::shared_ptr<journal::Disk> kept_disk = engine::callers_disk();
+    journal::Disk& disk = *kept_disk;
     journal::Outcome<journal::Timeline> timeline = journal::Timeline::of_log(disk, log.path);
     if (!timeline) {
         return engine::system_error(timeline.fault().message);
@@ -39,8 +39,8 @@ Result<JournalTimeline> JournalTimeline::open(const JournalLog& log) try {
 }
 
 Result<JournalTimeline> JournalTimeline::for_merged_logs() try {
-    journal::PosixDisk real_disk;
-    journal::Disk& disk = engine::callers_disk(real_disk);
+    const std::shared_ptr<journal::Disk> kept_disk = engine::callers_disk();
+    journal::Disk& disk = *kept_disk;
     return JournalTimeline(std::make_unique<detail::TimelineState>(journal::Timeline::of_merged_logs(disk)));
 } catch (const std::bad_alloc&) {
     return os::no_memory();

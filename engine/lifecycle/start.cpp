@@ -158,8 +158,9 @@ Result<void> Start::open_journal() {
     if (config_.journal.empty()) {
         return {};
     }
-    Result<std::unique_ptr<JournalThreads>> opened = JournalThreads::open(
-        with_files_in(starting_directory(), config_), state_.clock, *state_.owner.alarm, state_.background, log_);
+    Result<std::unique_ptr<JournalThreads>> opened =
+        JournalThreads::open(state_.machine() != nullptr ? config_ : with_files_in(starting_directory(), config_),
+                             state_.clock, *state_.owner.alarm, state_.background, log_);
     BOWLINE_TRY(opened);
     state_.journal = *std::move(opened);
     return {};
@@ -192,6 +193,9 @@ Result<void> Start::open() {
         steer_peers(config_, state_.channels.spread, runtime_.transport(), log_);
     }
     runtime_.node = worker_config(config_, state_.sizing, runtime_.opened);
+    if (state_.machine() != nullptr) {
+        runtime_.node.spares.are_awaited = state_.machine()->is_in_host_group();
+    }
     return {};
 }
 
@@ -419,7 +423,10 @@ Result<Engine> build_simulated_engine(const Config& given, const StartOptions& o
     BOWLINE_TRY(config);
     BOWLINE_TRY(detail::mark_process());
     const os::PrefaultScope prefaulting(false);
-    std::shared_ptr<EngineState> state(new EngineState(*config, machine), delete_unless_inherited);
+    // The program may keep the engine, and so its files, for longer than the machine lasts.
+    std::shared_ptr<EngineState> state(
+        new EngineState(*config, machine),
+        [disk = machine->disk()](const EngineState* it) { delete_unless_inherited(it); });
     state->reloading.given = detail::Reloading(given).given;
     BOWLINE_TRY(Start(*state, options, prefaulting).run());
     BOWLINE_TRY(detail::make_waiter(*state));

@@ -17,7 +17,7 @@
 #include "engine/replicas/record_store.hpp"
 #include "engine/threads/alarm.hpp"
 #include "engine/threads/task.hpp"
-#include "journal/disk.hpp"
+#include "journal/posix_disk.hpp"
 #include "os/simulation.hpp"
 #include "protocol/time.hpp"
 
@@ -44,7 +44,10 @@ public:
     /// Turns a valid configuration into the one that runs on this machine.
     virtual Result<Config> adapt(const Config& config) = 0;
     virtual Result<Device> open_device(const Config& config, std::uint32_t pool_packets) = 0;
-    virtual journal::Disk& disk() = 0;
+    /// With `views = "host"`, whose folder etcd stands in for. A node that the program names is a peer from then on.
+    [[nodiscard]] virtual bool is_in_host_group() const = 0;
+    virtual Result<void> expect_peer(const std::string& name) = 0;
+    virtual std::shared_ptr<journal::Disk> disk() = 0;
     virtual std::unique_ptr<RecordStore> open_record_store(const Config& config) = 0;
     virtual std::unique_ptr<MemberStore> open_member_store(const Config& config, control::MemberEntry self,
                                                            std::function<void()> has_entries) = 0;
@@ -85,10 +88,10 @@ inline SimulatedMachine* callers_machine() {
     return simulation != nullptr ? simulation->current_machine() : nullptr;
 }
 
-/// The disk of a simulated program's machine, and otherwise `real`.
-inline journal::Disk& callers_disk(journal::Disk& real) {
+/// The disk of a simulated program's machine, and otherwise the real one.
+inline std::shared_ptr<journal::Disk> callers_disk() {
     SimulatedMachine* const machine = callers_machine();
-    return machine != nullptr ? machine->disk() : real;
+    return machine != nullptr ? machine->disk() : std::make_shared<journal::PosixDisk>();
 }
 
 }  // namespace bowline::engine

@@ -27,6 +27,7 @@ void Task::end() {
         is_ending_ = true;
         alarm_.ring();
         is_simulated() ? place_.machine->remove(*this) : thread_.join();
+        step_ = nullptr;
     }
 }
 

@@ -20,7 +20,7 @@ declare -gA deps=(
     [test]="$deps_to_compile_tests clang-N libclang-rt-N-dev mold iputils-ping tshark dpdk-dev curl man-db systemd
             etcd-server openssl libfaketime make cmake mypy python3-pip python3-setuptools python3-wheel
             python3-numpy python3-zmq e2fsprogs xfsprogs prometheus"
-    [ci]="git doxygen default-jdk-headless rustc cargo rustfmt rust-clippy"
+    [ci]="git doxygen default-jdk-headless rustc cargo rustfmt rust-clippy strace"
     [all]="qemu-system-x86 debootstrap debhelper build-essential git patchelf python3-venv doxygen btrfs-progs
            default-jdk-headless maven rustc cargo rust-clippy librust-tokio-dev"
     [check]="$deps_to_compile_tests ccache mold"

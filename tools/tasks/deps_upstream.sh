@@ -37,6 +37,7 @@ declare -gA upstream=(
     [librapidcheck-dev]="header rapidcheck.h - RapidCheck"
     [libbenchmark-dev]="pkg-config benchmark - Google Benchmark"
     [libasio-dev]="header asio/version.hpp - Asio, without Boost"
+    [strace]="command strace - strace"
     [valgrind]="header valgrind/callgrind.h - Valgrind"
     [clang-N]="command clang++-N 14 clang"
     [libclang-rt-N-dev]="runtime asan - compiler-rt, clang's sanitizers and libFuzzer"

@@ -1,0 +1,9 @@
+#!/usr/bin/env bash
+# A world starts no thread, opens nothing, never sleeps and takes no randomness. Usage: no_system_calls.sh QUIET-MINUTE
+set -euo pipefail
+calls=$(strace --follow-forks "$1" 2>&1 >/dev/null | sed -n '/the world begins/,/a simulated minute/ s/(.*//p' | sort -u)
+echo "$calls"
+grep -qx mmap <<<"$calls"
+# Memory, the program's own output and figures, and the wake-up of std::call_once.
+others=$(grep -vxE 'brk|mmap|munmap|mremap|madvise|write|getrusage|clock_gettime|futex|sched_getaffinity' <<<"$calls" || true)
+[[ -z $others ]] || { echo "unexpected system calls: $others" && exit 1; }
