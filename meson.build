@@ -45,14 +45,14 @@ endif
 # Enforce layering: each layer has its own include path, with one symlink per layer it may use. Any other include fails
 # to resolve.
 layer_paths = {}
-foreach layer : ['os', 'protocol', 'journal', 'dataplane', 'control', 'topics', 'poll', 'sim', 'engine']
+foreach layer : ['processor', 'os', 'protocol', 'journal', 'dataplane', 'control', 'topics', 'poll', 'sim', 'engine']
   dir = meson.current_build_dir() / 'layers' / layer
   run_command('sh', '-c', 'mkdir -p "$1" && ln -sfn "$2" "$1/$3"', 'sh', dir, meson.current_source_dir() / layer, layer,
     check: true)
   layer_paths += {layer: ['-I' + dir]}
 endforeach
-os_args = layer_paths['os']
-protocol_args = layer_paths['protocol']
+os_args = layer_paths['processor'] + layer_paths['os']
+protocol_args = layer_paths['processor'] + layer_paths['protocol']
 journal_args = os_args + protocol_args + layer_paths['journal']
 dataplane_args = os_args + protocol_args + layer_paths['dataplane']
 control_args = dataplane_args + layer_paths['control']
@@ -63,7 +63,15 @@ engine_args = poll_args + layer_paths['control'] + layer_paths['engine']
 all_args = sim_args + layer_paths['engine']
 
 # DPDK's pkg-config selects an old instruction set. Ours overrides it and is the same for every target.
-isa_args = ['-march=' + get_option('isa')]
+is_x86 = host_machine.cpu_family() == 'x86_64'
+isa = get_option('isa')
+if isa == 'auto'
+  isa = {'x86_64': 'x86-64-v2', 'aarch64': 'armv8-a+crc'}.get(host_machine.cpu_family(), '')
+endif
+isa_args = isa != '' ? ['-march=' + isa] : []
+isa_args += host_machine.cpu_family() == 'aarch64' ? ['-moutline-atomics'] : []
+# A fused multiply-add rounds differently, and a seed must give the same run on every processor.
+add_project_arguments('-ffp-contract=off', language: 'cpp')
 
 # In position-independent code GCC otherwise inlines no exported function, not even within its own source.
 add_project_arguments(cpp.get_id() == 'gcc' ? ['-fno-semantic-interposition'] : [], language: 'cpp')
@@ -113,7 +121,10 @@ curl = dependency('libcurl', version: '>=7.76', required: get_option('etcd'))
 crypto = dependency('libcrypto', version: '>=3.0')
 zlib = dependency('zlib')
 zstd = dependency('libzstd', version: '>=1.4')
-ipsec_mb = cpp.find_library('IPSec_MB', has_headers: 'intel-ipsec-mb.h')
+ipsec_mb = cpp.find_library('IPSec_MB', has_headers: 'intel-ipsec-mb.h', required: get_option('ipsec_mb').require(is_x86))
+if not ipsec_mb.found()
+  add_project_arguments('-DBOWLINE_OPENSSL_GCM', language: 'cpp')
+endif
 isal = dependency('libisal')
 mnl = dependency('libmnl')
 prometheus = dependency('prometheus-cpp-pull', required: get_option('metrics'))

@@ -10,6 +10,7 @@
 #include <span>
 
 #include "dataplane/spsc_ring.hpp"
+#include "processor/processor.hpp"
 
 namespace bowline::dataplane {
 
@@ -26,7 +27,7 @@ public:
     explicit BlockPool(std::span<std::byte> memory) : memory_(memory) {}
 
 private:
-    static constexpr std::size_t kBlockBytesMin = kCacheLine;
+    static constexpr std::size_t kBlockBytesMin = processor::kLineBytesMin;
 
     [[nodiscard]] static std::size_t block_bytes(std::size_t bytes) {
         return std::bit_ceil(std::max(bytes, kBlockBytesMin));

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "processor/processor.hpp"
 #include "protocol/packet.hpp"
 #include "protocol/receive_stream.hpp"
 #include "protocol/security/session.hpp"
@@ -137,7 +138,7 @@ static_assert(sizeof(Notice) == 24, "there is room for several of each peer");
 inline constexpr std::size_t kNoticesPerPeer = 6;
 
 /// Per-peer state that control reads directly. The worker writes it with relaxed stores, at most once per burst.
-struct alignas(64) PeerActivity {
+struct alignas(processor::kLineBytesMax) PeerActivity {
     std::atomic<std::int64_t> last_heard_ns{INT64_MIN};  ///< a packet with a valid tag
     std::atomic<std::int64_t> last_sent_ns{INT64_MIN};   ///< any packet of its association
     std::atomic<std::uint64_t> data_packets{0};          ///< sent plus admitted

@@ -13,11 +13,11 @@
 #include "dataplane/inbox.hpp"
 #include "dataplane/message_buffer.hpp"
 #include "dataplane/message_reader.hpp"
-#include "dataplane/prefetch_for_writing.hpp"
 #include "dataplane/receive_ring.hpp"
 #include "dataplane/send_hold.hpp"
 #include "dataplane/stream.hpp"
 #include "dataplane/window_pool.hpp"
+#include "processor/processor.hpp"
 #include "protocol/handled_report.hpp"
 #include "protocol/inspector.hpp"
 #include "protocol/mutant.hpp"
@@ -229,7 +229,7 @@ struct Peer : PeerBase, Stream<MessageKind> {
             protocol::wire::kFrameHeaderBytes + size > open.room()) {
             return false;
         }
-        prefetch_record_for_writing(open.packet);
+        processor::prefetch_record_for_writing(open.packet);
         open.allow_unchecked(std::min(open.room(), log_below + (protocol::wire::kFrameHeaderBytes - std::size_t{1})));
         return true;
     }

@@ -2,6 +2,8 @@
 
 #include <cstdint>
 
+#include "os/pages.hpp"
+
 namespace bowline::dataplane {
 
 /// A node's requirements for its packet pool.
@@ -36,8 +38,8 @@ std::uint32_t topic_share(std::uint32_t peers, std::uint32_t window_pkts, std::u
 
 /// Bytes of DPDK memory needed for `packets` with buffers of `buffer_bytes`. On ordinary pages no packet crosses a page
 /// boundary, which wastes much of each page.
-constexpr std::uint64_t packet_memory_bytes(std::uint64_t packets, std::uint64_t buffer_bytes, bool hugepages) {
-    constexpr std::uint64_t page_bytes = 4096;
+constexpr std::uint64_t packet_memory_bytes(std::uint64_t packets, std::uint64_t buffer_bytes, bool hugepages,
+                                            std::uint64_t page_bytes = os::page_bytes()) {
     const std::uint64_t packet_bytes = buffer_bytes + 512;  // with its headroom, DPDK's headers and alignment
     if (hugepages) {
         return packets * packet_bytes;

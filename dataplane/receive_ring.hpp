@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <span>
 
-#include "dataplane/prefetch_for_writing.hpp"
 #include "dataplane/spsc_ring.hpp"
+#include "processor/processor.hpp"
 #include "protocol/check.hpp"
 #include "protocol/packet.hpp"
 
@@ -84,7 +84,7 @@ public:
     [[nodiscard]] std::uint64_t consumed() const { return consumed_.load(std::memory_order_acquire); }
     /// The latest set_handled(). If read after consumed(), it covers all that.
     [[nodiscard]] Handled handled() const {
-        const std::uint64_t word = handled_.load(std::memory_order_relaxed);
+        const std::uint64_t word = handled_.load(std::memory_order_acquire);
         return {.message = word >> 8U, .stream = static_cast<std::uint8_t>(word)};
     }
     /// Every slot before this position is free and available to the window.
@@ -111,14 +111,14 @@ public:
     /// either direction would wait for this one to come back.
     void keep_at_hand() const { __builtin_prefetch(&published_); }
     /// Call a moment before publishing: takes the index from the core that polls it.
-    void prefetch_index() const { prefetch_for_writing(&published_); }
+    void prefetch_index() const { processor::prefetch_for_writing(&published_); }
     /// Takes back from the consumer's core what the next packet is likely to be written to: its slot, and the start of
     /// the buffer that is reclaimed last. Call before reclaim(), if that has anything to do.
     void prefetch_next(std::uint64_t consumed) const {
         const std::byte* const content = at(consumed - 1).content;
-        prefetch_for_writing(content);
-        prefetch_for_writing(content + kCacheLine);
-        prefetch_for_writing(&at(published()));
+        processor::prefetch_for_writing(content);
+        processor::prefetch_for_writing(content + processor::kLineBytesMin);
+        processor::prefetch_for_writing(&at(published()));
     }
     /// reclaim() of the one packet that has been consumed, which it returns.
     [[nodiscard]] protocol::Packet* reclaim_one() { return at(reclaimed_++).packet; }
@@ -136,11 +136,11 @@ public:
         __builtin_prefetch(latest);
         __builtin_prefetch(latest + 64);
         __builtin_prefetch(&at(position));
-        prefetch_for_writing(&consumed_);
+        processor::prefetch_for_writing(&consumed_);
     }
     /// For a worker on another thread; call before consume().
     void set_handled(Handled handled) {
-        handled_.store(handled.message << 8U | handled.stream, std::memory_order_relaxed);
+        handled_.store(handled.message << 8U | handled.stream, std::memory_order_release);
     }
     void consume(std::uint64_t position) { consumed_.store(position, std::memory_order_release); }
 

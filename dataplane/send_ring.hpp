@@ -10,6 +10,7 @@
 #include "dataplane/large_buffer.hpp"
 #include "dataplane/spsc_ring.hpp"
 #include "dataplane/touch.hpp"
+#include "processor/processor.hpp"
 #include "protocol/check.hpp"
 
 namespace bowline::dataplane {
@@ -120,7 +121,7 @@ public:
     [[nodiscard]] bool poll() const {
         const std::uint64_t tail = consumer_.tail.load(std::memory_order_relaxed);
         __builtin_prefetch(consumer_.space.at(tail + consumer_.shift));
-        __builtin_prefetch(consumer_.space.at(tail + consumer_.shift + kCacheLine));
+        __builtin_prefetch(consumer_.space.at(tail + consumer_.shift + processor::kLineBytesMin));
         return head_.load(std::memory_order_acquire) != tail;
     }
 

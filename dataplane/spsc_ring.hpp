@@ -6,11 +6,12 @@
 #include <cstdint>
 #include <memory>
 
+#include "processor/processor.hpp"
 #include "protocol/check.hpp"
 
 namespace bowline::dataplane {
 
-inline constexpr std::size_t kCacheLine = 64;
+inline constexpr std::size_t kCacheLine = processor::kLineBytesMax;
 
 /// A bounded lock-free single-producer single-consumer ring. Each side caches the other's index and reloads it only
 /// when the ring looks full or empty. In steady state a crossing costs one cache line for the element and rarely one

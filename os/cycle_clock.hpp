@@ -2,9 +2,11 @@
 
 #include <cstdint>
 
+#include "processor/processor.hpp"
+
 namespace bowline::os {
 
-/// The time-stamp counter as a clock: a read costs half of clock_gettime(). A machine whose counter
+/// The processor's counter as a clock: a read costs half of clock_gettime(). A machine whose counter
 /// stops or changes speed gets clock_gettime() instead. Copyable; any thread.
 class CycleClock {
 public:
@@ -17,12 +19,12 @@ public:
         if (!counter_) [[unlikely]] {
             return monotonic_ns();
         }
-        return __builtin_ia32_rdtsc();
+        return processor::read_counter();
     }
     /// Reads the counter after all earlier loads complete, to time the end of a round trip. An unfenced read does not
     /// wait for reply bytes still in transit from the other core.
     [[nodiscard]] std::uint64_t ticks_after_reading() const {
-        __builtin_ia32_lfence();
+        processor::finish_loads();
         return ticks();
     }
     [[nodiscard]] std::uint64_t to_ns(std::uint64_t ticks) const {

@@ -10,7 +10,7 @@
 
 namespace bowline::os {
 
-/// On x86-64. glibc has a function for this call only from 2.35 on, and the kernel's headers a name only from 5.11.
+/// glibc has a function for this call only from 2.35 on, and the kernel's headers a name only from 5.11.
 inline constexpr long kEpollPwait2 = 441;
 
 inline timespec timespec_of(std::int64_t ns) { return {.tv_sec = ns / 1'000'000'000, .tv_nsec = ns % 1'000'000'000}; }

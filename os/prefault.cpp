@@ -12,6 +12,7 @@
 
 #include "os/cgroup.hpp"
 #include "os/reserve.hpp"
+#include "processor/processor.hpp"
 
 namespace bowline::os {
 namespace {
@@ -28,7 +29,7 @@ std::uint64_t available_bytes() {
 __attribute__((no_sanitize("address", "thread"))) void touch_byte(std::uintptr_t address, PageAccess access) {
     auto* const byte = std::bit_cast<volatile unsigned char*>(address);
     if (access == PageAccess::write) {
-        asm volatile("lock orb $0, %0" : "+m"(*byte));
+        processor::rewrite_byte(*byte);
     } else {
         [[maybe_unused]] const unsigned char value = *byte;
     }

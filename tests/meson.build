@@ -31,6 +31,7 @@ subdir('released')
 subdir('fuzz')
 subdir('e2e')
 subdir('bindings')
+subdir('processor')
 if is_complete
   subdir('chaos')
   subdir('cards')

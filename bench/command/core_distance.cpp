@@ -6,6 +6,7 @@
 #include <thread>
 #include <vector>
 
+#include "processor/processor.hpp"
 #include "tools/process/cpu.hpp"
 
 namespace bowline::tools {
@@ -14,8 +15,8 @@ double core_distance_ns(std::pair<int, int> cpus) {
     using Clock = std::chrono::steady_clock;
     constexpr unsigned batch = 64;
     constexpr std::size_t batches = 64;
-    alignas(64) std::atomic<unsigned> there{0};
-    alignas(64) std::atomic<unsigned> back{0};
+    alignas(processor::kLineBytesMax) std::atomic<unsigned> there{0};
+    alignas(processor::kLineBytesMax) std::atomic<unsigned> back{0};
     std::vector<double> times;
     std::thread reflector([&, cpu = cpus.second] {
         static_cast<void>(pin_this_thread(cpu));

@@ -68,7 +68,7 @@ private:
     Buffer opened_{};
     std::array<std::byte, protocol::AesGcm::kTagBytes> tag_{};
     std::array<std::byte, protocol::AesGcm::kNonceBytes> nonce_{};
-    const protocol::AesGcm& cipher_ = protocol::AesGcm::get();
+    protocol::AesGcm cipher_ = protocol::AesGcm::get();
     std::size_t bytes_;
     std::size_t clear_;
 };

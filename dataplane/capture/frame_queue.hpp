@@ -7,6 +7,7 @@
 #include <span>
 
 #include "dataplane/large_buffer.hpp"
+#include "processor/processor.hpp"
 
 namespace bowline::dataplane {
 
@@ -38,8 +39,8 @@ private:
 
     LargeBuffer memory_;
     // In bytes since the start.
-    alignas(64) std::atomic<std::uint64_t> claimed_{0};
-    alignas(64) std::atomic<std::uint64_t> freed_{0};
+    alignas(processor::kLineBytesMax) std::atomic<std::uint64_t> claimed_{0};
+    alignas(processor::kLineBytesMax) std::atomic<std::uint64_t> freed_{0};
 };
 
 }  // namespace bowline::dataplane

@@ -14,6 +14,7 @@
 #include "dataplane/device/pci_device.hpp"
 #include "dataplane/host/group_name.hpp"
 #include "os/kernel_release.hpp"
+#include "os/pages.hpp"
 #include "protocol/check.hpp"
 #include "protocol/joined.hpp"
 #include "protocol/letter_case.hpp"
@@ -194,12 +195,13 @@ std::uint32_t number_option(const DeviceSpec& spec, std::string_view key, std::u
 }
 
 /// The kernel maps af_packet's ring in blocks of whole pages, and the driver walks it as one array, so slots must fill
-/// a block exactly. 32 slots do if their size is a multiple of 128.
+/// a block exactly. Their size is a multiple of 128, so one slot for each 128 bytes of a page does.
 void add_af_packet_defaults(std::vector<std::pair<std::string, std::string>>& args, const DeviceSpec& spec,
                             const DriverNeeds& needs) {
     constexpr std::uint32_t kBlock = 64U << 10U;
     const std::uint32_t frame = af_packet_slot_bytes(spec, needs.frame_bytes);
-    const std::uint32_t block = number_option(spec, "blocksz", kBlock % frame == 0 ? kBlock : 32 * frame);
+    const std::uint32_t block = number_option(
+        spec, "blocksz", kBlock % frame == 0 ? kBlock : static_cast<std::uint32_t>(os::page_bytes() / 128) * frame);
     const std::uint32_t per_block = std::max(1U, block / frame);
     const std::uint32_t frames = std::max<std::uint32_t>(per_block, needs.descriptors / per_block * per_block);
     add_default(args, "blocksz", std::to_string(block));

@@ -18,6 +18,7 @@
 #include "dataplane/dpdk/memif/memif_rings.hpp"
 #include "dataplane/frame_tap.hpp"
 #include "dataplane/transport.hpp"
+#include "processor/processor.hpp"
 #include "protocol/wire/group.hpp"
 
 struct rte_mempool;
@@ -73,7 +74,7 @@ struct DeviceInfo : TransportInfo {
 
 /// Whether a worker may touch the device at this moment. The device's thread asks the worker to stand aside while a
 /// device is started again; the worker does so between bursts.
-class alignas(64) PortGate {
+class alignas(processor::kLineBytesMax) PortGate {
 public:
     /// Worker: one load per burst.
     [[nodiscard]] bool open() const { return state_.load(std::memory_order_acquire) == State::open; }

@@ -34,6 +34,7 @@
 #include "dataplane/dpdk/xdp/xdp_port.hpp"
 #include "dataplane/port.hpp"
 #include "os/limits.hpp"
+#include "os/pages.hpp"
 #include "protocol/check.hpp"
 
 namespace bowline::dataplane::dpdk {
@@ -114,15 +115,14 @@ std::string random_mac() {
 
 /// From 23.11 on, DPDK has vfio map each ordinary page by itself. Empty if that cannot be why a card has no port.
 std::string vfio_advice(const DeviceSpec& spec) {
-    constexpr std::uint64_t kPageBytes = 4096;
     const PciDevice pci = PciDevice::read(spec.target);
     if (rte_eal_has_hugepages() != 0 || (spec.kind == DeviceKind::pci && pci.driver != "vfio-pci") ||
-        rte_eal_get_physmem_size() <= pci.vfio_mappings_max * kPageBytes) {
+        rte_eal_get_physmem_size() <= pci.vfio_mappings_max * os::page_bytes()) {
         return {};
     }
-    return "; without huge pages, vfio may map only " + std::to_string(pci.vfio_mappings_max * kPageBytes >> 20U) +
-           " MB of DPDK's " + std::to_string(rte_eal_get_physmem_size() >> 20U) +
-           " MB: reserve huge pages with 'hugepage-setup --apply'";
+    return "; without huge pages, vfio may map only " +
+           std::to_string(pci.vfio_mappings_max * os::page_bytes() >> 20U) + " MB of DPDK's " +
+           std::to_string(rte_eal_get_physmem_size() >> 20U) + " MB: reserve huge pages with 'hugepage-setup --apply'";
 }
 
 }  // namespace

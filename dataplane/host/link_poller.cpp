@@ -190,7 +190,7 @@ void LinkPoller::review() {
             }
         } else if (link->polling == Polling::watched) {
             link->polling = Polling::cooling;
-            link->our_requests->exchange(Link::ring_bell | lasting);
+            processor::exchange_request(*link->our_requests, Link::ring_bell | lasting);
         } else {
             link->polling = Polling::belled;
             belled_cannot_wake_ = true;
@@ -235,7 +235,8 @@ bool LinkPoller::prepare_to_sleep() {
     }
     for (Link* const link : watched_) {
         // A writer that had no reason to fence may miss this request while its packet is still on the way.
-        const bool writer_fences = link->our_requests->exchange(Link::fence | Link::ring_bell | Link::wake) != 0;
+        const bool writer_fences =
+            processor::exchange_request(*link->our_requests, Link::fence | Link::ring_bell | Link::wake) != 0;
         link->polling = writer_fences && !link->has_input() ? Polling::belled : Polling::watched;
     }
     std::erase_if(watched_, [](const Link* link) { return link->polling == Polling::belled; });

@@ -12,6 +12,7 @@
 #include "dataplane/host/counters.hpp"
 #include "dataplane/host/link.hpp"
 #include "dataplane/spsc_ring.hpp"
+#include "processor/processor.hpp"
 
 namespace bowline::dataplane::host {
 
@@ -78,16 +79,16 @@ public:
         Link* const link = id < by_id_.size() ? by_id_[id] : nullptr;
         return link != nullptr ? link : find_pending(id);
     }
-    /// After writing to the link. Needs no fence: a reader keeps polling for a whole review after it has asked for the
-    /// bell, which is far longer than a store takes to arrive.
+    /// After writing to the link. On x86 it can miss a request that is being made (see load_request()). So a reader
+    /// keeps polling for a whole review after it has asked for the bell, and its first sleep is short.
     void notify(Link& link) {
-        if (link.their_requests->load(std::memory_order_relaxed) != 0) [[unlikely]] {
+        if (processor::load_request(*link.their_requests) != 0) [[unlikely]] {
             do_requests(link);
         }
     }
     /// Instead of notify(), for a packet that can wait until the neighbour wakes up by itself.
     static void notify_without_waking(Link& link) {
-        if ((link.their_requests->load(std::memory_order_relaxed) & Link::ring_bell) != 0) {
+        if ((processor::load_request(*link.their_requests) & Link::ring_bell) != 0) {
             link.their_bells->fetch_or(link.their_bell, std::memory_order_release);
         }
     }

@@ -15,6 +15,7 @@
 #include <sys/vfs.h>
 #include <unistd.h>
 
+#include "os/pages.hpp"
 #include "os/prefault.hpp"
 #include "os/reserve.hpp"
 
@@ -74,7 +75,11 @@ Result<os::Descriptor> read_only(const os::Descriptor& memory) {
     return reading;
 }
 
-void Mapping::remove_pages(std::byte* start, std::size_t bytes) { ::madvise(start, bytes, MADV_REMOVE); }
+void Mapping::remove_pages(std::byte* start, std::size_t bytes) {
+    if (const std::span<std::byte> pages = os::whole_pages({start, bytes}); !pages.empty()) {
+        ::madvise(pages.data(), pages.size(), MADV_REMOVE);
+    }
+}
 
 Result<Mapping> Mapping::map(const os::Descriptor& memory, std::size_t bytes, Access access) {
     const int seals = ::fcntl(memory.get(), F_GET_SEALS);

@@ -24,7 +24,7 @@ public:
     enum class Access : std::uint8_t { read, write };
     /// Refuses any file with which its sender could make an access fault or hang. It follows os::PrefaultScope.
     static Result<Mapping> map(const os::Descriptor& memory, std::size_t bytes, Access access = Access::write);
-    /// Frees whole pages of a mapping with Access::write, which are zero afterwards.
+    /// Frees the whole pages within this part of a mapping with Access::write. They are zero afterwards.
     static void remove_pages(std::byte* start, std::size_t bytes);
 
     template <typename T>

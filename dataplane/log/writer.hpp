@@ -10,6 +10,7 @@
 #include "dataplane/log/layout.hpp"
 #include "dataplane/log/reader.hpp"
 #include "dataplane/touch.hpp"
+#include "processor/processor.hpp"
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
 
@@ -100,14 +101,26 @@ public:
     void trim(std::uint32_t& budget);
     /// The log ends, and keeps nothing of the budget.
     void leave(std::uint32_t& budget);
-    /// Any one thread: calls `remove(start, bytes)` for each segment that has been given up, which may zero it. The
-    /// writer keeps out of it meanwhile.
+    /// Any one thread: calls `remove(start, bytes)` for the segments that have been given up, which may zero them. The
+    /// writer keeps out of them meanwhile. Neighbours go together, since a page may be larger than a segment.
     template <typename Remove>
     void return_pages(Remove&& remove) {
-        for (std::uint32_t segment = 0; segment < kSegments; ++segment) {
-            if (Pages given_up = Pages::given_up; pages_[segment].compare_exchange_strong(given_up, Pages::leaving)) {
-                remove(start_of(segment), kSegmentBytes);
-                pages_[segment].store(Pages::ours);
+        constexpr std::uint32_t kRunMax = 16;  // the writer must find other segments meanwhile
+        static_assert(std::size_t{kRunMax} * kSegmentBytes % processor::kPageBytesMax == 0);
+        for (std::uint32_t first = 0; first < kSegments;) {
+            const std::uint32_t limit = (first / kRunMax + 1) * kRunMax;
+            std::uint32_t end = first;
+            for (Pages given_up = Pages::given_up;
+                 end != limit && pages_[end].compare_exchange_strong(given_up, Pages::leaving);) {
+                ++end;
+            }
+            if (end == first) {
+                ++first;
+                continue;
+            }
+            remove(start_of(first), std::size_t{end - first} * kSegmentBytes);
+            for (; first != end; ++first) {
+                pages_[first].store(Pages::ours);
             }
         }
     }

@@ -50,7 +50,7 @@ public:
     /// Any thread that has a reference. An only one is nobody else's to change, which spares the atomic operation.
     static void ref(Packet* packet) {
         std::atomic<std::uint32_t>& references = PoolPacket::of(packet)->references;
-        if (references.load(std::memory_order_relaxed) == 1) [[likely]] {
+        if (references.load(std::memory_order_acquire) == 1) [[likely]] {
             references.store(2, std::memory_order_relaxed);
         } else {
             references.fetch_add(1, std::memory_order_relaxed);

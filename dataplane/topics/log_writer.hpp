@@ -8,9 +8,9 @@
 #include <optional>
 #include <span>
 
-#include "dataplane/prefetch_for_writing.hpp"
 #include "dataplane/topics/activity_ring.hpp"
 #include "dataplane/topics/layout.hpp"
+#include "processor/processor.hpp"
 #include "protocol/topics/records.hpp"
 
 namespace bowline::dataplane::topics {
@@ -50,7 +50,7 @@ public:
         word_at(next).store(0, std::memory_order_relaxed);
         word_at(record).store(word.value, std::memory_order_release);
         header_->next_number.store(number + 1, std::memory_order_release);
-        prefetch_for_writing(next + kPrefetchBytes);
+        processor::prefetch_for_writing(next + kPrefetchBytes);
         return number;
     }
     /// How many bytes of records fit into the segment. Needs has_room().
@@ -65,12 +65,12 @@ public:
         word_at(at_).store(0, std::memory_order_relaxed);
         word_at(first).store(protocol::wire::load_le32(records.data()), std::memory_order_release);
         header_->next_number.store(next_number_, std::memory_order_release);
-        prefetch_for_writing(at_ + kPrefetchBytes);
+        processor::prefetch_for_writing(at_ + kPrefetchBytes);
     }
     /// commit() prefetches one cache line. After a message of `size` bytes, this prefetches the others.
     void prefetch_after(std::size_t size) const {
         for (std::size_t at = 64; at < size && at != 2 * kPrefetchBytes; at += 64) {
-            prefetch_for_writing(at_ + kPrefetchBytes + at);
+            processor::prefetch_for_writing(at_ + kPrefetchBytes + at);
         }
     }
 

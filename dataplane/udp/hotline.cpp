@@ -2,15 +2,17 @@
 
 #include <sys/socket.h>
 
+#include "processor/processor.hpp"
+
 namespace bowline::dataplane::udp {
 namespace {
 
 /// About 3 microseconds, in which no answer comes through two kernels.
-constexpr std::uint64_t kCloseTicks = 1U << 13U;
+constexpr std::uint64_t kCloseCycles = 1U << 13U;
 /// About a millisecond, for a datagram that another core was putting into the socket while that was connected.
-constexpr std::uint64_t kSettleTicks = 1U << 22U;
+constexpr std::uint64_t kSettleCycles = 1U << 22U;
 /// About a tenth of a second between calls, since each switch can reorder a pair of datagrams.
-constexpr std::uint64_t kRedialTicks = 1U << 28U;
+constexpr std::uint64_t kRedialCycles = 1U << 28U;
 
 }  // namespace
 
@@ -20,8 +22,8 @@ bool Hotline::connect_to(const SocketAddress& address) const {
 
 bool Hotline::dial() {
     in_a_row_ = 0;
-    const std::uint64_t now = __builtin_ia32_rdtsc();
-    if (socket_ == nullptr || now - switched_at_ < kRedialTicks || (is_bound_ && candidate_.own != way_.own) ||
+    const std::uint64_t now = processor::read_rough_cycles();
+    if (socket_ == nullptr || now - switched_at_ < kRedialCycles || (is_bound_ && candidate_.own != way_.own) ||
         candidate_.own.is_multicast() || candidate_.own.is_link_local() || candidate_.peer.is_link_local()) {
         return false;
     }
@@ -45,14 +47,14 @@ bool Hotline::dial() {
 /// A socket that is connected to nobody would take everybody's datagrams, so this one is connected to itself.
 void Hotline::hang_up() {
     is_up_ = is_settled_ = false;
-    switched_at_ = __builtin_ia32_rdtsc();
+    switched_at_ = processor::read_rough_cycles();
     // If that fails, the socket goes on receiving, which is only slower.
     (void)connect_to(SocketAddress::of(way_.own, socket_->port));
 }
 
 bool Hotline::on_datagrams(std::uint64_t now, std::size_t count) {
     in_a_row_ = 0;
-    close_together_ = (now - heard_at_ < kCloseTicks ? close_together_ : 0) + count;
+    close_together_ = (now - heard_at_ < kCloseCycles ? close_together_ : 0) + count;
     heard_at_ = now;
     if (!is_up_ || close_together_ < kStream) {
         return false;
@@ -62,7 +64,7 @@ bool Hotline::on_datagrams(std::uint64_t now, std::size_t count) {
 }
 
 void Hotline::on_empty(std::uint64_t now) {
-    is_settled_ = is_settled_ || (is_up_ && now > switched_at_ + kSettleTicks);
+    is_settled_ = is_settled_ || (is_up_ && now > switched_at_ + kSettleCycles);
 }
 
 }  // namespace bowline::dataplane::udp

@@ -13,7 +13,7 @@ namespace bowline::dataplane::udp {
 /// seventh. A stream is better off with UDP_GRO, which cannot be switched off again safely. So the hotline never has
 /// it, and hangs up when a stream begins.
 ///
-/// Thread: the queue's worker. Times are in ticks of the time-stamp counter.
+/// Thread: the queue's worker. Times are those of processor::read_rough_cycles().
 class Hotline {
 public:
     /// This many datagrams in a row, each by itself and all on one way, are a conversation.

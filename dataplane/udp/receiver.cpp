@@ -10,6 +10,7 @@
 #include <sys/epoll.h>
 
 #include "dataplane/pool/packet_pool.hpp"
+#include "processor/processor.hpp"
 #include "protocol/wire/address.hpp"
 
 namespace bowline::dataplane::udp {
@@ -19,10 +20,10 @@ namespace {
 constexpr std::uint32_t kLeadBytes = kTxHeadroom % kCacheLine;
 /// Beside a socket that has delivered this often in a row, the others are polled about every 3 microseconds.
 constexpr std::size_t kBusyInARow = 8;
-constexpr std::uint64_t kBesideBusyTicks = 1U << 13U;
+constexpr std::uint64_t kBesideBusyCycles = 1U << 13U;
 /// One that has been silent for a second or two has no living peer, and is polled about every 50 microseconds.
-constexpr std::uint64_t kSilentTicks = std::uint64_t{1} << 32U;
-constexpr std::uint64_t kWhileSilentTicks = 1U << 17U;
+constexpr std::uint64_t kSilentCycles = std::uint64_t{1} << 32U;
+constexpr std::uint64_t kWhileSilentCycles = 1U << 17U;
 /// Enough bursts for the largest window.
 constexpr std::size_t kDrainsMax = 1024;
 
@@ -136,7 +137,7 @@ std::size_t Receiver::receive(PoolCache& pool, std::span<Packet*> packets) {
 
 /// The socket that has delivered last comes last, so that it starves no other.
 std::size_t Receiver::read_any(PoolCache& pool, std::span<Packet*> packets) {
-    now_ = __builtin_ia32_rdtsc();
+    now_ = processor::read_rough_cycles();
     if (SocketReader* const old = draining_; old != nullptr) [[unlikely]] {
         const std::size_t count = read(*old, pool, packets);
         if (draining_ == old && (was_empty_ || --drains_left_ == 0)) {
@@ -170,10 +171,10 @@ bool Receiver::is_due(std::size_t index, std::uint64_t now) const {
     if (index == latest_) {
         return true;
     }
-    if (reader.heard_at == 0 || now - reader.heard_at >= kSilentTicks) {
-        return now - reader.polled_at >= kWhileSilentTicks;
+    if (reader.heard_at == 0 || now - reader.heard_at >= kSilentCycles) {
+        return now - reader.polled_at >= kWhileSilentCycles;
     }
-    return latest_in_a_row_ < kBusyInARow || now - reader.polled_at >= kBesideBusyTicks;
+    return latest_in_a_row_ < kBusyInARow || now - reader.polled_at >= kBesideBusyCycles;
 }
 
 std::size_t Receiver::read(SocketReader& reader, PoolCache& pool, std::span<Packet*> packets) {

@@ -66,7 +66,7 @@ private:
         MadeUpHeaders headers;
         bool has_control = false;     ///< the kernel says more about a datagram than who sent it
         std::size_t reads = 1;        ///< how many to try next
-        std::uint64_t polled_at = 0;  ///< in ticks of the time-stamp counter
+        std::uint64_t polled_at = 0;  ///< by processor::read_rough_cycles()
         std::uint64_t heard_at = 0;   ///< likewise; 0 since its peer has moved to another socket
     };
     /// One datagram or train, as the kernel gives it.

@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "dataplane/log/channel.hpp"
-#include "dataplane/prefetch_for_writing.hpp"
 #include "dataplane/worker/associations.hpp"
 #include "dataplane/worker/core.hpp"
 #include "dataplane/worker/log_sender.hpp"
+#include "processor/processor.hpp"
 #include "protocol/wire/bytes.hpp"
 #include "protocol/wire/frame.hpp"
 #include "protocol/wire/header.hpp"
@@ -112,7 +112,7 @@ public:
         });
     }
     /// Starts to fetch the likeliest next record, so that it does not wait for the poll to get to glance().
-    void prefetch_awaited() const { prefetch_record(awaited_); }
+    void prefetch_awaited() const { processor::prefetch_record(awaited_); }
     [[nodiscard]] bool has_glanced_at_message() const { return glanced_ != nullptr; }
 
     /// Delivers a lone message without the receive ring. False if a turn has to read the logs.

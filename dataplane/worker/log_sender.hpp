@@ -12,6 +12,7 @@
 #include "dataplane/worker/connections.hpp"
 #include "dataplane/worker/core.hpp"
 #include "dataplane/worker/transmitter.hpp"
+#include "processor/processor.hpp"
 
 namespace bowline::dataplane {
 
@@ -255,7 +256,7 @@ public:
 
     void announce(protocol::Time now, Peer& peer) {
         const LogChannel& log = *peer.log;
-        if (log.their_requests->load(std::memory_order_relaxed) != 0) [[unlikely]] {
+        if (processor::load_request(*log.their_requests) != 0) [[unlikely]] {
             notify_reader(peer);
         }
         if (!log.is_timed) [[unlikely]] {
@@ -442,7 +443,7 @@ private:
     }
 
     [[nodiscard]] static bool needs_announcing(const LogChannel& log) {
-        return log.their_requests->load(std::memory_order_relaxed) != 0 || !log.is_timed;
+        return processor::load_request(*log.their_requests) != 0 || !log.is_timed;
     }
 
     /// Replaces the record that has just been stored with one for as many bytes, or with none.

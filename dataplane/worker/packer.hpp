@@ -9,9 +9,9 @@
 
 #include "dataplane/copy_message.hpp"
 #include "dataplane/offer.hpp"
-#include "dataplane/prefetch_for_writing.hpp"
 #include "dataplane/worker/core.hpp"
 #include "dataplane/worker/log_sender.hpp"
+#include "processor/processor.hpp"
 #include "protocol/wire/frame.hpp"
 
 namespace bowline::dataplane {
@@ -335,7 +335,7 @@ private:
                           core_.buffers.send_budget.left_for(peer.send.window().size())});
             std::size_t count = 0;
             for (; count < wanted && (packets[count] = port_.alloc()) != nullptr; ++count) {
-                prefetch_for_writing(port_.payload(packets[count]));
+                processor::prefetch_for_writing(port_.payload(packets[count]));
             }
             for (Packet* const packet : std::span(packets).first(count)) {
                 std::byte* const begin = port_.payload(packet);

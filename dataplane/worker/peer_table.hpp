@@ -16,6 +16,7 @@
 #include "dataplane/topics/topic_stream.hpp"
 #include "dataplane/worker/context.hpp"
 #include "dataplane/worker/tag_table.hpp"
+#include "processor/processor.hpp"
 #include "protocol/handshake.hpp"
 #include "protocol/random.hpp"
 #include "protocol/wire/bytes.hpp"
@@ -39,7 +40,7 @@ inline protocol::Settings settings_to_itself(protocol::Settings settings) {
 /// Prefetches [begin, end) for writing.
 [[gnu::always_inline]] inline void prefetch_lines(const void* begin, const void* end) {
 #pragma GCC unroll 32
-    for (const auto* line = static_cast<const std::byte*>(begin); line < end; line += kCacheLine) {
+    for (const auto* line = static_cast<const std::byte*>(begin); line < end; line += processor::kLineBytesMin) {
         __builtin_prefetch(line, 1);
     }
 }

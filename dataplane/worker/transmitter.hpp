@@ -14,6 +14,7 @@
 #include "dataplane/worker/core.hpp"
 #include "dataplane/worker/envelopes.hpp"
 #include "dataplane/worker/tx_batch.hpp"
+#include "processor/processor.hpp"
 #include "protocol/wire/bytes.hpp"
 #include "protocol/wire/envelope.hpp"
 #include "protocol/wire/header.hpp"
@@ -411,11 +412,11 @@ private:
         for (std::size_t i = 0; i < count; ++i) {
             const auto* const record = reinterpret_cast<const std::byte*>(peer.send.packet(first + i).packet);
             __builtin_prefetch(record);
-            __builtin_prefetch(record + kCacheLine);
+            __builtin_prefetch(record + processor::kLineBytesMin);
         }
         for (std::size_t i = 0; i < count; ++i) {
             const std::byte* const payload = port_.payload(peer.send.packet(first + i).packet);
-            __builtin_prefetch(payload - 1 - kCacheLine);
+            __builtin_prefetch(payload - 1 - processor::kLineBytesMin);
             __builtin_prefetch(payload - 1);
         }
     }

@@ -12,6 +12,7 @@
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
 #include "os/memory_limit.hpp"
+#include "processor/processor.hpp"
 
 namespace bowline {
 
@@ -422,7 +423,7 @@ Engine& Engine::operator=(Engine&& other) noexcept {
 
 Engine::~Engine() {
     EngineState* const state = state_.get();
-    detail::notice_throw(state, __builtin_frame_address(0));
+    detail::notice_throw(state, BOWLINE_CALL_FRAME());
     if (state != nullptr && state->owner.is_caller() && state->owner.batch.is_in_handler()) {
         state->stop.orphan = std::move(state_);
     }
@@ -478,7 +479,7 @@ Result<bool> Engine::wait(std::chrono::nanoseconds timeout) {
         return detail::moved_from_error();
     }
     const Result<void> made = make_waiter(*state_);
-    return made ? engine::readiness_of(state_->owner.waiter->wait(timeout, __builtin_frame_address(0))) : made.error();
+    return made ? engine::readiness_of(state_->owner.waiter->wait(timeout, BOWLINE_CALL_FRAME())) : made.error();
 }
 
 WaitResult Engine::wait_for(std::chrono::nanoseconds timeout) {
@@ -489,7 +490,7 @@ WaitResult Engine::wait_for(std::chrono::nanoseconds timeout) {
         const bool is_closed = state_->owner.is_caller() && state_->stop.has_begun();
         return {is_closed ? WaitStatus::closed : WaitStatus::failed, made.error()};
     }
-    return state_->owner.waiter->wait(timeout, __builtin_frame_address(0));
+    return state_->owner.waiter->wait(timeout, BOWLINE_CALL_FRAME());
 }
 
 bool Engine::break_poll() { return state_ != nullptr && state_->owner.is_caller() && state_->owner.batch.break_off(); }

@@ -26,10 +26,10 @@ Result<void> mark_process() {
     }
     static std::once_flag once;
     std::call_once(once, [] {
-        // The kernel also covers _Fork() and clone(), which run no handlers. Before Linux 4.14 a handler has to do.
-        if (madvise(&process_mark, sizeof process_mark, MADV_WIPEONFORK) != 0) {
-            pthread_atfork(nullptr, nullptr, [] { process_mark.value.store(0, std::memory_order_relaxed); });
-        }
+        // The kernel also covers _Fork() and clone(), which run no handlers. The handler is for Linux before 4.14,
+        // and for qemu-user, which accepts the advice and ignores it.
+        madvise(&process_mark, sizeof process_mark, MADV_WIPEONFORK);
+        pthread_atfork(nullptr, nullptr, [] { process_mark.value.store(0, std::memory_order_relaxed); });
     });
     process_mark.value.store(1, std::memory_order_relaxed);
     return {};

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "bowline/engine.hpp"
+#include "processor/processor.hpp"
 
 // Who may call: one thread, in the process that started the engine.
 //
@@ -16,7 +17,7 @@
 namespace bowline::detail {
 
 /// A page of its own, because MADV_WIPEONFORK clears whole pages.
-struct alignas(4096) ProcessMark {
+struct alignas(processor::kPageBytesMax) ProcessMark {
     std::atomic<std::uintptr_t> value;  ///< 1 after mark_process(), 0 in a child of that process
 };
 [[gnu::visibility("hidden")]] extern ProcessMark process_mark;  // hidden: read without going through the GOT

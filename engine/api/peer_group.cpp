@@ -11,6 +11,7 @@
 #include "os/memory_limit.hpp"
 #include "os/wall_clock.hpp"
 #include "poll/poll.hpp"
+#include "processor/processor.hpp"
 
 namespace bowline {
 
@@ -202,7 +203,7 @@ PeerGroup::~PeerGroup() {
     group_->threads_end.cancel();
     const detail::Batch& batch = group_->batch;
     if (batch.released.frame != nullptr &&
-        (group_->thread != detail::thread_token() || batch.released.has_left(__builtin_frame_address(0), false))) {
+        (group_->thread != detail::thread_token() || batch.released.has_left(BOWLINE_CALL_FRAME(), false))) {
         group_->thread = detail::thread_token();
         detail::recover_from_throw(*group_);
     }
@@ -256,7 +257,7 @@ Result<int> PeerGroup::descriptor() {
 
 Result<bool> PeerGroup::wait(std::chrono::nanoseconds timeout) {
     const Result<void> made = make_group_waiter(group_.get());
-    return made ? engine::readiness_of(group_->waiter->wait(timeout, __builtin_frame_address(0))) : made.error();
+    return made ? engine::readiness_of(group_->waiter->wait(timeout, BOWLINE_CALL_FRAME())) : made.error();
 }
 
 WaitResult PeerGroup::wait_for(std::chrono::nanoseconds timeout) {
@@ -264,7 +265,7 @@ WaitResult PeerGroup::wait_for(std::chrono::nanoseconds timeout) {
         return {WaitStatus::failed, made.error()};
     }
     return is_over() ? WaitResult{WaitStatus::closed, misuse("the engine has stopped")}
-                     : group_->waiter->wait(timeout, __builtin_frame_address(0));
+                     : group_->waiter->wait(timeout, BOWLINE_CALL_FRAME());
 }
 
 bool PeerGroup::is_over() const { return group_ == nullptr || group_->is_over || detail::is_inherited(); }

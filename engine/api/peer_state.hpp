@@ -8,6 +8,7 @@
 
 #include "dataplane/control_messages.hpp"
 #include "engine/api/ownership.hpp"
+#include "processor/processor.hpp"
 
 namespace bowline::engine {
 class Poller;
@@ -21,7 +22,7 @@ struct EngineState;
 ///
 /// It belongs to a name, and not to a slot. While it is *detached* from any slot it has no thread, so the thread check
 /// of every call also finds that case. The engine's owner attaches it (engine/api/peer_slots.hpp).
-struct alignas(64) PeerState {
+struct alignas(processor::kLineBytesMax) PeerState {
     [[nodiscard]] bool on_its_thread() const { return thread.load(std::memory_order_acquire) == thread_token(); }
     /// The thread with this token has ended. If it owns the peer, no thread does from now on.
     void on_thread_end(const void* token) { thread.compare_exchange_strong(token, ended_thread_token()); }

@@ -7,6 +7,7 @@
 #include "engine/c/handler.hpp"
 #include "engine/c/handles.hpp"
 #include "engine/state.hpp"
+#include "processor/processor.hpp"
 
 using bowline::Engine;
 using bowline::Peer;
@@ -90,9 +91,9 @@ bowline_status bowline_engine_start(const bowline_config* config, bowline_engine
     if (engine == nullptr || handler == nullptr || !Access::state(engine->engine).owner.is_caller() ||
         engine->owner.in_poll || Access::state(engine->engine).stop.has_begun() || handler->size != sizeof *handler)
         [[unlikely]] {
-        BOWLINE_RETURN_UNLESS_OK(check_unusual_poll(engine, handler, __builtin_frame_address(0)));
+        BOWLINE_RETURN_UNLESS_OK(check_unusual_poll(engine, handler, BOWLINE_CALL_FRAME()));
     }
-    engine->owner.frame = __builtin_frame_address(0);
+    engine->owner.frame = BOWLINE_CALL_FRAME();
     return guarded([&] { return bowline::c_abi::poll_into(*handler, engine->engine, engine->owner, limit, count); });
 }
 
@@ -118,7 +119,7 @@ bowline_status bowline_engine_descriptor(bowline_engine* engine, int* fd) {
 bowline_status bowline_engine_wait(bowline_engine* engine, int64_t timeout_ns, int* ready) {
     set_number(ready, 0);
     BOWLINE_RETURN_IF_NULL(engine);
-    bowline::c_abi::notice_jump(engine->owner, __builtin_frame_address(0));
+    bowline::c_abi::notice_jump(engine->owner, BOWLINE_CALL_FRAME());
     return guarded([&] {
         BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::check_may_poll(*engine));
         return store_int(engine->engine.wait(std::chrono::nanoseconds(timeout_ns)), ready);
@@ -131,7 +132,7 @@ int bowline_engine_stop_requested(const bowline_engine* engine) {
 
 bowline_status bowline_engine_stop(bowline_engine* engine, const bowline_handler* handler, int64_t linger_ns) {
     BOWLINE_RETURN_IF_NULL(engine);
-    bowline::c_abi::notice_jump(engine->owner, __builtin_frame_address(0));
+    bowline::c_abi::notice_jump(engine->owner, BOWLINE_CALL_FRAME());
     return guarded([&] {
         BOWLINE_RETURN_UNLESS_OK(check_outside_handler(engine->owner));
         if (!Access::state(engine->engine).stop.is_done()) {  // what the first stop's handler has held is a copy
@@ -155,7 +156,7 @@ bowline_status bowline_engine_destroy(bowline_engine* engine) {
     if (engine == nullptr) {
         return BOWLINE_OK;
     }
-    bowline::c_abi::notice_jump(engine->owner, __builtin_frame_address(0));
+    bowline::c_abi::notice_jump(engine->owner, BOWLINE_CALL_FRAME());
     return guarded([&] {
         BOWLINE_RETURN_UNLESS_OK(check_may_end(*engine));
         delete engine;

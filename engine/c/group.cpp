@@ -4,6 +4,7 @@
 
 #include "engine/c/handler.hpp"
 #include "engine/c/handles.hpp"
+#include "processor/processor.hpp"
 
 using bowline::Peer;
 using bowline::Result;
@@ -59,7 +60,7 @@ bowline_status bowline_group_poll(bowline_group* group, const bowline_handler* h
     if (group == nullptr || handler == nullptr) {
         return fail_null(group == nullptr ? "group" : "handler");
     }
-    bowline::c_abi::notice_jump(group->poller, __builtin_frame_address(0));
+    bowline::c_abi::notice_jump(group->poller, BOWLINE_CALL_FRAME());
     return guarded([&] {
         BOWLINE_RETURN_UNLESS_OK(check_outside_handler(group->poller));
         BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::check_handler(handler));
@@ -84,7 +85,7 @@ bowline_status bowline_group_descriptor(bowline_group* group, int* fd) {
 bowline_status bowline_group_wait(bowline_group* group, int64_t timeout_ns, int* ready) {
     set_number(ready, 0);
     BOWLINE_RETURN_IF_NULL(group);
-    bowline::c_abi::notice_jump(group->poller, __builtin_frame_address(0));
+    bowline::c_abi::notice_jump(group->poller, BOWLINE_CALL_FRAME());
     return guarded([&] {
         BOWLINE_RETURN_UNLESS_OK(check_outside_handler(group->poller));
         return store_int(group->group.wait(std::chrono::nanoseconds(timeout_ns)), ready);
@@ -95,7 +96,7 @@ bowline_status bowline_group_close(bowline_group* group) {
     if (group == nullptr) {
         return BOWLINE_OK;
     }
-    bowline::c_abi::notice_jump(group->poller, __builtin_frame_address(0));
+    bowline::c_abi::notice_jump(group->poller, BOWLINE_CALL_FRAME());
     return guarded([&] {
         BOWLINE_RETURN_UNLESS_OK(check_outside_handler(group->poller));
         BOWLINE_RETURN_UNLESS_OK(check_nothing_held(group->poller, "the group"));

@@ -26,6 +26,7 @@
 #include "bowline/topic.h"
 #include "engine/api/handover.hpp"
 #include "engine/api/ownership.hpp"
+#include "processor/processor.hpp"
 
 // The state behind the handles of bowline.h, and helpers shared by its functions.
 
@@ -54,7 +55,7 @@ struct bowline_poller {
 };
 
 /// Thread: the one that owns the peer.
-struct alignas(64) bowline_peer {
+struct alignas(bowline::processor::kLineBytesMax) bowline_peer {
     bowline_engine* engine = nullptr;
     bowline_poller* poller = nullptr;  ///< the peer's current owner
     bowline::Peer peer;

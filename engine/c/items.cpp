@@ -10,6 +10,7 @@
 #include "engine/c/handler.hpp"
 #include "engine/c/handles.hpp"
 #include "engine/state.hpp"
+#include "processor/processor.hpp"
 
 using bowline::c_abi::check_owner;
 using bowline::c_abi::fail;
@@ -67,7 +68,7 @@ extern "C" {
     set_number(count, 0);
     if (engine == nullptr || items == nullptr || count == nullptr || !Access::state(engine->engine).owner.is_caller() ||
         engine->owner.in_poll || Access::state(engine->engine).stop.has_begun()) [[unlikely]] {
-        BOWLINE_RETURN_UNLESS_OK(check_unusual_begin(engine, items, count, __builtin_frame_address(0)));
+        BOWLINE_RETURN_UNLESS_OK(check_unusual_begin(engine, items, count, BOWLINE_CALL_FRAME()));
     }
     return guarded([&] {
         bowline_poller& poller = engine->owner;

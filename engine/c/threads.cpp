@@ -5,6 +5,7 @@
 
 #include "engine/c/handler.hpp"
 #include "engine/c/handles.hpp"
+#include "processor/processor.hpp"
 
 using bowline::c_abi::check_outside_handler;
 using bowline::c_abi::fail;
@@ -46,7 +47,7 @@ extern "C" {
 
 bowline_status bowline_engine_detach(bowline_engine* engine) {
     BOWLINE_RETURN_IF_NULL(engine);
-    bowline::c_abi::notice_jump(engine->owner, __builtin_frame_address(0));
+    bowline::c_abi::notice_jump(engine->owner, BOWLINE_CALL_FRAME());
     return guarded([&] {
         BOWLINE_RETURN_UNLESS_OK(check_outside_handler(engine->owner));
         BOWLINE_RETURN_UNLESS_OK(check_no_group(*engine));

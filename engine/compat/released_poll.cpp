@@ -12,6 +12,7 @@
 #include <unwind.h>
 
 #include "engine/state.hpp"
+#include "processor/processor.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::detail {
@@ -25,8 +26,7 @@ bool is_on_stack(const ReleasedPoll& poll) {
         _Unwind_Ptr function;
         bool is_found = false;
     };
-    constexpr std::size_t kSavedBytes = 2 * sizeof(void*);  // the frame pointer and the return address
-    Search search{std::bit_cast<_Unwind_Word>(poll.frame) + kSavedBytes,
+    Search search{std::bit_cast<_Unwind_Word>(poll.frame) + processor::kCallFrameBytes,
                   std::bit_cast<_Unwind_Ptr>(_Unwind_FindEnclosingFunction(poll.caller))};
     const auto visit = [](_Unwind_Context* frame, void* argument) {
         Search& it = *static_cast<Search*>(argument);
@@ -189,7 +189,7 @@ std::span<const Item> begin_poll(Engine& self, std::size_t limit) {
     if (!may_poll) {
         return {};
     }
-    return detail::begin_released_poll(*engine, engine->owner.pace.limit(limit), __builtin_frame_address(0),
+    return detail::begin_released_poll(*engine, engine->owner.pace.limit(limit), BOWLINE_CALL_FRAME(),
                                        __builtin_return_address(0));
 }
 
@@ -206,7 +206,7 @@ void end_poll(Engine& self) {
 
 bool begin_stop(Engine& self, std::chrono::nanoseconds linger) {
     EngineState* const engine = Access::pointer(self);
-    detail::notice_throw(engine, __builtin_frame_address(0));
+    detail::notice_throw(engine, BOWLINE_CALL_FRAME());
     return detail::begin_stop(engine, linger);
 }
 
@@ -223,7 +223,7 @@ std::span<const Item> begin_group_poll(PeerGroup& self, std::size_t limit) {
         return {};
     }
     group->batch.released.handle = &self;
-    return detail::begin_released_poll(*group, limit, __builtin_frame_address(0), __builtin_return_address(0));
+    return detail::begin_released_poll(*group, limit, BOWLINE_CALL_FRAME(), __builtin_return_address(0));
 }
 
 void end_group_poll(PeerGroup& self) {

@@ -49,7 +49,7 @@ bool is_device(std::string_view text) { return !text.empty() && text.find_first_
 bool is_gateway(std::string_view text) { return text.empty() || !parse_gateways(text).empty(); }
 bool is_control_socket(std::string_view text) {
     const bool is_path = text.find('/') != std::string_view::npos && text.back() != '/' && text.size() <= 107 &&
-                         std::all_of(text.begin(), text.end(), [](char c) { return c >= ' ' && c != '\x7f'; });
+                         std::all_of(text.begin(), text.end(), [](char c) { return c >= ' ' && c <= '~'; });
     return text == "auto" || text == "none" || is_path;
 }
 bool is_metrics(std::string_view text) {

@@ -20,12 +20,12 @@ bool LogPages::keep_ahead(std::size_t lead_bytes) {
     const std::size_t before = written_bytes_;
     const std::size_t written = find_written_bytes();
     const std::size_t wanted = std::min(ring_bytes, written + std::max(lead_bytes, std::min(written, kLeadBytesMax)));
-    constexpr std::size_t kPageBytes = LogShape::kHeaderBytes;
-    if (const std::size_t end = (wanted + kPageBytes - 1) / kPageBytes * kPageBytes; end > touched_bytes_) {
+    constexpr std::size_t kStepBytes = 4096;  // the smallest page; touch_pages() rounds to larger ones
+    if (const std::size_t end = (wanted + kStepBytes - 1) / kStepBytes * kStepBytes; end > touched_bytes_) {
         touch(LogShape::kHeaderBytes + touched_bytes_, LogShape::kHeaderBytes + end);
         touched_bytes_ = end;
     }
-    return has_new_keys || written / kPageBytes != before / kPageBytes;
+    return has_new_keys || written / kStepBytes != before / kStepBytes;
 }
 
 bool LogPages::is_complete() const {

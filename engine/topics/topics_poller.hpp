@@ -13,6 +13,7 @@
 #include "engine/threads/poller.hpp"
 #include "engine/topics/own_logs.hpp"
 #include "poll/topics_poll.hpp"
+#include "processor/processor.hpp"
 
 namespace bowline::engine {
 
@@ -43,7 +44,7 @@ public:
             if (reasons_.has(polling::Reason::waiting)) {
                 return false;
             }
-            dataplane::prefetch_record_for_writing(writer.next_record());
+            processor::prefetch_record_for_writing(writer.next_record());
             note_published();
         }
         return true;

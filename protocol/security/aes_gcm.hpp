@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <span>
 
+#include "protocol/security/openssl_gcm.hpp"
 #include "protocol/security/session.hpp"
 #include "protocol/wire/bytes.hpp"
 
@@ -13,6 +14,9 @@ struct gcm_context_data;  // NOLINT(readability-identifier-naming): likewise
 
 namespace bowline::protocol {
 
+#ifdef BOWLINE_OPENSSL_GCM
+using AesGcm = OpensslGcm;
+#else
 /// AES-256-GCM from libipsec-mb, in the variant that suits this processor. No heap, lock or system call; any thread.
 class AesGcm {
 public:
@@ -70,5 +74,6 @@ private:
     Crypt encrypt_ = nullptr;
     Crypt decrypt_ = nullptr;
 };
+#endif
 
 }  // namespace bowline::protocol

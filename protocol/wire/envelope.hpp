@@ -5,8 +5,7 @@
 #include <cstring>
 #include <span>
 
-#include <emmintrin.h>
-
+#include "processor/processor.hpp"
 #include "protocol/security/session.hpp"
 #include "protocol/wire/bytes.hpp"
 #include "protocol/wire/header.hpp"
@@ -52,15 +51,9 @@ struct Nonce {
 /// Copies a header for the cipher, with another first byte. `to` may be `from`.
 inline void copy_header_as(std::uint8_t magic, const std::byte* from, std::byte* to) {
     static_assert(kHeaderBytes == 36);
-    const auto apart = [](std::uint32_t word) {
-        __m128i lane = _mm_cvtsi32_si128(static_cast<int>(word));
-        asm("" : "+x"(lane));  // or the compiler joins the loads
-        return lane;
-    };
     const auto copy_block = [&](std::size_t at, std::uint32_t first) {
-        const __m128i block =
-            _mm_unpacklo_epi64(_mm_unpacklo_epi32(apart(first), apart(load_le32(from + at + 4))),
-                               _mm_unpacklo_epi32(apart(load_le32(from + at + 8)), apart(load_le32(from + at + 12))));
+        const processor::Vector block =
+            processor::vector_of(first, load_le32(from + at + 4), load_le32(from + at + 8), load_le32(from + at + 12));
         std::memcpy(to + at, &block, sizeof block);
     };
     copy_block(0, (load_le32(from) & ~0xFFU) | magic);

@@ -6,8 +6,7 @@
 #include <optional>
 #include <span>
 
-#include <emmintrin.h>
-
+#include "processor/processor.hpp"
 #include "protocol/wire/address.hpp"
 #include "protocol/wire/bytes.hpp"
 #include "protocol/wire/checksum.hpp"
@@ -135,16 +134,13 @@ public:
     }
     void match_nothing() { expect(From, 0, 1); }
     /// All ones in each byte that matches.
-    [[nodiscard]] __m128i compare(const std::byte* frame) const {
-        return _mm_cmpeq_epi8(_mm_and_si128(detail::load<__m128i>(frame + From), aligned(mask_[0])),
-                              aligned(pattern_[0]));
+    [[nodiscard]] processor::Vector compare(const std::byte* frame) const {
+        return processor::equal_bytes(
+            processor::bit_and(processor::load_vector(frame + From), processor::load_aligned_vector(mask_.data())),
+            processor::load_aligned_vector(pattern_.data()));
     }
 
 private:
-    static __m128i aligned(const std::byte& first) {
-        return _mm_load_si128(static_cast<const __m128i*>(static_cast<const void*>(&first)));
-    }
-
     alignas(16) std::array<std::byte, 16> mask_{};
     alignas(16) std::array<std::byte, 16> pattern_{};
 };
@@ -188,7 +184,7 @@ public:
         }
         // A source with this third word might be IPv4-mapped, which parse_frame() refuses.
         if (room < v6_room_min_ || load_le32(at + kIpAt + 16) == 0xFFFF'0000U ||
-            !all_match(v6_head_.compare(at), _mm_and_si128(v6_address_.compare(at), v6_tail_.compare(at)))) {
+            !all_match(v6_head_.compare(at), processor::bit_and(v6_address_.compare(at), v6_tail_.compare(at)))) {
             return {};
         }
         return if_lengths_agree(frame, kUdp6At, load_be16(at + kIpAt + 4));
@@ -226,7 +222,9 @@ private:
         v6_tail_.expect(kUdp6At + 2, 0xFFFF, dst_port);
     }
 
-    static bool all_match(__m128i a, __m128i b) { return _mm_movemask_epi8(_mm_and_si128(a, b)) == 0xFFFF; }
+    static bool all_match(processor::Vector a, processor::Vector b) {
+        return processor::are_all_set(processor::bit_and(a, b));
+    }
     static PlainPacket if_lengths_agree(std::span<const std::byte> frame, std::size_t udp_at,
                                         std::uint16_t ip_payload_bytes) {
         const std::size_t content_at = udp_at + kUdpBytes + kHeaderBytes;

@@ -36,6 +36,8 @@ thread_local SnapshotMemory* in_use = nullptr;
 std::array<std::atomic<SnapshotMemory*>, kPlaces> frozen{};
 struct sigaction handler_before {};
 
+std::size_t page_size() { return static_cast<std::size_t>(::getpagesize()); }
+
 }  // namespace
 
 // The signal handler reads these on whichever thread faulted.
@@ -72,11 +74,11 @@ SnapshotMemory::Use::Use(SnapshotMemory& memory) : before_(in_use) { in_use = &m
 SnapshotMemory::Use::~Use() { in_use = before_; }
 
 void SnapshotMemory::freeze() {
-    BOWLINE_CHECK(in_use != this && root_.empty() && ::sysconf(_SC_PAGESIZE) == static_cast<long>(kPage));
+    BOWLINE_CHECK(in_use != this && root_.empty());
     static_assert(kSavedBytes + kApartBytes == kPlaceBytes);
     unpoison();
     root_.assign(begin_, begin_ + used_);
-    frozen_bytes_ = used_ / kPage * kPage;
+    frozen_bytes_ = used_ / page_size() * page_size();
     is_changed_.assign(frozen_bytes_ / kBlock, 0);
     static std::once_flag once;
     std::call_once(once, [] {
@@ -102,19 +104,19 @@ bool SnapshotMemory::open_page(const void* at) {
     }
     const auto offset = static_cast<std::size_t>(static_cast<const std::byte*>(at) - reserved.load());
     SnapshotMemory* const memory = frozen[offset / kPlaceBytes].load();
-    const std::size_t page = offset % kPlaceBytes / kPage;
-    if (memory == nullptr || page * kPage >= memory->frozen_bytes_) {
+    const std::size_t page = offset % kPlaceBytes / page_size();
+    if (memory == nullptr || page * page_size() >= memory->frozen_bytes_) {
         return false;
     }
     memory->open_[memory->open_count_++] = static_cast<std::uint16_t>(page);
-    return ::mprotect(memory->begin_ + page * kPage, kPage, PROT_READ | PROT_WRITE) == 0;
+    return ::mprotect(memory->begin_ + page * page_size(), page_size(), PROT_READ | PROT_WRITE) == 0;
 }
 
 void SnapshotMemory::find_changed_blocks() {
-    constexpr std::size_t kBlocksPerPage = kPage / kBlock;
+    const std::size_t blocks_per_page = page_size() / kBlock;
     for (std::size_t i = 0; i < open_count_; ++i) {
-        const std::size_t first = open_[i] * kBlocksPerPage;
-        for (std::size_t block = first; block < first + kBlocksPerPage; ++block) {
+        const std::size_t first = open_[i] * blocks_per_page;
+        for (std::size_t block = first; block < first + blocks_per_page; ++block) {
             const std::size_t at = block * kBlock;
             if (is_changed_[block] == 0 && std::memcmp(begin_ + at, root_.data() + at, kBlock) != 0) {
                 is_changed_[block] = 1;

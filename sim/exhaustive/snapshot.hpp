@@ -62,7 +62,7 @@ public:
     [[nodiscard]] static bool holds(const void* pointer);
 
 private:
-    static constexpr std::size_t kPage = 4096;
+    static constexpr std::size_t kPageMin = 4096;
     static constexpr std::size_t kBlock = 256;
     static constexpr std::size_t kSavedBytes = std::size_t{4} << 20U;
 
@@ -80,9 +80,9 @@ private:
     std::size_t apart_count_ = 0;
     std::size_t place_ = 0;
 
-    std::vector<std::byte> root_;                            ///< contents at freeze()
-    std::size_t frozen_bytes_ = 0;                           ///< whole pages; memory beyond them is saved in full
-    std::array<std::uint16_t, kSavedBytes / kPage> open_{};  ///< dirty pages
+    std::vector<std::byte> root_;                               ///< contents at freeze()
+    std::size_t frozen_bytes_ = 0;                              ///< whole pages; memory beyond them is saved in full
+    std::array<std::uint16_t, kSavedBytes / kPageMin> open_{};  ///< dirty pages
     std::size_t open_count_ = 0;
     std::vector<std::uint32_t> changed_;    ///< blocks that have ever changed, in discovery order
     std::vector<std::uint8_t> is_changed_;  ///< indexed by block

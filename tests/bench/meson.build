@@ -2,7 +2,7 @@ test('micro-bench', python, args: [files('micro_bench_test.py'), micro_bench], s
 
 # The bounds hold for the code that ships: another compiler or other options give other counts.
 if (cpp.get_id() == 'gcc' and cpp.version().startswith('12.') and get_option('buildtype') == 'release'
-    and not get_option('dchecks') and get_option('isa') == 'x86-64-v2')
+    and not get_option('dchecks') and isa == 'x86-64-v2' and ipsec_mb.found())
   # MALLOC_PERTURB_ would fill all that is allocated, which Valgrind does byte by byte.
   under_valgrind = {'env': 'MALLOC_PERTURB_=0', 'suite': 'release', 'timeout': 600}
   instructions = []
@@ -52,4 +52,8 @@ if (cpp.get_id() == 'gcc' and cpp.version().startswith('12.') and get_option('bu
       priority: 1000,
       kwargs: under_valgrind)
   endif
+endif
+if not is_x86
+  test('instructions', find_program('sh'), args: ['-c', 'echo "left out: the bounds on instructions need x86"; exit 77'],
+    suite: 'release')
 endif

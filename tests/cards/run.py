@@ -142,6 +142,9 @@ def main():
     for file in (case, options.bowline):
         if not file.is_file():
             parser.error(f"there is no file {file}")
+    if os.uname().machine != "x86_64":
+        print("left out: needs x86, since the emulated machine runs this one's programs")
+        return 77
     if not shutil.which(QEMU[0]) or not shutil.which("apt-get"):
         print("left out: needs Debian, and its package qemu-system-x86")
         return 77

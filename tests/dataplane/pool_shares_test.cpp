@@ -40,6 +40,12 @@ TEST(PoolShares, ThePoolGrowsWithPeersWhereItMayDecide) {
     EXPECT_GE(shares.received_pkts_max, 2U * 32'767);
 }
 
+TEST(PoolShares, TheMemoryOfJumboPacketsDependsOnThePageSize) {
+    EXPECT_EQ(packet_memory_bytes(6, 9018, false, 4096), 72U << 10U);
+    EXPECT_EQ(packet_memory_bytes(6, 9018, false, 16'384), 96U << 10U);
+    EXPECT_EQ(packet_memory_bytes(6, 9018, false, 65'536), 64U << 10U);
+}
+
 TEST(PoolShares, DoNotFitWhereAPeerWouldHaveNone) {
     const PoolShares shares = share_pool(demand_of(100, 1500));
     EXPECT_FALSE(shares.fits());

@@ -1,5 +1,6 @@
 os_tests = executable('os-tests',
   files(
+    '../processor/processor_test.cpp',
     'cpus_test.cpp',
     'cycle_clock_test.cpp',
     'descriptor_test.cpp',

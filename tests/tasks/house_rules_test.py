@@ -52,6 +52,10 @@ class HouseRules(unittest.TestCase):
         self.check_text("os/a.cpp", '#include "bowline/engine.hpp"', '#include "bowline/result.hpp"', "only")
         self.check_place('#include "dataplane/worker/a.hpp"', "dataplane/log/a.hpp", "dataplane/a.hpp", "independent")
 
+    def test_what_is_specific_to_a_processor_has_one_place(self):
+        for text in ("#include <arm_neon.h>", "auto a = __builtin_ia32_rdtsc();", "#ifdef __aarch64__"):
+            self.check_place(text, "os/a.hpp", "processor/a.hpp", "portable version")
+
     def test_pure_code_has_no_clock_thread_or_system_call(self):
         for text in ("#include <thread>", "#include <unistd.h>", '#include "os/a.hpp"', "int a = rand();",
                      "auto now = std::chrono::steady_clock::now();"):

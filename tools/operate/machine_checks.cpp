@@ -124,16 +124,18 @@ Finding check_socket_buffer(std::uint64_t rmem_bytes, std::uint32_t window_pkts,
 Finding check_clock_source(const std::string& root) {
     const std::string folder = root + "/sys/devices/system/clocksource/clocksource0";
     const std::string current = first_line(folder + "/current_clocksource");
-    // Clock sources readable without a system call: vdso(7), arch/x86/entry/vdso.
-    if (current == "tsc" || current == "kvm-clock" || current == "hyperv_clocksource_tsc_page") {
+    // Clock sources readable without a system call: vdso(7). Every arm64 machine has the last one.
+    if (current == "tsc" || current == "kvm-clock" || current == "hyperv_clocksource_tsc_page" ||
+        current == "arch_sys_counter") {
         return {"clock", Verdict::good, current + ": read without a system call", ""};
     }
-    const bool available =
-        (" " + first_line(folder + "/available_clocksource") + " ").find(" tsc ") != std::string::npos;
+    const std::string offered = " " + first_line(folder + "/available_clocksource") + " ";
+    const std::string best = offered.find(" arch_sys_counter ") != std::string::npos ? "arch_sys_counter" : "tsc";
     return {"clock", Verdict::slows,
-            fmt::format("the kernel's clock is '{}', not tsc: reading it is a system call", current),
-            available ? "echo tsc >/sys/devices/system/clocksource/clocksource0/current_clocksource"
-                      : "boot with the kernel parameter tsc=reliable, if the machine's TSC is stable"};
+            fmt::format("the kernel's clock is '{}', not {}: reading it is a system call", current, best),
+            offered.find(" " + best + " ") != std::string::npos
+                ? "echo " + best + " >/sys/devices/system/clocksource/clocksource0/current_clocksource"
+                : "boot with the kernel parameter tsc=reliable, if the machine's TSC is stable"};
 }
 
 Finding check_cores(const std::string& root, std::optional<int> pinned, const std::vector<int>& allowed) {

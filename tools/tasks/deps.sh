@@ -11,6 +11,7 @@ source "$(dirname "${BASH_SOURCE[0]}")/deps_upstream.sh"
 # Without dpkg-dev, meson installs into lib64, where neither the loader nor CMake looks on Debian.
 deps_to_compile_tests="libgtest-dev libgmock-dev librapidcheck-dev libbenchmark-dev libasio-dev valgrind"
 deps_of_transports="libacl1-dev libenet-dev libfabric-dev libiceoryx-posh-dev libucx-dev libzmq3-dev"
+deps_only_on_x86="libipsec-mb-dev qemu-system-x86 qemu-user-static g++-aarch64-linux-gnu"
 declare -gA deps=(
     [build]="g++ meson ninja-build pkg-config python3 libdpdk-dev libtbb-dev libtomlplusplus-dev libcli11-dev
              libspdlog-dev libfmt-dev nlohmann-json3-dev libcurl4-openssl-dev libssl-dev libipsec-mb-dev
@@ -22,7 +23,7 @@ declare -gA deps=(
             python3-numpy python3-zmq e2fsprogs xfsprogs prometheus"
     [ci]="git doxygen default-jdk-headless rustc cargo rustfmt rust-clippy"
     [all]="qemu-system-x86 debootstrap debhelper build-essential git patchelf python3-venv doxygen btrfs-progs
-           default-jdk-headless maven rustc cargo rust-clippy librust-tokio-dev"
+           default-jdk-headless maven rustc cargo rust-clippy librust-tokio-dev qemu-user-static g++-aarch64-linux-gnu"
     [check]="$deps_to_compile_tests ccache mold"
     [fuzz]="$deps_to_compile_tests clang-N libclang-rt-N-dev llvm-N mold"
     [lint]="$deps_to_compile_tests git shellcheck flake8 mypy default-jdk-headless
@@ -68,10 +69,16 @@ clang_version() {
 }
 
 # deps_entries GROUP…: prints the groups' entries, each once. Lint wants clang 14 and no other, so Debian 13 gets none.
+# BOWLINE_DEPS_PROCESSOR names another processor than this machine's.
 deps_entries() {
     local group entry system
     system=$(deps_system)
     local -A seen=()
+    if [[ ${BOWLINE_DEPS_PROCESSOR:-$HOSTTYPE} != x86_64 ]]; then
+        for entry in $deps_only_on_x86; do
+            seen[$entry]=yes
+        done
+    fi
     for group in "$@"; do
         if [[ -z ${deps[$group]:-} ]]; then
             printf 'tools/tasks/deps.sh: no group of packages "%s" (known: %s)\n' "$group" "${!deps[*]}" >&2

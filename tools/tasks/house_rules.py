@@ -18,6 +18,7 @@ from source_graph import HEADERS, SOURCES, our_files
 # The folders that each layer may include besides its own. `bowline/` is the public API.
 LAYERS = {
     "include/": ("bowline/",),
+    "processor/": (),
     "os/": ("bowline/result.hpp",),
     "protocol/": (),
     "dataplane/": ("protocol/", "os/", "bowline/result.hpp"),
@@ -36,7 +37,6 @@ PURE = ("protocol/", "journal/", "control/", "topics/", "poll/", "dataplane/bond
 IMPURE_FILES = ("journal/posix_", "protocol/check.cpp")
 # The headers outside the C++ standard library that pure code may include.
 PURE_LIBRARIES = {
-    "protocol/": ("emmintrin.h",),
     "protocol/wire/address.cpp": ("arpa/inet.h",),  # only converts addresses to and from text
     "protocol/security/": ("openssl/", "intel-ipsec-mb.h"),
     "journal/": ("fmt/", "isa-l/"),
@@ -44,7 +44,7 @@ PURE_LIBRARIES = {
     "topics/": ("fmt/",),
 }
 IMPURE_HEADERS = {"chrono", "csignal", "ctime", "filesystem", "fstream", "future", "iostream", "random", "thread"}
-IMPURE_NAMES = (r"\b(?:os::\w+|std::(?:chrono|filesystem|j?thread|this_thread|random_device)\b|\w*rdtsc\b|RAND_\w+"
+IMPURE_NAMES = (r"\b(?:os::\w+|std::(?:chrono|filesystem|j?thread|this_thread|random_device)\b|processor::read_\w+|RAND_\w+"
                 r"|(?:s?rand|getenv|fopen|f?printf|f?puts|clock_gettime|syscall|fmt::print)(?=\())")
 ENGINE_STATE_USERS = ("engine/state.", "engine/api/", "engine/c/", "engine/compat/", "engine/lifecycle/",
                       "engine/topics/topics.", "engine/topics/topics_poller.", "engine/topics/publishers.",
@@ -96,6 +96,8 @@ def line_of(found: re.Match[str]) -> int:
 def layers(tree: Tree) -> Iterator[str]:
     ours = (*PRODUCT, "bowline/", "bench/", "tests/")
     for layer, lower in LAYERS.items():
+        if layer not in ("include/", "processor/", "examples/", "packaging/"):
+            lower = (*lower, "processor/")
         for path in tree.files(layer):
             for name in tree.includes(path):
                 if name.startswith(ours) and not name.startswith((layer, *lower)):
@@ -114,6 +116,14 @@ def purity(tree: Tree) -> Iterator[str]:
         for name in tree.includes(path, "<"):
             if name in IMPURE_HEADERS or ("." in name and not name.startswith(allowed)):
                 yield f"{path}: includes {name}: {advice}"
+
+
+def processors(tree: Tree) -> Iterator[str]:
+    advice = "put what is specific to a processor into processor/, with a portable version"
+    paths = tree.files(*PRODUCT, "bench/", without=("processor/",))
+    yield from tree.forbid(paths, r"\b(?:__builtin_ia32_\w+|__builtin_frame_address|_mm\d*_\w+|__x86_64__|__aarch64__)",
+                           advice)
+    yield from tree.forbid_includes(paths, r"(?:\w+intrin|arm_\w+|cpuid)\.h", advice)
 
 
 def worker_takes_no_lock(tree: Tree) -> Iterator[str]:
@@ -262,7 +272,8 @@ def python_has_no_import_cycles(tree: Tree) -> Iterator[str]:
         yield f"python/bowline/: {' imports '.join(reversed(cycle.args[1]))}: remove one of these imports"
 
 
-RULES = (layers, purity, worker_takes_no_lock, worker_has_no_virtual_functions, engine_state, dpdk, include_style,
+RULES = (layers, purity, processors,
+         worker_takes_no_lock, worker_has_no_virtual_functions, engine_state, dpdk, include_style,
          expensive_templates, assertions, lint_exemptions, sizes, folders_are_described, scenarios_are_described,
          python_has_no_import_cycles, class_sizes, checks_need_their_input, one_poll)
 

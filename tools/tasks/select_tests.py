@@ -32,6 +32,7 @@ def is_selected(test: Test, options: argparse.Namespace) -> bool:
     return (not kinds_of(test).isdisjoint(options.suites)
             and options.speed in ("any", "slow" if "slow" in suites else "quick")
             and options.cores in ("any", "shared" if test["is_parallel"] else "own")
+            and (options.scripts in (None, *suites) or pathlib.Path(test["cmd"][0]).is_relative_to(options.folder))
             and (options.also is None or options.also in suites))
 
 
@@ -47,6 +48,7 @@ def main() -> None:
     parser.add_argument("--speed", choices=["quick", "slow", "any"], default="any")
     parser.add_argument("--cores", choices=["own", "shared", "any"], default="any")
     parser.add_argument("--also", metavar="SUITE", help="a suite that they must be in as well")
+    parser.add_argument("--scripts", metavar="SUITE", help="outside this suite, take only compiled programs")
     parser.add_argument("--targets", action="store_true")
     options = parser.parse_args()
     tests = introspect(options.folder, "tests")

@@ -9,7 +9,8 @@ source tools/tasks/background.sh
 source tools/tasks/build.sh
 source tools/tasks/hugepages.sh
 
-readonly hugepages_wanted=512 stage=tools/tasks/stage.sh other=tools/tasks/other_debian.sh
+readonly hugepages_wanted=512 stage=tools/tasks/stage.sh
+declare -rA script_of=([arm64]=tools/tasks/arm64.sh [debian]=tools/tasks/other_debian.sh) # instead of stage.sh
 readonly results=build-results
 declare -rA tiers_of=([--quick]=quick [--ci]=ci [--slow]='ci all' [--all]='quick ci all')
 declare -A tier_of=() folder_of=() tests_of=()
@@ -84,9 +85,8 @@ borrow_hugepages() {
 
 # start_step JOB build|run STAGE CONDITIONS…: a step of stage.sh, as a job.
 start_step() {
-    local script=$stage tests reports=()
+    local script=${script_of[$3]:-$stage} tests reports=()
     read -ra tests <<<"${tests_of[$3]}"
-    [[ $3 != debian ]] || script=$other
     [[ $2 != run ]] || reports=("$results/$3")
     start_job "$1" "$script" "$2" "${folder_of[$3]}" "${reports[@]}" "${tests[@]}" "${@:4}"
 }
@@ -109,7 +109,7 @@ clean_up() {
     trap '' INT TERM
     end_jobs
     hugepages_restore
-    give_back build build-{test,asan,asan-full,tsan,small,results} python/bowline/__pycache__
+    give_back build build-{test,asan,asan-full,tsan,small,arm64{,-root,-small},results} python/bowline/__pycache__
 }
 
 read_arguments "$@"
@@ -125,8 +125,8 @@ for name in "${stages[@]}"; do
     fi
 done
 for name in "${stages[@]}"; do
-    if [[ $name == debian ]] && ! reason=$("$other" can); then
-        leave_out "debian: $reason"
+    if [[ -n ${script_of[$name]:-} ]] && ! reason=$("${script_of[$name]}" can); then
+        leave_out "$name: $reason"
         continue
     fi
     rm -rf "${results:?}/$name"

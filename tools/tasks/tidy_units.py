@@ -20,7 +20,7 @@ WORKERS = "workers-unity.cpp"
 # Sources that scripts compile: a shell command that prints the flags of each.
 UNBUILT = {
     "dataplane/dpdk/xdp/xdp_program.bpf.c":
-        "echo --target=bpf -ffreestanding -idirafter /usr/include/x86_64-linux-gnu",
+        "echo --target=bpf -ffreestanding -idirafter /usr/include/$(uname -m)-linux-gnu",
     "tests/e2e/helpers/faulty_machine.c": "echo -fPIC",
     "tests/e2e/devices/moody_card.c": "pkg-config --cflags libdpdk | sed 's/-I/-isystem /g'",
     "tests/e2e/devices/odd_driver.c": "echo -fPIC",

@@ -5,6 +5,7 @@
 #include <optional>
 #include <span>
 
+#include "processor/processor.hpp"
 #include "protocol/check.hpp"
 #include "protocol/topics/notices.hpp"
 #include "topics/publish/activity.hpp"
@@ -55,7 +56,7 @@ public:
                                std::int64_t stamp) {
         const RecordWord word = topic.word_for(size, key.has_value());
         const std::uint64_t number = topic.writer.next_number();
-        dataplane::prefetch_record_for_writing(topic.writer.next_record());
+        processor::prefetch_record_for_writing(topic.writer.next_record());
         protocol::wire::store_le32(record, word.value);
         std::byte* end = record + word.message_offset() + size;
         if (topic.is_stamped) {

@@ -9,7 +9,7 @@
 #include <span>
 #include <vector>
 
-#include "dataplane/prefetch_for_writing.hpp"
+#include "processor/processor.hpp"
 #include "topics/common/context.hpp"
 #include "topics/subscribe/feed_table.hpp"
 
@@ -62,7 +62,7 @@ public:
     [[nodiscard]] bool take_lone(std::span<std::byte> buffer, Take&& take);
     /// Starts to fetch the record that take_lone() has last waited for, so that it crosses between the cores while the
     /// poll is busy. One that finds nothing takes about as long as that, so it calls this several times.
-    void prefetch_awaited() const { dataplane::prefetch_record(awaited_); }
+    void prefetch_awaited() const { processor::prefetch_record(awaited_); }
     void check_invariants() const;
 
 private:

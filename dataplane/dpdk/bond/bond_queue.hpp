@@ -12,6 +12,7 @@
 #include "dataplane/bond/settings.hpp"
 #include "dataplane/dpdk/device.hpp"
 #include "dataplane/spsc_ring.hpp"
+#include "processor/processor.hpp"
 
 struct rte_mbuf;
 
@@ -22,7 +23,7 @@ struct BondState {
     static constexpr std::size_t kPortWords = 1024;
 
     // From the keeper.
-    alignas(64) std::atomic<bond::Member> active{0};
+    alignas(processor::kLineBytesMax) std::atomic<bond::Member> active{0};
     std::array<std::atomic<std::uint64_t>, bond::kMembers> macs{};  ///< the bytes, in the order of memory
     std::array<std::atomic<bool>, bond::kMembers> has_link{};
     std::array<std::atomic<bool>, bond::kMembers> is_at_home{};  ///< see bond::Monitor
@@ -31,7 +32,7 @@ struct BondState {
     bond::CopyFilter copies;
     /// A bit for each UDP port whose multicast goes through `copies`.
     std::array<std::atomic<std::uint64_t>, kPortWords> filtered_ports{};
-    alignas(64) std::atomic<std::uint32_t> now_ms{0};
+    alignas(processor::kLineBytesMax) std::atomic<std::uint32_t> now_ms{0};
 
     // From the workers.
     std::array<std::atomic<bool>, bond::kMembers> has_heard_beacon{};
@@ -42,7 +43,7 @@ struct BondState {
 /// when the members change roles.
 ///
 /// Thread: that worker, except for the keeper's ends of the rings.
-class alignas(64) BondQueue {
+class alignas(processor::kLineBytesMax) BondQueue {
 public:
     struct Member {
         std::uint16_t port_id;

@@ -7,6 +7,7 @@
 
 #include "dataplane/dpdk/cards/card_clock.hpp"
 #include "dataplane/dpdk/queue_hooks.hpp"
+#include "processor/processor.hpp"
 
 namespace bowline::dataplane::dpdk {
 
@@ -53,7 +54,7 @@ private:
     unsigned implausible_periods_ = 0;  ///< in a row, between comparisons
 
     // The line, under a sequence lock. A worker does not wait for it: its burst goes without timestamps.
-    alignas(64) std::atomic<std::uint32_t> sequence_{0};
+    alignas(processor::kLineBytesMax) std::atomic<std::uint32_t> sequence_{0};
     std::atomic<std::uint64_t> origin_ticks_{0};
     std::atomic<std::int64_t> origin_ns_{0};
     std::atomic<double> ns_per_tick_{0};
@@ -63,7 +64,7 @@ private:
     std::atomic<bool> has_implausible_{false};
 
     // Written by the first worker.
-    alignas(64) std::atomic<std::int64_t> arrival_ns_{0};
+    alignas(processor::kLineBytesMax) std::atomic<std::int64_t> arrival_ns_{0};
     std::int64_t polls_ns_[2] = {};  ///< the last two, if they were empty
     ClockPair sighted_;
 };

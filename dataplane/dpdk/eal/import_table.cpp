@@ -13,6 +13,8 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "processor/processor.hpp"
+
 namespace bowline::dataplane::dpdk {
 namespace {
 
@@ -31,8 +33,7 @@ public:
         bool done = true;
         for (const auto& [where, bytes] : {std::pair(DT_JMPREL, DT_PLTRELSZ), std::pair(DT_RELA, DT_RELASZ)}) {
             for (const Elf64_Rela& import : std::span(table<Elf64_Rela>(where), entry(bytes) / sizeof(Elf64_Rela))) {
-                const auto type = ELF64_R_TYPE(import.r_info);
-                if (type != R_X86_64_JUMP_SLOT && type != R_X86_64_GLOB_DAT) {
+                if (!processor::is_import_relocation(ELF64_R_TYPE(import.r_info))) {
                     continue;
                 }
                 const std::string_view name = names + symbols[ELF64_R_SYM(import.r_info)].st_name;

@@ -236,7 +236,7 @@ Redirection replace(const char* symbol, Function* replacement) {
 }  // namespace
 
 bool redirect_dpdk_calls() {
-    // On x86-64 a function and its variant with 64 in the name are the same.
+    // On a 64-bit system a function and its variant with 64 in the name are the same.
     static const std::array redirections = {
         replace("open", guest_open),
         replace("open64", guest_open),

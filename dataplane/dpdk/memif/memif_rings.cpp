@@ -10,9 +10,9 @@
 
 #include <rte_ethdev.h>
 
-#include "dataplane/prefetch_for_writing.hpp"
 #include "dataplane/touch.hpp"
 #include "os/text_file.hpp"
+#include "processor/processor.hpp"
 
 namespace bowline::dataplane::dpdk {
 
@@ -30,7 +30,7 @@ struct MemifRings::Ring {
     std::uint32_t cookie;
     std::uint16_t flags;
     std::uint16_t head;
-    alignas(64) std::uint16_t tail;  ///< in an empty ring of either direction, the next slot
+    alignas(RTE_CACHE_LINE_SIZE) std::uint16_t tail;  ///< in an empty ring of either direction, the next slot
 };
 
 namespace {
@@ -108,8 +108,8 @@ const std::byte* MemifRings::next_buffer(Ring* ring) const {
 void MemifRings::touch_next() const {
     if (const std::byte* const buffer = next_to_transmit()) {
         touch(buffer, kShortFrameBytes);
-        for (std::size_t at = 0; at < kShortFrameBytes; at += RTE_CACHE_LINE_SIZE) {
-            prefetch_for_writing(buffer + at);
+        for (std::size_t at = 0; at < kShortFrameBytes; at += processor::kLineBytesMin) {
+            processor::prefetch_for_writing(buffer + at);
         }
     }
     if (const std::byte* const buffer = next_to_receive()) {

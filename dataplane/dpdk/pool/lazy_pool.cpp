@@ -39,8 +39,9 @@ public:
 
     /// False if there is no address space.
     bool open(const rte_mempool* pool, std::size_t dpdk_bytes) {
+        constexpr std::size_t kLine = RTE_CACHE_LINE_SIZE;
         // An odd number of lines, so that the packets' headers spread over the cache's sets.
-        stride_ = ((pool->header_size + pool->elt_size + 63) / 64 | 1U) * std::size_t{64};
+        stride_ = ((pool->header_size + pool->elt_size + kLine - 1) / kLine | 1U) * kLine;
         const std::size_t wanted = std::min<std::size_t>(dpdk_bytes / stride_, pool->size);
         in_dpdk_ = static_cast<std::byte*>(rte_malloc(kLazyOps, wanted * stride_, RTE_CACHE_LINE_SIZE));
         packets_in_dpdk_ = in_dpdk_ != nullptr ? wanted : 0;

@@ -13,7 +13,7 @@ xdp_object = custom_target('xdp-object',
   # libbpf learns the tables from the debug information.
   command: [bpf_clang, '--target=bpf', '-mcpu=v2', '-O2', '-g', '-Wall', '-Wextra', '-ffreestanding', '-fno-stack-protector',
     '-fdebug-compilation-dir=.', '-idirafter', libbpf.get_variable('includedir'),
-    '-idirafter', '/usr/include/x86_64-linux-gnu', '-c', '@INPUT@', '-o', '@OUTPUT@'])
+    '-idirafter', '/usr/include/' + build_machine.cpu_family() + '-linux-gnu', '-c', '@INPUT@', '-o', '@OUTPUT@'])
 xdp_array = custom_target('xdp-array',
   input: xdp_object,
   output: 'xdp_object.c',

@@ -11,6 +11,7 @@
 #include "dataplane/port.hpp"
 #include "dataplane/transport.hpp"
 #include "os/descriptor.hpp"
+#include "processor/processor.hpp"
 
 namespace bowline::dataplane::dpdk {
 
@@ -18,7 +19,7 @@ namespace bowline::dataplane::dpdk {
 /// The rings are libxdp's, but not their set-up: see docs/adr/0033-af-xdp-shares-its-interface.md.
 ///
 /// Thread: receive() and send() on one worker, add_to() on any, and the rest on the device's.
-class alignas(64) XdpSocket {
+class alignas(processor::kLineBytesMax) XdpSocket {
 public:
     explicit XdpSocket(XdpMemory& memory) : memory_(memory) {}
     ~XdpSocket();
@@ -73,7 +74,7 @@ private:
 };
 
 /// A worker's sockets. It receives from all of them in turn, and sends through the first.
-class alignas(64) XdpQueuePair {
+class alignas(processor::kLineBytesMax) XdpQueuePair {
 public:
     void add(XdpSocket& socket) { sockets_.push_back(&socket); }
     /// See use_own_bursts(). `pairs` points to objects of this class.

@@ -4,6 +4,8 @@
 
 #include <gtest/gtest.h>
 
+#include "os/pages.hpp"
+
 namespace bowline::dataplane::dpdk {
 namespace {
 
@@ -27,7 +29,8 @@ TEST(DeviceSpec, AfPacketGetsRingsThatTheKernelAndTheDriverBothTake) {
     DriverNeeds jumbo;
     jumbo.frame_bytes = 9018;
     jumbo.descriptors = 1024;
-    EXPECT_EQ(spec.driver_args(jumbo), "iface=veth0,blocksz=294912,framesz=9216,framecnt=1024,qpairs=1,qdisc_bypass=1");
+    EXPECT_EQ(spec.driver_args(jumbo), "iface=veth0,blocksz=" + std::to_string(72 * os::page_bytes()) +
+                                           ",framesz=9216,framecnt=1024,qpairs=1,qdisc_bypass=1");
 }
 
 TEST(DeviceSpec, DriversThatMustBeToldMakeAQueuePairForEachWorker) {

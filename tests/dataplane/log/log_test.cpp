@@ -16,6 +16,7 @@
 #include "dataplane/log/layout.hpp"
 #include "dataplane/log/reader.hpp"
 #include "dataplane/log/writer.hpp"
+#include "os/pages.hpp"
 #include "protocol/random.hpp"
 
 namespace bowline::dataplane {
@@ -79,12 +80,12 @@ protected:
         std::uint32_t count = 0;
         writer.return_pages([&](std::byte* start, std::size_t bytes) {
             std::memset(start, 0, bytes);
-            ++count;
+            count += static_cast<std::uint32_t>(bytes / kSegmentBytes);
         });
         return count;
     }
 
-    struct alignas(kRecordAlignment) Memory : std::array<std::byte, kLogBytes> {};
+    struct alignas(65'536) Memory : std::array<std::byte, kLogBytes> {};
     std::unique_ptr<Memory> storage = std::make_unique<Memory>();
     std::byte* memory = storage->data();
     LogWriter writer;
@@ -206,6 +207,30 @@ TEST_F(Log, TrimGivesUpWhatHasNotBeenUsedSinceTheLastTime) {
     EXPECT_EQ(fill(), 9U);
     catch_up();
 }
+
+class LogOnPages : public Log, public testing::WithParamInterface<std::pair<std::size_t, std::size_t>> {};
+
+TEST_P(LogOnPages, OnlyThePagesWithinUnusedSegmentsAreReturned) {
+    const std::size_t page_bytes = GetParam().first << 10U;
+    budget = 20;
+    ASSERT_EQ(fill(), 22U);
+    catch_up();
+    writer.trim(budget);
+    writer.trim(budget);
+    ASSERT_TRUE(append(100) && append(kLongest));  // in the segments 21 and 0, so the 400 KiB between them are unused
+    std::size_t returned = 0;
+    writer.return_pages([&](std::byte* start, std::size_t bytes) {
+        const std::span<std::byte> pages = os::whole_pages({start, bytes}, page_bytes);
+        EXPECT_EQ(static_cast<std::size_t>(pages.data() - memory) % page_bytes, 0U);
+        std::memset(pages.data(), 0, pages.size());
+        returned += pages.size();
+    });
+    EXPECT_EQ(returned, GetParam().second << 10U);
+    catch_up();
+}
+
+INSTANTIATE_TEST_SUITE_P(KiB, LogOnPages,
+                         testing::Values(std::pair(4U, 400U), std::pair(16U, 384U), std::pair(64U, 320U)));
 
 TEST_F(Log, ASegmentIsEitherTakenBackOrReturnedNeverBoth) {
     budget = 2;

@@ -101,7 +101,7 @@ class Hooks(Everything):
         with open(process / "mem", "rb", buffering=0) as memory:
             for name in self.LIBRARIES + (("libpcap",) if "libpcap" in paths else ()):  # a driver loads it
                 table = subprocess.check_output(["readelf", "--relocs", "--wide", paths[name]], text=True)
-                slots = re.findall(r"^(\w+) +\w+ R_X86_64_(?:JUMP_SLOT|GLOB_DAT) .*@GLIBC_", table, re.M)
+                slots = re.findall(r"^(\w+) +\w+ R_(?:X86_64|AARCH64)_(?:JUMP_SLOT|GLOB_DAT) .*@GLIBC_", table, re.M)
                 self.assertTrue(slots, name)
                 for slot in slots:
                     memory.seek(files[paths[name]].start + int(slot, 16))

@@ -33,7 +33,7 @@ version=$("$BOWLINE" version | sed -n 's/^bowline //p')
 contains() {
     local package=$1 path
     shift
-    dpkg-deb --contents "$work/${package}_${version}_amd64.deb" | awk '{ print $6 }' >"$work/$package.list"
+    dpkg-deb --contents "$work/${package}_${version}_$(dpkg --print-architecture).deb" | awk '{ print $6 }' >"$work/$package.list"
     for path in "$@"; do
         grep -qx "\./$path" "$work/$package.list" || fail "the package $package lacks $path"
     done

@@ -51,6 +51,7 @@ TEST(Spelling, NamesAndPathsKeepTheirCase) {
         EXPECT_EQ(stored_value(setting, "None"), "None");
     }
     EXPECT_EQ(stored_value("control_socket", "./None"), "./None");
+    EXPECT_FALSE(Config().set("control_socket", "./\xC3\xA4")) << "whether or not char is signed";
     EXPECT_EQ(stored_value("etcd", "HTTPS://A:1, Http://B:2"), "https://A:1,http://B:2");
 }
 

@@ -24,9 +24,9 @@
 #include <poll.h>
 #include <sys/mman.h>
 #include <unistd.h>
-#include <x86intrin.h>
 
 #include "bowline/bowline.hpp"
+#include "processor/processor.hpp"
 #include "tests/engine/steady/stall_counter.hpp"
 
 namespace bowline::tests {
@@ -56,10 +56,10 @@ struct Header {
 /// The steady clock may be a system call.
 double ticks_per_second() {
     const auto begin = std::chrono::steady_clock::now();
-    const std::uint64_t first = __rdtsc();
+    const std::uint64_t first = processor::read_counter();
     while (std::chrono::steady_clock::now() - begin < std::chrono::milliseconds(5)) {
     }
-    return static_cast<double>(__rdtsc() - first) /
+    return static_cast<double>(processor::read_counter() - first) /
            std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
 }
 
@@ -87,11 +87,12 @@ public:
         lasts_ = 0;
         std::size_t lasts_sent = 0;
         StallCounter::begin(prefaults_);
-        for (std::uint64_t due = __rdtsc(); lasts_ != ways;) {
+        for (std::uint64_t due = processor::read_counter(); lasts_ != ways;) {
             if (counts_system_calls_) {
                 StallCounter::count_system_calls();
             }
-            while (is_sender_ && lasts_sent != ways && sent_ - received_ < in_flight && __rdtsc() >= due) {
+            while (is_sender_ && lasts_sent != ways && sent_ - received_ < in_flight &&
+                   processor::read_counter() >= due) {
                 const bool is_last = lasts_sent != 0 || (sent_ - sent_before >= count && goes_on_ == 0);
                 if (!send_next(is_last)) {
                     break;

@@ -14,9 +14,9 @@
 #include <vector>
 
 #include <unistd.h>
-#include <x86intrin.h>
 
 #include "bowline/bowline.hpp"
+#include "processor/processor.hpp"
 #include "tests/engine/steady/stall_counter.hpp"
 
 namespace bowline::tests {
@@ -78,16 +78,16 @@ bool meets_no_stall(const std::string& folder, bool is_in_memory) {
     }
     // Each replica opens its logs, and hears the first heartbeats. The steady clock may be a system call, so this also
     // measures the time in ticks.
-    const std::uint64_t begin = __rdtsc();
+    const std::uint64_t begin = processor::read_counter();
     for (const auto end = std::chrono::steady_clock::now() + std::chrono::milliseconds(1500);
          std::chrono::steady_clock::now() < end;) {
         turn();
     }
-    const std::uint64_t end = __rdtsc() + 2 * (__rdtsc() - begin);
+    const std::uint64_t end = processor::read_counter() + 2 * (processor::read_counter() - begin);
     const std::uint64_t received_before = received;
     const long moved_before = pages_moved();
     StallCounter::begin(true);
-    while (__rdtsc() < end) {
+    while (processor::read_counter() < end) {
         StallCounter::count_system_calls();
         turn();
     }

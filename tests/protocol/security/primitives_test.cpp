@@ -54,9 +54,9 @@ TEST(Primitives, HkdfAgreesWithRfc5869) {
 }
 
 // Test cases 16 and 13 of McGrew and Viega, The Galois/Counter Mode of Operation.
-TEST(Primitives, AesGcmAgreesWithItsSpecification) {
-    const AesGcm& cipher = AesGcm::get();
-    AesGcm::Key key;
+template <typename Cipher>
+void expect_published_answers(const Cipher& cipher) {
+    typename Cipher::Key key;
     cipher.expand(secret("feffe9928665731c6d6a8f9467308308feffe9928665731c6d6a8f9467308308").bytes, key);
     const Octets nonce = hex("cafebabefacedbaddecaf888");
     const Octets associated = hex("feedfacedeadbeeffeedfacedeadbeefabaddad2");
@@ -70,12 +70,25 @@ TEST(Primitives, AesGcmAgreesWithItsSpecification) {
               "522dc1f099567d07f47f37a32a84427d643a8cdcbfe5c0c97598a2bd2555d1aa"
               "8cb08e48590dbb3da7b08b1056828838c5f61e6393ba7a0abcc9f662");
     EXPECT_EQ(to_hex(tag), "76fc6ece0f4e1768cddf8853bb2d551b");
+    Octets refused(text.size());
+    EXPECT_FALSE(cipher.decrypt(key, nonce.data(), {}, text, refused.data(), tag.data()));
+    for (std::byte& byte : tag) {
+        byte ^= std::byte{1};
+        EXPECT_FALSE(cipher.decrypt(key, nonce.data(), associated, text, refused.data(), tag.data()));
+        byte ^= std::byte{1};
+    }
     EXPECT_TRUE(cipher.decrypt(key, nonce.data(), associated, text, text.data(), tag.data()));
     EXPECT_EQ(text, plain);
 
     cipher.expand({}, key);
     cipher.encrypt(key, Octets(AesGcm::kNonceBytes).data(), {}, {}, nullptr, tag.data());
     EXPECT_EQ(to_hex(tag), "530f8afbc74536b9a963b4f1c4cb738b");
+}
+
+TEST(Primitives, AesGcmAgreesWithItsSpecification) {
+    expect_published_answers(AesGcm::get());
+    expect_published_answers(OpensslGcm::get());
+    expect_published_answers(OpensslGcm(OpensslGcm::get()));
 }
 
 // The vector for Noise_KK_25519_AESGCM_SHA256 of Cacophony (github.com/haskell-cryptography/cacophony,

@@ -79,6 +79,10 @@ TEST(MachineChecks, AClockThatIsASystemCallSlows) {
     EXPECT_NE(check_clock_source(machine.root()).mend.find("tsc=reliable"), std::string::npos);
     machine.write(folder + "available_clocksource", "tsc hpet acpi_pm");
     EXPECT_EQ(check_clock_source(machine.root()).mend.find("echo tsc >/sys/"), 0U);
+    machine.write(folder + "available_clocksource", "arch_sys_counter jiffies");
+    EXPECT_EQ(check_clock_source(machine.root()).mend.find("echo arch_sys_counter >/sys/"), 0U);
+    machine.write(folder + "current_clocksource", "arch_sys_counter");
+    EXPECT_EQ(check_clock_source(machine.root()).verdict, Verdict::good);
 }
 
 TEST(MachineChecks, APollingThreadWantsAnIsolatedCore) {

@@ -1,0 +1,7 @@
+#!/usr/bin/env bash
+# The library as g++ has compiled it for arm64, without DPDK.
+set -euo pipefail
+cd "$(dirname "$0")/../../build-arm64-small/tests"
+os/os-tests --gtest_filter='Processor.*'
+engine/c-api-test
+engine/c-topic-test
