@@ -20,7 +20,7 @@ namespace bowline::sim {
 /// One machine's file system, in memory and determined by its seed. In a power cut each sector that is not synced keeps
 /// any one of the contents that it has had since, and each change of a name whose folder is not synced may be lost: so
 /// writes are torn, lost and reordered. Paths are absolute, and "/" exists. It must outlive its files and locks.
-class SimDisk final : public journal::Disk {
+class SimDisk : public journal::Disk {
 public:
     enum class Crash : std::uint8_t {
         kill,       ///< the processes end; the cache stays, and stays unsynced
@@ -34,6 +34,11 @@ public:
     /// Crashes in the midst of a change (a write, a sync, a new name...), after `changes` more have succeeded. All
     /// calls then fail until restart().
     void crash_after(std::uint64_t changes, Crash how);
+    /// Crashes now, and stays down likewise.
+    void shut_down(Crash how) {
+        crash(how);
+        is_down_ = true;
+    }
     [[nodiscard]] bool is_down() const { return is_down_; }
     /// Also calls off a crash that has not happened.
     void restart();
