@@ -5,6 +5,7 @@
 #include <sys/eventfd.h>
 
 #include "os/descriptor.hpp"
+#include "processor/processor.hpp"
 
 namespace bowline::engine {
 
@@ -45,7 +46,7 @@ public:
     void note_room() { room_.store(true, std::memory_order_relaxed); }
 
 private:
-    alignas(64) std::atomic<bool> armed_{false};
+    alignas(processor::kLineBytesMax) std::atomic<bool> armed_{false};
     std::atomic<bool> room_{false};
     os::Descriptor fd_;
 };

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstdint>
 
+#include "processor/processor.hpp"
 #include "protocol/time.hpp"
 
 namespace bowline::engine {
@@ -16,7 +17,8 @@ class FutexAlarm {
 public:
     // — sleeper —
     void arm() { state_.exchange(kArmed, std::memory_order_seq_cst); }
-    void disarm() { state_.store(kDisarmed, std::memory_order_relaxed); }
+    /// A plain store would keep the next arm() from synchronizing with an earlier ring().
+    void disarm() { state_.exchange(kDisarmed, std::memory_order_relaxed); }
     /// Sleeps until ring() or for `most`, whichever comes first.
     void sleep(protocol::Duration most) {
         wait(most);
@@ -33,7 +35,7 @@ private:
     static constexpr std::uint32_t kDisarmed = 0;
     static constexpr std::uint32_t kArmed = 1;
     static constexpr std::uint32_t kSleeping = 2;  ///< and armed
-    alignas(64) std::atomic<std::uint32_t> state_{kDisarmed};
+    alignas(processor::kLineBytesMax) std::atomic<std::uint32_t> state_{kDisarmed};
 };
 
 }  // namespace bowline::engine
