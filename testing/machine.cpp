@@ -150,17 +150,10 @@ void Machine::plan() {
         }
         next = std::min({next, round_.due, round_.heeds_work ? timer_ : Time::never()});
     }
-    if (next = std::max(next, scheduler_.now()); next < planned_) {
-        planned_ = next;
-        scheduler_.wake_at(next, number_);
-    }
+    scheduler_.wake_at(std::max(next, scheduler_.now()), number_);
 }
 
 void Machine::wake() {
-    if (planned_ > scheduler_.now()) {
-        return;  // an earlier call has replaced this one
-    }
-    planned_ = Time::never();
     if (state_ == State::running) {
         const Scoped current(scheduler_.current, this);
         tasks_.run(scheduler_.now());

@@ -119,8 +119,7 @@ private:
     simulated::Device* device_ = nullptr;
     Tasks tasks_{scheduler_};
     Round round_;
-    Time timer_ = Time::never();    ///< the engine's
-    Time planned_ = Time::never();  ///< of the next wake()
+    Time timer_ = Time::never();  ///< the engine's
 };
 
 }  // namespace bowline::simulated

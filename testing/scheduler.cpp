@@ -40,6 +40,7 @@ Duration Scheduler::random_time(Duration least, Duration most) {
 
 std::uint32_t Scheduler::add(Machine& machine) {
     machines_.push_back(&machine);
+    wake_times_.push_back(Time::never());
     return static_cast<std::uint32_t>(machines_.size() - 1);
 }
 
@@ -57,20 +58,19 @@ void Scheduler::plan_all() {
 bool Scheduler::run(Time end, const std::function<bool()>& is_done) {
     plan_all();
     while (!is_done()) {
-        if (clock_.next() > end) {
+        const auto first = std::ranges::min_element(wake_times_);
+        const Time wake = first != wake_times_.end() ? *first : Time::never();
+        if (earlier(wake, clock_.next()) > end) {
             clock_.advance_to(std::max(end, now()));  // a program that has waited may have passed it
             return false;
         }
-        switch (const sim::Event event = clock_.pop(); event.kind) {
-            case sim::Event::Kind::frame:
-                network_.arrive(event.subject);
-                break;
-            case sim::Event::Kind::wake:
-                machines_[event.subject]->wake();
-                break;
-            case sim::Event::Kind::action:
-                actions_.extract(event.subject).mapped()();
-                break;
+        if (wake < clock_.next()) {
+            clock_.advance_to(std::exchange(*first, Time::never()));
+            machines_[static_cast<std::size_t>(first - wake_times_.begin())]->wake();
+        } else if (const sim::Event event = clock_.pop(); event.kind == sim::Event::Kind::frame) {
+            network_.arrive(event.subject);
+        } else {
+            actions_.extract(event.subject).mapped()();
         }
     }
     return true;

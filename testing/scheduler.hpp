@@ -54,7 +54,8 @@ public:
 
     /// It lasts as long as anything runs. Returns its number for wake_at().
     std::uint32_t add(Machine& machine);
-    void wake_at(Time time, std::uint32_t machine) { clock_.plan(time, sim::Event::Kind::wake, machine); }
+    /// Replaces the time of that machine's next wake(). That happens too often for the clock's queue.
+    void wake_at(Time time, std::uint32_t machine) { wake_times_[machine] = time; }
     void call_at(Time time, std::function<void()> action);
     /// Call when any machine may have been given work.
     void plan_all();
@@ -81,6 +82,7 @@ private:
     protocol::Random random_;
     sim::Network network_;
     std::vector<Machine*> machines_;
+    std::vector<Time> wake_times_;  ///< of each
     std::map<std::uint32_t, std::function<void()>> actions_;
     std::uint32_t last_action_ = 0;
     Notes notes_{200};
