@@ -35,6 +35,11 @@ private:
     T before_;
 };
 
+void shut_down(sim::SimDisk& disk, sim::SimDisk::Crash how) {
+    disk.crash_after(0, how);
+    disk.go_down();
+}
+
 }  // namespace
 
 Machine::Machine(Scheduler& scheduler, Links& links, Etcd& etcd, std::string name, NodeId id)
@@ -102,7 +107,7 @@ void Machine::crash(sim::SimDisk::Crash how) {
         disk_->crash_after(scheduler_.entropy() % 8, how);
         tasks_.run(scheduler_.now() + Duration::ms(1));
     }
-    disk_->shut_down(how);
+    shut_down(*disk_, how);
     kill_engine();
     if (before <= State::paused) {
         end_program(State::down);
@@ -195,7 +200,7 @@ void Machine::end_program(State state) {
     call(program_.end);
     state_ = state;
     disconnect();
-    disk_->shut_down(sim::SimDisk::Crash::kill);
+    shut_down(*disk_, sim::SimDisk::Crash::kill);
     kill_engine();  // if the program has kept it
 }
 

@@ -34,11 +34,8 @@ public:
     /// Crashes in the midst of a change (a write, a sync, a new name...), after `changes` more have succeeded. All
     /// calls then fail until restart().
     void crash_after(std::uint64_t changes, Crash how);
-    /// Crashes now, and stays down likewise.
-    void shut_down(Crash how) {
-        crash(how);
-        is_down_ = true;
-    }
+    /// Has that crash happen now. Returns the fault of all later calls.
+    journal::Fault go_down();
     [[nodiscard]] bool is_down() const { return is_down_; }
     /// Also calls off a crash that has not happened.
     void restart();
@@ -126,7 +123,6 @@ private:
     journal::Outcome<void> admit(bool is_change);
     /// Counts a change. True if the crash falls into it: the caller does a part of its work, and returns go_down().
     bool is_last_change();
-    journal::Fault go_down();
     void lose_cache(Inode& inode);
     /// Of a file. If it `fails`, some sectors never reach the disk.
     void write_back(Inode& inode, bool fails);

@@ -222,7 +222,7 @@ e2e_environment = [
   'EMBEDDED=' + embedded.full_path(),
   'EXAMPLES=' + meson.project_build_root() / 'examples',
 ]
-installed = [static_lib, bowline_sim] + bench_helpers + pages
+installed = [static_lib, testing_lib, bowline_sim] + bench_helpers + pages
 e2e_needs = {'bond': bowline_bench, 'xdp_sharing': bowline_bench,
   'embedded': embedded, 'examples': examples, 'guest': landlord, 'install': installed,
   'journal_orders': examples, 'market_data': examples, 'matching_engine': examples, 'positions': examples,

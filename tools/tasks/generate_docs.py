@@ -23,6 +23,7 @@ COSTS = pathlib.Path("tests/bench/costs.json")
 TUNING = pathlib.Path("docs/operate/TUNING.md")
 TUTORIAL = pathlib.Path("docs/learn/TUTORIAL.md")
 JAVA = pathlib.Path("docs/learn/JAVA.md")
+TESTING = pathlib.Path("docs/learn/TESTING_YOUR_PROGRAM.md")
 LISTING = re.compile(r"^(```(?:cpp|python|java) (\S+)\n).*?^```$", re.MULTILINE | re.DOTALL)
 
 Files = dict[pathlib.Path, str]
@@ -85,7 +86,8 @@ def costs() -> Files:
 
 
 def tutorial() -> Files:
-    return {page: with_listings(page.read_text(), pathlib.Path("examples/tutorial")) for page in (TUTORIAL, JAVA)}
+    pages = TUTORIAL, JAVA, TESTING
+    return {page: with_listings(page.read_text(), pathlib.Path("examples/tutorial")) for page in pages}
 
 
 def main() -> int:

@@ -58,10 +58,17 @@ cp hello.cpp "$work/cmake/program.cpp"
 {
     printf 'cmake_minimum_required(VERSION 3.16)\nproject(desk CXX)\n'
     snippet cmake
+    printf 'enable_language(C)\nadd_executable(world "%s")\n' "$source_root/tests/testing/c_world_test.c"
+    printf 'target_link_libraries(world bowline::testing)\n'
 } >"$work/cmake/CMakeLists.txt"
 { cmake -S "$work/cmake" -B "$work/cmake/build" "-DCMAKE_PREFIX_PATH=$installed" && cmake --build "$work/cmake/build"; } \
     >"$work/cmake.err" 2>&1 || fail "cmake failed"
 greet "$work/cmake/build/program" ./hello
+"$work/cmake/build/world" || fail "the test that links bowline::testing has failed"
+
+step "a test in a simulated world, as docs/learn/TESTING_YOUR_PROGRAM.md builds it"
+(cd tutorial && grep '^c++ ' "$source_root/docs/learn/TESTING_YOUR_PROGRAM.md" | sh -e)
+BOWLINE_SEEDS=7 LD_LIBRARY_PATH=$libraries tutorial/orders_test >&2 || fail "the guide's test has failed"
 
 step "the command, its manual pages, its completion"
 "$installed/bin/bowline" --version | grep -q '^DPDK' || fail "bowline --version does not say which DPDK it found"
