@@ -19,10 +19,10 @@ declare -gA deps=(
     [demo]="iproute2 nftables ethtool"
     [test]="$deps_to_compile_tests clang-N libclang-rt-N-dev mold iputils-ping tshark dpdk-dev curl man-db systemd
             etcd-server openssl libfaketime make cmake mypy python3-pip python3-setuptools python3-wheel
-            python3-numpy python3-zmq e2fsprogs xfsprogs prometheus"
-    [ci]="git doxygen default-jdk-headless rustc cargo rustfmt rust-clippy"
+            python3-numpy python3-pytest python3-zmq e2fsprogs xfsprogs prometheus"
+    [ci]="git doxygen default-jdk-headless junit5 rustc cargo rustfmt rust-clippy"
     [all]="qemu-system-x86 debootstrap debhelper build-essential git patchelf python3-venv doxygen btrfs-progs
-           default-jdk-headless maven rustc cargo rust-clippy librust-tokio-dev"
+           default-jdk-headless junit5 maven rustc cargo rust-clippy librust-tokio-dev"
     [check]="$deps_to_compile_tests ccache mold"
     [fuzz]="$deps_to_compile_tests clang-N libclang-rt-N-dev llvm-N mold"
     [lint]="$deps_to_compile_tests git shellcheck flake8 mypy default-jdk-headless

@@ -61,6 +61,7 @@ declare -gA upstream=(
     [python3-wheel]="module wheel - wheel"
     [python3-venv]="module ensurepip - Python's venv"
     [python3-numpy]="module numpy - NumPy"
+    [python3-pytest]="module pytest - pytest"
     [python3-zmq]="module zmq - pyzmq"
     [e2fsprogs]="command mkfs.ext4 - e2fsprogs"
     [xfsprogs]="command mkfs.xfs - xfsprogs"
@@ -94,6 +95,7 @@ declare -gA upstream=(
     [libucx-dev]="pkg-config ucx - UCX"
     [libzmq3-dev]="pkg-config libzmq - ZeroMQ"
     [default-jdk-headless]="command javac - a Java Development Kit"
+    [junit5]=debian
     [maven]="command mvn - Apache Maven"
 )
 
