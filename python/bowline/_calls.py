@@ -2,16 +2,12 @@
 
 from __future__ import annotations
 
-import itertools
-import time
 from collections.abc import Callable
 
 from ._errors import RequestFailed
 
 REQUEST_MARK, REPLY_MARK = b"\xffBLQ", b"\xffBLR"
 HEADER_BYTES = 12
-
-_ids = itertools.count(time.time_ns())  # so that a late reply to an earlier process matches nothing
 
 
 def id_in(message: bytes, mark: bytes) -> int | None:
@@ -21,9 +17,9 @@ def id_in(message: bytes, mark: bytes) -> int | None:
 
 
 class Call:
-    def __init__(self, peer: int, name: str, body: bytes) -> None:
+    def __init__(self, peer: int, name: str, call_id: int, body: bytes) -> None:
         self.peer, self.name = peer, name
-        self.id = next(_ids)
+        self.id = call_id
         self.message = REQUEST_MARK + self.id.to_bytes(8, "little") + body
         self.number = 0  # of that message, once it has been accepted
         self.reply: bytes | None = None

@@ -20,7 +20,7 @@ from functools import partial
 from operator import length_hint
 from typing import TYPE_CHECKING
 
-from ._deadline import TICK
+from ._deadline import TICK, clock
 from ._errors import CLOSED_ADVICE, Closed, Error
 from ._inbox import Found, Inbox, Parcel, has_no_events, has_topic_items, item_at, kinds_of
 from ._library import BACK_PRESSURED, EXCLUDED, LATER_FRAGMENT, UNDELIVERED, as_ns, check, library
@@ -46,6 +46,7 @@ class Lane:
     def __init__(self, kind: str, names: dict[int, str]) -> None:
         """`kind` is what the library's functions call `handle`."""
         self.library = library()
+        self.now = clock.now
         self.inbox = Inbox()
         self.names = names  # of the peers, by handle
         self.handle: c_void_p | None = None
@@ -126,7 +127,7 @@ class Lane:
         collect = self.library.bowline_engine_collect_unicast if self.holds_topics else self.collect
         check(collect(handle, inbox.batch, c_size_t(0 if self.holds_back else self._limit), self.count))
         inbox.oldest()
-        self.turned_at = time.monotonic()
+        self.turned_at = self.now()
         return not (self.holds_back or self.holds_topics)
 
     def heed_stop(self) -> None:
@@ -134,7 +135,7 @@ class Lane:
 
     def read_backlog(self) -> None:
         """Before a request: an old PEER_DOWN that has arrived since the last turn would end it."""
-        inbox, now = self.inbox, time.monotonic()
+        inbox, now = self.inbox, self.now()
         if inbox.calls.open and now - self._backlog_read_at < TICK:
             return  # a burst of requests shares one look, and so leaves in few packets
         self._backlog_read_at = now

@@ -41,6 +41,8 @@ class BatchContent(ctypes.Structure):
 SIGNATURES: dict[str, list[Any]] = {
     "last_error": [c_char_p],
     "version": [c_char_p],
+    "steady_time_ns": [c_int64],
+    "system_time_ns": [c_int64],
     "config_create": [c_int, c_void_p],
     "config_load": [c_int, c_char_p, c_void_p],
     "config_parse": [c_int, c_char_p, c_char_p, c_void_p],
@@ -189,9 +191,9 @@ SIGNATURES: dict[str, list[Any]] = {
 UNCHECKED = {"engine_collect", "engine_confirm", "group_collect", "group_confirm", "batch_take"}
 
 
-def _load(path: str) -> ctypes.CDLL:
+def load(path: str, signatures: dict[str, list[Any]]) -> ctypes.CDLL:
     loaded = ctypes.CDLL(path)
-    for name, (result, *arguments) in SIGNATURES.items():
+    for name, (result, *arguments) in signatures.items():
         function = getattr(loaded, "bowline_" + name)
         function.restype = result
         if name not in UNCHECKED:
@@ -207,7 +209,7 @@ def library() -> ctypes.CDLL:
     failures = []
     for path in paths:
         try:
-            return _load(path)
+            return load(path, SIGNATURES)
         except (OSError, AttributeError) as error:
             failures.append(f"{path} ({error})")
     raise Error(f"cannot use {' or '.join(failures)}: install a libbowline1 as new as this package, or set "
@@ -222,6 +224,16 @@ def library_path() -> str:
 def version() -> str:
     """The version of the library: "0.3.0" for that release, and "0.3.0+dev" for a build between it and the next."""
     return str(library().bowline_version().decode())
+
+
+def steady_time_ns() -> int:
+    """Like time.monotonic_ns(). On a thread that has a world of bowline.testing, it is the simulated time."""
+    return int(library().bowline_steady_time_ns())
+
+
+def system_time_ns() -> int:
+    """Like time.time_ns(). On a thread that has a world of bowline.testing, it is the simulated time."""
+    return int(library().bowline_system_time_ns())
 
 
 @functools.cache

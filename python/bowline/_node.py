@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import atexit
 import gc
+import itertools
 import os
 import sys
 import threading
@@ -19,7 +20,7 @@ from ._errors import CLOSED_ADVICE, Closed, Error
 from ._inbox import Found
 from ._keys import has_value
 from ._lane import Lane
-from ._library import as_ns, c_string, c_strings, check, new_handle
+from ._library import as_ns, c_string, c_strings, check, new_handle, system_time_ns
 from ._log import LogForwarder
 from ._positions import Reading, TopicPosition, first_unread
 from ._watermarks import PublisherStatus, SubmitterStatus, read_journal_error, read_status, read_submitter_status
@@ -41,6 +42,7 @@ class Node(Lane):
     def __init__(self) -> None:
         super().__init__("engine", {})
         self.owner = threading.get_ident()
+        self.call_ids = itertools.count(system_time_ns())  # so that a late reply to an earlier engine matches nothing
         # The library frees the engine with the last reference to `handle` or to any of these. So a signal handler that
         # stops the engine cannot free what an interrupted call is about to use.
         self._peers: dict[int, _PeerHandle] = {}
@@ -69,6 +71,9 @@ class Node(Lane):
             self.logger, self.log = logger, LogForwarder(logger)
             self.log.attach(config)
             self.log.start()
+        self._start_engine(config)
+
+    def _start_engine(self, config: c_void_p) -> None:
         self.has_arrival_times = has_value(config, "arrival_times", b"on")
         if self.has_arrival_times:
             self.inbox.enable_details()

@@ -24,8 +24,8 @@ _CHUNK = 512  # messages that send_all() copies for one call
 class Shared:
     """What an Engine, its peers and topics have in common. Only they refer to it, and the engine ends when it goes."""
 
-    def __init__(self) -> None:
-        self.node = Node()
+    def __init__(self, node: Node) -> None:
+        self.node = node
         self.sources = Sources()
 
 

@@ -102,11 +102,13 @@ class Peer(Outlet):
 
     async def request(self, data: Data, timeout: float | None = None) -> bytes:
         """Returns the reply, or raises RequestFailed. One that ends or is cancelled before it has left is withdrawn."""
-        return await _waiting.request_async(self, Call(self._handle, self.name, as_bytes(data)), Deadline(timeout))
+        call = Call(self._handle, self.name, next(self._node.call_ids), as_bytes(data))
+        return await _waiting.request_async(self, call, Deadline(timeout))
 
     def call(self, data: Data, timeout: float | None = None) -> bytes:
         """request() for programs without asyncio."""
-        return _waiting.request(self, Call(self._handle, self.name, as_bytes(data)), Deadline(timeout))
+        call = Call(self._handle, self.name, next(self._node.call_ids), as_bytes(data))
+        return _waiting.request(self, call, Deadline(timeout))
 
     def flush(self, timeout: float | None = None) -> bool:
         """Waits until all that has been sent is handled or reported, or raises TimeoutError.

@@ -5,7 +5,6 @@ from __future__ import annotations
 import math
 import operator
 import sys
-import time
 from collections.abc import AsyncIterator, Callable, Iterator
 from ctypes import byref, c_size_t
 from itertools import chain, islice, repeat, takewhile
@@ -191,7 +190,7 @@ class Receiver:
             return lane.come_back(), True
         driver = lane.driver
         turner: Driver | Lane = driver if driver and driver.is_running() else lane
-        if found and may_turn and time.monotonic() - lane.turned_at > _OVERDUE:  # the peers must hear from this node
+        if found and may_turn and lane.now() - lane.turned_at > _OVERDUE:  # the peers must hear from this node
             turner.turn()
             found = lane.come_back()
         if not found and (may_turn or driver is not None and not driver.is_watching):
@@ -207,7 +206,7 @@ class Receiver:
             if may_hold(parcel, REQUEST_MARK):
                 items = [Request.of(item) or item for item in items]
             self._unpacked = cursor, items
-        in_time = takewhile((time.monotonic() + _SLICE).__gt__, iter(time.monotonic, None))
+        in_time = takewhile((self._lane.now() + _SLICE).__gt__, iter(self._lane.now, None))
         # The clock is read between runs of items. The first comes whatever the time is.
         runs = chain([1], map(_SECOND, zip(in_time, _RUNS[:len(items) - 1])))
         run_of: Callable[[Cursor, int], Cursor] = islice

@@ -8,9 +8,9 @@ environment = [
 if is_complete
   foreach part : ['asyncio', 'bulk', 'engine', 'ingest', 'interrupts', 'journal', 'metrics', 'order', 'programs',
     'replicas', 'requests', 'retiring', 'services', 'spelling', 'starts', 'stops', 'surface', 'symbols',
-    'threads', 'topics']
-    test('python-' + part, python, args: files(part + '_test.py'), env: environment, depends: [bowline, shared_lib],
-      suite: 'dpdk', timeout: 180)
+    'threads', 'topics', 'world']
+    test('python-' + part, python, args: files(part + '_test.py'), env: environment,
+      depends: [bowline, shared_lib, testing_lib], suite: 'dpdk', timeout: 180)
   endforeach
   foreach part : ['advice', 'alerts', 'limits', 'symbols']
     test('command-' + part, python, args: files('../tools/' + part + '_test.py'), env: environment,
@@ -23,8 +23,8 @@ if is_complete
     depends: [bowline, shared_lib], suite: ['dpdk', 'slow'], timeout: 600)
   # The versions that python/pyproject.toml lists.
   foreach version : ['3.10', '3.11', '3.12', '3.13', '3.14']
-    test('python-' + version, files('on_version.sh'), args: version, env: environment, depends: [bowline, shared_lib],
-      suite: ['pythons', 'slow'], timeout: 900)
+    test('python-' + version, files('on_version.sh'), args: version, env: environment,
+      depends: [bowline, shared_lib, testing_lib], suite: ['pythons', 'slow'], timeout: 900)
   endforeach
   test('python-pip', files('pip.sh'), suite: ['new-projects', 'slow'], timeout: 900)
 elif not (dpdk.found() or curl.found() or prometheus.found() or is_sanitized)

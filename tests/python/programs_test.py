@@ -30,12 +30,15 @@ class Programs(Case):
         self.assertEqual(process.returncode, 0)
         return output
 
+    def block(self, number):
+        blocks = re.findall(r"```python\n(.*?)```", (ROOT / "docs/learn/PYTHON.md").read_text(), re.DOTALL)
+        self.assertEqual(len(blocks), 10, "each needs a test")
+        return blocks[number]
+
 
 class Manual(Programs):
     def start_block(self, number):
-        blocks = re.findall(r"```python\n(.*?)```", (ROOT / "docs/learn/PYTHON.md").read_text(), re.DOTALL)
-        self.assertEqual(len(blocks), 9, "each needs a test")
-        return self.start("-c", blocks[number].replace(
+        return self.start("-c", self.block(number).replace(
             'device="host"', f'device="host:{self.folder}/g", suspect_after="60s", control_socket="none"').replace(
             '"journal"', f'"{self.folder}/journal"'))
 
@@ -55,6 +58,13 @@ class Manual(Programs):
     def test_the_order_is_in_the_journal(self):
         self.assertEqual(self.output_of(self.start_block(7)), "")
         self.assertRegex(self.output_of(self.start_block(8)), r"^20\d\d-.*\+00:00 1 b'buy 100 ACME'\n$")
+
+
+class Testing(Programs):
+    def test_pytest_runs_the_simulated_world(self):
+        (file := pathlib.Path(self.folder, "test_counting.py")).write_text(self.block(9))
+        pytest = self.start("-m", "pytest", file, python="/usr/bin/python3")  # the one that Debian's pytest belongs to
+        self.assertIn("3 passed", self.output_of(pytest))
 
 
 class Examples(Programs):

@@ -7,6 +7,7 @@ import runpy
 import unittest
 
 import bowline
+from bowline import testing
 from bowline._errors import BY_STATUS
 from bowline._journal_batch import BatchStruct
 from bowline._journal_items import EntryStruct
@@ -101,6 +102,13 @@ class Surface(unittest.TestCase):
             if name in SIGNATURES:
                 count = 0 if arguments == "void" else arguments.count(",") + 1
                 self.assertEqual(len(SIGNATURES[name]) - 1, count, name)
+
+    def test_the_simulated_world_agrees_with_its_header(self):
+        text = re.sub("//.*", "", header("testing.h"))
+        self.assertEqual({name: len(it) - 1 for name, it in testing._SIGNATURES.items()},
+                         {name: it.count(",") + 1 for name, it in re.findall(r"\bbowline_(\w+)\((.*?)\);", text, re.S)})
+        self.assertEqual([(name, str(it.value)) for name, it in testing.Fault.__members__.items()],
+                         re.findall(r"BOWLINE_FAULT_(\w+) = (\d+)", text))
 
     def test_the_enumerations_agree(self):
         self.assertEqual({kind.name: kind.value for kind in bowline.EventKind},
