@@ -38,4 +38,8 @@ fn main() {
     });
     println!("cargo:rustc-link-search=native={folder}");
     println!("cargo:rustc-link-lib=dylib=bowline");
+    if env::var_os("CARGO_FEATURE_TESTING").is_some() {
+        println!("cargo:rustc-link-search=native={folder}/../testing"); // where a build directory has it
+        println!("cargo:rustc-link-lib=dylib=bowline-testing");
+    }
 }

@@ -57,6 +57,9 @@ mod sys;
 mod topic_list;
 mod waker;
 
+#[cfg(feature = "testing")]
+pub mod testing;
+
 #[cfg(doctest)]
 mod rejected;
 
@@ -86,6 +89,19 @@ pub use waker::Waker;
 pub fn version() -> &'static str {
     // SAFETY: the string is static.
     unsafe { convert::name(sys::bowline_version()) }
+}
+
+/// The time of a clock that never jumps, since an arbitrary moment. Use it for timers in place of
+/// [`Instant`](std::time::Instant): on a thread that has a `testing::World`, it is the simulated time.
+pub fn steady_time() -> std::time::Duration {
+    // SAFETY: any thread may call it.
+    std::time::Duration::from_nanos(unsafe { sys::bowline_steady_time_ns() }.unsigned_abs())
+}
+
+/// The time of day. On a thread that has a `testing::World`, it is the simulated time.
+pub fn system_time() -> std::time::SystemTime {
+    // SAFETY: any thread may call it.
+    convert::system_time(unsafe { sys::bowline_system_time_ns() })
 }
 
 /// The message key of a symbol, as the `bowline` command and the other languages compute it.

@@ -305,6 +305,8 @@ extern "C" {
     pub fn bowline_status_text(status: u32) -> *const c_char;
     pub fn bowline_last_error() -> *const c_char;
     pub fn bowline_version() -> *const c_char;
+    pub fn bowline_steady_time_ns() -> i64;
+    pub fn bowline_system_time_ns() -> i64;
     pub fn bowline_config_create(config: *mut *mut bowline_config) -> u32;
     pub fn bowline_config_load(path: *const c_char, config: *mut *mut bowline_config) -> u32;
     pub fn bowline_config_parse(text: *const c_char, source: *const c_char, config: *mut *mut bowline_config) -> u32;
@@ -648,4 +650,84 @@ extern "C" {
     pub fn bowline_config_set_log_queue(config: *mut bowline_config, queue: *mut bowline_log_queue) -> u32;
     pub fn bowline_log_queue_take(queue: *mut bowline_log_queue, level: *mut u32, line: *mut *const c_char) -> u32;
     pub fn bowline_log_queue_close(queue: *mut bowline_log_queue);
+}
+
+#[cfg(feature = "testing")]
+pub mod testing {
+    use super::*;
+
+    handles! {
+        bowline_world,
+    }
+
+    #[repr(C)]
+    pub struct bowline_program {
+        pub size: usize,
+        pub context: *mut c_void,
+        pub start: unsafe extern "C" fn(*mut c_void),
+        pub step: unsafe extern "C" fn(*mut c_void),
+        pub end: unsafe extern "C" fn(*mut c_void),
+    }
+
+    #[repr(C)]
+    pub struct bowline_random_faults {
+        pub size: usize,
+        pub kinds: u32,
+        pub every_ns: i64,
+        pub longest_ns: i64,
+        pub keep_running: *const *const c_char,
+        pub keep_running_count: usize,
+    }
+
+    extern "C" {
+        pub fn bowline_world_seeds(count: u64, first: *mut u64, last: *mut u64) -> u32;
+        pub fn bowline_world_create(seed: u64, world: *mut *mut bowline_world) -> u32;
+        pub fn bowline_world_destroy(world: *mut bowline_world) -> u32;
+        pub fn bowline_world_start(
+            world: *mut bowline_world,
+            node: *const c_char,
+            program: *const bowline_program,
+        ) -> u32;
+        pub fn bowline_world_run_for(world: *mut bowline_world, duration_ns: i64) -> u32;
+        pub fn bowline_world_run_until(
+            world: *mut bowline_world,
+            condition: unsafe extern "C" fn(*mut c_void) -> c_int,
+            context: *mut c_void,
+            timeout_ns: i64,
+            is_met: *mut c_int,
+        ) -> u32;
+        pub fn bowline_world_fail(world: *mut bowline_world, why: *const c_char) -> u32;
+        pub fn bowline_world_set_link(
+            world: *mut bowline_world,
+            from: *const c_char,
+            to: *const c_char,
+            loss: f64,
+            delay_ns: i64,
+            jitter_ns: i64,
+        ) -> u32;
+        pub fn bowline_world_partition(world: *mut bowline_world, one: *const c_char, other: *const c_char) -> u32;
+        pub fn bowline_world_pause(world: *mut bowline_world, node: *const c_char) -> u32;
+        pub fn bowline_world_resume(world: *mut bowline_world, node: *const c_char) -> u32;
+        pub fn bowline_world_stop(world: *mut bowline_world, node: *const c_char) -> u32;
+        pub fn bowline_world_crash(world: *mut bowline_world, node: *const c_char) -> u32;
+        pub fn bowline_world_cut_power(world: *mut bowline_world, node: *const c_char) -> u32;
+        pub fn bowline_world_restart(world: *mut bowline_world, node: *const c_char) -> u32;
+        pub fn bowline_world_set_disk_full(world: *mut bowline_world, node: *const c_char, is_full: c_int) -> u32;
+        pub fn bowline_world_set_clock_skew(world: *mut bowline_world, node: *const c_char, skew_ns: i64) -> u32;
+        pub fn bowline_world_start_random_faults(
+            world: *mut bowline_world,
+            faults: *const bowline_random_faults,
+        ) -> u32;
+        pub fn bowline_world_heal(world: *mut bowline_world) -> u32;
+        pub fn bowline_world_send_datagram(
+            world: *mut bowline_world,
+            line: *const c_char,
+            data: *const c_void,
+            size: usize,
+        ) -> u32;
+        pub fn bowline_world_elapsed_ns(world: *const bowline_world) -> i64;
+        pub fn bowline_world_random(world: *mut bowline_world) -> u64;
+        pub fn bowline_world_trace_hash(world: *const bowline_world) -> u64;
+        pub fn bowline_world_report(world: *mut bowline_world) -> *const c_char;
+    }
 }

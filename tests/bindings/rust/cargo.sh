@@ -7,7 +7,8 @@ enter_copy() {
     local root
     root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
     BOWLINE_LIB_DIR=$(dirname "$(realpath "$BOWLINE_LIBRARY")")
-    export BOWLINE_LIB_DIR LD_LIBRARY_PATH=$BOWLINE_LIB_DIR CARGO_HOME=$1/home CARGO_TARGET_DIR=$1/target
+    export BOWLINE_LIB_DIR LD_LIBRARY_PATH=$BOWLINE_LIB_DIR:$BOWLINE_LIB_DIR/../testing
+    export CARGO_HOME=$1/home CARGO_TARGET_DIR=$1/target
     export CARGO_INCREMENTAL=0 CARGO_PROFILE_DEV_DEBUG=0
     rm -rf "$1/copy"
     mkdir -p "$1/copy" "$CARGO_HOME"

@@ -11,22 +11,22 @@ python3 tests/bindings/rust/declarations.py <rust/src/sys.rs >"$work/declaration
 gcc -std=c11 -Wall -Werror -fsyntax-only "-I$source_root/include" "$work/declarations.c"
 
 step "the page shows the examples as they are"
-for name in orders prices quotes order_flow; do
-    awk -v start='```rust '"src/bin/$name.rs" '$0 == start { inside = 1; next } /^```$/ { inside = 0 } inside' \
-        "$source_root/docs/learn/RUST.md" | diff - "rust/examples/$name.rs" || fail "docs/learn/RUST.md has another $name.rs"
+for file in examples/{orders,prices,quotes,order_flow}.rs tests/counting.rs; do
+    awk -v start='```rust '"${file/examples/src/bin}" '$0 == start { inside = 1; next } /^```$/ { inside = 0 } inside' \
+        "$source_root/docs/learn/RUST.md" | diff - "rust/$file" || fail "docs/learn/RUST.md has another $file"
 done
 
 step "rustfmt and clippy"
 find . -name '*.rs' -exec rustfmt --check --edition 2021 --config-path rust/rustfmt.toml {} +
 for package in rust bench/rust tests/bindings/rust; do
-    cargo clippy --quiet --offline --manifest-path $package/Cargo.toml --all-targets -- -D warnings
+    cargo clippy --quiet --offline --manifest-path $package/Cargo.toml --all-targets --all-features -- -D warnings
 done
 
 step "the crate's tests and documentation"
-cargo test --quiet --offline --manifest-path rust/Cargo.toml --lib --test '*'
+cargo test --quiet --offline --manifest-path rust/Cargo.toml --all-features --lib --test '*'
 # Without this variable, a stable compiler accepts any error from the programs in rejected.rs.
-RUSTC_BOOTSTRAP=1 cargo test --quiet --offline --manifest-path rust/Cargo.toml --doc
-RUSTDOCFLAGS='-D warnings' cargo doc --quiet --offline --manifest-path rust/Cargo.toml
+RUSTC_BOOTSTRAP=1 cargo test --quiet --offline --manifest-path rust/Cargo.toml --all-features --doc
+RUSTDOCFLAGS='-D warnings' cargo doc --quiet --offline --manifest-path rust/Cargo.toml --all-features
 
 step "the build finds the library by pkg-config, and says what to do if that fails"
 check_with_version() {

@@ -4,7 +4,7 @@ import re
 import sys
 
 TYPES = {"usize": "size_t", "u64": "uint64_t", "i64": "int64_t", "u32": "uint32_t", "c_int": "int", "c_char": "char",
-         "c_void": "void"}
+         "c_void": "void", "f64": "double"}
 
 
 def split(text: str) -> list[str]:
@@ -17,8 +17,8 @@ def function_type(arguments: list[str], result: str) -> str:
 
 
 def c_type(rust: str) -> str:
-    if callback := re.fullmatch(r'unsafe extern "C" fn\((.*)\)', rust):
-        return function_type(split(callback[1]), "")
+    if callback := re.fullmatch(r'unsafe extern "C" fn\((.*)\)(?: -> (\w+))?', rust):
+        return function_type(split(callback[1]), callback[2])
     if pointer := re.fullmatch(r"\*(const|mut) (.*)", rust):
         return c_type(pointer[2]) + (" const*" if pointer[1] == "const" else "*")
     return TYPES.get(rust, rust)
@@ -29,7 +29,7 @@ def main() -> None:
     structs = re.findall(r"pub struct (\w+) \{(.*?)\}", source, re.DOTALL)
     functions = re.findall(r"pub fn (\w+)\(([^;]*)\)\s*(?:-> ([^;]+))?;", source)
     assert structs and len(functions) == source.count("pub fn ") > 0
-    for header in "bowline", "batch", "journal", "topic", "topic_list":
+    for header in "bowline", "batch", "journal", "testing", "topic", "topic_list":
         print(f'#include "bowline/{header}.h"')
     print('#define SAME(value, type) _Static_assert(__builtin_types_compatible_p(__typeof__(value), type), #value);')
     for name, body in structs:

@@ -33,4 +33,5 @@ for way in "Installing from git" "Installing from a package"; do
     follow "Topics"
     follow "Requests"
     follow "Order flow"
+    follow "Testing your program"
 done

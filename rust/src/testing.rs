@@ -1,0 +1,534 @@
+//! Runs ordinary engines in a simulated world, for a program's own tests. The manual's page "Testing your program" is
+//! the guide. The module needs the feature `testing`.
+
+use std::any::Any;
+use std::cell::{Cell, RefCell};
+use std::ffi::CString;
+use std::io::{self, Write};
+use std::ops::RangeInclusive;
+use std::os::raw::{c_char, c_int, c_void};
+use std::panic::{self, AssertUnwindSafe};
+use std::rc::Rc;
+use std::time::Duration;
+use std::{fmt, mem, process, ptr, thread};
+
+use crate::convert::{self, c_string, create, nanoseconds, CStrings};
+use crate::error::{check, Result};
+use crate::sys::testing as sys;
+use crate::{Config, Engine};
+
+/// One direction between two nodes.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub struct Link {
+    loss: f64,
+    delay: Duration,
+    jitter: Duration,
+}
+
+impl Default for Link {
+    fn default() -> Self {
+        Self { loss: 0.0, delay: Duration::from_micros(10), jitter: Duration::ZERO }
+    }
+}
+
+impl Link {
+    /// A link without faults.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// The share of packets that is lost, from 0 to 1.
+    pub fn loss(self, loss: f64) -> Self {
+        Self { loss, ..self }
+    }
+
+    /// How long a packet takes. The default is 10 µs.
+    pub fn delay(self, delay: Duration) -> Self {
+        Self { delay, ..self }
+    }
+
+    /// The most that is added to the delay, which reorders packets.
+    pub fn jitter(self, jitter: Duration) -> Self {
+        Self { jitter, ..self }
+    }
+}
+
+/// A kind of random fault.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+#[non_exhaustive]
+pub enum Fault {
+    /// A node loses some of its packets.
+    Loss = 1,
+    /// A node's packets are late, and out of order.
+    Delay = 2,
+    /// A node is cut off from some or all of the others, and perhaps from etcd.
+    Partition = 4,
+    /// A node's process is suspended.
+    Pause = 8,
+    /// A node's process is killed, and later started again.
+    Crash = 16,
+    /// The same with an orderly stop.
+    Restart = 32,
+    /// The same with a power cut.
+    PowerCut = 64,
+    /// A node's disk is full.
+    FullDisk = 128,
+    /// A node's time of day is wrong.
+    ClockSkew = 256,
+}
+
+/// For [`World::start_random_faults`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct RandomFaults {
+    kinds: u32,
+    every: Duration,
+    longest: Duration,
+    keep_running: Vec<String>,
+}
+
+impl RandomFaults {
+    /// Faults of all kinds, on all nodes.
+    pub fn new() -> Self {
+        Self::default()
+    }
+
+    /// Allows only these kinds. Panics if there is none.
+    pub fn kinds(self, kinds: impl IntoIterator<Item = Fault>) -> Self {
+        let kinds = kinds.into_iter().fold(0, |bits, kind| bits | kind as u32);
+        assert!(kinds != 0, "kinds is empty: name at least one kind of fault");
+        Self { kinds, ..self }
+    }
+
+    /// The mean time from one fault to the next. The default is 500 ms.
+    pub fn every(self, every: Duration) -> Self {
+        Self { every, ..self }
+    }
+
+    /// How long a fault lasts at most. The default is 2 s.
+    pub fn longest(self, longest: Duration) -> Self {
+        Self { longest, ..self }
+    }
+
+    /// Nodes that get no crash, restart or power cut.
+    pub fn keep_running<T: Into<String>>(self, nodes: impl IntoIterator<Item = T>) -> Self {
+        Self { keep_running: nodes.into_iter().map(Into::into).collect(), ..self }
+    }
+}
+
+/// The seeds that a test should try: 1 to `count`, unless the environment variable `BOWLINE_SEEDS` has one seed, or a
+/// range such as `1-5000`. Panics if it has anything else.
+#[track_caller]
+pub fn seeds(count: u64) -> RangeInclusive<u64> {
+    let (mut first, mut last) = (0, 0);
+    // SAFETY: both pointers are valid.
+    require(check(unsafe { sys::bowline_world_seeds(count, &mut first, &mut last) }));
+    first..=last
+}
+
+#[track_caller]
+fn require<T>(result: Result<T>) -> T {
+    match result {
+        Ok(value) => value,
+        Err(error) => panic!("{error}"),
+    }
+}
+
+#[track_caller]
+fn c_name(name: &str) -> CString {
+    require(c_string("the name", name))
+}
+
+/// A test's way to the program that runs on a node at present. It follows restarts.
+pub struct Node<P> {
+    process: Rc<Process<P>>,
+}
+
+struct Process<P> {
+    name: String,
+    engine: RefCell<Option<Engine>>,
+    program: RefCell<Option<P>>,
+}
+
+impl<P> Node<P> {
+    /// Whether the node is running or paused.
+    pub fn is_up(&self) -> bool {
+        self.process.program.try_borrow().map_or(true, |program| program.is_some())
+    }
+
+    /// Calls `call` with the program and its engine. Panics if the node is down, or if the program is in use.
+    #[track_caller]
+    pub fn with<T>(&self, call: impl FnOnce(&mut P, &Engine) -> T) -> T {
+        let Process { name, engine, program } = &*self.process;
+        match (program.try_borrow_mut().as_deref_mut(), &*engine.borrow()) {
+            (Ok(Some(program)), Some(engine)) => call(program, engine),
+            (Ok(_), _) => panic!("the node '{name}' is down: restart it, or ask is_up() first"),
+            (Err(_), _) => panic!("the program of '{name}' is in use: return from its step or from `with` first"),
+        }
+    }
+}
+
+impl<P> fmt::Debug for Node<P> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("Node").field("name", &self.process.name).field("is_up", &self.is_up()).finish()
+    }
+}
+
+/// What a world does with a process, whatever its program is.
+trait AnyProcess {
+    fn is_in_use(&self) -> bool;
+    fn end(&self, shared: &Shared);
+}
+
+impl<P> AnyProcess for Process<P> {
+    fn is_in_use(&self) -> bool {
+        self.engine.try_borrow_mut().map_or(true, |engine| engine.iter().any(|it| it.node.check_no_claim().is_err()))
+    }
+
+    fn end(&self, shared: &Shared) {
+        if self.is_in_use() {
+            // The caller may be borrowing the bytes of a message or a claim, and a panic cannot reach it from here.
+            let _ = writeln!(io::stderr(), "the node '{}' has ended inside its own `with` or claim", self.name);
+            process::abort();
+        }
+        shared.guard(|| drop(self.program.take()));
+        drop(self.engine.take());
+    }
+}
+
+/// What the callbacks need of their world.
+struct Shared {
+    raw: *mut sys::bowline_world,
+    panics: RefCell<Vec<Box<dyn Any + Send>>>,
+}
+
+impl Shared {
+    /// A panic must not unwind through the library, so it fails the world and is resumed afterwards.
+    fn guard(&self, call: impl FnOnce()) {
+        if let Err(payload) = panic::catch_unwind(AssertUnwindSafe(call)) {
+            self.panics.borrow_mut().push(payload);
+            // SAFETY: this is a callback of the world, and the string is static.
+            unsafe { sys::bowline_world_fail(self.raw, b"a program or a condition has panicked\0".as_ptr().cast()) };
+        }
+    }
+
+    fn resume_panic(&self) {
+        if let Some(payload) = self.panics.take().into_iter().next() {
+            panic::resume_unwind(payload);
+        }
+    }
+}
+
+/// The context of a node's callbacks.
+struct Calls {
+    shared: Rc<Shared>,
+    process: Rc<dyn AnyProcess>,
+    start: RefCell<Box<dyn FnMut()>>,
+    step: RefCell<Box<dyn FnMut()>>,
+}
+
+unsafe extern "C" fn on_start(context: *mut c_void) {
+    // SAFETY: the world keeps the context until it has been destroyed.
+    let calls = unsafe { &*context.cast::<Calls>() };
+    calls.shared.guard(|| calls.start.borrow_mut()());
+}
+
+unsafe extern "C" fn on_step(context: *mut c_void) {
+    // SAFETY: as above.
+    let calls = unsafe { &*context.cast::<Calls>() };
+    calls.shared.guard(|| calls.step.borrow_mut()());
+}
+
+unsafe extern "C" fn on_end(context: *mut c_void) {
+    // SAFETY: as above.
+    let calls = unsafe { &*context.cast::<Calls>() };
+    calls.process.end(&calls.shared);
+}
+
+unsafe extern "C" fn on_condition(context: *mut c_void) -> c_int {
+    // SAFETY: the context is `ask` in `run_until`, which has not returned.
+    unsafe { (*context.cast::<&dyn Fn() -> bool>())().into() }
+}
+
+/// Nodes with a simulated clock, network, etcd and disks. The same seed and the same calls give the same run.
+///
+/// A thread has one world at a time, and no real engine beside it. Dropping the world crashes its nodes. If the thread
+/// is panicking, that first prints the [`report`](Self::report).
+///
+/// # Panics
+/// A call panics if it is refused, or if a program panics or returns an error. Programs, conditions and the closure of
+/// [`Node::with`] may call only [`send_datagram`](Self::send_datagram) and the functions after it.
+pub struct World {
+    shared: Rc<Shared>,
+    nodes: RefCell<Vec<Rc<Calls>>>,
+    printed: Cell<String>,
+}
+
+impl World {
+    /// Creates a world without nodes. The seed decides everything that is random.
+    #[track_caller]
+    pub fn new(seed: u64) -> Self {
+        // SAFETY: `out` is valid.
+        let raw = require(create(|out| unsafe { sys::bowline_world_create(seed, out) }));
+        let shared = Rc::new(Shared { raw, panics: RefCell::default() });
+        Self { shared, nodes: RefCell::default(), printed: Cell::default() }
+    }
+
+    /// Adds a node. At each of its starts, the world starts an engine, and `make` returns the program. `step` is one
+    /// round of the program's main loop: at most one wait, and then a poll. A program ends its process by stopping its
+    /// engine.
+    ///
+    /// For a node that is down, the call replaces the configuration and the program, and keeps the disk.
+    #[track_caller]
+    pub fn start<P: 'static, E: fmt::Debug>(
+        &self,
+        config: Config,
+        mut make: impl FnMut(&Engine) -> Result<P, E> + 'static,
+        mut step: impl FnMut(&mut P, &Engine) -> Result<(), E> + 'static,
+    ) -> Node<P> {
+        let name = require(config.get("name"));
+        let process = Rc::new(Process { name, engine: RefCell::default(), program: RefCell::default() });
+        let (starting, stepping) = (Rc::clone(&process), Node { process: Rc::clone(&process) });
+        let start = move || {
+            let Process { name, engine, program } = &*starting;
+            let started = Engine::start(&config).unwrap_or_else(|why| panic!("the node '{name}' cannot start: {why}"));
+            engine.replace(Some(started));
+            let made = engine.borrow().as_ref().map(&mut make).transpose();
+            program.replace(made.unwrap_or_else(|why| panic!("the program of '{name}' cannot start: {why:?}")));
+        };
+        let step = move || {
+            if let Err(why) = stepping.with(&mut step) {
+                panic!("the program of '{}' has failed: {why:?}", stepping.process.name);
+            }
+        };
+        let calls = Rc::new(Calls {
+            shared: Rc::clone(&self.shared),
+            process: process.clone(),
+            start: RefCell::new(Box::new(start)),
+            step: RefCell::new(Box::new(step)),
+        });
+        let (size, context) = (mem::size_of::<sys::bowline_program>(), Rc::as_ptr(&calls) as *mut c_void);
+        let program = sys::bowline_program { size, context, start: on_start, step: on_step, end: on_end };
+        self.nodes.borrow_mut().push(calls);
+        // SAFETY: the context borrows nothing, and outlives the library's world.
+        self.call_for(&process.name, |world, name| unsafe { sys::bowline_world_start(world, name, &program) });
+        Node { process }
+    }
+
+    /// Adds a node whose program only polls, such as a replica.
+    #[track_caller]
+    pub fn start_polling(&self, config: Config) -> Node<()> {
+        self.start(config, |_| Ok(()), |(), engine| engine.wait().and_then(|()| engine.poll(|_| {})).map(drop))
+    }
+
+    /// Lets simulated time pass.
+    #[track_caller]
+    pub fn run_for(&self, duration: Duration) {
+        // SAFETY: the world is valid.
+        self.call(|world| unsafe { sys::bowline_world_run_for(world, nanoseconds(duration)) });
+    }
+
+    /// Runs until `condition` is true, which is asked between the steps of the programs. If `timeout` passes first, it
+    /// prints the [`report`](Self::report), and returns false.
+    #[must_use]
+    #[track_caller]
+    pub fn run_until(&self, condition: impl FnMut() -> bool, timeout: Duration) -> bool {
+        let (condition, mut is_met) = (RefCell::new(condition), 0);
+        let mut ask: &dyn Fn() -> bool = &|| {
+            let mut answer = false;
+            self.shared.guard(|| answer = !self.has_node_in_use() && condition.borrow_mut()());
+            answer
+        };
+        let (context, timeout) = (ptr::addr_of_mut!(ask).cast(), nanoseconds(timeout));
+        // SAFETY: the context outlives the call.
+        self.call(|world| unsafe { sys::bowline_world_run_until(world, on_condition, context, timeout, &mut is_met) });
+        if is_met == 0 {
+            eprintln!("the condition is still false at its deadline");
+            self.print_report();
+        }
+        is_met != 0
+    }
+
+    /// Sets the direction from one node to another. `*` stands for every node, and `datagrams` for the sender of
+    /// [`send_datagram`](Self::send_datagram).
+    #[track_caller]
+    pub fn set_link(&self, from: &str, to: &str, link: Link) {
+        let (to, delay, jitter) = (c_name(to), nanoseconds(link.delay), nanoseconds(link.jitter));
+        // SAFETY: the strings outlive the call.
+        self.call_for(from, |world, from| unsafe {
+            sys::bowline_world_set_link(world, from, to.as_ptr(), link.loss, delay, jitter)
+        });
+    }
+
+    /// Cuts all links between the two lists, which may also have `*`, `datagrams` and `etcd`. Other links stay.
+    #[track_caller]
+    pub fn partition(&self, these: &[&str], those: &[&str]) {
+        for one in these {
+            for other in those.iter().copied().map(c_name) {
+                // SAFETY: the strings outlive the call.
+                self.call_for(one, |world, one| unsafe { sys::bowline_world_partition(world, one, other.as_ptr()) });
+            }
+        }
+    }
+
+    /// Suspends a node's process, as SIGSTOP does.
+    #[track_caller]
+    pub fn pause(&self, node: &str) {
+        // SAFETY: the world and the name are valid.
+        self.call_for(node, |world, node| unsafe { sys::bowline_world_pause(world, node) });
+    }
+
+    /// Ends a pause.
+    #[track_caller]
+    pub fn resume(&self, node: &str) {
+        // SAFETY: the world and the name are valid.
+        self.call_for(node, |world, node| unsafe { sys::bowline_world_resume(world, node) });
+    }
+
+    /// Stops a node in order. Its program takes one more step, in which [`Engine::stop_requested`] is true.
+    #[track_caller]
+    pub fn stop(&self, node: &str) {
+        // SAFETY: the world and the name are valid.
+        self.call_for(node, |world, node| unsafe { sys::bowline_world_stop(world, node) });
+    }
+
+    /// Kills a node's process. The program is dropped, but finds the engine stopped.
+    #[track_caller]
+    pub fn crash(&self, node: &str) {
+        // SAFETY: the world and the name are valid.
+        self.call_for(node, |world, node| unsafe { sys::bowline_world_crash(world, node) });
+    }
+
+    /// Kills a node's process, and its disk loses some of what it has not synced.
+    #[track_caller]
+    pub fn cut_power(&self, node: &str) {
+        // SAFETY: the world and the name are valid.
+        self.call_for(node, |world, node| unsafe { sys::bowline_world_cut_power(world, node) });
+    }
+
+    /// Starts a node again. If it is running, it is stopped in order first.
+    #[track_caller]
+    pub fn restart(&self, node: &str) {
+        // SAFETY: the world and the name are valid.
+        self.call_for(node, |world, node| unsafe { sys::bowline_world_restart(world, node) });
+    }
+
+    /// Fills a node's disk, so that every write fails, or makes room on it again.
+    #[track_caller]
+    pub fn set_disk_full(&self, node: &str, is_full: bool) {
+        // SAFETY: the world and the name are valid.
+        self.call_for(node, |world, node| unsafe { sys::bowline_world_set_disk_full(world, node, is_full.into()) });
+    }
+
+    /// Sets by how many nanoseconds a node's time of day is ahead of the world's. A negative value puts it behind.
+    #[track_caller]
+    pub fn set_clock_skew(&self, node: &str, skew_ns: i64) {
+        // SAFETY: the world and the name are valid.
+        self.call_for(node, |world, node| unsafe { sys::bowline_world_set_clock_skew(world, node, skew_ns) });
+    }
+
+    /// Has the seed choose faults from now on, until [`heal`](Self::heal). Each ends by itself, and they may overlap.
+    #[track_caller]
+    pub fn start_random_faults(&self, faults: &RandomFaults) {
+        let names = require(CStrings::new("a name", &faults.keep_running));
+        let raw = sys::bowline_random_faults {
+            size: mem::size_of::<sys::bowline_random_faults>(),
+            kinds: faults.kinds,
+            every_ns: nanoseconds(faults.every),
+            longest_ns: nanoseconds(faults.longest),
+            keep_running: names.pointers.as_ptr(),
+            keep_running_count: names.pointers.len(),
+        };
+        // SAFETY: the strings outlive the call.
+        self.call(|world| unsafe { sys::bowline_world_start_random_faults(world, &raw) });
+    }
+
+    /// Ends all faults, whether set by hand or at random, and starts the nodes that are down.
+    #[track_caller]
+    pub fn heal(&self) {
+        // SAFETY: the world is valid.
+        self.call(|world| unsafe { sys::bowline_world_heal(world) });
+    }
+
+    /// Sends a datagram on an ingest's line, which is written as in the configuration.
+    #[track_caller]
+    pub fn send_datagram(&self, line: &str, datagram: impl AsRef<[u8]>) {
+        let (line, bytes) = (c_name(line), datagram.as_ref());
+        // SAFETY: the library copies the bytes.
+        require(check(unsafe {
+            sys::bowline_world_send_datagram(self.shared.raw, line.as_ptr(), bytes.as_ptr().cast(), bytes.len())
+        }));
+    }
+
+    /// The simulated time since the world was created.
+    pub fn elapsed(&self) -> Duration {
+        // SAFETY: the world is valid.
+        Duration::from_nanos(unsafe { sys::bowline_world_elapsed_ns(self.shared.raw) }.unsigned_abs())
+    }
+
+    /// The next number of a series that depends only on the seed.
+    pub fn random(&self) -> u64 {
+        // SAFETY: the world is valid.
+        unsafe { sys::bowline_world_random(self.shared.raw) }
+    }
+
+    /// A hash of all packets so far, with their times. Two runs with the same hash were the same.
+    pub fn trace_hash(&self) -> u64 {
+        // SAFETY: the world is valid.
+        unsafe { sys::bowline_world_trace_hash(self.shared.raw) }
+    }
+
+    /// The seed, the faults so far, and each node's state and last log lines.
+    pub fn report(&self) -> String {
+        // SAFETY: the text is copied before the next call.
+        unsafe { convert::text(sys::bowline_world_report(self.shared.raw)) }
+    }
+
+    fn print_report(&self) {
+        let report = self.report();
+        if self.printed.replace(report.clone()) != report {
+            eprint!("{report}");
+        }
+    }
+
+    fn has_node_in_use(&self) -> bool {
+        self.nodes.borrow().iter().any(|calls| calls.process.is_in_use())
+    }
+
+    #[track_caller]
+    fn call(&self, call: impl FnOnce(*mut sys::bowline_world) -> u32) {
+        assert!(!self.has_node_in_use(), "a node is in use: return from its step, claim or `with` before this call");
+        let result = check(call(self.shared.raw));
+        self.shared.resume_panic();
+        require(result);
+    }
+
+    #[track_caller]
+    fn call_for(&self, node: &str, call: impl FnOnce(*mut sys::bowline_world, *const c_char) -> u32) {
+        let node = c_name(node);
+        self.call(|world| call(world, node.as_ptr()));
+    }
+}
+
+impl Drop for World {
+    fn drop(&mut self) {
+        // If the library's world stays, so must the contexts of its callbacks.
+        let is_in_use = self.has_node_in_use();
+        let nodes = mem::ManuallyDrop::new(self.nodes.take());
+        if thread::panicking() {
+            self.print_report();
+        }
+        // SAFETY: only callbacks use the world from here on, and there is none after a successful call.
+        if !is_in_use && unsafe { sys::bowline_world_destroy(self.shared.raw) } == 0 {
+            drop(mem::ManuallyDrop::into_inner(nodes));
+        }
+        if !thread::panicking() {
+            self.shared.resume_panic();
+        }
+    }
+}
+
+impl fmt::Debug for World {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.debug_struct("World").field("elapsed", &self.elapsed()).finish_non_exhaustive()
+    }
+}
