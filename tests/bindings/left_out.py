@@ -24,9 +24,10 @@ OTHER_FORMS = {
             "publisher_name",
     "C++": f"{BATCH_POLL} {ITEM_POLL} *_create *_destroy *_free *_abandon *_count *_at *_text *_name log_queue_* "
            "config_set_log* config_get counters_value view_* held_message_* journal_list *_open_log* *_seek_time "
-           "message_request message_fragment requests_certainty last_error version snapshot_move_state",
+           "message_request message_fragment requests_certainty last_error version snapshot_move_state "
+           "steady_time_ns system_time_ns world_elapsed_ns world_fail",
     "C": "*::explain *::wait_for *::text Peer::send_now PeerGroup::is_over Engine::describe Engine::peers "
-         "Requests::open",
+         "Requests::open Node::* World::elapsed",
 }
 
 

@@ -1,7 +1,8 @@
 # What the languages have in common, and the tests of Rust and Java. Those of Python are in tests/python/.
 if is_complete and not is_sanitized
   environment = ['BOWLINE=' + bowline.full_path(), 'BOWLINE_LIBRARY=' + shared_lib.full_path()]
-  quick = {'env': environment, 'depends': [bowline, shared_lib], 'suite': 'bindings', 'timeout': 600}
+  quick = {'env': environment, 'depends': [bowline, shared_lib, testing_lib], 'suite': 'bindings',
+    'timeout': 600}
 
   test('java', files('java/test.sh'), kwargs: quick)
   test('java-examples', files('java/examples.sh'), args: 'quick', kwargs: quick)
@@ -16,7 +17,7 @@ if is_complete and not is_sanitized
   test('examples-beside-others', python, args: files('examples_test.py'), is_parallel: false,
     kwargs: quick + {'suite': ['new-projects', 'slow']})
   test('rust-examples', python, args: [files('examples_test.py'), 'Rust.test_prices', 'Rust.test_order_flow'], kwargs: quick)
-  test('rust-crate', files('rust/crate.sh'), kwargs: quick + {'depends': shared_lib})
+  test('rust-crate', files('rust/crate.sh'), kwargs: quick + {'depends': [shared_lib, testing_lib]})
   test('rust-tokio', files('rust/tokio.sh'), env: environment, depends: shared_lib, suite: ['new-projects', 'slow'],
     timeout: 600)
   test('rust-new-project', files('rust/new_project.sh'), env: environment, depends: [bowline, shared_lib] + installed,

@@ -7,6 +7,7 @@
 #include "bowline/bowline.h"
 #include "bowline/items.h"
 #include "bowline/journal.h"
+#include "bowline/testing.h"
 #include "bowline/topic.h"
 #include "bowline/topic_list.h"
 
@@ -40,6 +41,8 @@ int main(void) {
     say("ListedNode$State", "INVALID", BOWLINE_LISTED_STATE_INVALID);
     say("ListedTopic$Journal", "FAILED", BOWLINE_LISTED_JOURNAL_FAILED);
     say("ListedTopic$Role", "LEADER", BOWLINE_LISTED_ROLE_LEADER);
+    say("World$RandomFaults", "BYTES", sizeof(bowline_random_faults));
+    say("World$Fault", "CLOCK_SKEW", (size_t)__builtin_ctz(BOWLINE_FAULT_CLOCK_SKEW));
 
     say_names("EventKind", bowline_event_kind_name);
     say_names("Event$Down", bowline_down_name);

@@ -28,6 +28,16 @@ cp "$here/../gap.pcap" .
 ./java -XX:TieredStopAtLevel=1 -Xcheck:jni Tests | tee tests.out
 lacks tests.out WARNING || fail "the JVM objects to the JNI layer"
 
+step "JUnit runs the simulated world, whose library the JNI layer does not need"
+readelf -d classes/bowline/libbowline_jni.so | lacks - bowline-testing || fail "it is linked"
+junit=$(printf '/usr/share/java/%s.jar:' junit-jupiter-{api,engine} junit-platform-{commons,console,engine,launcher,reporting} \
+    opentest4j{,-reporting-{events,schema}} apiguardian-api picocli)classes
+javac -J-XX:TieredStopAtLevel=1 -Xlint:all,-path -Werror -cp "$junit" -d classes "$here"/junit/*.java \
+    "$source_root"/examples/tutorial/src/test/java/*.java
+"${java[@]}" -Xcheck:jni -cp "$junit" org.junit.platform.console.ConsoleLauncher --disable-banner --fail-if-no-tests \
+    -c WorldTest -c CountingTest | tee junit.out
+lacks junit.out WARNING || fail "the JVM objects to the JNI layer"
+
 step "a flood allocates nothing, even without the optimizations that could hide an allocation"
 ./java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmn8m Flood
 

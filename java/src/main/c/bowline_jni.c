@@ -2,6 +2,7 @@
  * The native methods of bowline.Native. Each calls one function of the C API, with addresses and numbers as jlong.
  * Java checks the handles before it calls, and reads the structs and strings itself.
  */
+#include <dlfcn.h>
 #include <jni.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -12,6 +13,7 @@
 #include "bowline/bowline.h"
 #include "bowline/items.h"
 #include "bowline/journal.h"
+#include "bowline/testing.h"
 #include "bowline/topic.h"
 #include "bowline/topic_list.h"
 
@@ -33,6 +35,10 @@ JNIEXPORT jobject JNICALL Java_bowline_Native_window(JNIEnv* env, jclass type, j
 JNIEXPORT jlong JNICALL Java_bowline_Native_lastError(JNIEnv* env, jclass type) { return (jlong)bowline_last_error(); }
 
 JNIEXPORT jlong JNICALL Java_bowline_Native_version(JNIEnv* env, jclass type) { return (jlong)bowline_version(); }
+
+JNIEXPORT jlong JNICALL Java_bowline_Native_steadyTime(JNIEnv* env, jclass type) { return bowline_steady_time_ns(); }
+
+JNIEXPORT jlong JNICALL Java_bowline_Native_systemTime(JNIEnv* env, jclass type) { return bowline_system_time_ns(); }
 /* NOLINTEND(readability-identifier-naming) */
 
 /* ---- methods that make several calls ---- */
@@ -210,6 +216,81 @@ static void on_reply(void* slot, bowline_outcome outcome, const void* data, size
         *ending_call() = outer;                                           \
         return end_callbacks(&callback, result);                          \
     }
+
+/* ---- a simulated world. Its library is not linked, so that only tests need it ---- */
+
+struct Testing {
+    void* library;
+    bowline_world* world;
+    struct Callback callback; /* gets the number of a call: see World.java */
+};
+
+static struct Testing* testing(void) {
+    static _Thread_local struct Testing of_thread;
+    return &of_thread;
+}
+
+#define TESTING(function) (__extension__(__typeof__(function)*) dlsym(testing()->library, #function))
+
+/* NOLINTNEXTLINE(readability-identifier-naming): JNI chooses the name */
+JNIEXPORT jbyteArray JNICALL Java_bowline_Native_testingOpen(JNIEnv* env, jclass type, jlong path) {
+    if (testing()->library == NULL) {
+        testing()->library = dlopen(P(path), RTLD_NOW);
+    }
+    if (testing()->library != NULL) {
+        return NULL;
+    }
+    const char* const why = dlerror(); /* NOLINT(concurrency-mt-unsafe): glibc keeps the text for each thread */
+    jbyteArray bytes = (*env)->NewByteArray(env, (jsize)strlen(why));
+    if (bytes != NULL) {
+        (*env)->SetByteArrayRegion(env, bytes, 0, (jsize)strlen(why), (const jbyte*)why);
+    }
+    return bytes;
+}
+
+static void call_world(intptr_t number) {
+    struct Callback callback = testing()->callback;
+    call_back(&callback, P(number));
+    if (callback.thrown != NULL) { /* World.java catches everything else */
+        TESTING(bowline_world_fail)(testing()->world, "the JVM has run out of stack or memory");
+    }
+}
+
+static void on_start(void* first_call) { call_world((intptr_t)first_call); }
+static void on_step(void* first_call) { call_world((intptr_t)first_call + 1); }
+static void on_end(void* first_call) { call_world((intptr_t)first_call + 2); }
+
+static int on_condition(void* answer) {
+    call_world(0);
+    return *(const jlong*)answer != 0;
+}
+
+METHOD(worldCreate, jlong seed, jobject consumer) {
+    struct Callback callback = begin_callbacks(env, consumer);
+    bowline_world* world = NULL;
+    const bowline_status status =
+        callback.accept == NULL ? BOWLINE_NO_MEMORY : TESTING(bowline_world_create)(U(seed), &world);
+    if (status != BOWLINE_OK) {
+        return -(jlong)status;
+    }
+    callback.consumer = (*env)->NewGlobalRef(env, consumer);
+    testing()->callback = callback;
+    testing()->world = world;
+    return (jlong)world;
+}
+
+METHOD(worldDestroy, jlong world) {
+    const bowline_status status = TESTING(bowline_world_destroy)(P(world));
+    if (status == BOWLINE_OK) {
+        (*env)->DeleteGlobalRef(env, testing()->callback.consumer);
+    }
+    return status;
+}
+
+METHOD(worldStart, jlong world, jlong node, jlong first_call) {
+    const bowline_program program = {sizeof program, P(first_call), on_start, on_step, on_end};
+    return TESTING(bowline_world_start)(P(world), P(node), &program);
+}
 
 /* ---- calls whose last argument receives a result: they return it, or the negated status ---- */
 
@@ -397,6 +478,36 @@ METHOD(mergedNext, jlong reader, jlong entry) RETURN(bowline_merged_reader_next(
 METHOD(mergedSeekTime, jlong reader, jlong time) RETURN(bowline_merged_reader_seek_time(P(reader), time))
 METHOD(mergedReportIngestEvents, jlong reader) RETURN(bowline_merged_reader_report_ingest_events(P(reader)))
 METHOD(mergedClose, jlong reader) VOID(bowline_merged_reader_close(P(reader)))
+
+METHOD(worldRunUntil, jlong world, jlong answer, jlong timeout)
+    RESULT(int, TESTING(bowline_world_run_until), P(world), on_condition, P(answer), timeout)
+METHOD(worldSeeds, jlong count, jlong first, jlong last)
+    RETURN(TESTING(bowline_world_seeds)(U(count), P(first), P(last)))
+METHOD(worldRunFor, jlong world, jlong duration) RETURN(TESTING(bowline_world_run_for)(P(world), duration))
+METHOD(worldFail, jlong world, jlong why) RETURN(TESTING(bowline_world_fail)(P(world), P(why)))
+METHOD(worldSetLink, jlong world, jlong from, jlong to, jdouble loss, jlong delay, jlong jitter)
+    RETURN(TESTING(bowline_world_set_link)(P(world), P(from), P(to), loss, delay, jitter))
+METHOD(worldPartition, jlong world, jlong one, jlong other)
+    RETURN(TESTING(bowline_world_partition)(P(world), P(one), P(other)))
+METHOD(worldPause, jlong world, jlong node) RETURN(TESTING(bowline_world_pause)(P(world), P(node)))
+METHOD(worldResume, jlong world, jlong node) RETURN(TESTING(bowline_world_resume)(P(world), P(node)))
+METHOD(worldStop, jlong world, jlong node) RETURN(TESTING(bowline_world_stop)(P(world), P(node)))
+METHOD(worldCrash, jlong world, jlong node) RETURN(TESTING(bowline_world_crash)(P(world), P(node)))
+METHOD(worldCutPower, jlong world, jlong node) RETURN(TESTING(bowline_world_cut_power)(P(world), P(node)))
+METHOD(worldRestart, jlong world, jlong node) RETURN(TESTING(bowline_world_restart)(P(world), P(node)))
+METHOD(worldSetDiskFull, jlong world, jlong node, jlong full)
+    RETURN(TESTING(bowline_world_set_disk_full)(P(world), P(node), full != 0))
+METHOD(worldSetClockSkew, jlong world, jlong node, jlong skew)
+    RETURN(TESTING(bowline_world_set_clock_skew)(P(world), P(node), skew))
+METHOD(worldStartRandomFaults, jlong world, jlong faults)
+    RETURN(TESTING(bowline_world_start_random_faults)(P(world), P(faults)))
+METHOD(worldHeal, jlong world) RETURN(TESTING(bowline_world_heal)(P(world)))
+METHOD(worldSendDatagram, jlong world, jlong line, jlong data, jlong length)
+    RETURN(TESTING(bowline_world_send_datagram)(P(world), P(line), P(data), U(length)))
+METHOD(worldElapsedNs, jlong world) RETURN(TESTING(bowline_world_elapsed_ns)(P(world)))
+METHOD(worldRandom, jlong world) RETURN(TESTING(bowline_world_random)(P(world)))
+METHOD(worldTraceHash, jlong world) RETURN(TESTING(bowline_world_trace_hash)(P(world)))
+METHOD(worldReport, jlong world) RETURN(TESTING(bowline_world_report)(P(world)))
 
 LISTING(engineMembers, bowline_engine_members, bowline_member_status)
 LISTING(engineHealth, bowline_engine_health, bowline_health)

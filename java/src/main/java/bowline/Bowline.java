@@ -12,6 +12,16 @@ public final class Bowline {
         return Memory.getText(Native.version());
     }
 
+    /** Like {@link System#nanoTime()}. On a thread that has a {@link World}, it is the simulated time. */
+    public static long steadyTimeNanos() {
+        return Native.steadyTime();
+    }
+
+    /** Returns the nanoseconds since 1970. On a thread that has a {@link World}, it is the simulated time. */
+    public static long systemTimeNanos() {
+        return Native.systemTime();
+    }
+
     /**
      * Returns the message key for a symbol. It is the same in every language, and in the command. The call allocates
      * only if the symbol has a NUL, or a character beyond U+FFFF.

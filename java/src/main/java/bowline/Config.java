@@ -41,6 +41,18 @@ public final class Config {
         use(config -> Native.check(Native.configValidate(config)));
     }
 
+    Config copy() {
+        final Config copy = file == null ? new Config() : new Config(file);
+        copy.settings.addAll(settings);
+        return copy;
+    }
+
+    String name() {
+        final StringBuilder name = new StringBuilder();
+        use(config -> name.append(get(config, "name")).length());
+        return name.toString();
+    }
+
     /** A setting of a bowline_config. */
     static String get(long config, String key) {
         try (Arena arena = new Arena()) {

@@ -31,6 +31,7 @@ public final class Engine implements AutoCloseable {
     private final Closer closer = new Closer(this, log);
     private final Arena arena = new Arena();
     private final long scratch = arena.allocate(SCRATCH_BYTES);
+    private final boolean isSimulated;
     private final long handle;
     private final Dispatcher dispatcher;
     private Table<Peer> peers = new Table<>();
@@ -39,13 +40,19 @@ public final class Engine implements AutoCloseable {
     private Claim claim;  // the open one, or null
     private long waker;  // opened when it is first needed, and guarded by `owner`
 
-    private Engine(Config config) {
+    /** A simulated engine gets no helper threads: its world closes it, and keeps its log. */
+    Engine(Config config, boolean isSimulated) {
+        this.isSimulated = isSimulated;
         final long items;
         try {
             items = arena.allocate(Dispatcher.ITEMS_BYTES);
-            closer.start();  // now, since a later thread would inherit the CPU to which the engine may pin this one
+            if (!isSimulated) {
+                closer.start();  // now, since a later thread would inherit the CPU to which the engine may pin this one
+            }
             handle = config.use(settings -> {
-                log.open(settings);
+                if (!isSimulated) {
+                    log.open(settings);
+                }
                 return Native.result(Native.engineStart(settings));
             });
         } catch (RuntimeException | Error error) {
@@ -60,7 +67,7 @@ public final class Engine implements AutoCloseable {
 
     /** Starts a node. A process can run one engine on DPDK, and any number on {@code host} and {@code udp}. */
     public static Engine start(Config config) {
-        return new Engine(config);
+        return new Engine(config, false);
     }
 
     /** Polls for up to 256 messages and events: see {@link #poll(Handler, int)}. */
@@ -275,8 +282,8 @@ public final class Engine implements AutoCloseable {
         enter();
         try (Arena arguments = new Arena()) {
             final long name = arguments.text(topic);
-            final List<Snapshot> one = Struct.list(it -> Native.engineLoadSnapshot(handle, name, it), Snapshot::read);
-            return one.stream().findAny();
+            return Struct.list(it -> Native.engineLoadSnapshot(handle, name, it), it -> Snapshot.read(it, isSimulated))
+                .stream().findAny();
         }
     }
 

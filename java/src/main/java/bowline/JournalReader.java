@@ -46,9 +46,9 @@ public final class JournalReader implements AutoCloseable {
     public JournalEntry next(Duration timeout) {
         final long nanos = Times.nanos(timeout);
         JournalEntry entry = read(0);
-        final long began = entry.kind() == JournalEntry.Kind.END ? System.nanoTime() : 0;
+        final long began = entry.kind() == JournalEntry.Kind.END ? Native.steadyTime() : 0;
         for (long waited; entry.kind() == JournalEntry.Kind.END && !Thread.currentThread().isInterrupted()
-            && (waited = System.nanoTime() - began) < nanos;) {
+            && (waited = Native.steadyTime() - began) < nanos;) {
             if (Threads.isVirtual()) {
                 Threads.pause(waited, nanos);
                 entry = read(0);

@@ -3,8 +3,10 @@ package bowline;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.stream.Stream;
 
 /** Loads the JNI layer from the jar. The system's loader then finds libbowline, unless BOWLINE_LIBRARY names it. */
 final class Loader {
@@ -35,6 +37,22 @@ final class Loader {
             }
         } catch (IOException error) {
             throw failure("cannot unpack its JNI layer into " + folder + ": " + error + OTHER_FOLDER);
+        }
+    }
+
+    /** Loads libbowline-testing. It is installed beside libbowline, and a build directory has it in testing/. */
+    static void loadTesting() {
+        final String name = "libbowline-testing.so.1";
+        final String library = System.getenv("BOWLINE_LIBRARY");
+        final String path = library == null || library.isEmpty() ? name
+            : Stream.of(name, "../testing/" + name).map(Path.of(library).toAbsolutePath()::resolveSibling)
+                .filter(Files::exists).map(Path::toString).findFirst().orElse(name);
+        final byte[] why;
+        try (Arena arena = new Arena()) {
+            why = Native.testingOpen(arena.text(path));
+        }
+        if (why != null) {
+            throw failure(new String(why, StandardCharsets.UTF_8) + ". A World needs " + name + " beside libbowline");
         }
     }
 

@@ -75,6 +75,8 @@ final class Native {
     static native ByteBuffer window(long address, int length);
     static native long lastError();
     static native long version();
+    static native long steadyTime();
+    static native long systemTime();
     static native long stop(long engine, long linger, long item, LongConsumer each);
     static native long allocate(long bytes);
     static native long free(long address);
@@ -180,4 +182,31 @@ final class Native {
     static native long journalList(long handle, LongConsumer each);
     static native long readerLog(long handle, LongConsumer each);
     static native long mergedLogs(long handle, LongConsumer each);
+
+    // Loads libbowline-testing, and returns null or the reason for a failure. The methods after it need that library.
+    static native byte[] testingOpen(long path);
+    static native long worldCreate(long seed, LongConsumer onCall);
+    static native long worldDestroy(long world);
+    static native long worldStart(long world, long node, long firstCall);
+    static native long worldRunUntil(long world, long answer, long timeout);
+    static native long worldSeeds(long count, long first, long last);
+    static native long worldRunFor(long world, long duration);
+    static native long worldFail(long world, long why);
+    static native long worldSetLink(long world, long from, long to, double loss, long delay, long jitter);
+    static native long worldPartition(long world, long one, long other);
+    static native long worldPause(long world, long node);
+    static native long worldResume(long world, long node);
+    static native long worldStop(long world, long node);
+    static native long worldCrash(long world, long node);
+    static native long worldCutPower(long world, long node);
+    static native long worldRestart(long world, long node);
+    static native long worldSetDiskFull(long world, long node, long full);
+    static native long worldSetClockSkew(long world, long node, long skew);
+    static native long worldStartRandomFaults(long world, long faults);
+    static native long worldHeal(long world);
+    static native long worldSendDatagram(long world, long line, long data, long length);
+    static native long worldElapsedNs(long world);
+    static native long worldRandom(long world);
+    static native long worldTraceHash(long world);
+    static native long worldReport(long world);
 }

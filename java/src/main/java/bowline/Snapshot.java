@@ -15,8 +15,9 @@ public record Snapshot(TopicPosition position, byte[] state) {
 
     private static final int QUICK_BYTES = 16 << 20;
 
-    static Snapshot read(long address) {
-        final byte[] state = allocate(address, (int) Memory.getLong(address + LENGTH));
+    static Snapshot read(long address, boolean isSimulated) {
+        final int length = (int) Memory.getLong(address + LENGTH);
+        final byte[] state = isSimulated ? new byte[length] : allocate(address, length);
         Native.check(Native.snapshotMoveState(address, state));
         return new Snapshot(TopicPosition.read(address + POSITION), state);
     }
