@@ -5,14 +5,14 @@ from __future__ import annotations
 import math
 from collections.abc import Callable, Iterator
 from contextlib import suppress
-from ctypes import byref, c_void_p
+from ctypes import c_void_p
 from typing import TYPE_CHECKING
 
 from ._deadline import TICK
 from ._engine import Engine
 from ._errors import Closed
 from ._items import Event, Item, Message
-from ._library import check, new_handle
+from ._library import check
 from ._node import Node
 
 if TYPE_CHECKING:
@@ -27,26 +27,17 @@ class SimulatedNode(Node):
         self.is_before_main_wait = False  # in a step that has not yet waited for items
         self._has_waited = False  # in this step, for anything
         self._engine = c_void_p()
-        self._waker = new_handle("waker_close")
 
     def start(self, config: c_void_p, user: object, logger: logging.Logger | None) -> None:
         self._start_engine(config)
         self._engine = self.enter()
-        check(self.open_waker(self._engine, byref(self._waker)))
 
     def step(self, program: Callable[[], object]) -> None:
         self.is_before_main_wait, self._has_waited = True, False
         try:
             program()
-            if not self.is_before_main_wait:
-                self.wake_for_inbox()
         finally:
             self.is_before_main_wait = False
-
-    def wake_for_inbox(self) -> None:
-        """The world does not know that items have been read ahead, or that the next poll must confirm them."""
-        if self.handle is not None and self.inbox.parcels:
-            self.library.bowline_waker_wake(self._waker)
 
     def sleep(self, timeout: float) -> bool:
         if not self.is_before_main_wait:

@@ -180,7 +180,7 @@ class World:
     def __init__(self, seed: int = 1) -> None:
         self._library, self._handle = _testing_library(), c_void_p()
         self._thread = threading.current_thread()
-        self._nodes: dict[Node[Any], _ProgramStruct] = {}
+        self._callbacks: list[_ProgramStruct] = []
         self._raised: list[BaseException] = []
         self._printed = ""
         _check(self._library.bowline_world_create(as_unsigned("seed", seed), byref(self._handle)))
@@ -201,7 +201,7 @@ class World:
             _check(self._library.bowline_world_destroy(self._enter()))
             self._handle.value, clock.now = None, self._real_clock
             self._open.remove(self)
-            self._nodes.clear()
+            self._callbacks.clear()
             if self._raised:
                 raise self._raised.pop()
 
@@ -220,18 +220,18 @@ class World:
         """
         node = Node(Config()._with(config, None, None, {}), make)
         calls = self._guarded(node._start), self._guarded(node._step), self._guarded(node._end, node._end)
-        self._nodes[node] = program = _ProgramStruct(ctypes.sizeof(_ProgramStruct), None, *map(_Call, calls))
+        self._callbacks.append(program := _ProgramStruct(ctypes.sizeof(_ProgramStruct), None, *map(_Call, calls)))
         self._call("start", c_string(node._name), byref(program))
         return node
 
     def run_for(self, duration: float) -> None:
         """Lets simulated time pass."""
-        self._run("run_for", _signed_ns(duration))
+        self._call("run_for", _signed_ns(duration))
 
     def run_until(self, condition: Callable[[], object], timeout: float) -> bool:
         """Asks `condition` after each step of a program. After `timeout`, it prints report() and returns False."""
         is_met = c_int()
-        self._run("run_until", _Condition(self._guarded(condition)), None, _signed_ns(timeout), byref(is_met))
+        self._call("run_until", _Condition(self._guarded(condition)), None, _signed_ns(timeout), byref(is_met))
         if not is_met:
             print("the condition is still false at its deadline", file=sys.stderr)
             self._print_report()
@@ -327,12 +327,6 @@ class World:
         if not self._handle:
             raise WorldError("the world is closed: make this call inside its `with`")
         return self._handle
-
-    def _run(self, function: str, *arguments: object) -> None:
-        self._enter()
-        for node in filter(Node.is_up, self._nodes):
-            node._running()._node.wake_for_inbox()  # the test may have used the engine
-        self._call(function, *arguments)
 
     def _call(self, function: str, *arguments: object) -> None:
         status = getattr(self._library, "bowline_world_" + function)(self._enter(), *arguments)
