@@ -185,6 +185,7 @@ class OfNodes(Commands):
             orders.send(b"buy", key=key)
         self.run_until(lambda: self.tables().get(("replica_keys", "orders")) == (4, 5))
         self.assertEqual(self.tables()["topics", None], (3, 1024))
+        self.run_until(lambda: self.tables()["replica_submitters", "orders"] == (1, 4096))
         for command, mock in answers(1, ill=True).items():
             self.assert_has_fields(self.ctl(command), mock)
         for _ in range(2):
@@ -193,6 +194,20 @@ class OfNodes(Commands):
         self.run_until(lambda: self.ctl("replicas")["topics"][0]["error"])
         self.run_until(lambda: self.ctl("replicas")["topics"][0]["error"] in
                        [it["reason"] for it in self.doctor_alerts()])
+
+    def test_a_topic_without_replicas_is_down_and_not_closed(self):
+        def feeds():
+            return [(it["state"], it["has_leader"]) for it in self.ctl("topics")["feeds"]]
+
+        self.start("a", replicas="orders=b,c").subscribe("orders")
+        self.run_until(feeds)
+        self.assertRegex(self.stat(), r"\norders +\S+ +down ")
+        for name in "bc":
+            self.start(name, journal=f"{self.folder}/{name}", replicas="orders=b,c")
+        self.run_until(lambda: feeds() == [("open", True)])
+        for _ in range(2):
+            self.engines.pop().stop(0)
+        self.run_until(lambda: feeds() == [("down", False)])
 
     def test_tables_fill_and_empty(self):
         port = free_port()
@@ -231,12 +246,30 @@ class OfNodes(Commands):
         self.run_until(lambda: self.tables()["topics", None] == (2, 1024))
         self.assertEqual([self.tables()[table, None][0] for table in ("subscriptions", "subscription_keys")], [0, 0])
 
-    def test_configured_peers_raise_no_alert(self):
+    def test_configured_peers_raise_the_alert_when_few_slots_are_spare(self):
+        peers = {f"p{index}": f"127.0.0.1:{free_port()}" for index in range(17)}
+        for slots, is_filling in ((21, False), (20, True)):
+            self.start("a", device="udp", address="127.0.0.1", port=free_port(), peers_max=slots, peers=peers)
+            self.assertEqual(self.ctl("limits")["tables"][0]["filling"], is_filling)
+            self.engines.pop().stop(0)
+
+    def test_a_refused_node_lists_the_full_one_until_that_stops(self):
+        self.start("full", peers_max=1)
+        self.start("b")
+        self.run_until(lambda: any(it.answers for it in self.engines[0].members()))
+        self.start("a")
+        self.run_until(lambda: len(self.ctl("members")["members"]) == 2)
+        self.assertIn("'full' refuses: it has no room for this node: all its 1 peer slots are in use",
+                      self.run_command("ctl", "--socket", self.socket_of("a"), "members"))
+        self.engines.pop(0).stop(0)
+        self.run_until(lambda: [it["name"] for it in self.ctl("members")["members"]] == ["b"])
+
+    def test_a_full_node_that_does_not_poll(self):
         self.start("a", device="udp", address="127.0.0.1", port=free_port(), peers_max=1,
                    peers={"b": f"127.0.0.1:{free_port()}"})
         self.assertEqual(self.tables()["configured_peers", None], (1, 1))
         self.engines.clear()
-        self.assertEqual(names(self.stat_alerts()), {"BowlineNotPolling", "BowlinePeerDown"})
+        self.assertEqual(names(self.stat_alerts()), {"BowlineNotPolling", "BowlinePeerDown", "BowlineTableFilling"})
 
 
 if __name__ == "__main__":
