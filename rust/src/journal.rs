@@ -8,6 +8,7 @@ use std::{mem, ptr};
 
 use crate::convert::{self, c_string, create, nanoseconds, system_time, unix_ns, OnEach};
 use crate::error::{check, Error, ErrorKind, Result};
+use crate::reader_handle::ReaderHandle;
 use crate::{sys, Submission};
 
 library_enum! {
@@ -209,7 +210,7 @@ unsafe fn read_entry<'a>(
 /// Reads one journal log in order.
 #[derive(Debug)]
 pub struct JournalReader {
-    raw: *mut sys::bowline_journal_reader,
+    raw: ReaderHandle<sys::bowline_journal_reader>,
 }
 
 // SAFETY: any thread may use a reader, one at a time.
@@ -224,14 +225,15 @@ impl JournalReader {
         // SAFETY: the strings outlive the call.
         let raw =
             create(|out| unsafe { sys::bowline_journal_reader_open(folder.as_ptr(), topic.as_ptr(), publisher, out) })?;
-        Ok(Self { raw })
+        Ok(Self { raw: ReaderHandle::new(raw) })
     }
 
     /// Opens the log with this [`JournalLog::path`]. The reader stays in that log.
     pub fn open_log(path: impl AsRef<Path>) -> Result<Self> {
         let path = c_string("the path", path.as_ref())?;
         // SAFETY: the string outlives the call.
-        create(|out| unsafe { sys::bowline_journal_reader_open_log(path.as_ptr(), out) }).map(|raw| Self { raw })
+        create(|out| unsafe { sys::bowline_journal_reader_open_log(path.as_ptr(), out) })
+            .map(|raw| Self { raw: ReaderHandle::new(raw) })
     }
 
     /// The next entry, or `None` if there is none for now. Call it again to follow a log that is growing.
@@ -242,47 +244,50 @@ impl JournalReader {
     /// Like [`read`](Self::read), but waits for an entry until `timeout` has passed or a signal arrives.
     pub fn read_within(&mut self, timeout: Duration) -> Result<Option<Entry<'_>>> {
         // SAFETY: the entry is valid until the next call, which the borrow prevents.
-        let found = unsafe { read_entry(|out| sys::bowline_journal_reader_next(self.raw, nanoseconds(timeout), out)) }?;
+        let found =
+            unsafe { read_entry(|out| sys::bowline_journal_reader_next(self.raw.get(), nanoseconds(timeout), out)) }?;
         Ok(found.map(|(_, entry)| entry))
     }
 
     /// Moves to a message. If that is no longer kept, the next entry is a gap.
     pub fn seek(&mut self, number: u64) -> Result<()> {
         // SAFETY: the handle is valid.
-        check(unsafe { sys::bowline_journal_reader_seek(self.raw, number) })
+        check(unsafe { sys::bowline_journal_reader_seek(self.raw.get(), number) })
     }
 
     /// Moves to the first message that was sent, or else journaled, at or after `time`.
     pub fn seek_time(&mut self, time: SystemTime) -> Result<()> {
         // SAFETY: the handle is valid.
-        check(unsafe { sys::bowline_journal_reader_seek_time(self.raw, unix_ns(time)) })
+        check(unsafe { sys::bowline_journal_reader_seek_time(self.raw.get(), unix_ns(time)) })
     }
 
     /// From now on, it also reads [`Entry::IngestGap`] and [`Entry::IngestRestarted`]. Call this for an exchange's feed.
     pub fn report_ingest_events(&mut self) -> Result<()> {
         // SAFETY: the handle is valid.
-        check(unsafe { sys::bowline_journal_reader_report_ingest_events(self.raw) })
+        check(unsafe { sys::bowline_journal_reader_report_ingest_events(self.raw.get()) })
     }
 
     /// The current log, as it was when the reader opened it.
     pub fn log(&self) -> Result<JournalLog> {
         // SAFETY: the handle is valid.
-        Ok(list_logs(|on_each, context| unsafe { sys::bowline_journal_reader_log(self.raw, on_each, context) })?
+        Ok(list_logs(|on_each, context| unsafe { sys::bowline_journal_reader_log(self.raw.get(), on_each, context) })?
             .remove(0))
     }
 }
 
 impl Drop for JournalReader {
     fn drop(&mut self) {
-        // SAFETY: the handle is not used again.
-        unsafe { sys::bowline_journal_reader_close(self.raw) }
+        if self.raw.is_usable() {
+            // SAFETY: the handle is not used again.
+            unsafe { sys::bowline_journal_reader_close(self.raw.get()) }
+        }
     }
 }
 
 /// Reads many journal logs in the order of time, which is the same in every run.
 #[derive(Debug)]
 pub struct MergedJournalReader {
-    raw: *mut sys::bowline_merged_reader,
+    raw: ReaderHandle<sys::bowline_merged_reader>,
 }
 
 // SAFETY: any thread may use a reader, one at a time.
@@ -297,44 +302,46 @@ impl MergedJournalReader {
         let raw = create(|out| unsafe {
             sys::bowline_merged_reader_open(folder.as_ptr(), pattern.as_ptr(), keys, count, out)
         })?;
-        Ok(Self { raw })
+        Ok(Self { raw: ReaderHandle::new(raw) })
     }
 
     /// The next entry, with the index of its log in [`logs`](Self::logs). Returns `None` where the logs ended when they
     /// were opened.
     pub fn read(&mut self) -> Result<Option<(usize, Entry<'_>)>> {
         // SAFETY: the entry is valid until the next call, which the borrow prevents.
-        unsafe { read_entry(|out| sys::bowline_merged_reader_next(self.raw, out)) }
+        unsafe { read_entry(|out| sys::bowline_merged_reader_next(self.raw.get(), out)) }
     }
 
     /// Moves every log to its message with that number.
     pub fn seek(&mut self, number: u64) -> Result<()> {
         // SAFETY: the handle is valid.
-        check(unsafe { sys::bowline_merged_reader_seek(self.raw, number) })
+        check(unsafe { sys::bowline_merged_reader_seek(self.raw.get(), number) })
     }
 
     /// Moves every log to its first message that was sent, or else journaled, at or after `time`.
     pub fn seek_time(&mut self, time: SystemTime) -> Result<()> {
         // SAFETY: the handle is valid.
-        check(unsafe { sys::bowline_merged_reader_seek_time(self.raw, unix_ns(time)) })
+        check(unsafe { sys::bowline_merged_reader_seek_time(self.raw.get(), unix_ns(time)) })
     }
 
     /// From now on, it also reads [`Entry::IngestGap`] and [`Entry::IngestRestarted`]. Call this for an exchange's feed.
     pub fn report_ingest_events(&mut self) -> Result<()> {
         // SAFETY: the handle is valid.
-        check(unsafe { sys::bowline_merged_reader_report_ingest_events(self.raw) })
+        check(unsafe { sys::bowline_merged_reader_report_ingest_events(self.raw.get()) })
     }
 
     /// The logs that are being read.
     pub fn logs(&self) -> Result<Vec<JournalLog>> {
         // SAFETY: the handle is valid.
-        list_logs(|on_each, context| unsafe { sys::bowline_merged_reader_logs(self.raw, on_each, context) })
+        list_logs(|on_each, context| unsafe { sys::bowline_merged_reader_logs(self.raw.get(), on_each, context) })
     }
 }
 
 impl Drop for MergedJournalReader {
     fn drop(&mut self) {
-        // SAFETY: the handle is not used again.
-        unsafe { sys::bowline_merged_reader_close(self.raw) }
+        if self.raw.is_usable() {
+            // SAFETY: the handle is not used again.
+            unsafe { sys::bowline_merged_reader_close(self.raw.get()) }
+        }
     }
 }

@@ -48,6 +48,7 @@ mod options;
 mod peer;
 mod poll;
 mod publisher;
+mod reader_handle;
 mod reload;
 mod request;
 mod sender;

@@ -7,6 +7,7 @@ use std::os::raw::{c_char, c_int, c_void};
 
 macro_rules! handles {
     ($($name:ident,)*) => {$(
+        #[derive(Debug)]
         #[repr(C)]
         pub struct $name([u8; 0], PhantomData<(*mut u8, PhantomPinned)>);
     )*};

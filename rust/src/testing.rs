@@ -9,11 +9,13 @@ use std::ops::RangeInclusive;
 use std::os::raw::{c_char, c_int, c_void};
 use std::panic::{self, AssertUnwindSafe};
 use std::rc::Rc;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
 use std::{fmt, mem, process, ptr, thread};
 
 use crate::convert::{self, c_string, create, nanoseconds, CStrings};
 use crate::error::{check, Result};
+use crate::reader_handle::WORLD;
 use crate::sys::testing as sys;
 use crate::{Config, Engine};
 
@@ -269,6 +271,8 @@ impl World {
     pub fn new(seed: u64) -> Self {
         // SAFETY: `out` is valid.
         let raw = require(create(|out| unsafe { sys::bowline_world_create(seed, out) }));
+        static NEXT_NUMBER: AtomicU64 = AtomicU64::new(1);
+        WORLD.with(|number| number.set(NEXT_NUMBER.fetch_add(1, Ordering::Relaxed)));
         let shared = Rc::new(Shared { raw, panics: RefCell::default() });
         Self { shared, nodes: RefCell::default(), printed: Cell::default() }
     }
@@ -519,6 +523,7 @@ impl Drop for World {
         }
         // SAFETY: only callbacks use the world from here on, and there is none after a successful call.
         if !is_in_use && unsafe { sys::bowline_world_destroy(self.shared.raw) } == 0 {
+            WORLD.with(|number| number.set(0));
             drop(mem::ManuallyDrop::into_inner(nodes));
         }
         if !thread::panicking() {

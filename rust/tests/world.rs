@@ -7,7 +7,8 @@ use std::{env, thread};
 
 use bowline::testing::{seeds, Link, Node, RandomFaults, World};
 use bowline::{
-    Config, Engine, ErrorKind, HeldMessage, Item, Outcome, PublishOptions, Requests, Result, Start, SubscribeOptions,
+    Config, Engine, ErrorKind, HeldMessage, Item, JournalReader, Outcome, PublishOptions, Requests, Result, Start,
+    SubscribeOptions,
 };
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -49,7 +50,9 @@ impl Drop for Holder {
 /// The node `b`, which holds one message of `a`.
 fn holder_of_one(world: &World) -> Node<Holder> {
     let holder = Holder::start(world, "b");
-    world.start_polling(config("a", "")).with(|_, engine| engine.peer("b")?.send("one")).unwrap();
+    let sender = world.start_polling(config("a", ""));
+    world.run_for(SECOND);
+    sender.with(|_, engine| engine.peer("b")?.send("one")).unwrap();
     assert!(world.run_until(|| holder.with(Holder::bytes) == b"one", 30 * SECOND));
     holder
 }
@@ -117,21 +120,34 @@ fn a_node_cannot_be_ended_while_it_is_borrowed() -> Result<()> {
 }
 
 #[test]
+fn a_reader_of_a_simulated_disk_stays_in_its_world() -> Result<()> {
+    let world = World::new(1);
+    world.start_polling(config("a", "journal = 'journal'")).with(|_, engine| engine.publish("t")?.send("one"))?;
+    world.run_for(SECOND);
+    world.stop("a");
+    let node = world.start(config("a", ""), |_| JournalReader::open("journal", "t", None).map(Some), |_, _| Ok(()));
+    let mut reader = node.with(|it, _| it.take()).unwrap();
+    assert!(reader.read()?.is_some());
+    assert!(thread::scope(|scope| scope.spawn(|| drop(reader.read())).join()).is_err());
+    drop(world);
+    assert!(panic_of(|| drop(reader.read())).contains("opened in a world"));
+    Ok(())
+}
+
+#[test]
 fn a_request_times_out_in_simulated_time() {
     let world = World::new(1);
     world.start_polling(config("silent", ""));
-    let make = |engine: &Engine| -> Result<_> {
-        let mut requests = Requests::new(engine, 1)?;
-        requests.send(&engine.peer("silent")?, "x", 20 * SECOND)?;
-        Ok((requests, None))
-    };
-    let began = bowline::steady_time();
+    let make = |engine: &Engine| Requests::new(engine, 1).map(|requests| (requests, None));
     let client = world.start(config("client", ""), make, |(requests, outcome), engine| {
         engine.wait_for(requests.time_left())?;
         engine.poll(|item| _ = requests.on_item(item))?;
         *outcome = requests.take_reply()?.map(|it| it.outcome).or(*outcome);
         Ok(())
     });
+    world.run_for(SECOND);
+    let began = bowline::steady_time();
+    client.with(|(requests, _), engine| requests.send(&engine.peer("silent")?, "x", 20 * SECOND)).unwrap();
     assert!(world.run_until(|| client.with(|it, _| it.1 == Some(Outcome::TimedOut)), 30 * SECOND));
     assert_eq!((bowline::steady_time() - began).as_millis() / 10, 2000);
 }

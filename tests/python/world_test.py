@@ -50,14 +50,15 @@ def stepping(step):
 
 def trace_of(seed):
     def ask(engine):
-        if len(replies) < 20:
+        if world.elapsed() > 0.1 and len(replies) < 20:
             replies.append(engine.peer("server").call(b"x", timeout=None))
-        engine.poll(None)
+        engine.poll(0.01)
 
     replies = []
     with World(seed) as world:
         world.start(config("server"), Server)
         world.start(config("client"), stepping(ask))
+        world.run_for(0.1)
         world.set_link("*", "*", loss=0.1, jitter=0.001)
         assert world.run_until(lambda: replies == [b"X"] * 20, 30)
         return world.trace_hash(), world.random()
@@ -112,8 +113,8 @@ class Worlds(TestCase):
             with self.assertRaises(bowline.BackPressured):
                 while True:
                     began = world.elapsed()
-                    engine.peer("a").send(bytes(60_000), timeout=0.5)
-            self.assertAlmostEqual(world.elapsed() - began, 0.5, delta=0.01)
+                    engine.peer("a").send(bytes(60_000), timeout=0.05)
+            self.assertAlmostEqual(world.elapsed() - began, 0.05, delta=0.001)
 
     def test_the_timeout_of_a_poll_says_when_the_next_step_is_due(self):
         times = []
@@ -175,8 +176,8 @@ class Worlds(TestCase):
 
     def test_a_datagram_reaches_an_ingest(self):
         with World() as world:
-            world.start(config("feed", ingest=["orders format=moldudp64 lines=239.1.1.1:5000"]))
-            desk = world.start(config("desk"), Server)
+            desk = world.start(bowline.Config(name="desk", device="udp", address="10.0.0.1",
+                                              ingest=["orders format=moldudp64 lines=239.1.1.1:5000"]), Server)
             world.run_for(1)
             world.send_datagram("239.1.1.1:5000", b"SESSION001" + (1).to_bytes(8, "big") + b"\0\1\0\2hi")
             self.assertTrue(world.run_until(lambda: desk.program.messages, 5))

@@ -42,7 +42,9 @@ final class WorldTest {
         try (World world = new World(seed)) {
             world.setLink("*", "*", 0.1, Duration.ofMillis(1), Duration.ofMillis(1));
             final var keeper = world.start(config("b"), Keeper::new);
-            world.start(config("a")).engine().peer("b").request(new byte[1], MINUTE, reply -> { });
+            final Peer peer = world.start(config("a")).engine().peer("b");
+            world.runFor(Duration.ofSeconds(1));
+            peer.request(new byte[1], MINUTE, reply -> { });
             assertTrue(world.runUntil(() -> !keeper.program().kept.isEmpty(), MINUTE));
             return world.traceHash();
         }
