@@ -81,7 +81,12 @@ build() {
 }
 
 run() {
-    emulate "$stage" run "$@"
+    local pattern lacking patterns=''
+    while read -r pattern lacking; do
+        patterns+=:$pattern
+        [[ $* == *"--cores own" ]] || printf 'left out: %s: qemu-user lacks %s\n' "$pattern" "$lacking"
+    done < <(grep -v '^#' tests/processor/not_emulated.txt)
+    BOWLINE_CASES_LEFT_OUT=${patterns#:} emulate "$stage" run "$@"
 }
 
 case ${1:-} in
