@@ -67,7 +67,7 @@ stored() {
         step "replicas on $processor go on from the journals and snapshots so far, with a gateway on the other processor"
         for name in r1 r2; do
             start "$name" ledger "$processor" "$name" service -o "control_socket=$work/$name.sock" -o "journal=$work/$name" \
-                -o replicas=orders=r1,r2,reports=r1,r2 -o replica_groups=desk=orders,reports -o failover_after=30s
+                -o replicas=orders=r1,r2,reports=r1,r2 -o replica_groups=desk=orders,reports -o failover_after=5s
         done
         wait_for 120 "r1 to load its state" says r1 '^loaded'
         at_least "$(cut -d' ' -f2 r1.out)" "$saved" || fail "r1 has not loaded the snapshot of order $saved"
