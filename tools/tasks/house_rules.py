@@ -45,8 +45,8 @@ PURE_LIBRARIES = {
     "topics/": ("fmt/",),
 }
 IMPURE_HEADERS = {"chrono", "csignal", "ctime", "filesystem", "fstream", "future", "iostream", "random", "thread"}
-IMPURE_NAMES = (r"\b(?:os::\w+|std::(?:chrono|filesystem|j?thread|this_thread|random_device)\b|processor::read_\w+|RAND_\w+"
-                r"|(?:s?rand|getenv|fopen|f?printf|f?puts|clock_gettime|syscall|fmt::print)(?=\())")
+IMPURE_NAMES = (r"\b(?:os::\w+|std::(?:chrono|filesystem|j?thread|this_thread|random_device)\b|processor::read_\w+"
+                r"|RAND_\w+|(?:s?rand|getenv|fopen|f?printf|f?puts|clock_gettime|syscall|fmt::print)(?=\())")
 ENGINE_STATE_USERS = ("engine/state.", "engine/api/", "engine/c/", "engine/compat/", "engine/lifecycle/",
                       "engine/topics/topics.", "engine/topics/topics_poller.", "engine/topics/publishers.",
                       "engine/topics/permissions.", "engine/topics/replicas.", "engine/topics/with_heartbeats.",
