@@ -83,12 +83,18 @@ private:
     }
     /// The call has not been made. This lets it through, and returns to its instruction.
     static void on_system_call(int /*signal*/, siginfo_t* call, void* context) {
-        constexpr greg_t kInstructionBytes = 2;
         selector = SYSCALL_DISPATCH_FILTER_ALLOW;
         count(&Stalls::system_calls);
+#ifdef __aarch64__
+        mcontext_t& registers = static_cast<ucontext_t*>(context)->uc_mcontext;
+        registers.regs[8] = static_cast<unsigned>(call->si_syscall);
+        registers.pc -= sizeof(std::uint32_t);
+#else
+        constexpr greg_t kInstructionBytes = 2;
         greg_t* const registers = static_cast<ucontext_t*>(context)->uc_mcontext.gregs;
         registers[REG_RAX] = call->si_syscall;
         registers[REG_RIP] -= kInstructionBytes;
+#endif
     }
 
     static inline thread_local bool is_counting = false;

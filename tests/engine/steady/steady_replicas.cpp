@@ -106,7 +106,7 @@ bool meets_no_stall(const std::string& folder, bool is_in_memory) {
 int main(int argc, char** argv) {
     constexpr int kSkipped = 77;
     if (!bowline::tests::StallCounter::prepare()) {
-        std::puts("counting system calls needs Linux 5.11");
+        std::puts("counting system calls needs syscall user dispatch, which Linux has on x86 since 5.11");
         return kSkipped;
     }
     std::string folder = std::filesystem::temp_directory_path() / "bowline-steady.XXXXXX";
