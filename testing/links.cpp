@@ -23,6 +23,10 @@ Links::Links(sim::Network& network) : network_(network) {
 }
 
 Result<NodeId> Links::add_node(const std::string& name) {
+    if (name.empty()) {
+        return engine::usage_error(
+            "key 'name' is missing: set it to the node's name, which also selects its [[node]] table");
+    }
     const auto id = static_cast<NodeId>(std::ranges::find(names_, name) - names_.begin());
     if (!engine::is_legal_name(name) || id <= kDatagrams || name == "*") {
         return engine::usage_error(

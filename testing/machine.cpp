@@ -19,6 +19,7 @@ namespace {
 
 /// The pace of a program that does not wait, or does not poll.
 constexpr Duration kStepEvery = Duration::ms(1);
+constexpr Duration kNotedHoldUp = Duration::ms(10);
 constexpr Duration kLongestCall = Duration::s(120);
 
 /// Gives a variable a value for a while.
@@ -283,22 +284,28 @@ bool Machine::block(Time until, const std::function<bool()>& is_done) {
     const bool is_tests_call = !is_busy_;
     const Scoped current(scheduler_.current, this);
     const Scoped busy(is_busy_, true);
-    const Time limit = round_.began + kLongestCall;
     const Time before = scheduler_.now();
+    const Machine* const outer = std::exchange(scheduler_.waiting, this);
     const bool is_ready = scheduler_.run(until, [&] { return state_ != State::paused && is_done(); });
-    if (is_tests_call) {
-        return is_ready;
-    }
-    while (state_ == State::paused) {  // by a random fault, which ends
+    while (state_ == State::paused && !is_tests_call) {  // by a random fault, which ends
         scheduler_.run(scheduler_.now() + kStepEvery, [] { return false; });
     }
-    if (before < limit && limit <= scheduler_.now()) {
+    scheduler_.waiting = outer;
+    const auto has_taken = [&](Duration time) {
+        return before < round_.began + time && round_.began + time <= scheduler_.now();
+    };
+    if (outer != nullptr && has_taken(kNotedHoldUp)) {
+        scheduler_.note(fmt::format("{} is held up until a call of {} returns, since both wait inside a step",
+                                    outer->name(), name_));
+    }
+    if (has_taken(kLongestCall)) {
         scheduler_.fail(
-            "its program has not returned for 120 simulated seconds: move the body of the loop in which it waits into "
-            "its step");
-        // A loop that only polls cannot be told, and would hang without a word.
+            "its program has not returned for 120 simulated seconds: in place of a call or a loop that waits, check "
+            "once in each step");
+        // A loop that only polls may not notice that its engine has stopped, and would hang without a word.
         std::fputs((scheduler_.failure() + '\n').c_str(), stderr);
         engine_ ? engine_->request_stop() : void();
+        kill_engine();
     }
     return is_ready;
 }

@@ -74,8 +74,9 @@ public:
     void fail(const std::string& why);
     [[nodiscard]] const std::string& failure() const { return failure_; }
 
-    Machine* current = nullptr;       ///< whose code is running
-    std::uint64_t program_calls = 0;  ///< grows whenever a program may have changed
+    Machine* current = nullptr;        ///< whose code is running
+    const Machine* waiting = nullptr;  ///< whose program has entered run() last
+    std::uint64_t program_calls = 0;   ///< grows whenever a program may have changed
 
 private:
     sim::Clock clock_;

@@ -155,6 +155,9 @@ Result<PeerGroup> Engine::open_group(std::span<const std::string_view> names) tr
     BOWLINE_TRY(detail::check_running_handle(state_.get()));
     EngineState& engine = *state_;
     engine::DedicatedWorkers* const workers = engine.runtime->workers->dedicated();
+    if (engine.machine() != nullptr) {
+        return misuse("a simulated engine runs in inline mode, and has no peer groups: poll the engine itself");
+    }
     if (workers == nullptr) {
         return Error{Error::Kind::configuration,
                      "mode = inline: the thread that polls is the worker itself, and it owns all peers; set mode = "

@@ -5,6 +5,7 @@ from __future__ import annotations
 import ctypes
 import enum
 import functools
+import inspect
 import os
 import sys
 import threading
@@ -146,6 +147,8 @@ class Node(Generic[_P]):
             raise TypeError(f"the program of {self._name!r} is a {type(program).__name__}: return an object that has "
                             "step(), a function that takes an item, or None")
         self._programs.append(program)
+        if inspect.iscoroutinefunction(getattr(program, "step", program)):
+            raise TypeError("a world does not run asyncio: make the program's step an ordinary function")
 
     def _step(self) -> None:
         self._running()._node.step(getattr(self.program, "step", self._pass_items))

@@ -353,11 +353,13 @@ std::shared_ptr<SimDisk::Inode> SimDisk::find(const std::string& path) const {
     std::shared_ptr<Inode> inode = root_;
     for (std::size_t at = path.find_first_not_of('/'); at != std::string::npos;) {
         const std::size_t end = path.find('/', at);
-        const auto entry = inode->entries.find(path.substr(at, end - at));
-        if (entry == inode->entries.end()) {
-            return nullptr;
+        if (const std::string name = path.substr(at, end - at); name != ".") {
+            const auto entry = inode->entries.find(name);
+            if (entry == inode->entries.end()) {
+                return nullptr;
+            }
+            inode = entry->second;
         }
-        inode = entry->second;
         at = path.find_first_not_of('/', end);
     }
     return inode;

@@ -19,7 +19,7 @@ namespace bowline::sim {
 
 /// One machine's file system, in memory and determined by its seed. In a power cut each sector that is not synced keeps
 /// any one of the contents that it has had since, and each change of a name whose folder is not synced may be lost: so
-/// writes are torn, lost and reordered. Paths are absolute, and "/" exists. It must outlive its files and locks.
+/// writes are torn, lost and reordered. Paths begin at "/", which exists. It must outlive its files and locks.
 class SimDisk : public journal::Disk {
 public:
     enum class Crash : std::uint8_t {

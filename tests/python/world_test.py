@@ -214,6 +214,12 @@ class Worlds(TestCase):
         self.assertLessEqual(time.monotonic_ns(), bowline.steady_time_ns())
         self.assertLessEqual(bowline.steady_time_ns(), time.monotonic_ns())
 
+    def test_a_coroutine_is_no_program(self):
+        async def on_item(item):
+            self.fail("it cannot run")
+        with World() as world:
+            self.assertRaisesRegex(TypeError, "asyncio", world.start, config("a"), lambda engine: on_item)
+
     def test_no_thread_forwards_the_log(self):
         logging.getLogger("bowline").addHandler(handler := logging.NullHandler())
         self.addCleanup(logging.getLogger("bowline").removeHandler, handler)

@@ -168,6 +168,30 @@ TEST_F(TwoNodes, AProgramThatNeverReturnsFailsTheWorld) {
     EXPECT_THAT(refusal_of([&] { world.run_for(1s); }), HasSubstr("on the node 'stuck': its program has not returned"));
 }
 
+TEST_F(TwoNodes, AnEndlessLoopOfPollsLosesItsEngineAndTheReportSaysWhomItHasHeldUp) {
+    world.start(node("stuck"), [](Engine& engine) {
+        return Steps{[&engine, self = *engine.peer("stuck")]() mutable {
+            while (self.deliver_fragments(false)) {
+                engine.poll(Recorded());
+            }
+        }};
+    });
+    while (a.engine().wait()) {
+        a.engine().poll(*a);
+    }
+    EXPECT_THAT(world.report(), HasSubstr("a is held up until a call of stuck returns"));
+    EXPECT_THROW(world.run_for(1s), WorldError);
+}
+
+TEST_F(TwoNodes, ARelativeFolderIsOnTheSimulatedDisk) {
+    world.start(node("recorder"), [](Engine& /*engine*/) {
+        EXPECT_TRUE(JournalRecorder::open("recorded"));
+        EXPECT_TRUE(list_journal("./recorded"));
+        return Recorded();
+    });
+    EXPECT_FALSE(list_journal("recorded"));
+}
+
 TEST_F(TwoNodes, AProgramsExceptionReachesTheTestAndEndsTheRun) {
     world.start(node("thrower"),
                 [](Engine& /*engine*/) { return [](const Message& /*it*/) { throw std::range_error("bad"); }; });
@@ -219,6 +243,8 @@ TEST_F(TwoNodes, WrongCallsAreRefusedAndChangeNothing) {
     EXPECT_TRUE(world.run_until(
         [&] { return refusal_of([&] { world.crash("a"); }).starts_with("a program or a condition"); }, 0s));
     EXPECT_THAT(Engine::start(node("real")).error().message, HasSubstr("this thread has a simulated world"));
+    EXPECT_THAT(refusal_of([&] { world.start(node("")); }), HasSubstr("'name' is missing"));
+    EXPECT_THAT(a.engine().open_group({}).error().message, HasSubstr("a simulated engine"));
     EXPECT_THAT(a.engine().descriptor().error().message, HasSubstr("wait()"));
     send("one");
     EXPECT_TRUE(arrives(1));
