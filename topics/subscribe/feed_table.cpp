@@ -18,11 +18,12 @@ FeedTable::FeedTable(TopicContext& node) : node_(node) {
 
 Feed* FeedTable::feed_named(PeerIndex peer, std::string_view name) {
     Source& source = sources_[peer];
-    if (Feed* const known = source.named(name)) {
-        return known;
+    const auto place = source.by_name.lower_bound(name);
+    if (place != source.by_name.end() && place->first == name) {
+        return place->second;
     }
     Feed* const made = add_feed(peer, name);
-    return made != nullptr ? source.by_name.emplace(made->name, made).first->second : nullptr;
+    return made != nullptr ? source.by_name.emplace_hint(place, made->name, made)->second : nullptr;
 }
 
 Feed* FeedTable::replicated_feed(std::string_view name) {

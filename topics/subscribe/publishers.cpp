@@ -16,10 +16,11 @@ namespace bowline::topics {
 bool Publishers::on_offer(Time now, PeerIndex peer, const Frame& frame) {
     const std::string_view name = text_of(frame);
     Source& source = feeds_.source(peer);
+    Feed* const named = source.named(name);
     // A name, a number and an epoch go together until the topic is closed. A feed that had not started is not told
     // that, and nor is one of an earlier stream whose publisher has forgotten this node (R49).
     if (node_.outbox.knows_symbols(peer)) {
-        for (Feed* const old : {feeds_.feed_of(peer, frame.topic), source.named(name)}) {
+        for (Feed* const old : {feeds_.feed_of(peer, frame.topic), named}) {
             if (old != nullptr && feeds_.feed_of(peer, old->topic) == old &&
                 (!old->has_started() || old->state == Feed::State::closed || !old->offer.is_valid) &&
                 (old->topic != frame.topic || old->epoch != frame.a || old->name != name)) {
@@ -34,7 +35,6 @@ bool Publishers::on_offer(Time now, PeerIndex peer, const Frame& frame) {
         }
     }
     const Feed* const numbered = feeds_.feed_of(peer, frame.topic);
-    const Feed* const named = source.named(name);
     const bool is_consistent = numbered != nullptr ? numbered->name == name && numbered->epoch == frame.a
                                                    : named == nullptr || feeds_.feed_of(peer, named->topic) != named;
     if (protocol::topics::fault_of_name(name) != nullptr || !is_consistent) {
