@@ -296,6 +296,18 @@ std::size_t TopicScheduler::write_farewell(PeerIndex peer, TopicId& next, std::b
         }
         TopicStream& stream = *entries_[peer].stream;
         stream.notice_recalls();
+        // A stream without an association never flows again, so its commands would pile up behind the full mailbox.
+        if (stream.association.local_tag == 0 && stream.mailbox.wants_room) [[unlikely]] {
+            for (auto& commands = stream.mailbox.commands; commands.front() != nullptr; commands.pop()) {
+                const TopicCommand& command = *commands.front();
+                const bool ends_cursor =
+                    command.kind == TopicCommand::Kind::halt || command.kind == TopicCommand::Kind::run;
+                if (ends_cursor && stream.is_made[command.frame.topic]) {
+                    halt_reader(stream.reader(command.frame.topic));
+                }
+            }
+            after_commands(stream);
+        }
         for (; stream.first_starved != nullptr; stream.first_starved = stream.first_starved->next_starved) {
             stream.first_starved->is_starved = false;
             stream.queue(*stream.first_starved);

@@ -10,7 +10,7 @@ import sys
 
 # For the release build of g++ 12, with up to 3% to spare for the C library's choice of memcpy. Lower them with every gain.
 BOUNDS = {"round-trip": 2030, "waited for": 800, "many-peers": 3090, "flood": 102,
-          "round-trip-ipv6": 2070, "flood-ipv6": 103, "host round-trip": 1190, "host flood": 108,
+          "round-trip-ipv6": 2070, "flood-ipv6": 103, "host round-trip": 1190, "host flood": 106,
           "round-trip-sealed": 4700}
 MESSAGES = 12800
 

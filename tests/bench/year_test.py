@@ -48,8 +48,9 @@ class Year:
             self.ask("keys", retired)
             subprocess.run([self.program, "jobs", str(self.jobs), str(jobs)], cwd=self.folder, check=True)
             self.jobs += jobs
-            self.ask("jobs", jobs)
-            self.ask("topics", daily)
+            before = self.ask("jobs", jobs)
+            grown = self.ask("topics", daily) - before
+            assert grown < 8 << 20, f"closed topics have left {grown} bytes, perhaps as frames for departed peers"
             self.most_series = max(self.most_series, sum(map(count_series, range(4))))
 
     def count_instructions(self):

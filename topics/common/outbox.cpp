@@ -129,6 +129,8 @@ void Outbox::give(PeerIndex peer, TopicCommand command) {
     shared_state_.call_worker(peer);
     if (commands.empty()) {
         waiting_.erase(found);
+    } else if (!mailbox.state().is_up) {
+        shared_state_.ring_worker(peer);  // which empties the mailbox if the peer has departed
     }
 }
 
