@@ -1,5 +1,6 @@
 // The calls that only replicated topics have: withdrawing, causes and snapshots.
 #include <algorithm>
+#include <memory>
 #include <new>
 #include <string>
 #include <string_view>
@@ -84,7 +85,12 @@ bool Publisher::is_committed(std::uint64_t number) const {
            state_->submitter->is_committed(number);
 }
 
-Result<void> Engine::save_snapshot(const TopicPosition& position, std::span<const std::byte> state) try {
+Result<void> Engine::save_snapshot(const TopicPosition& position, std::span<const std::byte> state) {
+    return save_snapshot_without_copy(position, state, nullptr);
+}
+
+Result<void> Engine::save_snapshot_without_copy(const TopicPosition& position, std::span<const std::byte> state,
+                                                std::shared_ptr<const void> owner) try {
     const Result<topics::replicas::Replica*> replica = own_replica(state_.get(), position.topic);
     BOWLINE_TRY(replica);
     topics::TopicManager& manager = state_->topics.get()->manager;
@@ -96,7 +102,7 @@ Result<void> Engine::save_snapshot(const TopicPosition& position, std::span<cons
                   "this node has not read message {} in epoch {:016x}; give the epoch of the last message that "
                   "the state includes, and its number plus 1",
                   position.next - 1, position.epoch)
-            : (*replica)->snapshots().save({position.next - 1, position.epoch}, state,
+            : (*replica)->snapshots().save({position.next - 1, position.epoch}, {state, std::move(owner)},
                                            manager.replication()->services(), [&copy] { copy.keep_alive(); });
     if (!refusal.empty()) {
         return Error{Error::Kind::misuse,

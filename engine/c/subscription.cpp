@@ -2,6 +2,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <list>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -120,6 +121,20 @@ bowline_status change_keys(bowline_subscription* subscription, const std::uint64
 
 std::uint64_t newest_subscription(const bowline_engine& engine) {
     return bowline::detail::Access::state(engine.engine).topics.get()->subscriber_calls().all().rbegin()->first;
+}
+
+bowline_status save_snapshot(bowline_engine* engine, const bowline_topic_position* position, const void* state,
+                             size_t length, std::shared_ptr<const void> owner) {
+    BOWLINE_RETURN_IF_NULL(engine);
+    BOWLINE_RETURN_IF_NULL(position);
+    BOWLINE_RETURN_IF_NULL(position->topic);
+    if (state == nullptr && length > 0) {
+        return fail_null("state");
+    }
+    BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::check_running(*engine));
+    return status_of(engine->engine.save_snapshot_without_copy(
+        {.topic = position->topic, .epoch = position->epoch, .next = position->next},
+        {static_cast<const std::byte*>(state), length}, std::move(owner)));
 }
 
 }  // namespace
@@ -358,18 +373,15 @@ int bowline_held_message_arrival_time(const bowline_held_message* held, int64_t*
 
 bowline_status bowline_engine_save_snapshot(bowline_engine* engine, const bowline_topic_position* position,
                                             const void* state, size_t length) {
-    BOWLINE_RETURN_IF_NULL(engine);
-    BOWLINE_RETURN_IF_NULL(position);
-    BOWLINE_RETURN_IF_NULL(position->topic);
-    if (state == nullptr && length > 0) {
-        return bowline::c_abi::fail_null("state");
-    }
-    return guarded([&] {
-        BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::check_running(*engine));
-        return status_of(
-            engine->engine.save_snapshot({.topic = position->topic, .epoch = position->epoch, .next = position->next},
-                                         {static_cast<const std::byte*>(state), length}));
-    });
+    return guarded([&] { return save_snapshot(engine, position, state, length, nullptr); });
+}
+
+bowline_status bowline_engine_save_snapshot_without_copy(bowline_engine* engine, const bowline_topic_position* position,
+                                                         const void* state, size_t length,
+                                                         bowline_on_release on_release, void* context) {
+    BOWLINE_RETURN_IF_NULL(on_release);
+    // If there is no memory for the owner, its constructor calls `on_release`.
+    return guarded([&] { return save_snapshot(engine, position, state, length, {context, on_release}); });
 }
 
 bowline_status bowline_engine_load_snapshot(bowline_engine* engine, const char* topic, bowline_on_snapshot on_snapshot,

@@ -226,7 +226,7 @@ public:
 
     /// Hands this node's replica a *snapshot*: the program's state after all messages before `position`. The call
     /// copies `state` and does not wait for the disk, so a handler may make it. `position.publisher` is ignored.
-    /// During a long copy, the node tells the other replicas to wait for it.
+    /// The node's replicas commit nothing during the copy, so use save_snapshot_without_copy() for a large state.
     ///
     /// The replica stores the snapshot once the results that this node has sent so far are committed; see
     /// PublishOptions::service. The other replicas then fetch it. Each keeps the newest two, and the first
@@ -235,6 +235,12 @@ public:
     /// Fails if this node is not a replica of the topic, if the message before `position` is not committed, if `state`
     /// exceeds 1 GiB, if a replica runs version 0.4.0, on the wrong thread, or if the engine is stopping.
     Result<void> save_snapshot(const TopicPosition& position, std::span<const std::byte> state);
+    /// Like save_snapshot(), but another thread reads `state` where it is, so the call is quick at any size. `owner`
+    /// must keep those bytes valid and unchanged; with an empty `owner`, they are copied. The engine lets go of `owner`
+    /// on any thread, once the snapshot is stored or discarded, or the call has failed. Its deleter must not call the
+    /// engine.
+    Result<void> save_snapshot_without_copy(const TopicPosition& position, std::span<const std::byte> state,
+                                            std::shared_ptr<const void> owner);
     /// Returns the newest undamaged snapshot of a replicated topic, from another replica if need be. Until the replica
     /// has caught up with a leader and has the snapshot, the call returns `std::nullopt`: poll, and call it again.
     /// It returns an older one if a forced leader lacks results of a service that this node has published.

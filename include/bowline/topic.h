@@ -315,6 +315,17 @@ typedef struct bowline_topic_position {
  */
 bowline_status bowline_engine_save_snapshot(bowline_engine* engine, const bowline_topic_position* position,
                                             const void* state, size_t length);
+/** Tells you that the library no longer reads your memory. It may be called on any thread, and must not call the
+ * engine. */
+typedef void (*bowline_on_release)(void* context);
+/**
+ * The same without the copy, during which the node's replicas commit nothing. `state` must stay valid and unchanged
+ * until `on_release` is called. That happens exactly once: when the snapshot is stored or discarded, before the call
+ * returns if it fails, and at the latest when the engine is destroyed.
+ */
+bowline_status bowline_engine_save_snapshot_without_copy(bowline_engine* engine, const bowline_topic_position* position,
+                                                         const void* state, size_t length,
+                                                         bowline_on_release on_release, void* context);
 
 /** A program's state, and the position to which it belongs. Valid until the callback returns. */
 typedef struct bowline_snapshot {

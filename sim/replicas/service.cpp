@@ -94,7 +94,7 @@ std::string SimService::serve(Time local, std::uint64_t history, std::uint64_t e
         if (snapshot_every_ != 0 && next_ % snapshot_every_ == 0) {
             BOWLINE_CHECK(
                 parts_.source.snapshots()
-                    .save({next_, history}, service_state_after(next_, identity_), parts_.replication.services())
+                    .save({next_, history}, {service_state_after(next_, identity_)}, parts_.replication.services())
                     .empty());
         }
     }

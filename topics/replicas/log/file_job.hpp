@@ -18,9 +18,13 @@ namespace bowline::topics::replicas {
 /// A replica's log in the journal. Only the journal's writing thread may use the writer.
 struct ReplicaFiles {
     /// Frees a snapshot's memory, on another thread if that takes long.
-    void discard(std::vector<std::byte> bytes) const {
-        if (bytes.size() > (std::size_t{4} << 20U)) {
-            journal.post_bulk([kept = std::move(bytes)]() mutable { kept = std::vector<std::byte>(); });
+    void discard(std::vector<std::byte> bytes) const { discard(bytes.size(), bytes); }
+    /// The same for any `owner` of so many bytes, which is left empty.
+    template <typename Owner>
+    void discard(std::size_t bytes, Owner& owner) const {
+        Owner taken = std::exchange(owner, Owner());
+        if (bytes > (std::size_t{4} << 20U)) {
+            journal.post_bulk([kept = std::move(taken)]() mutable { kept = Owner(); });
         }
     }
 

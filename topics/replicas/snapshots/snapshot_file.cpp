@@ -35,26 +35,33 @@ std::uint64_t sixteen_digits_at(std::string_view name, std::size_t at) {
     return number;
 }
 
+/// Stores the checksum of a file that has `start` and then `rest`.
+void seal(std::span<std::byte> start, journal::Bytes rest = {}) {
+    protocol::wire::store_le64(&start[8], journal::crc32c(rest, journal::crc32c(start.subspan(kSnapshotCheckedFrom))));
+}
+
 }  // namespace
 
-std::vector<std::byte> make_snapshot(SnapshotId id, journal::Bytes state, const std::function<void()>& meanwhile) {
+SnapshotState SnapshotState::copy_of(journal::Bytes state, const std::function<void()>& meanwhile) {
     constexpr std::ptrdiff_t kStep = 1 << 20;
+    const auto copy = std::make_shared<std::vector<std::byte>>();
+    copy->reserve(state.size());
+    for (; meanwhile && std::ssize(state) > kStep; state = state.subspan(kStep)) {
+        copy->insert(copy->end(), state.begin(), state.begin() + kStep);
+        meanwhile();
+    }
+    copy->insert(copy->end(), state.begin(), state.end());
+    return {*copy, copy};
+}
+
+std::vector<std::byte> snapshot_header(SnapshotId id, journal::Bytes state) {
     WordWriter out;
-    out.bytes.reserve(kSnapshotHeaderBytes + state.size());
     for (const std::uint64_t word :
          {kSnapshotMagic, std::uint64_t{0}, kSnapshotVersion, id.history, id.number, state.size()}) {
         out.add(word);
     }
-    for (; meanwhile && std::ssize(state) > kStep; state = state.subspan(kStep)) {
-        out.bytes.insert(out.bytes.end(), state.begin(), state.begin() + kStep);
-        meanwhile();
-    }
-    out.bytes.insert(out.bytes.end(), state.begin(), state.end());
+    seal(out.bytes, state);
     return std::move(out.bytes);
-}
-
-void seal_snapshot(std::span<std::byte> content) {
-    protocol::wire::store_le64(&content[8], journal::crc32c(content.subspan(kSnapshotCheckedFrom)));
 }
 
 void SnapshotCheck::add(journal::Bytes piece) {
@@ -122,7 +129,7 @@ journal::Outcome<void> store_snapshot_note(journal::Disk& disk, const std::strin
         out.add(word);
     }
     note.write(out);
-    seal_snapshot(out.bytes);
+    seal(out.bytes);
     const std::string draft = log + "/note.new";
     BOWLINE_TRY(journal::write_whole(disk, draft, out.bytes));
     BOWLINE_TRY(disk.rename(draft, note_path(log, id)));

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <span>
 #include <string>
 #include <vector>
@@ -44,10 +45,17 @@ inline constexpr std::size_t kSnapshotStateMax = std::size_t{1} << 30U;
 /// So that there is one before a damaged one.
 inline constexpr std::size_t kSnapshotsKept = 2;
 
-/// A file's content, which still has to be sealed. `meanwhile` is called after each MiB of the copy.
-[[nodiscard]] std::vector<std::byte> make_snapshot(SnapshotId id, journal::Bytes state,
-                                                   const std::function<void()>& meanwhile = {});
-void seal_snapshot(std::span<std::byte> content);
+/// What a program has saved.
+struct SnapshotState {
+    /// `meanwhile` is called after each MiB of the copy.
+    [[nodiscard]] static SnapshotState copy_of(journal::Bytes state, const std::function<void()>& meanwhile = {});
+
+    journal::Bytes bytes = {};
+    std::shared_ptr<const void> owner = {};  ///< keeps the bytes valid and unchanged
+};
+
+/// What a file has before its state. It reads all of that for the checksum.
+[[nodiscard]] std::vector<std::byte> snapshot_header(SnapshotId id, journal::Bytes state);
 [[nodiscard]] bool is_sound_snapshot(journal::Bytes content, SnapshotId id);
 
 /// The same check for a file that comes in pieces.

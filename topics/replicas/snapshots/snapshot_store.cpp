@@ -1,6 +1,7 @@
 #include "topics/replicas/snapshots/snapshot_store.hpp"
 
 #include <algorithm>
+#include <array>
 #include <functional>
 #include <span>
 #include <utility>
@@ -67,15 +68,17 @@ struct SnapshotStore::Progress {
 
     journal::Outcome<bool> write(journal::Disk& disk, const std::string& log) {
         if (file == nullptr) {
-            seal_snapshot(task.content);
+            header = snapshot_header(task.id, task.saved.bytes);
             auto opened = disk.open(draft_in(log), journal::Disk::Mode::create);
             BOWLINE_TRY(opened);
             file = *std::move(opened);
         }
-        const journal::Bytes piece = next_piece();
-        BOWLINE_TRY(file->write(done, {&piece, 1}));
+        const journal::Bytes start = done == 0 ? journal::Bytes(header) : journal::Bytes();
+        const journal::Bytes rest = task.saved.bytes.subspan(done + start.size() - header.size());
+        const std::array pieces{start, rest.first(std::min(kBytesPerStep - start.size(), rest.size()))};
+        BOWLINE_TRY(file->write(done, pieces));
         BOWLINE_TRY(file->sync());
-        if (done += piece.size(); done != task.content.size()) {
+        if (done += start.size() + pieces[1].size(); pieces[1].size() != rest.size()) {
             return false;
         }
         file.reset();
@@ -107,7 +110,7 @@ struct SnapshotStore::Progress {
         }
         task.content.reserve(length);
         task.content.resize(std::min(length, done + kBytesPerStep));
-        const std::span<std::byte> piece = next_piece();
+        const std::span<std::byte> piece = std::span(task.content).subspan(done);
         BOWLINE_TRY(file->read(done, piece, {}));
         if (done += piece.size(); done != length) {
             return false;
@@ -116,19 +119,16 @@ struct SnapshotStore::Progress {
         task.is_damaged =
             !is_sound_snapshot(task.content, task.id) && !protocol::mutated(protocol::Mutant::r44_damage_unnoticed);
         if (task.kind == Task::Kind::read) {
-            const auto header = static_cast<std::ptrdiff_t>(std::min(kSnapshotHeaderBytes, length));
-            task.content.erase(task.content.begin(), task.content.begin() + header);
+            const auto skipped = static_cast<std::ptrdiff_t>(std::min(kSnapshotHeaderBytes, length));
+            task.content.erase(task.content.begin(), task.content.begin() + skipped);
         }
         return true;
-    }
-
-    std::span<std::byte> next_piece() {
-        return std::span(task.content).subspan(done, std::min(kBytesPerStep, task.content.size() - done));
     }
 
     Task task;
     bool is_respected = false;
     std::unique_ptr<journal::File> file;
+    std::vector<std::byte> header;  ///< of the file that is written
     std::size_t done = 0;
     std::size_t length = 0;                                    ///< of the file that is read
     std::map<SnapshotId, std::optional<SnapshotNote>> listed;  ///< nothing: the note cannot be read

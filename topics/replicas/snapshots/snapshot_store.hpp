@@ -21,7 +21,7 @@ public:
     struct Task {
         enum class Kind : std::uint8_t {
             list,
-            save,   ///< seals `content`, and writes it
+            save,   ///< writes `saved`
             copy,   ///< gives the file at fetched_snapshot_path() its note and its name
             read,   ///< checks the file, and leaves its state in `content`
             check,  ///< the same from the disk itself, for its outcome alone
@@ -33,6 +33,7 @@ public:
 
         Kind kind = Kind::list;
         SnapshotId id = {};
+        SnapshotState saved = {};
         std::vector<std::byte> content = {};
         std::vector<SentResult> results = {};  ///< for its note
         bool is_damaged = false;               ///< after `read` or `check`

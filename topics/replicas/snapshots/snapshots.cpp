@@ -46,15 +46,18 @@ void Snapshots::use() {
     self_.node().serve_by(Time());
 }
 
-std::string Snapshots::save(SnapshotId id, journal::Bytes state, const std::vector<const Submitter*>& services,
+std::string Snapshots::save(SnapshotId id, SnapshotState state, const std::vector<const Submitter*>& services,
                             const std::function<void()>& meanwhile) {
     if (const Other* const old = set_.old_replica()) {
         return fmt::format("replica '{}' runs Bowline 0.4.0, which keeps no snapshots; upgrade that node", old->name);
     }
-    if (state.size() > kSnapshotStateMax) {
-        return fmt::format("the state has {} bytes, and may have 1 GiB", state.size());
+    if (state.bytes.size() > kSnapshotStateMax) {
+        return fmt::format("the state has {} bytes, and may have 1 GiB", state.bytes.size());
     }
-    Saved saved{{.kind = Task::Kind::save, .id = id, .content = make_snapshot(id, state, meanwhile)}, {}};
+    if (state.owner.use_count() == 0) {
+        state = SnapshotState::copy_of(state.bytes, meanwhile);
+    }
+    Saved saved{{.kind = Task::Kind::save, .id = id, .saved = std::move(state)}, {}};
     for (const Submitter* const service : services) {
         if (const ServiceInput& input = service->service()->input();
             input.name().empty() || input.replica() == &self_) {
@@ -63,7 +66,7 @@ std::string Snapshots::save(SnapshotId id, journal::Bytes state, const std::vect
         }
     }
     if (saved_.size() == 2) {
-        self_.log().files().discard(std::move(saved_.back().task.content));
+        discard_memory_of(saved_.back().task);
         saved_.pop_back();
     }
     saved_.push_back(std::move(saved));
@@ -112,7 +115,12 @@ void Snapshots::on_ended(Task task) {
             self_.inform(fmt::format("this replica has stored the snapshot after message {}", task.id.number));
         }
     }
+    discard_memory_of(task);
+}
+
+void Snapshots::discard_memory_of(Task& task) const {
     self_.log().files().discard(std::move(task.content));
+    self_.log().files().discard(task.saved.bytes.size(), task.saved.owner);
 }
 
 void Snapshots::tell() const {
@@ -197,7 +205,7 @@ void Snapshots::store_saved() {
         Task& task = saved_.front().task;
         if (!points_.is_valid(task.id) || std::ranges::any_of(saved_.front().results, is_reported) ||
             points_.newest(task.id.number + 1).number == task.id.number || task.id < points_.newest(newest())) {
-            self_.log().files().discard(std::move(task.content));
+            discard_memory_of(task);
             continue;
         }
         std::optional<std::vector<SentResult>> results =

@@ -35,8 +35,8 @@ public:
     [[nodiscard]] std::string trouble() const;
 
     /// Returns why it refuses, or an empty string. `services`: the node's submitters of results.
-    /// `meanwhile`: see make_snapshot().
-    [[nodiscard]] std::string save(SnapshotId id, journal::Bytes state, const std::vector<const Submitter*>& services,
+    /// A state without an owner is copied. `meanwhile`: see SnapshotState::copy_of().
+    [[nodiscard]] std::string save(SnapshotId id, SnapshotState state, const std::vector<const Submitter*>& services,
                                    const std::function<void()>& meanwhile = {});
     /// See SnapshotLoader.
     [[nodiscard]] std::optional<Loaded> load(std::vector<const Submitter*> services = {});
@@ -68,6 +68,7 @@ private:
     };
 
     void on_ended(Task task);
+    void discard_memory_of(Task& task) const;
     void tell() const;
     /// Whether the log has the snapshot's last message on the disk. If need be, it asks for a sync.
     [[nodiscard]] bool is_backed(SnapshotId id) const;

@@ -13,6 +13,7 @@
 #include <gtest/gtest.h>
 
 #include "../lone_replica.hpp"
+#include "sample_snapshot.hpp"
 
 namespace bowline::topics::replicas::test {
 namespace {
@@ -48,10 +49,7 @@ public:
         return exchange.on_frame(peer, it.frame(FrameKind::snapshot_piece, std::move(answer)));
     }
     static std::vector<std::byte> file_of(SnapshotId id, std::size_t bytes) {
-        std::vector<std::byte> file =
-            make_snapshot(id, std::vector<std::byte>(bytes - kSnapshotHeaderBytes, std::byte{5}));
-        seal_snapshot(file);
-        return file;
+        return sample_snapshot(id, bytes - kSnapshotHeaderBytes);
     }
     void give_part(std::uint64_t serial, journal::Bytes file, std::size_t offset, std::size_t length) {
         Words answer(2 + (length + 7) / 8);

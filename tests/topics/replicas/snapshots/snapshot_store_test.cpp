@@ -10,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "../lone_replica.hpp"
+#include "sample_snapshot.hpp"
 
 namespace bowline::topics::replicas::test {
 namespace {
@@ -22,12 +23,10 @@ public:
     void SetUp() override { it.write_three_batches(); }
 
     static SnapshotId id_of(std::uint64_t number) { return {number, kEpochsPerHistory}; }
-    static std::vector<std::byte> draft_of(std::uint64_t number, std::size_t bytes = 20) {
-        return make_snapshot(id_of(number), std::vector<std::byte>(bytes, std::byte{5}));
-    }
+    static std::vector<std::byte> file_of(std::uint64_t number) { return sample_snapshot(id_of(number), 20); }
     /// Returns the task once it has ended.
-    Task run(Kind kind, std::uint64_t number = 0, std::vector<std::byte> content = {}) {
-        store.begin({.kind = kind, .id = id_of(number), .content = std::move(content)});
+    Task run(Kind kind, std::uint64_t number = 0, std::size_t state_bytes = 20) {
+        store.begin({.kind = kind, .id = id_of(number), .saved = SnapshotState::copy_of(sample_state(state_bytes))});
         EXPECT_FALSE(store.serve() || store.is_idle());
         std::optional<Task> ended;
         for (steps = 0; !ended && it.run_jobs(); ++steps) {
@@ -53,7 +52,7 @@ public:
 
 TEST_F(SnapshotStoreTest, KeepsEachOnceWithTheNewestFirstAsAListingFindsThem) {
     for (const std::uint64_t number : {20U, 10U, 30U, 20U}) {
-        EXPECT_EQ(run(Kind::save, number, draft_of(number)).fault, "");
+        EXPECT_EQ(run(Kind::save, number).fault, "");
     }
     EXPECT_EQ(kept(), (LoneReplica::Words{30, 20, 10}));
     EXPECT_EQ(run(Kind::remove, 20).fault, "");
@@ -70,35 +69,43 @@ TEST_F(SnapshotStoreTest, KeepsEachOnceWithTheNewestFirstAsAListingFindsThem) {
 
 // Guards R44.
 TEST_F(SnapshotStoreTest, ALargeOneTakesSeveralStepsAndOutlastsAPowerCut) {
-    run(Kind::save, 10, draft_of(10, 4U << 20U));
+    run(Kind::save, 10, 4U << 20U);
     EXPECT_EQ(steps, 2);
     it.disk.crash(sim::SimDisk::Crash::power_cut);
     const Task read = run(Kind::read, 10);
     EXPECT_EQ(steps, 2);
     EXPECT_FALSE(read.is_damaged);
-    EXPECT_TRUE(read.content == std::vector<std::byte>(4U << 20U, std::byte{5}));
+    EXPECT_TRUE(read.content == sample_state(4U << 20U));
+}
+
+TEST_F(SnapshotStoreTest, AStateIsStoredWholeWhereverAStepEnds) {
+    constexpr std::size_t kFirstStep = (512U << 10U) - kSnapshotHeaderBytes;
+    for (const std::size_t bytes : {std::size_t{0}, kFirstStep - 1, kFirstStep, kFirstStep + 1}) {
+        EXPECT_EQ(run(Kind::save, 10, bytes).fault, "");
+        EXPECT_TRUE(it.disk.content(path_of(10)) == sample_snapshot(id_of(10), bytes)) << bytes;
+    }
 }
 
 // Guards R44.
 TEST_F(SnapshotStoreTest, AFetchedFileGetsItsNameDurably) {
     EXPECT_NE(run(Kind::copy, 10).fault, "");
     EXPECT_TRUE(store.kept().empty() && list_snapshots(it.disk, it.path())->empty());
-    it.disk.put(fetched_snapshot_path(it.path()), draft_of(10));
+    it.disk.put(fetched_snapshot_path(it.path()), file_of(10));
     EXPECT_EQ(run(Kind::copy, 10).fault, "");
     ASSERT_EQ(kept(), LoneReplica::Words{10});
     it.disk.crash(sim::SimDisk::Crash::power_cut);
-    EXPECT_TRUE(it.disk.content(path_of(10)) == draft_of(10));
+    EXPECT_TRUE(it.disk.content(path_of(10)) == file_of(10));
 }
 
 TEST_F(SnapshotStoreTest, TheListingRemovesWhatAnEarlierProcessHasFetchedInPart) {
-    it.disk.put(fetched_snapshot_path(it.path()), draft_of(10));
+    it.disk.put(fetched_snapshot_path(it.path()), file_of(10));
     run(Kind::list);
     EXPECT_FALSE(it.disk.examine(fetched_snapshot_path(it.path())));
 }
 
 // Guards R44.
 TEST_F(SnapshotStoreTest, AFileThatIsChangedOrGoneIsDamagedButNotOneThatCannotBeRead) {
-    run(Kind::save, 10, draft_of(10));
+    run(Kind::save, 10);
     it.disk.refuse_after(0, journal::Fault::Kind::busy);
     const Task refused = run(Kind::check, 10);
     EXPECT_FALSE(refused.is_damaged || refused.fault.empty());
@@ -116,7 +123,7 @@ TEST_F(SnapshotStoreTest, AFileThatIsChangedOrGoneIsDamagedButNotOneThatCannotBe
 TEST_F(SnapshotStoreTest, ASaveThatFindsNoRoomLeavesNothingBehind) {
     const std::vector<std::string> before = it.disk.files();
     it.disk.set_capacity(it.disk.used() + 100);
-    const Task task = run(Kind::save, 10, draft_of(10, 1000));
+    const Task task = run(Kind::save, 10, 1000);
     EXPECT_FALSE(task.fault.empty() || task.is_damaged);
     EXPECT_TRUE(store.kept().empty());
     EXPECT_TRUE(it.disk.files() == before);
@@ -125,7 +132,7 @@ TEST_F(SnapshotStoreTest, ASaveThatFindsNoRoomLeavesNothingBehind) {
 // Guards R44.
 TEST_F(SnapshotStoreTest, ANoteStaysWithItsSnapshotAndCountsAsEmptyIfDamaged) {
     const std::vector<SentResult> results{{.service = 3, .id = {LoneReplica::kEpoch, 9'000'001}}};
-    run(Kind::save, 9, draft_of(9));
+    run(Kind::save, 9);
     ASSERT_TRUE(store_snapshot_note(it.disk, it.path(), id_of(9), {LoneReplica::kEpoch, results}));
     it.disk.crash(sim::SimDisk::Crash::power_cut);
     run(Kind::list);

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <span>
 #include <string>
@@ -10,6 +11,7 @@
 #include <gtest/gtest.h>
 
 #include "../lone_replica.hpp"
+#include "sample_snapshot.hpp"
 
 namespace bowline::topics::replicas::test {
 namespace {
@@ -17,8 +19,7 @@ namespace {
 // Guards R44.
 TEST(SnapshotFile, EveryWrongOrMissingByteIsNoticed) {
     const SnapshotId id{.number = 7, .history = kEpochsPerHistory};
-    std::vector<std::byte> content = make_snapshot(id, std::vector<std::byte>(20, std::byte{5}));
-    seal_snapshot(content);
+    std::vector<std::byte> content = sample_snapshot(id, 20);
     EXPECT_TRUE(is_sound_snapshot(content, id));
     EXPECT_FALSE(is_sound_snapshot(content, {.number = 8, .history = id.history}));
     for (std::size_t at = 0; at != content.size(); ++at) {
@@ -46,7 +47,7 @@ TEST(Snapshots, KeepsTheNewestTwoAndLoadsALargeOneWhole) {
     std::vector<std::byte> state(1'200'000);
     for (const std::uint64_t number : {10U, 20U, 30U}) {
         state.back() = static_cast<std::byte>(number);
-        EXPECT_EQ(snapshots.save({number, kEpochsPerHistory}, state, {}), "");
+        EXPECT_EQ(snapshots.save({number, kEpochsPerHistory}, {state}, {}), "");
         settle();
     }
     const ReplicaFiles& files = it.self.log().files();
@@ -59,7 +60,32 @@ TEST(Snapshots, KeepsTheNewestTwoAndLoadsALargeOneWhole) {
     EXPECT_TRUE(loaded->state == state);
 
     it.node.outbox.set_hello(LoneReplica::kC, protocol::topics::kHelloReplicas);
-    EXPECT_NE(snapshots.save({40, kEpochsPerHistory}, state, {}).find("'c' runs Bowline 0.4.0"), std::string::npos);
+    EXPECT_NE(snapshots.save({40, kEpochsPerHistory}, {state}, {}).find("'c' runs Bowline 0.4.0"), std::string::npos);
+}
+
+TEST(Snapshots, AStateWithAnOwnerIsNotCopiedAndIsLetGoOnceItIsStoredOrReplaced) {
+    LoneReplica it;
+    const ReplicaSet set(it.self);
+    Snapshots snapshots(it.self, set);
+    it.begin_epoch();
+    it.append(50);
+    it.self.log().show(it.now, 50);
+    constexpr std::size_t kBytes = 5U << 20U;
+    std::vector<std::weak_ptr<const void>> owners;
+    for (const std::uint64_t number : {10U, 20U, 30U}) {
+        const auto state = std::make_shared<const std::vector<std::byte>>(sample_state(kBytes));
+        owners.emplace_back(state);
+        EXPECT_EQ(snapshots.save({number, kEpochsPerHistory}, {*state, state}, {}, [] { FAIL() << "it copies"; }), "");
+    }
+    it.settle();
+    EXPECT_TRUE(!owners[0].expired() && owners[1].expired() && !owners[2].expired());
+    for (int step = 0; step != 24; ++step) {
+        snapshots.serve(true);
+        it.settle();
+    }
+    EXPECT_TRUE(owners[0].expired() && owners[2].expired());
+    const SnapshotId last{30, kEpochsPerHistory};
+    EXPECT_TRUE(it.disk.content(snapshot_path(it.path(), last)) == sample_snapshot(last, kBytes));
 }
 
 // Guards R44.
