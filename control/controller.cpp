@@ -194,8 +194,10 @@ void Controller::on_notice(Time now, const Notice& notice) {
             break;
         case Notice::Kind::wanted:
             BOWLINE_CHECK(notice.peer < peers_.size());
-            if (peers_[notice.peer].configured && !peers_[notice.peer].handshake.in_use()) {
-                peers_[notice.peer].handshake.greet(now);
+            if (Handshake& handshake = peers_[notice.peer].handshake;
+                peers_[notice.peer].configured &&
+                (!handshake.in_use() || handshake.agreement().local_tag == notice.number)) {
+                handshake.greet(now);
                 service(now, notice.peer);
             }
             break;

@@ -115,7 +115,7 @@ struct Notice {
         reset,        ///< like `frame`: a RESET that names one of our tags
         associated,   ///< peer, number (our tag): the expected association is now active
         close,        ///< peer, packet: the peer is stopping or closing (CLOSE with a valid tag); return the packet
-        wanted,       ///< peer: the application is sending without an association; start the handshake
+        wanted,       ///< peer, number (0, or our tag of an association to be replaced): start the handshake
         gave_up,      ///< peer: nothing reached it within the give-up time; its messages have been reported
         unreached,    ///< peer, number (bytes of the first stuck IP packet): alive, but our data does not reach it
         heard,        ///< peer: alive though out of view; once per exclusion

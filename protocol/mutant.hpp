@@ -433,6 +433,10 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r49_position_freed,      ///< a feed's position goes with the feed
     r49_freed_with_items,    ///< a feed is freed although the application has yet to get its items
     r49_close_forgotten,     ///< the close of a freed feed is not repeated
+    // R50: frames that cannot leave
+    r50_stream_kept,         ///< a stream goes on however many frames wait for it
+    r50_frames_kept,         ///< the frames of a stream that has ended go on waiting
+    r50_not_replaced,        ///< nobody asks for the next association
     // Membership (docs/operate/MEMBERSHIP.md)
     members_obey_source,       ///< a peer that answers is moved or removed on the source's word
     members_oldest_wins,       ///< the entry of a dead incarnation hides that of its successor

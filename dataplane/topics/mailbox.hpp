@@ -122,6 +122,8 @@ public:
     void set_barred(TopicId topic, bool is_barred) { is_barred ? barred_.raise(topic) : barred_.lower(topic); }
     /// See Outbox::recall(). The caller rings the worker.
     void recall(TopicId topic) { recalled_.raise(topic); }
+    /// Has the worker end that generation's stream, and ask for a new association (R50). The caller rings the worker.
+    void abandon(std::uint32_t generation) { abandoned_.store(generation, std::memory_order_relaxed); }
     /// The next generation is with another peer.
     void vacate() {
         barred_.for_each([this](TopicId topic) { barred_.lower(topic); });
@@ -139,6 +141,9 @@ public:
     template <typename Visit>
     void take_recalls(Visit&& visit) {
         recalled_.take_each(visit);
+    }
+    [[nodiscard]] bool is_abandoned(std::uint32_t generation) const {
+        return abandoned_.load(std::memory_order_relaxed) == generation;
     }
     [[nodiscard]] bool take_vacated() { return is_vacated_.exchange(false); }
     void set_end(std::uint64_t incarnation, TopicId topic, std::uint64_t number) {
@@ -181,6 +186,7 @@ private:
     std::atomic<std::uint64_t> incarnation_{0};
     std::atomic<std::uint64_t> ends_of_{0};  ///< an incarnation
     std::atomic<std::uint32_t> state_{0};
+    std::atomic<std::uint32_t> abandoned_{0};  ///< a generation
     TopicFlags barred_;
     TopicFlags recalled_;
     std::atomic<bool> is_vacated_{false};

@@ -49,8 +49,12 @@ void take_unnumbered(Time now, TopicStream& stream, std::span<const std::byte> f
 
 }  // namespace
 
+AssociationInUse TopicStream::association_with(const Peer& peer) const {
+    return needs_new_association(peer) ? AssociationInUse() : association_of(peer);
+}
+
 bool TopicStream::has_association_of(const Peer& peer) const {
-    const AssociationInUse next = association_of(peer);
+    const AssociationInUse next = association_with(peer);
     return association.local_tag == next.local_tag && association.remote_tag == next.remote_tag;
 }
 
@@ -176,7 +180,8 @@ void TopicScheduler::follow(Time now, const Peer& peer) {
     stream.activity = peer.activity;
     stream.headers = peer.headers;
     const bool is_same = stream.has_association_of(peer);
-    const bool is_up = is_associated && peer.up && !peer.stopping && peer.headers.size() != 0;
+    const bool is_up =
+        is_associated && !stream.needs_new_association(peer) && peer.up && !peer.stopping && peer.headers.size() != 0;
     if (std::exchange(stream.up, is_up) == is_up && is_same) {
         return;
     }
@@ -203,12 +208,13 @@ void TopicScheduler::restart(Time now, TopicStream& stream, const Peer& peer) {
     stream.first_bulk = nullptr;
     stream.sent_before = stream.sent_in_all();
     stream.send = protocol::SendStream(settings_, 0, stream.storage);
-    stream.association = association_of(peer);
+    stream.association = stream.association_with(peer);
     stream.has_heard = stream.is_unwanted = stream.has_timestamp = false;
     stream.recalled_before = stream.last_command = stream.newest_timestamp = 0;
     if (stream.association.local_tag == 0) {
         return;
     }
+    stream.abandoned_tag = 0;
     if (stream.mailbox.take_vacated()) {
         stream.sent_before = {};
         if (multicast_ != nullptr) {
@@ -296,8 +302,13 @@ std::size_t TopicScheduler::write_farewell(PeerIndex peer, TopicId& next, std::b
         }
         TopicStream& stream = *entries_[peer].stream;
         stream.notice_recalls();
-        // A stream without an association never flows again, so its commands would pile up behind the full mailbox.
-        if (stream.association.local_tag == 0 && stream.mailbox.wants_room) [[unlikely]] {
+        if (stream.association.local_tag != 0 && stream.mailbox.is_abandoned(stream.generation)) [[unlikely]] {
+            stream.abandoned_tag = stream.association.local_tag;
+            note_change(peer);  // no command may be dropped before follow() has ended the stream
+        }
+        // A stream without an association never flows again, so its commands would pile up (R50).
+        if (stream.association.local_tag == 0 && stream.mailbox.wants_room &&
+            !protocol::mutated(protocol::Mutant::r50_frames_kept)) [[unlikely]] {
             for (auto& commands = stream.mailbox.commands; commands.front() != nullptr; commands.pop()) {
                 const TopicCommand& command = *commands.front();
                 const bool ends_cursor =

@@ -105,7 +105,13 @@ struct alignas(kCacheLine) TopicStream : Stream<TopicKind> {
     /// Packets are numbered from 1.
     [[nodiscard]] std::uint64_t next_packet() const { return send.window().end().value(); }
     [[nodiscard]] bool is_acknowledged(std::uint64_t packet) const { return packet < send.window().una().value(); }
+    /// The peer's. All zeros if it has none, if it is too old for topics, or if that association's stream is abandoned.
+    [[nodiscard]] AssociationInUse association_with(const Peer& peer) const;
     [[nodiscard]] bool has_association_of(const Peer& peer) const;
+    /// Whether the peer still has the association whose stream is abandoned (R50).
+    [[nodiscard]] bool needs_new_association(const Peer& peer) const {
+        return peer.associated && peer.association.local_tag == abandoned_tag;
+    }
     /// The sum over all generations.
     [[nodiscard]] protocol::SendCounters sent_in_all() const;
     /// Applies the application's latest recalls to all that has been packed (R42). No open packet may have records.
@@ -148,6 +154,7 @@ struct alignas(kCacheLine) TopicStream : Stream<TopicKind> {
     std::bitset<protocol::topics::kTopicsMax> is_made;  ///< its reader, whose page is left alone until then
     const protocol::SendStream::Storage storage;
     protocol::SendCounters sent_before;  ///< in earlier generations
+    std::uint32_t abandoned_tag = 0;     ///< our tag of the association whose stream is abandoned, or 0
     Bulk* first_bulk = nullptr;
     PeerReader bulk_turn{};  ///< stands for those in the queue of waiting readers
 };

@@ -36,9 +36,10 @@ struct WorkerContext {
     /// Network traffic may fill the ring, so it must leave room for the notices that control has to get.
     [[nodiscard]] bool has_spare_notices() { return notices.free() > std::size_t{kNoticesPerPeer} * config.peers; }
 
-    [[gnu::noinline]] void ask_for_greeting(Peer& peer) {
+    /// `replaced`: our tag of an association that is no longer enough, or 0.
+    [[gnu::noinline]] void ask_for_greeting(Peer& peer, std::uint32_t replaced = 0) {
         if (!peer.wanted_said) {
-            peer.wanted_said = notices.try_push({.kind = Notice::Kind::wanted, .peer = peer.index});
+            peer.wanted_said = notices.try_push({.kind = Notice::Kind::wanted, .peer = peer.index, .number = replaced});
         }
     }
 

@@ -60,8 +60,9 @@ public:
     [[gnu::noinline]] void follow_peers(protocol::Time now) {
         while (core_.topics->has_changed()) {
             Peer& changed = core_.peers[core_.topics->take_changed()];
-            if (topics::TopicStream* const stream = core_.topics->stream_of(changed.index);
-                stream != nullptr && !stream->has_association_of(changed)) {
+            topics::TopicStream* const stream = core_.topics->stream_of(changed.index);
+            if (stream != nullptr && !stream->has_association_of(changed)) {
+                core_.expected_topics = {};
                 core_.pending.leave_fast_path(*stream);
                 core_.buffers.drop_packets(*stream, false);
             }
@@ -69,6 +70,9 @@ public:
             if (!changed.associated && changed.in_view() && changed.addressee() != 0) {
                 // It has been forgotten, and there may be no message to make it wanted.
                 core_.ask_for_greeting(changed);
+            } else if (stream != nullptr && stream->needs_new_association(changed) &&
+                       !protocol::mutated(protocol::Mutant::r50_not_replaced)) {
+                core_.ask_for_greeting(changed, changed.association.local_tag);
             }
         }
     }

@@ -48,7 +48,13 @@ struct TopicContext {
           name_of(std::move(peer_names)),
           guard(outbox, items, name_of),
           memory(resource),
-          lock(pause) {}
+          lock(pause) {
+        outbox.on_abandoned = [this](PeerIndex peer) {
+            warn("peer '" + std::string(name_of(peer)) +
+                 "' has long taken nothing of this node's topics, so nothing more is kept for it. When it returns, it "
+                 "resumes the topics that are still open, but is not told of those that came and went meanwhile");
+        };
+    }
 
     [[nodiscard]] PeerIndex self() const { return outbox.self(); }
     void warn(const std::string& line) const {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "protocol/check.hpp"
+#include "protocol/mutant.hpp"
 
 namespace bowline::topics {
 
@@ -128,9 +129,24 @@ void Outbox::give(PeerIndex peer, TopicCommand command) {
     }
     shared_state_.call_worker(peer);
     if (commands.empty()) {
-        waiting_.erase(found);
-    } else if (!mailbox.state().is_up) {
-        shared_state_.ring_worker(peer);  // which empties the mailbox if the peer has departed
+        return void(waiting_.erase(found));
+    }
+    const bool is_up = mailbox.state().is_up;
+    if (commands.size() > (is_up ? limits.while_up : limits.while_down) &&
+        !protocol::mutated(protocol::Mutant::r50_stream_kept)) {
+        abandon(peer);
+    }
+    if (!is_up) {
+        shared_state_.ring_worker(peer);  // which empties the mailbox if the stream has ended
+    }
+}
+
+void Outbox::abandon(PeerIndex peer) {
+    dataplane::topics::Mailbox* const mailbox = shared_state_.mailbox(peer);
+    if (generations_[peer] != 0 && !mailbox->is_abandoned(generations_[peer])) {
+        mailbox->abandon(generations_[peer]);
+        shared_state_.ring_worker(peer);
+        on_abandoned(peer);
     }
 }
 

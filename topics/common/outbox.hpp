@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <memory_resource>
@@ -21,6 +22,12 @@ class Outbox {
 public:
     using TopicCommand = dataplane::topics::TopicCommand;
 
+    /// How many commands may wait for a peer before its stream is abandoned (R50).
+    struct Limits {
+        std::size_t while_down = 4 * protocol::topics::kTopicsMax;
+        std::size_t while_up = 32 * protocol::topics::kTopicsMax;
+    };
+
     Outbox(dataplane::topics::SharedState& shared_state, std::pmr::memory_resource* memory)
         : shared_state_(shared_state),
           generations_(self() + 1U),
@@ -38,6 +45,8 @@ public:
         hellos_[peer] = 0;
         waiting_.erase(peer);
     }
+    /// Ends the peer's stream and drops its commands. The next association begins a new one, if the peer answers.
+    void abandon(PeerIndex peer);
     /// The flags of the `hello` on the peer's present stream.
     void set_hello(PeerIndex peer, std::uint8_t flags) { hellos_[peer] = flags; }
     [[nodiscard]] bool has_said(PeerIndex peer, std::uint8_t flag) const { return (hellos_[peer] & flag) != 0; }
@@ -90,6 +99,10 @@ public:
     [[nodiscard]] const TopicCommand& next_own() const { return waiting_.at(self()).front(); }
     void pop_own();
     void check_invariants() const;
+
+    Limits limits;
+    /// Called once for each stream that is abandoned.
+    std::function<void(PeerIndex)> on_abandoned = [](PeerIndex /*peer*/) {};
 
 private:
     /// Memory that the worker no longer uses once it has taken so many commands.
