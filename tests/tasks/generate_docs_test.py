@@ -68,6 +68,48 @@ Puts one in.
 
 Thread: any.
 """
+SETTINGS = """\
+| `mode` | `inline` | inline or dedicated | Who works. |
+| `mtu` | `1500` | auto or a size | The largest packet. |
+| `give_up` | `1min` | a duration | When to give up. 0: never. |
+"""
+CONFIG = """\
+namespace bowline {
+/// The settings:
+///
+/// - one,
+///   and
+/// - another.
+struct Config {
+    /// Who works.
+    enum class Mode {
+        inline_,  ///< the caller
+        dedicated,
+    };
+    Mode mode = Mode::inline_;  ///< who works
+    int mtu = 1500;             ///< 0: "auto"
+    long give_up_ns = 60;       ///< 0: never
+    int other = 0;              ///< no setting
+    /// `give_up_ns` as a duration.
+    long give_up() const;
+    /// Sets `give_up_ns`.
+    void set_give_up(long value);
+    /// Loads it.
+    void load(int file);
+    /// An overload for text.
+    void load(const char* text);
+};
+}
+"""
+STATUS = """\
+/// A status.
+struct %s {
+    int up;     ///< %s
+    int sent;   ///< the last message
+    int lost;   ///< those that are lost
+    int limit;  ///< %s
+};
+"""
 
 
 class GenerateDocs(unittest.TestCase):
@@ -82,6 +124,8 @@ class GenerateDocs(unittest.TestCase):
         self.write("examples/tutorial/a.cpp", "int a;\n")
         self.write("docs/learn/TUTORIAL.md", "```cpp a.cpp\n```\n")
         self.write("docs/learn/JAVA.md", "")
+        self.write("docs/learn/TESTING_YOUR_PROGRAM.md", "")
+        self.write("docs/reference/CONFIGURATION.md", SETTINGS)
         self.generate(0)
 
     def write(self, name, text):
@@ -113,6 +157,27 @@ class GenerateDocs(unittest.TestCase):
                          ["README.md", "docs/reference/latency.svg", "docs/reference/api/box_hpp.md",
                           "docs/learn/TUTORIAL.md", "docs/reference/api/gone.md"])
         self.assertEqual(self.read("docs/reference/api/box_hpp.md"), PAGE)
+
+    def test_what_the_page_of_the_settings_explains_is_only_listed(self):
+        self.write("include/bowline/config.hpp", CONFIG)
+        self.generate(0)
+        page = self.read("docs/reference/api/config_hpp.md")
+        for part in ("The settings:\n\n- one, and\n- another.\n",
+                     "Mode mode = Mode::inline_;\nint mtu = 1500;\nlong give_up_ns = 60;\nint other = 0;\n",
+                     '|---|---|\n| `mtu` | 0: "auto" |\n| `other` | no setting |\n\n',
+                     "| `Mode` | `inline_`, `dedicated` |",
+                     "long give_up() const;\nvoid set_give_up(long value);\n", "of each of these: `give_up`.",
+                     "void load(int file);\nvoid load(const char* text);\n```\n\nLoads it.\n"):
+            self.assertIn(part, page)
+
+    def test_a_c_type_explains_only_what_its_twin_does_not(self):
+        self.write("include/bowline/status.hpp", STATUS % ("Status", "Whether it responds now.", "the limit"))
+        self.write("include/bowline/status.h", STATUS % ("bowline_status", "1 if it responds", "the limit; 0: 16"))
+        self.generate(0)
+        self.assertIn("int up;\nint sent;\nint lost;\nint limit;\n```\n\nThese fields mean the same as in "
+                      "[`Status`](status_hpp.md#status), except:\n\n"
+                      "| field | meaning |\n|---|---|\n| `limit` | the limit; 0: 16 |\n",
+                      self.read("docs/reference/api/status_h.md"))
 
     def test_a_warning_of_doxygens_fails(self):
         self.write("include/bowline/box.hpp", HEADER.replace("Thread: any.", "@param absent no such"))

@@ -2,6 +2,8 @@
 
 Doxygen says what is public and where it stands. Declarations and comments are quoted from the header itself, because
 each version of Doxygen spells and punctuates them differently.
+
+A comment is left out for a link if it only repeats the page of the settings, or if C's only repeats that of C++.
 """
 
 import dataclasses
@@ -19,13 +21,21 @@ MARKER = re.compile(r"^///<?|^/\*\*<?|\*/$|^\*(?!/)")
 TRAILING = re.compile(r"(///<|/\*\*<).*")
 COMMENT_LINE = re.compile(r" *(///(?!<)|/\*\*(?!<)|\*[ /]|\*$)")
 NAMESPACE = "bowline::"
+SETTING = re.compile(r"^\| `(\w+)` \|(.*)", re.MULTILINE)
+SETTINGS_LINK = "[the settings](../CONFIGURATION.md)"
+TYPES_OF_SETTINGS = ("Config", "IngestConfig")
+ACCESSOR = re.compile(r"`(\w+)_ns` as a duration\.|Sets `(\w+)_ns`\.")
+ROWS_OF_A_TWIN_MIN = 3
+SHARE_OF_A_TWIN_MIN = 0.4  # with fewer rows in common, one whole table is easier to read
+
+Entries = list[tuple[str, str]]  # a field's declaration or a value's name, and its comment
 
 
 def paragraphs(lines: list[str]) -> str:
     """The text of a comment. It is Markdown already, but for `<` and `*` outside code."""
     text = "\n".join(MARKER.sub("", line.strip()).strip() for line in lines).replace("@file", "").strip()
     text = re.sub(r"(`+).*?\1|[<*]", lambda found: found[0] if found[1] else "\\" + found[0], text, flags=re.DOTALL)
-    return "\n\n".join(" ".join(paragraph.split()) for paragraph in text.split("\n\n"))
+    return re.sub(r"(?<!\n)\n(?!\n|- )| +", " ", text)
 
 
 def place(element: Element) -> tuple[str, int]:
@@ -41,11 +51,40 @@ def public_members(compound: Element) -> list[Element]:
     return sorted(found, key=place)
 
 
-def table(title: str, entries: list[tuple[str, str]]) -> list[str]:
+def names(entries: Entries) -> str:
+    return ", ".join(f"`{name}`" for name, _ in entries)
+
+
+def table(title: str, entries: Entries) -> list[str]:
+    if not entries:
+        return []
     if not any(text for _, text in entries):
-        return [f"{title.capitalize()}s: " + ", ".join(f"`{name}`" for name, _ in entries) + "."]
+        return [f"{title.capitalize()}s: {names(entries)}."]
     cells = ((name, " ".join(text.split()).replace("|", r"\|")) for name, text in entries)
     return ["\n".join([f"| {title} | meaning |", "|---|---|", *(f"| `{name}` | {text} |" for name, text in cells)])]
+
+
+def identifier(declaration: str) -> str:
+    return declaration.partition(" = ")[0].split()[-1]
+
+
+def repeats(c: tuple[str, str], cpp: tuple[str, str]) -> bool:
+    """Whether an entry of C has the name of one of C++, and only words of its comment, in their order."""
+    if not f"_{identifier(c[0]).lower()}".endswith(f"_{identifier(cpp[0])}"):
+        return False
+    text = re.sub(r"^1( if|:)|, otherwise 0$", "", c[1])  # C's way to say "whether"
+    available = iter(re.findall(r"\w+", cpp[1].lower()))
+    return all(word in available for word in re.findall(r"\w+", text.lower()))
+
+
+def is_general_in_c(entry: tuple[str, str]) -> bool:
+    """The index says once what these fields are."""
+    return re.fullmatch(r"size: (the library's )?sizeof\(\w+\)|reserved\w*: 0",
+                        f"{identifier(entry[0])}: {entry[1]}") is not None
+
+
+def page_name(header: str) -> str:
+    return pathlib.Path(header).name.replace(".", "_") + ".md"
 
 
 @dataclasses.dataclass
@@ -53,6 +92,32 @@ class Header:
     name: str  # as in #include
     lines: list[str]
     faults: list[str]
+    settings: dict[str, str]  # the row of each setting in CONFIGURATION.md
+    twins: dict[str, Entries]  # the entries of the C++ types so far, by their links
+
+    def entries(self, name: str, title: str, entries: Entries) -> list[str]:
+        if not self.name.endswith(".h"):
+            self.twins[f"[`{name}`]({page_name(self.name)}#{name.replace(':', '').lower()})"] = entries
+            settings = [entry for entry in entries if name in TYPES_OF_SETTINGS and self.is_setting(*entry)]
+            return self.shortened(title, entries, settings, SETTINGS_LINK) if settings else table(title, entries)
+        repeated = {link: [entry for entry in entries if any(repeats(entry, other) for other in twin)]
+                    for link, twin in self.twins.items()}
+        link = max(repeated, key=lambda one: len(repeated[one]), default="")
+        if len(repeated.get(link, [])) < max(ROWS_OF_A_TWIN_MIN, len(entries) * SHARE_OF_A_TWIN_MIN):
+            return table(title, entries)
+        return self.shortened(title, entries, [*repeated[link], *filter(is_general_in_c, entries)], link)
+
+    def shortened(self, title: str, entries: Entries, repeated: Entries, link: str) -> list[str]:
+        """Lists all entries in their order, and explains only those that the linked place does not."""
+        rest = [(identifier(name), text) for name, text in entries if (name, text) not in repeated]
+        listed = self.code(";\n".join(name for name, _ in entries)) if title == "field" else f"{names(entries)}."
+        return [listed, f"These {title}s mean the same as in {link}" + (", except:" if rest else "."),
+                *table(title, rest)]
+
+    def is_setting(self, declaration: str, text: str) -> bool:
+        """Not if only the field gives 0 a special meaning, as for `auto`."""
+        row = self.settings.get(identifier(declaration).removesuffix("_ns"))
+        return row is not None and (" 0: " in row or not re.search(r"\b0(: | means)", text))
 
     def begin(self, item: Element) -> int:
         """The index of the first line of a declaration."""
@@ -74,13 +139,13 @@ class Header:
         start = next((index for index, line in enumerate(self.lines) if "@file" in line), len(self.lines))
         return paragraphs(list(itertools.takewhile(COMMENT_LINE.match, self.lines[start:])))
 
-    def values(self, enum: Element) -> list[tuple[str, str]]:
+    def values(self, enum: Element) -> Entries:
         first = self.begin(enum)
         last = next(index for index in range(first, len(self.lines)) if re.search(r"\}[ \w]*;", self.lines[index]))
         lines = {self.lines[index].replace(",", " ").split()[0]: index for index in range(first + 1, last)
                  if self.lines[index]}
-        names = (value.findtext("name", "") for value in enum.findall("enumvalue"))
-        return [(name, self.comment(lines[name]) if name in lines else "") for name in names]
+        values = (value.findtext("name", "") for value in enum.findall("enumvalue"))
+        return [(name, self.comment(lines[name]) if name in lines else "") for name in values]
 
     def declaration(self, member: Element) -> str:
         """As the header has it, without body and initializer list."""
@@ -100,7 +165,7 @@ class Header:
     def member(self, member: Element, scope: str, heading: str) -> list[str]:
         name, text = member.findtext("name", ""), self.comment(self.begin(member))
         if member.get("kind") == "enum":
-            return [f"{heading} `{scope}{name}`", text, *table("value", self.values(member))]
+            return [f"{heading} `{scope}{name}`", text, *self.entries(scope + name, "value", self.values(member))]
         if re.match(r"typedef (struct|enum) \w+ \{|\}", self.lines[self.begin(member)]):
             return []  # C's second name for a type that is described already
         title = [f"{heading} `{scope}{name}`"] if text else []
@@ -115,11 +180,31 @@ class Header:
         members = [member for member in public_members(compound) if place(member) > place(compound)]
         fields = [(" ".join(self.declaration(member).split()).removesuffix(" = {}"), self.comment(self.begin(member)))
                   for member in members if member.get("kind") == "variable"]
-        blocks = [f"## `{name}`", text, *(table("field", fields) if fields else [])]
+        blocks = [f"## `{name}`", text, *self.entries(name, "field", fields)]
+        members = [member for member in members if member.get("kind") != "variable"]
+        if name in TYPES_OF_SETTINGS:
+            types = {field.split()[0] for field, comment in fields if self.is_setting(field, comment)}
+            choices = [member for member in members if member.findtext("name") in types]
+            accessors = [member for member in members if ACCESSOR.fullmatch(self.comment(self.begin(member)))]
+            blocks += [*self.choices(choices), *self.accessors(accessors)]
+            members = [member for member in members if member not in choices + accessors]
         for member in members:
-            if member.get("kind") != "variable":
+            if self.comment(self.begin(member)).startswith("An overload for "):  # its declaration says for what
+                blocks.insert(-1, self.code(self.declaration(member)))
+            else:
                 blocks += self.member(member, name + "::", "###")
         return blocks
+
+    def choices(self, enums: list[Element]) -> list[str]:
+        rows = [f"| `{enum.findtext('name')}` | {names(self.values(enum))} |" for enum in enums]
+        return ["### Types of settings", f"The values are those of {SETTINGS_LINK}. A keyword of C++ gets a final `_`.",
+                "\n".join(["| type | values |", "|---|---|", *rows])] if rows else []
+
+    def accessors(self, functions: list[Element]) -> list[str]:
+        getters = [(name, "") for one in functions if not (name := one.findtext("name", "")).startswith("set_")]
+        return ["### Durations", *(self.code(self.declaration(one)) for one in functions[:2]),
+                f"Such a pair reads and sets the field `NAME_ns` of each of these: {names(getters)}."
+                ] if getters else []
 
     def page(self, items: list[Element]) -> str:
         parts = [(number, [f"## {section.group(1).capitalize()}"]) for number, line in enumerate(self.lines, 1)
@@ -146,8 +231,8 @@ def items_of(compounds: list[Element]) -> Iterator[Element]:
             yield compound
 
 
-def pages(xml: pathlib.Path, include: pathlib.Path) -> dict[str, str]:
-    """Returns the pages by file name. Ends the program if a type has no comment."""
+def pages(xml: pathlib.Path, include: pathlib.Path, configuration: str) -> dict[str, str]:
+    """Returns the pages by file name. `configuration` is the page of the settings. Exits if a type has no comment."""
     index = ElementTree.parse(xml / "index.xml").findall("compound")
     compounds = [compound for entry in index for compound in ElementTree.parse(xml / f"{entry.get('refid')}.xml")
                  .findall("compounddef")]
@@ -155,17 +240,19 @@ def pages(xml: pathlib.Path, include: pathlib.Path) -> dict[str, str]:
     made: dict[str, str] = {}
     faults: list[str] = []
     listed = []
-    for file in sorted((compound for compound in compounds if compound.get("kind") == "file"), key=place):
-        name = place(file)[0]
+    settings = dict(SETTING.findall(configuration))
+    twins: dict[str, Entries] = {}
+    headers = (place(compound)[0] for compound in compounds if compound.get("kind") == "file")
+    for name in sorted(headers, key=lambda one: (one.endswith(".h"), one)):  # C++ first, since C refers to it
         own = sorted((item for item in items if place(item)[0] == name), key=place)
         if not own:
             continue
-        page = pathlib.Path(name).name.replace(".", "_") + ".md"
-        made[page] = Header(name, (include / name).read_text().splitlines(), faults).page(own)
+        page = page_name(name)
+        made[page] = Header(name, (include / name).read_text().splitlines(), faults, settings, twins).page(own)
         types = [item.findtext("compoundname", item.findtext("name", "")) for item in own
                  if item.get("kind") in ("class", "struct", "union", "enum")]
-        names = dict.fromkeys(re.sub(r"<.*", "", one.removeprefix(NAMESPACE)) for one in types)
-        listed.append((name.endswith(".h"), f"| [{name}]({page}) | " + ", ".join(f"`{one}`" for one in names) + " |"))
+        shown = dict.fromkeys(re.sub(r"<.*", "", one.removeprefix(NAMESPACE)) for one in types)
+        listed.append((name.endswith(".h"), f"| [{name}]({page}) | " + ", ".join(f"`{one}`" for one in shown) + " |"))
     if faults:
         raise SystemExit("\n".join(faults))
     made["README.md"] = "\n".join([
@@ -175,5 +262,7 @@ def pages(xml: pathlib.Path, include: pathlib.Path) -> dict[str, str]:
         "`bowline/topic_list.h` to list the topics of all nodes, and",
         "`bowline/journal.h` to read a journal. `./run docs` also writes this reference as HTML,",
         "with links and search, to `build-docs/html/`.", "",
+        "Where a C type refers to a C++ type, 1 and 0 stand for true and false. Its field `size` is its `sizeof`, and",
+        "the fields `reserved` are 0.", "",
         "| header | types |", "|---|---|", *(row for _, row in sorted(listed)), ""])
     return made

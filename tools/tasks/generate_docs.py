@@ -18,6 +18,7 @@ from bench_figures import Json
 
 REPORT = pathlib.Path("bench/report.json")
 API = pathlib.Path("docs/reference/api")
+CONFIGURATION = pathlib.Path("docs/reference/CONFIGURATION.md")
 METRICS = pathlib.Path("docs/reference/METRICS.md")
 COSTS = pathlib.Path("tests/bench/costs.json")
 TUNING = pathlib.Path("docs/operate/TUNING.md")
@@ -74,7 +75,8 @@ def reference() -> Files:
     shutil.rmtree(xml.parent, ignore_errors=True)
     if subprocess.run(["doxygen", "tools/tasks/Doxyfile"], check=False).returncode != 0:
         sys.exit("Doxygen's warnings are errors: fix the comments that it names above")
-    return {API / name: text for name, text in api_pages.pages(xml, pathlib.Path("include")).items()}
+    pages = api_pages.pages(xml, pathlib.Path("include"), CONFIGURATION.read_text())
+    return {API / name: text for name, text in pages.items()}
 
 
 def metrics() -> Files:
