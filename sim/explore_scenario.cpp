@@ -5,6 +5,8 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <variant>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -678,10 +680,40 @@ private:
     std::uint64_t held_ = 0;
 };
 
+/// In a fifth of the seeds, nodes that use topics abandon their streams at the moment of another action (R50).
+void abandon_streams(Scenario& scenario) {
+    Random random(scenario.seed ^ 0x4162616E646F6E);  // "Abandon"
+    if (!chance(random, 20)) {
+        return;
+    }
+    std::vector<Statement>& statements = scenario.statements;
+    std::vector<NodeId> users;
+    for (auto at = statements.begin(); at != statements.end(); ++at) {
+        const Action* const other = std::get_if<Action>(&at->what);
+        if (other == nullptr || other->when != Action::When::at) {
+            continue;
+        }
+        if (deed_of(other->kind)) {
+            users.push_back(other->node);
+        }
+        if (!users.empty() && random.below(statements.size()) < 5) {
+            Action action;
+            action.when = Action::When::at;
+            action.time = other->time;
+            action.kind = Action::Kind::abandon;
+            action.node = users[random.below(users.size())];
+            action.topic = {.kind = TopicDeed::Kind::abandon, .name = {}};
+            at = statements.emplace(std::next(at));
+            at->what = std::move(action);
+        }
+    }
+}
+
 }  // namespace
 
 Scenario make_scenario(std::uint64_t seed) {
     Scenario scenario = is_replica_seed(seed) ? make_replica_scenario(seed) : Planner(seed).make();
+    abandon_streams(scenario);
     if (seed % 2 == 0) {
         scenario.settings.push_back({.line = {}, .node = kNoNode, .key = "catch_up", .value = "on"});
     }

@@ -15,6 +15,7 @@ namespace {
 namespace wire = protocol::wire;
 
 constexpr std::string_view kDeviceDropped = "device_rx_missed";
+constexpr std::string_view kTopicBacklog = "topic_backlog";
 /// Maximum number of suggestions for an unknown name.
 constexpr std::size_t kNearMax = 12;
 
@@ -104,7 +105,7 @@ const std::vector<std::string_view>& all_names() {
             made.push_back(std::string(dataplane::kStrayPrefix) + wire::name_of(static_cast<wire::Stray>(i)));
         }
         all.insert(all.end(), made.begin(), made.end());
-        all.push_back(kDeviceDropped);
+        all.insert(all.end(), {kDeviceDropped, kTopicBacklog});
         for (const auto& [name, value] : counters_of(nullptr)) {
             all.push_back(name);
         }
@@ -124,6 +125,7 @@ CounterScope scope_of_counter(std::string_view name) {
         return CounterScope::peer;
     }
     const bool known = find(dataplane::kWorkerCounterNames, name) != nullptr || name == kDeviceDropped ||
+                       name == kTopicBacklog ||
                        find_kind<wire::DecodeError>(name, dataplane::kMalformedPrefix, wire::kDecodeErrors) ||
                        find_kind<wire::Stray>(name, dataplane::kStrayPrefix, wire::kStrays) || find_control(name) ||
                        counters_of(nullptr).contains(name);
@@ -168,6 +170,11 @@ std::uint64_t counter_of(const Node& node, std::string_view name, std::optional<
     }
     if (name == kDeviceDropped) {
         return node.port().rx_dropped();
+    }
+    if (name == kTopicBacklog) {
+        return node.topics() == nullptr ? 0 : sum(worker, peer, [&](const dataplane::Peer& p) {
+            return node.topics()->manager().context().outbox.backlog(p.index);
+        });
     }
     if (const auto of_topics = counters_of(node.topics() != nullptr ? &node.topics()->scheduler() : nullptr);
         of_topics.contains(name)) {

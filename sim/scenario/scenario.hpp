@@ -133,6 +133,7 @@ struct Action {
         unpublish,
         add_keys,
         remove_keys,
+        abandon,
         replicas,
         ingest,
     };
@@ -159,12 +160,12 @@ struct Action {
 };
 /// The action keywords in scenario files.
 inline constexpr std::array kActionWords = {
-    "send",        "drop",  "dup",     "corrupt",   "delay",    "hold",        "release",  "clear",
-    "cut",         "heal",  "link",    "view",      "close",    "forget",      "rotate",   "rekey",
-    "scribble",    "tear",  "pause",   "busy",      "resume",   "stall",       "unstall",  "crash",
-    "restart",     "stop",  "exhaust", "restore",   "exit",     "die",         "withdraw", "remove",
-    "add",         "reuse", "replace", "return",    "disk",     "topic",       "publish",  "subscribe",
-    "unsubscribe", "list",  "permit",  "unpublish", "add_keys", "remove_keys", "replicas", "ingest"};
+    "send",        "drop",    "dup",      "corrupt",   "delay",       "hold",   "release", "clear",     "cut",
+    "heal",        "link",    "view",     "close",     "forget",      "rotate", "rekey",   "scribble",  "tear",
+    "pause",       "busy",    "resume",   "stall",     "unstall",     "crash",  "restart", "stop",      "exhaust",
+    "restore",     "exit",    "die",      "withdraw",  "remove",      "add",    "reuse",   "replace",   "return",
+    "disk",        "topic",   "publish",  "subscribe", "unsubscribe", "list",   "permit",  "unpublish", "add_keys",
+    "remove_keys", "abandon", "replicas", "ingest"};
 static_assert(kActionWords.size() == static_cast<std::size_t>(Action::Kind::ingest) + 1);
 [[nodiscard]] inline const char* name_of(Action::Kind kind) { return kActionWords[static_cast<std::size_t>(kind)]; }
 /// Nothing for an action that does not concern topics.

@@ -24,6 +24,7 @@ struct TopicDeed {
         unpublish,
         add_keys,
         remove_keys,
+        abandon,
         replicas,
         ingest
     };
@@ -35,7 +36,8 @@ struct TopicDeed {
     };
     struct Limits {
         std::uint32_t subscribers_max = 1024;
-        bool keeps_idle_feeds = true;  ///< for subscribe. Otherwise its process frees them at once
+        bool keeps_idle_feeds = true;                   ///< for subscribe. Otherwise its process frees them at once
+        std::optional<std::uint32_t> backlog_max = {};  ///< for abandon. Nothing: it abandons all streams now
 
         bool operator==(const Limits&) const = default;
     };

@@ -217,6 +217,14 @@ TopicDeed parse_deed(TopicDeed::Kind kind, LineReader& in, const std::function<N
     if (kind == Kind::permit) {
         return parse_rules(in);
     }
+    if (kind == Kind::abandon) {
+        TopicDeed deed{.kind = kind, .name = {}};
+        if (!in.take("now")) {
+            in.keyword("above");
+            deed.limits.backlog_max = parse_up_to(in, "above", 1'000'000);
+        }
+        return deed;
+    }
     if (kind == Kind::ingest) {
         return {.kind = kind, .name = parse_topic_name(in), .exchange = parse_exchange_script(in)};
     }
@@ -246,6 +254,9 @@ TopicDeed parse_deed(TopicDeed::Kind kind, LineReader& in, const std::function<N
 std::string format(const TopicDeed& deed, const std::vector<std::string>& nodes) {
     if (deed.kind == TopicDeed::Kind::replicas) {
         return deed.name + ' ' + format(deed.replicas, nodes);
+    }
+    if (deed.kind == TopicDeed::Kind::abandon) {
+        return deed.limits.backlog_max ? fmt::format("above {}", *deed.limits.backlog_max) : "now";
     }
     if (deed.kind == TopicDeed::Kind::ingest) {
         return deed.name + ' ' + format(deed.exchange);

@@ -16,6 +16,20 @@
 
 namespace bowline::sim {
 
+namespace {
+
+void abandon_or_limit(topics::Outbox& outbox, std::optional<std::uint32_t> backlog_max) {
+    if (backlog_max) {
+        outbox.limits = {.while_down = *backlog_max, .while_up = *backlog_max};
+        return;
+    }
+    for (dataplane::PeerIndex peer = 0; peer != outbox.self(); ++peer) {
+        outbox.abandon(peer);
+    }
+}
+
+}  // namespace
+
 TopicEnd::TopicEnd(TopicWorld& world, SimPoller& peers, Options options, const protocol::Settings& settings,
                    protocol::Random random)
     : world_(world),
@@ -154,6 +168,8 @@ void TopicEnd::carry_out(Time local, const TopicDeed& deed) {
             return manager_.list_asking().request(deed.name);
         case TopicDeed::Kind::permit:
             return permit(local, deed);
+        case TopicDeed::Kind::abandon:
+            return abandon_or_limit(manager_.context().outbox, deed.limits.backlog_max);
         case TopicDeed::Kind::replicas:
             world_.oracle.on_replicated(deed.name, kNoNode);
             return use_replicas().carry_out(local, deed.name, deed.replicas);

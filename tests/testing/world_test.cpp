@@ -85,6 +85,26 @@ TEST_F(TwoNodes, AFullDiskHoldsATopicUntilThereIsRoom) {
     EXPECT_TRUE(arrives(1));
 }
 
+// Guards R50.
+TEST_F(TwoNodes, ASubscriberThatHasMissedThousandsOfTopicsGoesOnWithThoseThatAreOpen) {
+    ASSERT_TRUE(b.engine().subscribe(">", {.from = From::first}));
+    Publisher lasting = *a.engine().publish("lasting");
+    ASSERT_TRUE(lasting.send("1").accepted());
+    ASSERT_TRUE(arrives(1));
+    world.partition({"a"}, {"b"});
+    ASSERT_TRUE(world.run_until([&] { return a->find(Kind::peer_down) != nullptr; }, 20s));
+    for (int day = 0; day != 1400; ++day) {
+        ASSERT_TRUE(a.engine().publish("day." + std::to_string(day), {.history_bytes = 1U << 16U})->close());
+        world.run_for(day % 100 == 0 ? 1s : 0s);
+    }
+    ASSERT_TRUE(lasting.send("2").accepted());
+    world.run_for(1s);
+    world.heal();
+    ASSERT_TRUE(arrives(2));
+    EXPECT_EQ(b->texts, numbers(2));
+    EXPECT_EQ(b->find(Kind::topic_ended), nullptr) << "the frames of the closed topics were kept";
+}
+
 TEST_F(TwoNodes, AProgramReadsTheJournalOnItsOwnDisk) {
     ASSERT_TRUE(a.engine().publish("t")->send("kept").accepted());
     world.stop("a");

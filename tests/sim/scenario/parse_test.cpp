@@ -366,6 +366,9 @@ TopicDeed any_deed(TopicDeed::Kind kind, NodeId node) {
     } else if (kind == TopicDeed::Kind::ingest) {
         deed.exchange = *rc::gen::element(ExchangeScript(),
                                           ExchangeScript{9, 100, 4, 3, 20, Duration::ms(1), Duration::us(5), true});
+    } else if (kind == TopicDeed::Kind::abandon) {
+        deed.name.clear();
+        deed.limits.backlog_max = *rc::gen::arbitrary<bool>() ? std::optional(*any_of(1U, 99U)) : std::nullopt;
     } else if (kind == TopicDeed::Kind::permit) {
         deed.name.clear();
         deed.rules.resize(*any_of<std::size_t>(0, 2), {"md.>", {"A", "B*"}, {}});

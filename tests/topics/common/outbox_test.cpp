@@ -80,6 +80,28 @@ TEST_F(OutboxTest, ANewGenerationVoidsTheHelloAndWhatHasNotLeft) {
     EXPECT_EQ(mailbox.commands.front()->generation, 2U);
 }
 
+// Guards R50.
+TEST_F(OutboxTest, AStreamIsAbandonedOnceWhenMoreWaitsThanItsPeersStateAllows) {
+    int abandoned = 0;
+    outbox.on_abandoned = [&](PeerIndex peer) { abandoned += peer == kRemote ? 1 : 100; };
+    outbox.limits = {.while_down = 3, .while_up = 6};
+    outbox.begin_generation(kRemote, 1);
+    mailbox.set_state({.generation = 1, .is_up = true}, 7);
+    send(room + 6);
+    EXPECT_FALSE(mailbox.is_abandoned(1));
+    send(2);
+    EXPECT_TRUE(mailbox.is_abandoned(1));
+    EXPECT_EQ(abandoned, 1);
+
+    outbox.begin_generation(kRemote, 2);
+    mailbox.set_state({.generation = 2, .is_up = false}, 7);
+    send(3);
+    EXPECT_FALSE(mailbox.is_abandoned(2));
+    send(1);
+    EXPECT_TRUE(mailbox.is_abandoned(2));
+    EXPECT_EQ(abandoned, 2);
+}
+
 TEST_F(OutboxTest, OnlyFramesComeBackToTheNodeItself) {
     outbox.halt(kSelf, 0);
     outbox.mark(kSelf, {.kind = FrameKind::start});
