@@ -155,7 +155,8 @@ class Engine(Receiver):
     def save_snapshot(self, position: TopicPosition, state: Data) -> None:
         """Hands this node's replica the program's state after all messages before `position`. It does not wait.
 
-        The replica stores it once the results that this node has sent so far are committed.
+        The replica stores it once the results that this node has sent so far are committed. Give a large state as
+        `bytes`, from a thread that is no daemon: any other is copied, and nothing is committed meanwhile.
         """
         save(self._shared.node, position, state)
 

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import ctypes
+import itertools
+import threading
 from ctypes import byref, c_size_t, c_void_p
 from typing import NamedTuple
 
@@ -12,6 +14,12 @@ from ._gather import gather
 from ._library import Data, as_bytes, as_unsigned, c_string, check, library
 from ._node import Node
 from ._positions import PositionStruct, TopicPosition
+
+_LENT_FROM = 1 << 20  # a shorter state is copied faster than another thread could give it back
+_lent: dict[int, bytes] = {}
+_loans = itertools.count(1)
+# No bytecode runs in it, so no signal handler can raise there.
+_take_back = ctypes.CFUNCTYPE(None, c_void_p)(_lent.pop)
 
 
 class Snapshot(NamedTuple):
@@ -37,6 +45,13 @@ class SnapshotStruct(ctypes.Structure):
 def save(node: Node, position: TopicPosition, state: Data) -> None:
     _, topic, epoch, following = position
     at = PositionStruct(None, c_string(topic), as_unsigned("epoch", epoch), as_unsigned("next", following))
+    # The engine of a daemon thread may outlive the interpreter, and with it the state.
+    if isinstance(state, bytes) and len(state) >= _LENT_FROM and not threading.current_thread().daemon:
+        engine, loan = node.enter(), next(_loans)
+        _lent[loan] = state
+        check(node.library.bowline_engine_save_snapshot_without_copy(
+            engine, byref(at), state, len(state), _take_back, loan))
+        return
     view = memoryview(state)
     # The other replicas wait for the library's copy, but not for one that Python makes.
     is_shared = not view.readonly and view.c_contiguous and view.nbytes > 0

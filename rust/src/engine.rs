@@ -80,6 +80,11 @@ impl Engine {
         snapshot::save(&self.node, position, state.as_ref())
     }
 
+    /// The same without the copy, during which the node's replicas commit nothing. Use it for a large state.
+    pub fn save_snapshot_without_copy(&self, position: &Position, state: Vec<u8>) -> Result<()> {
+        snapshot::save_without_copy(&self.node, position, state)
+    }
+
     /// The newest undamaged snapshot of a replicated topic. Until this node's replica has caught up and has that, the
     /// call returns `None`: poll, and call it again.
     pub fn load_snapshot(&self, topic: &str) -> Result<Option<Snapshot>> {

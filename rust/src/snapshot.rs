@@ -1,3 +1,4 @@
+use std::ffi::c_void;
 use std::slice;
 
 use crate::convert::{self, c_string};
@@ -22,6 +23,20 @@ pub(crate) fn save(node: &Node, position: &Position, state: &[u8]) -> Result<()>
     // SAFETY: the library copies the position and the state.
     with_raw_positions(slice::from_ref(position), |raw| unsafe {
         check(sys::bowline_engine_save_snapshot(node.raw, raw.as_ptr(), state.as_ptr().cast(), state.len()))
+    })
+}
+
+pub(crate) fn save_without_copy(node: &Node, position: &Position, state: Vec<u8>) -> Result<()> {
+    unsafe extern "C" fn release(owner: *mut c_void) {
+        drop(Box::from_raw(owner.cast::<Vec<u8>>()));
+    }
+    node.check_no_claim()?;
+    // SAFETY: nothing changes the boxed vector, and the library calls `release` exactly once, also if it fails.
+    with_raw_positions(slice::from_ref(position), |raw| unsafe {
+        let owner = Box::into_raw(Box::new(state));
+        let (bytes, length) = ((*owner).as_ptr().cast(), (*owner).len());
+        let at = raw.as_ptr();
+        check(sys::bowline_engine_save_snapshot_without_copy(node.raw, at, bytes, length, release, owner.cast()))
     })
 }
 

@@ -499,6 +499,14 @@ extern "C" {
         state: *const c_void,
         length: usize,
     ) -> u32;
+    pub fn bowline_engine_save_snapshot_without_copy(
+        engine: *mut bowline_engine,
+        position: *const bowline_topic_position,
+        state: *const c_void,
+        length: usize,
+        on_release: unsafe extern "C" fn(*mut c_void),
+        context: *mut c_void,
+    ) -> u32;
     pub fn bowline_engine_load_snapshot(
         engine: *mut bowline_engine,
         topic: *const c_char,

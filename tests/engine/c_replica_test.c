@@ -36,6 +36,10 @@ static void on_event(void* context, const bowline_event* event) {
     events[event->kind] = *event;
 }
 
+static _Atomic int releases;
+
+static void on_release(void* context) { ++*(_Atomic int*)context; }
+
 static void on_snapshot(void* context, const bowline_snapshot* snapshot) {
     CHECK(snapshot->position.next == 1 ? snapshot->length == 0
                                        : snapshot->length == 4 && memcmp(snapshot->state, "book", 4) == 0);
@@ -118,16 +122,26 @@ int main(void) {
           bowline_publisher_set_input(orders, NULL) != BOWLINE_OK);
     CHECK(strcmp(bowline_event_kind_name(BOWLINE_EVENT_RESULTS_MISSING), "results_missing") == 0 &&
           strcmp(bowline_event_kind_name(BOWLINE_EVENT_RESULTS_DIFFER), "results_differ") == 0);
+    CHECK(bowline_engine_save_snapshot_without_copy(engines[0], NULL, "book", 4, on_release, &releases) ==
+              BOWLINE_INVALID_ARGUMENT &&
+          releases == 1);
+    CHECK(bowline_engine_save_snapshot_without_copy(engines[0], &position, "book", 4, NULL, NULL) ==
+          BOWLINE_INVALID_ARGUMENT);
     CHECK_OK(bowline_engine_save_snapshot(engines[0], &position, "book", 4));
+    CHECK_OK(bowline_engine_save_snapshot_without_copy(engines[0], &position, "book", 4, on_release, &releases));
+    CHECK(releases == 1);
     for (uint64_t next = 0; next != 2 || events[BOWLINE_EVENT_SUBMISSIONS_DROPPED].last != 2; take_turn(began)) {
         CHECK_OK(bowline_engine_load_snapshot(engines[1], "orders", on_snapshot, &next));
     }
     CHECK(bowline_publisher_is_committed(orders, 1) == 1 && bowline_publisher_is_committed(orders, 2) == 0);
     CHECK(bowline_publisher_get_submitter_status(orders, NULL) == BOWLINE_INVALID_ARGUMENT);
+    CHECK(releases == 2);
+    CHECK_OK(bowline_engine_save_snapshot_without_copy(engines[0], &position, "book", 4, on_release, &releases));
     for (size_t i = 0; i < 2; ++i) {
         CHECK_OK(bowline_engine_stop(engines[i], NULL, 0));
         CHECK_OK(bowline_engine_destroy(engines[i]));
     }
+    CHECK(releases == 3);
     CHECK(nftw(folder, remove_entry, 8, FTW_DEPTH | FTW_PHYS) == 0);
     return 0;
 }

@@ -10,6 +10,7 @@ import tempfile
 import time
 import unittest
 
+import bowline
 from bowline import EventKind
 from nodes import MODES, PATIENCE, Case, poll_until
 
@@ -79,6 +80,27 @@ class BulkWork(Case):
                 self.assertLess(kibibytes("VmHWM") - before, 1.6 * len(state) / 1024)
                 orders.wait_for_commit(orders.send(b"sell", timeout=PATIENCE), timeout=PATIENCE)
                 self.assertNotIn(EventKind.LEADERSHIP_LOST, [it.kind for it in engine.poll(0)])
+
+    def test_orders_are_committed_while_a_large_snapshot_is_stored_from_the_programs_own_memory(self):
+        state = os.urandom(1021) * 40_000
+        for self.mode in MODES:
+            folder = pathlib.Path(self.folder, self.mode)
+            with self.node("r1", journal=str(folder), replicas="orders=r1") as engine:
+                position, _ = engine.load_snapshot("orders", PATIENCE)
+                orders = engine.publish("orders", submit=True)
+                orders.wait_for_commit(orders.send(b"buy", timeout=PATIENCE), timeout=PATIENCE)
+                references, before, slow("sync_us").value = sys.getrefcount(state), kibibytes("VmRSS"), 50_000
+                engine.save_snapshot(position._replace(next=2), state)
+                self.assertLess(kibibytes("VmRSS") - before, len(state) / 1024 / 4)
+                orders.wait_for_commit(orders.send(b"sell", timeout=PATIENCE), timeout=PATIENCE)
+                is_held, slow("sync_us").value = sys.getrefcount(state) > references, 0
+                self.assertTrue(is_held)
+                poll_until(engine, lambda _: sys.getrefcount(state) == references)
+                self.assertTrue(engine.load_snapshot("orders", PATIENCE).state == state)
+
+                self.assertRaisesRegex(bowline.Error, "has not read message 8", engine.save_snapshot,
+                                       position._replace(next=9), state)
+                self.assertEqual(sys.getrefcount(state), references)
 
     def test_a_topic_whose_position_was_dropped_is_not_read_twice(self):
         file = pathlib.Path(self.folder, "positions")

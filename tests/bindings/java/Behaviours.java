@@ -1,5 +1,6 @@
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -322,6 +323,18 @@ final class Behaviours {
         r2.engine.saveSnapshot(new TopicPosition("", "orders", first.position().epoch(), 2), "book".getBytes());
         final Snapshot second = loadBeyond(r2, 1);
         say("snapshot", second.position().next(), new String(second.state(), UTF_8));
+        results.send("more".getBytes());
+        Node.until(() -> results.isCommitted(2) && r2.messages.size() == 2, a, r2);
+        ByteBuffer large = ByteBuffer.allocateDirect(1 + (5 << 20)).position(1);
+        while (large.hasRemaining()) large.put((byte) 7);
+        large.position(1);
+        r2.engine.saveSnapshotWithoutCopy(new TopicPosition("", "orders", first.position().epoch(), 3), large);
+        large = null;
+        System.gc();
+        final Snapshot third = loadBeyond(r2, 2);
+        long sum = 0;
+        for (byte it : third.state()) sum += it;
+        say("snapshot", third.position().next(), third.state().length, sum);
         try (JournalReader reader = JournalReader.open(Path.of("r2"), "orders")) {
             for (JournalEntry it = reader.next(); it.kind() != JournalEntry.Kind.END; it = reader.next()) {
                 say(it.text(), it.submitter(), it.submissionNumber());

@@ -266,6 +266,12 @@ def order_flow() -> None:
     while (second := r2.engine.load_snapshot("orders")).position.next == 1:
         r2.poll()
     say("snapshot", second.position.next, second.state)
+    results.send(b"more")
+    until(lambda: results.is_committed(2) and len(r2.messages) == 2, a, r2)
+    r2.engine.save_snapshot(first.position._replace(next=3), b"\7" * (5 << 20))
+    while (third := r2.engine.load_snapshot("orders")).position.next == 2:
+        r2.poll()
+    say("snapshot", third.position.next, len(third.state), sum(third.state))
     with bowline.JournalReader("r2", "orders") as reader:
         for it in reader:
             say(it.data, it.submitter, it.submission_number)

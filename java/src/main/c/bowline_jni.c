@@ -162,6 +162,38 @@ METHOD(snapshotMoveState, jlong snapshot, jbyteArray to) {
     return status;
 }
 
+/* A direct buffer that the library reads after the call has returned. */
+struct Loan {
+    JavaVM* machine;
+    jobject buffer;
+};
+
+static void end_loan(void* context) {
+    const struct Loan loan = *(struct Loan*)context;
+    JavaVM* const machine = loan.machine;
+    free(context);
+    void* env = NULL;
+    const int is_foreign = (*machine)->GetEnv(machine, &env, JNI_VERSION_1_8) != JNI_OK;
+    if (is_foreign && (*machine)->AttachCurrentThreadAsDaemon(machine, &env, NULL) != JNI_OK) {
+        return; /* the JVM is ending */
+    }
+    (*(JNIEnv*)env)->DeleteGlobalRef(env, loan.buffer);
+    if (is_foreign) {
+        (*machine)->DetachCurrentThread(machine);
+    }
+}
+
+METHOD(engineSaveSnapshotWithoutCopy, jlong engine, jlong position, jobject state) {
+    struct Loan* const loan = malloc(sizeof *loan);
+    if (loan == NULL || (*env)->GetJavaVM(env, &loan->machine) != JNI_OK ||
+        (loan->buffer = (*env)->NewGlobalRef(env, state)) == NULL) {
+        free(loan);
+        return BOWLINE_NO_MEMORY;
+    }
+    return bowline_engine_save_snapshot_without_copy(P(engine), P(position), (*env)->GetDirectBufferAddress(env, state),
+                                                     U((*env)->GetDirectBufferCapacity(env, state)), end_loan, loan);
+}
+
 /* A stop stores each message and event in `item`, where Java also finds those of a poll. */
 struct Stop {
     struct Callback callback;

@@ -389,6 +389,12 @@ fn order_flow() -> Result<()> {
     r2.engine.save_snapshot(&Position { next: 2, ..first.position }, "book")?;
     let second = load_beyond(&mut r2, 1)?;
     println!("snapshot {} {}", second.position.next, text(&second.state));
+    results.send("more")?;
+    until!(results.is_committed(2) && r2.seen.messages.len() == 2, a, r2);
+    r2.engine.save_snapshot_without_copy(&Position { next: 3, ..second.position }, vec![7; 5 << 20])?;
+    let third = load_beyond(&mut r2, 2)?;
+    let sum: u64 = third.state.iter().map(|&it| u64::from(it)).sum();
+    println!("snapshot {} {} {sum}", third.position.next, third.state.len());
     let mut reader = JournalReader::open("r2", "orders", None)?;
     while let Some(Entry::Message(it)) = reader.read()? {
         let submission = it.submission.unwrap();

@@ -1,5 +1,6 @@
 package bowline;
 
+import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -271,6 +272,23 @@ public final class Engine implements AutoCloseable {
         try (Arena arguments = new Arena()) {
             final long at = TopicPosition.toStructs(List.of(position), arguments);
             Native.check(Native.engineSaveSnapshot(handle, at, Objects.requireNonNull(state)));
+        }
+    }
+
+    /**
+     * The same without the copy, during which the node's replicas commit nothing. Another thread reads the remaining
+     * bytes of the direct buffer later, so never change or free them. The garbage collector frees the buffer.
+     *
+     * @throws IllegalArgumentException if the buffer is not direct
+     */
+    public void saveSnapshotWithoutCopy(TopicPosition position, ByteBuffer state) {
+        enter();
+        if (!state.isDirect()) {
+            throw new IllegalArgumentException("the state must be a direct buffer; use ByteBuffer.allocateDirect");
+        }
+        try (Arena arguments = new Arena()) {
+            final long at = TopicPosition.toStructs(List.of(position), arguments);
+            Native.check(Native.engineSaveSnapshotWithoutCopy(handle, at, state.slice()));
         }
     }
 

@@ -106,6 +106,7 @@ final class Native {
     static native long enginePeerAt(long engine, long index);
     static native long engineReload(long engine, long config, LongConsumer each);
     static native long engineSaveSnapshot(long engine, long position, byte[] state);
+    static native long engineSaveSnapshotWithoutCopy(long engine, long position, ByteBuffer state);
     static native long snapshotMoveState(long snapshot, byte[] to);
     static native long engineLoadSnapshot(long engine, long topic, LongConsumer each);
     static native long engineDetach(long engine);
