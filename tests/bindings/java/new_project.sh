@@ -15,7 +15,7 @@ export PKG_CONFIG_PATH CHECKOUT=$work/checkout MAVEN_OPTS="-Dmaven.repo.local=$w
 unset BOWLINE_LIBRARY CLASSPATH
 export LD_LIBRARY_PATH=${PKG_CONFIG_PATH%/*} # as the page says for a prefix of your own
 mkdir "$CHECKOUT" "$work/project"
-tar -C "$source_root" --exclude=target -c java include | tar -C "$CHECKOUT" -x
+tar -C "$source_root" --exclude=target -c java include examples/tutorial | tar -C "$CHECKOUT" -x
 
 # follow PAGE: with a private /run, so that no other node is met.
 follow() {

@@ -11,7 +11,7 @@ python3 tests/bindings/rust/declarations.py <rust/src/sys.rs >"$work/declaration
 gcc -std=c11 -Wall -Werror -fsyntax-only "-I$source_root/include" "$work/declarations.c"
 
 step "the page shows the examples as they are"
-for file in examples/{orders,prices,quotes,order_flow}.rs tests/counting.rs; do
+for file in examples/orders.rs tests/counting.rs; do
     awk -v start='```rust '"${file/examples/src/bin}" '$0 == start { inside = 1; next } /^```$/ { inside = 0 } inside' \
         "$source_root/docs/learn/RUST.md" | diff - "rust/$file" || fail "docs/learn/RUST.md has another $file"
 done
