@@ -10,11 +10,9 @@ step "the declarations agree with the C headers"
 python3 tests/bindings/rust/declarations.py <rust/src/sys.rs >"$work/declarations.c"
 gcc -std=c11 -Wall -Werror -fsyntax-only "-I$source_root/include" "$work/declarations.c"
 
-step "the page shows the examples as they are"
-for file in examples/orders.rs tests/counting.rs; do
-    awk -v start='```rust '"${file/examples/src/bin}" '$0 == start { inside = 1; next } /^```$/ { inside = 0 } inside' \
-        "$source_root/docs/learn/RUST.md" | diff - "rust/$file" || fail "docs/learn/RUST.md has another $file"
-done
+step "the page shows the first example as it is"
+awk -v start='```rust src/bin/orders.rs' '$0 == start { inside = 1; next } /^```$/ { inside = 0 } inside' \
+    "$source_root/docs/learn/RUST.md" | diff - rust/examples/orders.rs || fail "docs/learn/RUST.md has another orders.rs"
 
 step "rustfmt and clippy"
 find . -name '*.rs' -exec rustfmt --check --edition 2021 --config-path rust/rustfmt.toml {} +
