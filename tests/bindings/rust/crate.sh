@@ -12,7 +12,7 @@ gcc -std=c11 -Wall -Werror -fsyntax-only "-I$source_root/include" "$work/declara
 
 step "the page shows the first example as it is"
 awk -v start='```rust src/bin/orders.rs' '$0 == start { inside = 1; next } /^```$/ { inside = 0 } inside' \
-    "$source_root/docs/learn/RUST.md" | diff - rust/examples/orders.rs || fail "docs/learn/RUST.md has another orders.rs"
+    "$source_root/docs/learn/RUST.md" | diff - rust/examples/orders.rs || fail "RUST.md has another orders.rs"
 
 step "rustfmt and clippy"
 find . -name '*.rs' -exec rustfmt --check --edition 2021 --config-path rust/rustfmt.toml {} +
