@@ -20,9 +20,9 @@ std::uint64_t hash_of_seeds(std::uint64_t first, std::uint64_t count) {
 
 // After a change to a planner, put the new numbers here, and run the stage `optimized`.
 TEST(Seeds, ASeedIsTheSameScenarioWithEveryCompiler) {
-    EXPECT_EQ(hash_of_seeds(1, 500), 16744385266956551145U);
-    EXPECT_EQ(hash_of_seeds(kFirstReplicaSeed, 100), 8844290962754890830U);
-    EXPECT_EQ(hash_of_seeds(kFirstOperatorSeed, 100), 4584818244115878606U);
+    EXPECT_EQ(hash_of_seeds(1, 500), 2648267015496218786U);
+    EXPECT_EQ(hash_of_seeds(kFirstReplicaSeed, 100), 12490260861704222776U);
+    EXPECT_EQ(hash_of_seeds(kFirstOperatorSeed, 100), 14911716947134568099U);
 }
 
 }  // namespace
