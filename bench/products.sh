@@ -1,16 +1,16 @@
 #!/usr/bin/env bash
-# Measures Bowline beside Aeron's Java client, JGroups and iceoryx2. Maven and Cargo fetch those, and this builds their
-# adapters in BUILD/bench/products. It needs `./run deps bench` and `./run build`.
+# Measures Bowline beside Aeron's C and Java clients, JGroups and iceoryx2. Maven and Cargo fetch those, and this builds
+# their adapters in BUILD/bench/products. It needs `./run deps bench` and `./run build`.
 #
 #   bench/products.sh [OPTIONS OF bowline bench]    without --only: the cold start, the comparison and goodput
 #   bench/products.sh --prepare                     only builds
 #
 # BUILD is the build directory, by default build. The JVMs are slow to warm up, so JVM_SAMPLES limits their samples of
-# each case, by default to 3, and JVM_SIZE=64 leaves them out of the cases with messages of other sizes.
+# a cold start, by default to 3, and JVM_SIZE=64 leaves them out of the cases with messages of other sizes.
 set -euo pipefail
 root=$(cd "$(dirname "$0")/.." && pwd)
 build=$(realpath -m "${BUILD:-$root/build}")
-out=$build/bench/products
+out=$(realpath -m "$build/bench/products")
 compared=()
 
 fail() {
@@ -49,28 +49,44 @@ add_jvms() {
     local run=("${bin}java" "@$java/jvm.options" -Xbatch -XX:-TieredCompilation -XX:CompileThreshold=1500
         "-Dsamples=${JVM_SAMPLES:-3}" -cp "$out/classes:$path" PeerProgram)
     [[ $path =~ aeron-all-([0-9.]+)\.jar.*jgroups-([0-9.]+)\.Final ]] || fail "Maven has not found Aeron and JGroups"
-    add "Aeron ${BASH_REMATCH[1]} in Java" aeron 'host|udp' "${JVM_SIZE:-[0-9]+}" "${run[@]}" aeron
+    add "Aeron ${BASH_REMATCH[1]} in Java" aeron-java 'host|udp' "${JVM_SIZE:-[0-9]+}" "${run[@]}" aeron
     add "JGroups ${BASH_REMATCH[2]}" jgroups udp "${JVM_SIZE:-[0-9]+}" "${run[@]}" jgroups
 }
 
-# Debian's Rust is too old for iceoryx2, so this also looks for rustup's.
-add_iceoryx2() {
-    local manifest=$root/bench/iceoryx2/Cargo.toml needed version folder
+# is_at_least NEEDED VERSION
+is_at_least() { [[ -n $2 ]] && printf '%s\n' "$1" "$2" | sort -C -V; }
+
+# add_crate CRATE NAME PROVIDERS: builds the adapter bench/CRATE. Debian's Rust is too old, so this also tries rustup's.
+add_crate() {
+    local manifest=$root/bench/$1/Cargo.toml needed folder
     needed=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' "$manifest")
     for folder in "$(dirname "$(command -v cargo)")" "${CARGO_HOME:-$HOME/.cargo}/bin"; do
-        version=$("$folder/cargo" --version 2>/dev/null | cut -d ' ' -f 2) || continue
-        printf '%s\n' "$needed" "$version" | sort -C -V || continue
+        is_at_least "$needed" "$("$folder/cargo" --version 2>/dev/null | cut -d ' ' -f 2)" || continue
         # Cargo writes a lock file beside the manifest, so it gets a copy.
-        mkdir -p "$out/crate"
-        cp -rp "${manifest%/*}"/{Cargo.toml,src} "$out/crate"
-        PATH=$folder:$PATH cargo build --quiet --release --manifest-path "$out/crate/Cargo.toml" \
+        mkdir -p "$out/$1-crate"
+        cp -rp "${manifest%/*}"/{Cargo.toml,src} "$out/$1-crate"
+        PATH=$folder:$PATH cargo build --quiet --release --manifest-path "$out/$1-crate/Cargo.toml" \
             --target-dir "$out/target"
         [[ -x $build/bench/peers/peer-library ]] || ninja --quiet -C "$build" bench/peers/peer-library >&2
-        add "iceoryx2 $(sed -n 's/^iceoryx2 = "=\(.*\)"/\1/p' "$manifest")" iceoryx2 host '[0-9]+' \
-            env "BOWLINE_PEER_LIBRARY=$out/target/release/libbowline_peer_iceoryx2.so" "$build/bench/peers/peer-library"
+        add "$2" "$1" "$3" '[0-9]+' \
+            env "BOWLINE_PEER_LIBRARY=$out/target/release/libbowline_peer_$1.so" "$build/bench/peers/peer-library"
         return
     done
-    printf 'warning: left out: iceoryx2: it needs Rust %s or later, which rustup installs\n' "$needed" >&2
+    printf 'warning: left out: %s: it needs Rust %s or later, which rustup installs\n' "$2" "$needed" >&2
+}
+
+add_aeron_in_c() {
+    local name
+    name="Aeron $(sed -n 's/.* # Aeron //p' "$root/bench/aeron/Cargo.toml") in C"
+    if ! is_at_least 3.30 "$("${CMAKE:-cmake}" --version 2>/dev/null | sed -n '1s/.* //p')"; then
+        printf 'warning: left out: %s: it needs CMake 3.30 or later, in PATH or in CMAKE\n' "$name" >&2
+    elif ! pkg-config --exists libbsd uuid ||
+        ! compgen -G "${LIBCLANG_PATH:-/usr/lib/llvm-*/lib}/libclang*.so*" >/dev/null; then
+        printf 'warning: left out: %s: it needs libbsd-dev, uuid-dev and libclang-dev, or LIBCLANG_PATH\n' "$name" >&2
+    else
+        cp -p "$root/bench/aeron/toolchain.cmake" "$out"
+        CMAKE_TOOLCHAIN_FILE=$out/toolchain.cmake add_crate aeron "$name" 'host|udp'
+    fi
 }
 
 [[ -x $build/tools/bowline ]] || fail "there is no $build/tools/bowline: ./run build"
@@ -80,8 +96,9 @@ if ! command -v mvn >/dev/null || ! command -v javac >/dev/null; then
     fail "this needs Maven and a JDK: ./run deps bench"
 fi
 mkdir -p "$out"
+add_aeron_in_c
 add_jvms
-add_iceoryx2
+add_crate iceoryx2 "iceoryx2 $(sed -n 's/^iceoryx2 = "=\(.*\)"/\1/p' "$root/bench/iceoryx2/Cargo.toml")" host
 [[ $* != --prepare ]] || exit 0
 [[ " $*" == *\ --only[\ =]* ]] || set -- --only cold-start,comparison,goodput "$@"
 exec "$build/tools/bowline" bench "$@" "${compared[@]}"

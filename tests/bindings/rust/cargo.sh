@@ -13,6 +13,6 @@ enter_copy() {
     rm -rf "$1/copy"
     mkdir -p "$1/copy" "$CARGO_HOME"
     tar -C "$root" -c --exclude=target --exclude=Cargo.lock LICENSE rust examples/rust_tokio {bench,tests/bindings}/rust \
-        bench/iceoryx2 tests/bindings/gap.pcap | tar -C "$1/copy" -x
+        bench/{aeron,iceoryx2} tests/bindings/gap.pcap | tar -C "$1/copy" -x
     cd "$1/copy" || return
 }
