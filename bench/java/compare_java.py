@@ -6,6 +6,7 @@ own. The contestants take turns, and the ratios are those within a round.
 """
 
 import argparse
+import json
 import os
 import pathlib
 import shutil
@@ -28,16 +29,18 @@ def build(folder: pathlib.Path, terms: list[str]) -> dict[str, list[str]]:
     subprocess.run(["ninja", "--quiet", "-C", folder, "bench/rust/round-trip"], check=True)
     classes, listed = folder / "bench/java/classes", folder / "bench/java/class-path"
     classes.mkdir(parents=True, exist_ok=True)
-    subprocess.run(["mvn", "-B", "-q", "-f", HERE / "pom.xml", "dependency:build-classpath",
-                    f"-Dmdep.outputFile={listed}"], check=True)
-    subprocess.run([jdk / "bin/javac", "-proc:none", "-cp", listed.read_text(), "-d", classes, *HERE.glob("*.java"),
-                    *LIBRARY.glob("src/main/java/bowline/*.java")], check=True)
+    sources, made = [*HERE.glob("*.java"), *LIBRARY.glob("src/main/java/bowline/*.java")], classes / "RoundTrip.class"
+    if not made.exists() or any(path.stat().st_mtime > made.stat().st_mtime for path in [*sources, HERE / "pom.xml"]):
+        subprocess.run(["mvn", "-B", "-q", "-f", HERE / "pom.xml", "dependency:build-classpath",
+                        f"-Dmdep.outputFile={listed}"], check=True)
+        subprocess.run([jdk / "bin/javac", "-proc:none", "-cp", listed.read_text(), "-d", classes, *sources],
+                       check=True)
     os.environ["BOWLINE_LIBRARY"] = str(folder / "engine/libbowline.so.1")
     subprocess.run([LIBRARY / "build-jni.sh", jdk, classes], check=True)
     java = [str(jdk / "bin/java"), *JVM, "-cp", f"{classes}:{listed.read_text()}"]
     return {"C++": [str(folder / "bench/rust/round-trip")],
             **{f"Java with {call}": [*java, "RoundTrip", call] for call in ("send", "sendNow")},
-            **{f"Aeron, terms of {term}": [*java, f"-Dterm={term}", "RoundTrip", "aeron"] for term in terms}}
+            **{f"Aeron in Java, terms of {term}": [*java, f"-Dterm={term}", "RoundTrip", "aeron"] for term in terms}}
 
 
 def measure(command: list[str], cpus: list[str], count: int) -> list[int]:
@@ -74,15 +77,24 @@ def main() -> None:
     parser.add_argument("--count", type=int, default=200_000, help="round trips in each run")
     parser.add_argument("--terms", nargs="*", default=["64k", "256k"], help="the sizes of Aeron's terms to try")
     parser.add_argument("--cpus", nargs=2, default=[str(cpu) for cpu in sorted(os.sched_getaffinity(0))[-2:]])
+    parser.add_argument("--prepare", action="store_true", help="only build")
+    parser.add_argument("--json", type=pathlib.Path, metavar="FILE", help="also write the samples, for ../figures.sh")
     options = parser.parse_args()
     if len(set(options.cpus)) != 2 or min(options.rounds, options.count) < 1:
         parser.error("this needs two different CPUs, and at least one round and one round trip")
     commands = build(options.folder, options.terms)
+    if options.prepare:
+        return
     runs: dict[str, list[list[int]]] = {name: [] for name in commands}
     for number in range(options.rounds):
         for name in list(commands)[::-1 if number % 2 else 1]:
             runs[name].append(measure(commands[name], options.cpus, options.count))
     report(runs)
+    if options.json:
+        options.json.write_text(json.dumps([
+            {"name": what, "unit": "ns", "against": "C++",
+             "samples": {name: [run[at] for run in runs[name]] for name in runs}}
+            for at, what in enumerate(("p50", "p99"))]))
 
 
 if __name__ == "__main__":

@@ -1,9 +1,17 @@
 #!/usr/bin/env python3
 """Measures what subscribing by message key and conflation cost and save, and exits with 1 if a figure is above its
 bound. Use the release build on a quiet machine with two cores. Messages have 64 bytes.
+
+The bytes are those of a subscriber of 100 of 10,000 keys, on `udp`. They count both directions, with the packets'
+headers and the upload of the keys. An unwanted message's instructions are the difference between a publisher with that
+remote subscriber and one without, with 256 messages between two polls. Valgrind counts them, and does not see the cache
+misses of a large table. The memory is the publisher's, with `keys_max` at its limit. The conflated feed has 100,000
+messages a second for 10,000 keys, whose popularity follows Zipf's law, and the handler takes 50 µs for each. No changed
+key may go unshown for longer than the lag plus two passes.
 """
 
 import argparse
+import json
 import pathlib
 import re
 import subprocess
@@ -73,7 +81,9 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", nargs="?", default="build/bench/market/market-bench")
     parser.add_argument("--only", action="append", choices=parts, help="may be repeated")
+    parser.add_argument("--json", type=pathlib.Path, metavar="FILE", help="also write the samples, for ../figures.sh")
     arguments = parser.parse_args()
+    published = []
     has_missed = False
     with tempfile.TemporaryDirectory(prefix="bowline-market.") as folder:
         for part in arguments.only or parts:
@@ -82,6 +92,10 @@ def main() -> int:
                 verdict = "" if row.bound is None else f"at most {row.bound:.0f}{': MISSED' if misses else ''}"
                 print(f"{row.name:<58}{row.value:9.2f} {row.unit:<26}{verdict}".rstrip(), flush=True)
                 has_missed = has_missed or misses
+                published.append({"name": row.name, "unit": row.unit.partition(",")[0],
+                                  "samples": {"measured": [row.value]}})
+    if arguments.json:
+        arguments.json.write_text(json.dumps(published))
     return int(has_missed)
 
 

@@ -2,6 +2,10 @@
 """Measures a replicated topic with three replicas, on `udp` over loopback and with a real etcd: its rate, its commit
 latency, the pause in a failover, and the leader's instructions. If `nats-server` is installed, it measures JetStream
 with three replicas in turns. Messages have 64 bytes. Use the release build on a quiet machine.
+
+The rate is that of `pub --submit`, or of a client of JetStream with up to 9,000 open requests. Single commits come from
+Bowline's Python package, or from a few lines that write to JetStream's socket. Bowline's pause is the longest that a
+subscriber sees. JetStream's is that of a publisher that retries every 50 ms.
 """
 
 import argparse
@@ -24,7 +28,7 @@ from collections.abc import Callable, Iterable, Iterator
 import bowline
 
 MESSAGE = b"x" * 64
-FLOOD, SAMPLES, PATIENCE = 500_000, 2000, 60.0
+FLOOD, SAMPLES, PATIENCE = 100_000, 1000, 60.0
 Figures = Iterator[tuple[str, float]]
 
 
@@ -228,11 +232,32 @@ def instructions(program: str, is_replicated: bool, count: int) -> int:
     return int(re.findall(r"^totals: (\d+)", text, re.M)[0])
 
 
+def published(figures: dict[str, list[float]]) -> list[dict[str, object]]:
+    """JetStream does not wait for a sync, so it stands beside the replicas in memory."""
+    def figure(name: str, unit: str, scale: float, own: str, other: str = "", against: str = "") -> dict[str, object]:
+        keys = {"Bowline": f"Bowline, {own}", "NATS JetStream": f"JetStream: {other}"}
+        return {"name": name, "unit": unit, "against": against,
+                "samples": {who: [scale * it for it in figures[key]] for who, key in keys.items() if key in figures}}
+
+    same = (("commits a second", "/s", 1, "committed messages a second"),
+            ("commit from Python, p50", "ns", 1e3, "commit latency, median, us"),
+            ("commit from Python, p99", "ns", 1e3, "commit latency, p99, us"),
+            ("the replicas' CPU time for it", "ns", 1e3, "CPU time of the replicas for such a commit, us"),
+            ("the client's CPU time for it", "ns", 1e3, "CPU time of the client for such a commit, us"))
+    pause = "a subscriber's longest pause after a"
+    return [*(figure(name, unit, scale, f"in memory: {key}", key, "Bowline") for name, unit, scale, key in same),
+            figure("pause after the leader is killed", "ns", 1e6, f"in memory: {pause} kill, ms",
+                   "a publisher's longest pause after a kill, ms"),
+            *(figure(f"pause after a {fault}, synced", "ns", 1e6, f"synced: {pause} {fault}, ms")
+              for fault in ("clean stop", "hand-over"))]
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program", help="the command `bowline`. The journals go into the current directory")
     parser.add_argument("--rounds", type=int, default=3)
     parser.add_argument("--instructions", action="store_true", help="count those instead, with Valgrind")
+    parser.add_argument("--json", type=pathlib.Path, metavar="FILE", help="also write the samples, for ../figures.sh")
     options = parser.parse_args()
     if options.instructions:
         for name, is_replicated in ("leader", True), ("publisher with a journal", False):
@@ -249,6 +274,8 @@ def main() -> None:
     for name, values in figures.items():
         spread = f"{min(values):,.0f} to {max(values):,.0f} in {len(values)} runs"
         print(f"{name}: {statistics.median(values):,.0f} ({spread})")
+    if options.json:
+        options.json.write_text(json.dumps(published(figures)))
 
 
 if __name__ == "__main__":

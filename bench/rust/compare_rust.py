@@ -6,6 +6,7 @@ CPU of its own. The ratios are those within a pair of runs.
 """
 
 import argparse
+import json
 import os
 import pathlib
 import statistics
@@ -41,15 +42,24 @@ def main() -> None:
     parser.add_argument("--pairs", type=int, default=21)
     parser.add_argument("--count", type=int, default=200_000, help="round trips in each run")
     parser.add_argument("--cpus", nargs=2, default=[str(cpu) for cpu in sorted(os.sched_getaffinity(0))[-2:]])
+    parser.add_argument("--prepare", action="store_true", help="only build")
+    parser.add_argument("--json", type=pathlib.Path, metavar="FILE", help="also write the samples, for ../figures.sh")
     options = parser.parse_args()
     if len(set(options.cpus)) != 2 or min(options.pairs, options.count) < 1:
         parser.error("this needs two different CPUs, and at least one pair and one round trip")
     programs = build(options.folder)
+    if options.prepare:
+        return
     os.environ["LD_LIBRARY_PATH"] = str(options.folder / "engine")
     runs: dict[str, list[list[int]]] = {name: [] for name in programs}
     for pair in range(options.pairs):
         for name in sorted(programs, reverse=pair % 2 == 1):
             runs[name].append(measure(programs[name], options.cpus, options.count))
+    if options.json:
+        options.json.write_text(json.dumps([
+            {"name": what, "unit": "ns", "against": "C++",
+             "samples": {name: [run[at] for run in runs[name]] for name in runs}}
+            for at, what in enumerate(("p50", "p99"))]))
     for at, what in enumerate(("p50", "p99")):
         cpp, rust = ([run[at] for run in runs[name]] for name in ("C++", "Rust"))
         ratios = [one / other for one, other in zip(rust, cpp)]

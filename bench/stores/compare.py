@@ -23,6 +23,9 @@ OPENED = ("java.base/java.lang", "java.base/java.lang.reflect", "java.base/java.
 JVM = ["java", "-XX:+UseSerialGC", "-Xms512m", "-Xmx512m", "-XX:+AlwaysPreTouch", "-XX:-UsePerfData",
        "-Dagrona.disable.bounds.checks=true", "-Dchronicle.analytics.disable=true", "-Djvm.resource.tracing=false",
        *(f"--add-opens={package}=ALL-UNNAMED" for package in OPENED)]
+PUBLISHED = {("sync", "p50"): "from a send until it is synced, p50",
+             ("round-trip", "p50"): "stored round trip without syncs, p50",
+             ("round-trip", "p99"): "stored round trip without syncs, p99"}
 Figures = dict[str, float]
 
 
@@ -93,11 +96,16 @@ def main() -> None:
     parser.add_argument("--folder", help="a directory on the disk to measure; the default is TMPDIR")
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--only", choices=("sync", "round-trip"))
+    parser.add_argument("--prepare", action="store_true", help="only build")
+    parser.add_argument("--json", type=pathlib.Path, metavar="FILE", help="also write the samples, for ../figures.sh")
     options = parser.parse_args()
     cpus = [str(cpu) for cpu in sorted(os.sched_getaffinity(0))[-2:]]
     if len(cpus) < 2 or not any(options.build.glob("**/journal-bench")):
         sys.exit(f"this needs two CPUs, and the programs that `./run build` makes in {options.build}")
     all_of = Contestants(options.build.resolve(), cpus)
+    if options.prepare:
+        return
+    published = []
     print("| case | product | figure | median of the rounds |\n|---|---|---|---|")
     for case, own in (("sync", all_of.sync), ("round-trip", all_of.round_trip)):
         products = {"Bowline": own, "Chronicle Queue": all_of.other("chronicle", case),
@@ -110,6 +118,11 @@ def main() -> None:
                         samples.setdefault((product, figure), []).append(value)
         for (product, figure), values in samples.items():
             print(f"| {case} | {product} | {figure} | {in_microseconds(values)} |")
+        published += [{"name": name, "unit": "ns", "against": "Bowline",
+                       "samples": {product: samples[product, figure] for product in products}}
+                      for (of_case, figure), name in PUBLISHED.items() if samples and of_case == case]
+    if options.json:
+        options.json.write_text(json.dumps(published))
 
 
 if __name__ == "__main__":

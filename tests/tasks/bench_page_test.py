@@ -9,6 +9,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools/task
 import bench_figures  # noqa: E402
 import bench_page  # noqa: E402
 import bench_plot  # noqa: E402
+import bench_report  # noqa: E402
 
 
 def around(median, spread=0.1):
@@ -40,8 +41,23 @@ def report(*cases):
             "build": {"commit": "1234567", "compiler": "g++ 12", "flags": "-O3"}}
 
 
-def lines(*cases):
-    return bench_page.table(report(*cases)).splitlines()[4:]
+def lines(name, whole):
+    """A part's table, and the line that says where it is from."""
+    return [line for line in bench_page.part_lines(name, bench_page.parts_of(whole)) if line and "|---" not in line]
+
+
+def rows(*cases, **parts):
+    return lines("devices", {**report(*cases), **parts})[1:-1]
+
+
+def durable(*names):
+    pairs = [{"engine": ns, "raw": 1000} for ns in (1100, 1200, 1200, 1300, 9e5)]
+    cases = [{"name": name, "unit": "ns", "pairs": pairs} for name in names]
+    return {**report(), "file_system": "XFS", "cases": cases}
+
+
+def script(*figures):
+    return {**report(), "java": bench_report.script_part(list(figures))}
 
 
 def tail(ns):
@@ -50,7 +66,7 @@ def tail(ns):
 
 def entrant(name, figures, samples=5, **more):
     return {"name": name, "samples": samples, "against": "unicast", "is_bowline": name.startswith("topic"),
-            "setting": "v1 <fast>", "ratios": {"p99": {**around(1.05), "samples": samples}}, **figures, **more}
+            "setting": "v1 <fast>", "ratios": {"p50": {**around(1.05), "samples": samples}}, **figures, **more}
 
 
 def side_by_side(figures, *peers, **more):
@@ -60,117 +76,151 @@ def side_by_side(figures, *peers, **more):
 
 def cold_start(*peers):
     return side_by_side({"cores": "near", "class_pairs": 5, "engine": tail(400), "raw": tail(300),
-                         "ratios": {"p99": around(1.3)}}, *peers)
+                         "ratios": {"p50": around(1.3)}}, *peers)
+
+
+def compared(*peers):
+    times = cold_start(*peers)
+    rates = side_by_side(flood(), *(entrant(peer["name"], {"msgs_per_s": around(60e6 + 1e7 * at)})
+                                    for at, peer in enumerate(peers)), name="host one way 64 B", kind="one way")
+    return {**rates, "results": times["results"] + rates["results"]}
 
 
 class SideBySide(unittest.TestCase):
-    def test_a_cold_start_has_a_row_for_each_contestant_however_noisy(self):
-        cold = cold_start(entrant("topic", tail(500)), entrant("A|B", tail(100), samples=2))
-        text = bench_page.table({**report(), "cold_start": cold})
-        self.assertIn("the first 1,000 ms of 64 B messages at 20,000 a second", text)
-        self.assertEqual([line for line in text.splitlines() if line.startswith(("| host", "- "))], [
-            "| host | raw device | near, 5 | 300 ns | 600 ns | 900 ns | 1.2 µs | – | – |",
-            "| host | unicast | near, 5 | 400 ns | 800 ns | 1.2 µs | 1.6 µs | raw device | 1.3 (1.2 to 1.4) |",
-            "| host | topic | near, 5 | 500 ns | 1.0 µs | 1.5 µs | 2.0 µs | unicast | 1.1 (0.95 to 1.2) |",
-            r"| host | A\|B | near, 2 | – | – | – | – | unicast | – |",
-            r"- **A\|B**, on `host`: v1 \<fast\>."])
+    def test_a_cold_start_has_the_tails_however_noisy_and_no_empty_row(self):
+        cold = cold_start(entrant("A|B", tail(500), warmed_up=True), entrant("topic", tail(500)),
+                          entrant("rare", tail(100), samples=2), entrant("failed", {}, samples=0))
+        self.assertEqual(lines("cold-start", {"cold_start": cold}), [
+            "| sent with | host p99 | host p99.9 |", "| raw device | 600 ns | 900 ns |",
+            "| unicast | 800 ns | 1.2 µs |", "| topic | 1.0 µs | 1.5 µs |", r"| A\|B (warmed up) | 1.0 µs | 1.5 µs |",
+            "`bench/figures.sh cold-start`: 2026-01-02, machine A, commit 1234567. Cores: near."])
 
-    def test_the_headline_has_the_best_of_another_products_settings_also_where_it_wins(self):
-        small = tail(200)
-        small["rtt_ns"]["p99"] = around(9000)
-        times = cold_start(entrant("topic", tail(500)), entrant("X 1, small", small), entrant("X 1, large", tail(250)),
-                           entrant("X 1, failed", {}, samples=0))
-        rates = side_by_side(flood(), entrant("X 1, small", {"msgs_per_s": around(60e6)}),
-                             entrant("X 1, large", {"msgs_per_s": around(70e6)}), name="host one way 64 B",
-                             kind="one way")
-        whole = {**report(case(trips())), "comparison": {**rates, "results": times["results"] + rates["results"]}}
-        self.assertEqual(bench_page.headline(whole).splitlines()[4:], [
-            "| shared memory | Bowline unicast | 400 ns | 800 ns | 52 million |",
-            "| shared memory | X 1 | 200 ns | 500 ns | 70 million |"])
-        self.assertIn("| host one way 64 B | X 1, small | near, 5 | 60 M/s | – | unicast |", bench_page.table(whole))
-        rates["results"][0]["cores"] = "far"
-        self.assertIn("| 70 million (cores that share no cache) |", bench_page.headline(whole))
+    def test_the_comparison_has_one_row_for_a_contestant_and_no_empty_column(self):
+        part = compared(entrant("X", tail(200)))
+        part["results"][1]["cores"] = "far"
+        found = lines("comparison", {"comparison": part})
+        self.assertEqual(found[0], "| device | sent with | round trip | ratio | p99 | rate |")
+        self.assertEqual(found[3], "| host | X | 200 ns | 1.1 (0.95–1.2) | 400 ns | 60 M/s |")
+        self.assertTrue(found[4].endswith("Cores: near. Far: host one way 64 B."))
 
-    def test_the_headline_leaves_out_a_product_that_another_beats_in_every_column(self):
-        steady = tail(900)
-        steady["rtt_ns"]["p99"] = around(1)
-        times = cold_start(entrant("Quick", tail(100)), entrant("Slow", tail(500)), entrant("Steady", steady))
-        self.assertEqual([line.split(" | ")[1] for line in bench_page.headline({"comparison": times}).splitlines()[4:]],
-                         ["Bowline unicast", "Quick", "Steady"])
-
-    def test_a_program_that_was_warmed_up_is_marked_in_a_cold_start(self):
-        cold = cold_start(entrant("J", tail(500), warmed_up=True))
-        self.assertIn("| host | J (warmed up) |", bench_page.table({**report(), "cold_start": cold}))
+    def test_a_case_without_a_valid_round_is_left_out(self):
+        part = side_by_side({"cores": None, "class_pairs": 0, "engine": None, "raw": None, "ratios": None})
+        for name, key in ("comparison", "comparison"), ("cold-start", "cold_start"), ("goodput", "goodput"):
+            self.assertIn("has no figures", lines(name, {key: part})[0])
 
     def test_tick_to_trade_has_a_plain_row_and_a_desk_row(self):
-        part = cold_start(entrant("desk", tail(500)))
-        part["results"][0].update(medium="memif", engine_name="plain", ratios={"p50": around(1.3)})
-        self.assertIn("| memif | plain | near, 5 | 400 ns | 800 ns | 1.2 µs | 1.6 µs | 1.3 (1.2 to 1.4) |\n"
-                      "| memif | desk | near, 5 | 500 ns |", bench_page.table({**report(), "tick_to_trade": part}))
+        part = cold_start(entrant("desk", tail(500), is_bowline=True))
+        part["results"][0].update(medium="memif", engine_name="plain")
+        self.assertEqual(lines("tick-to-trade", {"tick_to_trade": part})[2:4], [
+            "| memif | plain | 400 ns | 800 ns | 1.2 µs | 1.3 (1.2–1.4) |",
+            "| memif | desk | 500 ns | 1.0 µs | 1.5 µs | 1.1 (0.95–1.2) |"])
 
     def test_goodput_has_a_column_for_each_loss(self):
         clean, lossy = (side_by_side(flood(), *peers, medium="bridge", kind="one way", loss_percent=loss)
                         for loss, peers in ((0, []), (0.1, [entrant("J", {"msgs_per_s": around(7000)})])))
-        text = bench_page.table({**report(), "goodput": {**clean, "results": clean["results"] + lossy["results"]}})
-        self.assertIn("| sent with | 0% loss (near) | 0.1% loss (near) |\n|---|---|---|\n"
-                      "| unicast | 52 M/s | 52 M/s |\n| J | – | 7.0 k/s |\n", text)
+        self.assertEqual(lines("goodput", {"goodput": {**clean, "results": clean["results"] + lossy["results"]}})[:3], [
+            "| sent with | 0% loss | 0.1% loss |", "| unicast | 52 M/s | 52 M/s |", "| J | – | 7.0 k/s |"])
+
+
+class Headline(unittest.TestCase):
+    def test_it_leads_with_a_dpdk_device_and_prefers_a_commit_on_packets(self):
+        whole = report(case({**trips(), "engine": tail(400)}, medium="memif"))
+        whole["durable"] = durable("commit in memory, p50")
+        self.assertEqual(bench_page.headline(whole).splitlines()[4:], [
+            "| Round trip | DPDK memif | 400 ns | 800 ns | 300 ns |",
+            "| Commit on three replicas, in memory | shared memory | 1.2 µs | – | 1.0 µs |"])
+        whole["durable"] = durable("commit in memory, p50", "commit in memory on udp, p50")
+        self.assertEqual([line.split(" | ")[1] for line in bench_page.headline(whole).splitlines()[4:]],
+                         ["DPDK memif", "UDP sockets"])
+
+    def test_it_has_the_best_of_aerons_settings_also_where_that_wins(self):
+        part = compared(entrant("Aeron 1, small", tail(200)), entrant("Aeron 1, large", tail(250)),
+                        entrant("Other", tail(900)))
+        whole = {**report(case(trips(), medium="memif")), "comparison": part}
+        self.assertEqual(bench_page.headline(whole).splitlines()[-4:], [
+            "| Beside Aeron | Bowline | Aeron 1 |", "|---|---|---|",
+            "| Median round trip, shared memory | 400 ns | 200 ns |", "| Messages, shared memory | 52 M/s | 70 M/s |"])
+
+    def test_a_report_without_its_cases_is_refused(self):
+        with self.assertRaisesRegex(SystemExit, "run bench/figures.sh"):
+            bench_page.headline(report(case(trips())))
+
+
+class Scripts(unittest.TestCase):
+    def test_a_time_that_another_table_has_is_a_ratio_within_the_rounds(self):
+        whole = script({"name": "p50", "unit": "ns", "against": "C++", "samples": {"C++": [1, 2, 4], "J": [2, 4, 9]}},
+                       {"name": "pause", "unit": "ns", "samples": {"J": [3e6]}},
+                       {"name": "failed", "unit": "ns", "against": "C++", "samples": {"C++": [1], "J": []}})
+        self.assertEqual(lines("java", whole)[:-1],
+                         ["| figure | C++ | J |", "| p50 | 1 | 2.0 (2.0–2.2) |", "| pause | – | 3.0 ms |"])
+
+    def test_a_count_keeps_its_unit(self):
+        whole = script({"name": "bytes", "unit": "% of all", "samples": {"measured": [1.93]}})
+        self.assertEqual(lines("java", whole)[1], "| bytes | 1.9% of all |")
+
+    def test_a_part_replaces_only_itself(self):
+        kept = {**report(case(trips())), "java": "old", "rust": "kept", "durable": "kept"}
+        self.assertEqual(bench_report.merged({"results": [], "java": "new", "durable": None}, kept),
+                         {**kept, "java": "new"})
 
 
 class BenchPage(unittest.TestCase):
-    def test_a_row_has_the_engine_the_raw_device_and_any_others_best_first(self):
-        self.assertEqual(lines(case(trips(peers=[other("slow", 6400), other("new", 280)]))),
-                         ["| host round trip 64 B | near, 5 | 400 ns | 300 ns | 1.3 (1.2 to 1.4) | "
-                          "new 280 ns, slow 6.4 µs |"])
+    def test_a_row_has_every_other_that_wins_or_else_the_best(self):
+        self.assertEqual(rows(case(trips(peers=[other("slow", 6400), other("b", 290), other("a", 280)]))),
+                         ["| host round trip 64 B | 400 ns | 300 ns | 1.3 (1.2–1.4) | a 280 ns, b 290 ns |"])
+        self.assertIn("| slow 500 ns |", rows(case(trips(peers=[other("slower", 600), other("slow", 500)])))[0])
 
-    def test_topics_have_a_table_of_their_own(self):
-        topic = {"samples": 4, "msgs_per_s": around(39e6), "ratio": around(0.75), "one_stopped_ratio": around(1)}
-        self.assertEqual(lines(case(flood(topic=topic), kind="one way"))[4:],
-                         ["| host one way 64 B | near, 4 | 39 M/s | 52 M/s | 0.75 (0.68 to 0.83) | "
-                          "no clear difference |"])
-        for without in (None, {**topic, "samples": 2}):
-            self.assertEqual(len(lines(case(flood(topic=without), kind="one way"))), 1)
+    def test_a_topic_has_a_column(self):
+        topic = {"samples": 4, "msgs_per_s": around(39e6)}
+        self.assertEqual(rows(case(flood(topic=topic), kind="one way")),
+                         ["| host one way 64 B | 52 M/s | 26 M/s | 2.0 (1.8–2.2) | 39 M/s |"])
 
-    def test_a_figure_that_its_spread_swallows_is_left_out(self):
-        self.assertEqual(lines(case(trips(engine=around(400, 0.5)))), ["", "Too noisy to show: host round trip 64 B."])
+    def test_a_case_of_the_comparison_stands_only_there(self):
+        found = rows(case(trips()), case(trips(), medium="memif"), comparison=compared())
+        self.assertEqual([row.split()[1] for row in found], ["memif"])
 
-    def test_so_is_one_of_too_few_samples_or_none(self):
-        self.assertEqual(lines(case(trips(pairs=2)), case(medium="udp"))[1],
-                         "Too noisy to show: host round trip 64 B; udp round trip 64 B.")
-        failed = {"name": "failed", "samples": 0}
-        self.assertTrue(lines(case(trips(peers=[other("rare", 1, samples=2), failed])))[0].endswith("|  |"))
+    def test_a_ratio_has_the_range_of_the_middle_half_unless_that_is_wide(self):
+        wide = {"median": 8.2, "min": 0.0032, "max": 1300}
+        self.assertTrue(rows(case(trips(ratio=wide)))[0].endswith("| unsteady |"))
+        self.assertTrue(rows(case(trips(ratio={**wide, "q1": 8, "q3": 9})))[0].endswith("| 8.2 (8.0–9.0) |"))
 
-    def test_a_rare_message_is_judged_by_the_middle_half_of_its_samples(self):
-        def rare(*times):
-            pairs = [{"cores": cores, "engine": {"rtt_ns": {"p50": ns}}, "raw": {"rtt_ns": {"p50": 1000}}}
-                     for cores, ns in [*(("near", ns) for ns in times), ("far", 1), ("far", 1)]]
-            return {**case(trips(engine=around(400, 0.9)), kind="offered rate"), "rate": 200, "pairs": pairs}
+    def test_a_figure_of_too_few_samples_is_left_out(self):
+        few = [other("rare", 1, samples=2), {"name": "failed", "samples": 0}]
+        self.assertEqual(rows(case(trips(pairs=2)), case(medium="udp"), case(trips(peers=few), medium="memif")),
+                         ["| memif round trip 64 B | 400 ns | 300 ns | 1.3 (1.2–1.4) |"])
 
-        self.assertEqual(lines(rare(9000, 1100, 1200, 1400, 100)),
-                         ["| host offered rate 64 B | near, 5 | 1.2 µs | 1.0 µs | 1.2 (1.1 to 1.4) |  |"])
-        self.assertEqual(lines(rare(9000, 9000, 1200, 1100, 100))[1], "Too noisy to show: host offered rate 64 B.")
-
-    def test_loss_is_not_said_to_make_traffic_faster(self):
-        lossy = flood(baseline={"ratio": {"median": 1.24, "min": 0.88, "max": 1.4}})
-        self.assertEqual(lines(case(lossy, medium="bridge", kind="one way", loss=5)),
-                         ["| bridge one way 64 B | near, 5 | 52 M/s | – | no clear difference |  |"])
+    def test_under_loss_there_is_no_raw_device(self):
+        self.assertEqual(rows(case(flood(), medium="bridge", kind="one way", loss=5)),
+                         ["| bridge one way 64 B | 52 M/s |"])
 
     def test_a_row_is_of_one_distance_the_one_with_most_figures(self):
-        row = lines(case(trips(pairs=9), trips(engine=around(900), cores="far", peers=[other("x", 1000)])))[0]
-        self.assertIn("| far, 5 | 900 ns |", row)
+        far = trips(engine=around(900), cores="far", peers=[other("x", 1000)])
+        _, row, origin = lines("devices", report(case(trips(pairs=9), far)))
+        self.assertIn("| 900 ns |", row)
+        self.assertIn("Cores: far.", origin)
+
+    def test_a_synced_commit_stands_beside_the_disk(self):
+        found = lines("commit", {"durable": durable("synced commit, p50 beside the disk", "synced commit, p99")})
+        self.assertEqual(found[1:], ["| synced, host | 1.2 µs | 1.0 µs | 1.2 (1.2–1.3) | 1.2 µs |",
+                                     "`bench/figures.sh commit`: 2026-01-02, machine A, XFS, commit 1234567."])
 
     def test_figures_have_two_digits_in_the_fitting_unit(self):
         self.assertEqual([bench_figures.scaled(ns, ("ns", "µs")) for ns in (9.94, 9.96, 994, 996, 12_345, 2e6)],
                          ["9.9 ns", "10 ns", "990 ns", "1.0 µs", "12 µs", "2000 µs"])
 
-    def test_a_report_without_a_comparison_has_no_headline(self):
-        with self.assertRaisesRegex(SystemExit, "measure again"):
-            bench_page.headline(report(case(trips())))
+    def test_each_machine_is_described_once(self):
+        page = "".join(f"<!-- generated: {name} -->\nold\n<!-- end -->\n" for name in ("machines", *bench_page.PARTS))
+        whole = {**report(case(trips())), "cold_start": cold_start()}
+        self.assertEqual(bench_page.with_tables(page, whole).count("Z80"), 1)
+        whole["cold_start"]["machine"]["kernel"] = "Linux 7"
+        filled = bench_page.with_tables(page, whole)
+        self.assertEqual(filled.count("Z80"), 2)
+        self.assertIn("`bench/figures.sh cold-start`: 2026-01-02, machine B", filled)
+        self.assertNotIn("\nold\n", filled)
 
-    def test_a_machine_is_described_once(self):
-        cold = cold_start()
-        self.assertEqual(bench_page.table({**report(), "cold_start": cold}).count("Z80"), 1)
-        cold["build"]["commit"] = "7654321"
-        self.assertEqual(bench_page.table({**report(), "cold_start": cold}).count("Z80"), 2)
+    def test_a_page_that_lacks_a_part_is_refused(self):
+        with self.assertRaisesRegex(SystemExit, "missing or unknown: cold-start, commit"):
+            bench_page.with_tables("", report())
 
     def test_the_plot_has_one_scale_for_all_media_and_products(self):
         def distribution(name, ns):

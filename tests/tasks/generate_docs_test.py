@@ -82,6 +82,7 @@ class GenerateDocs(unittest.TestCase):
         self.write("examples/tutorial/a.cpp", "int a;\n")
         self.write("docs/learn/TUTORIAL.md", "```cpp a.cpp\n```\n")
         self.write("docs/learn/JAVA.md", "")
+        self.write("docs/learn/TESTING_YOUR_PROGRAM.md", "")
         self.generate(0)
 
     def write(self, name, text):
@@ -125,7 +126,7 @@ class GenerateDocs(unittest.TestCase):
     def test_the_journal_and_the_rest_replace_only_their_own_rows(self):
         page = "docs/reference/PERFORMANCE.md"
         report, readme = json.loads(self.read("bench/report.json")), self.read("README.md")
-        rest = self.read(page).partition("The journal, on")[0].partition("<!-- End")[0]
+        rest = self.read(page).partition("## Results")[2].partition("generated: journal")[0]
         pairs = [{"engine": own, "raw": 1e5} for own in (1.1e5, 1.2e5, 1.2e5, 1.3e5, 9e5)]
         journal = {"when": "2001-02-03 04:05:06 UTC", "machine": report["machine"], "build": report["build"],
                    "file_system": "XFS", "cases": [{"name": "journal x", "against": "y", "unit": "ns", "pairs": pairs}]}
@@ -133,18 +134,18 @@ class GenerateDocs(unittest.TestCase):
         self.write("rest.json", json.dumps({**report, "journal": None}))
         for name in ("journal.json", "rest.json"):
             self.generate(0, "--report", name)
-            self.assertIn("The journal, on XFS, was measured on 2001-02-03 on", self.read(page))
-            self.assertIn("| journal x | 5 | 120 µs | y: 100 µs | 1.2 (1.2 to 1.3) |", self.read(page))
-            self.assertTrue(self.read(page).startswith(rest))
+            self.assertIn("`bench/figures.sh journal`: 2001-02-03, machine", self.read(page))
+            self.assertIn("| x | 120 µs | 100 µs | 1.2 (1.2–1.3) |", self.read(page))
+            self.assertIn(rest, self.read(page))
             self.assertEqual(self.read("README.md"), readme)
 
     def test_the_cold_start_and_the_rest_replace_only_their_own_rows(self):
         page = "docs/reference/PERFORMANCE.md"
         report = json.loads(self.read("bench/report.json"))
         readme = self.read("README.md")
-        others = [line for line in self.read(page).splitlines() if line.startswith(("| host round", "| journal"))]
-        times = {"rtt_ns": {key: {"median": 777} for key in ("p50", "p99", "p99.9", "max")}}
-        case = {"medium": "host", "size": 64, "rate": 1000, "cores": "near", "class_pairs": 5, "raw": times,
+        others = [line for line in self.read(page).splitlines() if line.startswith(("| memif round", "| replay"))]
+        times = {"rtt_ns": {key: {"median": 777, "min": 1, "max": 999} for key in ("p50", "p99", "p99.9", "max")}}
+        case = {"name": "cold", "medium": "host", "cores": "near", "class_pairs": 5, "raw": times,
                 "engine": times, "ratios": {}, "peers": []}
         cold = {"when": "2001-02-03 04:05:06 UTC", "machine": report["machine"], "build": report["build"],
                 "sample_ms": 10, "results": [case]}
@@ -153,7 +154,7 @@ class GenerateDocs(unittest.TestCase):
         self.write("rest.json", json.dumps({**report, **nothing}))
         for name in ("cold.json", "rest.json"):
             self.generate(0, "--report", name)
-            self.assertIn("| host | unicast | near, 5 | 780 ns |", self.read(page))
+            self.assertIn("| unicast | 780 ns | 780 ns |", self.read(page))
             self.assertEqual(self.read("README.md"), readme)
             self.assertLessEqual(set(others), set(self.read(page).splitlines()))
 

@@ -3,37 +3,35 @@
 import dataclasses
 from typing import Optional
 
-from bench_figures import SAMPLES_MIN, Json, scaled, two_digits
+from bench_figures import NONE, Figure, Json, figure_at, markdown, ratio_text, table, text
 
-NONE = "–"
 RAW = "raw device"
-PERCENTILES = ("p50", "p99", "p99.9", "max")
+RATE = "messages"
 
 
 @dataclasses.dataclass(frozen=True)
 class Contestant:
-    name: str
-    samples: int
-    medians: dict[str, float]  # by percentile, or of "messages" a second; empty with too few samples
-    ratios: Json
-    against: str
+    """Its keys are the percentiles of the round trip, and RATE."""
+    figures: Optional[Json] = None
+    samples: int = 0
+    ratios: Optional[Json] = None
     is_outside: bool = False
     is_warmed_up: bool = False
 
+    def figure(self, key: str) -> Optional[Figure]:
+        if key != RATE:
+            return figure_at(self.figures, ("rtt_ns", key), self.samples)
+        return (figure_at(self.figures, ("msgs_per_s",), self.samples)
+                or figure_at(self.figures, ("packets_per_s",), self.samples))
+
     def text(self, key: str) -> str:
-        units = ("/s", "k/s", "M/s", "G/s") if key == "messages" else ("ns", "µs", "ms", "s")
-        return scaled(self.medians[key], units) if key in self.medians else NONE
+        return text(self.figure(key), "/s" if key == RATE else "ns")
 
     def ratio(self, key: str) -> str:
-        ratio = self.ratios.get(key)
-        if not ratio or ratio.get("samples", self.samples) < SAMPLES_MIN:
-            return NONE
-        return f"{two_digits(ratio['median'])} ({two_digits(ratio['min'])} to {two_digits(ratio['max'])})"
+        return ratio_text(figure_at(self.ratios, (key,), self.samples))
 
 
-def markdown(text: str) -> str:
-    """A program's name and settings are its author's text."""
-    return "".join("\\" + c if c in "\\`*_[]<>|&" else c if c.isprintable() else " " for c in text)
+NOBODY = Contestant()
 
 
 def product_of(name: str) -> str:
@@ -41,93 +39,68 @@ def product_of(name: str) -> str:
     return name.partition(",")[0]
 
 
-def medians(figures: Json, samples: int) -> dict[str, float]:
-    """However far apart the samples are, because those of a tail always are."""
-    if samples < SAMPLES_MIN:
+def contestants(case: Optional[Json]) -> dict[str, Contestant]:
+    if not case:
         return {}
-    if "rtt_ns" in figures:
-        return {key: figures["rtt_ns"][key]["median"] for key in PERCENTILES}
-    return {"messages": (figures.get("msgs_per_s") or figures["packets_per_s"])["median"]}
+    pairs = case.get("class_pairs", 0)
+    return {RAW: Contestant(case.get("raw"), pairs),
+            case.get("engine_name", "unicast"): Contestant(case.get("engine"), pairs, case.get("ratios")),
+            **{markdown(peer["name"]): Contestant(peer, peer["samples"], peer.get("ratios"),
+                                                  not peer.get("is_bowline"), peer.get("warmed_up", False))
+               for peer in case.get("peers") or []}}
 
 
-def contestants(case: Json) -> list[Contestant]:
-    pairs = case["class_pairs"]
-    return [Contestant(RAW, pairs, medians(case["raw"], pairs), {}, ""),
-            Contestant(case.get("engine_name", "unicast"), pairs, medians(case["engine"], pairs), case["ratios"], RAW),
-            *(Contestant(markdown(peer["name"]), peer["samples"], medians(peer, peer["samples"]),
-                         peer.get("ratios", {}), peer["against"], not peer["is_bowline"], peer.get("warmed_up", False))
-              for peer in case["peers"])]
+def case_named(part: Optional[Json], name: str) -> Optional[Json]:
+    return next((case for case in (part or {}).get("results", []) if case["name"] == name), None)
 
 
-def row(*cells: str) -> str:
-    return f"| {' | '.join(cells)} |"
-
-
-def head(*columns: str) -> list[str]:
-    return ["", row(*columns), "|---" * len(columns) + "|"]
-
-
-def cold_start_table(part: Json) -> list[str]:
-    lines = head("medium", "sent with", "cores, samples", *PERCENTILES, "against", "ratio of p99")
-    for case in part["results"]:
-        lines += [row(case["medium"], one.name + (" (warmed up)" if one.is_warmed_up else ""),
-                      f"{case['cores']}, {one.samples}", *map(one.text, PERCENTILES), one.against or NONE,
-                      one.ratio("p99")) for one in contestants(case)]
-    return lines
+def names_in(columns: list[dict[str, Contestant]]) -> list[str]:
+    """Bowline's come first."""
+    is_outside = {name: one.is_outside for column in columns for name, one in column.items()}
+    return sorted(is_outside, key=is_outside.__getitem__)
 
 
 def tick_to_trade_table(part: Json) -> list[str]:
-    lines = head("medium", "set-up", "cores, samples", *PERCENTILES, "ratio of p50 to the raw device's")
-    for case in part["results"]:
-        lines += [row(case["medium"], one.name, f"{case['cores']}, {one.samples}", *map(one.text, PERCENTILES),
-                      one.ratio("p50")) for one in contestants(case)]
-    return lines
+    keys = ("p50", "p99", "p99.9")
+    return table(["device", "set-up", *keys, "p50 ratio"],
+                 [[case["medium"], name, *map(one.text, keys), one.ratio("p50")]
+                  for case in part["results"] for name, one in contestants(case).items()], labels=2)
 
 
 def comparison_table(part: Json) -> list[str]:
-    lines = head("case", "sent with", "cores, samples", "p50 or rate", "p99", "against", "ratio of p50 or rate")
-    for case in part["results"]:
-        key = "messages" if case["kind"] == "one way" else "p50"
-        lines += [row(case["name"], one.name, f"{case['cores']}, {one.samples}", one.text(key), one.text("p99"),
-                      one.against or NONE, one.ratio(key)) for one in contestants(case)]
-    return lines
+    rows = []
+    for medium in {case["medium"]: None for case in part["results"]}:
+        columns = [contestants(case_named(part, f"{medium} {kind} {size}"))
+                   for kind in ("round trip", "one way") for size in ("64 B", "1KiB")]
+        for name in names_in(columns):
+            trip, long_trip, flood, long_flood = (column.get(name, NOBODY) for column in columns)
+            rows.append([medium, name, trip.text("p50"), trip.ratio("p50"), trip.text("p99"),
+                         long_trip.text("p50"), flood.text(RATE), long_flood.text(RATE)])
+    return table(["device", "sent with", "round trip", "ratio", "p99", "round trip, 1 KiB", "rate", "rate, 1 KiB"],
+                 rows, labels=2)
+
+
+def cold_start_table(part: Json) -> list[str]:
+    """Only the tail, and no ratio, because the tails of neighbouring samples differ by orders of magnitude."""
+    keys = ("p99", "p99.9")
+    columns = [contestants(case) for case in part["results"]]
+    warm = {name for column in columns for name, one in column.items() if one.is_warmed_up}
+    return table(["sent with", *(f"{case['medium']} {key}" for case in part["results"] for key in keys)],
+                 [[name + (" (warmed up)" if name in warm else ""),
+                   *(column.get(name, NOBODY).text(key) for column in columns for key in keys)]
+                  for name in names_in(columns)])
 
 
 def goodput_table(part: Json) -> list[str]:
-    """A column for each loss. The raw device is left out, because it repairs nothing."""
-    cases = part["results"]
-    columns = [{one.name: one for one in contestants(case)[1:]} for case in cases]
-    lines = head("sent with", *(f"{case['loss_percent']:g}% loss ({case['cores']})" for case in cases))
-    for name in {name: None for column in columns for name in column}:
-        lines.append(row(name, *(column[name].text("messages") if name in column else NONE for column in columns)))
-    return lines
+    """The raw device is left out, because it repairs nothing."""
+    columns = [contestants(case) for case in part["results"]]
+    return table(["sent with", *(f"{case['loss_percent']:g}% loss" for case in part["results"])],
+                 [[name, *(column.get(name, NOBODY).text(RATE) for column in columns)]
+                  for name in names_in(columns) if name != RAW])
 
 
-def settings(parts: list[Json]) -> list[str]:
-    found = {f"- **{markdown(peer['name'])}**, on `{case['medium'].replace('bridge', 'udp')}`: "
-             f"{markdown(peer['setting'])}.": None
-             for part in parts for case in part["results"] for peer in case["peers"]
-             if not peer["is_bowline"] and "setting" in peer}
-    return ["", "The other products were set up as follows:", "", *found] if found else []
-
-
-def headline_contestants(case: Optional[Json]) -> dict[str, Contestant]:
-    """Each figure of a product is that of its best setting."""
-    if not case:
-        return {}
-    _, unicast, *others = contestants(case)
-    found = {"Bowline unicast": unicast}
-    for one in others:
-        if one.is_outside:
-            product = product_of(one.name)
-            so_far = found.get(product, one).medians
-            best = {key: (max if key == "messages" else min)(value, so_far.get(key, value))
-                    for key, value in one.medians.items()}
-            found[product] = dataclasses.replace(one, medians={**so_far, **best})
-    return {name: one for name, one in found.items() if one.medians}
-
-
-def best_others(found: dict[str, Contestant], key: str) -> set[str]:
-    """The other product that has the best figure, if any has one."""
-    figures = {name: one.medians[key] for name, one in found.items() if one.is_outside}
-    return set(sorted(figures, key=figures.__getitem__, reverse=key == "messages")[:1])
+def best_text(found: dict[str, Contestant], product: str, key: str) -> str:
+    """The figure of a product's best setting."""
+    settings = [(figure.median, one.text(key)) for name, one in found.items()
+                if product_of(name) == product and (figure := one.figure(key))]
+    return (max if key == RATE else min)(settings, default=(0, NONE))[1]

@@ -12,11 +12,11 @@ import sys
 import api_pages
 import bench_page
 import bench_plot
+import bench_report
 import costs_page
 import metrics_page
-from bench_figures import Json
+from bench_report import REPORT
 
-REPORT = pathlib.Path("bench/report.json")
 API = pathlib.Path("docs/reference/api")
 METRICS = pathlib.Path("docs/reference/METRICS.md")
 COSTS = pathlib.Path("tests/bench/costs.json")
@@ -47,22 +47,14 @@ def with_listings(text: str, directory: pathlib.Path) -> str:
     return LISTING.sub(listing, text)
 
 
-def merged(new: Json) -> Json:
-    """The journal, cold start, comparison and the rest may be measured apart. What the new report lacks stays."""
-    kept = json.loads(REPORT.read_text()) if REPORT.exists() else new
-    keys = ("journal", "durable", "cold_start", "comparison", "goodput", "tick_to_trade")
-    parts = {key: part for key in keys if (part := new.get(key) or kept.get(key))}
-    return {**(new if new["results"] else kept), **parts}
-
-
 def figures(source: pathlib.Path) -> Files:
     try:
-        report = merged(json.loads(source.read_text()))
+        report = bench_report.merged(json.loads(source.read_text()), bench_report.kept_report(REPORT))
         readme, page = pathlib.Path("README.md"), pathlib.Path("docs/reference/PERFORMANCE.md")
         return {
-            REPORT: json.dumps(report, separators=(",", ":")).replace('{"name":', '\n{"name":') + "\n",
+            REPORT: bench_report.text_of(report),
             readme: with_listings(with_part(readme, bench_page.headline(report)), readme.parent),
-            page: with_part(page, bench_page.table(report)),
+            page: bench_page.with_tables(page.read_text(), report),
             pathlib.Path("docs/reference/latency.svg"): bench_plot.plot(report),
         }
     except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:
@@ -93,7 +85,7 @@ def tutorial() -> Files:
 def main() -> int:
     parser = argparse.ArgumentParser(prog="./run docs", description="Writes the generated parts of the manual.")
     parser.add_argument("--report", type=pathlib.Path, default=REPORT, metavar="FILE",
-                        help=f"a report.json of `bowline bench`, which replaces {REPORT}")
+                        help=f"a report.json of `bowline bench`, whose parts replace those of {REPORT}")
     parser.add_argument("--check", action="store_true", help="change no page, and fail if one is out of date")
     options = parser.parse_args()
     wanted = {**figures(options.report), **reference(), **tutorial(), **metrics(), **costs()}
