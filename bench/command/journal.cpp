@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 #include <linux/magic.h>
 #include <sys/vfs.h>
+#include <unistd.h>
 
 #include "bench/command/page_tables.hpp"
 #include "bench/command/statistics.hpp"
@@ -42,10 +43,12 @@ struct DurableCase {
     const char* name;
     const char* against;
     const char* kind;
+    bool is_on_udp = false;
 };
 constexpr DurableCase kDurableCases[] = {
     {"round trip with journals", "without journals", "trip"},
     {"commit in memory", "the same hops as unicast", "commit"},
+    {"commit in memory on udp", "the same hops as unicast", "commit", true},
     {"synced commit", "the same hops as unicast", "commit-synced"},
 };
 
@@ -72,11 +75,18 @@ constexpr RestartFigure kRestartFigures[] = {
 };
 
 Result<Json> sample_journal(const JournalBench& bench, const char* kind, const std::string& folder, std::uint64_t first,
-                            std::uint64_t second) {
-    const Result<std::string> printed =
-        output_of({bench.program, kind, folder, std::to_string(bench.cpus[0]), std::to_string(bench.cpus[1]),
-                   std::to_string(first), std::to_string(second)},
-                  bench.folder, std::chrono::minutes(10));
+                            std::uint64_t second, const std::string& etcd = {}) {
+    std::vector<std::string> command = {bench.program,
+                                        kind,
+                                        folder,
+                                        std::to_string(bench.cpus[0]),
+                                        std::to_string(bench.cpus[1]),
+                                        std::to_string(first),
+                                        std::to_string(second)};
+    if (!etcd.empty()) {
+        command.push_back(etcd);
+    }
+    const Result<std::string> printed = output_of(command, bench.folder, std::chrono::minutes(10));
     if (!printed) {
         return printed.error();
     }
@@ -84,11 +94,12 @@ Result<Json> sample_journal(const JournalBench& bench, const char* kind, const s
     return figures.is_object() ? Result<Json>(std::move(figures)) : system_error(bench.program + " printed no figures");
 }
 
-Result<Json> sample_pairs(const JournalBench& bench, const char* kind, std::uint64_t size) {
+Result<Json> sample_pairs(const JournalBench& bench, const char* kind, std::uint64_t size,
+                          const std::string& etcd = {}) {
     const std::string folder = bench.folder + "/sample";
     Json pairs = Json::array();
     while (pairs.size() < bench.pairs) {
-        Result<Json> pair = sample_journal(bench, kind, folder, size, static_cast<std::uint64_t>(bench.time_ms));
+        Result<Json> pair = sample_journal(bench, kind, folder, size, static_cast<std::uint64_t>(bench.time_ms), etcd);
         std::error_code ignored;
         std::filesystem::remove_all(folder, ignored);
         if (!pair) {
@@ -97,6 +108,23 @@ Result<Json> sample_pairs(const JournalBench& bench, const char* kind, std::uint
         pairs.push_back(*std::move(pair));
     }
     return pairs;
+}
+
+/// Replicas on `udp` keep their record in etcd, which takes no part in a commit. It gets a loopback address of its own.
+Result<Json> sample_pairs_with_etcd(const JournalBench& bench, const char* kind, std::uint64_t size) {
+    const std::string host = fmt::format("http://127.{}.{}.254", 64 + getpid() / 256 % 128, getpid() % 256);
+    const std::string client = host + ":24679";
+    const std::string peer = host + ":24680";
+    const std::string files = bench.folder + "/etcd";
+    Result<ChildProcess> etcd = ChildProcess::start(
+        {"etcd", "--data-dir", files, "--listen-client-urls", client, "--advertise-client-urls", client,
+         "--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default=" + peer},
+        files + ".out", files + ".err");
+    // It elects itself meanwhile.
+    if (!etcd || etcd->wait(std::chrono::seconds(1))) {
+        return system_error("it needs the program etcd, which is not installed or does not start");
+    }
+    return sample_pairs(bench, kind, size, client);
 }
 
 Result<Json> measure_journal_case(const JournalBench& bench, const JournalCase& one) {
@@ -184,6 +212,16 @@ std::string file_system_of(const std::string& folder) {
     }
 }
 
+Json part_of(const JournalBench& bench, const Json& cases) {
+    return cases.empty() ? Json() : Json{{"file_system", file_system_of(bench.folder)}, {"cases", cases}};
+}
+
+void announce(const JournalBench& bench, const std::string& next, const Json& cases) {
+    if (bench.on_case) {
+        bench.on_case(next, part_of(bench, cases));
+    }
+}
+
 }  // namespace
 
 Json journal_case(const std::string& name, const std::string& against, const char* unit, const Json& pairs) {
@@ -219,38 +257,42 @@ std::string journal_line(const Json& of_case) {
 Json measure_durable(const JournalBench& bench, std::vector<std::string>& warnings) {
     Json cases = Json::array();
     for (const DurableCase& one : kDurableCases) {
-        if (const Result<Json> samples = sample_pairs(bench, one.kind, 64)) {
+        announce(bench, one.name, cases);
+        const Result<Json> samples =
+            one.is_on_udp ? sample_pairs_with_etcd(bench, one.kind, 64) : sample_pairs(bench, one.kind, 64);
+        if (samples) {
             add_durable_cases(one, *samples, cases);
         } else if (stop_requested()) {
-            return nullptr;
+            break;
         } else {
             warnings.push_back(fmt::format("left out: {}: {}", one.name, samples.error().message));
         }
     }
-    return cases.empty() ? Json() : Json{{"file_system", file_system_of(bench.folder)}, {"cases", std::move(cases)}};
+    return part_of(bench, cases);
 }
 
 Json measure_journal(const JournalBench& bench, std::vector<std::string>& warnings) {
-    const std::string file_system = file_system_of(bench.folder);
-    if (file_system == "tmpfs") {
+    if (file_system_of(bench.folder) == "tmpfs") {
         warnings.emplace_back("the journal was measured in memory (tmpfs): give a disk with --journal-folder");
     }
     Json cases = Json::array();
     for (const JournalCase& one : kJournalCases) {
+        announce(bench, one.name, cases);
         if (Result<Json> measured = measure_journal_case(bench, one)) {
             cases.push_back(*std::move(measured));
         } else if (stop_requested()) {
-            return nullptr;
+            return part_of(bench, cases);
         } else {
             warnings.push_back(fmt::format("left out: {}: {}", one.name, measured.error().message));
         }
     }
+    announce(bench, "restarts of the journal", cases);
     if (const Result<Json> restarts = measure_restarts(bench)) {
         cases.insert(cases.end(), restarts->begin(), restarts->end());
-    } else {
+    } else if (!stop_requested()) {
         warnings.push_back("left out: restarts of the journal: " + restarts.error().message);
     }
-    return cases.empty() ? Json() : Json{{"file_system", file_system}, {"cases", std::move(cases)}};
+    return part_of(bench, cases);
 }
 
 }  // namespace bowline::tools

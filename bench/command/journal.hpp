@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -17,10 +18,12 @@ struct JournalBench {
     std::size_t pairs = 5;
     std::int64_t time_ms = 500;
     bool quick = false;  ///< restarts are compared on journals of a 64th of the size, with as many files
+    /// Called before each case with its name, and with the part as far as it is measured, which may be null.
+    std::function<void(const std::string& next, const nlohmann::ordered_json& so_far)> on_case = {};
 };
 
 /// Measures the journal beside bare writes and reads, and returns `journal` of report.json. What fails or has no room
-/// is left out with a warning. Ends early on a stop request.
+/// is left out with a warning. On a stop request, returns the cases so far.
 [[nodiscard]] nlohmann::ordered_json measure_journal(const JournalBench& bench, std::vector<std::string>& warnings);
 
 /// Likewise `durable` of report.json, which has the same form: a journaled round trip and commits.

@@ -12,6 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include <unistd.h>
+
 #include "bench/journal/bare_disk.hpp"
 #include "bowline/config.hpp"
 #include "bowline/engine.hpp"
@@ -28,6 +30,7 @@ constexpr std::chrono::microseconds kCommitEvery{500};
 constexpr std::chrono::microseconds kTripEvery{50};
 constexpr std::uint64_t kFloodInFlight = 4096;
 constexpr std::chrono::seconds kPatience{30};
+constexpr std::uint16_t kUdpPort = 24677;
 
 template <typename Value>
 Value value_of(Result<Value> result) {
@@ -63,7 +66,7 @@ public:
 
     Cluster(const DurableTask& task, Mode mode) : message_(task.size, std::byte{7}) {
         for (const char* const name : {"gateway", "r1", "r2", "r3"}) {
-            nodes_.push_back(value_of(Engine::start(config_of(task, name, mode))));
+            nodes_.push_back(value_of(Engine::start(config_of(task, name, nodes_.size(), mode))));
         }
         if (mode != Mode::unicast) {
             topic_ = value_of(nodes_[0].publish("orders", {.submit = true}));
@@ -79,7 +82,8 @@ public:
             followers_ = {value_of(nodes_[1].peer("r2")), value_of(nodes_[1].peer("r3"))};
         }
         // Until every replica is in the in-sync set.
-        const SteadyClock::time_point settled = SteadyClock::now() + std::chrono::seconds(1);
+        const SteadyClock::time_point settled =
+            SteadyClock::now() + std::chrono::milliseconds(mode == Mode::unicast ? 200 : 1000);
         poll_until([&] { return SteadyClock::now() > settled; });
         poll_until([this] { return send(); });
         poll_until([this] { return returned == sent; });
@@ -119,11 +123,22 @@ private:
         }
     }
     /// Nobody is suspected because a disk stalls.
-    static Config config_of(const DurableTask& task, const std::string& name, Mode mode) {
+    static Config config_of(const DurableTask& task, const std::string& name, std::size_t index, Mode mode) {
         const bool is_replicated = mode != Mode::unicast;
         Config config;
         config.name = name;
         config.device = "host:" + task.folder + (is_replicated ? "/replicas" : "/unicast");
+        if (!task.etcd.empty()) {
+            // The addresses are this process's own, so that no other program has the port.
+            const int pid = getpid();
+            config.device = "udp";
+            config.address = "127." + std::to_string(64 + pid / 256 % 128) + "." + std::to_string(pid % 256) + "." +
+                             std::to_string(index + 1);
+            config.port = kUdpPort;
+            config.views = Config::Views::etcd;
+            config.etcd = {task.etcd};
+            config.cluster = (is_replicated ? "replicas-" : "unicast-") + std::to_string(pid);
+        }
         config.background_cpus = std::to_string(task.cpus[1]);
         config.control_socket = "none";
         config.log_level = "error";

@@ -391,7 +391,8 @@ void measure_read(const Task& task, std::uint64_t count) {
 }
 
 bool run(const std::vector<std::string>& words) {
-    if (words.size() != 6) {
+    const bool has_etcd = words.size() == 7 && words[0] == "commit";
+    if (words.size() != 6 && !has_etcd) {
         return false;
     }
     Task task{.folder = std::filesystem::absolute(words[1]).string(),
@@ -414,7 +415,7 @@ bool run(const std::vector<std::string>& words) {
     } else if (words[0] == "trip") {
         measure_journaled_trip({task.folder, task.cpus, task.size, task.time});
     } else if (words[0] == "commit" || words[0] == "commit-synced") {
-        measure_commit({task.folder, task.cpus, task.size, task.time}, words[0] != "commit");
+        measure_commit({task.folder, task.cpus, task.size, task.time, has_etcd ? words[6] : ""}, words[0] != "commit");
     } else {
         return false;
     }
