@@ -1,7 +1,7 @@
 // An ingest beside the raw device, over memif: the time from the exchange's transmission to the handler, and the rate.
 // Each sample has two fresh processes, pinned to CPUs 0 and 1, and the two kinds of receiver alternate.
 //
-//   ingest-bench [ROUNDS [DATAGRAM_BYTES]]
+//   ingest-bench [ROUNDS [DATAGRAM_BYTES [FILE]]]    FILE gets the samples as JSON, for ../figures.sh
 #include <algorithm>
 #include <array>
 #include <csignal>
@@ -10,6 +10,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <fstream>
 #include <functional>
 #include <memory>
 #include <span>
@@ -218,8 +219,31 @@ void print_spread(const char* what, std::vector<double> values) {
     std::printf("%s: %.2f (%.2f to %.2f)\n", what, values[values.size() / 2], values.front(), values.back());
 }
 
-int run(int rounds, std::uint32_t bytes) {
+using Round = std::array<Sample, 2>;  ///< of the ingest, and of the raw device
+
+bool write_json(const char* path, const std::vector<Round>& rounds) {
+    const auto figure = [&](const std::string& name, const std::string& unit, double Sample::*member) {
+        std::array<std::string, 2> lists;
+        for (const Round& round : rounds) {
+            for (std::size_t i = 0; i < lists.size(); ++i) {
+                lists.at(i) += (lists.at(i).empty() ? "" : ",") + std::to_string(round.at(i).*member);
+            }
+        }
+        return R"({"name":")" + name + R"(","unit":")" + unit + R"(","samples":{"ingest":[)" + lists[0] +
+               R"(],"raw device":[)" + lists[1] + "]}}";
+    };
+    std::ofstream file(path);
+    file << '[' << figure("from the exchange to the handler, p50", "ns", &Sample::p50_ns) << ','
+         << figure("datagrams a second", "/s", &Sample::per_second) << "]\n";
+    if (!file.flush()) {
+        std::fprintf(stderr, "ingest-bench: cannot write %s\n", path);
+    }
+    return file.good();
+}
+
+int run(int rounds, std::uint32_t bytes, const char* json) {
     const os::CycleClock clock = os::CycleClock::calibrate(20'000'000);
+    std::vector<Round> samples;
     std::vector<double> added_ns;
     std::vector<double> rate_ratios;
     for (int round = 0; round < rounds; ++round) {
@@ -231,12 +255,13 @@ int run(int rounds, std::uint32_t bytes) {
         std::printf("raw: p50 %.0f ns, p99 %.0f ns, %.2f M/s; ingest: p50 %.0f ns, p99 %.0f ns, %.2f M/s\n", raw.p50_ns,
                     raw.p99_ns, raw.per_second / 1e6, ingest.p50_ns, ingest.p99_ns, ingest.per_second / 1e6);
         std::fflush(stdout);
+        samples.push_back({ingest, raw});
         added_ns.push_back(ingest.p50_ns - raw.p50_ns);
         rate_ratios.push_back(ingest.per_second / raw.per_second);
     }
     print_spread("nanoseconds added to the median", added_ns);
     print_spread("rate against the raw device", rate_ratios);
-    return 0;
+    return json == nullptr || write_json(json, samples) ? 0 : 1;
 }
 
 }  // namespace
@@ -245,9 +270,10 @@ int run(int rounds, std::uint32_t bytes) {
 int main(int argc, char** argv) {
     const long rounds = argc > 1 ? std::strtol(argv[1], nullptr, 10) : 5;
     const long bytes = argc > 2 ? std::strtol(argv[2], nullptr, 10) : 64;
-    if (argc > 3 || rounds < 1 || rounds > 1000 || bytes < 30 || bytes > 1472) {
-        std::fputs("usage: ingest-bench [ROUNDS [DATAGRAM_BYTES]], with 30 to 1472 bytes\n", stderr);
+    if (argc > 4 || rounds < 1 || rounds > 1000 || bytes < 30 || bytes > 1472) {
+        std::fputs("usage: ingest-bench [ROUNDS [DATAGRAM_BYTES [FILE]]], with 30 to 1472 bytes\n", stderr);
         return 2;
     }
-    return bowline::bench::run(static_cast<int>(rounds), static_cast<std::uint32_t>(bytes));
+    return bowline::bench::run(static_cast<int>(rounds), static_cast<std::uint32_t>(bytes),
+                               argc > 3 ? argv[3] : nullptr);
 }
