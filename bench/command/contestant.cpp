@@ -17,10 +17,14 @@ void append(CommandLine& command, const CommandLine& words) {
 
 std::string cpu_of(int end, const BenchSetup& setup) { return std::to_string(setup.cpus[end]); }
 
+std::int64_t sample_ms(const BenchCase& bench_case, const BenchSetup& setup) {
+    constexpr std::int64_t kRareTimes = 2;  // a sample of the usual length would have too few for a median
+    return setup.time_ms * (bench_case.is_rare() ? kRareTimes : 1);
+}
+
 /// How long a client runs and at what pace, which all programs are told in the same words.
 CommandLine timing_of(const BenchCase& bench_case, const BenchSetup& setup) {
-    constexpr std::int64_t kRareTimes = 2;  // a sample of the usual length would have too few for a median
-    CommandLine words = {"--time", fmt::format("{}ms", setup.time_ms * (bench_case.is_rare() ? kRareTimes : 1))};
+    CommandLine words = {"--time", fmt::format("{}ms", sample_ms(bench_case, setup))};
     if (bench_case.kind == Kind::offered_rate) {
         append(words, {"--rate", fmt::format("{:.0f}", bench_case.rate)});
     }
@@ -46,7 +50,8 @@ std::string socket_to_await(const BenchCase& bench_case, const BenchSetup& setup
     return bench_case.medium == Medium::virtio ? setup.folder + "/vhost.sock" : "";
 }
 
-std::string device_of(int end, const BenchCase& bench_case, const BenchSetup& setup) {
+/// `wire` is the interface of a virtual wire: see Wires.
+std::string device_of(int end, const BenchCase& bench_case, const BenchSetup& setup, const char* wire = "eth0") {
     switch (bench_case.medium) {
         case Medium::virtio:
             return end == 0
@@ -59,9 +64,9 @@ std::string device_of(int end, const BenchCase& bench_case, const BenchSetup& se
         case Medium::udp:
             return "udp";
         case Medium::veth:
-            return "af_packet:eth0";
+            return fmt::format("af_packet:{}", wire);
         case Medium::af_xdp:
-            return "af_xdp:eth0,xdp_mode=generic";
+            return fmt::format("af_xdp:{},xdp_mode=generic", wire);
         case Medium::bridge:
             return bench_case.on_sockets ? "udp" : "af_packet:eth2";
         case Medium::device:
@@ -88,7 +93,7 @@ CommandLine node_options(int end, const BenchCase& bench_case, const BenchSetup&
                          (end == 0 ? "b=" : "a=") + udp_address(1 - end, bench_case, setup), "-o",
                          fmt::format("port={}", setup.udp_port)});
     } else if (bench_case.peers > 1) {
-        append(options, {"--config", crowded_config_path(setup.folder, end, bench_case.peers)});
+        append(options, {"--config", crowded_config_path(setup.config_folder, end, bench_case.peers)});
     } else {
         append(options, end == 0 ? CommandLine{"--name", "a", "--address", "10.77.0.1/16", "--peer", "b=10.77.0.2"}
                                  : CommandLine{"--name", "b", "--address", "10.77.0.2/16", "--peer", "a=10.77.0.1"});
@@ -124,7 +129,7 @@ CommandLine raw_end(int end, const char* role, const BenchCase& bench_case, cons
         append(line, {"--datagram", std::to_string(bench_case.datagram_bytes())});
         return line;
     }
-    append(line, {"--device", device_of(end, bench_case, setup)});
+    append(line, {"--device", device_of(end, bench_case, setup, "eth4")});
     if (bench_case.mtu != 1500) {
         append(line, {"--mtu", std::to_string(bench_case.mtu)});
     }
@@ -211,7 +216,8 @@ BenchCommands peer_commands(const BenchPeer& peer, const BenchCase& bench_case, 
             append(line, bench_case.on_sockets ? socket_options(end, bench_case, setup) : CommandLine());
             append(line, cold_start_options(bench_case, setup));
         } else if (!peer.shares_memory) {
-            append(line, {"--address", Wires::kernel_address(1, bridged), "--interface", bridged ? "eth3" : "eth1"});
+            append(line, {"--address", Wires::kernel_address(1, bridged), "--interface", bridged ? "eth3" : "eth1",
+                          "--port", std::to_string(setup.udp_port)});
         }
         return line;
     };
@@ -225,6 +231,21 @@ BenchCommands peer_commands(const BenchPeer& peer, const BenchCase& bench_case, 
 
 BenchCommands topic_commands(const BenchCase& bench_case, const BenchSetup& setup) {
     return peer_commands({.name = "", .program = setup.topics, .options = {}, .is_bowline = true}, bench_case, setup);
+}
+
+TurnPlan turn_plan(const BenchCase& bench_case, const BenchSetup& setup) {
+    constexpr double kLeadSeconds = 0.001;  // wakes the server, and refills the caches
+    const std::int64_t whole_ms = sample_ms(bench_case, setup);
+    std::int64_t turn_ms = 5;
+    if (bench_case.kind == Kind::offered_rate || bench_case.medium == Medium::bridge || !bench_case.is_one_packet()) {
+        turn_ms = whole_ms;  // a backlog, the repair of a loss or a long message would not fit into less
+    } else if (bench_case.suite == BenchCase::Suite::tick_to_trade) {
+        turn_ms = 25;  // the desk's journal writes every 10 ms, and that belongs in its tail
+    } else if (bench_case.kind == Kind::one_way) {
+        turn_ms = 10;  // a flood has to fill the buffers first
+    }
+    const std::int64_t count = (whole_ms + turn_ms - 1) / turn_ms;
+    return {{kLeadSeconds, static_cast<double>(whole_ms) / 1000 / static_cast<double>(count)}, count};
 }
 
 std::string crowded_config_path(const std::string& folder, int end, std::uint32_t peers) {

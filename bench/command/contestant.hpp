@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "bench/command/matrix.hpp"
+#include "tools/traffic/turns.hpp"
 
 namespace bowline::tools {
 
@@ -51,6 +52,7 @@ struct BenchSetup {
     std::string engine;            ///< bench/peers/bowline.cpp
     std::string trade;             ///< bench/peers/trade.cpp
     std::string folder;            ///< existing directory shared by both ends
+    std::string config_folder;     ///< has the files of crowded_config()
     std::string journal_folder;    ///< existing directory for the journals of side-by-side cases
     std::string namespaces;        ///< virtual wires: name prefix; the ends add "-a" and "-b". Empty: none
     std::uint16_t udp_port = 0;    ///< free at both ends
@@ -59,7 +61,7 @@ struct BenchSetup {
     BenchDevice device;
 };
 
-/// The two ends of a sample. The server runs until stopped; the client prints its results and exits.
+/// The two ends of a sample. The server runs until stopped, and the client prints the results.
 struct BenchCommands {
     CommandLine server;  ///< empty: it runs on another host
     CommandLine client;
@@ -72,6 +74,13 @@ struct BenchCommands {
 [[nodiscard]] BenchCommands topic_commands(const BenchCase& bench_case, const BenchSetup& setup);
 /// Opens the raw device of a medium of DPDK's and closes it again, or fails and says why.
 [[nodiscard]] CommandLine trial_command(BenchCase::Medium medium, const BenchSetup& setup);
+
+/// How a sample is divided, in a case that takes_turns().
+struct TurnPlan {
+    Turn turn;
+    std::int64_t count = 1;
+};
+[[nodiscard]] TurnPlan turn_plan(const BenchCase& bench_case, const BenchSetup& setup);
 
 /// The file in BenchSetup::folder that the server of a cold start creates.
 inline constexpr const char* kReadyFile = "server.ready";

@@ -14,13 +14,14 @@
 #include <unistd.h>
 
 #include "bench/command/cpu_watch.hpp"
+#include "bench/command/ends.hpp"
 #include "bench/command/journal.hpp"
 #include "bench/command/machine.hpp"
 #include "bench/command/options.hpp"
 #include "bench/command/programs.hpp"
+#include "bench/command/progress.hpp"
 #include "bench/command/report.hpp"
 #include "bench/command/runner.hpp"
-#include "bench/command/sampler.hpp"
 #include "bench/command/side_by_side.hpp"
 #include "bench/command/trial.hpp"
 #include "bench/command/trial_node.hpp"
@@ -109,7 +110,8 @@ void lay_wires(const BenchOptions& options, BenchSetup& setup, Ground& ground, s
 /// The drivers of both ends are separate packages of DPDK's, which may be missing.
 bool try_virtio(BenchSetup setup, std::vector<std::string>& warnings) {
     setup.time_ms = 20;
-    const Result<Sample> tried = take_sample(raw_commands({.medium = Medium::virtio}, setup), setup);
+    const Result<Json> tried =
+        Ends(setup).start([](const BenchSetup& own) { return raw_commands({.medium = Medium::virtio}, own); }, false);
     if (!tried) {
         warnings.push_back("left out: virtio: " + tried.error().message);
     }
@@ -192,56 +194,57 @@ Json measure_scale(const BenchPrograms& programs, const BenchSetup& setup, bool 
     return scale.is_object() ? scale : Json();
 }
 
-/// `measure` is measure_journal() or measure_durable(). On failure, adds a warning and returns null.
-Json measure_disk(decltype(measure_journal)& measure, const BenchOptions& options, const BenchPrograms& programs,
-                  const BenchSetup& setup, std::vector<std::string>& warnings) {
+/// `measure` is measure_journal() or measure_durable(), and `part` is where its result belongs in the context. On
+/// failure, adds a warning.
+void measure_disk(decltype(measure_journal)& measure, Json BenchContext::*part, const BenchOptions& options,
+                  const BenchPrograms& programs, const BenchSetup& setup, BenchProgress& progress) {
+    BenchContext& context = progress.context();
     const TemporaryFolder folder("bowline-bench", options.journal_folder);
     if (programs.journal.empty() || folder.path().empty()) {
-        warnings.emplace_back(programs.journal.empty() ? "left out: journal: the program 'journal-bench' was not found"
-                                                       : "left out: journal: cannot create a directory for it");
-        return nullptr;
+        context.warnings.emplace_back(programs.journal.empty()
+                                          ? "left out: journal: the program 'journal-bench' was not found"
+                                          : "left out: journal: cannot create a directory for it");
+        return;
     }
-    return measure({.program = programs.journal,
-                    .folder = folder.path(),
-                    .cpus = {setup.cpus[0], setup.cpus[1]},
-                    .pairs = options.pairs,
-                    .time_ms = setup.time_ms,
-                    .quick = options.quick},
-                   warnings);
+    const auto on_case = [&](const std::string& next, const Json& so_far) {
+        context.*part = so_far;
+        static_cast<void>(progress.keep());  // the last attempt reports a failure
+        progress.begin(next);
+    };
+    context.*part = measure({.program = programs.journal,
+                             .folder = folder.path(),
+                             .cpus = {setup.cpus[0], setup.cpus[1]},
+                             .pairs = options.pairs,
+                             .time_ms = setup.time_ms,
+                             .quick = options.quick,
+                             .on_case = on_case},
+                            context.warnings);
 }
 
-/// Measures the side-by-side suites, as far as they are wanted, and adds their cases to `series`.
-Result<void> measure_side_by_side(const BenchOptions& options, const BenchPrograms& programs, const BenchExtent& extent,
-                                  BenchSetup setup, const Prepare& prepare, BenchContext& context,
-                                  std::vector<BenchSeries>& series) {
+/// Adds the cases of the side-by-side suites to `series`, as far as they are wanted.
+void add_side_by_side(const BenchOptions& options, const BenchPrograms& programs, const BenchExtent& extent,
+                      const BenchSetup& setup, std::vector<std::string>& warnings, std::vector<BenchSeries>& series) {
     using Suite = BenchCase::Suite;
-    const TemporaryFolder journals("bowline-bench", options.journal_folder);
-    setup.journal_folder = journals.path();
     const auto can_run = [&](const char* parts, const std::string& path, const char* program) {
         if (path.empty()) {
-            context.warnings.push_back(fmt::format("left out: {}: the program '{}' was not found", parts, program));
-        } else if (journals.path().empty()) {
-            context.warnings.push_back(fmt::format("left out: {}: cannot create a directory for the journals", parts));
+            warnings.push_back(fmt::format("left out: {}: the program '{}' was not found", parts, program));
+        } else if (setup.journal_folder.empty()) {
+            warnings.push_back(fmt::format("left out: {}: cannot create a directory for the journals", parts));
         }
-        return !path.empty() && !journals.path().empty();
+        return !path.empty() && !setup.journal_folder.empty();
     };
     const bool compares =
         options.wants_side_by_side() && can_run("cold start, comparison and goodput", setup.engine, "peer-bowline");
     const bool trades = options.wants_tick_to_trade() && can_run("tick to trade", setup.trade, "peer-trade");
-    context.cold_start_ms = options.time < Duration::ms(1) ? 1'000 : context.sample_ms;
-    Result<void> done;
     for (const auto& [suite, wanted] : {std::pair(Suite::cold_start, compares && options.wants_cold_start()),
                                         {Suite::comparison, compares && options.wants_comparison()},
                                         {Suite::goodput, compares},
                                         {Suite::tick_to_trade, trades}}) {
-        if (done && wanted) {
-            setup.time_ms = suite == Suite::cold_start ? context.cold_start_ms : context.sample_ms;
-            std::vector<BenchSeries> more = side_by_side_series(suite, extent, setup, programs.compared);
-            done = run_bench(more, setup, side_by_side_budget(more, setup, options.pairs), prepare);
+        if (wanted) {
+            const std::vector<BenchSeries> more = side_by_side_series(suite, extent, setup, programs.compared);
             series.insert(series.end(), more.begin(), more.end());
         }
     }
-    return done;
 }
 
 /// Sets up the case's packet loss or extra peers.
@@ -250,7 +253,7 @@ Result<void> prepare_case(const BenchCase& bench_case, Ground& ground, const Ben
         return ground.wires->set_loss(bench_case.loss_percent);
     }
     for (int end = 0; end < 2 && bench_case.peers > 1; ++end) {
-        const std::string path = crowded_config_path(setup.folder, end, bench_case.peers);
+        const std::string path = crowded_config_path(setup.config_folder, end, bench_case.peers);
         if (access(path.c_str(), R_OK) != 0) {
             std::ofstream(path) << crowded_config(end, bench_case.peers);
         }
@@ -258,103 +261,91 @@ Result<void> prepare_case(const BenchCase& bench_case, Ground& ground, const Ben
     return {};
 }
 
-Result<void> print_and_write(const Json& report, const BenchOptions& options) {
-    for (const Json* result : all_results(report)) {
-        fmt::print("{}\n", case_line(*result));
-    }
-    for (const char* const part : {"journal", "durable"}) {
-        for (const Json& one : report.at(part).is_object() ? report.at(part).at("cases") : Json::array()) {
-            fmt::print("{}\n", journal_line(one));
+/// Measures the cases that have two ends, one after the other.
+Result<void> measure_cases(const BenchOptions& options, const BenchPrograms& programs, BenchSetup setup,
+                           BenchProgress& progress) {
+    BenchContext& context = progress.context();
+    const TemporaryFolder journals("bowline-bench", options.journal_folder);
+    setup.journal_folder = journals.path();
+    Ground ground = prepare_ground(options, setup, context.warnings);
+    std::vector<BenchSeries> planned =
+        series_of(options, ground.extent, options.no_peers ? std::vector<BenchPeer>() : programs.peers);
+    add_side_by_side(options, programs, ground.extent, setup, context.warnings, planned);
+    // A quick run that asks for more pairs gets more samples of the other transports.
+    const BenchBudget budget = {options.pairs, options.quick ? std::max<std::size_t>(options.pairs / 3, 1) : 3};
+    for (std::size_t i = 0; i < planned.size() && !stop_requested(); ++i) {
+        BenchSeries& one = planned[i];
+        progress.begin(fmt::format("case {} of {}, {}", i + 1, planned.size(), one.bench_case.name()));
+        setup.time_ms =
+            one.bench_case.suite == BenchCase::Suite::cold_start ? context.cold_start_ms : context.sample_ms;
+        Result<void> measured;
+        if (const Result<void> ready = prepare_case(one.bench_case, ground, setup); ready || stop_requested()) {
+            measured = run_case(one, setup, budget, [&](const std::string& step) { progress.note(step); });
+        } else {
+            one.failure = ready.error().message;
+        }
+        const Result<void> kept = measured || !one.pairs.empty() ? progress.add(std::move(one)) : Result<void>();
+        if (!measured || !kept) {
+            return measured ? kept : measured;
         }
     }
-    for (const Json& warning : report.at("warnings")) {
-        fmt::print("warning: {}\n", protocol::printable(warning.get<std::string>()));
-    }
-    const Json& distance = report.at("core_distance");
-    fmt::print("{} pairs discarded, {} samples repeated: the CPUs were moved or in use meanwhile\n",
-               distance.at("discarded_pairs").get<std::size_t>(), distance.at("discarded_samples").get<std::size_t>());
-    if (Result<void> written = write_report(report, options.output); !written) {
-        return written;
-    }
-    fmt::print("{0}/report.json and {0}/index.html in {1:.0f} s\n", protocol::printable(options.output),
-               report.at("seconds").get<double>());
     return {};
 }
 
-Result<void> measure(const BenchOptions& options, const BenchPrograms& programs, BenchSetup setup) {
+/// The parts that have a measuring program of their own.
+void measure_the_rest(const BenchOptions& options, const BenchPrograms& programs, const BenchSetup& setup,
+                      BenchProgress& progress) {
+    if (options.only.empty() && !stop_requested()) {
+        progress.begin("active peers");
+        progress.context().scale = measure_scale(programs, setup, options.quick, progress.context().warnings);
+    }
+    if (options.wants_journal() && !stop_requested()) {
+        measure_disk(measure_journal, &BenchContext::journal, options, programs, setup, progress);
+    }
+    if (options.wants_durable() && !stop_requested()) {
+        measure_disk(measure_durable, &BenchContext::durable, options, programs, setup, progress);
+    }
+}
+
+Result<void> measure(const BenchOptions& options, const BenchPrograms& programs, const BenchSetup& setup) {
     if (!can_write_report(options.output)) {
         return usage_error(fmt::format("--output '{}': must be a directory that this user may create or write to",
                                        protocol::printable(options.output)));
     }
-    BenchContext context;
+    BenchProgress progress(options.output, setup.device.cpu);
+    progress.begin("finding out what this machine can measure");
+    BenchContext& context = progress.context();
     context.when = fmt::format("{:%Y-%m-%d %H:%M:%S} UTC", fmt::gmtime(std::time(nullptr)));
     context.quick = options.quick;
     context.sample_ms = setup.time_ms;
+    context.cold_start_ms = options.time < Duration::ms(1) ? 1'000 : setup.time_ms;
     const std::vector<int> cpus =
         options.between_hosts() ? std::vector<int>{setup.device.cpu} : std::vector<int>{setup.cpus[0], setup.cpus[1]};
     context.warnings = machine_warnings(cpus);
     context.machine = machine_facts(cpus);
 
-    Ground ground = prepare_ground(options, setup, context.warnings);
-    if (ground.extent.with_udp || ground.extent.with_goodput) {
-        const Result<std::uint16_t> port = free_udp_port();
-        if (!port) {
-            return port.error();
-        }
-        setup.udp_port = *port;
-    }
-    std::vector<BenchSeries> series =
-        series_of(options, ground.extent, options.no_peers ? std::vector<BenchPeer>() : programs.peers);
-    // A quick run that asks for more pairs gets the time for them, and more samples of the other transports.
-    const std::size_t pairs = std::max<std::size_t>(options.pairs, 5);
-    const BenchBudget budget = {options.pairs, options.quick ? pairs / 3 : 3,
-                                options.quick ? std::chrono::seconds(20 * pairs) : std::chrono::minutes(16)};
     const CpuWatch watch(cpus);
-    const auto begin = std::chrono::steady_clock::now();
-    const Prepare prepare = [&](const BenchCase& bench_case) { return prepare_case(bench_case, ground, setup); };
-    Result<void> measured = run_bench(series, setup, budget, prepare);
-    if (measured) {
-        measured = measure_side_by_side(options, programs, ground.extent, setup, prepare, context, series);
-    }
-    // Report partial results if the other host was lost, but not after an interrupt.
-    const bool any = std::any_of(series.begin(), series.end(), [](const auto& one) { return !one.pairs.empty(); });
-    if (!measured && (stop_requested() || !any)) {
-        return measured;
-    }
+    Result<void> measured = measure_cases(options, programs, setup, progress);
+    const std::vector<BenchSeries>& series = progress.series();
     for (std::string& warning : series.empty() ? std::vector<std::string>() : watch.warnings()) {
         context.warnings.push_back(std::move(warning));
     }
-    if (options.only.empty()) {
-        context.scale = measure_scale(programs, setup, options.quick, context.warnings);
-    }
-    if (options.wants_journal()) {
-        context.journal = measure_disk(measure_journal, options, programs, setup, context.warnings);
-    }
-    if (options.wants_durable()) {
-        context.durable = measure_disk(measure_durable, options, programs, setup, context.warnings);
+    if (measured) {
+        measure_the_rest(options, programs, setup, progress);
     }
     if (stop_requested()) {
-        return system_error("interrupted before the end of the measurement");
+        measured = system_error("interrupted before the end of the measurement");
     }
-    if (series.empty() && context.journal.is_null() && context.durable.is_null()) {
-        return system_error("nothing to measure; " + context.warnings.back());
+    if (!progress.has_figures() && (!measured || series.empty())) {
+        return measured ? system_error("nothing to measure; " + context.warnings.back()) : measured;
     }
-    context.seconds = std::chrono::duration<double>(std::chrono::steady_clock::now() - begin).count();
-
-    Json report = bench_report(series, context);
-    if (const Json& device = report.at("device"); device.is_object()) {
-        for (const std::string& warning : device_warnings(device.value("numa_node", -1), setup.device.cpu)) {
-            report["warnings"].push_back(warning);
-        }
-    }
-    if (Result<void> written = print_and_write(report, options); !written || !measured) {
+    if (Result<void> written = progress.finish(static_cast<bool>(measured)); !written || !measured) {
         return written ? measured : written;
     }
     const auto nothing = std::find_if(series.begin(), series.end(), [](const auto& one) { return one.pairs.empty(); });
-    return nothing == series.end()
-               ? Result<void>()
-               : system_error(fmt::format("{}: nothing could be measured{}{}", nothing->bench_case.name(),
-                                          nothing->failure.empty() ? " in time" : ": ", nothing->failure));
+    return nothing == series.end() ? Result<void>()
+                                   : system_error(fmt::format("{}: nothing could be measured: {}",
+                                                              nothing->bench_case.name(), nothing->failure));
 }
 
 Result<void> check_only(const BenchOptions& options) {
@@ -428,7 +419,7 @@ Result<void> run(const BenchOptions& options) {
         return system_error("cannot create a temporary directory (check TMPDIR)");
     }
     BenchSetup setup;
-    setup.folder = folder.path();
+    setup.folder = setup.config_folder = folder.path();
     setup.cpus[0] = cpus->first;
     setup.cpus[1] = cpus->second;
     setup.time_ms = options.time.ns() / 1'000'000;
@@ -465,8 +456,7 @@ Result<void> run(const BenchOptions& options) {
     setup.topics = programs->topics;
     setup.engine = programs->engine;
     setup.trade = programs->trade;
-    return options.responder ? respond(setup.device, *programs, folder.path())
-                             : measure(options, *programs, std::move(setup));
+    return options.responder ? respond(setup.device, *programs, folder.path()) : measure(options, *programs, setup);
 }
 
 void add(Command& root, Run& chosen) {

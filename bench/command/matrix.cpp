@@ -142,6 +142,11 @@ bool BenchCase::is_one_packet() const { return kHeaderBytes + size <= mtu; }
 
 bool BenchCase::is_rare() const { return kind == Kind::offered_rate && rate <= kRareRate; }
 
+bool BenchCase::takes_turns() const {
+    // A user's device, and the bridge's interface for af_packet, can serve only one contestant at a time.
+    return suite != Suite::cold_start && medium != Medium::device && (medium != Medium::bridge || on_sockets);
+}
+
 bool BenchCase::has_topic() const {
     return (medium == Medium::host || medium == Medium::memif || medium == Medium::virtio) &&
            (*this == make(Kind::round_trip, medium, 64) || *this == make(Kind::one_way, medium, 64));

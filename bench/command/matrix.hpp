@@ -49,6 +49,8 @@ struct BenchCase {
     [[nodiscard]] bool is_side_by_side() const { return suite != Suite::matrix; }
     /// Whether messages are so far apart that the caches forget them.
     [[nodiscard]] bool is_rare() const;
+    /// Whether the contestants stay alive for the whole case. Otherwise each sample starts new processes.
+    [[nodiscard]] bool takes_turns() const;
     /// Whether a topic with one subscriber is measured too.
     [[nodiscard]] bool has_topic() const;
     /// Size of the raw frame to compare with: enough for one message, or a full frame. For a bare socket, the size
@@ -81,7 +83,7 @@ struct BenchExtent {
     std::uint32_t mtu = 1500;  ///< device MTU
 };
 
-/// Returns the cases in the order that a round runs them, including every baseline().
+/// Returns the cases in the order in which they are measured, including every baseline().
 [[nodiscard]] std::vector<BenchCase> bench_cases(const BenchExtent& extent);
 /// The same for the cold start, the comparison, goodput or tick to trade.
 [[nodiscard]] std::vector<BenchCase> side_by_side_cases(BenchCase::Suite suite, const BenchExtent& extent);

@@ -10,7 +10,7 @@ void bind_bench(Command& command, BenchOptions& options) {
                          "try the NICs of two hosts: check delivery, measure latency and rate, and write one report");
     command.add_flag("--quick", options.quick, "run only the main cases: about 2 minutes instead of about 25")
         .excludes(trial);
-    command.add_option("--pairs", options.pairs, "valid raw/engine sample pairs per case; --quick allows 20 s for each")
+    command.add_option("--pairs", options.pairs, "valid raw/engine sample pairs per case")
         .excludes(trial)
         .range(1, 1'000)
         .type_name("N")
@@ -53,7 +53,8 @@ void bind_bench(Command& command, BenchOptions& options) {
         "Measures the engine and the raw device alternately on host, udp, memif and virtio. As root, it also\n"
         "measures af_packet and af_xdp on a veth pair in its own network namespaces. It then compares the journal\n"
         "with plain file writes and reads, which needs 13 GiB of disk space, or about 1 GiB with --quick. The two\n"
-        "CPUs that it uses should be otherwise idle.\n\n"
+        "CPUs that it uses should be otherwise idle. The report is written after each case, so an interrupted run\n"
+        "keeps its results.\n\n"
         "Without --quick, it also measures latency from a cold start: at a fixed rate, from the first message on, for\n"
         "unicast and topics. `--only cold-start` measures only that, in about 3 minutes. Likewise, `--only durable`\n"
         "measures a round trip with journals and the commits of a replicated topic, in about one.\n"

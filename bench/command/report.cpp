@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <cstdio>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
@@ -113,12 +114,16 @@ Json side_by_side_report(const std::vector<BenchSeries>& series, BenchCase::Suit
 }
 
 Result<void> write_file(const fs::path& path, const std::string& text) {
-    std::ofstream out(path, std::ios::binary);
+    const std::string unfinished = path.string() + ".new";
+    std::ofstream out(unfinished, std::ios::binary);
     out << text;
     out.close();
-    return out ? Result<void>()
-               : Result<void>(Error{Error::Kind::system,
-                                    fmt::format("cannot write '{}': {}", path.string(), std::strerror(errno))});
+    if (out && std::rename(unfinished.c_str(), path.c_str()) == 0) {
+        return {};
+    }
+    const Error error{Error::Kind::system, fmt::format("cannot write '{}': {}", path.string(), std::strerror(errno))};
+    std::remove(unfinished.c_str());
+    return error;
 }
 
 /// Child output may be invalid UTF-8; the report must be valid.
@@ -128,14 +133,18 @@ std::string valid_text(const Json& report) { return report.dump(2, ' ', false, J
 
 Json bench_report(const std::vector<BenchSeries>& series, const BenchContext& context) {
     Json report = {{"when", context.when}, {"seconds", context.seconds}, {"quick", context.quick}};
+    report["complete"] = context.is_complete;
     report["how"] = fmt::format(
-        "Raw device and engine alternate, {} ms per sample; results are medians, a ratio is the median of the ratios "
+        "Raw device and engine take turns, {} ms per sample; results are medians, a ratio is the median of the ratios "
         "within each pair, with minimum and maximum. Only ratios within one report are meaningful.",
         context.sample_ms);
     report["machine"] = context.machine;
     report["device"] = device_of(series);
     report["build"] = build_facts();
     std::vector<std::string> warnings = context.warnings;
+    if (!context.is_complete) {
+        warnings.insert(warnings.begin(), "incomplete: the benchmark is still running, or has ended early");
+    }
     for (std::string& warning : warnings_about(series)) {
         warnings.push_back(std::move(warning));
     }
@@ -185,11 +194,11 @@ std::vector<const Json*> all_results(const Json& report) {
 bool can_write_report(const std::string& folder) {
     std::error_code ignored;
     const fs::path file = fs::absolute(fs::path(folder) / "report.json", ignored);
-    fs::path nearest = file;
+    fs::path nearest = file.parent_path();
     while (nearest.has_relative_path() && !fs::exists(nearest, ignored)) {
         nearest = nearest.parent_path();
     }
-    return fs::is_directory(nearest, ignored) == (nearest != file) &&
+    return fs::is_directory(nearest, ignored) && !fs::is_directory(file, ignored) &&
            faccessat(AT_FDCWD, nearest.c_str(), W_OK, AT_EACCESS) == 0;
 }
 

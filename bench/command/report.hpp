@@ -14,6 +14,7 @@ namespace bowline::tools {
 struct BenchContext {
     std::string when;
     bool quick = false;
+    bool is_complete = true;  ///< false while the run goes on, and if it has ended early
     double seconds = 0;
     std::int64_t sample_ms = 0;
     std::int64_t cold_start_ms = 0;  ///< of a sample
@@ -33,7 +34,8 @@ struct BenchContext {
 /// Writes the file `name` to `folder`, creating the directory if needed.
 Result<void> write_json(const nlohmann::ordered_json& report, const std::string& folder, const std::string& name);
 
-/// Writes report.json, index.html and the .hgrm files of a cold start to `folder`, creating it if needed.
+/// Writes report.json, index.html and the .hgrm files of a cold start to `folder`, creating it if needed. Each
+/// file is replaced in one step, so a reader never sees a part of it.
 Result<void> write_report(const nlohmann::ordered_json& report, const std::string& folder);
 
 /// Whether write_report() is likely to succeed. Creates nothing.

@@ -1,9 +1,8 @@
 #pragma once
 
-#include <chrono>
+#include <cstddef>
 #include <functional>
 #include <string>
-#include <vector>
 
 #include "bench/command/contestant.hpp"
 #include "bench/command/statistics.hpp"
@@ -13,21 +12,17 @@ namespace bowline::tools {
 
 /// How much `bowline bench` measures.
 struct BenchBudget {
-    std::size_t pairs = 5;              ///< valid pairs per case
-    std::size_t peer_rounds = 3;        ///< rounds that also measure the peers
-    std::chrono::milliseconds time{0};  ///< after this time no pair starts, but those of the first round
+    std::size_t pairs = 5;        ///< valid pairs per case
+    std::size_t peer_rounds = 3;  ///< rounds that also measure the peers, unless the case is side by side
 };
 
-/// Per-case setup, such as setting packet loss.
-using Prepare = std::function<Result<void>(const BenchCase&)>;
-
-/// Measures the cases round-robin, one pair each per round, so that drift affects all equally. Each pair runs the raw
-/// device, the engine, a topic if the case has one, then the peers. Peers run only in the first three quarters of the
-/// time budget, so that pairs take priority on a slow machine. Stops when every case has enough valid pairs or time is
-/// up. A failed pair is retried in the next round, a failed peer never. In a side-by-side case, the peers are instead
-/// part of every pair until they have their `samples_max`, and are retried like it. Fails on a stop request or, with
-/// Medium::device, if the other host is lost.
-Result<void> run_bench(std::vector<BenchSeries>& series, const BenchSetup& setup, const BenchBudget& budget,
-                       const Prepare& prepare);
+/// Measures a case in rounds, each of which adds a pair: a sample of the raw device, the engine, a topic if the case
+/// has one, and the peers. It ends with enough valid pairs, or when more rounds would take too long.
+///
+/// A failed pair is retried in the next round, a failed peer never. In a side-by-side case, the peers are instead part
+/// of every pair until they have their `samples_max`, and are retried like it. `note` is told each step before it is
+/// taken. Fails on a stop request or, with Medium::device, if the other host is lost; the finished rounds stay.
+Result<void> run_case(BenchSeries& series, const BenchSetup& setup, const BenchBudget& budget,
+                      const std::function<void(const std::string&)>& note);
 
 }  // namespace bowline::tools

@@ -1,16 +1,14 @@
 #include "bench/command/sampler.hpp"
 
 #include <algorithm>
-#include <chrono>
-#include <filesystem>
-#include <optional>
-#include <sstream>
+#include <cstdint>
 #include <utility>
 
-#include <fmt/format.h>
+#include <sched.h>
 
+#include "bench/command/wires.hpp"
 #include "tools/cli/errors.hpp"
-#include "tools/process/child_process.hpp"
+#include "tools/process/cpu.hpp"
 #include "tools/process/stop_flag.hpp"
 
 namespace bowline::tools {
@@ -19,106 +17,123 @@ namespace {
 
 using Json = nlohmann::ordered_json;
 
-constexpr std::chrono::seconds kStartAndStop(45);
-constexpr std::chrono::seconds kStop(10);
 constexpr std::size_t kRuns = 3;
+constexpr std::uint16_t kFirstPort = 7900;
 
-/// Parses the last line that is a JSON object, since some libraries print output of their own.
-Result<Json> figures_in(const std::string& output) {
-    Json figures;
-    std::istringstream lines(output);
-    for (std::string line; std::getline(lines, line);) {
-        if (Json read = Json::parse(line, nullptr, false); read.is_object()) {
-            figures = std::move(read);
-        }
+/// Pins the calling thread while it exists.
+class Pinned {
+public:
+    explicit Pinned(int cpu) {
+        sched_getaffinity(0, sizeof(before_), &before_);
+        static_cast<void>(pin_this_thread(cpu));
     }
-    return figures.is_object() ? Result<Json>(std::move(figures))
-                               : system_error(fmt::format("expected results, got '{:.200}'", output));
-}
+    Pinned(const Pinned&) = delete;
+    Pinned& operator=(const Pinned&) = delete;
+    ~Pinned() { sched_setaffinity(0, sizeof(before_), &before_); }
 
-/// Rendezvous files from the previous run would mislead the next.
-void clear_meeting_places(const std::string& folder) {
-    std::error_code ignored;
-    for (const char* name : {"memif.sock", "vhost.sock", "client.address", "server.address", kReadyFile}) {
-        std::filesystem::remove(std::filesystem::path(folder) / name, ignored);
-    }
-}
-
-/// Also returns if the server ends or takes too long. The client then fails, and the error has the words of both.
-void await_socket(const std::string& path, ChildProcess& server) {
-    const auto latest = std::chrono::steady_clock::now() + kStartAndStop;
-    std::error_code absent;
-    while (!std::filesystem::exists(path, absent) && !stop_requested() && std::chrono::steady_clock::now() < latest &&
-           !server.wait(std::chrono::milliseconds(2))) {
-    }
-}
-
-Result<Json> run_once(const BenchCommands& commands, const BenchSetup& setup) {
-    const std::string file = setup.folder + "/";
-    const std::vector<std::string> environment = {"XDG_RUNTIME_DIR=" + setup.folder};
-    clear_meeting_places(setup.folder);
-    std::optional<ChildProcess> server;
-    if (!commands.server.empty()) {
-        auto started = ChildProcess::start(commands.server, file + "server.out", file + "server.err", environment);
-        if (!started) {
-            return started.error();
-        }
-        server.emplace(std::move(*started));
-        if (!commands.socket.empty()) {
-            await_socket(commands.socket, *server);
-        }
-    }
-    auto client = ChildProcess::start(commands.client, file + "client.out", file + "client.err", environment);
-    if (!client) {
-        return client.error();
-    }
-    const Result<int> status = client->wait(std::chrono::milliseconds(setup.time_ms) * 4 + kStartAndStop);
-    const bool done = status && *status == 0;
-    if (!done) {
-        client->stop(kStop);
-    }
-    if (server) {
-        server->stop(kStop);
-    }
-    if (done) {
-        return figures_in(read_file(file + "client.out"));
-    }
-    std::string message = status ? read_file(file + "client.err") : status.error().message;
-    if (message.empty()) {
-        message = fmt::format("exit status {}", *status);
-    }
-    if (const std::string other = server ? read_file(file + "server.err") : ""; !other.empty()) {
-        message += "; its other end: " + other;
-    }
-    std::replace(message.begin(), message.end(), '\n', ' ');
-    return system_error(message);
-}
+private:
+    cpu_set_t before_{};
+};
 
 }  // namespace
 
-Result<Sample> take_sample(const BenchCommands& commands, const BenchSetup& setup) {
-    const bool both_here = !commands.server.empty();
-    const std::pair cpus(setup.cpus[0], setup.cpus[1]);
-    Sample sample;
-    for (std::size_t run = 0; run < kRuns && !stop_requested(); ++run) {
-        sample.discarded = run;
-        sample.core_distance_ns.clear();
+Sampler::Sampler(MakeCommands make, BenchSetup setup, std::size_t place)
+    : make_(std::move(make)), setup_(std::move(setup)) {
+    setup_.udp_port = static_cast<std::uint16_t>(kFirstPort + place);
+}
+
+void Sampler::begin(bool offers_turns) {
+    if (ends_) {
+        return;
+    }
+    const std::pair cpus(setup_.cpus[0], setup_.cpus[1]);
+    const bool both_here = !make_(setup_).server.empty();
+    for (std::size_t run = 0; run < kRuns; ++run) {
+        Sample sample{.figures = {}, .core_distance_ns = {}, .discarded = run};
         if (both_here) {
             sample.core_distance_ns.push_back(core_distance_ns(cpus));
         }
-        Result<Json> figures = run_once(commands, setup);
+        Result<Json> figures = start(offers_turns);
         if (!figures) {
-            return figures.error();
+            return fail(figures.error());
         }
+        if (figures->is_null()) {
+            sample_ = Sample();
+            return;
+        }
+        ends_.reset();
         sample.figures = std::move(*figures);
         if (both_here) {
             sample.core_distance_ns.push_back(core_distance_ns(cpus));
         }
-        if (sample.is_valid() || sample.is_skipped()) {
-            break;
+        sample_ = std::move(sample);
+        if (sample_->is_valid() || sample_->is_skipped()) {
+            return;
         }
     }
-    return sample;
+}
+
+void Sampler::take(Turn turn) {
+    if (const Result<void> taken = ends_ ? ends_->take(turn) : Result<void>(); !taken) {
+        fail(taken.error());
+    }
+}
+
+void Sampler::end(const std::vector<double>& core_distance_ns) {
+    if (!ends_) {
+        return;
+    }
+    if (Result<Json> figures = ends_->figures()) {
+        sample_ = Sample{std::move(*figures), core_distance_ns};
+    } else {
+        fail(figures.error());
+    }
+}
+
+Result<Json> Sampler::finish() {
+    const std::unique_ptr<Ends> ends = std::move(ends_);
+    return ends ? ends->finish() : Json();
+}
+
+Result<Json> Sampler::start(bool offers_turns) {
+    if (stop_requested()) {
+        return system_error("interrupted");
+    }
+    if (setup_.namespaces.empty()) {
+        const Result<std::uint16_t> port = free_udp_port();
+        if (!port) {
+            return port.error();
+        }
+        setup_.udp_port = *port;
+    }
+    ends_ = std::make_unique<Ends>(setup_);
+    return ends_->start(make_, offers_turns);
+}
+
+void Sampler::fail(const Error& error) {
+    sample_ = error;
+    ends_.reset();
+}
+
+void alternate(const std::vector<Sampler*>& samplers, const TurnPlan& plan, const BenchSetup& setup) {
+    if (std::ranges::none_of(samplers, &Sampler::is_alive)) {
+        return;
+    }
+    const std::pair cpus(setup.cpus[0], setup.cpus[1]);
+    std::vector<double> distances = {core_distance_ns(cpus)};
+    {
+        // A client's CPU is free whenever this process has work. On the other one, a server would keep it waiting.
+        const Pinned beside_the_clients(cpus.first);
+        for (std::int64_t turn = 0; turn < plan.count && !stop_requested(); ++turn) {
+            for (Sampler* const sampler : samplers) {
+                sampler->take(plan.turn);
+            }
+        }
+    }
+    distances.push_back(core_distance_ns(cpus));
+    for (Sampler* const sampler : samplers) {
+        sampler->end(distances);
+    }
 }
 
 }  // namespace bowline::tools

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <limits>
 
 #include <fmt/format.h>
 
@@ -94,22 +93,6 @@ std::vector<BenchSeries> side_by_side_series(BenchCase::Suite suite, const Bench
         }
     }
     return series;
-}
-
-BenchBudget side_by_side_budget(const std::vector<BenchSeries>& series, const BenchSetup& setup, std::size_t pairs) {
-    constexpr std::int64_t kStartAndStopMs = 400;
-    constexpr std::int64_t kWarmUpMs = 3'000;  // which another product may need, such as one in a JVM
-    constexpr std::int64_t kTradingWarmUpMs = 1'000;
-    std::chrono::milliseconds round(0);
-    for (const BenchSeries& one : series) {
-        const bool trades = one.bench_case.suite == BenchCase::Suite::tick_to_trade;
-        const std::int64_t each_ms = setup.time_ms + kStartAndStopMs + (trades ? kTradingWarmUpMs : 0);
-        round += std::chrono::milliseconds(2 * each_ms);
-        for (const PeerSeries& other : one.peers) {
-            round += std::chrono::milliseconds(each_ms + (other.peer.is_bowline ? 0 : kWarmUpMs));
-        }
-    }
-    return {pairs, std::numeric_limits<std::size_t>::max(), round * static_cast<std::int64_t>(pairs) * 5 / 4};
 }
 
 }  // namespace bowline::tools

@@ -4,13 +4,13 @@
 #include <vector>
 
 #include "bench/command/contestant.hpp"
-#include "bench/command/runner.hpp"
+#include "bench/command/statistics.hpp"
 #include "bowline/result.hpp"
 
 namespace bowline::tools {
 
 // The cold start, the comparison and goodput. In their cases, one harness (bench/peers/peer.hpp) times the raw device,
-// each way of using Bowline and the user's programs, one after the other in every round.
+// each way of using Bowline and the user's programs, in every round.
 // Tick to trade has such rounds too, with a harness of its own (bench/tick_to_trade/exchange.hpp).
 
 /// Parses the values of --compare, each NAME=PROGRAM, and checks that the programs exist.
@@ -20,9 +20,5 @@ Result<std::vector<BenchPeer>> compared_programs(const std::vector<std::string>&
 [[nodiscard]] std::vector<BenchSeries> side_by_side_series(BenchCase::Suite suite, const BenchExtent& extent,
                                                            const BenchSetup& setup,
                                                            const std::vector<BenchPeer>& compared);
-
-/// Enough time for `pairs` rounds, and for a quarter more in case the cores move.
-[[nodiscard]] BenchBudget side_by_side_budget(const std::vector<BenchSeries>& series, const BenchSetup& setup,
-                                              std::size_t pairs);
 
 }  // namespace bowline::tools

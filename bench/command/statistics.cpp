@@ -60,21 +60,16 @@ Json ratio(const Pairs& pairs, const Figure& engine, const Figure& raw) {
     return summary_of(values);
 }
 
-/// Ratio of the engine's metric to the baseline case's, computed per round.
-Json against(const Pairs& pairs, const BenchSeries& baseline, bool one_way) {
+/// The engine's metric beside its median in the baseline case, which was measured at another time.
+Json against(const Pairs& pairs, const BenchSeries& baseline, CoreClass cores, bool one_way) {
     const Figure figure = one_way ? number("msgs_per_s") : percentile("p50");
     std::vector<double> ratios;
     std::vector<double> added;
-    for (const BenchPair* pair : pairs) {
-        const auto easy = std::ranges::find_if(baseline.pairs, [&](const BenchPair& other) {
-            return other.round == pair->round && other.cores() == pair->cores();
-        });
-        if (easy == baseline.pairs.end()) {
-            continue;
-        }
-        ratios.push_back(figure(pair->engine.figures) / figure(easy->engine.figures));
+    const double easy = median(over(pairs_in(baseline, cores), &BenchPair::engine, figure));
+    for (const BenchPair* pair : easy > 0 ? pairs : Pairs()) {
+        ratios.push_back(figure(pair->engine.figures) / easy);
         if (!one_way) {
-            added.push_back(percentile("p99")(pair->engine.figures) - figure(easy->engine.figures));
+            added.push_back(percentile("p99")(pair->engine.figures) - easy);
         }
     }
     return {{"name", baseline.bench_case.name()}, {"ratio", summary_of(ratios)}, {"p99_added_ns", summary_of(added)}};
@@ -203,7 +198,7 @@ Json peer_report(const BenchSeries& series, std::size_t index, CoreClass cores, 
     return report;
 }
 
-/// A topic against the engine's sample before it, where the cores stayed as they were. Null if there is none.
+/// A topic against the engine's sample in its round, where the cores stayed as they were. Null if there is none.
 Json topic_report(const Pairs& pairs, bool one_way) {
     const Figure figure = one_way ? number("msgs_per_s") : percentile("p50");
     std::vector<double> values;
@@ -292,7 +287,7 @@ Json class_report(const BenchSeries& series, const BenchSeries* baseline, CoreCl
     report["ratios"] = std::move(ratios);
     report["topic"] = topic_report(valid, one_way);
     if (baseline != nullptr) {
-        report["baseline"] = against(valid, *baseline, one_way);
+        report["baseline"] = against(valid, *baseline, cores, one_way);
     }
     report["peers"] = Json::array();
     for (std::size_t i = 0; i < series.peers.size(); ++i) {
@@ -433,7 +428,12 @@ Json summary_of(std::vector<double> values) {
     std::sort(values.begin(), values.end());
     const std::size_t middle = values.size() / 2;
     const double median = values.size() % 2 == 1 ? values[middle] : (values[middle - 1] + values[middle]) / 2;
-    return {{"median", median}, {"min", values.front()}, {"max", values.back()}};
+    const std::size_t quarter = values.size() / 4;
+    return {{"median", median},
+            {"min", values.front()},
+            {"max", values.back()},
+            {"q1", values[quarter]},
+            {"q3", values[values.size() - 1 - quarter]}};
 }
 
 Json case_report(const BenchSeries& series, const BenchSeries* baseline) {

@@ -12,12 +12,12 @@
 
 namespace bowline::tools {
 
-/// One pair: the raw device and the engine back to back, then that round's peers.
+/// One pair: the samples of the raw device and the engine in one round, and those of the others.
 struct BenchPair {
     std::size_t round = 0;
     Sample raw;
     Sample engine;
-    std::optional<Sample> topic;               ///< right after the engine
+    std::optional<Sample> topic;
     std::vector<std::optional<Sample>> peers;  ///< parallel to BenchSeries::peers; nullopt: not run this round
 
     [[nodiscard]] std::vector<double> core_distances_ns() const;
@@ -52,7 +52,7 @@ struct BenchSeries {
     [[nodiscard]] std::size_t discarded_samples() const;
 };
 
-/// Median, minimum and maximum; null if there are no values.
+/// Median, minimum, maximum, and the ends of the middle half; null if there are no values.
 [[nodiscard]] nlohmann::ordered_json summary_of(std::vector<double> values);
 
 /// Builds a case's entry in report.json: both sides' medians, per-pair ratios and the peers, for the main class of core

@@ -1,18 +1,15 @@
 #include "bench/command/wires.hpp"
 
 #include <cerrno>
-#include <charconv>
 #include <cmath>
-#include <csignal>
-#include <filesystem>
 #include <fstream>
-#include <string_view>
-#include <utility>
 
 #include <fmt/format.h>
 #include <netinet/in.h>
+#include <sched.h>
+#include <sys/mount.h>
 #include <sys/socket.h>
-#include <unistd.h>
+#include <sys/stat.h>
 
 #include "os/descriptor.hpp"
 #include "tools/process/child_process.hpp"
@@ -22,34 +19,28 @@ namespace bowline::tools {
 namespace {
 
 constexpr std::chrono::seconds kPatience(20);
-constexpr std::string_view kPrefix = "bowline-bench-";
 
-/// Deletes namespaces left by killed runs, which would otherwise leak.
-void delete_those_of_the_dead(const std::string& folder) {
-    std::error_code ignored;
-    for (const auto& entry : std::filesystem::directory_iterator("/run/netns", ignored)) {
-        const std::string name = entry.path().filename().string();
-        pid_t pid = 0;
-        if (name.starts_with(kPrefix) &&
-            std::from_chars(name.data() + kPrefix.size(), name.data() + name.size(), pid).ec == std::errc() &&
-            kill(pid, 0) != 0 && errno == ESRCH) {
-            static_cast<void>(output_of({"ip", "netns", "delete", name}, folder, kPatience));
-        }
+/// `ip` keeps a namespace by mounting it in this folder, and this process gets a folder of its own there.
+Result<void> make_names_private() {
+    constexpr const char* kNames = "/run/netns";
+    if (unshare(CLONE_NEWNS) != 0 || mount(nullptr, "/", nullptr, MS_REC | MS_SLAVE, nullptr) != 0 ||
+        (mkdir(kNames, 0755) != 0 && errno != EEXIST) || mount("tmpfs", kNames, "tmpfs", 0, "mode=755") != 0) {
+        return Error{Error::Kind::system,
+                     fmt::format("cannot mount {} for network namespaces: {}", kNames, os::explain_errno(errno))};
     }
+    return {};
 }
 
 }  // namespace
 
 Result<Wires> Wires::make(const std::string& folder) {
-    delete_those_of_the_dead(folder);
-    Wires wires(fmt::format("{}{}", kPrefix, getpid()), folder);
-    if (const Result<void> done = wires.set_up(); !done) {
+    Wires wires("bowline-bench", folder);
+    const Result<void> hidden = make_names_private();
+    if (const Result<void> done = hidden ? wires.set_up() : hidden; !done) {
         return done.error();
     }
     return wires;
 }
-
-Wires::Wires(Wires&& other) noexcept : name_(std::exchange(other.name_, {})), folder_(std::move(other.folder_)) {}
 
 Result<void> Wires::run(const Commands& commands) const {
     for (const std::vector<std::string>& command : commands) {
@@ -74,15 +65,14 @@ Result<void> Wires::set_up() {
         {"ip", "netns", "add", b},
         {"ip", "netns", "exec", a, "sh", "-c", quiet},
         {"ip", "netns", "exec", b, "sh", "-c", quiet},
-        {"ip", "-n", a, "link", "add", "eth0", "type", "veth", "peer", "name", "eth0", "netns", b},
-        {"ip", "-n", a, "link", "add", "eth1", "type", "veth", "peer", "name", "eth1", "netns", b},
     };
-    for (int end = 0; end < 2; ++end) {
-        const std::string& space = end == 0 ? a : b;
-        commands.push_back({"ip", "-n", space, "address", "add", kernel_address(end, false) + "/24", "dev", "eth1"});
-        commands.push_back({"ip", "-n", space, "link", "set", "dev", "eth0", "up"});
-        commands.push_back({"ip", "-n", space, "link", "set", "dev", "eth1", "up"});
+    for (const char* wire : {"eth0", "eth1", "eth4"}) {
+        commands.push_back(
+            {"ip", "-n", a, "link", "add", wire, "up", "type", "veth", "peer", "name", wire, "netns", b});
+        commands.push_back({"ip", "-n", b, "link", "set", "dev", wire, "up"});
     }
+    commands.push_back({"ip", "-n", a, "address", "add", kernel_address(0, false) + "/24", "dev", "eth1"});
+    commands.push_back({"ip", "-n", b, "address", "add", kernel_address(1, false) + "/24", "dev", "eth1"});
     return run(commands);
 }
 
@@ -141,14 +131,6 @@ Result<std::uint16_t> free_udp_port() {
         return Error{Error::Kind::system, "cannot find a free UDP port: " + os::explain_errno(errno)};
     }
     return std::uint16_t{ntohs(address.sin_port)};
-}
-
-Wires::~Wires() {
-    if (!name_.empty()) {
-        for (const char* end : {"-a", "-b", "-s"}) {
-            static_cast<void>(output_of({"ip", "netns", "delete", name_ + end}, folder_, kPatience));
-        }
-    }
 }
 
 }  // namespace bowline::tools

@@ -8,19 +8,20 @@
 
 namespace bowline::tools {
 
-/// Virtual wires between two network namespaces, NAME-a and NAME-b. Deleted with the object. Needs root and `ip`.
+/// Virtual wires between two network namespaces, NAME-a and NAME-b. Needs root and `ip`.
 ///
-///   eth0   veth pair for the engine and the raw device; the kernel has no address here and stays silent
+/// The names exist only for this process and its later children. So the kernel deletes the namespaces when the last of
+/// those ends, however it ends.
+///
+///   eth0   veth pair for the engine; the kernel has no address here and stays silent
 ///   eth1   veth pair for programs that use the kernel stack, with addresses from kernel_address()
 ///   eth2   like eth0, but through a lossy bridge in NAME-s (after add_bridge())
 ///   eth3   like eth1, but through a lossy bridge; each kernel packet is one packet on the wire
+///   eth4   like eth0, for the raw device, which is open at the same time
 class Wires {
 public:
-    /// `folder` receives command output. Also deletes wires left by killed processes.
+    /// `folder` receives command output. Call it while the process has only one thread.
     static Result<Wires> make(const std::string& folder);
-    Wires(Wires&& other) noexcept;
-    Wires& operator=(Wires&&) = delete;
-    ~Wires();
 
     /// Needs `nft` and kernel support for bridge filtering.
     Result<void> add_bridge();
@@ -38,7 +39,7 @@ private:
     Result<void> set_up();
     Result<void> run(const Commands& commands) const;
 
-    std::string name_;  ///< empty: nothing to delete
+    std::string name_;
     std::string folder_;
 };
 

@@ -29,6 +29,7 @@ final class AeronLink implements Link {
     private static final int LONG_MESSAGE_BYTES = 1024;
     private static final long STATUS_NS = 200_000_000;
     private static final long STATUS_NS_OF_LONG_MESSAGES = 5_000_000;
+    private static final long PAUSE_NS_MAX = 3_600_000_000_000L;  // both ends are stopped while others have their turns
     private static final long CONNECT_NS = 30_000_000_000L;
 
     private final File folder;
@@ -51,10 +52,12 @@ final class AeronLink implements Link {
             .aeronDirectoryName(folder.getPath()).dirDeleteOnStart(true).threadingMode(ThreadingMode.INVOKER)
             .termBufferSparseFile(false).performStorageChecks(false).mtuLength(UDP_MTU).initialWindowLength(UDP_WINDOW)
             .socketRcvbufLength(2 * UDP_WINDOW).retransmitUnicastLingerNs(RETRANSMIT_AGAIN_NS)
+            .clientLivenessTimeoutNs(PAUSE_NS_MAX).publicationUnblockTimeoutNs(2 * PAUSE_NS_MAX)
+            .imageLivenessTimeoutNs(PAUSE_NS_MAX).publicationConnectionTimeoutNs(PAUSE_NS_MAX)
             .statusMessageTimeoutNs(size < LONG_MESSAGE_BYTES ? STATUS_NS : STATUS_NS_OF_LONG_MESSAGES))
             .sharedAgentInvoker();
         aeron = Aeron.connect(new Aeron.Context().aeronDirectoryName(folder.getPath()).driverAgentInvoker(driver)
-            .useConductorAgentInvoker(true).preTouchMappedMemory(true));
+            .useConductorAgentInvoker(true).preTouchMappedMemory(true).driverTimeoutMs(PAUSE_NS_MAX / 1_000_000));
         final Subscription subscription = aeron.addSubscription(channel(own), serves ? 1 : 2);
         publication = aeron.addExclusivePublication(channel(other), serves ? 2 : 1);
         final long latest = System.nanoTime() + CONNECT_NS;

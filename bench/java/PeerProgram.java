@@ -1,4 +1,7 @@
+import java.io.BufferedReader;
 import java.io.File;
+import java.io.IOException;
+import java.io.InputStreamReader;
 import java.lang.management.CompilationMXBean;
 import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
@@ -13,7 +16,8 @@ import org.agrona.concurrent.UnsafeBuffer;
 
 /**
  * A program for `bowline bench --compare`, which does for a Java product what bench/peers/peer.hpp does. Unlike that,
- * it first warms up both JVMs with the traffic that it is going to measure, also before a cold start.
+ * it first warms up both JVMs with the traffic that it is going to measure, also before a cold start. If it
+ * takes turns, it warms up only once.
  * Usage: PeerProgram aeron|jgroups serve|ping|flood OPTIONS
  */
 public final class PeerProgram implements Link.Receiver {
@@ -23,6 +27,8 @@ public final class PeerProgram implements Link.Receiver {
     private static final long STEADY_MESSAGES = 5000;
     private static final long STEADY_COMPILER_MS_MAX = 20;
     private static final long PASS_NS = 20_000_000;  // of the warm-up: short, so that whole methods are compiled
+    private static final long LEAD_NS = 1_000_000;
+    private static final long SETTLE_NS = 300_000;  // as in tools/traffic/turns.hpp
     private static final long PATIENCE_NS = 30_000_000_000L;
     private static final String AERON_TERM = "256k";
     private static final int SAMPLES_MAX = 4_000_000;
@@ -49,11 +55,16 @@ public final class PeerProgram implements Link.Receiver {
     private long floodBegan;
     private long floodNs;
 
+    // The client's sums over the floods of a sample.
+    private long sentInAll;
+    private long arrivedInAll;
+    private long floodNsInAll;
+
     private PeerProgram(PeerOptions options) {
         this.options = options;
         size = options.size();
         message = new UnsafeBuffer(ByteBuffer.allocateDirect(size));
-        samples = new int[options.serves() || options.floods() ? 0 : SAMPLES_MAX];
+        samples = new int[options.serves() || options.floods() ? 0 : SAMPLES_MAX + 1];
     }
 
     public static void main(String[] words) throws Exception {
@@ -92,11 +103,22 @@ public final class PeerProgram implements Link.Receiver {
                 pollMany(connected);
             }
         }
-        final String figures = options.floods() ? measureRate() : measureRoundTrips();
-        System.out.println("{" + figures + ",\"size\":" + size + ",\"warmed_up\":true,\"samples_max\":"
-            + Integer.getInteger("samples", 1000) + ",\"setting\":\"" + connected.setting() + "; JDK "
-            + Runtime.version().feature() + ", after a warm-up that "
-            + (isWarm ? "lasted until both compilers were idle" : "was cut short") + "\"}");
+        if (options.has("--cold-start")) {
+            startCold();
+        } else if (System.getenv("BOWLINE_BENCH_TURNS") != null) {
+            takeTurns();
+        } else {
+            measureOnce(ns -> {
+                forget();
+                return turn(0, ns);
+            }, 50);
+        }
+    }
+
+    private void print(String more) {
+        System.out.println("{" + (options.floods() ? rate() : roundTrips()) + more + ",\"size\":" + size
+            + ",\"warmed_up\":true,\"setting\":\"" + link.setting() + "; JDK " + Runtime.version().feature()
+            + ", after a warm-up that " + (isWarm ? "lasted until both compilers were idle" : "was cut short") + "\"}");
     }
 
     private static void pollMany(Link link) {
@@ -126,7 +148,8 @@ public final class PeerProgram implements Link.Receiver {
             send();
         } else if (kind == Messages.PONG && number <= asked.getAcquire()) {
             final long due = firstDue + (number - firstNumber) * interval;
-            samples[sampleCount++] = (int) Math.min(System.nanoTime() - due, Integer.MAX_VALUE);
+            samples[sampleCount] = (int) Math.min(System.nanoTime() - due, Integer.MAX_VALUE);
+            sampleCount = Math.min(sampleCount + 1, SAMPLES_MAX);
             answered.setRelease(number);
         } else if (kind == Messages.FINISH) {
             Messages.write(message, size, Messages.REPORT, number);
@@ -165,15 +188,15 @@ public final class PeerProgram implements Link.Receiver {
 
     /** One round trip at a time, and at least one. Returns how many. */
     private long pingBackToBack(long ns) {
-        sampleCount = 0;
+        final int before = sampleCount;
         interval = 0;
         final long end = System.nanoTime() + ns;
         do {
             firstDue = System.nanoTime();
             ask(Messages.PING);
             awaitAnswers(firstDue);
-        } while (firstDue < end && sampleCount < SAMPLES_MAX);
-        return sampleCount;
+        } while (firstDue < end);
+        return sampleCount - before;
     }
 
     /** Each message is sent when it is due, whether or not the earlier ones have been answered. Returns how many. */
@@ -226,11 +249,42 @@ public final class PeerProgram implements Link.Receiver {
         return serverCompilerMs + COMPILER.getTotalCompilationTime();
     }
 
+    /** Adds `ns` of traffic to the figures, after `leadNs` that do not count. Returns the number of its messages. */
+    private long turn(long leadNs, long ns) {
+        final long messages;
+        if (options.floods()) {
+            final int burst = options.number("--burst");
+            flood(leadNs, burst);
+            getReport();
+            messages = flood(ns, burst);
+            getReport();
+            sentInAll += messages;
+            arrivedInAll += floodMessages;
+            floodNsInAll += floodNs;
+        } else {
+            final int before = sampleCount;
+            pingBackToBack(leadNs);
+            sampleCount = before;
+            messages = pingBackToBack(ns);
+        }
+        for (final long end = System.nanoTime() + SETTLE_NS; System.nanoTime() < end;) {
+            link.poll();
+        }
+        return messages;
+    }
+
+    private void forget() {
+        sampleCount = 0;
+        sentInAll = 0;
+        arrivedInAll = 0;
+        floodNsInAll = 0;
+    }
+
     /**
      * `pass` runs for the ns that it is given, and returns its number of messages. Short passes are repeated until the
-     * compilers have had next to nothing to do for a while. The real one follows, and is repeated if they disturb it.
+     * compilers have had next to nothing to do for a while. Returns false if that takes too long.
      */
-    private long warmUpAndRun(LongUnaryOperator pass) {
+    private boolean warmUp(LongUnaryOperator pass) {
         final long began = System.nanoTime();
         long steadySince = began;
         long compilerMs = 0;
@@ -246,34 +300,56 @@ public final class PeerProgram implements Link.Receiver {
             }
             isSteady = now - steadySince > STEADY_NS && messages > STEADY_MESSAGES;
         }
-        final long ns = options.timeNs();
-        // At a fixed rate, a pause delays every message that is due meanwhile, so it must stay well below 1%.
-        final long compilerNsMax = ns / (options.has("--cold-start") ? 200 : 50);
-        do {
-            compilerMs = getReport();
-            messages = pass.applyAsLong(ns);
-            final long compilerNs = (getReport() - compilerMs) * 1_000_000;
-            isWarm = isSteady && compilerNs <= compilerNsMax;
-        } while (!isWarm && System.nanoTime() - began < WARM_UP_NS_MAX);
-        return messages;
+        return isSteady;
     }
 
-    private String measureRate() {
-        final int burst = options.number("--burst");
-        final long sent = warmUpAndRun(ns -> flood(ns, burst));
-        final double rate = floodMessages * 1e9 / Math.max(floodNs, 1);
-        return "\"messages\":" + floodMessages + ",\"lost\":" + (sent - floodMessages) + ",\"msgs_per_s\":"
+    private void takeTurns() throws IOException {
+        final BufferedReader input = new BufferedReader(new InputStreamReader(System.in));
+        isWarm = warmUp(ns -> {
+            final long messages = turn(LEAD_NS, ns);
+            forget();
+            return messages;
+        });
+        System.out.println("ready");
+        for (String line = input.readLine(); line != null; line = input.readLine()) {
+            final String[] words = line.split(" ");
+            if (words[0].equals("turn")) {
+                turn(Long.parseLong(words[1]) * 1000, Long.parseLong(words[2]) * 1000);
+                System.out.println("ready");
+            } else {
+                print("");
+                forget();
+            }
+        }
+    }
+
+    /** Warms up, and prints one sample. That is repeated if the compilers take more than 1 / `parts` of its time. */
+    private void measureOnce(LongUnaryOperator pass, int parts) {
+        final long began = System.nanoTime();
+        final boolean isSteady = warmUp(pass);
+        final long ns = options.timeNs();
+        do {
+            final long compilerMs = getReport();
+            pass.applyAsLong(ns);
+            isWarm = isSteady && (getReport() - compilerMs) * 1_000_000 <= ns / parts;
+        } while (!isWarm && System.nanoTime() - began < WARM_UP_NS_MAX);
+        print(",\"samples_max\":" + Integer.getInteger("samples", 1000));
+    }
+
+    private void startCold() {
+        final int rate = options.number("--rate");
+        // The messages at the rate alone would take long to make the code hot. A pause delays every message that is due
+        // meanwhile, so it must stay well below 1%.
+        measureOnce(ns -> pingBackToBack(PASS_NS / 2) + pingAtRate(ns, rate), 200);
+    }
+
+    private String rate() {
+        final double rate = arrivedInAll * 1e9 / Math.max(floodNsInAll, 1);
+        return "\"messages\":" + arrivedInAll + ",\"lost\":" + (sentInAll - arrivedInAll) + ",\"msgs_per_s\":"
             + Math.round(rate) + ",\"payload_bits_per_s\":" + Math.round(rate * size * 8);
     }
 
-    private String measureRoundTrips() {
-        if (options.has("--cold-start")) {
-            final int rate = options.number("--rate");
-            // The messages at the rate alone would take long to make the code hot.
-            warmUpAndRun(ns -> pingBackToBack(PASS_NS / 2) + pingAtRate(ns, rate));
-        } else {
-            warmUpAndRun(this::pingBackToBack);
-        }
+    private String roundTrips() {
         Arrays.sort(samples, 0, sampleCount);
         return "\"count\":" + sampleCount + ",\"lost\":0,\"rtt_ns\":{\"p50\":" + perMille(500) + ",\"p90\":"
             + perMille(900) + ",\"p99\":" + perMille(990) + ",\"p99.9\":" + perMille(999) + ",\"max\":"

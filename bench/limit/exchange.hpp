@@ -20,6 +20,12 @@ inline constexpr std::uint32_t kWordFrameBytes = kFrameHeaderBytes + kWordBytes;
 inline constexpr double kLostAfterSeconds = 0.05;  // an unanswered packet then counts as lost
 inline constexpr double kIdleAfterSeconds = 0.01;  // then the other end is taken to be away
 
+/// The time of a client, for which 0 means until it is told to stop.
+inline double seconds_of(const LimitOptions& options) {
+    constexpr double kYear = 365 * 24 * 3600.0;
+    return options.seconds > 0 ? options.seconds : kYear;
+}
+
 /// Ends a role that waits for packets, on a stop request or a timeout (0: no timeout).
 class Deadline {
 public:
@@ -47,6 +53,12 @@ inline void send_all(DpdkPort& port, Packet** packets, std::uint32_t count, std:
         }
         port.free_bulk(packets + sent, count - sent);
     }
+}
+
+/// Drops what has arrived.
+inline void discard_burst(DpdkPort& port) {
+    std::array<Packet*, kBurst> received{};
+    port.free_bulk(received.data(), port.rx_burst(received.data(), kBurst));
 }
 
 /// Repeats a control message until `is_answer(frame, bytes)` matches a reply. Returns false if none arrives within

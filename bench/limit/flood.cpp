@@ -3,6 +3,7 @@
 #include <cstdio>
 
 #include "bench/limit/exchange.hpp"
+#include "tools/traffic/turns.hpp"
 
 namespace bowline::bench {
 
@@ -21,9 +22,30 @@ void print_count(const FloodCount& seen, std::uint64_t offered, const std::strin
                 static_cast<double>(seen.bytes) * 8 / seconds, more.c_str());
 }
 
-/// Prints the remote `limit serve`'s counts for a flood of `number` packets.
-int print_answer(const LimitOptions& options, std::uint64_t number, const Clock& clock, Device& device,
-                 DpdkPort& port) {
+/// Returns how many packets the device has accepted.
+std::uint64_t send_for(double seconds, const LimitOptions& options, const Clock& clock, DpdkPort& port) {
+    const Deadline deadline(clock, seconds);
+    const std::uint32_t burst = std::clamp(options.burst, 1U, kBurstMost);
+    std::uint64_t number = 0;
+    do {
+        std::array<Packet*, kBurstMost> packets{};
+        std::uint32_t made = 0;
+        for (; made < burst && (packets[made] = port.alloc()) != nullptr; ++made) {
+            write_frame(frame_in(port, packets[made], options.size), options.size, MessageKind::flood, ++number);
+        }
+        std::uint32_t sent = 0;
+        do {
+            sent += port.tx_burst(packets.data() + sent, static_cast<std::uint16_t>(made - sent));
+        } while (sent < made && !deadline.passed(Clock::now()));
+        port.free_bulk(packets.data() + sent, made - sent);
+        number -= made - sent;
+    } while (!deadline.passed(Clock::now()));
+    return number;
+}
+
+/// Adds a flood, as the remote `limit serve` has counted it, to `total`.
+bool flood_for(double seconds, Flooded& total, const LimitOptions& options, const Clock& clock, DpdkPort& port) {
+    const std::uint64_t number = send_for(seconds, options, clock, port);
     FloodCount seen;
     const auto is_report = [&](const std::byte* frame, std::size_t bytes) {
         return bytes >= kFrameBytesMin &&
@@ -32,46 +54,46 @@ int print_answer(const LimitOptions& options, std::uint64_t number, const Clock&
     };
     if (!ask(clock, port, MessageKind::finish, number, options.wait_seconds, is_report)) {
         std::fprintf(stderr, "limit: the other end did not report its counts: is `limit serve` running there?\n");
-        return 1;
+        return false;
     }
-    if (seen.messages == 0) {
-        std::fprintf(stderr, "limit: none of %" PRIu64 " packets of %u bytes arrived\n", number, options.size);
-        return 1;
-    }
-    print_count(seen, number, device_json(device));
-    return 0;
+    total.offered += number;
+    total.seen.add(number != 0 ? seen : FloodCount());  // without a packet, the counts are of the flood before
+    return true;
+}
+
+int flood_counted(const LimitOptions& options, Device& device, DpdkPort& port) {
+    const Clock clock;
+    Flooded total;
+    const auto run = [&](tools::Turn turn) {
+        Flooded uncounted;
+        return (turn.lead_seconds == 0 || flood_for(turn.lead_seconds, uncounted, options, clock, port)) &&
+               (turn.seconds == 0 || flood_for(turn.seconds, total, options, clock, port));
+    };
+    const auto report = [&] {
+        if (total.seen.messages == 0) {
+            std::fprintf(stderr, "limit: none of %" PRIu64 " packets of %u bytes arrived\n", total.offered,
+                         options.size);
+            return false;
+        }
+        print_count(total.seen, total.offered, device_json(device));
+        total = {};
+        return true;
+    };
+    const bool done = meet(options, clock, port) &&
+                      tools::take_turns({.seconds = seconds_of(options)}, run, report, [&] { discard_burst(port); });
+    return done && take_leave(options, clock, port) ? 0 : 1;
 }
 
 }  // namespace
 
 int flood(const LimitOptions& options, Device& device, DpdkPort& port) {
-    const Clock clock;
-    if (options.counted && !meet(options, clock, port)) {
-        return 1;
-    }
-    const std::uint64_t begin = Clock::now();
-    const Deadline deadline(clock, options.seconds);
-    const std::uint32_t burst = std::clamp(options.burst, 1U, kBurstMost);
-    std::uint64_t number = 0;
-    std::uint64_t now = begin;
-    for (; !deadline.passed(now); now = Clock::now()) {
-        std::array<Packet*, kBurstMost> packets{};
-        std::uint32_t made = 0;
-        for (; made < burst && (packets[made] = port.alloc()) != nullptr; ++made) {
-            write_frame(frame_in(port, packets[made], options.size), options.size, MessageKind::flood, ++number);
-        }
-        std::uint32_t sent = 0;
-        while (sent < made && !deadline.passed(Clock::now())) {
-            sent += port.tx_burst(packets.data() + sent, static_cast<std::uint16_t>(made - sent));
-        }
-        port.free_bulk(packets.data() + sent, made - sent);
-        number -= made - sent;
-    }
     if (options.counted) {
-        const int code = print_answer(options, number, clock, device, port);
-        return code == 0 && !take_leave(options, clock, port) ? 1 : code;
+        return flood_counted(options, device, port);
     }
-    const double seconds = clock.seconds(now - begin);
+    const Clock clock;
+    const std::uint64_t begin = Clock::now();
+    const std::uint64_t number = send_for(options.seconds, options, clock, port);
+    const double seconds = clock.seconds(Clock::now() - begin);
     std::printf("{\"sent\":%" PRIu64 ",\"size\":%u,\"seconds\":%.3f,\"packets_per_s\":%.0f}\n", number, options.size,
                 seconds, static_cast<double>(number) / seconds);
     return 0;

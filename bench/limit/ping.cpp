@@ -6,6 +6,7 @@
 #include "bench/limit/exchange.hpp"
 #include "bench/limit/schedule.hpp"
 #include "dataplane/histogram.hpp"
+#include "tools/traffic/turns.hpp"
 #include "tools/traffic/working_set.hpp"
 
 namespace bowline::bench {
@@ -111,37 +112,48 @@ int ping(const LimitOptions& options, Device& device, DpdkPort& port) {
     }
     std::uint64_t number = run_first_laps(options, clock, port);
     const std::uint64_t lost_after = clock.ticks(kLostAfterSeconds);
-    const std::uint64_t warm_up = clock.ticks(std::min(0.2, options.seconds / 10));
-    const std::uint64_t begin = Clock::now();
-    const Deadline deadline(clock, options.seconds);
-    Schedule schedule(clock, options.rate, begin);
     std::uint64_t lost = 0;
-    // Waiting for one lost packet can use up a short run.
-    const auto needs_another = [&] { return rtt.count() == 0 && lost < 10 && stop_requested == 0; };
-    for (std::uint64_t now = begin; !deadline.passed(now) || needs_another();) {
-        const std::uint64_t start = schedule.next([&] {
-            poll_for(port, number, now);
-            return stop_requested == 0;
-        });
-        if (!round_trip(port, options.size, ++number, lost_after, now)) {
-            ++lost;
-            schedule.restart(now);
-        } else if (now - begin >= warm_up) {
-            rtt.record(now - start);
+    const auto run = [&](tools::Turn turn) {
+        std::uint64_t now = 0;
+        for (const Deadline lead(clock, turn.lead_seconds); turn.lead_seconds > 0 && !lead.passed(now);) {
+            round_trip(port, options.size, ++number, lost_after, now);
         }
-        working_set.walk();
-    }
-    if (rtt.count() == 0) {
-        std::fprintf(stderr, "limit: no round trip of %u bytes was measured: %" PRIu64 " packets were lost\n",
-                     options.size, lost);
-        return 1;
-    }
-    const auto ns = [&](std::uint64_t ticks) { return clock.seconds(ticks) * 1e9; };
-    std::printf("{\"count\":%" PRIu64 ",\"size\":%u,\"lost\":%" PRIu64
-                ",\"rtt_ns\":{\"p50\":%.0f,\"p90\":%.0f,\"p99\":%.0f,\"p99.9\":%.0f,\"max\":%.0f}%s}\n",
-                rtt.count(), options.size, lost, ns(rtt.percentile(50)), ns(rtt.percentile(90)), ns(rtt.percentile(99)),
-                ns(rtt.percentile(99.9)), ns(rtt.max()), device_json(device).c_str());
-    return take_leave(options, clock, port) ? 0 : 1;
+        const Deadline deadline(clock, turn.seconds);
+        Schedule schedule(clock, options.rate, Clock::now());
+        // Waiting for one lost packet can use up a short run.
+        const auto needs_another = [&] { return rtt.count() == 0 && lost < 10 && stop_requested == 0; };
+        while (turn.seconds > 0 && (!deadline.passed(now) || needs_another())) {
+            const std::uint64_t start = schedule.next([&] {
+                poll_for(port, number, now);
+                return stop_requested == 0;
+            });
+            if (round_trip(port, options.size, ++number, lost_after, now)) {
+                rtt.record(now - start);
+            } else {
+                ++lost;
+                schedule.restart(now);
+            }
+            working_set.walk();
+        }
+        return true;
+    };
+    const auto report = [&] {
+        if (rtt.count() == 0) {
+            std::fprintf(stderr, "limit: no round trip of %u bytes was measured: %" PRIu64 " packets were lost\n",
+                         options.size, lost);
+            return false;
+        }
+        const auto ns = [&](std::uint64_t ticks) { return clock.seconds(ticks) * 1e9; };
+        std::printf("{\"count\":%" PRIu64 ",\"size\":%u,\"lost\":%" PRIu64
+                    ",\"rtt_ns\":{\"p50\":%.0f,\"p90\":%.0f,\"p99\":%.0f,\"p99.9\":%.0f,\"max\":%.0f}%s}\n",
+                    rtt.count(), options.size, lost, ns(rtt.percentile(50)), ns(rtt.percentile(90)),
+                    ns(rtt.percentile(99)), ns(rtt.percentile(99.9)), ns(rtt.max()), device_json(device).c_str());
+        rtt = {};
+        lost = 0;
+        return true;
+    };
+    const bool done = tools::take_turns(pings_for(seconds_of(options)), run, report, [&] { discard_burst(port); });
+    return done && take_leave(options, clock, port) ? 0 : 1;
 }
 
 /// Echoes each ping in its receive buffer, reading and rewriting every byte.

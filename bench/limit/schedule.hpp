@@ -1,10 +1,18 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 #include "bench/limit/clock.hpp"
+#include "tools/traffic/turns.hpp"
 
 namespace bowline::bench {
+
+/// A run of pings that takes no turns: its first tenth, up to 0.2 s, is not counted.
+inline tools::Turn pings_for(double seconds) {
+    const double lead = std::min(0.2, seconds / 10);
+    return {lead, seconds - lead};
+}
 
 /// Schedules pings back to back or at a fixed rate. At a fixed rate, latency counts from the scheduled time, so a late
 /// reply is charged to every ping it delays.

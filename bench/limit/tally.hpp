@@ -16,6 +16,18 @@ struct FloodCount {
     std::uint64_t messages = 0;
     std::uint64_t bytes = 0;
     std::uint64_t elapsed_ns = 0;  ///< first message to last
+
+    void add(const FloodCount& more) {
+        messages += more.messages;
+        bytes += more.bytes;
+        elapsed_ns += more.elapsed_ns;
+    }
+};
+
+/// The sender's sum over several floods.
+struct Flooded {
+    std::uint64_t offered = 0;
+    FloodCount seen;
 };
 
 /// Counts a flood. Message numbers only increase, so a lower one starts a new flood.

@@ -7,6 +7,7 @@
 #include "bench/limit/exchange.hpp"
 #include "bench/tick_to_trade/exchange.hpp"
 #include "bench/tick_to_trade/feed_sender.hpp"
+#include "tools/traffic/turns.hpp"
 
 namespace bowline::bench {
 
@@ -38,13 +39,24 @@ int send_ticks(const LimitOptions& options, Device& device, DpdkPort& port) {
         receive_payloads(port, on_order);
         return stop_requested == 0;
     };
-    const ExchangeReport report = Exchange(plan, sender, poll).run();
-    if (const std::string failure = report.failure_or_loss(); !failure.empty()) {
-        std::fprintf(stderr, "limit: %s\n", failure.c_str());
-        return 1;
-    }
-    std::printf("{%s%s}\n", report.json_fields().c_str(), device_json(device).c_str());
-    return 0;
+    Exchange exchange(plan, sender, poll);
+    const auto is_well = [&] {
+        const std::string failure = exchange.counts().failure_or_loss();
+        if (!failure.empty()) {
+            std::fprintf(stderr, "limit: %s\n", failure.c_str());
+        }
+        return failure.empty();
+    };
+    const auto run = [&](tools::Turn turn) {
+        exchange.run(TradingTurn::of(turn.lead_seconds, turn.seconds));
+        return is_well();
+    };
+    const auto report = [&] {
+        std::printf("{%s%s}\n", exchange.take_report().json_fields().c_str(), device_json(device).c_str());
+        return true;
+    };
+    exchange.warm_up();
+    return tools::take_turns({.seconds = seconds_of(options)}, run, report, [&] { discard_burst(port); }) ? 0 : 1;
 }
 
 int send_orders(const LimitOptions& options, DpdkPort& port) {

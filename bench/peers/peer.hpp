@@ -6,6 +6,7 @@
 #include <csignal>
 #include <cstdio>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "bench/limit/clock.hpp"
@@ -15,6 +16,7 @@
 #include "bench/limit/tally.hpp"
 #include "bench/peers/options.hpp"
 #include "dataplane/histogram.hpp"
+#include "tools/traffic/turns.hpp"
 #include "tools/traffic/working_set.hpp"
 
 // Logic common to all peer programs. Each supplies a transport:
@@ -80,41 +82,19 @@ public:
 
     int ping() {
         tools::WorkingSet working_set(options_.working_set);
-        dataplane::Histogram<10> rtt;
         if (!meet()) {
             return complain("no answer");
         }
-        std::uint64_t number = options_.rate > 0 ? run_first_pings() : 0;
-        const std::uint64_t begin = Clock::now();
-        const std::uint64_t end = begin + clock_.ticks(options_.seconds);
-        const std::uint64_t warm_up = begin + clock_.ticks(std::min(0.2, options_.seconds / 10));
-        Schedule schedule(clock_, options_.rate, begin);
-        std::uint64_t lost = 0;
-        for (std::uint64_t start = begin; start < end && peer_stopped == 0;) {
-            start = schedule.next([&] {
-                poll_for(number);
-                return peer_stopped == 0;
-            });
-            const bool answered = round_trip(++number);
-            const std::uint64_t now = Clock::now_after_reading();
-            if (!answered) {
-                ++lost;
-                schedule.restart(now);
-            } else if (now >= warm_up) {
-                rtt.record(now - start);
-            }
-            working_set.walk();
+        if (options_.rate > 0) {  // rare pings would otherwise each be the first to touch their buffers
+            lead_pings(kFirstPingsSecondsMost, kFirstPings);
         }
-        if (rtt.count() == 0) {
-            return complain("no round trip was measured");
-        }
-        const auto ns = [&](std::uint64_t ticks) { return clock_.seconds(ticks) * 1e9; };
-        std::printf("{\"count\":%" PRIu64 ",\"size\":%u,\"lost\":%" PRIu64
-                    ",\"rtt_ns\":{\"p50\":%.0f,\"p90\":%.0f,\"p99\":%.0f,\"p99.9\":%.0f,\"max\":%.0f},"
-                    "\"setting\":\"%s\"}\n",
-                    rtt.count(), options_.size, lost, ns(rtt.percentile(50)), ns(rtt.percentile(90)),
-                    ns(rtt.percentile(99)), ns(rtt.percentile(99.9)), ns(rtt.max()), transport_.setting().c_str());
-        return take_leave();
+        const auto run = [&](tools::Turn turn) {
+            lead_pings(turn.lead_seconds, ~std::uint64_t{0});
+            time_pings(turn.seconds, working_set);
+            return true;
+        };
+        const auto report = [this] { return report_pings(); };
+        return tools::take_turns(pings_for(options_.seconds), run, report, [this] { poll_for(0); }) ? take_leave() : 1;
     }
 
     int ping_from_cold_start() {
@@ -142,43 +122,20 @@ public:
         if (!meet()) {
             return complain("no answer");
         }
-        const std::uint64_t end = Clock::now() + clock_.ticks(options_.seconds);
-        std::uint64_t sent = 0;
-        bool written = false;  // a refused message is retried unchanged
-        while (Clock::now() < end && peer_stopped == 0) {
-            for (unsigned i = 0; i < options_.burst; ++i) {
-                if (!written) {
-                    write_message(message_.data(), options_.size, MessageKind::flood, sent + 1);
-                }
-                written = !transport_.send(message_.data(), options_.size);
-                if (written) {
-                    break;
-                }
-                ++sent;
-            }
-            transport_.progress();
-            transport_.receive([](const std::byte*, std::uint32_t) {});
-        }
-        FloodCount seen;
-        const auto is_report = [&](const std::byte* message, std::uint32_t bytes) {
-            return read_report(message, bytes, sent, seen);
+        Flooded total;
+        const auto run = [&](tools::Turn turn) {
+            Flooded uncounted;
+            return flood_for(turn.lead_seconds, uncounted) && flood_for(turn.seconds, total);
         };
-        write_message(message_.data(), kWordBytes, MessageKind::finish, sent);
-        if (!ask(kWordBytes, options_.wait_seconds, 0.1, is_report) || seen.messages == 0) {
-            return complain("the other end did not report its counts");
-        }
-        const double seconds = std::max(static_cast<double>(seen.elapsed_ns) * 1e-9, 1e-9);
-        std::printf("{\"messages\":%" PRIu64 ",\"size\":%u,\"lost\":%" PRIu64
-                    ",\"seconds\":%.3f,\"msgs_per_s\":%.0f,\"payload_bits_per_s\":%.0f,\"setting\":\"%s\"}\n",
-                    seen.messages, options_.size, sent - std::min(sent, seen.messages), seconds,
-                    static_cast<double>(seen.messages) / seconds, static_cast<double>(seen.bytes) * 8 / seconds,
-                    transport_.setting().c_str());
-        return take_leave();
+        const auto report = [&] { return report_flood(std::exchange(total, {})); };
+        return tools::take_turns({.seconds = options_.seconds}, run, report, [this] { poll_for(0); }) ? take_leave()
+                                                                                                      : 1;
     }
 
 private:
     static constexpr double kLingerSeconds = 0.05;  // in case the reply is lost and `leave` is repeated
     static constexpr double kLostAfterSeconds = 1.0;
+    static constexpr double kFinishAgainSeconds = 0.02;  // a flood may leave no room for it in a socket
     static constexpr std::uint64_t kFirstPings = 4096;
     static constexpr double kFirstPingsSecondsMost = 0.1;
 
@@ -228,15 +185,97 @@ private:
         });
     }
 
-    /// Pings back to back for a while, as `bowline ping` does. Rare pings would otherwise each be the first to touch
-    /// their buffers. Returns the number of the last.
-    std::uint64_t run_first_pings() {
-        const std::uint64_t end = Clock::now() + clock_.ticks(kFirstPingsSecondsMost);
-        std::uint64_t number = 0;
-        while (number < kFirstPings && Clock::now() < end) {
-            round_trip(++number);
+    /// Pings back to back, untimed, as `bowline ping` does.
+    void lead_pings(double seconds, std::uint64_t count) {
+        const std::uint64_t end = Clock::now() + clock_.ticks(seconds);
+        for (bool goes_on = seconds > 0; goes_on; goes_on = --count != 0 && Clock::now() < end && peer_stopped == 0) {
+            round_trip(++pings_);
         }
-        return number;
+    }
+
+    void time_pings(double seconds, tools::WorkingSet& working_set) {
+        const std::uint64_t begin = Clock::now();
+        const std::uint64_t end = begin + clock_.ticks(seconds);
+        Schedule schedule(clock_, options_.rate, begin);
+        for (std::uint64_t start = begin; start < end && peer_stopped == 0;) {
+            start = schedule.next([&] {
+                poll_for(pings_);
+                return peer_stopped == 0;
+            });
+            const bool answered = round_trip(++pings_);
+            const std::uint64_t now = Clock::now_after_reading();
+            if (answered) {
+                rtt_.record(now - start);
+            } else {
+                ++lost_;
+                schedule.restart(now);
+            }
+            working_set.walk();
+        }
+    }
+
+    bool report_pings() {
+        if (rtt_.count() == 0) {
+            complain("no round trip was measured");
+            return false;
+        }
+        const auto ns = [&](double percent) { return clock_.seconds(rtt_.percentile(percent)) * 1e9; };
+        std::printf("{\"count\":%" PRIu64 ",\"size\":%u,\"lost\":%" PRIu64
+                    ",\"rtt_ns\":{\"p50\":%.0f,\"p90\":%.0f,\"p99\":%.0f,\"p99.9\":%.0f,\"max\":%.0f},"
+                    "\"setting\":\"%s\"}\n",
+                    rtt_.count(), options_.size, lost_, ns(50), ns(90), ns(99), ns(99.9),
+                    clock_.seconds(rtt_.max()) * 1e9, transport_.setting().c_str());
+        rtt_ = {};
+        lost_ = 0;
+        return true;
+    }
+
+    /// Adds a flood, as the server has counted it, to `total`. Does nothing if `seconds` is 0.
+    bool flood_for(double seconds, Flooded& total) {
+        const std::uint64_t end = Clock::now() + clock_.ticks(seconds);
+        std::uint64_t sent = 0;
+        bool written = false;  // a refused message is retried unchanged
+        for (bool goes_on = seconds > 0; goes_on; goes_on = Clock::now() < end && peer_stopped == 0) {
+            for (unsigned i = 0; i < options_.burst; ++i) {
+                if (!written) {
+                    write_message(message_.data(), options_.size, MessageKind::flood, sent + 1);
+                }
+                written = !transport_.send(message_.data(), options_.size);
+                if (written) {
+                    break;
+                }
+                ++sent;
+            }
+            transport_.progress();
+            transport_.receive([](const std::byte*, std::uint32_t) {});
+        }
+        FloodCount seen;
+        const auto is_report = [&](const std::byte* message, std::uint32_t bytes) {
+            return read_report(message, bytes, sent, seen);
+        };
+        write_message(message_.data(), kWordBytes, MessageKind::finish, sent);
+        if (sent != 0 && !ask(kWordBytes, options_.wait_seconds, kFinishAgainSeconds, is_report)) {
+            complain("the other end did not report its counts");
+            return false;
+        }
+        total.offered += sent;
+        total.seen.add(seen);
+        return true;
+    }
+
+    bool report_flood(const Flooded& total) {
+        const FloodCount& seen = total.seen;
+        if (seen.messages == 0) {
+            complain("no message has arrived");
+            return false;
+        }
+        const double seconds = std::max(static_cast<double>(seen.elapsed_ns) * 1e-9, 1e-9);
+        std::printf("{\"messages\":%" PRIu64 ",\"size\":%u,\"lost\":%" PRIu64
+                    ",\"seconds\":%.3f,\"msgs_per_s\":%.0f,\"payload_bits_per_s\":%.0f,\"setting\":\"%s\"}\n",
+                    seen.messages, options_.size, total.offered - std::min(total.offered, seen.messages), seconds,
+                    static_cast<double>(seen.messages) / seconds, static_cast<double>(seen.bytes) * 8 / seconds,
+                    transport_.setting().c_str());
+        return true;
     }
 
     /// Polls once, and returns whether the reply to ping `number` has come. Out of line, so that waiting for a ping's
@@ -291,6 +330,9 @@ private:
     Clock clock_;
     std::uint64_t lost_after_ = clock_.ticks(kLostAfterSeconds);
     std::vector<std::byte> message_;
+    dataplane::Histogram<10> rtt_;
+    std::uint64_t pings_ = 0;
+    std::uint64_t lost_ = 0;
     std::uint64_t next_pong_ = 0;  ///< the server owes replies from this number up to, but not including, `pongs_end_`
     std::uint64_t pongs_end_ = 0;
     std::uint32_t pong_bytes_ = 0;

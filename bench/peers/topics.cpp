@@ -1,5 +1,5 @@
 // Bowline's topics, measured as `bowline ping` and `bowline flood` measure a stream to one peer. --provider is the
-// device. The client takes each way in turn, several times, so that drift affects them alike.
+// device. In each turn the client takes every way, so that drift affects them alike.
 #include <algorithm>
 #include <array>
 #include <cinttypes>
@@ -21,6 +21,7 @@
 #include "dataplane/histogram.hpp"
 #include "protocol/wire/bytes.hpp"
 #include "tools/traffic/flood_frames.hpp"
+#include "tools/traffic/turns.hpp"
 
 namespace bowline::bench {
 namespace {
@@ -158,13 +159,19 @@ public:
             poll(latest);
         }
         ask(Word::of(Word::Kind::ping, Way::one_stopped, 0));  // the last that the third node reads
-        const std::uint64_t slice = clock_.ticks(options_.seconds / kRounds);
-        for (std::size_t turn = 0; turn < kRounds * results_.size(); ++turn) {
-            const auto way = static_cast<Way>(turn % results_.size());
-            Figures& figures = results_[turn % results_.size()];
-            floods_ ? flood(way, slice, figures) : ping(way, slice, figures);
-        }
-        print();
+        const auto run = [this](tools::Turn turn) {
+            for (std::size_t way = 0; way < results_.size(); ++way) {
+                measure(static_cast<Way>(way), turn.lead_seconds, uncounted_);
+                measure(static_cast<Way>(way), turn.seconds, results_[way]);
+            }
+            return true;
+        };
+        const auto report = [this] {
+            print();
+            results_ = std::vector<Figures>(results_.size());
+            return true;
+        };
+        tools::take_turns({.seconds = options_.seconds}, run, report, [this] { poll_once(); });
         end_.engine.stop([](const Message& /*message*/) {}, {});
     }
 
@@ -174,7 +181,6 @@ private:
         std::uint64_t messages = 0;
         std::uint64_t ticks = 0;
     };
-    static constexpr std::size_t kRounds = 5;
     static constexpr double kPatienceSeconds = 30;
     static constexpr unsigned kSendsPerTurn = 256;
 
@@ -202,6 +208,12 @@ private:
             is_sent = is_sent || end_.send(Word::way(word), word);
         }
         return *answer_;
+    }
+
+    void measure(Way way, double seconds, Figures& figures) {
+        if (seconds > 0) {
+            floods_ ? flood(way, clock_.ticks(seconds), figures) : ping(way, clock_.ticks(seconds), figures);
+        }
     }
 
     void ping(Way way, std::uint64_t ticks, Figures& figures) {
@@ -256,6 +268,7 @@ private:
     Clock clock_;
     End end_;
     std::vector<Figures> results_;
+    Figures uncounted_;
     std::optional<std::uint64_t> answer_;
 };
 

@@ -12,6 +12,7 @@
 #include "bench/tick_to_trade/trader_config.hpp"
 #include "bowline/engine.hpp"
 #include "tools/process/temporary_folder.hpp"
+#include "tools/traffic/turns.hpp"
 
 namespace bowline::bench {
 namespace {
@@ -47,11 +48,26 @@ Result<void> be_exchange(const PeerOptions& options) {
         std::optional<TradingPlan> plan;
         engine->poll([&](const Message& message) { plan = read_tagged<TradingPlan>(message.bytes()); });
         if (plan) {
-            play_exchange(*engine, *plan, is_stopped);
+            play_exchange(*engine, *plan, is_stopped, AfterPlan::take_turns);
         }
     }
     engine->stop([](const Message& /*message*/) {}, {});
     return {};
+}
+
+/// A failure shows in the trader's report.
+void trade_in_turns(const TradeTurn& trade, const PeerOptions& options) {
+    const auto run = [&](tools::Turn turn) {
+        const Result<ExchangeReport> counts = trade(TradingTurn::of(turn.lead_seconds, turn.seconds));
+        return counts && counts->failure_or_loss().empty();
+    };
+    const auto report = [&] {
+        const Result<ExchangeReport> times = trade({.reports = 1});
+        return times && std::printf("{%s,\"setting\":\"%s\"}\n", times->json_fields().c_str(),
+                                    options.desk.empty() ? "plain" : "desk") > 0;
+    };
+    // A turn without ticks polls, and is not noticed otherwise.
+    tools::take_turns({.seconds = options.seconds}, run, report, [&] { static_cast<void>(trade({})); });
 }
 
 Result<void> be_trader(const PeerOptions& options) {
@@ -65,7 +81,12 @@ Result<void> be_trader(const PeerOptions& options) {
     }
     const Config config = trader_config(config_of(options), plan.setup, journal.path());
     Result<Engine> engine = start(config);
-    const Result<TraderReport> report = engine ? run_trader(*engine, config, plan, is_stopped) : engine.error();
+    const auto more = [&](const TradeTurn& trade) {
+        if (tools::is_asked_for_turns()) {
+            trade_in_turns(trade, options);
+        }
+    };
+    const Result<TraderReport> report = engine ? run_trader(*engine, config, plan, is_stopped, more) : engine.error();
     if (!report) {
         return report.error();
     }

@@ -23,19 +23,46 @@ class Exchange {
 public:
     Exchange(const TradingPlan& plan, Sender& sender, Poll poll) : plan_(plan), sender_(sender), poll_(poll) {}
 
+    /// The whole plan.
     ExchangeReport run() {
         warm_up();
-        const std::uint64_t end = after(plan_.time_ns);
-        while (is_running() && (clock_.ticks() < end || times_.count() == 0)) {
+        run({.time_ns = std::max<std::int64_t>(plan_.time_ns, 1)});
+        return take_report();
+    }
+
+    /// Goes twice round the device's rings, since the first use of each buffer is a page fault, and starts all feeds.
+    void warm_up() {
+        trade();  // may have to wait for a switch to learn the group
+        const std::uint64_t latest = after(std::min(plan_.time_ns, kWarmUpNsMax / 10) * 10);
+        while (is_running() && report_.orders < kWarmUpOrders && clock_.ticks() < latest) {
             trade();
         }
-        report_.timed = times_.count();
-        report_.p50_ns = times_.percentile(50);
-        report_.p90_ns = times_.percentile(90);
-        report_.p99_ns = times_.percentile(99);
-        report_.p999_ns = times_.percentile(99.9);
-        report_.max_ns = times_.max();
-        return report_;
+        while (is_running() && is_desk() && other_ticks_ < kOtherFeeds) {
+            trade();
+        }
+    }
+
+    void run(const TradingTurn& turn) {
+        trade_for(turn.lead_ns);
+        is_timed_ = true;
+        trade_for(turn.time_ns);
+        is_timed_ = false;
+    }
+
+    /// Without times.
+    [[nodiscard]] const ExchangeReport& counts() const { return report_; }
+
+    /// The counts since the start, and the times since the last call.
+    ExchangeReport take_report() {
+        ExchangeReport report = report_;
+        report.timed = times_.count();
+        report.p50_ns = times_.percentile(50);
+        report.p90_ns = times_.percentile(90);
+        report.p99_ns = times_.percentile(99);
+        report.p999_ns = times_.percentile(99.9);
+        report.max_ns = times_.max();
+        times_ = {};
+        return report;
     }
 
 private:
@@ -53,17 +80,12 @@ private:
         return clock_.ticks() + clock_.to_ticks(static_cast<double>(std::max<std::int64_t>(ns, 0)));
     }
 
-    /// Goes twice round the device's rings, since the first use of each buffer is a page fault, and starts all feeds.
-    void warm_up() {
-        trade();  // may have to wait for a switch to learn the group
-        const std::uint64_t latest = after(std::min(plan_.time_ns, kWarmUpNsMax / 10) * 10);
-        while (is_running() && report_.orders < kWarmUpOrders && clock_.ticks() < latest) {
+    /// At least one tick, unless `ns` is 0.
+    void trade_for(std::int64_t ns) {
+        const std::uint64_t end = after(ns);
+        for (bool goes_on = ns > 0; goes_on && is_running(); goes_on = clock_.ticks() < end) {
             trade();
         }
-        while (is_running() && is_desk() && other_ticks_ < kOtherFeeds) {
-            trade();
-        }
-        is_warm_ = true;
     }
 
     /// Returns when the latest tick has its order. Like a real exchange, it follows a lost tick with the next one.
@@ -131,7 +153,7 @@ private:
             report_.end = End::wrong_order;
             return;
         }
-        if (is_warm_) {
+        if (is_timed_) {
             const std::uint64_t sent_at = sent_at_[sent_at_.size() - 1 - (report_.ticks - number)];
             times_.record(clock_.to_ns(os::CycleClock::elapsed(sent_at, now)));
         }
@@ -152,7 +174,7 @@ private:
     std::uint64_t other_tick_at_ = 0;
     std::minstd_rand random_;  ///< with its default seed, so that all contestants get the same pauses
     std::uniform_int_distribution<std::int64_t> pause_ns_{5'000, 15'000};
-    bool is_warm_ = false;
+    bool is_timed_ = false;
 };
 
 }  // namespace bowline::bench

@@ -1,7 +1,7 @@
 #pragma once
 
-// What a trader asks of the exchange, and what the exchange answers at the end. Both travel as they lie in memory, so
-// a change of either needs a new tag.
+// What a trader asks of the exchange, and what the exchange answers. These travel as they lie in memory, so
+// a change of one needs a new tag.
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -20,6 +20,19 @@ struct TradingPlan {
     std::int64_t time_ns = 0;
     std::int64_t first_wait_ns = 0;  ///< for the first order
     std::int64_t wait_ns = 0;        ///< for each later one
+};
+
+/// More ticks after those of the plan. The answer is an ExchangeReport, which has times only if `reports`.
+struct TradingTurn {
+    std::uint64_t tag = 0x3130'6E72'7574'7432;
+    std::int64_t lead_ns = 0;  ///< not timed
+    std::int64_t time_ns = 0;
+    std::uint64_t reports = 0;  ///< 1: the times since the last such report
+
+    static TradingTurn of(double lead_seconds, double seconds) {
+        return {.lead_ns = static_cast<std::int64_t>(lead_seconds * 1e9),
+                .time_ns = static_cast<std::int64_t>(seconds * 1e9)};
+    }
 };
 
 struct ExchangeReport {
@@ -45,7 +58,7 @@ struct ExchangeReport {
     [[nodiscard]] std::string json_fields() const;
 };
 
-/// Nullopt unless the message is a `Record`: a TradingPlan or an ExchangeReport.
+/// Nullopt unless the message is a `Record`: a TradingPlan, a TradingTurn or an ExchangeReport.
 template <typename Record>
 std::optional<Record> read_tagged(std::span<const std::byte> message) {
     static_assert(std::has_unique_object_representations_v<Record>);

@@ -22,13 +22,12 @@ public:
     Trader(Engine& engine, const TradingPlan& plan, bool (*is_stopped)())
         : engine_(engine), exchange_(engine.peers().at(0)), plan_(plan), is_stopped_(is_stopped) {}
 
-    Result<TraderReport> run() {
+    Result<TraderReport> run(const std::function<void(const TradeTurn&)>& more) {
         if (const Result<Subscription> feeds = engine_.subscribe(kFeedTopics, {.from = From::first}); !feeds) {
             return feeds.error();
         }
-        poll_until([this] { return exchange_.status().up && exchange_.send(std::as_bytes(std::span(&plan_, 1))); });
-        poll_until([this] { return has_report_; });
-        while (fault_ == nullptr && engine_.poll(*this) != 0) {  // the report may have overtaken other feeds
+        if (ask(plan_) && report_.exchange.failure().empty() && more) {
+            more([this](const TradingTurn& turn) { return this->ask(turn); });
         }
         if (fault_ != nullptr) {
             return Error{Error::Kind::system, fault_};
@@ -68,6 +67,16 @@ public:
     }
 
 private:
+    template <typename Record>
+    Result<ExchangeReport> ask(const Record& record) {
+        has_report_ = false;
+        poll_until([&] { return exchange_.status().up && exchange_.send(std::as_bytes(std::span(&record, 1))); });
+        poll_until([this] { return has_report_; });
+        while (fault_ == nullptr && engine_.poll(*this) != 0) {  // the report may have overtaken other feeds
+        }
+        return fault_ == nullptr ? Result<ExchangeReport>(report_.exchange) : Error{Error::Kind::system, fault_};
+    }
+
     void on_other(const Message& message) {
         if (const auto report = read_tagged<ExchangeReport>(message.bytes())) {
             report_.exchange = *report;
@@ -124,8 +133,9 @@ std::uint64_t messages_stored(const std::string& journal) {
 
 }  // namespace
 
-Result<TraderReport> run_trader(Engine& engine, const Config& config, const TradingPlan& plan, bool (*is_stopped)()) {
-    Result<TraderReport> report = Trader(engine, plan, is_stopped).run();
+Result<TraderReport> run_trader(Engine& engine, const Config& config, const TradingPlan& plan, bool (*is_stopped)(),
+                                const std::function<void(const TradeTurn&)>& more) {
+    Result<TraderReport> report = Trader(engine, plan, is_stopped).run(more);
     if (!report) {
         return report;
     }

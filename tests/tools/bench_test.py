@@ -4,9 +4,11 @@ two hosts, which are network namespaces here, it measures through the device tha
 Usage: bench_test.py BOWLINE
 """
 
+import contextlib
 import glob
 import json
 import os
+import pathlib
 import shutil
 import signal
 import socket
@@ -15,9 +17,10 @@ import sys
 import tempfile
 import time
 import unittest
+from typing import Callable
 
 BOWLINE = ""
-NAMESPACES = "/run/netns/bowline-bench-*"
+NAMESPACES = "/run/netns/bowline-bench*"
 MUST_HAVE_ALL = os.environ.get("CI") == "true" or os.environ.get("BOWLINE_REQUIRE_ALL") == "1"
 
 
@@ -69,17 +72,8 @@ class BenchTest(unittest.TestCase):
                 finally:
                     client.kill()
 
-    def leave_a_namespace_of_the_dead(self):
-        """Mimics a benchmark run that is killed."""
-        gone = subprocess.Popen(["true"])
-        gone.wait()
-        name = f"bowline-bench-{gone.pid}-a"
-        if os.geteuid() == 0 and subprocess.run(["ip", "netns", "add", name], check=False).returncode == 0:
-            self.addCleanup(subprocess.run, ["ip", "netns", "delete", name], stderr=subprocess.DEVNULL, check=False)
-
     def test_a_report_of_one_pair(self):
         of_the_living = glob.glob(NAMESPACES)
-        self.leave_a_namespace_of_the_dead()
         with tempfile.TemporaryDirectory() as folder:
             scratch = os.path.join(folder, "scratch")
             os.mkdir(scratch)
@@ -97,6 +91,7 @@ class BenchTest(unittest.TestCase):
             self.assertIn(result["name"], done.stdout)
 
     def check(self, report, printed):
+        self.assertTrue(report["complete"])
         self.assertTrue(report["machine"]["cpu"])
         self.assertTrue(report["build"]["compiler"])
         self.assertIn("pairs discarded", printed)
@@ -185,6 +180,7 @@ class TickToTradeTest(unittest.TestCase):
                          ["memif tick to trade 64 B", "virtio tick to trade 64 B"])
         for result in results:
             self.assertIn(result["name"], page)
+            self.assertEqual(result["pairs"][0]["engine"]["node"]["feeds"], 1)
             for sample in (result["pairs"][0]["raw"], result["pairs"][0]["engine"]):
                 self.assertEqual(sample["orders"], sample["datagrams"])
                 self.assertTrue(0 < sample["rtt_ns"]["p50"] <= sample["rtt_ns"]["p99.9"])
@@ -212,6 +208,7 @@ class JournalTest(unittest.TestCase):
             self.assertGreater(case["ratio"]["median"], 0, case)
             self.assertIn(case["name"], page)
             self.assertIn(case["name"], done.stdout)
+        self.assertIn("journal rate 1KiB", done.stderr, "it shows its progress")
 
     def test_only_durable_messages(self):
         with tempfile.TemporaryDirectory() as output:
@@ -221,7 +218,8 @@ class JournalTest(unittest.TestCase):
         self.assertIsNone(report["journal"])
         cases = {case["name"]: case for case in report["durable"]["cases"]}
         for name in ("round trip with journals, p50", "commit in memory, p99", "commit in memory, rate",
-                     "synced commit, p50 beside the disk"):
+                     "synced commit, p50 beside the disk",
+                     *(["commit in memory on udp, p50"] if shutil.which("etcd") else [])):
             self.assertIn(name, cases, report["warnings"])
             self.assertGreater(cases[name]["ratio"]["median"], 0)
             self.assertIn(name, page)
@@ -286,16 +284,76 @@ class HarnessTest(unittest.TestCase):
         self.assertIn("--rate", done.stderr)
 
 
+def write_script(path: str, text: str) -> str:
+    with open(path, "w", encoding="utf-8") as file:
+        file.write(f"#!/bin/sh\n{text}\n")
+    os.chmod(path, 0o755)
+    return path
+
+
+def processes_that_name(folder: str) -> list[str]:
+    found = []
+    for path in glob.glob("/proc/[0-9]*/cmdline"):
+        with contextlib.suppress(OSError), open(path, encoding="utf-8", errors="replace") as file:
+            found += [line for line in [file.read()] if folder in line]
+    return found
+
+
 class SideBySideTest(unittest.TestCase):
+    def wait_until(self, holds: Callable[[], object], what: str) -> None:
+        latest = time.monotonic() + 40
+        while not holds():
+            self.assertLess(time.monotonic(), latest, what)
+            time.sleep(0.02)
+
+    def interrupt(self, folder: str, signals: list[signal.Signals]) -> None:
+        """The second case waits for a program that never answers and ignores SIGTERM, while the others are stopped."""
+        stuck = write_script(f"{folder}/stuck", f"""
+            case "$*" in *"--size 64"*) exec echo '{{"skip":true}}';; esac
+            trap '' TERM
+            echo >/dev/shm/${{3##*/}}-stuck
+            [ $1 = serve ] || echo /dev/shm/${{3##*/}}-stuck >{folder}/shared
+            exec tail -f $0""")
+        os.mkdir(f"{folder}/scratch")
+        namespaces = glob.glob(NAMESPACES)
+        with open(f"{folder}/out", "wb") as out, open(f"{folder}/err", "wb") as err:
+            run = subprocess.Popen([BOWLINE, "bench", "--only", "comparison", "--pairs", "1", "--time", "5ms",
+                                    "--output", folder, "--compare", f"Stuck={stuck}"], stdout=out, stderr=err,
+                                   env=dict(os.environ, TMPDIR=f"{folder}/scratch"), start_new_session=True)
+        self.addCleanup(run.wait)
+        self.addCleanup(run.kill)
+        note = pathlib.Path(folder, "shared")
+        self.wait_until(lambda: note.exists() and note.read_text(), "the second case begins")
+        shared = pathlib.Path(note.read_text().strip())
+        self.addCleanup(shared.unlink, missing_ok=True)
+        self.assertIn("case 2 of 8, host round trip 1KiB", pathlib.Path(folder, "err").read_text())
+        self.assertIn("host round trip 64 B", pathlib.Path(folder, "out").read_text())
+        for number in signals:
+            os.killpg(run.pid, number)
+        status = run.wait(timeout=30)
+        report, page = report_in(folder)
+        self.assertEqual([result["name"] for result in report["comparison"]["results"]], ["host round trip 64 B"])
+        self.assertFalse(report["complete"])
+        self.assertIn("incomplete", page)
+        self.assertLessEqual(set(glob.glob(NAMESPACES)), set(namespaces), "network namespaces are left")
+        self.wait_until(lambda: not processes_that_name(folder), "processes are left")
+        if signals != [signal.SIGKILL]:
+            self.assertEqual((status, os.listdir(f"{folder}/scratch"), shared.exists()), (1, [], False))
+
+    def test_a_run_that_is_ended_keeps_its_results_and_leaves_nothing_behind(self) -> None:
+        for signals in ([signal.SIGTERM], [signal.SIGHUP, signal.SIGINT], [signal.SIGKILL]):
+            with self.subTest(signals), tempfile.TemporaryDirectory() as folder:
+                self.interrupt(folder, signals)
+
     def test_the_cold_start_and_the_comparison_with_two_outside_programs(self):
         with tempfile.TemporaryDirectory() as output, tempfile.TemporaryDirectory() as disk:
-            programs = {"bare": f'case "$*" in *"--provider udp"*) exec {peer_program("socket")} "$@";; esac\n'
+            # On udp, the first is a program that knows nothing of turns.
+            programs = {"bare": 'case "$*" in *"--provider udp"*)\n'
+                                f'unset BOWLINE_BENCH_TURNS; exec {peer_program("socket")} "$@";; esac\n'
                                 f'exec {peer_program("log")} "$@"',
                         "wrong": """echo '{"rtt_ns":7,"msgs_per_s":"many"}'"""}
             for name, text in programs.items():
-                with open(f"{output}/{name}", "w", encoding="utf-8") as file:
-                    file.write(f"#!/bin/sh\n{text}\n")
-                os.chmod(f"{output}/{name}", 0o755)
+                write_script(f"{output}/{name}", text)
             done = bench("--only", "cold-start,comparison", "--pairs", "1", "--time", "20ms", "--output", output,
                          "--journal-folder", disk, "--compare", f"<Bare>={output}/bare", "--compare",
                          f"Wrong={output}/wrong")
@@ -337,8 +395,10 @@ class ProductsTest(unittest.TestCase):
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
             report, page = report_in(output)
         has_rust = "left out: iceoryx2" not in done.stderr
-        expected = {"host": ["Aeron", "iceoryx2"] if has_rust else ["Aeron"], "memif": [],
-                    "udp": ["Aeron", "JGroups"], "bridge": ["Aeron", "JGroups"]}
+        # Debian 12's CMake is too old for Aeron in C, so even MUST_HAVE_ALL does not demand it.
+        aerons = ["Aeron"] * (1 if "left out: Aeron" in done.stderr else 2)
+        expected = {"host": [*aerons, "iceoryx2"] if has_rust else aerons, "memif": [],
+                    "udp": [*aerons, "JGroups"], "bridge": [*aerons, "JGroups"]}
         for part in filter(None, (report[name] for name in ("cold_start", "comparison", "goodput"))):
             for result in part["results"]:
                 others = [peer for peer in result["peers"] if peer["name"][0].isupper() or "iceoryx" in peer["name"]]
@@ -348,7 +408,7 @@ class ProductsTest(unittest.TestCase):
                     self.assertNotIn("failure", peer, result["name"])
                 for peer in (peer for peer in others if peer["samples"]):
                     self.assertEqual(peer["lost"]["max"], 0, (result["name"], peer["name"]))
-                    self.assertEqual(peer["warmed_up"], "iceoryx" not in peer["name"])
+                    self.assertEqual(peer["warmed_up"], "Java" in peer["name"] or "JGroups" in peer["name"])
         if not has_rust or not report["goodput"]:
             self.assertFalse(MUST_HAVE_ALL, (done.stderr, report["warnings"]))
             self.skipTest("iceoryx2 needs a newer Rust, or goodput needs root")

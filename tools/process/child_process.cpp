@@ -66,6 +66,17 @@ Result<ChildProcess> ChildProcess::start(const std::vector<std::string>& command
     if (!out_fd || !err_fd) {
         return failed(fmt::format("cannot write '{}'", out_fd ? err : out));
     }
+    return spawn(command, -1, out_fd.get(), err_fd.get(), environment);
+}
+
+Result<ChildProcess> ChildProcess::start_group(const std::vector<std::string>& command, int in, int out, int err,
+                                               const std::vector<std::string>& environment) {
+    return spawn(command, in, out, err, environment);
+}
+
+Result<ChildProcess> ChildProcess::spawn(const std::vector<std::string>& command, int in, int out, int err,
+                                         const std::vector<std::string>& environment) {
+    const bool is_group = in >= 0;
     const pid_t parent = getpid();
     // Until the child has reset the signal handlers, ours would swallow a signal that is meant to end it.
     sigset_t all;
@@ -78,23 +89,35 @@ Result<ChildProcess> ChildProcess::start(const std::vector<std::string>& command
             std::signal(signal, SIG_DFL);
         }
     }
+    if (is_group && pid >= 0) {
+        setpgid(pid, pid);  // in both processes, since either may be the first to need it
+    }
     pthread_sigmask(SIG_SETMASK, &mask, nullptr);
     if (pid < 0) {
         return failed(fmt::format("cannot start '{}'", command.front()));
     }
     if (pid == 0) {
-        become(command, out_fd.get(), err_fd.get(), environment, parent);
+        if (is_group) {
+            dup2(in, STDIN_FILENO);
+        }
+        become(command, out, err, environment, parent);
     }
-    return ChildProcess(pid, os::Descriptor(open_pidfd(pid)));
+    return ChildProcess(pid, os::Descriptor(open_pidfd(pid)), is_group);
 }
 
 ChildProcess::ChildProcess(ChildProcess&& other) noexcept
-    : pid_(std::exchange(other.pid_, -1)), pidfd_(std::move(other.pidfd_)) {}
+    : pid_(std::exchange(other.pid_, -1)), pidfd_(std::move(other.pidfd_)), is_group_(other.is_group_) {}
 
 ChildProcess::~ChildProcess() {
     if (pid_ >= 0) {
-        kill(pid_, SIGKILL);
+        signal(SIGKILL);
         collect();
+    }
+}
+
+void ChildProcess::signal(int number) const {
+    if (pid_ >= 0) {
+        kill(is_group_ ? -pid_ : pid_, number);
     }
 }
 
@@ -117,6 +140,9 @@ bool ChildProcess::ends_within(std::chrono::milliseconds patience, bool until_to
 }
 
 int ChildProcess::collect() {
+    if (is_group_) {
+        signal(SIGKILL);  // until the child is reaped, no other group can have its number
+    }
     int status = 0;
     while (waitpid(pid_, &status, 0) < 0 && errno == EINTR) {
     }
@@ -134,9 +160,9 @@ Result<int> ChildProcess::wait(std::chrono::milliseconds patience) {
 
 void ChildProcess::stop(std::chrono::milliseconds patience) {
     if (pid_ >= 0) {
-        kill(pid_, SIGTERM);
+        signal(SIGTERM);
         if (!ends_within(patience, false)) {
-            kill(pid_, SIGKILL);
+            signal(SIGKILL);
         }
         collect();
     }

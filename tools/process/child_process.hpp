@@ -18,6 +18,10 @@ public:
     /// `environment` (NAME=VALUE) is added to the inherited environment.
     static Result<ChildProcess> start(const std::vector<std::string>& command, const std::string& out,
                                       const std::string& err, const std::vector<std::string>& environment = {});
+    /// Likewise with open descriptors, and in a process group of its own. Every signal then goes to that group, and
+    /// what is left of it is killed when the child ends.
+    static Result<ChildProcess> start_group(const std::vector<std::string>& command, int in, int out, int err,
+                                            const std::vector<std::string>& environment);
     ChildProcess(ChildProcess&& other) noexcept;
     ChildProcess& operator=(ChildProcess&&) = delete;
     ~ChildProcess();
@@ -26,14 +30,23 @@ public:
     Result<int> wait(std::chrono::milliseconds patience);
     /// Sends SIGTERM, then SIGKILL after `patience`. Returns once the child has exited.
     void stop(std::chrono::milliseconds patience);
+    /// Does nothing once the child has been waited for.
+    void signal(int number) const;
+    /// Becomes readable when the child has ended.
+    [[nodiscard]] int end_descriptor() const { return pidfd_.get(); }
 
 private:
-    ChildProcess(pid_t pid, os::Descriptor pidfd) : pid_(pid), pidfd_(std::move(pidfd)) {}
+    ChildProcess(pid_t pid, os::Descriptor pidfd, bool is_group)
+        : pid_(pid), pidfd_(std::move(pidfd)), is_group_(is_group) {}
+    /// `in` is -1 for a child that shares our input and our process group.
+    static Result<ChildProcess> spawn(const std::vector<std::string>& command, int in, int out, int err,
+                                      const std::vector<std::string>& environment);
     bool ends_within(std::chrono::milliseconds patience, bool until_told_to_stop);
     int collect();
 
     pid_t pid_ = -1;  ///< -1: reaped
     os::Descriptor pidfd_;
+    bool is_group_;
 };
 
 /// Runs `command` to completion. Returns its output, or an error that includes its standard error.

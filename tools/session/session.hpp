@@ -99,24 +99,4 @@ struct IgnoringHandler {
     void on_event(const Event&) {}
 };
 
-/// Runs a `Measurement` (ping, flood) against `options.peer` on an engine of its own, and prints the result.
-template <typename Measurement, typename Options>
-Result<void> measure(const Options& options, void (*print)(const Measurement&, const Options&),
-                     void (*adjust)(Config&) = nullptr) {
-    if (options.count == 0 && options.time.ns() == 0) {
-        return usage_error("--time 0s: must be above 0, or nothing is measured");
-    }
-    Result<Session> session = start_session(options.common, options.peer, options.size, 0, adjust);
-    if (!session) {
-        return session.error();
-    }
-    Measurement measurement(*session, session->peer, options);
-    const Result<void> done = measurement.run();
-    if (done) {
-        print(measurement, options);
-    }
-    session->engine.stop(IgnoringHandler());
-    return done;
-}
-
 }  // namespace bowline::tools

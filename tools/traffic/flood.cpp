@@ -14,6 +14,7 @@
 #include "tools/support/text.hpp"
 #include "tools/support/timing.hpp"
 #include "tools/traffic/flood_frames.hpp"
+#include "tools/traffic/measure.hpp"
 
 namespace bowline::tools {
 
@@ -34,6 +35,16 @@ struct FloodOptions {
     Duration wait = Duration::s(10);
 };
 
+/// The receiver's counts, and the packets that they took.
+struct FloodTotal {
+    std::uint64_t messages = 0;
+    std::uint64_t bytes = 0;
+    std::uint64_t elapsed_ns = 0;
+    std::uint64_t packets = 0;
+    std::uint64_t retransmits = 0;
+    std::uint64_t acks = 0;
+};
+
 class Flood {
 public:
     Flood(Session& session, Peer peer, const FloodOptions& options)
@@ -50,23 +61,15 @@ public:
         pattern_sum_ = fold(message_.data() + kFloodSizeMin, message_.size() - kFloodSizeMin);
     }
 
-    Result<void> run() {
-        if (Result<void> up = wait_for_peer(session_, peer_, *this, options_.wait); !up) {
-            return up;
-        }
-        if (Result<void> ready = exchange(FloodKind::start, FloodKind::ready); !ready) {
-            return ready;
-        }
-        before_ = peer_.status();
-        if (Result<void> sent = send_all(); !sent) {
-            return sent;
-        }
-        if (Result<void> reported = exchange(FloodKind::finish, FloodKind::report); !reported) {
-            return reported;
-        }
-        after_ = peer_.status();
-        return verify();
+    Result<void> start() { return wait_for_peer(session_, peer_, *this, options_.wait); }
+
+    Result<void> run(Turn turn) {
+        FloodTotal uncounted;
+        const Result<void> led = turn.lead_seconds > 0 ? flood(turn.lead_seconds, uncounted) : Result<void>();
+        return led && turn.seconds > 0 ? flood(turn.seconds, total_) : led;
     }
+
+    void forget() { total_ = {}; }
 
     void on_event(const Event& event) { watch_.on_event(event); }
 
@@ -77,13 +80,32 @@ public:
         }
     }
 
-    /// The receiver's counts.
-    [[nodiscard]] const FloodReport& report() const { return answer_->report; }
-    [[nodiscard]] std::uint64_t packets() const { return after_.packets_sent - before_.packets_sent; }
-    [[nodiscard]] std::uint64_t retransmits() const { return after_.retransmits - before_.retransmits; }
-    [[nodiscard]] std::uint64_t acks() const { return after_.acks_received - before_.acks_received; }
+    [[nodiscard]] const FloodTotal& total() const { return total_; }
 
 private:
+    Result<void> flood(double seconds, FloodTotal& total) {
+        sent_ = sum_ = 0;
+        if (Result<void> ready = exchange(FloodKind::start, FloodKind::ready); !ready) {
+            return ready;
+        }
+        const PeerStatus before = peer_.status();
+        if (Result<void> sent = send_all(seconds); !sent) {
+            return sent;
+        }
+        if (Result<void> reported = exchange(FloodKind::finish, FloodKind::report); !reported) {
+            return reported;
+        }
+        const PeerStatus after = peer_.status();
+        const FloodReport& seen = answer_->report;
+        total.messages += seen.messages;
+        total.bytes += seen.bytes;
+        total.elapsed_ns += seen.elapsed_ns;
+        total.packets += after.packets_sent - before.packets_sent;
+        total.retransmits += after.retransmits - before.retransmits;
+        total.acks += after.acks_received - before.acks_received;
+        return verify(seen);
+    }
+
     // Sends a control frame and waits for the reply, as long as acknowledgements keep advancing.
     Result<void> exchange(FloodKind ask, FloodKind answer) {
         const std::vector<std::byte> bytes = encode(ask, {.id = id_});
@@ -116,16 +138,16 @@ private:
         return {};
     }
 
-    Result<void> send_all() {
+    Result<void> send_all(double seconds) {
         const std::uint64_t start = clock_.ticks();
         const bool counted = options_.count != 0;
-        const std::uint64_t limit = clock_.to_ticks(static_cast<double>(options_.time.ns()));
+        const std::uint64_t limit = clock_.to_ticks(seconds * 1e9);
         const std::uint64_t end = counted ? options_.count : ~std::uint64_t{0};
         const double ticks_per_s = static_cast<double>(clock_.to_ticks(1e9));
         const std::uint64_t per_turn = std::clamp<std::uint64_t>(kBytesPerTurn / options_.size, 1, kSendsPerTurn);
         for (unsigned turn = 1; sent_ < end; ++turn) {
             const std::uint64_t passed = CycleClock::elapsed(start, clock_.ticks());
-            if (!counted && passed >= limit) {
+            if (!counted && sent_ != 0 && passed >= limit) {
                 break;
             }
             std::uint64_t due = end;
@@ -162,8 +184,7 @@ private:
     }
 
     // The results are valid only if every message arrived exactly once, in order and intact.
-    Result<void> verify() const {
-        const FloodReport& seen = report();
+    Result<void> verify(const FloodReport& seen) const {
         if (seen.messages != sent_ || seen.misplaced != 0 || seen.bytes != sent_ * options_.size ||
             seen.sum != sum_ + sent_ * pattern_sum_) {
             return system_error(
@@ -186,29 +207,28 @@ private:
     std::uint64_t sum_ = 0;  // sum of the header words; the pattern never varies
     bool refused_ = false;
     std::optional<FloodFrame> answer_;
-    PeerStatus before_;
-    PeerStatus after_;
+    FloodTotal total_;
 };
 
 void print(const Flood& flood, const FloodOptions& options) {
-    const FloodReport& seen = flood.report();
+    const FloodTotal& seen = flood.total();
     const double seconds = static_cast<double>(seen.elapsed_ns) * 1e-9;
     const double per_s = seconds > 0 ? static_cast<double>(seen.messages) / seconds : 0;
     const double bits_per_s = seconds > 0 ? static_cast<double>(seen.bytes) * 8 / seconds : 0;
     if (options.common.json) {
-        const JsonObject json = {{"messages", seen.messages},  {"seconds", seconds},
-                                 {"msgs_per_s", per_s},        {"payload_bits_per_s", bits_per_s},
-                                 {"packets", flood.packets()}, {"retransmits", flood.retransmits()},
-                                 {"acks", flood.acks()},       {"size", options.size}};
+        const JsonObject json = {{"messages", seen.messages}, {"seconds", seconds},
+                                 {"msgs_per_s", per_s},       {"payload_bits_per_s", bits_per_s},
+                                 {"packets", seen.packets},   {"retransmits", seen.retransmits},
+                                 {"acks", seen.acks},         {"size", options.size}};
         fmt::print("{}\n", json.as_summary());
         return;
     }
     const double per_packet =
-        flood.packets() == 0 ? 0 : static_cast<double>(seen.messages) / static_cast<double>(flood.packets());
+        seen.packets == 0 ? 0 : static_cast<double>(seen.messages) / static_cast<double>(seen.packets);
     fmt::print("'{}' saw {} messages of {} bytes in {:.3f} s: {}/s, {} of payload\n", options.peer, seen.messages,
                options.size, seconds, human_count(per_s), human_bits_per_s(bits_per_s));
-    fmt::print("{} packets ({:.1f} messages each), {} resent, {} acknowledgements\n", flood.packets(), per_packet,
-               flood.retransmits(), flood.acks());
+    fmt::print("{} packets ({:.1f} messages each), {} resent, {} acknowledgements\n", seen.packets, per_packet,
+               seen.retransmits, seen.acks);
 }
 
 Result<void> run(const FloodOptions& options) {

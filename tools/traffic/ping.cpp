@@ -2,6 +2,7 @@
 #include <cmath>
 #include <cstdio>
 #include <cstring>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
@@ -14,6 +15,7 @@
 #include "tools/support/text.hpp"
 #include "tools/support/timing.hpp"
 #include "tools/traffic/latency_report.hpp"
+#include "tools/traffic/measure.hpp"
 #include "tools/traffic/working_set.hpp"
 
 namespace bowline::tools {
@@ -65,7 +67,7 @@ public:
         }
     }
 
-    Result<void> run() {
+    Result<void> start() {
         if (Result<void> up = wait_for_peer(session_, peer_, *this, options_.wait); !up) {
             return up;
         }
@@ -74,16 +76,27 @@ public:
             return warm;
         }
         warm_up_ = histogram_.count();
+        forget();
+        return {};
+    }
+
+    Result<void> run(Turn turn) {
+        if (Result<void> led = turn.lead_seconds > 0 ? lead(turn.lead_seconds) : Result<void>();
+            !led || turn.seconds == 0) {
+            return led;
+        }
+        worked_for_ = answered_;
+        if (options_.rate > 0) {
+            return open_loop(turn.seconds);
+        }
+        const bool counted = options_.count != 0;
+        return closed_loop(counted ? options_.count : ~std::uint64_t{0}, counted ? HUGE_VAL : turn.seconds * 1e9);
+    }
+
+    void forget() {
         histogram_ = Histogram();
         to_card_ = Histogram();
         before_ = peer_.status();
-        worked_for_ = answered_;
-        if (options_.rate > 0) {
-            return open_loop();
-        }
-        const bool counted = options_.count != 0;
-        return closed_loop(counted ? options_.count : ~std::uint64_t{0},
-                           counted ? HUGE_VAL : static_cast<double>(options_.time.ns()));
     }
 
     void on_event(const Event& event) { watch_.on_event(event); }
@@ -117,6 +130,14 @@ public:
     [[nodiscard]] std::uint64_t retransmits() const { return peer_.status().retransmits - before_.retransmits; }
 
 private:
+    Result<void> lead(double seconds) {
+        worked_for_ = ~std::uint64_t{0};
+        Histogram counted = std::exchange(histogram_, Histogram());
+        Result<void> done = closed_loop(~std::uint64_t{0}, seconds * 1e9);
+        histogram_ = std::move(counted);
+        return done;
+    }
+
     void record_arrival(std::uint64_t sent) {
         const std::optional<std::int64_t> since = session_.engine.nic_clock()->since_arrival_ns;
         const auto rtt = static_cast<std::int64_t>(clock_.to_ns(CycleClock::elapsed(sent, clock_.ticks())));
@@ -189,7 +210,7 @@ private:
         const std::uint64_t start = clock_.ticks();
         for (std::uint64_t done = 0; done < count; ++done) {
             sent_at_ = clock_.ticks();
-            if (limited && CycleClock::elapsed(start, sent_at_) >= limit) {
+            if (limited && done != 0 && CycleClock::elapsed(start, sent_at_) >= limit) {
                 break;
             }
             bool sent = send();
@@ -215,11 +236,11 @@ private:
 
     // Sends on schedule, without waiting for replies. A ping delayed by back-pressure or a process stall is timed from
     // its scheduled time, which avoids coordinated omission.
-    Result<void> open_loop() {
+    Result<void> open_loop(double seconds) {
         open_ = true;
         interval_ = static_cast<double>(clock_.to_ticks(1e12)) / options_.rate / 1000.0;
         first_ = next_;
-        const double in_time = static_cast<double>(options_.time.ns()) * 1e-9 * options_.rate;
+        const double in_time = seconds * options_.rate;
         const std::uint64_t count =
             options_.count != 0 ? options_.count : std::max<std::uint64_t>(1, static_cast<std::uint64_t>(in_time));
         const std::uint64_t end = first_ + count;

@@ -27,17 +27,19 @@ BenchSetup setup() {
     return setup;
 }
 
-TEST(BenchContestant, BothSidesRunOnTheSameDeviceCpusAndTime) {
+TEST(BenchContestant, BothSidesRunOnLikeDevicesWithTheSameCpusAndTime) {
     BenchExtent extent;
     extent.with_veth = extent.with_af_xdp = extent.with_bridge = true;
     for (const BenchCase& one : bench_cases(extent)) {
         const BenchCommands raw = raw_commands(one, setup());
         const BenchCommands engine = engine_commands(one, setup());
-        const std::string device = one.medium == Medium::veth     ? "af_packet:eth0"
-                                   : one.medium == Medium::af_xdp ? "af_xdp:eth0,xdp_mode=generic"
-                                   : one.medium == Medium::bridge ? "af_packet:eth2"
-                                                                  : "memif:/f/memif.sock";
-        for (const CommandLine& command : {raw.server, raw.client, engine.server, engine.client}) {
+        for (const CommandLine* const end : {&raw.server, &raw.client, &engine.server, &engine.client}) {
+            const CommandLine& command = *end;
+            const std::string wire = end == &raw.server || end == &raw.client ? "eth4" : "eth0";  // both are open
+            const std::string device = one.medium == Medium::veth     ? "af_packet:" + wire
+                                       : one.medium == Medium::af_xdp ? "af_xdp:" + wire + ",xdp_mode=generic"
+                                       : one.medium == Medium::bridge ? "af_packet:eth2"
+                                                                      : "memif:/f/memif.sock";
             EXPECT_TRUE(has(command, "--device", device)) << one.name();
             EXPECT_EQ(has(command, "ip", "netns"), one.medium != Medium::memif) << one.name();
         }
@@ -49,6 +51,15 @@ TEST(BenchContestant, BothSidesRunOnTheSameDeviceCpusAndTime) {
             EXPECT_EQ(rate != side.client.end(), one.kind == Kind::offered_rate) << one.name();
         }
     }
+}
+
+TEST(BenchContestant, ShortTurnsAddUpToASampleAndLossesGetOneLongTurn) {
+    BenchSetup ends;
+    ends.time_ms = 18;
+    const TurnPlan plan = turn_plan({}, ends);
+    EXPECT_EQ(plan.count, 4);
+    EXPECT_DOUBLE_EQ(plan.turn.seconds, 0.0045);
+    EXPECT_EQ(turn_plan({.kind = Kind::one_way, .medium = Medium::bridge}, ends).count, 1);
 }
 
 TEST(BenchContestant, UdpAndItsBareSocketUseTheSameAddressesOnAWireOrOnLoopback) {

@@ -45,6 +45,15 @@ TEST(BenchReport, SaysWhatFailedAndHowFewPairsThereAre) {
     EXPECT_NE(warnings.find("1 of 1 results have fewer than 5 valid pairs"), std::string::npos);
 }
 
+TEST(BenchReport, AnIncompleteOneSaysSo) {
+    BenchContext run = context();
+    EXPECT_EQ(bench_report({}, run).at("complete"), true);
+    run.is_complete = false;
+    const Json report = bench_report({}, run);
+    EXPECT_EQ(report.at("complete"), false);
+    EXPECT_NE(html_page(report).find("<ul><li>incomplete: "), std::string::npos);
+}
+
 TEST(BenchReport, TheJournalHasRatiosWithinItsPairsAndItsOwnOrigin) {
     const Json pairs = Json::parse(R"([{"engine":3e3,"raw":2e3},{"engine":4e3,"raw":4e3},{"engine":9e3,"raw":3e3}])");
     const Json one = journal_case("journal x", "a sync", "ns", pairs);

@@ -96,6 +96,7 @@ TEST(BenchSideBySide, AnUnusableFolderIsFoundWithoutCreatingAnything) {
 
 TEST(BenchSideBySide, EveryContestantStartsColdAtTheSameRate) {
     for (const BenchSeries& series : cold_starts({}, {"X=/bin/sh"})) {
+        EXPECT_FALSE(series.bench_case.takes_turns());
         std::vector all = {raw_commands(series.bench_case, {}), engine_commands(series.bench_case, {})};
         for (const PeerSeries& one : series.peers) {
             all.push_back(peer_commands(one.peer, series.bench_case, {}));
@@ -106,12 +107,6 @@ TEST(BenchSideBySide, EveryContestantStartsColdAtTheSameRate) {
             EXPECT_EQ(std::ranges::count(commands.client, "20000"), 1);
         }
     }
-}
-
-TEST(BenchSideBySide, FivePairsOfColdStartsEndWithinThreeMinutes) {
-    BenchSetup ends;
-    ends.namespaces = "ns";
-    EXPECT_LT(side_by_side_budget(cold_starts(ends), ends, 5).time, std::chrono::minutes(3));
 }
 
 TEST(BenchSideBySide, AProgramNeedsANameOfItsOwnAndMustExist) {
@@ -130,7 +125,7 @@ TEST(BenchSideBySide, ATopicIsComparedWithUnicastOfTheSameSettingsAndDistance) {
     EXPECT_EQ(series.comparable(), 2U) << "the topic needs another round";
     const Json peers = case_report(series).at("peers");
     EXPECT_EQ(peers.at(0).at("ratios").at("p99"),
-              (Json{{"median", 1.25}, {"min", 1.25}, {"max", 1.25}, {"samples", 2}}));
+              (Json{{"median", 1.25}, {"min", 1.25}, {"max", 1.25}, {"q1", 1.25}, {"q3", 1.25}, {"samples", 2}}));
     EXPECT_EQ(peers.at(3).at("against"), "unicast, prefault");
     EXPECT_DOUBLE_EQ(median(peers.at(3).at("ratios").at("p99")), 800.0 / 700);
 }

@@ -7,8 +7,9 @@
 namespace bowline::tools {
 namespace {
 
-TEST(BenchStatistics, SummaryIsMedianLeastAndLargest) {
-    EXPECT_EQ(summary_of({3, 1, 2}), (Json{{"median", 2.0}, {"min", 1.0}, {"max", 3.0}}));
+TEST(BenchStatistics, SummaryIsMedianLeastLargestAndMiddleHalf) {
+    EXPECT_EQ(summary_of({3, 1, 9, 2, 4}),
+              (Json{{"median", 3.0}, {"min", 1.0}, {"max", 9.0}, {"q1", 2.0}, {"q3", 4.0}}));
     EXPECT_EQ(summary_of({4, 1, 2, 3}).at("median"), 2.5);
     EXPECT_TRUE(summary_of({}).is_null());
 }
@@ -105,15 +106,15 @@ TEST(BenchStatistics, ALargeMessageIsComparedByBitsAlone) {
     EXPECT_DOUBLE_EQ(small.at("ratios").at("messages").at("median"), 0.001);
 }
 
-TEST(BenchStatistics, AHardCaseIsComparedWithItsBaselineWithinTheSameRound) {
-    const BenchSeries easy = series_of({}, {pair_of(1000, 1000), pair_of(1000, 3000)});
+TEST(BenchStatistics, AHardCaseIsComparedWithTheMedianOfItsBaselineAtTheSameDistance) {
+    const BenchSeries easy = series_of({}, {pair_of(1000, 1000), pair_of(1000, 3000), pair_of(1, 1, {50, 50})});
     BenchCase crowded;
     crowded.peers = 64;
-    BenchSeries hard = series_of(crowded, {pair_of(1000, 1100), pair_of(1000, 3600), pair_of(1000, 9000)});
+    BenchSeries hard = series_of(crowded, {pair_of(1000, 2200), pair_of(1000, 2400)});
     const Json report = case_report(hard, &easy);
     EXPECT_EQ(report.at("baseline").at("name"), easy.bench_case.name());
     EXPECT_DOUBLE_EQ(report.at("baseline").at("ratio").at("min"), 1.1);
-    EXPECT_DOUBLE_EQ(report.at("baseline").at("ratio").at("max"), 1.2) << "round 2 has no partner";
+    EXPECT_DOUBLE_EQ(report.at("baseline").at("ratio").at("max"), 1.2);
 }
 
 TEST(BenchStatistics, APeerHasItsFiguresItsSettingAndTheEnginesRatio) {
