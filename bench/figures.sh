@@ -62,15 +62,16 @@ measure() {
         goodput) bench "$1" 5 150ms bench/products.sh --only goodput ;;
         journal) bench "$1" 5 100ms "$bowline" bench --quick --only journal ;;
         rust) script "$1" bench/rust/compare_rust.py "$build" --pairs "$(rounds 15)" --json ;;
-        java) script "$1" bench/java/compare_java.py "$build" --rounds "$(rounds 5)" --terms 256k --json ;;
-        ingest) script "$1" "$build/bench/ingest/ingest-bench" "$(rounds 5)" 64 ;;
+        java) script "$1" bench/java/compare_java.py "$build" --rounds "$(rounds 3)" --terms 256k --json ;;
+        ingest) prepare "$1" && script "$1" "$build/bench/ingest/ingest-bench" "$(rounds 5)" 64 ;;
         stores) script "$1" bench/stores/compare.py --build "$build" --rounds "$(rounds 3)" --json ;;
         replicas)
             script "$1" env PYTHONPATH=python "BOWLINE_LIBRARY=$build/engine/libbowline.so.1" \
                 bench/replicas/measure.py "$bowline" --rounds "$(rounds 3)" --json
             ;;
         market)
-            script "$1" bench/market/run.py "$build/bench/market/market-bench" --only={bytes,instructions,memory} --json
+            prepare "$1" && script "$1" bench/market/run.py "$build/bench/market/market-bench" \
+                --only={bytes,instructions,memory} --json
             ;;
     esac
 }
@@ -94,7 +95,7 @@ fi
 failed=()
 for part; do
     began=$SECONDS
-    if prepare "$part" && { [[ $mode == prepare ]] || measure "$part"; }; then
+    if "${mode/trial/measure}" "$part"; then
         printf '== %s: done in %s s\n' "$part" $((SECONDS - began))
     else
         (($? != 130)) || exit 130

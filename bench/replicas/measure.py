@@ -28,7 +28,7 @@ from collections.abc import Callable, Iterable, Iterator
 import bowline
 
 MESSAGE = b"x" * 64
-FLOOD, SAMPLES, PATIENCE = 100_000, 1000, 60.0
+FLOOD, JETSTREAM_FLOOD, SAMPLES, PATIENCE = 500_000, 100_000, 1000, 60.0
 Figures = Iterator[tuple[str, float]]
 
 
@@ -200,7 +200,7 @@ def with_jetstream(program: str) -> Figures:
         near = Nats(ports[leader][0])
         commit = functools.partial(near.ask, "orders", MESSAGE, b'"seq":', 1)
         commit()
-        yield "JetStream: committed messages a second", FLOOD / near.flood(FLOOD)
+        yield "JetStream: committed messages a second", JETSTREAM_FLOOD / near.flood(JETSTREAM_FLOOD)
         yield from latencies("JetStream", commit, servers.values())
         other = Nats(next(port for name, (port, _) in ports.items() if name != leader))
         yield "JetStream: a publisher's longest pause after a kill, ms", longest_pause(

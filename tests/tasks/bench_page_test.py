@@ -163,6 +163,12 @@ class Scripts(unittest.TestCase):
         self.assertEqual(bench_report.merged({"results": [], "java": "new", "durable": None}, kept),
                          {**kept, "java": "new"})
 
+    def test_only_the_rounds_that_no_page_needs_are_dropped(self):
+        part, commits = {"results": [{"name": "x", "pairs": [1]}]}, durable("x")
+        self.assertEqual(bench_report.without_rounds({**part, "goodput": part, "durable": commits, "journal": None}),
+                         {"results": [{"name": "x"}], "goodput": {"results": [{"name": "x"}]}, "durable": commits,
+                          "journal": None})
+
 
 class BenchPage(unittest.TestCase):
     def test_a_row_has_every_other_that_wins_or_else_the_best(self):

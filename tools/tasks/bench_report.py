@@ -24,6 +24,13 @@ def merged(new: Json, kept: Json) -> Json:
     return {**(new if new["results"] or not kept else kept), **parts}
 
 
+def without_rounds(report: Json) -> Json:
+    """The pages need only the summaries of a case, and its rounds would take megabytes."""
+    return {**{key: without_rounds(value) if key in PARTS and value and "results" in value else value
+               for key, value in report.items()},
+            "results": [{key: value for key, value in case.items() if key != "pairs"} for case in report["results"]]}
+
+
 def kept_report(path: pathlib.Path) -> Json:
     return dict(json.loads(path.read_text())) if path.exists() else {}
 
@@ -55,7 +62,7 @@ def main() -> None:
         new = json.loads(options.file.read_text())
         if not options.script and not new.get("complete", True):
             sys.exit(f"{options.file}: the measurement was interrupted, so it is not stored")
-        new = {"results": [], options.script: script_part(new)} if options.script else new
+        new = {"results": [], options.script: script_part(new)} if options.script else without_rounds(new)
         options.into.write_text(text_of(merged(new, kept_report(options.into))))
     except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:
         sys.exit(f"{options.file}: cannot store it in {options.into}: {error!r}")
