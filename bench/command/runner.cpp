@@ -203,10 +203,10 @@ Result<void> run_case(BenchSeries& series, const BenchSetup& setup, const BenchB
                       const std::function<void(const std::string&)>& note) {
     const BenchCase& bench_case = series.bench_case;
     // For when the cores move. A round that starts new processes takes much longer, and repeats samples by itself.
-    const std::size_t spare_rounds = bench_case.takes_turns() ? budget.pairs + 1 : (budget.pairs + 3) / 4;
+    const std::size_t spare_rounds = bench_case.takes_turns() ? budget.pairs + 1 : budget.pairs / 4;
     Contest contest(series, setup, note);
-    for (std::size_t round = 0;
-         round < budget.pairs + spare_rounds && series.comparable() < budget.pairs && series.failures < kFailuresMax;
+    for (std::size_t round = 0; series.pairs.size() < budget.pairs + spare_rounds &&
+                                series.comparable() < budget.pairs && series.failures < kFailuresMax;
          ++round) {
         Result<BenchPair> pair = contest.run_round(fmt::format("round {}", round + 1),
                                                    bench_case.is_side_by_side() || round < budget.peer_rounds);
