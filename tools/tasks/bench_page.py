@@ -27,7 +27,7 @@ GENERATED = re.compile(r"^(<!-- generated: (\S+) -->\n).*?^(<!-- end -->)$", re.
 def parts_of(report: Json) -> dict[str, Json]:
     """Those that were measured, by name."""
     cases = bench_tables.device_cases(report)
-    whole = {**report, "devices": {**report, "results": cases} if cases else None}
+    whole: Json = {**report, "devices": {**report, "results": cases} if cases else None}
     return {name: whole[key] for name, (key, _) in PARTS.items() if whole.get(key)}
 
 
