@@ -374,6 +374,7 @@ void Replica::end() {
                         "gets the rest once a replica is back",
                         self_.node().name_of(peer)));
     }
+    snapshots_.end();
     log_.end();
 }
 

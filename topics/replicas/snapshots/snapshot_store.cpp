@@ -44,14 +44,17 @@ struct SnapshotStore::Progress {
     }
 
     /// All saves use one name, so crashes leave at most one of their drafts.
+    static std::string saved_draft_in(const std::string& log) { return log + "/snapshot.new"; }
     [[nodiscard]] std::string draft_in(const std::string& log) const {
-        return task.kind == Task::Kind::copy ? fetched_snapshot_path(log) : log + "/snapshot.new";
+        return task.kind == Task::Kind::copy ? fetched_snapshot_path(log) : saved_draft_in(log);
     }
 
-    /// It comes before the first fetch.
+    /// It comes before the first fetch or save.
     journal::Outcome<bool> list(journal::Disk& disk, const std::string& log) {
-        if (disk.examine(fetched_snapshot_path(log))) {
-            static_cast<void>(disk.remove(fetched_snapshot_path(log)));  // otherwise the next fetch replaces it
+        for (const std::string& draft : {fetched_snapshot_path(log), saved_draft_in(log)}) {
+            if (disk.examine(draft)) {
+                static_cast<void>(disk.remove(draft));  // otherwise the next draft replaces it
+            }
         }
         auto ids = list_snapshots(disk, log);
         BOWLINE_TRY(ids);
@@ -147,6 +150,7 @@ void SnapshotStore::begin(Task task) {
         unreadable_.erase(task.id);
         std::erase(kept_, task.id);
     }
+    being_saved_ = task.kind == Task::Kind::save ? task.id.number : 0;
     progress_ = std::make_shared<Progress>();
     progress_->task = std::move(task);
     progress_->is_respected = is_respected_;
@@ -165,6 +169,7 @@ std::optional<SnapshotStore::Task> SnapshotStore::serve() {
     }
     const std::shared_ptr<Progress> ended = std::exchange(progress_, nullptr);
     Task task = std::move(ended->task);
+    being_saved_ = 0;
     if (!*is_done) {
         task.fault = is_done->fault().message;
         task.is_damaged = task.reads() && is_done->is(journal::Fault::Kind::absent);

@@ -297,6 +297,16 @@ void Snapshots::serve(bool is_heartbeat) {
     }
 }
 
+void Snapshots::end() const {
+    const std::uint64_t number = saved_.empty() ? store_.being_saved() : saved_.back().task.id.number;
+    if (number > newest()) {
+        self_.warn(
+            fmt::format("the node stops before the snapshot after message {} is stored, so the next start may load "
+                        "an older one; if the disk needs more time, stop with a longer linger",
+                        number));
+    }
+}
+
 void Snapshots::check_invariants() const {
     BOWLINE_CHECK(saved_.size() <= 2 && (is_used_ || (saved_.empty() && store_.is_idle())));
     store_.check_invariants();

@@ -49,6 +49,8 @@ public:
     /// Another replica is heard, which should not have to wait for a heartbeat to get the list.
     void on_new_partner() { owes_list_ = has_news_ = true; }
     void forget(PeerIndex peer) { exchange_.forget(peer); }
+    /// The node stops. Warns if the program's last snapshot is not stored yet.
+    void end() const;
     /// Needs is_used().
     void serve(bool is_heartbeat);
     void check_invariants() const;

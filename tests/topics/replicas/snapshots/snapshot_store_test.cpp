@@ -97,10 +97,12 @@ TEST_F(SnapshotStoreTest, AFetchedFileGetsItsNameDurably) {
     EXPECT_TRUE(it.disk.content(path_of(10)) == file_of(10));
 }
 
-TEST_F(SnapshotStoreTest, TheListingRemovesWhatAnEarlierProcessHasFetchedInPart) {
+TEST_F(SnapshotStoreTest, TheListingRemovesWhatAnEarlierProcessHasWrittenInPart) {
+    it.disk.put(it.path() + "/snapshot.new", file_of(10));
     it.disk.put(fetched_snapshot_path(it.path()), file_of(10));
     run(Kind::list);
     EXPECT_FALSE(it.disk.examine(fetched_snapshot_path(it.path())));
+    EXPECT_FALSE(it.disk.examine(it.path() + "/snapshot.new"));
 }
 
 // Guards R44.

@@ -6,6 +6,7 @@
 #include <optional>
 #include <span>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -77,6 +78,12 @@ TEST(Snapshots, AStateWithAnOwnerIsNotCopiedAndIsLetGoOnceItIsStoredOrReplaced) 
         owners.emplace_back(state);
         EXPECT_EQ(snapshots.save({number, kEpochsPerHistory}, {*state, state}, {}, [] { FAIL() << "it copies"; }), "");
     }
+    std::string warnings;
+    const protocol::LogSink usual = std::exchange(it.node.host.log, [&](protocol::LogLevel level, const auto& line) {
+        warnings += level == protocol::LogLevel::warning ? std::string(line) : std::string();
+    });
+    snapshots.end();
+    EXPECT_NE(std::exchange(warnings, "").find("stops before the snapshot after message 30"), std::string::npos);
     it.settle();
     EXPECT_TRUE(!owners[0].expired() && owners[1].expired() && !owners[2].expired());
     for (int step = 0; step != 24; ++step) {
@@ -84,6 +91,9 @@ TEST(Snapshots, AStateWithAnOwnerIsNotCopiedAndIsLetGoOnceItIsStoredOrReplaced) 
         it.settle();
     }
     EXPECT_TRUE(owners[0].expired() && owners[2].expired());
+    snapshots.end();
+    EXPECT_EQ(warnings, "");
+    it.node.host.log = usual;
     const SnapshotId last{30, kEpochsPerHistory};
     EXPECT_TRUE(it.disk.content(snapshot_path(it.path(), last)) == sample_snapshot(last, kBytes));
 }
