@@ -21,7 +21,13 @@ namespace {
 /// writes without end.
 void drain(int socket) {
     constexpr int kBatchesMax = 16;
-    std::array<mmsghdr, 32> messages{};  // without buffers: the content is dropped
+    std::byte dropped{};
+    iovec buffer{&dropped, 1};  // qemu-user receives nothing without one
+    std::array<mmsghdr, 32> messages{};
+    for (mmsghdr& message : messages) {
+        message.msg_hdr.msg_iov = &buffer;
+        message.msg_hdr.msg_iovlen = 1;
+    }
     for (int batch = 0; batch < kBatchesMax; ++batch) {
         if (::recvmmsg(socket, messages.data(), messages.size(), MSG_DONTWAIT, nullptr) < std::ssize(messages)) {
             return;
