@@ -89,6 +89,10 @@ is_for_tests = get_option('optimization') == '1' and get_option('dchecks')
 if is_for_tests and cpp.get_id() == 'clang'
   # Less inlining and a simpler code generator: the simulator takes less time to compile, and a little more to run.
   add_project_arguments('-mllvm', '-inline-threshold=25', '-mllvm', '-fast-isel', language: 'cpp')
+  if host_machine.cpu_family() == 'aarch64'
+    # After that generator, this pass discards the status of a store-exclusive, so a failed exchange counts as done.
+    add_project_arguments('-mllvm', '-aarch64-enable-dead-defs=false', language: 'cpp')
+  endif
 endif
 # Hot code runs for every message or packet.
 hot = is_for_tests ? unoptimized : batched

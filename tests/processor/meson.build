@@ -15,6 +15,7 @@ endforeach
 foreach language : ['java', 'python', 'rust']
   test('emulated-' + language, files('binding.sh'), args: language, kwargs: emulated)
 endforeach
+test('store-exclusives', files('store_exclusives.sh'), kwargs: emulated)
 test('without-dpdk', files('without_dpdk.sh'), kwargs: emulated)
 foreach kib : ['16', '64']
   test('pages-of-' + kib + '-KiB', files('page_size.sh'), args: kib, kwargs: emulated)
