@@ -1,4 +1,4 @@
-"""Unpacks the guests' kernels, and a QEMU that has igb, from Debian's packages into a cache. Nothing is installed."""
+"""Unpacks the guests' kernels, and newer versions of QEMU, from Debian's packages into a cache. Nothing is installed."""
 
 import functools
 import lzma
@@ -90,3 +90,9 @@ def backported_qemu():
     usr = cached("qemu", lambda work, kept: unpack(work, apt_for(work, "bookworm-backports"), packages, kept)) / "usr"
     return ["env", f"QEMU_MODULE_DIR={usr}/lib/x86_64-linux-gnu/qemu", usr / "bin/qemu-system-x86_64",
             "-L", usr / "share/qemu", "-L", usr / "share/seabios"]
+
+
+def backported_qemu_user():
+    """The folder of its programs for binfmt_misc, for Debian 12. They need no libraries."""
+    kept = cached("qemu-user", lambda work, kept: unpack(work, apt_for(work, "bookworm-backports"), ["qemu-user"], kept))
+    return kept / "usr/libexec/qemu-binfmt"

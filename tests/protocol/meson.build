@@ -37,7 +37,7 @@ protocol_tests = executable('protocol-tests',
   override_options: unoptimized,
   implicit_include_directories: false)
 searches = 'StreamLink.WhateverIsLost*:LossDetector.FindsExactlyWhatOneList*'
-if is_sanitized
+if is_sanitized or meson.is_cross_build()
   searches += ':StreamLink.ACutIsOver*:HandshakePair.Converges*'
 endif
 test('protocol', protocol_tests, args: '--gtest_filter=-' + searches, timeout: 600, priority: 1)

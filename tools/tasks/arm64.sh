@@ -13,24 +13,37 @@ source tools/tasks/build.sh
 readonly root=$PWD/build-arm64-root/root stage=tools/tasks/stage.sh
 export QEMU_LD_PREFIX=$root QEMU_CPU=neoverse-n1 PATH=/usr/bin:$PATH
 
+# Debian 12's qemu-user keeps memory for each page that was ever mapped, which is 12 GB in the tests of topics. So the
+# backported one is used, unless QEMU_BINFMT names the folder of another.
+find_qemu() {
+    if [[ -n ${QEMU_BINFMT:-} || $(deps_system) != debian-12 ]]; then
+        echo "${QEMU_BINFMT:-/usr/libexec/qemu-binfmt}"
+    else
+        PYTHONPATH=tests/cards python3 -Bc 'import debian_parts; print(debian_parts.backported_qemu_user())'
+    fi
+}
+
 # emulate COMMAND…: in it, arm64 programs start like any other. Since Linux 6.7 a user namespace has its own table of
 # binary formats, so the machine's table is not changed.
 emulate() {
+    local qemu
+    qemu=$(find_qemu) || return
     # shellcheck disable=SC2016 # expanded by the inner shell
     unshare --map-root-user --mount --net bash -ec '
         if mount -t binfmt_misc none /proc/sys/fs/binfmt_misc 2>/dev/null; then
-            cat /usr/lib/binfmt.d/qemu-aarch64.conf >/proc/sys/fs/binfmt_misc/register
+            entry=$(</usr/lib/binfmt.d/qemu-aarch64.conf)
+            echo "${entry/\/usr\/libexec\/qemu-binfmt/"$0"}" >/proc/sys/fs/binfmt_misc/register
         fi
         [[ -e /proc/sys/fs/binfmt_misc/qemu-aarch64 ]]
         ip link set lo up
-        exec "$@"' emulate "$@"
+        exec "$@"' "$qemu" "$@"
 }
 
 # Prints why not.
 can() {
     if [[ $HOSTTYPE != x86_64 || $(deps_system) != debian-1? ]]; then
         echo "needs Debian 12 or 13 on x86"
-    elif ! emulate true 2>/dev/null; then
+    elif ! QEMU_BINFMT=/usr/libexec/qemu-binfmt emulate true 2>/dev/null; then
         echo "needs user namespaces, and either Linux 6.7 or qemu-aarch64 in binfmt_misc"
     else
         return 0
@@ -84,7 +97,7 @@ run() {
     local pattern lacking patterns=''
     while read -r pattern lacking; do
         patterns+=:$pattern
-        [[ $* == *"--cores own" ]] || printf 'left out: %s: qemu-user lacks %s\n' "$pattern" "$lacking"
+        [[ $* == *"--cores own" ]] || printf 'left out: %s: the emulation lacks %s\n' "$pattern" "$lacking"
     done < <(grep -v '^#' tests/processor/not_emulated.txt)
     BOWLINE_CASES_LEFT_OUT=${patterns#:} emulate "$stage" run "$@"
 }
