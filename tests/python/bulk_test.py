@@ -84,8 +84,9 @@ class BulkWork(Case):
     def test_orders_are_committed_while_a_large_snapshot_is_stored_from_the_programs_own_memory(self):
         state = os.urandom(1021) * 40_000
         for self.mode in MODES:
-            folder = pathlib.Path(self.folder, self.mode)
-            with self.node("r1", journal=str(folder), replicas="orders=r1") as engine:
+            keys, folder = {"replicas": "orders=r1,r2", "failover_after": "2s"}, pathlib.Path(self.folder, self.mode)
+            self.command("r2", "node", journal=f"{folder}-r2", **keys)
+            with self.node("r1", journal=f"{folder}-r1", **keys) as engine:
                 position, _ = engine.load_snapshot("orders", PATIENCE)
                 orders = engine.publish("orders", submit=True)
                 orders.wait_for_commit(orders.send(b"buy", timeout=PATIENCE), timeout=PATIENCE)
