@@ -28,7 +28,8 @@ pub(crate) fn save(node: &Node, position: &Position, state: &[u8]) -> Result<()>
 
 pub(crate) fn save_without_copy(node: &Node, position: &Position, state: Vec<u8>) -> Result<()> {
     unsafe extern "C" fn release(owner: *mut c_void) {
-        drop(Box::from_raw(owner.cast::<Vec<u8>>()));
+        // SAFETY: it is the box from below.
+        drop(unsafe { Box::from_raw(owner.cast::<Vec<u8>>()) });
     }
     node.check_no_claim()?;
     // SAFETY: nothing changes the boxed vector, and the library calls `release` exactly once, also if it fails.
