@@ -1,4 +1,4 @@
-"""Unpacks the guests' kernels, and newer versions of QEMU, from Debian's packages into a cache. Nothing is installed."""
+"""Unpacks the guests' kernels and a newer QEMU from Debian's packages into a cache. Nothing is installed."""
 
 import functools
 import lzma
@@ -94,5 +94,6 @@ def backported_qemu():
 
 def backported_qemu_user():
     """The folder of its programs for binfmt_misc, for Debian 12. They need no libraries."""
-    kept = cached("qemu-user", lambda work, kept: unpack(work, apt_for(work, "bookworm-backports"), ["qemu-user"], kept))
-    return kept / "usr/libexec/qemu-binfmt"
+    name = "qemu-user"
+    root = cached(name, lambda work, kept: unpack(work, apt_for(work, "bookworm-backports"), [name], kept))
+    return root / "usr/libexec/qemu-binfmt"
