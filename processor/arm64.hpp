@@ -43,7 +43,10 @@ inline std::uint64_t read_counter() {
 inline std::uint64_t read_rough_cycles() {
     std::uint64_t hertz = 0;
     asm("mrs %0, cntfrq_el0" : "=r"(hertz));
-    return read_counter() * (3'000'000'000U / (static_cast<std::uint32_t>(hertz) | 1U) + 1);
+    if (static_cast<std::uint32_t>(hertz) == 0) [[unlikely]] {  // firmware or an emulator has not set it
+        return portable::read_rough_cycles();
+    }
+    return read_counter() * (3'000'000'000U / static_cast<std::uint32_t>(hertz) + 1);
 }
 inline void finish_loads() { asm volatile("dsb ishld\n\tisb" : : : "memory"); }
 
