@@ -4,6 +4,7 @@
 #include <cstring>
 
 #include <gtest/gtest.h>
+#include <rte_config.h>
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -12,7 +13,8 @@ namespace {
 class MemifRingsTest : public testing::Test {
 protected:
     static constexpr std::size_t kSlots = 4;
-    static constexpr std::size_t kSecondRing = 128 + 16 * kSlots;
+    static constexpr std::size_t kLine = RTE_CACHE_LINE_SIZE;
+    static constexpr std::size_t kSecondRing = 2 * kLine + 16 * kSlots;
 
     MemifRingsTest() {
         store(0, std::uint32_t{0x3E31F20});
@@ -24,8 +26,8 @@ protected:
     }
     /// Makes this the next slot of the first ring.
     void describe(std::uint16_t tail, std::uint16_t region, std::uint32_t offset) {
-        const std::size_t descriptor = 128 + 16 * (tail % kSlots);
-        store(64, tail);
+        const std::size_t descriptor = 2 * kLine + 16 * (tail % kSlots);
+        store(kLine, tail);
         store(descriptor + 2, region);
         store(descriptor + 8, offset);
     }

@@ -62,8 +62,9 @@ TEST(LazyPool, TheFirstPacketsLieInDpdksMemoryAndAllCanBeHad) {
     ASSERT_NE(pool, nullptr);
     std::vector<rte_mbuf*> packets(101);
     ASSERT_EQ(rte_pktmbuf_alloc_bulk(pool, packets.data(), 60), 0);
+    constexpr std::size_t kPacketBytes = 2304 + RTE_CACHE_LINE_SIZE;
     for (std::size_t i = 0; i < 60; ++i) {
-        EXPECT_EQ(rte_mem_virt2memseg_list(packets[i]) != nullptr, i < 42) << i;  // of 2,368 bytes each
+        EXPECT_EQ(rte_mem_virt2memseg_list(packets[i]) != nullptr, i < 100'000 / kPacketBytes) << i;
     }
     rte_pktmbuf_free_bulk(packets.data(), 60);
 
