@@ -67,8 +67,7 @@ class Lint(unittest.TestCase):
             "tools/tasks/deps.sh", "tools/tasks/lint.sh"])
 
     def test_without_clang_14_its_checks_are_left_out_unless_asked_for(self):
-        for name in ("python3", "diff", "../../tools/tasks/rules_page.py"):
-            self.command(name, "")
+        self.command("python3", "")
         self.assertEqual(self.lint(0)[-3:], ["LEFT OUT: format", "LEFT OUT: tidy", "5 passed, 0 failed"])
         self.assertEqual(self.lint(1, CI="true")[-1], "5 passed, 2 failed")
         self.assertIn("defined by clang-tidy-14", self.lint(1, "tidy")[1])

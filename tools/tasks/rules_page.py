@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Prints docs/internals/RULES.md: the code, mutants, scenarios and tests of each protocol rule. Run in the project's folder.
+"""Prints the code, mutants, scenarios and tests of the named protocol rules, or of all. Run in the project's folder.
+It fails if a rule lacks one of the four.
 
 A test or scenario joins a rule with the comment "Guards R4, R7.", a mutant by its name, and code by citing "(R4)".
 """
@@ -7,6 +8,7 @@ A test or scenario joins a rule with the comment "Guards R4, R7.", a mutant by i
 import collections
 import pathlib
 import re
+import sys
 
 GUARDS = re.compile(r"^(?://|#) Guards (R.*)\.\n(?:\w+\((\w+),\s*(\w+))?", re.MULTILINE)
 COLUMNS = ("code", "mutants", "scenarios", "tests")
@@ -30,20 +32,22 @@ def tagged():
                 yield from ((rule, *entry) for rule in rules.split(", "))
 
 
-def page():
+def page(wanted):
     found = collections.defaultdict(set)
     for rule, column, name in tagged():
         found[rule, column].add(name)
-    lines = ["# What guards each rule", "",
-             "The rules are in [PROTOCOL.md](../PROTOCOL.md#9-the-rules). `tools/tasks/rules_page.py` generates this page."]
-    for rule, title in re.findall(r"^\*\*(R\d+) (.*?)\.\*\*", pathlib.Path("docs/PROTOCOL.md").read_text(), re.MULTILINE):
-        lines += ["", f"## {rule} {title}", "", "| | |", "|---|---|"]
+    titles = dict(re.findall(r"^\*\*(R\d+) (.*?)\.\*\*", pathlib.Path("docs/PROTOCOL.md").read_text(), re.MULTILINE))
+    lines = []
+    for rule in wanted or titles:
+        if rule not in titles:
+            raise SystemExit(f"docs/PROTOCOL.md has no rule {rule!r}: give names such as R4")
+        lines.append(f"{rule} {titles[rule]}")
         for column in COLUMNS:
             if not found[rule, column]:
                 raise SystemExit(f"rule {rule} has no {column}")
-            lines.append(f"| {column} | " + ", ".join(f"`{name}`" for name in sorted(found[rule, column])) + " |")
+            lines += [f"  {column}", *(f"    {name}" for name in sorted(found[rule, column]))]
     return "\n".join(lines)
 
 
 if __name__ == "__main__":
-    print(page())
+    print(page(sys.argv[1:]))
