@@ -25,6 +25,12 @@ SETTING = re.compile(r"^\| `(\w+)` \|(.*)", re.MULTILINE)
 SETTINGS_LINK = "[the settings](../CONFIGURATION.md)"
 TYPES_OF_SETTINGS = ("Config", "IngestConfig")
 ACCESSOR = re.compile(r"`(\w+)_ns` as a duration\.|Sets `(\w+)_ns`\.")
+REFERENCE = re.compile(r"See (\w+::\w+)(\(\))?( in \w+\.hpp)?\.")
+# What the index says once for all classes.
+USUAL = re.compile(r"Takes over the \w+( of `other`)?\.|Creates a handle that refers to no \w+\."
+                   r"|(Closes|Stops) this \w+ first, as the destructor does\."
+                   r"|Discards this \w+ and takes over `other`\."
+                   r"|False for a default-constructed handle\.|Handles are equal if they refer to the same [\w ]+\.")
 ROWS_OF_A_TWIN_MIN = 3
 SHARE_OF_A_TWIN_MIN = 0.4  # with fewer rows in common, one whole table is easier to read
 
@@ -68,13 +74,18 @@ def identifier(declaration: str) -> str:
     return declaration.partition(" = ")[0].split()[-1]
 
 
+def says_no_more(c: str, cpp: str) -> bool:
+    """Whether a comment of C has only words of one of C++, in their order. A name in C may have a prefix and a unit."""
+    available = iter(re.findall(r"\w+", cpp.lower()))
+    return all(any(word == other or (word.startswith("bowline_") and word.endswith(f"_{other}"))
+                   or word == f"{other}_ns" for other in available) for word in re.findall(r"\w+", c.lower()))
+
+
 def repeats(c: tuple[str, str], cpp: tuple[str, str]) -> bool:
     """Whether an entry of C has the name of one of C++, and only words of its comment, in their order."""
     if not f"_{identifier(c[0]).lower()}".endswith(f"_{identifier(cpp[0])}"):
         return False
-    text = re.sub(r"^1( if|:)|, otherwise 0$", "", c[1])  # C's way to say "whether"
-    available = iter(re.findall(r"\w+", cpp[1].lower()))
-    return all(word in available for word in re.findall(r"\w+", text.lower()))
+    return says_no_more(re.sub(r"^1( if|:)|, otherwise 0$", "", c[1]), cpp[1])  # C's way to say "whether"
 
 
 def is_general_in_c(entry: tuple[str, str]) -> bool:
@@ -94,10 +105,17 @@ class Header:
     faults: list[str]
     settings: dict[str, str]  # the row of each setting in CONFIGURATION.md
     twins: dict[str, Entries]  # the entries of the C++ types so far, by their links
+    methods: dict[str, str]  # the link to each C++ method so far, by its name
+
+    def link(self, name: str) -> str:
+        return f"[`{name}`]({page_name(self.name)}#{name.replace(':', '').lower()})"
+
+    def with_links(self, text: str) -> str:
+        return REFERENCE.sub(lambda see: f"See {self.methods[see[1]]}." if see[1] in self.methods else see[0], text)
 
     def entries(self, name: str, title: str, entries: Entries) -> list[str]:
         if not self.name.endswith(".h"):
-            self.twins[f"[`{name}`]({page_name(self.name)}#{name.replace(':', '').lower()})"] = entries
+            self.twins[self.link(name)] = entries
             settings = [entry for entry in entries if name in TYPES_OF_SETTINGS and self.is_setting(*entry)]
             return self.shortened(title, entries, settings, SETTINGS_LINK) if settings else table(title, entries)
         repeated = {link: [entry for entry in entries if any(repeats(entry, other) for other in twin)]
@@ -168,6 +186,10 @@ class Header:
             return [f"{heading} `{scope}{name}`", text, *self.entries(scope + name, "value", self.values(member))]
         if re.match(r"typedef (struct|enum) \w+ \{|\}", self.lines[self.begin(member)]):
             return []  # C's second name for a type that is described already
+        if scope and text:
+            self.methods[scope + name] = self.link(scope + name)
+        elif self.name.endswith(".h"):
+            text = self.with_links(text)
         title = [f"{heading} `{scope}{name}`"] if text else []
         return [*title, self.code(self.declaration(member)), text]
 
@@ -188,7 +210,9 @@ class Header:
             accessors = [member for member in members if ACCESSOR.fullmatch(self.comment(self.begin(member)))]
             blocks += [*self.choices(choices), *self.accessors(accessors)]
             members = [member for member in members if member not in choices + accessors]
-        for member in members:
+        usual = [member for member in members if USUAL.fullmatch(self.comment(self.begin(member)))]
+        blocks += [self.code(self.declaration(member)) for member in usual]
+        for member in (member for member in members if member not in usual):
             if self.comment(self.begin(member)).startswith("An overload for "):  # its declaration says for what
                 blocks.insert(-1, self.code(self.declaration(member)))
             else:
@@ -242,13 +266,15 @@ def pages(xml: pathlib.Path, include: pathlib.Path, configuration: str) -> dict[
     listed = []
     settings = dict(SETTING.findall(configuration))
     twins: dict[str, Entries] = {}
+    methods: dict[str, str] = {}
     headers = (place(compound)[0] for compound in compounds if compound.get("kind") == "file")
     for name in sorted(headers, key=lambda one: (one.endswith(".h"), one)):  # C++ first, since C refers to it
         own = sorted((item for item in items if place(item)[0] == name), key=place)
         if not own:
             continue
         page = page_name(name)
-        made[page] = Header(name, (include / name).read_text().splitlines(), faults, settings, twins).page(own)
+        lines = (include / name).read_text().splitlines()
+        made[page] = Header(name, lines, faults, settings, twins, methods).page(own)
         types = [item.findtext("compoundname", item.findtext("name", "")) for item in own
                  if item.get("kind") in ("class", "struct", "union", "enum")]
         shown = dict.fromkeys(re.sub(r"<.*", "", one.removeprefix(NAMESPACE)) for one in types)
@@ -262,6 +288,9 @@ def pages(xml: pathlib.Path, include: pathlib.Path, configuration: str) -> dict[
         "`bowline/topic_list.h` to list the topics of all nodes, and",
         "`bowline/journal.h` to read a journal. `./run docs` also writes this reference as HTML,",
         "with links and search, to `build-docs/html/`.", "",
+        "A move takes over the other object, and an assignment first ends its target as the destructor does. A",
+        "default-constructed handle refers to nothing, and is false. Handles are equal if they refer to the same thing",
+        "of the same engine.", "",
         "Where a C type refers to a C++ type, 1 and 0 stand for true and false. Its field `size` is its `sizeof`, and",
         "the fields `reserved` are 0.", "",
         "| header | types |", "|---|---|", *(row for _, row in sorted(listed)), ""])
