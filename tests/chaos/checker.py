@@ -1,6 +1,31 @@
 #!/usr/bin/env python3
-"""Holds the records of a run (records.py) against the contract (docs/internals/CHAOS.md). It knows nothing of
-the engine's insides, and nothing of the driver but its record."""
+"""Checks the records (records.py) of a run of driver.py. It knows nothing of the engine's insides, and nothing of the
+driver but its record. These are the rules, in which "delivered" means passed to the receiver's handler:
+
+twice, order, damage, invented: A message is delivered at most once, even across restarts of its receiver. It
+    arrives in order, intact, and with the number that `send` gave it.
+lost: If a sending node stops with a handler, each of its messages was delivered or reported. For messages sent
+    through a `Sender`, this is true after any clean stop.
+undelivered, withdrawn: A message that was withdrawn or reported as `undelivered` is never delivered. A withdrawn
+    message is reported as `undelivered`.
+reported-twice: No message is reported twice.
+watermark: Whenever the application reads `handled`, every message up to that number has been delivered or reported.
+    No watermark decreases.
+gap: Once a receiver has joined a stream, its gap events name exactly the messages that it skips. One unannounced
+    skip is allowed after a `forget`. A gap names only messages that were reported to the sender and never
+    delivered.
+incarnation: An event announces a restarted peer before any of its messages is delivered.
+topic: From the announced first message on, a subscriber gets each message of a topic log once and in order, or a
+    gap that covers it. A later topic log is announced, and begins at message 1.
+crash, hang, error: A process ends when the driver tells it to, and in the way that it is told. No API call fails.
+drain: After the faults have stopped, a new message gets through on every `Peer`, `Sender` and topic, and `handled`
+    reaches the last message.
+idle: The run exercised everything. The records show each kind of fault, each kind of node, both kinds of report, a
+    gap in a stream and a gap in a topic.
+
+A message that is reported as `uncertain` may or may not have been delivered. So the checker does not notice if the
+engine reports `uncertain` where it could have reported `undelivered`.
+"""
 
 import argparse
 import collections
@@ -341,7 +366,7 @@ def judge(folder: pathlib.Path) -> bool:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description="Checks the records of a run of driver.py.")
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("folder", type=pathlib.Path)
     folder = parser.parse_args().folder
     if not (folder / "driver.record").is_file():

@@ -1,5 +1,9 @@
 #!/usr/bin/env python3
-"""Runs three nodes under the faults that a seed chooses, lets them drain, and has checker.py judge their records."""
+"""Runs three nodes under the faults that a seed chooses, lets them drain, and has checker.py judge their records.
+
+Each time a node starts, it gets random window sizes and timeouts. It runs in inline or dedicated mode, with or
+without `Sender`s or a `PeerGroup`. Odd seeds use encryption keys, and two of every four seeds set `expire_after`.
+"""
 
 import argparse
 import contextlib
@@ -143,7 +147,8 @@ def positive(text: str) -> int:
 
 
 def parse_options() -> argparse.Namespace:
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seeds", type=seeds, default="1", metavar="FIRST[..LAST]",
                         help="odd seeds run with keys, and two of four with expire_after")
     parser.add_argument("--seconds", type=float, default=15, help="of faults for each seed, at least")

@@ -1,5 +1,11 @@
 """Runs the example matching_engine through faults, and compares what its gateways were told with a second matching of
-the recorded orders. docs/internals/CHAOS.md describes it.
+the recorded orders. docs/internals/CHAOS.md describes the faults. These are the rules:
+
+- Each order that has survived has its reports exactly once, unless an engine got `results_missing` for it. Any
+  other report belongs to an order that a forced leader has lost.
+- Each gateway has read exactly its reports, apart from those that were rewound.
+- Each order was either put in order in time, or reported as expired or uncertain.
+- The timer has submitted no time twice or early, and has ended every order whose validity is over.
 """
 
 from __future__ import annotations
@@ -264,7 +270,7 @@ def check(exchange: Exchange) -> str:
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("folder", type=pathlib.Path)
     parser.add_argument("program")
     parser.add_argument("--kills", type=int, default=100)

@@ -1,5 +1,28 @@
 #!/usr/bin/env python3
-"""Checks the records of a run of journal_driver.py against the contract in docs/internals/CHAOS.md."""
+"""Checks the records of a run of journal_driver.py against these rules:
+
+twice, skipped: Across all its restarts, a subscriber's message numbers go back only with `topic_rewound`, and jump
+    ahead only with `topic_gap`. A new topic log begins at 1. A pipe may get messages again after a kill.
+damage: Every message was published, and is intact.
+gap: A topic that has a journal has no gap.
+stale: If a subscriber has received a message that is rolled back, it is told so before it gets a later one.
+rewound: The `topic_rewound` events of `book` and `ledger` name exactly the lost messages. They may name more if the
+    journal has never had the subscriber's epoch.
+position: Resuming from any result of `positions()` would skip nothing, repeat nothing and hide no rollback.
+hold: A subscriber that applies back-pressure misses no message while the publisher runs, even if the subscriber is
+    killed.
+durable: A publisher finds every message that was synced in its directory, and only messages that were published.
+epoch: The epoch stays the same after a clean stop. It changes after a crash, a restore and a failover.
+recording: A recording matches the publisher's journal, and keeps what the recorder has synced.
+unsynced: A `JournalReader` returns only synced messages of `kept.orders`.
+removed, error: The journal fails if its files are removed, at the latest when the publisher stops. It fails for no
+    other reason.
+crash, hang: A process exits only when it is told to, and with the documented status. Subscribers catch up after
+    each fault.
+drain: At the end, every subscriber has the last message of each of its topics.
+idle: The run tested something: it had messages, back-pressure, a rollback, and a power cut that really lost
+    unsynced data.
+"""
 
 import argparse
 import collections
@@ -116,7 +139,7 @@ def judge(folder: pathlib.Path) -> bool:
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(description=__doc__)
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("folder", type=pathlib.Path)
     folder = parser.parse_args().folder
     if not (folder / "driver.record").is_file():

@@ -1,5 +1,15 @@
 """Runs a publisher with a journal, four subscribers and a recorder under the faults that a seed chooses, among them
-power cuts. journal_checker.py then checks their records. Start it through journal.sh."""
+power cuts. journal_checker.py then checks their records. Start it through journal.sh.
+
+A publisher sends about 100 messages a second on each of three topics. `kept.orders` has a journal and delivers
+synced messages, `kept.quotes` has a journal and delivers at once, and `ticks` has no journal. The subscribers
+`book` and `ledger` are in Python: the first stores the result of `positions()`, and the second works out its
+positions itself. `audit` appends to a file and `risk` writes to a pipe, both with `sub --position-file`. `ledger`
+and `risk` apply back-pressure, and a recorder copies the journals.
+
+Each message names the publisher process that first sent it. The checker can therefore tell a message that was
+rolled back from a later one with the same number.
+"""
 
 import argparse
 import contextlib
@@ -66,7 +76,8 @@ def run_seed(options: argparse.Namespace, seed: int, folder: pathlib.Path) -> bo
 
 
 def main() -> int:
-    parser = argparse.ArgumentParser(prog="journal.sh", description=__doc__)
+    parser = argparse.ArgumentParser(prog="journal.sh", description=__doc__,
+                                     formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seeds", type=seeds, default="1..2", metavar="FIRST[..LAST]",
                         help="odd seeds run on `host`, and even seeds on `udp`")
     parser.add_argument("--rounds", type=positive, default=1, help="how often each fault occurs for each seed")

@@ -1,4 +1,7 @@
 // The input is a capture file: pcap or pcapng, plain, gzip or zstd.
+//
+// Datagrams, including reassembled ones, are unchanged after being written and read again. Compression does not change
+// the result. Time never goes backwards in a replay. Error messages are printable, and name the file.
 
 #include "tools/support/captures.hpp"
 

@@ -1,4 +1,6 @@
 // The input is a line as a client writes it to the control socket.
+//
+// Formatting a request and parsing it again gives the same request. An error is one printable line of bounded length.
 
 #include <algorithm>
 #include <string>

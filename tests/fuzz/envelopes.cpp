@@ -1,4 +1,8 @@
 // What the network brings to a secured node: envelopes and key messages. The input's first byte says what the rest is.
+// It may be a script that alters the traffic between secured nodes, with or without the peer's encryption keys.
+//
+// If the script has the encryption keys, the checks are those of `packets`. Otherwise no altered or replayed packet is
+// accepted, and the oracle finds no violation of the delivery guarantee.
 
 #include "conversation.hpp"
 #include "input.hpp"

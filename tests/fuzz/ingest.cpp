@@ -1,6 +1,9 @@
 // The input is the text form of an ingest on one line, followed by datagrams. Each has a byte that chooses its line and
 // the time before it, and a byte with its size. A third or later line carries retransmissions. If the first byte is
 // odd, the first numbered datagram is the last of a journal.
+//
+// No header reader reads beyond its datagram. Each of the exchange's numbers is in one published datagram or in a gap,
+// in order. Error messages are printable.
 
 #include "engine/config/ingest.hpp"
 

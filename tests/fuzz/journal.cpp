@@ -1,4 +1,9 @@
-// The journal's reader and its recovery, on files that a script writes and then alters (docs/internals/FUZZING.md).
+// The journal's reader and its recovery, on files that a script writes and then alters. The script damages the files,
+// or forges them with correct checksums.
+//
+// Reading terminates, and yields each sequence number once, as a whole record or in a gap. Unless the files were
+// forged, every message is the one that was written, and recovery removes no segment. Error messages are printable.
+
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>

@@ -1,4 +1,10 @@
-// What the network brings to a node without security. The input's first byte says what the rest is.
+// What the network brings to a node without security. The input's first byte says what the rest is. It is a packet, a
+// frame or a script. A script alters what a peer sends to a running node, or produces topic frames and writes to a
+// shared topic log, or produces multicast data, repairs and reports.
+//
+// Encoding an accepted packet gives the original bytes. The fast path agrees with the general decoder. Worker and
+// controller keep their invariants, leak no buffer, and communicate again after the peer has restarted. A subscriber
+// gets each sequence number once and in order. A list of topics has only printable names.
 
 #include "conversation.hpp"
 #include "draft.hpp"

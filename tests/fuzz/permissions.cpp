@@ -1,4 +1,7 @@
 // The input is a configuration file. Each of its lines is also tried as the text form of a permission rule.
+//
+// Accepted rules pass validation, and none is hidden by an earlier one. Formatting a rule and parsing it again gives
+// the same rule. Error messages are printable.
 
 #include "engine/config/permissions.hpp"
 

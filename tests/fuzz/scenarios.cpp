@@ -1,4 +1,7 @@
 // The input is a scenario file. It is not run: a valid one may take as long as it likes.
+//
+// Formatting the scenario and parsing it again gives the same scenario, and its settings can be applied. An error
+// message is printable, and names a line of the file.
 
 #include <algorithm>
 #include <string>

@@ -1,5 +1,8 @@
 // What a neighbour on the same machine can write: its greeting, or anything in the rings, bells and log that it shares.
 // The input's first byte says which.
+//
+// A port delivers exactly what the rings contain, and attributes nothing to the wrong peer. No value makes a reader
+// access memory outside the shared-memory log. A well-behaved local peer loses nothing. No descriptor or buffer leaks.
 
 #include "greeting_checks.hpp"
 #include "input.hpp"

@@ -161,8 +161,8 @@ class Stages(unittest.TestCase):
     def test_the_page_on_testing_describes_every_stage(self):
         status, output, ran = self.run_task("test", "--all", "--list")
         self.assertEqual((status, ran), (0, []), output)
-        table = (ROOT / "docs/internals/TESTING.md").read_text().partition("| stage |")[2].partition("\n\n")[0]
-        self.assertEqual(re.findall(r"^\| `(\S+)` \|", table, re.MULTILINE), output.split())
+        page = (ROOT / "docs/internals/TESTING.md").read_text()
+        self.assertEqual(re.findall(r"^\| `(\S+)` \| `build", page, re.MULTILINE), output.split())
 
     def test_a_warning_stops_only_continuous_integration(self):
         for variables, expected in (({"CI": "true"}, 1), ({}, 0)):
