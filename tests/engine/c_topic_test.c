@@ -284,7 +284,8 @@ static void leave_early(const bowline_message* message) {
     const struct timespec slow = {0, 30000000};
     if (message->number == 2) {
         CHECK_OK(bowline_engine_break_poll(b.engine));
-    } else if (message->number == 4) {
+    } else if (message->number == 4 && getenv("QEMU_PAGESIZE") == NULL) {
+        /* With another page size, qemu-user leaves the stack out of /proc/self/maps, so a jump cannot be noticed. */
         longjmp(way_out, 1);
     } else if (message->number == 6) {
         nanosleep(&slow, NULL);

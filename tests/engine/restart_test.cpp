@@ -112,7 +112,7 @@ struct Residue {
     std::ptrdiff_t bytes;
     std::ptrdiff_t descriptors;
 };
-constexpr Residue kNullResidue{.bytes = 384, .descriptors = 0};
+constexpr Residue kNullResidue{.bytes = 256 + 2 * RTE_CACHE_LINE_SIZE, .descriptors = 0};
 constexpr Residue kMemifClientResidue{.bytes = 28'000, .descriptors = 0};
 constexpr Residue kMemifServerResidue{.bytes = 56'000, .descriptors = 1};
 
@@ -134,7 +134,9 @@ void start_again_and_again(int engines, Config config, const Residue& residue, D
         EXPECT_LE(now.bytes, first->bytes + i * residue.bytes) << "engine " << i;
         EXPECT_LE(now.descriptors, first->descriptors + i * residue.descriptors) << "engine " << i;
         EXPECT_EQ(now.pools, first->pools) << "engine " << i;
-        EXPECT_EQ(now.threads, first->threads) << "engine " << i;
+        if (std::getenv("QEMU_LD_PREFIX") == nullptr) {  // qemu-user wakes a joiner before the thread begins to exit
+            EXPECT_EQ(now.threads, first->threads) << "engine " << i;
+        }
     }
 }
 

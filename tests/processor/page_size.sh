@@ -10,7 +10,11 @@ export QEMU_PAGESIZE=$(($1 * 1024))
     exit 77
 }
 cd "$(dirname "$BOWLINE")/../tests"
-engine/c-api-test
+if (($1 < 64)); then
+    engine/c-api-test
+else # qemu-user then takes DPDK's static data for unmapped, and fails the system calls that are given a part of it
+    LD_LIBRARY_PATH="" ../../build-arm64-small/tests/engine/c-api-test
+fi
 engine/c-topic-test
 engine/c-journal-test
 "$BOWLINE" sim --seeds 1..20

@@ -94,12 +94,16 @@ build() {
 }
 
 run() {
-    local pattern lacking patterns=''
+    local pattern lacking patterns='' without=()
     while read -r pattern lacking; do
-        patterns+=:$pattern
+        if [[ $pattern == *.* ]]; then
+            patterns+=:$pattern
+        else
+            without+=(--without "$pattern")
+        fi
         [[ $* == *"--cores own" ]] || printf 'left out: %s: the emulation lacks %s\n' "$pattern" "$lacking"
     done < <(grep -v '^#' tests/processor/not_emulated.txt)
-    BOWLINE_CASES_LEFT_OUT=${patterns#:} emulate "$stage" run "$@"
+    BOWLINE_CASES_LEFT_OUT=${patterns#:} emulate "$stage" run "$@" "${without[@]}"
 }
 
 case ${1:-} in

@@ -33,7 +33,8 @@ def is_selected(test: Test, options: argparse.Namespace) -> bool:
             and options.speed in ("any", "slow" if "slow" in suites else "quick")
             and options.cores in ("any", "shared" if test["is_parallel"] else "own")
             and (options.scripts in (None, *suites) or pathlib.Path(test["cmd"][0]).is_relative_to(options.folder))
-            and (options.also is None or options.also in suites))
+            and (options.also is None or options.also in suites)
+            and test["name"] not in options.without)
 
 
 def targets_of(tests: list[Test], folder: pathlib.Path) -> list[str]:
@@ -49,6 +50,7 @@ def main() -> None:
     parser.add_argument("--cores", choices=["own", "shared", "any"], default="any")
     parser.add_argument("--also", metavar="SUITE", help="a suite that they must be in as well")
     parser.add_argument("--scripts", metavar="SUITE", help="outside this suite, take only compiled programs")
+    parser.add_argument("--without", metavar="TEST", action="append", default=[])
     parser.add_argument("--targets", action="store_true")
     options = parser.parse_args()
     tests = introspect(options.folder, "tests")

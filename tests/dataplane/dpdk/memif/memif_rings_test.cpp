@@ -9,10 +9,10 @@
 namespace bowline::dataplane::dpdk {
 namespace {
 
-/// Two rings of four slots, and buffers behind them.
+/// Two rings of eight slots, which fill whole cache lines of 128 bytes, and buffers behind them.
 class MemifRingsTest : public testing::Test {
 protected:
-    static constexpr std::size_t kSlots = 4;
+    static constexpr std::size_t kSlots = 8;
     static constexpr std::size_t kLine = RTE_CACHE_LINE_SIZE;
     static constexpr std::size_t kSecondRing = 2 * kLine + 16 * kSlots;
 
