@@ -252,7 +252,8 @@ class Elsewhere(Machine):
     def test_every_package_has_an_upstream_name_and_a_way_to_find_it(self):
         self.new_machine(RHEL)
         names = self.shell(f"list_deps {GROUPS}").stdout.splitlines()
-        only_debians = {"build-essential", "dpkg-dev", "librust-tokio-dev", "qemu-user-static", "g++-aarch64-linux-gnu"}
+        only_debians = {"build-essential", "dpkg-dev", "junit5", "librust-tokio-dev", "qemu-user-static",
+                        "g++-aarch64-linux-gnu"}
         self.assertEqual(len(names), len(set(self.words(f"deps_of {GROUPS}")) - only_debians))
         missing = self.shell(f"ensure_deps {GROUPS}").stderr.splitlines()[1:]
         self.assertEqual([line.strip() for line in missing], names)
