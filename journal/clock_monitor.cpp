@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "journal/clock_steps.hpp"
+#include "protocol/mutant.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::journal {
@@ -26,7 +27,7 @@ std::string rough_duration(std::uint64_t ns) {
 
 }  // namespace
 
-void ClockMonitor::start(std::uint64_t retain_age_ns, std::uint64_t newest_ns, WarningSink warn) {
+void ClockMonitor::start(std::uint64_t retain_age_ns, std::optional<std::uint64_t> newest_ns, WarningSink warn) {
     const std::lock_guard guard(mutex_);
     warn_ = std::move(warn);
     retain_age_ns_ = retain_age_ns;
@@ -35,17 +36,18 @@ void ClockMonitor::start(std::uint64_t retain_age_ns, std::uint64_t newest_ns, W
         return;
     }
     offset_ns_ = static_cast<std::int64_t>(now->wall_ns - now->monotonic_ns);
-    if (retain_age_ns == 0 || newest_ns == 0 || now->wall_ns <= newest_ns + kClockToleranceNs) {
+    if (retain_age_ns == 0 || !newest_ns || now->wall_ns <= *newest_ns + kClockToleranceNs ||
+        (*newest_ns == 0 && protocol::mutated(protocol::Mutant::r21_unsynced_no_grace))) {
         return;
     }
     // A long pause and a clock that is ahead look the same.
     const std::uint64_t grace_ns = std::min(retain_age_ns, kStartGraceNs);
-    earlier_.push_back({static_cast<std::int64_t>(newest_ns - now->monotonic_ns), now->monotonic_ns + grace_ns});
-    if (now->wall_ns - newest_ns > std::max(retain_age_ns, kStartGraceNs)) {
+    earlier_.push_back({static_cast<std::int64_t>(*newest_ns - now->monotonic_ns), now->monotonic_ns + grace_ns});
+    if (*newest_ns != 0 && now->wall_ns - *newest_ns > std::max(retain_age_ns, kStartGraceNs)) {
         warn_(
             fmt::format("by the system clock, the journal's newest message is {} old, so journal_retain_age may "
                         "delete all stored messages in {}; if the clock is wrong, correct it or stop this process",
-                        rough_duration(now->wall_ns - newest_ns), rough_duration(grace_ns)));
+                        rough_duration(now->wall_ns - *newest_ns), rough_duration(grace_ns)));
     }
 }
 

@@ -33,8 +33,9 @@ public:
     /// `disk` outlives this.
     explicit ClockMonitor(Disk& disk) : disk_(disk) {}
 
-    /// Call before the first log is opened. `newest_ns` is the latest timestamp in the folder, or 0.
-    void start(std::uint64_t retain_age_ns, std::uint64_t newest_ns, WarningSink warn);
+    /// Call before the first log is opened. `newest_ns` is the latest timestamp that is known to be in the folder, and
+    /// nothing if that has no log. With 0, no message expires during the grace period.
+    void start(std::uint64_t retain_age_ns, std::optional<std::uint64_t> newest_ns, WarningSink warn);
     /// Reads the clocks.
     Status check();
     /// Warns that the log at `path` ends `ahead_ns` in the future. Only the first such log is named.

@@ -29,9 +29,11 @@ FolderRetention::FolderRetention(Folder& folder, std::uint64_t retain_bytes, std
       keep_from_(keep_from),
       empty_logs_kept_(empty_logs_kept) {
     const std::uint64_t wall_ns = folder_.clock().check().wall_ns;
-    std::uint64_t newest_ns = 0;
+    // A log that cannot be read now, or whose messages were never synced, tells no time.
+    std::optional<std::uint64_t> newest_ns;
     const auto names = has_limit() ? folder_.disk().list(folder_.path()) : std::vector<std::string>();
     if (!names) {
+        newest_ns = 0;
         warn_(fmt::format("retention covers only the topics that are written: {}", names.fault().message));
     }
     for (const std::string& name : names ? *names : std::vector<std::string>()) {
@@ -40,7 +42,7 @@ FolderRetention::FolderRetention(Folder& folder, std::uint64_t retain_bytes, std
             Log& log = log_at(folder_.path() + '/' + name);
             static_cast<void>(load(log));  // apply() tries again, and reports a failure
             const std::uint64_t batch_ns = log.head ? last_time_before(*log.head, log.head->newest + 1, 0) : 0;
-            newest_ns = std::max({newest_ns, log.last_ns, batch_ns <= wall_ns ? batch_ns : 0});
+            newest_ns = std::max({newest_ns.value_or(0), log.last_ns, batch_ns <= wall_ns ? batch_ns : 0});
         }
     }
     folder_.clock().start(retain_age_ns_, newest_ns, warn_);

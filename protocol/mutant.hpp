@@ -200,6 +200,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r21_damage_untold,    ///< a replay passes over damage without a gap
 
     r21_clock_jump_believed,  ///< a clock that jumps forward makes retention delete young messages
+    r21_unsynced_no_grace,    ///< a start has no grace period if the folder's messages were never synced
     r21_closed_log_kept,      ///< retention skips the logs that have no writer
     r21_busy_is_final,        ///< a temporary error ends the writer
     r21_busy_is_gap,          ///< a replay gives up after temporary errors

@@ -157,6 +157,17 @@ TEST_F(ClockSteps, AStartWithAWrongClockDeletesNothing) {
     }
 }
 
+TEST_F(ClockSteps, MessagesThatWereNeverSyncedHaveTheGracePeriodToo) {
+    desk.options.retain_age_ns = 60 * kMinuteNs;
+    start();
+    const std::vector<std::byte> record = records_of(desk.writer->epoch(), 1, 1);
+    desk.writer->append(1, 1, record, wall_ns());
+    sure(desk.writer->write());
+    set_clock(kDecade, true);
+    EXPECT_EQ(story_at(10), "1-1");
+    EXPECT_EQ(story_at(11), "retired:1-1");
+}
+
 TEST_F(ClockSteps, ALongPauseCountsTenMinutesAfterTheStart) {
     desk.options.retain_age_ns = 60 * kMinuteNs;
     start();
