@@ -338,6 +338,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     // R35: taking over
     r35_anybody_claims,  ///< a replica that is not in sync takes over
     r35_creates_unstored,  ///< a follower creates a lost record from messages that it has only in memory
+    r35_creates_alone,   ///< a leader leaves its followers out of a lost record, so none can replace it
     r35_second_winner,   ///< a record counts although another replica has led its epoch
     // R36: following
     r36_follows_older_epoch,  ///< a follower goes back to a leader that has been replaced

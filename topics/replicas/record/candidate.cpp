@@ -95,6 +95,11 @@ void Candidate::try_claim(const Record& record) {
         }
     }
     Record wanted = keeper_.make_own(record.epoch + 1);
+    keep_members(record, wanted);
+    keeper_.ask(std::move(wanted));
+}
+
+void Candidate::keep_members(const Record& record, Record& wanted) const {
     std::vector<Member> absent;
     for (const Member& member : record.in_sync) {
         if (const Other* const other = set_.named(member.name)) {
@@ -104,7 +109,6 @@ void Candidate::try_claim(const Record& record) {
     for (; wanted.in_sync.size() < set_.in_sync_min() && !absent.empty(); absent.pop_back()) {
         wanted.in_sync.push_back(absent.back());
     }
-    keeper_.ask(std::move(wanted));
 }
 
 bool Candidate::may_create() const {
@@ -162,6 +166,12 @@ void Candidate::try_create() {
         std::ranges::for_each(set_.others(), [&](const Other& other) { wanted.in_sync.push_back(other.member()); });
     } else {
         self_.warn("its record was lost; all replicas are here and intact, so this one creates it again");
+        // Each commit has waited for the in-sync set. Nobody could join it again while a full disk keeps the leader
+        // from writing the messages of its old epoch, and so nobody could take over.
+        if (group_.all([](const Candidate& it) { return it.self_.leads(); }) &&
+            !protocol::mutated(protocol::Mutant::r35_creates_alone)) {
+            keep_members(*keeper_.record(), wanted);
+        }
     }
     keeper_.ask(std::move(wanted));
 }

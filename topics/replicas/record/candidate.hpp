@@ -32,6 +32,8 @@ private:
     /// Whether it is more likely that this replica is cut off, than that the leader is dead (R40).
     [[nodiscard]] bool seems_cut_off() const;
     void try_claim(const Record& record);
+    /// Adds those of `record`'s in-sync set that are available to `wanted`'s, and others until it is large enough.
+    void keep_members(const Record& record, Record& wanted) const;
     /// Whether all replicas are here, lack the record, and have no log that is further than this one's.
     [[nodiscard]] bool may_create() const;
     [[nodiscard]] bool has_log_of(const std::string& other) const;
