@@ -97,9 +97,12 @@ class Desk:
         return {}
 
     def healthy_leader(self):
-        return next((name for name in REPLICAS if (view := self.view_of(name)).get("leader") == name
-                     and len(view["replicas"]) == len(REPLICAS)
-                     and all(it["up"] and it["in_sync"] for it in view["replicas"])), None)
+        """All have to agree, since a leader that has just been resumed still answers as it would have before."""
+        views = [self.view_of(name) for name in REPLICAS]
+        is_healthy = all(view and len(view["replicas"]) == len(REPLICAS)
+                         and (view["leader"], view["epoch"]) == (views[0]["leader"], views[0]["epoch"])
+                         and all(it["up"] and it["in_sync"] for it in view["replicas"]) for view in views)
+        return views[0]["leader"] if is_healthy else None
 
     def submit(self):
         while self.is_submitting:
