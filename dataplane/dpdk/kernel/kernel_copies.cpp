@@ -30,9 +30,14 @@ KernelCopies::~KernelCopies() {
 
 Result<void> KernelCopies::start(const DeviceOptions& options, QueueHooks& hooks) {
     if (!socket_.listen() || !socket_.join(options)) {
-        return Error{Error::Kind::system,
-                     std::string("cannot listen for ARP on the kernel's interface (") + std::strerror(errno) +
-                         "): run as root, or with CAP_NET_RAW; the devices udp and host need no privilege"};
+        const int error = errno;
+        const char* const remedy = error == EPERM || error == EACCES
+                                       ? "run as root, or with CAP_NET_RAW; the devices udp and host need no privilege"
+                                   : error == EMFILE ? "raise the limit (ulimit -n)"
+                                   : error == ENODEV ? "check that it exists (ip link)"
+                                                     : "the devices udp and host need no packet socket";
+        return Error{Error::Kind::system, std::string("cannot listen for ARP on the kernel's interface (") +
+                                              std::strerror(error) + "): " + remedy};
     }
     hooks.after_receiving(append_copies, &copies_);
     return {};

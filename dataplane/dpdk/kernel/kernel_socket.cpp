@@ -1,6 +1,7 @@
 #include "dataplane/dpdk/kernel/kernel_socket.hpp"
 
 #include <algorithm>
+#include <cerrno>
 #include <cstring>
 #include <set>
 
@@ -20,9 +21,17 @@ namespace bowline::dataplane::dpdk {
 KernelSocket::KernelSocket(const std::string& interface)
     : interface_(interface),
       index_(static_cast<int>(if_nametoindex(interface.c_str()))),
-      socket_(index_ != 0 ? socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0) : -1) {
+      socket_(index_ != 0 ? socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0) : -1),
+      open_error_(errno) {
     holder_v4_.address = protocol::wire::Ipv4Address{0};
     holder_v6_.address = protocol::wire::IpAddress::from_words({});
+}
+
+bool KernelSocket::is_open() const {
+    if (!socket_) {
+        errno = open_error_;
+    }
+    return static_cast<bool>(socket_);
 }
 
 bool KernelSocket::change(int option, unsigned short type, const MacBytes& mac) const {
@@ -55,7 +64,7 @@ void KernelSocket::join_in_kernel(const std::vector<protocol::wire::Group>& grou
 // A kernel driver whose card has no room for a group opens the filter for all by itself.
 bool KernelSocket::join(const DeviceOptions& options) {
     join_in_kernel(options.groups);
-    if (!socket_ || (options.promiscuous && !is_promiscuous_ && !change(PACKET_ADD_MEMBERSHIP, PACKET_MR_PROMISC))) {
+    if (!is_open() || (options.promiscuous && !is_promiscuous_ && !change(PACKET_ADD_MEMBERSHIP, PACKET_MR_PROMISC))) {
         return false;
     }
     is_promiscuous_ = is_promiscuous_ || options.promiscuous;
@@ -104,7 +113,7 @@ bool KernelSocket::listen() const {
     address.sll_family = AF_PACKET;
     address.sll_protocol = htons(ETH_P_ALL);
     address.sll_ifindex = index_;
-    return socket_ && setsockopt(socket_.get(), SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0 &&
+    return is_open() && setsockopt(socket_.get(), SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) == 0 &&
            setsockopt(socket_.get(), SOL_PACKET, PACKET_IGNORE_OUTGOING, &on, sizeof on) == 0 &&
            setsockopt(socket_.get(), SOL_PACKET, PACKET_AUXDATA, &on, sizeof on) == 0 &&
            bind(socket_.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;

@@ -35,12 +35,15 @@ public:
     [[nodiscard]] std::size_t receive(std::span<std::uint8_t> frame) const;
 
 private:
+    /// If not, it puts the reason into errno.
+    [[nodiscard]] bool is_open() const;
     bool change(int option, unsigned short type, const MacBytes& mac = {}) const;
     void join_in_kernel(const std::vector<protocol::wire::Group>& groups);
 
     std::string interface_;
     int index_;
     os::Descriptor socket_;
+    int open_error_;  ///< why there is no socket
     std::vector<MacBytes> joined_;
     udp::Socket holder_v4_;  ///< not bound, so they receive nothing
     udp::Socket holder_v6_;

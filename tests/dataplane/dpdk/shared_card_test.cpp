@@ -1,16 +1,22 @@
 #include <algorithm>
+#include <array>
+#include <cerrno>
 #include <cstdlib>
 #include <string>
+#include <thread>
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
+#include <linux/capability.h>
 #include <net/if.h>
 #include <netpacket/packet.h>
 #include <sched.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "dataplane/device/device_check.hpp"
+#include "dataplane/dpdk/kernel/kernel_copies.hpp"
 #include "tests/dataplane/dpdk/fake_card.hpp"
 
 namespace bowline::dataplane::dpdk {
@@ -158,6 +164,25 @@ TEST_F(SharedCard, HasARuleForEachGroupOrElseOneForAll) {
     ASSERT_EQ(open(), "");
     EXPECT_PRED_FORMAT2(IsSubstring, "their topics come by unicast", join(3));
     EXPECT_EQ(rules, (std::list{kOurs, kOurs6, group(1), group(2)}));
+}
+
+TEST(KernelCopies, AdviseRootOnlyIfAPrivilegeIsMissing) {
+    const auto error_on = [](const char* interface) {
+        QueueHooks hooks(0, 1);
+        KernelCopies copies(interface, nullptr);
+        errno = 0;
+        const Result<void> started = copies.start({}, hooks);
+        return started ? "" : started.error().message;
+    };
+    EXPECT_EQ(error_on("missing0"),
+              "cannot listen for ARP on the kernel's interface (No such device): check that it exists (ip link)");
+    std::thread([&] {  // each thread has its own capabilities
+        __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
+        std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> none{};
+        ASSERT_EQ(syscall(SYS_capset, &header, none.data()), 0);
+        EXPECT_PRED_FORMAT2(IsSubstring, "(Operation not permitted): run as root", error_on("lo"));
+    })
+        .join();
 }
 
 }  // namespace
