@@ -1,7 +1,7 @@
 // Preloaded, it makes eth0 a card that is found by its MAC address, with a clock that is 200 ppm fast. The pcap driver
 // does the work. CARD_RESET_EVERY=N: after each N packets it is deaf until it has been reset. CARD_LINK_AFTER=S: its
-// link takes S seconds. CARD_RESETS_IN_A_ROW=N: after its first reset it asks for the next at once, until it has had N.
-// It prints a line for each reset.
+// link takes S seconds. CARD_RESETS_IN_A_ROW=N: after its first reset it asks for the next at once, until it has had N,
+// and is deaf meanwhile. It prints a line for each reset.
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <rte_ethdev.h>
@@ -18,7 +18,7 @@ int rte_eth_dev_callback_process(void* port, enum rte_eth_event_type event, void
 
 static eth_rx_burst_t pcap_receive;
 static int stamp_offset;
-static uint64_t stamp_flag, started_at, received, reset_every, resets;
+static uint64_t stamp_flag, started_at, received, reset_every, resets, resets_in_a_row;
 
 static uint64_t setting(const char* name) { return getenv(name) != NULL ? strtoull(getenv(name), NULL, 10) : 0; }
 
@@ -33,7 +33,12 @@ static void ask_for_reset(void) {
     rte_eth_dev_callback_process(rte_eth_dev_allocated("net_pcap_card"), RTE_ETH_EVENT_INTR_RESET, NULL);
 }
 
+static int is_between_resets(void) { return resets != 0 && resets < resets_in_a_row; }
+
 static uint16_t receive(void* queue, struct rte_mbuf** packets, uint16_t room) {
+    if (is_between_resets()) {
+        return 0;
+    }
     if (reset_every != 0 && received >= reset_every) {
         ask_for_reset();
         return 0;
@@ -73,7 +78,8 @@ int rte_eth_dev_start(uint16_t port) {
     rte_eth_fp_ops[port].rx_pkt_burst = receive;
     started_at = card_ns();
     reset_every = setting("CARD_RESET_EVERY");
-    if (resets != 0 && resets < setting("CARD_RESETS_IN_A_ROW")) {
+    resets_in_a_row = setting("CARD_RESETS_IN_A_ROW");
+    if (is_between_resets()) {
         ask_for_reset();
     }
     return result;
