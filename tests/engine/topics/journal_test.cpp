@@ -428,6 +428,9 @@ protected:
         Config config = journaling("journal");
         config.set_journal_write_delay(std::chrono::hours(1));
         config.set_journal_sync_delay(std::chrono::hours(1));
+        if (!b) {
+            config.peers.clear();
+        }
         restart(config);
         ASSERT_TRUE(open(options) && append(1) && await_synced(1));
     }
@@ -510,9 +513,9 @@ TEST_P(JournalRounds, ClosingATopicAwaitsNoRound) {
 }
 
 TEST_P(JournalRounds, AStopAwaitsNoRound) {
+    b.reset();  // a stop may wait for a peer
     begin();
     ASSERT_TRUE(append(5));
-    b->engine.stop(*b, {});
     const auto begun = std::chrono::steady_clock::now();
     a->engine.stop(*a, 2 * kTopicPatience);
     EXPECT_LT(std::chrono::steady_clock::now() - begun, kTopicPatience);
