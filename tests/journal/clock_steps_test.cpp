@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <string>
 #include <vector>
 
 #include <gtest/gtest.h>
@@ -166,6 +167,24 @@ TEST_F(ClockSteps, MessagesThatWereNeverSyncedHaveTheGracePeriodToo) {
     set_clock(kDecade, true);
     EXPECT_EQ(story_at(10), "1-1");
     EXPECT_EQ(story_at(11), "retired:1-1");
+}
+
+TEST_F(ClockSteps, ADiskThatIsBusyAtTheStartDoesNotEndTheGracePeriod) {
+    desk.options.retain_age_ns = 60 * kMinuteNs;
+    for (const std::uint64_t calls : {0U, 1U}) {  // before the folder is listed, and before its log is read
+        publish_with_error(0, false, false);
+        set_clock(kDecade, false);
+        retention.reset();
+        desk.abandon();
+        desk.folder = sure(Folder::open(disk, desk.folder_path));
+        disk.refuse_after(calls, Fault::Kind::busy);
+        retention.emplace(*desk.folder, 0, desk.options.retain_age_ns, [](const std::string& /*line*/) {});
+        disk.stop_refusing();
+        open_log();
+        EXPECT_EQ(story_at(16), "1-6") << calls;
+        EXPECT_EQ(story_at(17), "retired:1-6") << calls;
+        set_clock(0, false);
+    }
 }
 
 TEST_F(ClockSteps, ALongPauseCountsTenMinutesAfterTheStart) {
