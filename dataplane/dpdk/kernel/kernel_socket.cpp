@@ -21,8 +21,12 @@ namespace bowline::dataplane::dpdk {
 KernelSocket::KernelSocket(const std::string& interface)
     : interface_(interface),
       index_(static_cast<int>(if_nametoindex(interface.c_str()))),
-      socket_(index_ != 0 ? socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0) : -1),
+      // Without a free descriptor, if_nametoindex() reports ENOENT. socket() then gives the real reason.
+      socket_(index_ != 0 || errno != ENODEV ? socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, 0) : -1),
       open_error_(errno) {
+    if (index_ == 0) {
+        socket_.reset();
+    }
     holder_v4_.address = protocol::wire::Ipv4Address{0};
     holder_v6_.address = protocol::wire::IpAddress::from_words({});
 }

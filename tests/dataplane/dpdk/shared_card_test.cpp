@@ -11,6 +11,7 @@
 #include <net/if.h>
 #include <netpacket/packet.h>
 #include <sched.h>
+#include <sys/resource.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -176,13 +177,22 @@ TEST(KernelCopies, AdviseRootOnlyIfAPrivilegeIsMissing) {
     };
     EXPECT_EQ(error_on("missing0"),
               "cannot listen for ARP on the kernel's interface (No such device): check that it exists (ip link)");
-    std::thread([&] {  // each thread has its own capabilities
+
+    rlimit limit{};
+    ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    const rlimit no_descriptors{.rlim_cur = 0, .rlim_max = limit.rlim_max};
+    ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &no_descriptors), 0);
+    const std::string without_descriptors = error_on("lo");
+    ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &limit), 0);
+    EXPECT_PRED_FORMAT2(IsSubstring, "(Too many open files): raise the limit (ulimit -n)", without_descriptors);
+
+    std::thread unprivileged([&] {  // each thread has its own capabilities
         __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
         std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> none{};
         ASSERT_EQ(syscall(SYS_capset, &header, none.data()), 0);
         EXPECT_PRED_FORMAT2(IsSubstring, "(Operation not permitted): run as root", error_on("lo"));
-    })
-        .join();
+    });
+    unprivileged.join();
 }
 
 }  // namespace
