@@ -31,8 +31,12 @@ protocol::wire::Endpoints Controller::on_host_link(Time now, PeerIndex index, co
         if (is_secured()) exchange_of(index).hasten(now);
         due_.hasten(index, now);
     }
-    protocol::wire::Endpoints incoming =
-        endpoints_to(link.address, {protocol::wire::host_mac(index), local_.address.source_for(link.address.ip)});
+    const protocol::wire::IpAddress own = local_.address.source_for(link.address.ip);
+    protocol::wire::UdpAddress other = link.address;
+    if (other.ip.is_v6() != own.is_v6()) {
+        other.ip = own.unspecified();  // a reload has removed or moved the peer while the link was being made
+    }
+    protocol::wire::Endpoints incoming = endpoints_to(other, {protocol::wire::host_mac(index), own});
     std::swap(incoming.src_mac, incoming.dst_mac);
     std::swap(incoming.src_ip, incoming.dst_ip);
     std::swap(incoming.src_port, incoming.dst_port);
