@@ -160,6 +160,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r16_lists_once,             ///< nor is a request for the list of topics
     r16_cursor_outlives_close,  ///< the publisher sends on to a subscriber that has left
     r16_progress_revives,       ///< a late word of progress brings back a subscriber that has left
+    r16_farewell_stays,         ///< a replica that returns after its farewell is not read again
     r16_sent_to_old_peer,       ///< the stream of topics goes to a peer that has not announced it
     // R17: only the named hold
     r17_anybody_holds,      ///< every subscriber holds the publisher back
@@ -326,6 +327,8 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r32_stops_before_hello,  ///< the publisher of a young topic stops before the peers have said hello
     r32_stops_before_open,   ///< it stops while an open is on its way
     r32_ends_before_values,  ///< the end is told while initial values are on their way
+    r32_farewell_hides_end,  ///< a publisher's end is ignored after its farewell
+    r32_farewell_end_twice,  ///< the end is told again if the publisher returns after a farewell
     // R33: committing
     r33_any_epoch_acks,      ///< Aeron 2147: a position from an earlier epoch counts as an acknowledgement
     r33_foreign_acks,  ///< an acknowledgement for another leader of the same epoch counts

@@ -100,7 +100,7 @@ Figures figures_of(const TopicManager& manager) {
     copy_each(manager.publishing().table.topics(),
               [&](const Topic* topic) { figures.published.push_back(published_figures(node, *topic)); });
     copy_each(subscribing.feeds.all(), [&](const Feed& feed) {
-        if ((feed.subscription != 0 && !(feed.end.is_detached && feed.end.is_told)) ||
+        if ((feed.subscription != 0 && !(feed.end.is_told && (feed.end.is_detached || feed.end.has_stopped))) ||
             (feed.is_replicated && subscribing.replicas.leader_of(feed).has_told_of_none())) {
             figures.feeds.push_back(feed_figures(manager, feed));
         }

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <optional>
 #include <string_view>
+#include <utility>
 
 #include "protocol/mutant.hpp"
 
@@ -44,6 +45,9 @@ void Acceptor::accept(Feed& feed, TopicId topic, std::uint64_t subscription) {
     feed.offer.is_journaled = offer.is_journaled;
     feed.offer.born = offer.born;
     feed.opening.repeats = 0;
+    if (std::exchange(feed.end.has_stopped, false) && protocol::mutated(protocol::Mutant::r32_farewell_end_twice)) {
+        feed.end.is_detached = feed.end.is_detached || feed.end.is_told;
+    }
     if (feed.subscription == 0 || feed.end.is_detached ||
         (feed.epoch != offer.epoch && !protocol::mutated(protocol::Mutant::r15_epoch_ignored))) {
         begin(feed, offer, subscription);
@@ -127,7 +131,6 @@ void Acceptor::begin(Feed& feed, const Offer& offer, std::uint64_t subscription)
     feed.log.is_shunned = feed.offer.was_refused = feed.end.is_told = feed.end.is_detached = false;
     feed.parts.bytes.clear();
     endings_.forget_end(feed);
-    feed.end.has_stopped = false;
     selections_.attach(feed, subscription);
     progress_.choose_what_to_report(feed);
     if (bookmark) {

@@ -18,7 +18,8 @@ void Bookmarks::add(const Feed& feed) {
                   .epoch = is_known ? feed.progress.known_epoch : feed.epoch,
                   .next = is_known ? feed.progress.known_next : feed.next,
                   .is_journaled = feed.opening.was_journaled || feed.offer.is_journaled,
-                  .is_cut_off = !feed.end.is_told && !feed.end.has_stopped,
+                  .has_ended = feed.end.is_told,
+                  .has_stopped = feed.end.has_stopped,
                   .has_started = !is_known && !feed.end.is_told && !feed.end.is_detached};
     if (feed.opening.epochs.knows_others_than(made.epoch)) {
         made.epochs = std::allocate_shared<EpochHistory>(std::pmr::polymorphic_allocator<>(node_.memory), node_.memory);
@@ -51,10 +52,10 @@ std::optional<Bookmark> Bookmarks::take(const Feed& feed) {
     return found != all_.end() ? std::optional(remove(found)) : std::nullopt;
 }
 
-std::pair<std::string_view, const Bookmark*> Bookmarks::find_cut_off(PeerIndex peer, std::uint64_t epoch) const {
+std::pair<std::string_view, const Bookmark*> Bookmarks::find_unended(PeerIndex peer, std::uint64_t epoch) const {
     const NameId publisher = node_.names.find(node_.name_of(peer));
     for (auto it = all_.lower_bound({publisher, 0}); it != all_.end() && it->first.first == publisher; ++it) {
-        if (const Bookmark& found = it->second.bookmark; found.is_cut_off && found.epoch == epoch) {
+        if (const Bookmark& found = it->second.bookmark; !found.has_ended && found.epoch == epoch) {
             return {node_.names.text(it->first.second), &found};
         }
     }

@@ -24,11 +24,12 @@ struct Bookmark {
     std::shared_ptr<EpochHistory> epochs = {};         ///< if it has known others
     std::optional<std::uint64_t> values_version = {};  ///< of the key set, if it has had all its initial values
     bool is_journaled = false;
-    bool is_cut_off = false;   ///< its topic has not ended, and its publisher has not stopped
+    bool has_ended = false;
+    bool has_stopped = false;  ///< its publisher has said farewell
     bool has_started = false;  ///< and has not ended
 
-    /// No publisher can go on from there.
-    [[nodiscard]] bool is_final() const { return !is_journaled && !is_cut_off && epochs == nullptr; }
+    /// No publisher is expected to go on from there.
+    [[nodiscard]] bool is_final() const { return !is_journaled && (has_ended || has_stopped) && epochs == nullptr; }
 };
 
 /// The positions of freed feeds, by the names of publisher and topic (R49). A few final ones are kept, for the
@@ -43,8 +44,8 @@ public:
     void add(const Feed& feed);
     /// Removes the one for a new feed's publisher and name.
     [[nodiscard]] std::optional<Bookmark> take(const Feed& feed);
-    /// The topic in whose epoch this node was cut off from the peer, or an empty name.
-    [[nodiscard]] std::pair<std::string_view, const Bookmark*> find_cut_off(PeerIndex peer, std::uint64_t epoch) const;
+    /// The peer's topic of that epoch, if its end is still to be told. Otherwise the name is empty.
+    [[nodiscard]] std::pair<std::string_view, const Bookmark*> find_unended(PeerIndex peer, std::uint64_t epoch) const;
     /// Drops one if there are too many, and returns whether it has done so.
     bool drop_surplus(Time now);
     /// Nothing, unless the subscription's position for that feed may have been dropped. That was no later than this.

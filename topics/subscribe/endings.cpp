@@ -150,7 +150,6 @@ void Endings::end_log(Feed& feed) {
     }
     forget_end(feed);
     feed.end.has_stopped = feeds_.source(feed.peer).has_stopped;
-    feed.end.is_detached = feed.end.is_detached || feed.end.is_told;
     feed.end.stops_at = 0;  // a journal goes on in the same epoch
     opener_.drop(feed);
 }

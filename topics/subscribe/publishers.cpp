@@ -123,17 +123,25 @@ bool Publishers::consider_refused() {
 /// Such an end comes before any offer of its number.
 void Publishers::before_end(Time now, PeerIndex peer, const Frame& end) {
     const Source& source = feeds_.source(peer);
-    if ((end.flags & protocol::topics::kEndGone) == 0 || source.feed_of(end.topic) != nullptr ||
+    if ((end.flags & protocol::topics::kEndGone) == 0 ||
         (end.topic < source.offers.size() && !source.offers[end.topic].name.empty())) {
         return;
     }
-    if (const auto [name, bookmark] = bookmarks_.find_cut_off(peer, end.a); bookmark != nullptr) {
+    const auto offer = [&](std::string_view name, bool is_journaled) {
         on_offer(now, peer,
                  {.kind = FrameKind::offer,
-                  .flags = bookmark->is_journaled ? protocol::topics::kOfferJournaled : std::uint8_t{0},
+                  .flags = is_journaled ? protocol::topics::kOfferJournaled : std::uint8_t{0},
                   .topic = end.topic,
                   .a = end.a,
                   .bytes = std::as_bytes(std::span(name))});
+    };
+    if (const Feed* const feed = source.feed_of(end.topic)) {
+        if (feed->end.has_stopped && !feed->end.is_told && feed->subscription != 0 && feed->epoch == end.a &&
+            !protocol::mutated(protocol::Mutant::r32_farewell_hides_end)) {
+            offer(feed->name, feed->offer.is_journaled);
+        }
+    } else if (const auto [name, bookmark] = bookmarks_.find_unended(peer, end.a); bookmark != nullptr) {
+        offer(name, bookmark->is_journaled);
     }
 }
 
@@ -198,6 +206,7 @@ void Publishers::on_new_stream(PeerIndex peer, bool has_restarted) {
             opener_.leave_replica(*feed);
         } else if (has_restarted) {
             endings_.end_log(*feed);
+            feed->end.is_detached = feed->end.is_detached || feed->end.is_told;
             // A journal may go on in the same epoch. What the new process publishes is younger than the subscription.
             feed->opening.from =
                 feed->opening.from == protocol::topics::kFromNow ? protocol::topics::kFromBirth : feed->opening.from;
@@ -207,9 +216,11 @@ void Publishers::on_new_stream(PeerIndex peer, bool has_restarted) {
             feed->state = Feed::State::opening;  // by the next offer; a shared log is read on meanwhile
         }
     }
+    if (has_restarted || !protocol::mutated(protocol::Mutant::r16_farewell_stays)) {
+        source.has_stopped = false;  // a process also says farewell to a peer that it removes, and may add it again
+    }
     if (has_restarted) {
         source.feeds.clear();
-        source.has_stopped = false;
         node_.names.has_mark(node_.name_of(peer), NameTable::Mark::was_cut_off) ? source.owes_close.set()
                                                                                 : source.owes_close.reset();
     }

@@ -42,7 +42,7 @@ public:
 
     /// False for a frame that no publisher sends.
     bool on_offer(Time now, PeerIndex peer, const Frame& frame);
-    /// Call before Endings takes the frame. If its feed has been freed before the end, this makes another.
+    /// Call before Endings takes the frame. Opens its feed again, if that was freed, or closed by a farewell.
     void before_end(Time now, PeerIndex peer, const Frame& end);
     /// Answers one of the offers that have found no room, if there is some now. Returns whether it has done so.
     bool consider_refused();
