@@ -17,13 +17,18 @@ constexpr Duration kOfferDelayMax = Duration::s(60);
 
 /// The application notices nothing, unless the topic is another one or initial values are owed.
 void resume_at(const Bookmark& bookmark, Feed& feed) {
-    if (bookmark.values_version != (feed.selection != nullptr ? feed.selection->shared.version : 0)) {
+    // A publisher offers a closed topic until it is gone. Only a journal can go on in the same epoch.
+    feed.end.is_told = bookmark.has_ended && bookmark.epoch == feed.epoch && !bookmark.is_journaled &&
+                       !protocol::mutated(protocol::Mutant::r32_farewell_end_twice);
+    if (feed.end.is_told) {
+        feed.values.lacks_end = false;
+    } else if (bookmark.values_version != (feed.selection != nullptr ? feed.selection->shared.version : 0)) {
         return;
     }
     if (feed.selection != nullptr) {
         feed.selection->wants_all_values = false;
     }
-    if (bookmark.has_started && bookmark.epoch == feed.epoch) {
+    if ((bookmark.has_started && bookmark.epoch == feed.epoch) || feed.end.is_told) {
         feed.next = bookmark.next;
         feed.progress.handled = bookmark.next - 1;
         feed.progress.known_next = 0;
