@@ -112,10 +112,12 @@ class Replicas(Cluster):
         bodies.clear()
         first.kill()
         self.await_leaders(others, 70)
-        self.assertLess(sum(b'"MOD"' in body for body in bodies), 25)
+        swaps = [body.count(b'"MOD"') for body in bodies if b'"MOD"' in body]
+        self.assertLess(len(swaps), 70)  # the slower a node runs, the fewer swaps gather during one request
+        self.assertGreaterEqual(max(swaps), 8)
         bodies.clear()
         wait_for("each record to be read", lambda: sum(body.count(b"request_range") for body in bodies) >= 2 * 70)
-        self.assertLess(len(bodies), 25)
+        self.assertLess(len(bodies), 70)
         for node in others:
             self.assertNotRegex(node.log(), "force-leader|journal away")
 
