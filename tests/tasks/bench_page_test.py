@@ -3,6 +3,7 @@
 import pathlib
 import sys
 import unittest
+from unittest import mock
 from xml.etree import ElementTree
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools/tasks"))
@@ -157,6 +158,10 @@ class Scripts(unittest.TestCase):
     def test_a_count_keeps_its_unit(self):
         whole = script({"name": "bytes", "unit": "% of all", "samples": {"measured": [1.93]}})
         self.assertEqual(lines("java", whole)[1], "| bytes | 1.9% of all |")
+
+    def test_without_git_the_commit_is_unknown(self):
+        with mock.patch.dict("os.environ", PATH=""):
+            self.assertEqual(bench_report.script_part([])["build"], {"commit": "unknown"})
 
     def test_a_part_replaces_only_itself(self):
         kept = {**report(case(trips())), "java": "old", "rust": "kept", "durable": "kept"}

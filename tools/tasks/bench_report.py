@@ -39,16 +39,24 @@ def text_of(report: Json) -> str:
     return json.dumps(report, separators=(",", ":")).replace('{"name":', '\n{"name":') + "\n"
 
 
+def current_commit() -> str:
+    """A copy of the sources may have no history, and its machine no git."""
+    try:
+        return subprocess.run(["git", "rev-parse", "--short", "HEAD"], capture_output=True, text=True,
+                              check=True).stdout.strip()
+    except (OSError, subprocess.CalledProcessError):
+        return "unknown"
+
+
 def script_part(figures: list[Json]) -> Json:
     """With the facts that `bowline bench` would record."""
     cpus = pathlib.Path("/proc/cpuinfo").read_text()
     model = re.search(r"^model name\s*: (.*)", cpus, re.MULTILINE)
-    commit = subprocess.run(["git", "rev-parse", "--short", "HEAD"], capture_output=True, text=True, check=False)
     return {"when": time.strftime("%Y-%m-%d %H:%M:%S UTC", time.gmtime()),
             "machine": {"cpu": model.group(1) if model else "", "cpus": os.cpu_count(),
                         "virtual_machine": " hypervisor" in cpus,
                         "kernel": f"{os.uname().sysname} {os.uname().release}"},
-            "build": {"commit": commit.stdout.strip() or "unknown"},
+            "build": {"commit": current_commit()},
             "figures": [{**figure, "samples": dict(figure["samples"])} for figure in figures]}
 
 
