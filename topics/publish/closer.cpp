@@ -176,7 +176,9 @@ void Closer::remember(PeerIndex peer, std::uint64_t incarnation) {
         }
     };
     const auto is_read = [peer](const Topic& topic) {
-        return topic.subscribers.contains(peer) && !topic.subscribers.at(peer).has_died;
+        const auto denied = topic.peers.denied.find(peer);  // it may not have heard that yet
+        return (topic.subscribers.contains(peer) && !topic.subscribers.at(peer).has_died) ||
+               (denied != topic.peers.denied.end() && denied->second.was_reading);
     };
     for (Absent& it : absent_) {
         if (it.peer == peer && !is_read(*table_.at(it.topic))) {
@@ -204,6 +206,8 @@ void Closer::on_arrival(PeerIndex peer, std::uint64_t incarnation) {
             it.peer = peer;
             if (it.end) {
                 unheard_ends_.insert_or_assign({peer, it.topic}, *it.end);
+            } else if (Topic& topic = *table_.at(it.topic); !offers_.may_subscribe(peer, topic)) {
+                topic.peers.denied[peer].was_reading = true;  // so it is told, like one that kept its index (R29)
             }
         }
     }

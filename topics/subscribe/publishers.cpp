@@ -137,7 +137,7 @@ void Publishers::before_end(Time now, PeerIndex peer, const Frame& end) {
     };
     if (const Feed* const feed = source.feed_of(end.topic)) {
         if (feed->end.has_stopped && !feed->end.is_told && feed->subscription != 0 && feed->epoch == end.a &&
-            !protocol::mutated(protocol::Mutant::r32_farewell_hides_end)) {
+            feed->offer.denial.first == Denial::none && !protocol::mutated(protocol::Mutant::r32_farewell_hides_end)) {
             offer(feed->name, feed->offer.is_journaled);
         }
     } else if (const auto [name, bookmark] = bookmarks_.find_unended(peer, end.a); bookmark != nullptr) {
