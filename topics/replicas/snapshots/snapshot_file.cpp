@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "journal/format.hpp"
+#include "journal/paths.hpp"
 #include "journal/whole_file.hpp"
 #include "topics/replicas/words.hpp"
 
