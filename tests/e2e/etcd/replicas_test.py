@@ -117,7 +117,7 @@ class Replicas(Cluster):
         self.assertGreaterEqual(max(swaps), 8)
         bodies.clear()
         wait_for("each record to be read", lambda: sum(body.count(b"request_range") for body in bodies) >= 2 * 70)
-        self.assertLess(len(bodies), 70)
+        self.assertLess(len(bodies), 25)
         for node in others:
             self.assertNotRegex(node.log(), "force-leader|journal away")
 
