@@ -9,7 +9,7 @@ timed = {
   'device': [device_tests, '--gtest_filter=HugepageTurn.*'],
   'embedding': [embedding_tests, '--gtest_filter=*AnIdleEngineSleeps*'],
   'empty-pool': [with_engine_tests, '--gtest_filter=EmptyPoolTest.*'],
-  'etcd': [files('../e2e/etcd/etcd.sh'), ['-k', 'first_message']],
+  'etcd': [files('../e2e/etcd/etcd.sh'), ['-k', 'first_message', '-k', 'share_their_requests']],
   'idle-sleep': [engine_tests, '--gtest_filter=IdleSleep.*'],
   'market': [python, [market_script, market_bench, '--only=age']],
   'operating': [python, [files('../tools/operating_test.py'), bowline.full_path(), 'Hangup', 'ManyPeers']],

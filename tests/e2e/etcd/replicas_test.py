@@ -8,6 +8,7 @@ import time
 
 from cluster import Cluster
 from servers import b64, wait_for
+from timing import checks_timing
 
 KEY = "/bowline/desk/replicas/orders"
 
@@ -113,7 +114,8 @@ class Replicas(Cluster):
         first.kill()
         self.await_leaders(others, 70)
         swaps = [body.count(b'"MOD"') for body in bodies if b'"MOD"' in body]
-        self.assertLess(len(swaps), 70)  # the slower a node runs, the fewer swaps gather during one request
+        # The slower a node runs, the fewer swaps gather during one request.
+        self.assertLess(len(swaps), 25 if checks_timing() else 70)
         self.assertGreaterEqual(max(swaps), 8)
         bodies.clear()
         wait_for("each record to be read", lambda: sum(body.count(b"request_range") for body in bodies) >= 2 * 70)
