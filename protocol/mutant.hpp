@@ -160,6 +160,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r16_lists_once,             ///< nor is a request for the list of topics
     r16_cursor_outlives_close,  ///< the publisher sends on to a subscriber that has left
     r16_progress_revives,       ///< a late word of progress brings back a subscriber that has left
+    r16_refused_once,           ///< a subscriber that has read since a refusal is not told of the next
     r16_farewell_stays,         ///< a replica that returns after its farewell is not read again
     r16_sent_to_old_peer,       ///< the stream of topics goes to a peer that has not announced it
     // R17: only the named hold
@@ -291,6 +292,8 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r29_feed_stays,          ///< a publisher that has lost its permission is still read
     r29_grant_not_offered,   ///< a node that has gained the permission is not offered the topic
     r29_withdrawn_once,      ///< a withdrawal that was lost with its stream is not repeated
+    r29_grant_forgets,       ///< a reader is forgotten when it is allowed again, although it has not opened again
+    r29_denied_end_once,     ///< the end is not repeated to a reader that may not have heard of its denial
     r29_log_stays_lent,      ///< a node that has lost its permission keeps the shared log
     r29_restricted_is_cast,  ///< a restricted topic gets a channel
     r29_channel_stays,       ///< a channel goes on after its topic has become restricted
@@ -328,6 +331,8 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r32_stops_before_open,   ///< it stops while an open is on its way
     r32_ends_before_values,  ///< the end is told while initial values are on their way
     r32_farewell_hides_end,  ///< a publisher's end is ignored after its farewell
+    r32_end_outlives_offer,  ///< an end still counts when its journal is offered again without one
+    r32_refused_end_once,    ///< the last end is not repeated to a subscriber that was refused
     r32_farewell_end_twice,  ///< the end is told again if the publisher returns after a farewell
     // R33: committing
     r33_any_epoch_acks,      ///< Aeron 2147: a position from an earlier epoch counts as an acknowledgement
@@ -438,6 +443,16 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r49_position_freed,      ///< a feed's position goes with the feed
     r49_freed_with_items,    ///< a feed is freed although the application has yet to get its items
     r49_close_forgotten,     ///< the close of a freed feed is not repeated
+    r49_farewell_forgotten,  ///< a subscriber that has said farewell is owed nothing once its slot is freed
+    r49_freed_not_denied,    ///< a withdrawal is ignored if the feed has been freed
+    r49_denial_freed,        ///< a freed feed's position does not say that it was denied
+    r49_denied_freed_slot,   ///< a permission that is lost while the slot is freed is not withdrawn
+    r49_denied_on_return,    ///< nor is one that is lost between the return and the offer
+    r49_denied_forgotten,    ///< nor is one whose withdrawal was unheard when the slot was freed
+    r49_hold_begins_anew,    ///< a holder opens a freed feed with a new serial, which releases what it has not stored
+    r49_stored_freed,        ///< a position that is stored while its feed is freed is never told
+    r49_start_is_stored,     ///< a freed feed that starts again counts all earlier messages as stored
+    r49_options_freed,       ///< a freed feed goes on with the options of the subscription that has inherited it
     // R50: frames that cannot leave
     r50_stream_kept,         ///< a stream goes on however many frames wait for it
     r50_frames_kept,         ///< the frames of a stream that has ended go on waiting

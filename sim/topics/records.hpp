@@ -100,7 +100,8 @@ struct JournalRecord {
 struct LogRecord {
     struct Hold {
         std::uint64_t serial;
-        std::uint64_t from;  ///< the first number that was published under it
+        std::uint64_t from;   ///< the first number that was published under it
+        std::uint64_t first;  ///< no earlier number has been held, by it or by those that it directly follows
     };
 
     NodeId node;

@@ -191,9 +191,7 @@ const char* TopicOracle::owed_by_closed(NodeId node, const LogRecord& log) const
     const bool is_known = read.started_in == log.id || log.openers.contains(node);
     const bool is_reading = read.is_open && read.epoch == log.epoch && is_known && !read.is_refused &&
                             log.is_end_owed && latest_log(log.node, log.name) == &log;
-    return is_reading && !read.has_ended && !permissions_.was_ever_denied(log.node, node, log.name)
-               ? "the end of a topic"
-               : nullptr;
+    return is_reading && !read.has_ended && !read.is_denied ? "the end of a topic" : nullptr;
 }
 
 }  // namespace bowline::sim

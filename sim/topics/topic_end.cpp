@@ -477,6 +477,11 @@ void TopicEnd::after_poll() {
     for (const topics::Feed& feed : manager_.subscribing().feeds.all()) {
         positions += feed.progress.handled;
     }
+    // An application does not notice that a feed is freed and resumed, so that is no reason to store again.
+    manager_.subscribing().bookmarks.for_each(
+        [&positions](std::string_view /*publisher*/, std::string_view /*topic*/, const topics::Bookmark& bookmark) {
+            positions += bookmark.next - 1;
+        });
     if (std::exchange(handler_.positions, positions) != positions || handled != 0) {
         for (const auto& [id, delay] : storing_.delays) {
             storing_.at = protocol::earlier(storing_.at, local + delay);

@@ -81,16 +81,18 @@ void TopicOracle::on_holders(LogId id) {
         if (!settings.hold_for_all && std::ranges::find(settings.hold_for, names_[node]) == settings.hold_for.end()) {
             fail(log.node, fmt::format("{} holds {} and is not named", names_[node], log.name));
         }
+        const auto before = log.holds.find(node);
+        const std::uint64_t first = before != log.holds.end() ? std::min(before->second.first, subscriber.reading.first)
+                                                              : subscriber.reading.first;
         // A publisher that has restarted with its journal takes the subscriber's next message for its progress.
         if (const Reading& read = reading(node, log.node, log.name);
             !log.journal && read.stored && read.epoch == log.epoch && subscriber.handled > *read.stored &&
-            !permissions_.was_ever_denied(log.node, node, log.name)) {
+            subscriber.handled >= first && !permissions_.was_ever_denied(log.node, node, log.name)) {
             fail(node, fmt::format("it has released message {} of {}, but has stored only {}",
                                    subscriber.handled.load(), log.name, *read.stored));
         }
-        const auto before = log.holds.find(node);
         const bool goes_on = before != log.holds.end() && before->second.serial == subscriber.serial;
-        holds[node] = goes_on ? before->second : Hold{subscriber.serial, log.shown + 1};
+        holds[node] = goes_on ? before->second : Hold{subscriber.serial, log.shown + 1, first};
     }
     log.holds = std::move(holds);
 }
@@ -340,8 +342,9 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
         reading.epoch = feed.epoch;
         reading.started_in = log.id;
         reading.next = item.number;
+        const std::uint64_t stored = asks_again ? reading.stored.value_or(item.number - 1) : item.number - 1;
         reading.stored =
-            earliest_for(node, log.name)->interest.holds_until_stored ? std::optional(item.number - 1) : std::nullopt;
+            earliest_for(node, log.name)->interest.holds_until_stored ? std::optional(stored) : std::nullopt;
         reading.is_open = true;
         reading.is_refused = false;
         reading.has_ended = reading.is_deferred = false;

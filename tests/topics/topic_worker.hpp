@@ -68,6 +68,10 @@ public:
         worker_.send(now);
         worker_.send_topics(now);
     }
+    void hear_farewell(dataplane::PeerIndex peer) {
+        worker_.peer(peer).has_stopped = true;
+        toggle_liveness(peer);
+    }
     void toggle_liveness(dataplane::PeerIndex peer) {
         worker_.peer(peer).up = !worker_.peer(peer).up;
         scheduler_.note_change(peer);

@@ -151,7 +151,7 @@ bool FrameRouter::release(PeerIndex peer, std::uint64_t incarnation) {
 }
 
 void FrameRouter::on_rules(Time now, const Permissions& before) {
-    publishing_.access.on_rules(now, before);
+    publishing_.on_rules(now, before);
     subscribing_.publishers.on_rules(before);
     if (replication_ != nullptr) {
         replication_->on_rules();

@@ -209,7 +209,7 @@ inline bool MailboxReader::read_multicast(PeerIndex peer, std::size_t packets, s
         const std::uint64_t incarnation = shared_state_.mailbox(peer)->incarnation();
         node_.outbox.begin_generation(peer, state.generation);
         router_.on_new_stream(now, peer, std::exchange(input.incarnation, incarnation) != incarnation);
-        publishing_.closer.on_arrival(peer, incarnation);
+        publishing_.on_arrival(peer, incarnation);
     }
     if (std::exchange(input.is_up, state.is_up) != state.is_up) {
         router_.on_liveness(now, peer, state.is_up);
@@ -300,7 +300,9 @@ void MailboxReader::release() {
             shared_state_.add_caller(peer);
             return false;
         }
-        if (state.is_up || !router_.release(peer, state.has_stopped ? 0 : input.incarnation)) {
+        // A farewell does not mean that the process has ended: it also follows a removal.
+        const bool is_final = state.has_stopped && protocol::mutated(protocol::Mutant::r49_farewell_forgotten);
+        if (state.is_up || !router_.release(peer, is_final ? 0 : input.incarnation)) {
             return false;
         }
         mailbox->vacate();

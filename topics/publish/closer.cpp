@@ -122,6 +122,11 @@ void Closer::tell_gone(Time now, Topic& topic) {
             unheard_ends_.insert_or_assign({peer, topic.id}, last_end);
         }
     }
+    for (const PeerIndex peer : topic.peers.kept_out) {
+        if (!protocol::mutated(protocol::Mutant::r29_denied_end_once)) {
+            unheard_ends_.insert_or_assign({peer, topic.id}, last_end);
+        }
+    }
     for (const auto& [peer, greeting] : offers_.greeted()) {
         if (!offers_.may_offer(topic, peer)) {
             continue;
@@ -129,13 +134,15 @@ void Closer::tell_gone(Time now, Topic& topic) {
         const bool has_heard_of_it = greeting.offered > topic.id && offers_.may_subscribe(peer, topic);
         if (!node_.outbox.knows_symbols(peer)) {
             offers_.spend(topic, peer);
-        } else if (has_heard_of_it || topic.subscribers.contains(peer) || topic.peers.denied.contains(peer)) {
+        } else if (has_heard_of_it || topic.subscribers.contains(peer) || topic.peers.denied.contains(peer) ||
+                   topic.peers.kept_out.contains(peer)) {
             send_gone(peer, last_end);
         }
     }
     topic.subscribers.clear();
     topic.peers.unaware.clear();
     topic.peers.denied.clear();
+    topic.peers.kept_out.clear();
     topic.peers.declined.clear();
     subscribers_.forget(topic);
     table_.withdraw(topic);
@@ -176,9 +183,8 @@ void Closer::remember(PeerIndex peer, std::uint64_t incarnation) {
         }
     };
     const auto is_read = [peer](const Topic& topic) {
-        const auto denied = topic.peers.denied.find(peer);  // it may not have heard that yet
         return (topic.subscribers.contains(peer) && !topic.subscribers.at(peer).has_died) ||
-               (denied != topic.peers.denied.end() && denied->second.was_reading);
+               (topic.peers.kept_out.contains(peer) && !protocol::mutated(protocol::Mutant::r49_denied_forgotten));
     };
     for (Absent& it : absent_) {
         if (it.peer == peer && !is_read(*table_.at(it.topic))) {
@@ -206,8 +212,6 @@ void Closer::on_arrival(PeerIndex peer, std::uint64_t incarnation) {
             it.peer = peer;
             if (it.end) {
                 unheard_ends_.insert_or_assign({peer, it.topic}, *it.end);
-            } else if (Topic& topic = *table_.at(it.topic); !offers_.may_subscribe(peer, topic)) {
-                topic.peers.denied[peer].was_reading = true;  // so it is told, like one that kept its index (R29)
             }
         }
     }

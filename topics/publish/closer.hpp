@@ -48,6 +48,15 @@ public:
     void remember(PeerIndex peer, std::uint64_t incarnation);
     /// That process has got an index, and its stream has yet to say hello.
     void on_arrival(PeerIndex peer, std::uint64_t incarnation);
+    /// Calls `visit(peer, topic)` for each peer that has returned, and had read that topic before it lost its index.
+    template <typename Visit>
+    void for_each_returned(Visit&& visit) const {
+        for (const Absent& it : absent_) {
+            if (it.peer) {  // one that has returned is not kept beyond the topic's end
+                visit(*it.peer, *table_.at(it.topic));
+            }
+        }
+    }
     void check_invariants() const;
 
 private:

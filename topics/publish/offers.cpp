@@ -66,9 +66,8 @@ void Offers::introduce(Time now, Topic& topic, PeerIndex peer) {
     if (may_subscribe(peer, topic) || protocol::mutated(protocol::Mutant::r29_names_offered)) {
         offer(now, topic, peer);
     }
-    if (const auto denied = topic.peers.denied.find(peer); denied != topic.peers.denied.end() &&
-                                                           denied->second.was_reading &&
-                                                           !protocol::mutated(protocol::Mutant::r29_withdrawn_once)) {
+    if (topic.peers.kept_out.contains(peer) && !may_subscribe(peer, topic) &&
+        !protocol::mutated(protocol::Mutant::r29_withdrawn_once)) {
         tell_withdrawn(now, topic, peer, true);
     }
 }
@@ -160,7 +159,8 @@ void Offers::tell_end(Topic& topic, PeerIndex peer) {
 /// A release up to 0.3.0 has no frame for this. It answers another offer with an open, and understands the refusal.
 void Offers::tell_withdrawn(Time now, Topic& topic, PeerIndex peer, bool was_reading) {
     const Denial denial = node_.guard.judge(node_.self(), peer, topic.name, topic.is_replicated());
-    node_.guard.notify(peer, PermissionNotice::withdrawn, {.topic = topic.id, .b = static_cast<std::uint64_t>(denial)});
+    node_.guard.notify(peer, PermissionNotice::withdrawn,
+                       {.topic = topic.id, .a = topic.epoch, .b = static_cast<std::uint64_t>(denial)});
     if (was_reading && !node_.guard.is_known_to(peer)) {
         offer(now, topic, peer);
     }

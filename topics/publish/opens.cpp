@@ -47,6 +47,7 @@ bool Opens::on_open(Time now, PeerIndex peer, const Frame& asked) {
         return true;
     }
     topic.peers.declined.erase(peer);
+    topic.peers.kept_out.erase(peer);
     node_.outbox.set_barred(peer, topic.id, false);
     searches_.erase(topic, peer);
     if (asked.b == protocol::topics::kFromTime) {
@@ -135,7 +136,7 @@ void Opens::remove_subscriber(Time now, Topic& topic, PeerIndex peer) {
 /// Once for each process, until it is allowed. If this node may not publish the topic, no subscriber is at fault.
 void Opens::report_denied(Topic& topic, PeerIndex peer) {
     if (node_.guard.judge(node_.self(), peer, topic.name, topic.is_replicated()) == Denial::subscriber &&
-        !std::exchange(topic.peers.denied[peer].is_reported, true)) {
+        topic.peers.denied.insert(peer).second) {
         node_.guard.report({.label = topic.label, .peer = peer, .kind = Item::Kind::subscriber_denied}, topic.name,
                            node_.self());
     }

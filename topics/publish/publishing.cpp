@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "protocol/mutant.hpp"
+
 namespace bowline::topics {
 
 Topic& Publishing::add(Time now, std::string name, TopicSettings settings, std::span<std::byte> memory,
@@ -38,6 +40,22 @@ void Publishing::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
     table.look_at_closing();
     if (opens.is_opener(peer)) {
         subscribers.on_new_stream(now, peer, has_restarted);
+    }
+}
+
+void Publishing::on_arrival(PeerIndex peer, std::uint64_t incarnation) {
+    closer.on_arrival(peer, incarnation);
+    closer.for_each_returned([&](PeerIndex reader, Topic& topic) {
+        if (reader == peer && !protocol::mutated(protocol::Mutant::r49_denied_freed_slot)) {
+            access.judge_returned(topic, reader);
+        }
+    });
+}
+
+void Publishing::on_rules(Time now, const Permissions& before) {
+    access.on_rules(now, before);
+    if (!protocol::mutated(protocol::Mutant::r49_denied_on_return)) {
+        closer.for_each_returned([this](PeerIndex reader, Topic& topic) { access.judge_returned(topic, reader); });
     }
 }
 

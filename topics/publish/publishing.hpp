@@ -38,10 +38,14 @@ public:
     void on_hello(PeerIndex peer);
     /// The peer's stream has been replaced: by that of another process if `has_restarted`.
     void on_new_stream(Time now, PeerIndex peer, bool has_restarted);
+    /// That process has a new stream, which has yet to say hello.
+    void on_arrival(PeerIndex peer, std::uint64_t incarnation);
     void on_liveness(Time now, PeerIndex peer, bool is_up);
+    /// The guard has new rules in place of `before`.
+    void on_rules(Time now, const Permissions& before);
     /// Whether the peer holds a topic back. For one that is down, that ends after the topic's `hold_limit` (R17).
     [[nodiscard]] bool is_held_by(PeerIndex peer) const;
-    /// Forgets a peer that is down and holds nothing. `incarnation`: 0 if its process cannot return.
+    /// Forgets a peer that is down and holds nothing. `incarnation`: 0 if it has had no stream.
     void release(PeerIndex peer, std::uint64_t incarnation);
     /// For Task::topics. It needs the figures' lock.
     void on_deadline(Time now);

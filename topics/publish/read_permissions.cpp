@@ -64,19 +64,19 @@ void ReadPermissions::follow_rules(Time now, Topic& topic, const Permissions& be
     std::set<PeerIndex> peers;
     std::ranges::for_each(offers_.greeted(), [&](const auto& entry) { peers.insert(entry.first); });
     std::ranges::for_each(topic.subscribers, [&](const auto& entry) { peers.insert(entry.first); });
-    std::ranges::for_each(topic.peers.denied, [&](const auto& entry) { peers.insert(entry.first); });
+    peers.insert(topic.peers.denied.begin(), topic.peers.denied.end());
     for (const PeerIndex peer : peers) {
         const bool was_allowed = node_.guard.judge(was, self, peer, topic.name, topic.is_replicated()) == Denial::none;
         if (node_.guard.judge(is, self, peer, topic.name, topic.is_replicated()) != Denial::none) {
-            if (waiting.contains(peer)) {
-                topic.peers.denied[peer].was_reading = true;
-            }
             if (was_allowed && !protocol::mutated(protocol::Mutant::r29_reader_stays)) {
-                revoke(now, topic, peer);
+                revoke(now, topic, peer, waiting.contains(peer));
             }
             continue;
         }
         topic.peers.denied.erase(peer);
+        if (protocol::mutated(protocol::Mutant::r29_grant_forgets)) {
+            topic.peers.kept_out.erase(peer);
+        }
         // A subscriber answers an offer by opening again, at its next message. It is then given the way that now fits.
         const auto reader = topic.subscribers.find(peer);
         const bool reopens = changes_way && reader != topic.subscribers.end() && !reader->second.shares_log;
@@ -87,21 +87,28 @@ void ReadPermissions::follow_rules(Time now, Topic& topic, const Permissions& be
     }
 }
 
-void ReadPermissions::revoke(Time now, Topic& topic, PeerIndex peer) {
+void ReadPermissions::revoke(Time now, Topic& topic, PeerIndex peer, bool was_waiting) {
     const auto reader = topic.subscribers.find(peer);
     // The process that has taken the place of a dead holder may never have heard of the topic.
     const bool was_reading = (reader != topic.subscribers.end() && !reader->second.has_died) ||
-                             searches_.contains(topic, peer) || topic.peers.denied.contains(peer);
+                             searches_.contains(topic, peer) || was_waiting;
     if (reader != topic.subscribers.end() && !protocol::mutated(protocol::Mutant::r29_halt_waits)) {
         node_.outbox.set_barred(peer, topic.id, true);
     }
     if (was_reading) {
-        topic.peers.denied[peer].was_reading = true;
+        topic.peers.kept_out.insert(peer);
         opens_.report_denied(topic, peer);
     }
     opens_.remove_subscriber(now, topic, peer);
     if (offers_.is_introduced(topic, peer)) {
         offers_.tell_withdrawn(now, topic, peer, was_reading);
+    }
+}
+
+void ReadPermissions::judge_returned(Topic& topic, PeerIndex peer) {
+    if (!offers_.may_subscribe(peer, topic)) {
+        opens_.add_opener(peer);  // so that the next process at that index does not inherit the entry
+        topic.peers.kept_out.insert(peer);
     }
 }
 

@@ -20,6 +20,8 @@ public:
 
     /// The guard has new rules in place of `before`.
     void on_rules(Time now, const Permissions& before);
+    /// The peer had read the topic before it lost its index. If it may not now, it is told like one that kept it (R49).
+    void judge_returned(Topic& topic, PeerIndex peer);
     /// `pattern` and `declined`. False for a frame that no subscriber sends.
     bool on_permission(Time now, PeerIndex peer, const Frame& frame);
     void on_new_stream(PeerIndex peer) { patterns_.erase(peer); }
@@ -35,7 +37,8 @@ private:
     };
 
     void follow_rules(Time now, Topic& topic, const Permissions& before);
-    void revoke(Time now, Topic& topic, PeerIndex peer);
+    /// `was_waiting`: for room among the subscribers.
+    void revoke(Time now, Topic& topic, PeerIndex peer, bool was_waiting);
     void judge_pattern(PeerIndex peer, std::uint64_t subscription, Pattern& pattern);
 
     TopicContext& node_;

@@ -103,6 +103,9 @@ void Starts::open(Time now, Topic& topic, PeerIndex peer, Frame frame, std::uint
         if (topic.subscribers.size() >= topic.settings.subscribers_max &&
             std::ranges::count_if(topic.subscribers, is_listed) >= topic.settings.subscribers_max) {
             topic.peers.refused.insert(peer);
+            if (!protocol::mutated(protocol::Mutant::r32_refused_end_once)) {
+                topic.peers.kept_out.insert(peer);
+            }
             node_.outbox.send(
                 peer,
                 {.kind = FrameKind::refuse, .topic = topic.id, .a = frame.a, .b = topic.settings.subscribers_max});

@@ -77,6 +77,7 @@ void Subscribers::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
         topic.peers.refused.erase(peer);
         if (has_restarted) {
             topic.peers.denied.erase(peer);
+            topic.peers.kept_out.erase(peer);
             topic.peers.declined.erase(peer);
         }
         const auto found = topic.subscribers.find(peer);

@@ -68,12 +68,6 @@ struct Subscriber {
     bool lacks_values = false;
 };
 
-/// A process that one of this node's topics has been refused to.
-struct DeniedPeer {
-    bool is_reported = false;
-    bool was_reading = false;  ///< so it knows the topic, and is told again on each new stream
-};
-
 /// A topic's journal, as the topic is made with it.
 struct Journaling {
     JournalLink* link = nullptr;  ///< nullptr: it has none
@@ -96,10 +90,13 @@ struct Topic {
     /// The peers that it remembers besides its subscribers.
     struct Peers {
         explicit Peers(std::pmr::memory_resource* memory)
-            : refused(memory), denied(memory), declined(memory), unaware(memory) {}
+            : refused(memory), denied(memory), kept_out(memory), declined(memory), unaware(memory) {}
 
-        std::pmr::set<PeerIndex> refused;             ///< they are offered the topic again when there is room
-        std::pmr::map<PeerIndex, DeniedPeer> denied;  ///< by this node's rules
+        std::pmr::set<PeerIndex> refused;  ///< they are offered the topic again when there is room
+        std::pmr::set<PeerIndex> denied;   ///< by this node's rules, and that has been reported
+        /// They were refused for lack of room, or lost the permission while they were reading, and have not opened
+        /// since. They still count on the topic, so each new stream tells them whether it is withdrawn or gone.
+        std::pmr::set<PeerIndex> kept_out;
         std::pmr::set<PeerIndex> declined;  ///< their own rules keep them from reading, and that has been reported
         std::pmr::set<PeerIndex> unaware;   ///< they have not acknowledged its end, or that its node stops
     };

@@ -17,6 +17,12 @@ constexpr Duration kOfferDelayMax = Duration::s(60);
 
 /// The application notices nothing, unless the topic is another one or initial values are owed.
 void resume_at(const Bookmark& bookmark, Feed& feed) {
+    if (bookmark.serial != 0 && bookmark.epoch == feed.epoch &&
+        !protocol::mutated(protocol::Mutant::r49_hold_begins_anew)) {
+        feed.opening.serial = bookmark.serial;
+        feed.opening.continues_hold = true;
+        feed.progress.stored = bookmark.stored;
+    }
     // A publisher offers a closed topic until it is gone. Only a journal can go on in the same epoch.
     feed.end.is_told = bookmark.has_ended && bookmark.epoch == feed.epoch && !bookmark.is_journaled &&
                        !protocol::mutated(protocol::Mutant::r32_farewell_end_twice);
@@ -32,6 +38,11 @@ void resume_at(const Bookmark& bookmark, Feed& feed) {
         feed.next = bookmark.next;
         feed.progress.handled = bookmark.next - 1;
         feed.progress.known_next = 0;
+        feed.opening.continues_hold = false;
+        if (!protocol::mutated(protocol::Mutant::r49_options_freed)) {
+            feed.opening.wants_latest = bookmark.wants_latest;
+            feed.opening.wants_replay = bookmark.wants_replay;
+        }
     }
 }
 
@@ -61,6 +72,11 @@ void Acceptor::accept(Feed& feed, TopicId topic, std::uint64_t subscription) {
     }
     if (offer.ends_at != 0) {
         endings_.expect_end(feed, offer.ends_at, offer.has_failed);
+    } else if (offer.is_journaled && feed.end.closes_at != 0 &&
+               !protocol::mutated(protocol::Mutant::r32_end_outlives_offer)) {
+        // If the topic is still ending, another end follows the offer. Otherwise its journal goes on in the same epoch.
+        endings_.forget_end(feed);
+        feed.end.stops_at = 0;
     }
     opener_.open(feed);
 }
@@ -97,7 +113,7 @@ void Acceptor::begin(Feed& feed, const Offer& offer, std::uint64_t subscription)
     feed.opening.is_from_now = feed.progress.known_next == 0 && !interest.from_first && !interest.since;
     feed.opening.subscribed_at = interest.made;
     const std::optional<Time> dropped_at = bookmarks_.dropped_at(feed, subscription);
-    feed.opening.has_lost_position = false;
+    feed.opening.has_lost_position = feed.opening.continues_hold = false;
     const bool is_young = feed.subscription != 0 ||
                           (offer.born >= interest.made && !protocol::mutated(protocol::Mutant::r15_young_log_from_now));
     if (feed.progress.known_next != 0) {

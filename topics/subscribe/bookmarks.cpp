@@ -14,13 +14,21 @@ void Bookmarks::add(const Feed& feed) {
         protocol::mutated(protocol::Mutant::r49_position_freed)) {
         return;
     }
-    Bookmark made{.subscription = feed.subscription,
-                  .epoch = is_known ? feed.progress.known_epoch : feed.epoch,
-                  .next = is_known ? feed.progress.known_next : feed.next,
-                  .is_journaled = feed.opening.was_journaled || feed.offer.is_journaled,
-                  .has_ended = feed.end.is_told,
-                  .has_stopped = feed.end.has_stopped,
-                  .has_started = !is_known && !feed.end.is_told && !feed.end.is_detached};
+    Bookmark made{
+        .subscription = feed.subscription,
+        .epoch = is_known ? feed.progress.known_epoch : feed.epoch,
+        .next = is_known ? feed.progress.known_next : feed.next,
+        .wants_latest = feed.opening.wants_latest,
+        .wants_replay = feed.opening.wants_replay,
+        .is_journaled = feed.opening.was_journaled || feed.offer.is_journaled,
+        .has_ended = feed.end.is_told,
+        .has_stopped = feed.end.has_stopped,
+        .has_started = !is_known && !feed.end.is_told && !feed.end.is_detached,
+        .is_denied = feed.offer.denial.first != Denial::none && !protocol::mutated(protocol::Mutant::r49_denial_freed)};
+    if (feed.progress.reports_stored && (made.has_started || feed.opening.continues_hold)) {
+        made.serial = feed.opening.serial;
+        made.stored = feed.progress.stored;
+    }
     if (feed.opening.epochs.knows_others_than(made.epoch)) {
         made.epochs = std::allocate_shared<EpochHistory>(std::pmr::polymorphic_allocator<>(node_.memory), node_.memory);
         *made.epochs = feed.opening.epochs;
@@ -52,14 +60,25 @@ std::optional<Bookmark> Bookmarks::take(const Feed& feed) {
     return found != all_.end() ? std::optional(remove(found)) : std::nullopt;
 }
 
-std::pair<std::string_view, const Bookmark*> Bookmarks::find_unended(PeerIndex peer, std::uint64_t epoch) const {
+std::pair<std::string_view, Bookmark*> Bookmarks::find_unended(PeerIndex peer, std::uint64_t epoch) {
     const NameId publisher = node_.names.find(node_.name_of(peer));
     for (auto it = all_.lower_bound({publisher, 0}); it != all_.end() && it->first.first == publisher; ++it) {
-        if (const Bookmark& found = it->second.bookmark; !found.has_ended && found.epoch == epoch) {
+        if (Bookmark& found = it->second.bookmark; !found.has_ended && !found.is_denied && found.epoch == epoch) {
             return {node_.names.text(it->first.second), &found};
         }
     }
     return {};
+}
+
+void Bookmarks::mark_stored(const Position& position) {
+    const auto found = all_.find({node_.names.find(position.publisher), node_.names.find(position.topic)});
+    if (found == all_.end() || protocol::mutated(protocol::Mutant::r49_stored_freed)) {
+        return;
+    }
+    Bookmark& it = found->second.bookmark;
+    if (position.epoch == it.epoch && position.next <= it.next && position.next > it.stored + 1) {
+        it.stored = position.next - 1;
+    }
 }
 
 bool Bookmarks::drop_surplus(Time now) {

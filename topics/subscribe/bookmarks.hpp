@@ -21,12 +21,19 @@ struct Bookmark {
     std::uint64_t subscription = 0;
     std::uint64_t epoch = 0;
     std::uint64_t next = 0;
+    /// Of the opening, if the application says what it has stored. Another serial would release all before `next`
+    /// (R17).
+    std::uint64_t serial = 0;
+    std::uint64_t stored = 0;                          ///< with `serial`: as in FeedProgress
     std::shared_ptr<EpochHistory> epochs = {};         ///< if it has known others
     std::optional<std::uint64_t> values_version = {};  ///< of the key set, if it has had all its initial values
+    bool wants_latest = false;  ///< like the next: as it was opened, which may have been for another subscription
+    bool wants_replay = false;
     bool is_journaled = false;
     bool has_ended = false;
     bool has_stopped = false;  ///< its publisher has said farewell
     bool has_started = false;  ///< and has not ended
+    bool is_denied = false;    ///< the application has been told so
 
     /// No publisher is expected to go on from there.
     [[nodiscard]] bool is_final() const { return !is_journaled && (has_ended || has_stopped) && epochs == nullptr; }
@@ -44,8 +51,11 @@ public:
     void add(const Feed& feed);
     /// Removes the one for a new feed's publisher and name.
     [[nodiscard]] std::optional<Bookmark> take(const Feed& feed);
-    /// The peer's topic of that epoch, if its end is still to be told. Otherwise the name is empty.
-    [[nodiscard]] std::pair<std::string_view, const Bookmark*> find_unended(PeerIndex peer, std::uint64_t epoch) const;
+    /// The peer's topic of that epoch, unless the application has been told of its end or of a denial. Then the name is
+    /// empty.
+    [[nodiscard]] std::pair<std::string_view, Bookmark*> find_unended(PeerIndex peer, std::uint64_t epoch);
+    /// The application has stored that position.
+    void mark_stored(const Position& position);
     /// Drops one if there are too many, and returns whether it has done so.
     bool drop_surplus(Time now);
     /// Nothing, unless the subscription's position for that feed may have been dropped. That was no later than this.

@@ -28,18 +28,27 @@ void Denials::on_permission(PeerIndex peer, const Frame& frame) {
     } else if (notice == PermissionNotice::pattern_denied) {
         deny_pattern(peer, frame.a);
     } else if (notice == PermissionNotice::withdrawn) {
-        if (frame.topic < source.offers.size()) {
-            source.offers[frame.topic] = {};
+        on_withdrawn(peer, frame);
+    }
+}
+
+void Denials::on_withdrawn(PeerIndex peer, const Frame& frame) {
+    if (Source& source = feeds_.source(peer); frame.topic < source.offers.size()) {
+        source.offers[frame.topic] = {};
+    }
+    const Denial denial =
+        frame.b == static_cast<std::uint64_t>(Denial::publisher) ? Denial::publisher : Denial::subscriber;
+    if (Feed* const feed = feeds_.feed_of(peer, frame.topic); feed != nullptr && feed->subscription != 0) {
+        feed->offer.is_valid = false;
+        suspend(*feed);
+        report_denied(*feed, denial, feed->subscription, peer);
+        if (feed->is_replicated) {
+            opener_.leave_replica(*feed);
         }
-        if (Feed* const feed = feeds_.feed_of(peer, frame.topic); feed != nullptr && feed->subscription != 0) {
-            feed->offer.is_valid = false;
-            suspend(*feed);
-            const bool is_publishers = frame.b == static_cast<std::uint64_t>(Denial::publisher);
-            report_denied(*feed, is_publishers ? Denial::publisher : Denial::subscriber, feed->subscription, peer);
-            if (feed->is_replicated) {
-                opener_.leave_replica(*feed);
-            }
-        }
+    } else if (const auto [name, bookmark] = bookmarks_.find_unended(peer, frame.a);
+               bookmark != nullptr && !protocol::mutated(protocol::Mutant::r49_freed_not_denied)) {
+        bookmark->is_denied = true;
+        deny_name(peer, name, denial, bookmark->subscription, bookmark->has_started ? bookmark->next : 0);
     }
 }
 
@@ -66,12 +75,18 @@ void Denials::on_rules(const Permissions& before) {
 }
 
 void Denials::deny_pattern(PeerIndex peer, std::uint64_t subscription) {
-    const Interest* const interest = subscriptions_.find(subscription);
-    if (Feed* const feed = interest != nullptr ? feeds_.feed_named(peer, interest->pattern) : nullptr) {
-        report_denied(*feed, Denial::subscriber, subscription, peer);
+    if (const Interest* const interest = subscriptions_.find(subscription)) {
+        deny_name(peer, interest->pattern, Denial::subscriber, subscription, 0);
+    }
+}
+
+void Denials::deny_name(PeerIndex peer, std::string_view name, Denial denial, std::uint64_t subscription,
+                        std::uint64_t next) {
+    if (Feed* const feed = feeds_.feed_named(peer, name)) {
+        report_denied(*feed, denial, subscription, peer, false, next);
         feeds_.note_idle(*feed);
-    } else if (interest != nullptr) {
-        feeds_.report_full(peer, interest->pattern);
+    } else {
+        feeds_.report_full(peer, name);
     }
 }
 
@@ -124,11 +139,11 @@ void Denials::suspend(Feed& feed) {
 }
 
 void Denials::report_denied(Feed& feed, Denial denial, std::uint64_t subscription, PeerIndex decider,
-                            bool is_replicated) {
+                            bool is_replicated, std::uint64_t next) {
     if (const std::pair told(denial, subscription);
         !subscriptions_.has_left() && std::exchange(feed.offer.denial, told) != told) {
         node_.guard.report(
-            {.number = feed.subscription != 0 ? feed.next : 0,
+            {.number = feed.subscription != 0 ? feed.next : next,
              .label = feed.label,
              .peer = feed.peer,
              .kind = denial == Denial::publisher ? Item::Kind::publisher_denied : Item::Kind::subscription_denied},

@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "topics/common/context.hpp"
+#include "topics/subscribe/bookmarks.hpp"
 #include "topics/subscribe/feed_table.hpp"
 #include "topics/subscribe/opener.hpp"
 #include "topics/subscribe/subscriptions.hpp"
@@ -15,8 +16,8 @@ namespace bowline::topics {
 /// Which publishers this node believes, and what publishers refuse it (R29).
 class Denials {
 public:
-    Denials(TopicContext& node, Subscriptions& subscriptions, FeedTable& feeds, Opener& opener)
-        : node_(node), subscriptions_(subscriptions), feeds_(feeds), opener_(opener) {}
+    Denials(TopicContext& node, Subscriptions& subscriptions, FeedTable& feeds, Opener& opener, Bookmarks& bookmarks)
+        : node_(node), subscriptions_(subscriptions), feeds_(feeds), opener_(opener), bookmarks_(bookmarks) {}
 
     /// Tells the peers that have rules. An empty pattern: it has been cancelled.
     void announce(std::uint64_t subscription, std::string_view pattern);
@@ -38,14 +39,20 @@ private:
     /// Whether the feed is of an ordinary topic that has the name of a replicated one.
     [[nodiscard]] bool is_namesake(const Feed& feed) const;
     void deny_pattern(PeerIndex peer, std::uint64_t subscription);
+    void on_withdrawn(PeerIndex peer, const Frame& frame);
+    /// For a name that may have no feed. `next`: where its reading goes on, or 0.
+    void deny_name(PeerIndex peer, std::string_view name, Denial denial, std::uint64_t subscription,
+                   std::uint64_t next);
     void suspend(Feed& feed);
+    /// `next`: for a feed that has no subscription, and so no position.
     void report_denied(Feed& feed, Denial denial, std::uint64_t subscription, PeerIndex decider,
-                       bool is_replicated = false);
+                       bool is_replicated = false, std::uint64_t next = 0);
 
     TopicContext& node_;
     Subscriptions& subscriptions_;
     FeedTable& feeds_;
     Opener& opener_;
+    Bookmarks& bookmarks_;
     std::pmr::set<std::pmr::string, std::less<>> replicated_names_{node_.memory};
 };
 

@@ -127,7 +127,8 @@ struct FeedOpening {
     bool was_journaled = false;      ///< at the last start
     bool is_from_now = false;        ///< its subscription gave it neither a position nor a start in the past
     bool has_lost_position = false;  ///< see Bookmarks. Its next start reports a gap from 1
-    std::uint8_t repeats = 0;        ///< of such an open, since the last offer
+    bool continues_hold = false;     ///< it has a freed feed's serial and `stored`, and has not started
+    std::uint8_t repeats = 0;        ///< of an open from now, since the last offer
     EpochHistory epochs;
 };
 

@@ -149,6 +149,7 @@ bool Opener::on_answer(PeerIndex peer, const Frame& frame) {
 void Opener::start(Feed& feed, const Frame& frame) {
     feed.state = Feed::State::open;
     feed.offer.denial = {};
+    feed.offer.was_refused = feed.offer.was_refused && protocol::mutated(protocol::Mutant::r16_refused_once);
     feed.progress.is_prompt = (frame.flags & protocol::topics::kStartPrompt) != 0;
     if (is_rollback(feed, frame)) {
         if (feed.has_started()) {
@@ -169,7 +170,15 @@ void Opener::start(Feed& feed, const Frame& frame) {
         return progress_.owe(feed);
     }
     feed.next = std::exchange(feed.opening.has_lost_position, false) ? 1 : frame.b;
-    feed.progress.handled = feed.progress.stored = feed.progress.told = feed.next - 1;
+    feed.progress.handled = feed.progress.told = feed.next - 1;
+    if (std::exchange(feed.opening.continues_hold, false) &&
+        !protocol::mutated(protocol::Mutant::r49_start_is_stored)) {
+        feed.progress.stored = std::min(feed.progress.stored, feed.next - 1);
+        feed.progress.told = 0;
+        progress_.owe(feed);
+    } else {
+        feed.progress.stored = feed.next - 1;
+    }
     feed.opening.was_journaled = feed.offer.is_journaled;
     feed.opening.epochs.remember(feed.epoch);
     node_.items.push_back(feed.event(Item::Kind::started, feed.next, feed.epoch));

@@ -205,7 +205,8 @@ bool Progress::mark_stored(std::uint64_t id, const Position& position) {
     const auto mark = [&](Feed* feed) {
         // A position from before a restart or a rollback says nothing about the messages that are being read now.
         if (feed == nullptr || node_.name_of(feed->publisher) != position.publisher || position.epoch != feed->epoch ||
-            position.next > feed->next || position.next <= feed->progress.stored + 1) {
+            position.next > (feed->opening.continues_hold ? feed->progress.known_next : feed->next) ||
+            position.next <= feed->progress.stored + 1) {
             return false;
         }
         feed->progress.stored = position.next - 1;
@@ -215,6 +216,9 @@ bool Progress::mark_stored(std::uint64_t id, const Position& position) {
     bool is_marked = mark(feeds_.find_replicated(position.topic));
     for (PeerIndex peer = 0; peer <= node_.self() && !is_marked; ++peer) {
         is_marked = mark(feeds_.source(peer).named(position.topic));
+    }
+    if (!is_marked) {
+        bookmarks_.mark_stored(position);
     }
     return is_marked;
 }

@@ -98,7 +98,7 @@ public:
     KeyUploads uploads{node_, feeds, selections, requests};
     Opener opener{node_, subscriptions, feeds, progress, shared_logs, values, channels, requests, uploads};
     Endings endings{node_, subscriptions, feeds, values, channels, requests, opener};
-    Denials denials{node_, subscriptions, feeds, opener};
+    Denials denials{node_, subscriptions, feeds, opener, bookmarks};
     Acceptor acceptor{node_, subscriptions, feeds, progress, selections, opener, endings, denials, bookmarks};
     ReplicaChoice replicas{node_, subscriptions, feeds, uploads, opener, acceptor};
     Publishers publishers{node_,  subscriptions, feeds,   shared_logs, channels, requests, uploads,

@@ -11,6 +11,7 @@
 
 #include "../lone_manager.hpp"
 #include "topics/calls/subscriber_calls.hpp"
+#include "topics/poll/figures.hpp"
 
 namespace bowline::topics {
 namespace {
@@ -143,6 +144,48 @@ TEST_F(Releasing, OnlyTheReturningSubscriberIsToldOfAnEnd) {
     ASSERT_TRUE(is_released());
     meet("peer", 1);
     EXPECT_TRUE(has_sent(FrameKind::end));
+}
+
+TEST_F(Releasing, AnotherPeerAtTheIndexInheritsNoDenial) {
+    const Topic& topic = lose_subscriber(false);
+    ASSERT_TRUE(is_released());
+    node.manager.set_permissions(protocol::topics::Permissions({{"own", {"self"}, {"self"}}}));
+    meet("peer", 1);
+    EXPECT_TRUE(topic.peers.kept_out.contains(0));
+    node.worker.toggle_liveness(0);
+    ASSERT_TRUE(is_released());
+    meet("other", 2);
+    EXPECT_TRUE(topic.peers.kept_out.empty());
+}
+
+TEST_F(Releasing, AFreedFeedIsDeniedFromItsPosition) {
+    read_and_lose_peer();
+    meet("peer", 1);
+    const auto withdraw = [this](std::uint64_t epoch) {
+        node.receive({.kind = FrameKind::permission,
+                      .flags = static_cast<std::uint8_t>(PermissionNotice::withdrawn),
+                      .a = epoch,
+                      .b = static_cast<std::uint64_t>(Denial::subscriber)});
+        return node.poll();
+    };
+    EXPECT_TRUE(withdraw(0).empty()) << "a release up to 0.5.0 names no epoch";
+    const Item denial = withdraw(7).at(0);
+    EXPECT_TRUE(denial.kind == Kind::subscription_denied && denial.number == 2);
+    EXPECT_EQ(calls.text_of(calls.name_id_of(denial)), "md.a");
+    pass(Duration::s(1));
+    EXPECT_TRUE(withdraw(7).empty());
+}
+
+TEST_F(Releasing, AnEndedFeedLeavesTheFiguresAtTheFarewell) {
+    offer("md.a", 7);
+    start(1);
+    node.receive({.kind = FrameKind::end, .a = 7, .b = 2});
+    EXPECT_EQ(node.poll().back().kind, Kind::ended);
+    EXPECT_EQ(figures_of(node.manager).feeds.size(), 1U);
+    node.worker.hear_farewell(0);
+    node.poll();
+    EXPECT_EQ(feeds.size(), 1U) << "it has not been freed yet";
+    EXPECT_TRUE(figures_of(node.manager).feeds.empty());
 }
 
 TEST_F(Releasing, AHolderKeepsItsIndexUntilItsHoldExpires) {
