@@ -485,6 +485,7 @@ private:
         if (!chance(random, 20) || has_setting("udp", "two_addresses")) {  // see set_stations()
             return;
         }
+        Random mutual(scenario_.seed ^ 0x4D757475616C);  // "Mutual"
         const auto node = static_cast<NodeId>(random.below(scenario_.nodes.size()));
         set(node, "retain_time", between(random, Duration(), Duration::ms(2)));
         Duration at = between(random, Duration::us(1), kActive);
@@ -507,6 +508,15 @@ private:
                 job.size = static_cast<std::uint32_t>(random.below(6000));
                 act(at, Kind::remove, node, peer);
                 act(back, Kind::add, node, peer);
+                if (chance(mutual, 30)) {  // the peer reloads too, a little earlier or later
+                    const Duration removed =
+                        between(mutual, at - std::min(at, Duration::us(500)), at + Duration::us(100));
+                    act(removed, Kind::remove, peer, node);
+                    if (chance(mutual, 50)) {
+                        act(removed, Kind::reuse, peer);
+                    }
+                    act(between(mutual, at + Duration::us(100), back), Kind::add, peer, node);
+                }
             }
             act(at, Kind::reuse, node);
             if (!scenario_.detector) {

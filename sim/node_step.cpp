@@ -79,9 +79,9 @@ void Node::step() {
         observer_(id_);
     }
     if (process_->reuses_slots && !stop.has_begun() && process_->commands.empty() && process_->notices.empty()) {
-        process_->reuses_slots =
-            !SlotRotation{process_->controller, process_->poller, application_, peers_, host_.get(), topics_.get()}
-                 .attempt();
+        process_->reuses_slots = !SlotRotation{id_,          oracle_, process_->controller, process_->poller,
+                                               application_, peers_,  host_.get(),          topics_.get()}
+                                      .attempt();
     }
     if (stop.is_done() && end_when_stopped_) {
         return crash();  // nothing is left to lose

@@ -21,8 +21,12 @@ bool SlotRotation::attempt() const {
             if (host != nullptr) {
                 host->hang_up(slot);
             }
+            const std::uint64_t forgotten = poller.its_worker().counters().forgotten_dirty;
             are_drained = controller.has_departed(slot) && slots.drain(slot) &&
                           (topics == nullptr || topics->release_peer(slot)) && are_drained;
+            if (poller.its_worker().counters().forgotten_dirty != forgotten) {  // it was inside a long message
+                oracle.on_forget(node, application.node_of(slot));
+            }
         }
     }
     if (!are_drained) {

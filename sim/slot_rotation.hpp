@@ -5,6 +5,7 @@
 #include "control/controller.hpp"
 #include "sim/application.hpp"
 #include "sim/host_end.hpp"
+#include "sim/oracle.hpp"
 #include "sim/sim_poller.hpp"
 
 namespace bowline::sim {
@@ -17,6 +18,8 @@ struct SlotRotation {
     /// Requires that no command or notice is under way. False if a slot cannot be freed yet.
     [[nodiscard]] bool attempt() const;
 
+    NodeId node;
+    Oracle& oracle;
     control::Controller& controller;
     SimPoller& poller;
     Application& application;
