@@ -12,10 +12,14 @@ enter_own_network "$@"
 build_release f7edc58a -Ddpdk=disabled -Dmetrics=disabled
 source "$source_root/tests/e2e/helpers/upgrade.sh"
 
-# replica old|new NAME OPTIONS…: no pause of a busy machine causes a failover, so the test knows which version leads.
+# No pause of a busy machine causes a failover, so the test knows which version leads. A replica shows its trouble only
+# once that has lasted twice as long.
+failover_after=1min
+
+# replica old|new NAME OPTIONS…
 replica() {
     start "$2" node "$1" "$2" node --json -o "control_socket=$work/$2.sock" -o "journal=$work/$store/$2" \
-        -o replicas=orders=r1,r2,r3 -o failover_after=1min "${@:3}"
+        -o replicas=orders=r1,r2,r3 -o "failover_after=$failover_after" "${@:3}"
     await_node "$2"
 }
 
@@ -92,7 +96,7 @@ for store in host etcd; do
 
     step "$store: the old leader is upgraded, and then the last old replica"
     upgrade r2 -o replica_priority=low
-    wait_for 60 "the refusal" shows r2 "'replica_priority' cannot be used, because replica 'r1' runs Bowline 0.4.0"
+    wait_for 240 "the refusal" shows r2 "'replica_priority' cannot be used, because replica 'r1' runs Bowline 0.4.0"
     upgrade r1
     wait_for 60 "the setting to be taken" shows r2 '"leader":"r[13]".*"error":null'
 
@@ -127,6 +131,7 @@ done
 
 step "a group does not begin while one of its replicas is old, and begins after the upgrade"
 store=host
+failover_after=2s # it does not matter here who leads
 rm -r "$work"/{group,host}
 both=(-o "replicas=orders=r1,r2,r3,reports=r1,r2,r3")
 replica old r1 "${both[@]}"
