@@ -188,6 +188,23 @@ TEST_F(Releasing, AnEndedFeedLeavesTheFiguresAtTheFarewell) {
     EXPECT_TRUE(figures_of(node.manager).feeds.empty());
 }
 
+TEST_F(Releasing, APositionThatIsStoredBeforeTheNewStartCounts) {
+    node.manager.subscribing().progress.hold_until_stored(id);
+    offer("md.a", 7);
+    start(1);
+    node.poll();
+    feeds.feed_of(0, 0)->values.lacks_end = true;
+    node.worker.toggle_liveness(0);
+    ASSERT_TRUE(is_released());
+    meet("peer", 1);
+    offer("md.a", 7);
+    Feed& feed = *feeds.feed_of(0, 0);
+    ASSERT_FALSE(feed.has_started()) << "it is still owed its initial values";
+    EXPECT_FALSE(calls.mark_stored(id, {"peer", "md.a", 7, 3}));
+    EXPECT_TRUE(calls.mark_stored(id, {"peer", "md.a", 7, 2}));
+    EXPECT_EQ(feed.progress.stored, 1U);
+}
+
 TEST_F(Releasing, AHolderKeepsItsIndexUntilItsHoldExpires) {
     const Topic& topic = lose_subscriber(true);
     EXPECT_FALSE(is_released());
