@@ -47,7 +47,6 @@ bool Opens::on_open(Time now, PeerIndex peer, const Frame& asked) {
         return true;
     }
     topic.peers.declined.erase(peer);
-    topic.peers.kept_out.erase(peer);
     node_.outbox.set_barred(peer, topic.id, false);
     searches_.erase(topic, peer);
     if (asked.b == protocol::topics::kFromTime) {

@@ -125,6 +125,7 @@ void Starts::open(Time now, Topic& topic, PeerIndex peer, Frame frame, std::uint
     } else if (frame.b == protocol::topics::kFromNow || frame.b == protocol::topics::kFromFirst) {
         reading = found->second.reading;  // it has not heard the answer, but the application has
     }
+    topic.peers.kept_out.erase(peer);
     Subscriber& subscriber = found->second;
     subscriber.shares_log = (frame.flags & protocol::topics::kOpenShared) != 0;
     subscriber.listens_as.reset();

@@ -94,7 +94,7 @@ struct Topic {
 
         std::pmr::set<PeerIndex> refused;  ///< they are offered the topic again when there is room
         std::pmr::set<PeerIndex> denied;   ///< by this node's rules, and that has been reported
-        /// They were refused for lack of room, or lost the permission while they were reading, and have not opened
+        /// They were refused for lack of room, or lost the permission while they were reading, and have had no start
         /// since. They still count on the topic, so each new stream tells them whether it is withdrawn or gone.
         std::pmr::set<PeerIndex> kept_out;
         std::pmr::set<PeerIndex> declined;  ///< their own rules keep them from reading, and that has been reported
