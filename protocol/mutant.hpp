@@ -453,6 +453,10 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r49_stored_freed,        ///< a position that is stored while its feed is freed is never told
     r49_start_is_stored,     ///< a freed feed that starts again counts all earlier messages as stored
     r49_options_freed,       ///< a freed feed goes on with the options of the subscription that has inherited it
+    r49_removal_is_final,    ///< a position is dropped after any farewell, although the publisher may return
+    r49_first_end_is_final,  ///< a position is dropped after the first end, although the topic is still offered
+    r49_offer_outlives_feed,  ///< a stopped publisher's offer is taken again after its feed has been freed
+    r49_farewell_owes_no_close,  ///< a publisher that has said farewell hears of no cancel once its slot is freed
     // R50: frames that cannot leave
     r50_stream_kept,         ///< a stream goes on however many frames wait for it
     r50_frames_kept,         ///< the frames of a stream that has ended go on waiting

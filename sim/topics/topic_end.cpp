@@ -319,7 +319,8 @@ void TopicEnd::subscribe(Time local, const TopicDeed& deed) {
     }
     handler_.time = std::max(handler_.time, deed.handler_time);
     if (!deed.limits.keeps_idle_feeds) {
-        manager_.subscribing().feeds.limits.idle_feeds = 0;
+        topics::FeedTable::Limits& limits = manager_.subscribing().feeds.limits;
+        limits.idle_feeds = limits.final_positions = 0;
     }
     if (deed.since) {
         interest.since = static_cast<std::int64_t>(time_of_day(world_.oracle.origin() + *deed.since));

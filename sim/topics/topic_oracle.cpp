@@ -1,6 +1,7 @@
 #include "sim/topics/topic_oracle.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -12,6 +13,22 @@
 #include "sim/trace.hpp"
 
 namespace bowline::sim {
+
+namespace {
+
+/// Whether no publisher can go on from a position in that log, so that a subscriber may drop it (R49).
+bool is_final(const LogRecord* log) {
+    return log != nullptr && !log->journal && (log->is_stopping || (log->is_closed && log->topic == nullptr));
+}
+
+bool has_given(const topics::Interest& interest, const topics::Position& position) {
+    return std::ranges::any_of(interest.positions, [&](const topics::Position& given) {
+        return std::tie(given.publisher, given.topic, given.epoch, given.next) ==
+               std::tie(position.publisher, position.topic, position.epoch, position.next);
+    });
+}
+
+}  // namespace
 
 void TopicOracle::fail(NodeId node, const std::string& what) {
     if (violation_.empty()) {
@@ -186,6 +203,13 @@ void TopicOracle::on_positions(NodeId node, const std::string& pattern,
         const auto found = std::ranges::find_if(positions, [&](const topics::Position& position) {
             return position.topic == due.topic && position.publisher == due.publisher;
         });
+        // Only the start of another epoch, or a position that the application has given, replaces a dropped one.
+        const auto is_given_by = [&](const Subscription& each) { return has_given(each.interest, *found); };
+        if (read.is_open && is_final(log_of(node_named(due.publisher), due.topic, due.epoch)) &&
+            (found == positions.end() || (found->epoch != due.epoch && found->next == 1) ||
+             std::ranges::any_of(subscriptions_[node], is_given_by))) {
+            return;
+        }
         if (found == positions.end()) {
             fail(node, fmt::format("it has lost its position in {} of {}", due.topic, due.publisher));
         } else if (found->epoch != due.epoch || found->next != next) {

@@ -149,7 +149,8 @@ void Acceptor::begin(Feed& feed, const Offer& offer, std::uint64_t subscription)
     feed.opening.epochs.begin(interest.remembers_epochs);
     feed.next = feed.end.stops_at = feed.progress.told = 0;
     feed.progress.handled = 0;
-    feed.log.is_shunned = feed.offer.was_refused = feed.end.is_told = feed.end.is_detached = false;
+    feed.log.is_shunned = feed.offer.was_refused = false;
+    feed.end.is_told = feed.end.is_detached = feed.end.is_certain = false;
     feed.parts.bytes.clear();
     endings_.forget_end(feed);
     selections_.attach(feed, subscription);

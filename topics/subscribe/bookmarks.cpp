@@ -8,6 +8,16 @@
 
 namespace bowline::topics {
 
+namespace {
+
+/// Whether the process that publishes the feed's epoch will never offer it again.
+bool is_over(const FeedEnd& end) {
+    return (end.is_told && (end.is_certain || protocol::mutated(protocol::Mutant::r49_first_end_is_final))) ||
+           (end.has_stopped && (end.is_certain || protocol::mutated(protocol::Mutant::r49_removal_is_final)));
+}
+
+}  // namespace
+
 void Bookmarks::add(const Feed& feed) {
     const bool is_known = feed.progress.known_next != 0;
     if (feed.subscription == 0 || (!is_known && !feed.has_started()) ||
@@ -22,7 +32,6 @@ void Bookmarks::add(const Feed& feed) {
         .wants_replay = feed.opening.wants_replay,
         .is_journaled = feed.opening.was_journaled || feed.offer.is_journaled,
         .has_ended = feed.end.is_told,
-        .has_stopped = feed.end.has_stopped,
         .has_started = !is_known && !feed.end.is_told && !feed.end.is_detached,
         .is_denied = feed.offer.denial.first != Denial::none && !protocol::mutated(protocol::Mutant::r49_denial_freed)};
     if (feed.progress.reports_stored && (made.has_started || feed.opening.continues_hold)) {
@@ -33,6 +42,7 @@ void Bookmarks::add(const Feed& feed) {
         made.epochs = std::allocate_shared<EpochHistory>(std::pmr::polymorphic_allocator<>(node_.memory), node_.memory);
         *made.epochs = feed.opening.epochs;
     }
+    made.is_final = is_over(feed.end) && made.epoch == feed.epoch && !made.is_journaled && made.epochs == nullptr;
     const FeedSelection* const own = feed.selection.get();
     if (!feed.values.lacks_end && feed.values.due.empty() &&
         (own == nullptr || (!own->wants_all_values && !own->awaits_values()))) {
@@ -42,14 +52,14 @@ void Bookmarks::add(const Feed& feed) {
     if (const auto earlier_one = all_.find(key); earlier_one != all_.end()) {
         remove(earlier_one);
     }
-    std::pmr::list<Key>& queue = made.is_final() ? final_ : resumable_;
+    std::pmr::list<Key>& queue = made.is_final ? final_ : resumable_;
     std::pmr::list<Key> place({key}, node_.memory);
     all_.emplace(key, Entry{std::move(made), place.begin()});
     queue.splice(queue.end(), place);
 }
 
 Bookmark Bookmarks::remove(Entries::iterator entry) {
-    (entry->second.bookmark.is_final() ? final_ : resumable_).erase(entry->second.place);
+    (entry->second.bookmark.is_final ? final_ : resumable_).erase(entry->second.place);
     return std::move(all_.extract(entry).mapped().bookmark);
 }
 

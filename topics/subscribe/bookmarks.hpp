@@ -21,22 +21,20 @@ struct Bookmark {
     std::uint64_t subscription = 0;
     std::uint64_t epoch = 0;
     std::uint64_t next = 0;
-    /// Of the opening, if the application says what it has stored. Another serial would release all before `next`
-    /// (R17).
+    /// The serial of the feed's open, if the application says what it has stored. An open with another serial would
+    /// let the publisher release all messages before `next` (R17).
     std::uint64_t serial = 0;
     std::uint64_t stored = 0;                          ///< with `serial`: as in FeedProgress
     std::shared_ptr<EpochHistory> epochs = {};         ///< if it has known others
     std::optional<std::uint64_t> values_version = {};  ///< of the key set, if it has had all its initial values
-    bool wants_latest = false;  ///< like the next: as it was opened, which may have been for another subscription
+    /// These two are the options of the feed's open, which may have been made for another subscription.
+    bool wants_latest = false;
     bool wants_replay = false;
     bool is_journaled = false;
     bool has_ended = false;
-    bool has_stopped = false;  ///< its publisher has said farewell
     bool has_started = false;  ///< and has not ended
     bool is_denied = false;    ///< the application has been told so
-
-    /// No publisher is expected to go on from there.
-    [[nodiscard]] bool is_final() const { return !is_journaled && (has_ended || has_stopped) && epochs == nullptr; }
+    bool is_final = false;     ///< no publisher can offer that epoch again
 };
 
 /// The positions of freed feeds, by the names of publisher and topic (R49). A few final ones are kept, for the

@@ -62,6 +62,7 @@ bool Endings::on_end(PeerIndex peer, const Frame& frame) {
 void Endings::on_ask(PeerIndex peer, const Frame& frame) {
     if (Feed* const feed = feeds_.feed_of(peer, frame.topic)) {
         feed->end.stops_at = std::min(frame.a, protocol::topics::kNumberLimit);
+        feed->end.is_certain = true;
         feed->progress.is_prompt = true;
         feeds_.look_soon();
     }
@@ -73,6 +74,7 @@ void Endings::take_ends(PeerIndex peer, const dataplane::topics::Mailbox& mailbo
             const std::uint64_t end =
                 std::min(mailbox.end_of(incarnation, feed->topic), protocol::topics::kNumberLimit);
             feed->end.stops_at = std::max(feed->end.stops_at, end);
+            feed->end.is_certain = feed->end.is_certain || end != 0;
         }
     }
 }
@@ -163,7 +165,7 @@ void Endings::detach(Feed& feed) {
     opener_.close(feed);
     forget_end(feed);
     feed.end.stops_at = 0;
-    feed.end.is_detached = true;
+    feed.end.is_detached = feed.end.is_certain = true;
     feeds_.source(feed.peer).feeds[feed.topic] = nullptr;
 }
 

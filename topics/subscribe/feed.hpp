@@ -153,7 +153,10 @@ struct FeedEnd {
     bool has_failed = false;      ///< see kEndFailed
     bool owes_ack = false;
     bool has_stopped = false;  ///< its publisher has said farewell
-    bool is_told = false;      ///< the application has an item that says so
+    /// The topic is gone, or its publisher has said that it is stopping. A farewell does not show that, since it also
+    /// follows a removal. Nor does the first end, after which a closed topic is still offered.
+    bool is_certain = false;
+    bool is_told = false;      ///< the application has an item that says that the topic has ended
     bool is_detached = false;  ///< its topic is gone, so any offer of its name is a new topic
 };
 

@@ -91,6 +91,11 @@ void FeedTable::free(Feed& feed) {
     if (its.feed_of(feed.topic) == &feed) {
         its.feeds[feed.topic] = nullptr;
         its.owes_close[feed.topic] = !protocol::mutated(protocol::Mutant::r49_close_forgotten);
+        // Nobody would answer an open, and the position that a new feed needs may have been dropped by then.
+        if (its.has_stopped && feed.topic < its.offers.size() && its.offers[feed.topic].name == feed.name &&
+            !protocol::mutated(protocol::Mutant::r49_offer_outlives_feed)) {
+            its.offers[feed.topic].name.clear();
+        }
     }
     std::destroy_at(&feed);
     std::construct_at(by_label_[label], label, node_.self(), std::string_view(), node_.memory);

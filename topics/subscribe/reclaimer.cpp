@@ -68,7 +68,9 @@ bool Reclaimer::has_read_all_of(PeerIndex peer) const {
 
 bool Reclaimer::release(PeerIndex peer) {
     Source& source = feeds_.source(peer);
-    if (!source.has_stopped && !source.feeds.empty()) {
+    // Also after a farewell, which a process that goes on says to a peer that it removes.
+    if (!source.feeds.empty() &&
+        !(source.has_stopped && protocol::mutated(protocol::Mutant::r49_farewell_owes_no_close))) {
         node_.names.mark(node_.names.add(node_.name_of(peer)), NameTable::Mark::was_cut_off);
     }
     publishers_.on_new_stream(peer, true);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -10,6 +11,7 @@
 #include <gtest/gtest.h>
 
 #include "../lone_manager.hpp"
+#include "topics/calls/publisher_calls.hpp"
 #include "topics/calls/subscriber_calls.hpp"
 #include "topics/poll/figures.hpp"
 
@@ -122,6 +124,59 @@ TEST_F(Releasing, ADroppedPositionIsReportedAndRepeatsNothing) {
     start(5);
     const Item gap = node.poll().at(1);
     EXPECT_TRUE(gap.kind == Kind::gap && gap.number == 1 && gap.second == 4);
+}
+
+TEST_F(Releasing, AFarewellAloneLeavesThePosition) {
+    feeds.limits.final_positions = 0;
+    offer("md.a", 7);
+    start(1);
+    node.poll();
+    node.worker.hear_farewell(0);
+    ASSERT_TRUE(is_released());
+    EXPECT_EQ(calls.positions(id).size(), 1U);
+    meet("peer", 1);
+    offer("md.a", 7);
+    EXPECT_EQ(feeds.feed_of(0, 0)->opening.from, 2U);
+}
+
+TEST_F(Releasing, AStoppedPublishersPositionIsDroppedSilently) {
+    feeds.limits = {.final_positions = 0, .positions = 0};
+    offer("md.a", 7);
+    start(1);
+    node.receive({.kind = FrameKind::ask, .a = 2});
+    node.poll();
+    node.worker.hear_farewell(0);
+    ASSERT_TRUE(is_released());
+    EXPECT_TRUE(calls.positions(id).empty());
+    EXPECT_EQ(log, "");
+    meet("peer", 2);
+    offer("md.a", 9);
+    EXPECT_EQ(feeds.feed_of(0, 0)->opening.from, 1U) << "the next process is read whole";
+}
+
+TEST_F(Releasing, APeerIsKeptOutUntilItsOpenIsAnswered) {
+    Topic& topic = node.publish(false);
+    topic.peers.kept_out.insert(0);
+    node.now = node.now + Duration::ms(10);
+    const PublisherCalls publisher(node.manager);
+    ASSERT_EQ(publisher.make_room(topic, 0, std::nullopt), Refusal::none);
+    publisher.commit(topic, 0, std::nullopt, 0);
+    pass(Duration::ms(10));
+    pass(Duration::ms(10));
+    const auto open_from_now = [&](std::uint8_t flags) {
+        const std::array<std::uint64_t, protocol::topics::kTimedOpenWords> words = {0, topic.epoch};
+        node.receive({.kind = FrameKind::open,
+                      .flags = static_cast<std::uint8_t>(protocol::topics::kOpenExtended | flags),
+                      .a = 5,
+                      .b = protocol::topics::kFromBirth,
+                      .bytes = std::as_bytes(std::span(words))});
+        node.poll();
+    };
+    open_from_now(protocol::topics::kOpenMayRepeat);
+    ASSERT_TRUE(has_sent(FrameKind::age));
+    EXPECT_TRUE(topic.peers.kept_out.contains(0));
+    open_from_now(0);
+    EXPECT_TRUE(topic.peers.kept_out.empty());
 }
 
 TEST_F(Releasing, AReturningPublisherHearsOfACancel) {
