@@ -62,7 +62,9 @@ bool LogReader::read(Feed& feed, std::span<std::byte>& buffer, std::size_t share
     }
     feed.log.is_shunned = !is_sound && !has_moved;
     feed.state = Feed::State::away;
-    if (feeds_.source(feed.peer).is_up && feed.offer.is_valid) {
+    if (feeds_.source(feed.peer).has_stopped) {
+        endings_.end_log(feed);
+    } else if (feeds_.source(feed.peer).is_up && feed.offer.is_valid) {
         opener_.open(feed);
     }
     return false;

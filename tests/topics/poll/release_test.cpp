@@ -154,6 +154,25 @@ TEST_F(Releasing, AStoppedPublishersPositionIsDroppedSilently) {
     EXPECT_EQ(feeds.feed_of(0, 0)->opening.from, 1U) << "the next process is read whole";
 }
 
+TEST_F(Releasing, ASharedLogIsReadToItsEndAfterAStopAndThenFreed) {
+    feeds.limits.idle_feeds = 0;
+    const dataplane::LargeBuffer memory(test::LoneManager::kShape.bytes());
+    dataplane::topics::TopicWriter writer(memory.bytes(), test::LoneManager::kShape, 7);
+    const dataplane::topics::ActivityRing activity_ring{};
+    node.shared = SharedLog{writer.view(), &activity_ring, nullptr};
+    offer("md.a", 7);
+    node.receive({.kind = FrameKind::start, .a = feeds.feed_of(0, 0)->opening.serial, .b = 1});
+    node.poll();
+    writer.commit(protocol::topics::RecordWord::of(0, false));
+    node.worker.hear_farewell(0);
+    const std::vector<Item> items = node.poll();
+    ASSERT_EQ(items.size(), 1U);
+    EXPECT_TRUE(items[0].is_message());
+    pass(Duration::s(1));
+    EXPECT_EQ(feeds.size(), 0U);
+    EXPECT_EQ(calls.positions(id).at(0).next, 2U);
+}
+
 TEST_F(Releasing, APeerIsKeptOutUntilItsOpenIsAnswered) {
     Topic& topic = node.publish(false);
     topic.peers.kept_out.insert(0);
