@@ -205,7 +205,7 @@ void TopicOracle::on_positions(NodeId node, const std::string& pattern,
         });
         // Only the start of another epoch, or a position that the application has given, replaces a dropped one.
         const auto is_given_by = [&](const Subscription& each) { return has_given(each.interest, *found); };
-        if (read.is_open && is_final(log_of(node_named(due.publisher), due.topic, due.epoch)) &&
+        if (is_final(log_of(node_named(due.publisher), due.topic, due.epoch)) &&
             (found == positions.end() || (found->epoch != due.epoch && found->next == 1) ||
              std::ranges::any_of(subscriptions_[node], is_given_by))) {
             return;
