@@ -148,6 +148,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r15_lone_unchecked,      ///< the same on the short cut for a lone message
     r15_part_survives_gap,   ///< the pieces of a skipped message are joined with those of the next
     r15_young_log_from_now,  ///< what is published before the two ends meet is passed over
+    r15_reopened_log_from_now,  ///< the same for a journal that is published again before the first start
     r15_position_forgotten,  ///< a position is lost while its publisher begins a new epoch
     r15_old_packet_taken,    ///< the stream of topics admits a packet of any age
     r15_now_is_birth,        ///< `from now` gets messages that were published before the subscription

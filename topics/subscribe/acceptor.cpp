@@ -46,6 +46,14 @@ void resume_at(const Bookmark& bookmark, Feed& feed) {
     }
 }
 
+/// A journal keeps its epoch when its topic is closed and published again. A feed that has had no start by then must
+/// not take the new topic for one that is older than its subscription.
+bool is_reopened_since_subscription(const Feed& feed) {
+    return feed.opening.is_from_now && !feed.has_started() && feed.offer.is_journaled && !feed.is_replicated &&
+           feed.offer.born >= feed.opening.subscribed_at &&
+           !protocol::mutated(protocol::Mutant::r15_reopened_log_from_now);
+}
+
 }  // namespace
 
 void Acceptor::accept(Feed& feed, TopicId topic, std::uint64_t subscription) {
@@ -69,6 +77,8 @@ void Acceptor::accept(Feed& feed, TopicId topic, std::uint64_t subscription) {
         begin(feed, offer, subscription);
     } else if (feed.has_started() && protocol::mutated(protocol::Mutant::r16_opens_once)) {
         return;
+    } else if (is_reopened_since_subscription(feed)) {
+        feed.opening.from = protocol::topics::kFromBirth;
     }
     if (offer.ends_at != 0) {
         endings_.expect_end(feed, offer.ends_at, offer.has_failed);
