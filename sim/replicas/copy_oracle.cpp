@@ -51,9 +51,6 @@ std::string CopyOracle::on_poll(NodeId node, const topics::replicas::Replica& re
     copy.polled_at = world_.clock.now();
     copy.next = log.next();
     highest_next_ = std::max(highest_next_, copy.next);
-    if (log.is_ready()) {
-        committed_.retired_below = std::max(committed_.retired_below, log.stage().journal->oldest.load());
-    }
     for (NodeId other = 0; record != nullptr && other != world_.names.size(); ++other) {
         if (std::ranges::count(record->replicas, world_.names[other]) == 0) {
             ever_unlisted_.insert(other);

@@ -327,6 +327,9 @@ void ReplicaEnd::check() {
 
 void ReplicaEnd::check_replica(const std::string& topic, Watching& watching) {
     ReplicaOracle& oracle = world_.oracles[topic];
+    if (const topics::replicas::ReplicaLog& log = replication().replica_of(topic)->log(); log.is_ready()) {
+        oracle.retired_below = std::max(oracle.retired_below, log.stage().journal->oldest.load());
+    }
     const auto check_keys = [&](const topics::Topic& shown) {
         for (const std::uint64_t key : oracle.keys_before(shown.epoch, shown.journal->first)) {
             expect(topic, shown.writer.find_slot(key) ? "" : fmt::format("it has no initial value for key {}", key));

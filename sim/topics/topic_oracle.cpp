@@ -316,6 +316,9 @@ void TopicOracle::on_replicated_item(NodeId node, const topics::Feed& feed, cons
 
 void TopicOracle::on_item(NodeId node, NodeId publisher, const topics::Feed& feed, const Item& item) {
     const LogRecord* const log = log_of(publisher, feed.name, feed.epoch);
+    if (log != nullptr && log->topic != nullptr) {
+        on_shown(log->id);  // a neighbour may read it before the publisher's next poll
+    }
     const std::string wrong =
         earliest_for(node, feed.name) == nullptr ? "no subscription matches"
         : log == nullptr                         ? "it never had that epoch"
