@@ -179,7 +179,7 @@ TEST_F(Releasing, APeerIsKeptOutUntilItsOpenIsAnswered) {
     node.now = node.now + Duration::ms(10);
     const PublisherCalls publisher(node.manager);
     ASSERT_EQ(publisher.make_room(topic, 0, std::nullopt), Refusal::none);
-    publisher.commit(topic, 0, std::nullopt, 0);
+    ASSERT_EQ(publisher.commit(topic, 0, std::nullopt, 0), 1U);
     pass(Duration::ms(10));
     pass(Duration::ms(10));
     const auto open_from_now = [&](std::uint8_t flags) {
