@@ -101,18 +101,20 @@ stream() {
     same_file "$work/sent" "$work/$2.out"
 }
 
-is_in_group() { bridge mdb show | grep "port port_$1 grp 239\.9\." >/dev/null; }
+round=0 # each has its own groups, since a switch keeps those of the last node for a while
+is_in_group() { bridge mdb show | grep "port port_$1 grp 239\.9\.$round\." >/dev/null; }
 multicast_packets() { "$BOWLINE" ctl --socket "$work/a.sock" counters --json | json_field counters.multicast_a_packets; }
 has_more_multicast_than() { (($(multicast_packets) > $1)); }
 multicast_goes_on() { wait_for 30 "packets by multicast" has_more_multicast_than $(($(multicast_packets) + 100)); }
 
 # groups KIND: both switches learn the group, also one whose cable was out.
 groups() {
-    local multicast=(-o multicast=239.9.0.0/24)
+    local multicast=(-o "multicast=239.9.$((++round)).0/24")
     begin_lines
     start a on "$(bond_of "$1")" a sub md --lines --from first "${small[@]}" "${multicast[@]}"
     input=$work/pipe start b on af_packet:if_b b pub md --lines --wait-for 1 --hold-for a --hold-limit 5min \
         "${small[@]}" "${multicast[@]}"
+    await_node a
     wait_for 30 "a report on the active member" is_in_group a0
     wait_for 30 "a report on the backup" is_in_group a1
     multicast_goes_on
