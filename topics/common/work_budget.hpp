@@ -11,12 +11,13 @@ namespace bowline::topics {
 /// Limits the work that one poll does besides delivering messages, so that a peer with a thousand topics is served over
 /// many short polls. A unit is about 50 instructions.
 ///
-/// A program that polls on a timer would need too long for that. So if work was left over, the next poll may also use
-/// about a hundredth of the time since then.
+/// A program that polls on a timer would need too long for that. So if work was left over, the next poll may use about
+/// a hundredth of the time since then, if that is more. A short pause adds nothing: not every poll reads the clock, so
+/// it may be the sum of several polls that followed each other at once.
 class WorkBudget {
 public:
     // What the kinds of work cost.
-    static constexpr std::int64_t kLook = 1;      ///< at a feed that has nothing to do yet
+    static constexpr std::int64_t kLook = 1;      ///< at a topic or feed that needs little or nothing
     static constexpr std::int64_t kProgress = 4;  ///< sending or taking a `progress` frame
     static constexpr std::int64_t kOffer = 16;    ///< sending one
     static constexpr std::int64_t kControl = 40;  ///< taking any other frame without messages
@@ -25,7 +26,7 @@ public:
     /// Call once in a poll, before spend().
     void refill(protocol::Time now) {
         const std::int64_t pause_ns = std::exchange(was_short_, false) ? (now - refilled_at_).ns() : 0;
-        left_ = kUnitsPerPoll + std::max<std::int64_t>(pause_ns, 0) / kPauseNsPerUnit;
+        left_ = std::max(kUnitsPerPoll, pause_ns / kPauseNsPerUnit);
         refilled_at_ = now;
     }
     /// False if the work has to wait for the next poll.

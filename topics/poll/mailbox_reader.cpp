@@ -14,6 +14,13 @@ namespace {
 /// A peer that asks and takes no answers is not listened to. One that is only slow never has this many waiting.
 constexpr std::size_t kBacklogMax = 16 * protocol::topics::kTopicsMax;
 
+/// Of a frame for FrameRouter::on_control(), in the units of a WorkBudget.
+std::int64_t cost_of(FrameKind kind) {
+    const bool opens_feed = kind == FrameKind::offer || kind == FrameKind::start;
+    const bool is_small = kind == FrameKind::keys || kind == FrameKind::value;
+    return opens_feed ? WorkBudget::kOpen : is_small ? WorkBudget::kOffer : WorkBudget::kControl;
+}
+
 }  // namespace
 
 MailboxReader::MailboxReader(TopicContext& node, dataplane::topics::SharedState& shared_state, Publishing& publishing,
@@ -222,8 +229,11 @@ inline bool MailboxReader::read_multicast(PeerIndex peer, std::size_t packets, s
 [[gnu::noinline]] void MailboxReader::read_own(Time now) {
     std::unique_lock lock(node_.lock, std::defer_lock);
     own_budget_.refill(now);
-    while (node_.outbox.has_own() && own_budget_.spend(WorkBudget::kControl)) {
+    while (node_.outbox.has_own()) {
         Outbox::TopicCommand command = node_.outbox.next_own();
+        if (!own_budget_.spend(cost_of(command.frame.kind))) {
+            break;
+        }
         const bool needs_lock = !is_of_replication(command.frame.kind) && command.frame.kind != FrameKind::progress;
         if (needs_lock && !lock && !lock.try_lock()) {
             break;
@@ -271,10 +281,8 @@ inline MailboxReader::Outcome MailboxReader::dispatch(PeerInput& input, const Fr
         return std::nullopt;
     }
     const std::unique_lock lock(node_.lock, std::try_to_lock);
-    const bool opens_feed = frame.kind == FrameKind::offer || frame.kind == FrameKind::start;
-    const bool is_small = frame.kind == FrameKind::keys || frame.kind == FrameKind::value;
-    const std::int64_t units = opens_feed ? WorkBudget::kOpen : is_small ? WorkBudget::kOffer : WorkBudget::kControl;
-    return lock && budget().spend(units) ? std::optional(router_.on_control(now_, peer, frame)) : std::nullopt;
+    return lock && budget().spend(cost_of(frame.kind)) ? std::optional(router_.on_control(now_, peer, frame))
+                                                       : std::nullopt;
 }
 
 void MailboxReader::release() {

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <deque>
 #include <span>
 #include <string>
 #include <thread>
@@ -28,7 +29,14 @@ TEST(WorkBudget, GrowsWithThePauseOnlyAfterWorkWasLeftOver) {
     EXPECT_EQ(control_frames_at(budget, protocol::Duration::s(1), 5), 5);
     EXPECT_EQ(control_frames_at(budget, protocol::Duration::s(2)), 5);
     EXPECT_EQ(control_frames_at(budget, protocol::Duration::s(2)), 5);
-    EXPECT_EQ(control_frames_at(budget, protocol::Duration::ms(2010)), 130);
+    EXPECT_EQ(control_frames_at(budget, protocol::Duration::ms(2010)), 125);
+}
+
+TEST(WorkBudget, DoesNotGrowAfterSomePollsThatReadNoClock) {
+    WorkBudget budget;
+    EXPECT_EQ(control_frames_at(budget, protocol::Duration::us(1000)), 5);
+    EXPECT_EQ(control_frames_at(budget, protocol::Duration::us(1400)), 5);
+    EXPECT_EQ(control_frames_at(budget, protocol::Duration::us(2200)), 10);
 }
 
 /// One packet with the offers of that many topics.
@@ -58,6 +66,21 @@ TEST(WorkBudget, SpreadsTheFramesOfOnePacketOverSeveralPolls) {
     }
     EXPECT_EQ(node.manager.subscribing().feeds.all().back().name, "t107");
     EXPECT_EQ(node.manager.mailboxes().malformed(), 0U);
+}
+
+TEST(WorkBudget, CountsAnOfferOfTheNodeItselfLikeOneOfAPeer) {
+    constexpr auto kShape = test::LoneManager::kShape;
+    std::deque<dataplane::LargeBuffer> logs;
+    test::LoneManager node;
+    node.poll();
+    node.manager.subscribe(node.now, {.pattern = ">", .positions = {}});
+    node.poll();
+    for (int i = 0; i < 8; ++i) {
+        node.manager.publish(node.now, std::to_string(i), {.shape = kShape, .hold_for = {}},
+                             logs.emplace_back(kShape.bytes()).bytes(), 1);
+    }
+    node.manager.confirm(node.now, node.manager.collect(node.now, SIZE_MAX).size());
+    EXPECT_EQ(node.manager.subscribing().feeds.all().size(), 3U);
 }
 
 TEST(FiguresLock, NoFrameIsLostWhileAnotherThreadCopiesTheFigures) {
