@@ -20,36 +20,28 @@ constexpr std::size_t kFewPolled = 4;
 constexpr std::size_t kManyPolled = 16;
 constexpr Duration kQuietAfter = Duration::us(50);
 
-/// Moves the topics that have had no message since the last look to `idle`.
-[[gnu::flatten]] void find_idle(Time now, std::pmr::vector<Topic*>& active, std::pmr::vector<Topic*>& idle) {
-    const auto was_idle = std::ssize(idle);
-    idle.insert(idle.end(), active.begin(), active.end());  // for the room, which is cheaper than to append each
-    auto moved = idle.begin() + was_idle;
-    auto kept = active.begin();
-    for (Topic* const topic : active) {
-        const std::uint64_t next = topic->writer.next_number();
-        const std::uint64_t before = topic->gate.note_look(next);
-        if (before == next) {
-            *moved++ = topic;
-            continue;
-        }
-        *kept++ = topic;
-        topic->writer.stay_active(!topic->gate.is_quiet());
-        if (before != 0) [[unlikely]] {  // otherwise activate() has just made a mark
-            topic->early_times.mark(now - topic->born(), next);
-        }
-        if (before == 0 || topic->early_times.wants_every_poll()) {
-            topic->gate.mark_next_send();
-        }
+/// Returns whether the topic has had a message since the last look.
+bool look_at(Time now, Topic& topic) {
+    const std::uint64_t next = topic.writer.next_number();
+    const std::uint64_t before = topic.gate.note_look(next);
+    if (before == next) {
+        return false;
     }
-    idle.erase(moved, idle.end());
-    active.erase(kept, active.end());
+    topic.writer.stay_active(!topic.gate.is_quiet());
+    if (before != 0) [[unlikely]] {  // otherwise activate() has just made a mark
+        topic.early_times.mark(now - topic.born(), next);
+    }
+    if (before == 0 || topic.early_times.wants_every_poll()) {
+        topic.gate.mark_next_send();
+    }
+    return true;
 }
 
 }  // namespace
 
 void Activity::reserve() {
     active_.reserve(protocol::topics::kTopicsMax);
+    due_.reserve(protocol::topics::kTopicsMax);
     idle_.reserve(protocol::topics::kTopicsMax);
     polled_.reserve(protocol::topics::kTopicsMax);
     timed_.reserve(protocol::topics::kTopicsMax);
@@ -128,8 +120,25 @@ void Activity::retire(Topic& topic) {
         deactivate(topic);
         std::erase_if(polled_, [&](const Polled& it) { return it.topic == &topic; });
         std::erase(active_, &topic);
+        std::erase(due_, &topic);
         std::erase(idle_, &topic);
     }
+}
+
+/// Many are spread over several polls, unless all have had their first message since the last poll. activate() relies
+/// on that look, and its cost is part of those messages'.
+[[gnu::flatten]] void Activity::find_idle(Time now) {
+    if (due_.empty()) {
+        due_.swap(active_);
+    }
+    const bool are_all_new = look_at_ == Time();
+    budget_.refill(now);
+    auto next = due_.begin();
+    for (; next != due_.end() && (are_all_new || budget_.spend(WorkBudget::kLook)); ++next) {
+        (look_at(now, **next) ? active_ : idle_).push_back(*next);
+    }
+    due_.erase(due_.begin(), next);
+    look_at_ = active_.empty() && due_.empty() ? Time::never() : now + kRetireAfter;
 }
 
 /// Each causes work for its readers, so many are spread over several polls.
@@ -144,12 +153,11 @@ void Activity::retire_some() {
 }
 
 Time Activity::serve(Time now) {
-    if (look_at_ <= now) {
+    if (look_at_ <= now || !due_.empty()) {
         if (std::ssize(polled_) > kRetiredPerPoll) {
             node_.agenda.set(Task::quiet_topics, now + kQuietAfter);  // one long pass is enough for a poll
         }
-        find_idle(now, active_, idle_);
-        look_at_ = active_.empty() ? Time::never() : now + kRetireAfter;
+        find_idle(now);
     }
     if (!idle_.empty()) {
         retire_some();
@@ -158,16 +166,17 @@ Time Activity::serve(Time now) {
     std::ranges::for_each(timed_, [](Topic* topic) { topic->gate.mark_next_send(); });
     timed_.clear();
     const Time quiet_at = polled_.size() > kManyPolled ? now + kQuietAfter : Time::never();
-    return idle_.empty() ? earlier(look_at_, quiet_at) : Time();
+    return due_.empty() && idle_.empty() ? earlier(look_at_, quiet_at) : Time();
 }
 
 void Activity::check_invariants() const {
-    BOWLINE_CHECK(active_.empty() || !look_at_.is_never());
+    BOWLINE_CHECK((active_.empty() && due_.empty()) || !look_at_.is_never());
     for (const Polled& it : polled_) {
         BOWLINE_CHECK(it.topic->gate.is_active() && !it.topic->gate.is_quiet());
     }
     for (const Topic* const topic : table_.topics()) {
-        BOWLINE_CHECK(std::ranges::count(active_, topic) + std::ranges::count(idle_, topic) ==
+        BOWLINE_CHECK(std::ranges::count(active_, topic) + std::ranges::count(due_, topic) +
+                          std::ranges::count(idle_, topic) ==
                       (topic->gate.is_active() ? 1 : 0));
     }
 }

@@ -3,6 +3,7 @@
 #include <vector>
 
 #include "topics/common/context.hpp"
+#include "topics/common/work_budget.hpp"
 #include "topics/publish/topic_table.hpp"
 
 namespace bowline::topics {
@@ -48,6 +49,7 @@ private:
 
     void activate(Topic& topic);
     void deactivate(Topic& topic);
+    void find_idle(Time now);
     void retire_some();
     void add_polled(Topic& topic);
 
@@ -56,10 +58,12 @@ private:
     dataplane::topics::ActivityRing& activity_ring_;
     TopicTable& table_;
     std::pmr::vector<Topic*> active_{node_.memory};
+    std::pmr::vector<Topic*> due_{node_.memory};     ///< still active, until find_idle() gets to them
     std::pmr::vector<Topic*> idle_{node_.memory};    ///< still active, until retire_some() gets to them
     std::pmr::vector<Polled> polled_{node_.memory};  ///< active and not quiet
     std::pmr::vector<Topic*> timed_{node_.memory};   ///< their first message after the next poll gets a mark
     Time look_at_ = Time::never();                   ///< whether the active ones still are
+    WorkBudget budget_;
 };
 
 }  // namespace bowline::topics

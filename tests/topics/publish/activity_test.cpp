@@ -1,5 +1,6 @@
 #include "topics/publish/activity.hpp"
 
+#include <algorithm>
 #include <deque>
 #include <string>
 #include <vector>
@@ -11,7 +12,24 @@
 namespace bowline::topics::test {
 namespace {
 
-using ActivityTest = PublisherPartsTest;
+class ActivityTest : public PublisherPartsTest {
+protected:
+    /// Topics that have had a message and a look. The time is that of the next look.
+    std::vector<Topic*> add_active(int count) {
+        std::vector<Topic*> all;
+        for (int i = 0; i < count; ++i) {
+            all.push_back(&side.add(now, std::to_string(i), {.shape = kShape, .hold_for = {}},
+                                    logs_.emplace_back(kShape.bytes()).bytes(), 7));
+            EXPECT_EQ(send(*all.back()), Refusal::none);
+        }
+        side.activity.serve(now);
+        now = now + Duration::ms(100);
+        return all;
+    }
+
+private:
+    std::deque<dataplane::LargeBuffer> logs_;
+};
 
 TEST_F(ActivityTest, RetiresATopicThatHasHadNoMessageBetweenTwoLooks) {
     Topic& topic = publish();
@@ -63,21 +81,36 @@ TEST_F(ActivityTest, AQuietTopicStaysActiveAndIsAnnouncedAtItsNextMessage) {
 }
 
 TEST_F(ActivityTest, RetiresManyTopicsOverSeveralPollsButNotOneThatHasGotAMessage) {
-    std::deque<dataplane::LargeBuffer> logs;
-    std::vector<Topic*> all;
-    for (int i = 0; i < 130; ++i) {
-        all.push_back(&side.add(now, std::to_string(i), {.shape = kShape, .hold_for = {}},
-                                logs.emplace_back(kShape.bytes()).bytes(), 7));
-        ASSERT_EQ(send(*all.back()), Refusal::none);
-    }
-    side.activity.serve(now);
-    now = now + Duration::ms(100);
+    const std::vector<Topic*> all = add_active(130);
     EXPECT_EQ(side.activity.serve(now), Time());
     EXPECT_FALSE(all[127]->gate.is_active());
     ASSERT_EQ(send(*all[128]), Refusal::none);
     EXPECT_EQ(side.activity.serve(now), now + Duration::ms(100));
     EXPECT_TRUE(all[128]->gate.is_active());
     EXPECT_FALSE(all[129]->gate.is_active());
+}
+
+TEST_F(ActivityTest, LooksAtAllNewlyActiveTopicsInTheNextPoll) {
+    const auto awaits_mark = [](const Topic* topic) { return !topic->gate.skips_activation(); };
+    EXPECT_TRUE(std::ranges::all_of(add_active(500), awaits_mark));
+}
+
+TEST_F(ActivityTest, SpreadsALaterLookAtManyTopicsOverSeveralPolls) {
+    const std::vector<Topic*> all = add_active(500);
+    std::ranges::for_each(all, [this](Topic* topic) { EXPECT_EQ(send(*topic), Refusal::none); });
+    side.activity.retire(*all[0]);
+    EXPECT_EQ(side.activity.serve(now), Time());
+    side.activity.retire(*all[499]);
+    side.activity.check_invariants();
+    EXPECT_EQ(side.activity.serve(now), Time());
+    EXPECT_GT(side.activity.serve(now), now);
+    side.activity.check_invariants();
+    EXPECT_EQ(std::ranges::count_if(all, [](const Topic* topic) { return topic->gate.is_active(); }), 498);
+
+    now = now + Duration::ms(100);
+    while (side.activity.serve(now) == Time()) {
+    }
+    EXPECT_TRUE(std::ranges::none_of(all, [](const Topic* topic) { return topic->gate.is_active(); }));
 }
 
 }  // namespace
