@@ -114,9 +114,9 @@ private:
         }
         poll_until("every topic has a message", [this] { return received_ == sent_; });
         // Progress is reported after 100 ms, and a topic counts as idle after 200 ms.
-        // A poll after a long pause may do more if work was left over, so each jump waits for the work to be done.
-        for (int step = 0; step < 10 * 60; ++step) {
-            TestClock::advance(step % 60 == 59 ? 30ms : 20us);
+        // After a longer pause than 400 µs, a poll may do more if work was left over.
+        for (int step = 0; step < 700; ++step) {
+            TestClock::advance(step < 60 ? 20us : 400us);
             poll_both("every topic becomes idle");
         }
     }
