@@ -8,6 +8,8 @@ import subprocess
 import sys
 import tempfile
 
+from bounds import judge
+
 # Instructions and system calls, for the release build of g++ 12. Lower them with every gain.
 BOUNDS = {
     "commit, all nodes": (21000, 0.05),
@@ -31,9 +33,9 @@ def main(program):
     is_exceeded = False
     for name, (instructions_max, calls_max) in BOUNDS.items():
         instructions, calls = map(min, zip(*rounds[name]))  # see rounds.hpp
-        print(f"{name}: {instructions:.0f} instructions, at most {instructions_max};",
-              f"{calls:.2f} system calls, at most {calls_max}")
-        is_exceeded |= not (0 < instructions <= instructions_max and calls <= calls_max)
+        is_exceeded |= not judge(f"{name}: {instructions:.0f} instructions, at most {instructions_max}; "
+                                 f"{calls:.2f} system calls, at most {calls_max}",
+                                 0 < instructions <= instructions_max and calls <= calls_max)
     return is_exceeded
 
 

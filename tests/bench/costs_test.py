@@ -19,6 +19,7 @@ import subprocess
 import sys
 import tempfile
 
+from bounds import judge
 from topic_instructions_test import least_counts
 
 TABLE = pathlib.Path(__file__).with_name("costs.json")
@@ -89,8 +90,7 @@ def check(row, counts):
     if 0 < counted < OUT_OF_DATE * row["measured"]:
         line += f"; the manual says {row['measured']}, so use --update and ./run docs"
         is_met = False
-    print("ok    " if is_met else "FAILED", line)
-    return is_met
+    return judge(line, is_met)
 
 
 def write_table(groups):

@@ -8,6 +8,8 @@ import re
 import subprocess
 import sys
 
+from bounds import judge
+
 # For the release build of g++ 12, with up to 3% to spare for the C library's choice of memcpy. Lower them with every gain.
 BOUNDS = {"round-trip": 2030, "waited for": 800, "many-peers": 3090, "flood": 102,
           "round-trip-ipv6": 2070, "flood-ipv6": 103, "host round-trip": 1190, "host flood": 106,
@@ -36,8 +38,7 @@ def main(program, waited, host):
         counts = list(pool.map(per_message, BOUNDS))
     exceeded = False
     for (pattern, bound), each in zip(BOUNDS.items(), counts):
-        print(f"{pattern}: {each:.1f} instructions, at most {bound}")
-        exceeded |= not 0 < each <= bound
+        exceeded |= not judge(f"{pattern}: {each:.1f} instructions, at most {bound}", 0 < each <= bound)
     return exceeded
 
 

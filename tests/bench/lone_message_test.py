@@ -9,6 +9,8 @@ import subprocess
 import sys
 import tempfile
 
+from bounds import judge
+
 UNITS = {"lines": 64, "pages": 4096}
 # (code, data) for the release build of g++ 12, with a few to spare for alignment. Lower them with every gain. What
 # stays cold on memif is the driver's: callgrind ignores prefetches.
@@ -44,8 +46,9 @@ def main(program):
         found = misses(program, device, UNITS[unit])
         for kind, (most_code, most_data) in bounds.items():
             code, data = found[kind]
-            print(f"{device}, {kind}: {code} {unit} of code, at most {most_code}; {data} of data, at most {most_data}")
-            exceeded |= code > most_code or data > most_data or (kind == "cold" and 0 in (code, data))
+            exceeded |= not judge(
+                f"{device}, {kind}: {code} {unit} of code, at most {most_code}; {data} of data, at most {most_data}",
+                code <= most_code and data <= most_data and (kind != "cold" or 0 not in (code, data)))
     return exceeded
 
 

@@ -9,6 +9,8 @@ import subprocess
 import sys
 import tempfile
 
+from bounds import judge
+
 sys.path.insert(0, str(pathlib.Path(__file__).parents[1]))
 from free_port import free_port  # noqa: E402
 
@@ -45,11 +47,10 @@ def main(program):
     is_bounded = True
     for device, round_trip in ROUND_TRIP.items():
         longest = longest_polls(program, device)
-        is_bounded &= len(longest) == 2 * PHASES
+        assert len(longest) == 2 * PHASES, f"{device}: only these were counted: {list(longest)}"
         for name, count in longest.items():
             bound = ROUND_TRIPS_MAX * round_trip + EXTRA.get(f"{device}, {name}", 0)
-            print(f"{device}, {name}: {count}, at most {bound}")
-            is_bounded &= count <= bound
+            is_bounded &= judge(f"{device}, {name}: {count}, at most {bound}", count <= bound)
     return not is_bounded
 
 

@@ -8,6 +8,8 @@ import subprocess
 import sys
 import tempfile
 
+from bounds import judge
+
 
 def least_counts(folder):
     """The least of each pattern's rounds, and the file that has it; see rounds.hpp."""
@@ -45,9 +47,8 @@ def main(host, remote):
             ("publisher, 1 remote and 1 stopped", "publisher, 1 remote", 1.02),
             ("host round trip, idle topics", "host round trip", 1.2),
             ("remote round trip, idle topics", "remote round trip", 1.02)])]
-    for name, figure, bound in figures:
-        print(f"{name}: {figure:.2f}, at most {bound}")
-    return not all(0 < figure <= bound for _, figure, bound in figures)
+    are_met = [judge(f"{name}: {figure:.2f}, at most {bound}", 0 < figure <= bound) for name, figure, bound in figures]
+    return not all(are_met)
 
 
 if __name__ == "__main__":
