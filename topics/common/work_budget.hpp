@@ -12,8 +12,8 @@ namespace bowline::topics {
 /// many short polls. A unit is about 50 instructions.
 ///
 /// A program that polls on a timer would need too long for that. So if work was left over, the next poll may use about
-/// a hundredth of the time since then, if that is more. A short pause adds nothing: not every poll reads the clock, so
-/// it may be the sum of several polls that followed each other at once.
+/// a hundredth of the time since then, if that is more. The two are not added, because some polls read no clock: a
+/// program that never pauses can seem to have made a short pause.
 class WorkBudget {
 public:
     // What the kinds of work cost.

@@ -125,8 +125,8 @@ void Activity::retire(Topic& topic) {
     }
 }
 
-/// Many are spread over several polls, unless all have had their first message since the last poll. activate() relies
-/// on that look, and its cost is part of those messages'.
+/// Looks at the active topics over several polls. But if all became active since the last poll, it looks at all of
+/// them at once, because activate() relies on that for their marks. Each of those has just had a message.
 [[gnu::flatten]] void Activity::find_idle(Time now) {
     if (due_.empty()) {
         due_.swap(active_);
