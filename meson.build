@@ -1,5 +1,5 @@
 project('bowline', 'c', 'cpp',
-  version: '0.5.0+dev',
+  version: '0.6.0+dev',
   license: 'Apache-2.0',
   meson_version: '>=1.0.0',
   default_options: [

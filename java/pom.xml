@@ -3,7 +3,7 @@
   <modelVersion>4.0.0</modelVersion>
   <groupId>bowline</groupId>
   <artifactId>bowline</artifactId>
-  <version>0.5.0+dev</version>
+  <version>0.6.0+dev</version>
   <name>Bowline</name>
   <description>Reliable, ordered, exactly-once messages between nodes.</description>
   <licenses>

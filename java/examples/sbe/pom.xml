@@ -13,7 +13,7 @@
     <dependency>
       <groupId>bowline</groupId>
       <artifactId>bowline</artifactId>
-      <version>0.5.0+dev</version>
+      <version>0.6.0+dev</version>
     </dependency>
     <dependency>
       <groupId>uk.co.real-logic</groupId>
