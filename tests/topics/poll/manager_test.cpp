@@ -27,7 +27,7 @@ std::span<const std::byte> name_bytes(std::string_view text) { return std::as_by
 constexpr std::array kEmptyRecord = {RecordWord::of(0, false).value};
 
 /// It reads the peer's topic 0, "md", from number 1.
-class TopicManager : public testing::Test {
+class ManagerTest : public testing::Test {
 protected:
     void SetUp() override {
         node.poll();
@@ -64,7 +64,7 @@ protected:
     test::LoneManager node;
 };
 
-TEST_F(TopicManager, CountsBadFramesAndGoesOn) {
+TEST_F(ManagerTest, CountsBadFramesAndGoesOn) {
     node.publish(false);
     constexpr std::array kCutRecord = {RecordWord::of(8, false).value};
     const std::vector<Frame> frames = {
@@ -91,7 +91,7 @@ TEST_F(TopicManager, CountsBadFramesAndGoesOn) {
 }
 
 // Guards R15.
-TEST_F(TopicManager, HandsOutEachNumberOnceWhateverComes) {
+TEST_F(ManagerTest, HandsOutEachNumberOnceWhateverComes) {
     for (const std::uint64_t number : {1U, 1U, 4U, 2U}) {
         receive_message(number);
     }
@@ -181,7 +181,7 @@ TEST_F(TopicBudget, LeavesRoomForAnotherPeerWhileAPublisherIsUnread) {
     EXPECT_EQ(windows[0], 12);
 }
 
-TEST_F(TopicManager, DropsAPacketFromBeforeTheSeqnosWrapped) {
+TEST_F(ManagerTest, DropsAPacketFromBeforeTheSeqnosWrapped) {
     const auto is_admitted = [&](std::uint64_t number, std::int64_t sent_s) {
         node.timestamp = protocol::wire_timestamp(protocol::Time() + protocol::Duration::s(sent_s));
         receive_message(number);
@@ -199,7 +199,7 @@ TEST_F(TopicManager, DropsAPacketFromBeforeTheSeqnosWrapped) {
 }
 
 // Guards R23.
-TEST_F(TopicManager, TellsOfARollbackThatAnOlderPublisherDoesNotFlag) {
+TEST_F(ManagerTest, TellsOfARollbackThatAnOlderPublisherDoesNotFlag) {
     node.manager.subscribe(node.now, {.pattern = "orders", .positions = {{"peer", "orders", 5, 201}}});
     node.receive({.kind = FrameKind::offer,
                   .flags = protocol::topics::kOfferJournaled,
@@ -218,7 +218,7 @@ TEST_F(TopicManager, TellsOfARollbackThatAnOlderPublisherDoesNotFlag) {
 }
 
 // Guards R15.
-TEST_F(TopicManager, ResumesWithinARunAfterTheLastMessageThatWasHandled) {
+TEST_F(ManagerTest, ResumesWithinARunAfterTheLastMessageThatWasHandled) {
     const std::uint32_t plain = RecordWord::of(4, false).value;
     const std::uint32_t keyed = RecordWord::of(4, true).value;
     const std::array records = {plain, 1U, plain, 2U, keyed, 30U, 0U, 3U, keyed, 40U, 0U, 4U, plain, 5U};
@@ -240,7 +240,7 @@ TEST_F(TopicManager, ResumesWithinARunAfterTheLastMessageThatWasHandled) {
     EXPECT_FALSE(node.manager.has_items());
 }
 
-TEST_F(TopicManager, KeepsALoneMessageUntilItIsHandled) {
+TEST_F(ManagerTest, KeepsALoneMessageUntilItIsHandled) {
     receive_message(1);
     for (const std::size_t handled : {0U, 1U}) {
         ASSERT_EQ(node.manager.collect(node.now, 8).size(), 1U);
@@ -251,7 +251,7 @@ TEST_F(TopicManager, KeepsALoneMessageUntilItIsHandled) {
     EXPECT_FALSE(node.manager.has_items());
 }
 
-TEST_F(TopicManager, CancelsWhenALoneMessageIsConfirmed) {
+TEST_F(ManagerTest, CancelsWhenALoneMessageIsConfirmed) {
     receive_message(1);
     ASSERT_EQ(node.manager.collect(node.now, 8).size(), 1U);
     node.manager.cancel(node.manager.subscribing().feeds.all().at(0).subscription);
@@ -259,14 +259,14 @@ TEST_F(TopicManager, CancelsWhenALoneMessageIsConfirmed) {
     EXPECT_TRUE(node.manager.subscribing().subscriptions.all().empty());
 }
 
-TEST_F(TopicManager, NoticesANewStreamBehindALoneMessage) {
+TEST_F(ManagerTest, NoticesANewStreamBehindALoneMessage) {
     receive_message(1);
     meet_process(8);
     EXPECT_EQ(node.manager.subscribing().feeds.all().at(0).epoch, 8U);
 }
 
 // Guards R23.
-TEST_F(TopicManager, KeepsItsPositionUntilARollbackWithinTheEpochIsHandled) {
+TEST_F(ManagerTest, KeepsItsPositionUntilARollbackWithinTheEpochIsHandled) {
     const Feed& feed = node.manager.subscribing().feeds.all().at(0);
     const auto next = [&] { return node.manager.subscribing().progress.positions(feed.subscription).at(0).next; };
     receive_message(5);
@@ -284,7 +284,7 @@ TEST_F(TopicManager, KeepsItsPositionUntilARollbackWithinTheEpochIsHandled) {
 }
 
 // Guards R23.
-TEST_F(TopicManager, AsksAReturningPublisherForTheMessagesThatWereRolledBack) {
+TEST_F(ManagerTest, AsksAReturningPublisherForTheMessagesThatWereRolledBack) {
     receive_message(1);
     node.poll();
     meet_process(8, protocol::topics::kOfferJournaled);
@@ -293,7 +293,7 @@ TEST_F(TopicManager, AsksAReturningPublisherForTheMessagesThatWereRolledBack) {
 }
 
 // Guards R15.
-TEST_F(TopicManager, UsesAStoredPositionWhenItsPublisherReturns) {
+TEST_F(ManagerTest, UsesAStoredPositionWhenItsPublisherReturns) {
     node.manager.cancel(node.manager.subscribing().feeds.all().at(0).subscription);
     node.manager.subscribe(node.now, {.pattern = "md", .positions = {{"peer", "md", 5, 201}}});
     EXPECT_EQ(meet_process(8), 1U);
@@ -301,7 +301,7 @@ TEST_F(TopicManager, UsesAStoredPositionWhenItsPublisherReturns) {
     EXPECT_EQ(meet_process(5), 201U);
 }
 
-TEST_F(TopicManager, ReadsANameOnceThatIsOfferedUnderTwoNumbers) {
+TEST_F(ManagerTest, ReadsANameOnceThatIsOfferedUnderTwoNumbers) {
     node.receive({.kind = FrameKind::offer, .topic = 1, .a = 8, .bytes = name_bytes("twice")});
     node.receive({.kind = FrameKind::offer, .topic = 2, .a = 9, .bytes = name_bytes("twice")});
     node.poll();
@@ -311,7 +311,7 @@ TEST_F(TopicManager, ReadsANameOnceThatIsOfferedUnderTwoNumbers) {
 
 // Guards R16.
 // Guards R15.
-TEST_F(TopicManager, ReadsAYoungTopicWholeThoughThePollsTimeIsOld) {
+TEST_F(ManagerTest, ReadsAYoungTopicWholeThoughThePollsTimeIsOld) {
     const protocol::Time present = node.now + protocol::Duration::s(1);
     node.manager.set_clock(ExactClock([present] { return present; }));
     node.manager.subscribe(present - protocol::Duration::ms(2), {.pattern = "young", .positions = {}});
@@ -321,7 +321,7 @@ TEST_F(TopicManager, ReadsAYoungTopicWholeThoughThePollsTimeIsOld) {
 }
 
 // Guards R17.
-TEST_F(TopicManager, TimesAHoldFromThePresentThoughThePollsTimeIsOld) {
+TEST_F(ManagerTest, TimesAHoldFromThePresentThoughThePollsTimeIsOld) {
     Topic& topic = node.publish(true);
     const protocol::Time present = node.now + topic.settings.hold_limit * 2;
     node.manager.set_clock(ExactClock([present] { return present; }));
@@ -335,7 +335,7 @@ TEST_F(TopicManager, TimesAHoldFromThePresentThoughThePollsTimeIsOld) {
     EXPECT_EQ(node.poll().at(0).kind, Item::Kind::hold_expired);
 }
 
-TEST_F(TopicManager, ProgressCreatesNoSubscriber) {
+TEST_F(ManagerTest, ProgressCreatesNoSubscriber) {
     Topic& topic = node.publish(true);
     node.receive({.kind = FrameKind::progress, .a = 1});
     EXPECT_TRUE(node.poll().empty());
@@ -343,7 +343,7 @@ TEST_F(TopicManager, ProgressCreatesNoSubscriber) {
 }
 
 // Guards R17.
-TEST_F(TopicManager, HearsAHolderWhileItemsAreLeftUnread) {
+TEST_F(ManagerTest, HearsAHolderWhileItemsAreLeftUnread) {
     Topic& topic = node.publish(true);
     node.receive({.kind = FrameKind::open, .flags = protocol::topics::kOpenShared, .a = 1, .b = 1});
     static_cast<void>(node.manager.collect(node.now, 0));
@@ -358,7 +358,7 @@ TEST_F(TopicManager, HearsAHolderWhileItemsAreLeftUnread) {
     }
 }
 
-TEST_F(TopicManager, TakesAListOfEpochsOnlyInOrderAndWellFormed) {
+TEST_F(ManagerTest, TakesAListOfEpochsOnlyInOrderAndWellFormed) {
     node.manager.subscribing().opener.ask_for_epochs();
     node.associate(2);
     node.poll();
@@ -384,7 +384,7 @@ TEST_F(TopicManager, TakesAListOfEpochsOnlyInOrderAndWellFormed) {
     EXPECT_EQ(feed.opening.epochs.list()[1].first, 9U);
 }
 
-TEST_F(TopicManager, AsksForPacketsWhenASharedLogHoldsRubbish) {
+TEST_F(ManagerTest, AsksForPacketsWhenASharedLogHoldsRubbish) {
     const dataplane::LargeBuffer memory(test::LoneManager::kShape.bytes());
     dataplane::topics::TopicWriter writer(memory.bytes(), test::LoneManager::kShape, 7);
     const dataplane::topics::ActivityRing activity_ring{};
