@@ -4,6 +4,7 @@
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tools/tasks/build.sh
+source tools/tasks/demo_build.sh
 
 file=examples/greet.cpp
 (($# == 0)) || file=$(cd "${CALLER_DIR:-.}" && realpath -m -- "$1")
