@@ -406,10 +406,10 @@ TEST_F(ManagerTest, AsksForPacketsWhenASharedLogHoldsRubbish) {
 }
 
 /// It reads "md" from a shared log, and has just collected message 1 by itself.
-class LoneInSharedLog : public TopicManager {
+class LoneInSharedLog : public ManagerTest {
 protected:
     void SetUp() override {
-        TopicManager::SetUp();
+        ManagerTest::SetUp();
         writer.begin_segment();
         writer.activate(activity_ring, 0);
         node.shared = SharedLog{writer.view(), &activity_ring, nullptr};
