@@ -488,11 +488,14 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     bond_overrun_is_death,      ///< probes that the member has dropped itself count as lost
     bond_returns_at_once,       ///< the preferred member does not wait for the up-delay
     bond_backup_never_answers,  ///< a bond that is cut off leaves another bond's question on its backup unanswered
+    bond_asks_other_network,    ///< a member that may be on an exchange's network is tried, and a proxy answers there
+    bond_ignores_request,       ///< a request for the node's address does not show that a member is on its network
     // Shortcuts, which stay on for these alone
     short_packet_drops_rest,  ///< the only packet of a poll counts as one message, although it has several
     short_glance_repeats,     ///< a glance does not move past the message that it has delivered
     short_frame_drops_rest,   ///< the frames behind the first in a lone packet of topics are not read
     short_run_drops_rest,     ///< a poll's only run counts as handled, although the handler has had a part of it
+    short_ack_leaves_unsent,  ///< a peer with unsent messages counts as quiet, so the ack that makes room sends nothing
     count
 )
 // clang-format on
