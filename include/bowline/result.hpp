@@ -4,6 +4,15 @@
 #include <string>
 #include <utility>
 
+// The C++ API passes standard containers to the library. With another layout, a program would link and then fail.
+#ifndef __GLIBCXX__
+#error "Bowline's C++ API needs libstdc++: compile with -stdlib=libstdc++, or use the C API in bowline/bowline.h"
+#elif defined(_GLIBCXX_DEBUG)
+#error "_GLIBCXX_DEBUG changes the containers of Bowline's C++ API: use _GLIBCXX_ASSERTIONS instead, or the C API"
+#elif !_GLIBCXX_USE_CXX11_ABI
+#error "_GLIBCXX_USE_CXX11_ABI=0 changes the strings of Bowline's C++ API: compile without it, or use the C API"
+#endif
+
 namespace bowline {
 
 /// A human-readable error: what went wrong, where, and how to fix it.

@@ -47,8 +47,10 @@ sender_queue_tests = executable('sender-queue-tests',
   implicit_include_directories: false)
 test('sender-queue', sender_queue_tests, suite: ['unit', 'tsan'], timeout: 120)
 
-test('handler-errors', python, args: [files('api/handler_errors_test.py'), meson.project_source_root() / 'include', cpp.cmd_array()],
-  timeout: 60)
+foreach name : ['handler-errors', 'standard-library']
+  test(name, python, timeout: 60,
+    args: [files('api/' + name.underscorify() + '_test.py'), meson.project_source_root() / 'include', cpp.cmd_array()])
+endforeach
 
 # What stands in for calls that older systems lack. The test hides libcurl's newer options, and has its own resolver.
 if curl.found()
