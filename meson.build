@@ -116,10 +116,31 @@ few_headers = ['-DBOWLINE_FEW_HEADERS=1']
 helpers_dir = get_option('libexecdir') / 'bowline'
 
 dpdk = dependency('libdpdk', include_type: 'system', version: '>=22.11', required: get_option('dpdk'))
+libbpf = []
+if dpdk.found()
+  libbpf = dependency('libbpf', version: '>=1.0', include_type: 'system', required: get_option('dpdk'))
+  libxdp = dependency('libxdp', include_type: 'system', required: get_option('dpdk'))
+  bpf_clang = find_program('clang-14', 'clang-19', 'clang', required: false, native: true)
+  compiles_bpf = bpf_clang.found() and run_command(bpf_clang, '-print-targets', check: false).stdout().contains('bpf')
+  get_option('dpdk').require(compiles_bpf,
+    error_message: 'the XDP program of af_xdp needs clang with its target bpf, even if g++ compiles the rest')
+  if not (libbpf.found() and libxdp.found() and compiles_bpf)
+    dpdk = dependency('', required: false)
+    libbpf = []
+  endif
+endif
 threads = dependency('threads')
+# Before 2.34, glibc has some functions in libraries of their own.
+if not cpp.has_function('dlsym')
+  add_project_dependencies(threads, cpp.find_library('dl'), cpp.find_library('rt'), language: ['c', 'cpp'])
+endif
 fmt = dependency('fmt')
 spdlog = dependency('spdlog')
-tomlplusplus = dependency('tomlplusplus')
+tomlplusplus = dependency('tomlplusplus', required: false, allow_fallback: true)
+if not tomlplusplus.found()
+  # Its headers are enough, and conda-forge has only those.
+  cpp.has_header('toml++/toml.h', required: true)
+endif
 json = dependency('nlohmann_json')
 curl = dependency('libcurl', version: '>=7.76', required: get_option('etcd'))
 crypto = dependency('libcrypto', version: '>=3.0')
@@ -130,15 +151,41 @@ if not ipsec_mb.found()
   add_project_arguments('-DBOWLINE_OPENSSL_GCM', language: 'cpp')
 endif
 isal = dependency('libisal')
-mnl = dependency('libmnl')
 prometheus = dependency('prometheus-cpp-pull', required: get_option('metrics'))
-foreach name, library : {'DPDK': dpdk, 'ETCD': curl, 'METRICS': prometheus}
-  if library.found()
-    add_project_arguments('-DBOWLINE_' + name, language: ['c', 'cpp'])
+# Where prometheus-cpp contains its HTTP server, it need not install that server's header.
+if prometheus.found() and not (cpp.has_header('prometheus/civetweb.h', dependencies: prometheus)
+    or cpp.has_header('civetweb.h', dependencies: prometheus, required: get_option('metrics')))
+  prometheus = dependency('', required: false)
+endif
+
+# What is left out although no option says so. ./run shows missing.txt, and looks again while it is not empty.
+missing = []
+foreach name, feature : {
+  'dpdk': [dpdk, 'This build has only the devices udp and host. The others need DPDK 22.11 or later, libbpf, libxdp and clang.'],
+  'etcd': [curl, 'This build cannot use etcd, which needs libcurl 7.76 or later.'],
+  'metrics': [prometheus, 'This build has no endpoint for Prometheus, which needs prometheus-cpp and civetweb.h.'],
+}
+  if feature[0].found()
+    add_project_arguments('-DBOWLINE_' + name.to_upper(), language: ['c', 'cpp'])
+  elif get_option(name).auto()
+    missing += feature[1]
   endif
 endforeach
 
 has_command = get_option('command').enabled() or (get_option('command').auto() and not meson.is_subproject())
+has_tests = has_command and get_option('tests')
+if has_tests
+  gtest = dependency('gtest_main', required: false)
+  gmock = dependency('gmock', required: false)
+  rapidcheck = cpp.find_library('rapidcheck', required: false)
+  has_tests = gtest.found() and gmock.found() and rapidcheck.found() and cpp.has_header('asio/version.hpp')
+  missing += has_tests ? [] : ['This build has no tests, which need GoogleTest, GoogleMock, RapidCheck and Asio.']
+endif
+configure_file(output: 'missing.txt', capture: true,
+  command: ['sh', '-c', 'for line; do echo "$line"; done', 'sh', missing])
+foreach sentence : missing
+  warning(sentence)
+endforeach
 
 subdir('include')
 subdir('os')
@@ -179,8 +226,11 @@ install_data('monitoring/alerts.yml', 'monitoring/dashboard.json',
   install_dir: get_option('datadir') / 'bowline' / 'monitoring')
 # Where Wireshark and tshark look for dissectors.
 install_data('wireshark/bowline.lua', install_dir: get_option('libdir') / 'wireshark' / 'plugins')
-if get_option('tests')
-  gtest = dependency('gtest_main')
-  gmock = dependency('gmock')
+
+# Takes the place of tests that this build cannot have. Its argument is the reason.
+left_out = find_program('tests/left_out.sh')
+if has_tests
   subdir('tests')
+elif get_option('tests')
+  test('all', left_out, args: 'needs GoogleTest, GoogleMock, RapidCheck and Asio', suite: 'unit')
 endif

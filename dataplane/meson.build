@@ -46,7 +46,7 @@ transports_options = {
   'include_directories': public_include,
   'cpp_args': dataplane_args + isa_args,
   'implicit_include_directories': false,
-  'dependencies': [dataplane_dep, mnl],
+  'dependencies': dataplane_dep,
 }
 transports_cold_lib = static_library('bowline-transports-cold',
   files(
@@ -114,5 +114,4 @@ else
   dpdk_cold_lib = []
   dpdk_drivers = []
   dpdk_port_dep = []
-  libbpf = []
 endif

@@ -15,6 +15,7 @@
 #include <sched.h>
 #include <sys/mman.h>
 #include <sys/resource.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -127,7 +128,7 @@ std::thread start_thread(std::function<void()> body) {
 void require_threads(unsigned count) {
     const auto pass = [](void* closed) -> void* {
         const std::lock_guard passed(*static_cast<std::mutex*>(closed));
-        return reinterpret_cast<void*>(std::intptr_t{gettid()});
+        return reinterpret_cast<void*>(std::intptr_t{syscall(SYS_gettid)});  // glibc 2.28 has no gettid()
     };
     std::vector<pthread_t> threads(count);
     std::mutex gate;

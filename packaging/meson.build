@@ -15,8 +15,9 @@ meson.override_dependency('bowline', bowline_dep)
 # flags to all users, even those of the shared library. Only a static libdbus needs libsystemd, and Debian does not
 # install the two together. The same goes for much of what a static libcurl needs.
 static_needs = run_command(find_program('pkg-config'), '--static', '--libs', dpdk.found() ? ['libdpdk', 'libbpf'] : [],
-  'spdlog', 'fmt', 'tomlplusplus', check: true).stdout().strip().replace('-lsystemd', '')
-static_needs += (curl.found() ? ' -lcurl' : '') + ' -lcrypto' + (ipsec_mb.found() ? ' -lIPSec_MB' : '') + ' -lisal -lmnl -lz -lzstd'
+  'spdlog', 'fmt', tomlplusplus.type_name() == 'pkgconfig' ? ['tomlplusplus'] : [],
+  check: true).stdout().strip().replace('-lsystemd', '')
+static_needs += (curl.found() ? ' -lcurl' : '') + ' -lcrypto' + (ipsec_mb.found() ? ' -lIPSec_MB' : '') + ' -lisal -lz -lzstd'
 static_needs += prometheus.found() ? ' -lprometheus-cpp-pull -lprometheus-cpp-core' : ''
 facts = {'version': meson.project_version(), 'soversion': soversion, 'static_needs': static_needs}
 # Relative paths, so that the installation can be moved.

@@ -1,4 +1,4 @@
-benchmark_dep = dependency('benchmark', required: get_option('tests'))
+benchmark_dep = dependency('benchmark', method: 'pkg-config', required: false)
 if benchmark_dep.found()
   micro_bench = executable('micro-bench',
     files(

@@ -13,30 +13,22 @@
 namespace bowline::dataplane {
 
 LinkFacts LinkFacts::of(const std::string& interface) {
-    using udp::NetlinkQuery;
-    NetlinkQuery query(RTM_GETLINK, sizeof(ifinfomsg));
+    udp::NetlinkQuery query(RTM_GETLINK, sizeof(ifinfomsg));
     query.header<ifinfomsg>().ifi_index = static_cast<int>(if_nametoindex(interface.c_str()));
     if (!query.ask(udp::open_netlink())) {
         return {};
     }
-    const auto index_in = [&](std::uint16_t type) {
-        const nlattr* const number = query.attribute(type);
-        return number != nullptr ? static_cast<int>(mnl_attr_get_u32(number)) : 0;
-    };
     LinkFacts facts;
     facts.index = query.header<ifinfomsg>().ifi_index;
-    facts.master = index_in(IFLA_MASTER);
-    const nlattr* const info = query.attribute(IFLA_LINKINFO);
-    if (const nlattr* const name = NetlinkQuery::attribute_in(info, IFLA_INFO_KIND)) {
-        facts.kind = mnl_attr_get_str(name);
+    facts.master = query.attribute(IFLA_MASTER).as<int>();
+    const udp::NetlinkValue info = query.attribute(IFLA_LINKINFO);
+    facts.kind = info.attribute(IFLA_INFO_KIND).text();
+    if (facts.kind == "vlan") {
+        facts.vlan = info.attribute(IFLA_INFO_DATA).attribute(IFLA_VLAN_ID).as<std::uint16_t>();
+        facts.lower = query.attribute(IFLA_LINK).as<int>();
     }
-    const nlattr* const of_vlan = facts.kind == "vlan" ? NetlinkQuery::attribute_in(info, IFLA_INFO_DATA) : nullptr;
-    if (const nlattr* const id = NetlinkQuery::attribute_in(of_vlan, IFLA_VLAN_ID)) {
-        facts.vlan = mnl_attr_get_u16(id);
-        facts.lower = index_in(IFLA_LINK);
-    }
-    const nlattr* const attached = NetlinkQuery::attribute_in(query.attribute(IFLA_XDP), IFLA_XDP_ATTACHED);
-    facts.has_xdp_program = attached != nullptr && mnl_attr_get_u8(attached) != XDP_ATTACHED_NONE;
+    facts.has_xdp_program =
+        query.attribute(IFLA_XDP).attribute(IFLA_XDP_ATTACHED).as<std::uint8_t>() != XDP_ATTACHED_NONE;
     return facts;
 }
 

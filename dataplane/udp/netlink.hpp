@@ -3,36 +3,62 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
+#include <span>
+#include <string>
 
-#include <libmnl/libmnl.h>
+#include <linux/netlink.h>
 
 #include "os/descriptor.hpp"
 
 namespace bowline::dataplane::udp {
 
-/// A socket for rtnetlink(7). It is not libmnl's, which a forked child would keep.
+/// A socket for rtnetlink(7).
 [[nodiscard]] os::Descriptor open_netlink();
+
+/// The value of an attribute. It is empty if the attribute is absent.
+struct NetlinkValue {
+    std::span<const std::byte> bytes;
+
+    explicit operator bool() const { return !bytes.empty(); }
+    /// For a value that is a list of attributes.
+    [[nodiscard]] NetlinkValue attribute(std::uint16_t type) const;
+    [[nodiscard]] std::string text() const;
+    /// 0 if the value has another size.
+    template <typename Number>
+    [[nodiscard]] Number as() const {
+        Number number = 0;
+        if (bytes.size() == sizeof number) {
+            std::memcpy(&number, bytes.data(), sizeof number);
+        }
+        return number;
+    }
+};
 
 /// One question to the kernel, and then its answer. Both begin with a fixed header, such as `rtmsg`.
 class NetlinkQuery {
 public:
     NetlinkQuery(std::uint16_t type, std::size_t header_bytes);
 
-    [[nodiscard]] nlmsghdr* message() { return buffer_.data(); }
     template <typename Header>
     [[nodiscard]] Header& header() {
-        return *static_cast<Header*>(mnl_nlmsg_get_payload(message()));
+        return *static_cast<Header*>(static_cast<void*>(message_.payload.data()));
     }
+    void add_attribute(std::uint16_t type, std::span<const std::byte> value);
     /// Replaces the question by its answer. False: there is none.
     [[nodiscard]] bool ask(const os::Descriptor& netlink);
-    /// nullptr if the answer has no such attribute.
-    [[nodiscard]] const nlattr* attribute(std::uint16_t type) const;
-    /// The same within `nest`, which may be nullptr.
-    [[nodiscard]] static const nlattr* attribute_in(const nlattr* nest, std::uint16_t type);
+    /// The result points into this object.
+    [[nodiscard]] NetlinkValue attribute(std::uint16_t type) const;
 
 private:
-    std::array<nlmsghdr, 8192 / sizeof(nlmsghdr)> buffer_{};
-    unsigned header_bytes_;
+    struct Message {
+        nlmsghdr head;
+        std::array<std::byte, 8192> payload;
+    };
+
+    Message message_{};
+    std::size_t header_bytes_;
+    std::size_t payload_bytes_;
 };
 
 }  // namespace bowline::dataplane::udp

@@ -31,15 +31,14 @@ KernelRoute RoutingTable::route_to(IpAddress to) const {
     route.rtm_flags = RTM_F_FIB_MATCH;
     std::array<std::byte, 16> address{};
     to.store(address.data());
-    mnl_attr_put(query.message(), RTA_DST, to.bits() / 8, address.data());
+    query.add_attribute(RTA_DST, std::span(address).first(to.bits() / 8));
     if (!query.ask(netlink_)) {
         return {};
     }
-    const nlattr* const interface = query.attribute(RTA_OIF);
-    return {.interface = interface != nullptr ? static_cast<int>(mnl_attr_get_u32(interface)) : 0,
+    return {.interface = query.attribute(RTA_OIF).as<int>(),
             .bits = route.rtm_dst_len,
             .is_local = route.rtm_type == RTN_LOCAL,
-            .has_gateway = query.attribute(RTA_GATEWAY) != nullptr || query.attribute(RTA_VIA) != nullptr,
+            .has_gateway = query.attribute(RTA_GATEWAY) || query.attribute(RTA_VIA),
             .exists = true};
 }
 

@@ -14,12 +14,18 @@
 #include <vector>
 
 #include <arpa/inet.h>
-#include <civetweb.h>
 #include <fcntl.h>
 #include <fmt/format.h>
 #include <prometheus/exposer.h>
 #include <sys/socket.h>
 #include <unistd.h>
+
+// prometheus-cpp either contains its HTTP server, or uses the system's.
+#if __has_include(<prometheus/civetweb.h>)
+#include <prometheus/civetweb.h>
+#else
+#include <civetweb.h>
+#endif
 
 #include "engine/errors.hpp"
 #include "engine/operate/metric_families.hpp"

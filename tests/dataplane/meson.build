@@ -1,7 +1,3 @@
-if not is_variable('rapidcheck')
-  rapidcheck = cpp.find_library('rapidcheck')
-endif
-
 dataplane_tests = executable('dataplane-tests',
   files(
     'block_pool_test.cpp',

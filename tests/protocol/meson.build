@@ -1,4 +1,3 @@
-rapidcheck = cpp.find_library('rapidcheck')
 subdir('wire')
 
 protocol_tests = executable('protocol-tests',

@@ -1,12 +1,6 @@
 # The XDP program is compiled for BPF, and its object file becomes an array in the library.
-libbpf = dependency('libbpf', version: '>=1.0', include_type: 'system')
-# Only its inline functions for rings: see docs/adr/0033-af-xdp-shares-its-interface.md.
-libxdp = dependency('libxdp', include_type: 'system').partial_dependency(compile_args: true, includes: true)
-bpf_clang = find_program('clang-14', 'clang-19', 'clang', required: false, native: true)
-if not bpf_clang.found() or not run_command(bpf_clang, '-print-targets', check: false).stdout().contains('bpf')
-  error('The XDP program of af_xdp needs clang with its target bpf, even if g++ compiles the rest: ' +
-    'install clang (./run deps build), or leave out the DPDK devices with -Ddpdk=disabled')
-endif
+# Of libxdp, only the inline functions for rings are used: see docs/adr/0033-af-xdp-shares-its-interface.md.
+libxdp = libxdp.partial_dependency(compile_args: true, includes: true)
 xdp_object = custom_target('xdp-object',
   input: 'xdp_program.bpf.c',
   output: 'xdp_program.bpf.o',
