@@ -16,6 +16,7 @@
 #include "dataplane/host/greeting.hpp"
 #include "dataplane/host/group_name.hpp"
 #include "os/obstacle.hpp"
+#include "os/run_path.hpp"
 #include "os/unix_socket.hpp"
 #include "protocol/check.hpp"
 
@@ -70,7 +71,7 @@ pid_t pid_behind(const os::Descriptor& socket) { return os::credentials_behind(s
 
 GroupFolder::GroupFolder(std::string_view group) : user_(::geteuid()) {
     std::error_code ignored;
-    path_ = is_group_path(group) ? fs::absolute(group, ignored) : fs::path(kCommonRoot) / group;
+    path_ = is_group_path(group) ? fs::absolute(group, ignored) : fs::path(os::run_path(kCommonRoot)) / group;
     if (!is_group_path(group) && !fs::exists(path_, ignored)) {
         path_ = fs::path(kPrivateRoot) / (private_prefix() + std::string(group));
         is_private_ = true;
@@ -79,7 +80,8 @@ GroupFolder::GroupFolder(std::string_view group) : user_(::geteuid()) {
 
 std::vector<std::string> GroupFolder::named_groups() {
     std::set<std::string> groups;
-    for (const auto& [root, prefix] : {std::pair(kCommonRoot, std::string()), {kPrivateRoot, private_prefix()}}) {
+    for (const auto& [root, prefix] :
+         {std::pair(os::run_path(kCommonRoot), std::string()), {kPrivateRoot, private_prefix()}}) {
         std::error_code ignored;
         for (const std::string& name : entries_of(root, ignored)) {
             if (name.starts_with(prefix) && is_group(name.substr(prefix.size()))) {

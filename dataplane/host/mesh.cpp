@@ -13,6 +13,7 @@
 #include "dataplane/no_room.hpp"
 #include "os/memory_limit.hpp"
 #include "os/prefault.hpp"
+#include "os/run_path.hpp"
 #include "os/threads.hpp"
 #include "os/unix_socket.hpp"
 #include "protocol/check.hpp"
@@ -335,7 +336,7 @@ void Mesh::accept_callers() {
         os::Descriptor socket(::accept4(listener.socket.get(), nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK));
         if (socket && !folder_.admits(socket)) {
             report("another user's process calls, and is refused: for a group of several users, make a folder in " +
-                   std::string(GroupFolder::kCommonRoot));
+                   os::run_path(GroupFolder::kCommonRoot));
         } else if (socket && watch(socket, Source::caller, static_cast<std::uint32_t>(socket.get()), EPOLLIN)) {
             if (callers_.size() == kSilentCallersMax) {
                 callers_.pop_front();

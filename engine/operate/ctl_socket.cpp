@@ -21,6 +21,7 @@
 
 #include "engine/errors.hpp"
 #include "os/obstacle.hpp"
+#include "os/run_path.hpp"
 #include "os/unix_socket.hpp"
 #include "protocol/joined.hpp"
 #include "protocol/shell_word.hpp"
@@ -201,7 +202,8 @@ Result<os::Descriptor> listen_at(const std::filesystem::path& file) {
 // The default folders of this user's other sessions and, for root, of all users, without those in `known`.
 std::vector<std::string> further_folders(const std::vector<std::string>& known) {
     std::vector<std::string> folders;
-    for (const auto& [root, before, after] : {std::tuple("/run/user", "", "/bowline"), {"/tmp", "bowline-", ""}}) {
+    for (const auto& [root, before, after] :
+         {std::tuple(os::run_path("/run/user"), "", "/bowline"), {"/tmp", "bowline-", ""}}) {
         std::error_code error;
         for (std::filesystem::directory_iterator at(root, error), end; at != end; at.increment(error)) {
             const std::string folder = at->path().string() + after;
@@ -223,11 +225,12 @@ std::string listed(const std::vector<LiveSocket>& sockets) {
 }  // namespace
 
 std::vector<std::string> control_folders() {
-    std::vector<std::string> folders = {"/run/bowline"};
+    std::vector<std::string> folders = {os::run_path("/run/bowline")};
     if (const char* const runtime = std::getenv("XDG_RUNTIME_DIR"); runtime != nullptr && runtime[0] == '/') {
         folders.push_back(std::string(runtime) + "/bowline");
     }
     folders.push_back(fmt::format("/tmp/bowline-{}", ::geteuid()));
+    folders.erase(std::unique(folders.begin(), folders.end()), folders.end());  // both variables may name one folder
     return folders;
 }
 
