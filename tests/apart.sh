@@ -2,8 +2,8 @@
 # Runs a command with run-time folders of its own, so that the nodes of tests that run side by side can have the same
 # names, and no test reaches a node that somebody runs on this machine.
 #
-# With BOWLINE_TEST_DRIVERS=virtual, and as root, the command sees a machine on which only DPDK's drivers for virtual
-# devices are installed. DPDK loads every driver that it finds, and the others take more than half of a node's start.
+# With BOWLINE_TEST_DRIVERS=virtual, and the right to mount, the command sees only DPDK's drivers for virtual devices.
+# DPDK loads every driver that it finds, and the others take more than half of a node's start.
 set -euo pipefail
 
 hide_drivers_of_cards() {
@@ -27,10 +27,13 @@ if [[ ${1:-} == --in-namespace ]]; then
     [[ ${BOWLINE_TEST_DRIVERS:-} != virtual ]] || hide_drivers_of_cards
     exec "${@:2}"
 fi
-if ((EUID == 0)) && unshare --mount true 2>/dev/null; then
-    exec env -u XDG_RUNTIME_DIR unshare --mount "$0" --in-namespace "$@"
+unset XDG_RUNTIME_DIR BOWLINE_RUN_DIR
+if unshare --mount mount --no-mtab -t tmpfs tmpfs /run 2>/dev/null; then
+    exec unshare --mount "$0" --in-namespace "$@"
 fi
-XDG_RUNTIME_DIR=$(mktemp -d)
-export XDG_RUNTIME_DIR
-trap 'rm -rf "$XDG_RUNTIME_DIR"' EXIT
+folder=$(mktemp -d)
+trap 'rm -rf "$folder"' EXIT
+export BOWLINE_RUN_DIR=$folder
+# For DPDK's files. Root has those in /run, and the other users whom it becomes could not enter this folder.
+[[ -w /run ]] || export XDG_RUNTIME_DIR=$folder
 "$@"

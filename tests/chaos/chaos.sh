@@ -9,9 +9,8 @@ need_bowline
 case ${1:-} in
     host) options=(--seeds 1..2) ;;
     network)
-        need_root "network namespaces"
+        need_rights network
         need_command ip nft
-        unshare --net true || leave_out "needs network namespaces, which this kernel or container refuses"
         options=(--network --seeds 3..4)
         ;;
     *) fail "expected host or network" ;;

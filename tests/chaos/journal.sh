@@ -5,9 +5,8 @@ chaos=$(dirname "$0")
 # shellcheck source=tests/e2e/helpers/lib.sh
 source "$chaos/../e2e/helpers/lib.sh"
 need_bowline
-need_root "loop devices and network namespaces"
+need_rights network
 need_command ip nft losetup nsenter setpriv mkfs.ext4 mkfs.xfs
-unshare --mount --net true || leave_out "needs namespaces, which this kernel or container refuses"
 losetup --find >/dev/null || leave_out "needs a loop device"
 for kind in ext4 xfs; do
     grep -qw "$kind" /proc/filesystems || modprobe --dry-run "$kind" || leave_out "needs a kernel with $kind"

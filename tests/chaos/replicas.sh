@@ -4,8 +4,7 @@ chaos=$(dirname "$0")
 # shellcheck source=tests/e2e/helpers/lib.sh
 source "$chaos/../e2e/helpers/lib.sh"
 need_bowline
-need_root "network namespaces"
+need_rights network
 need_command curl ip nft etcd
-unshare --net true || leave_out "needs namespaces, which this kernel or container refuses"
 
 BOWLINE=$BOWLINE unshare --mount python3 -B "$chaos/replica_driver.py" "$work" "$@"

@@ -11,6 +11,7 @@ e2e_folders = {
     'idle': 60,
     'reload': 60,
     'replay': 120,
+    'run_dir': 60,
     'stop_signals': 120,
   },
   'devices': {

@@ -3,7 +3,7 @@
 source "$(dirname "$0")/../e2e/helpers/lib.sh"
 source "$source_root/tests/e2e/helpers/pub_sub.sh"
 need_bowline
-enter_own_network "$@"
+need_own_network "$@"
 declare -A build_of=([arm64]=$build_root [x86]=$source_root/build-test)
 declare -A python_of=([arm64]=$QEMU_LD_PREFIX/usr/bin/python3 [x86]=python3)
 declare -A other_than=([arm64]=x86 [x86]=arm64)

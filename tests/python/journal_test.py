@@ -19,6 +19,9 @@ import bowline
 from bowline import EventKind, GapCause, JournalGap, JournalMessage, JournalReader, JournalState
 from nodes import PATIENCE, Case, messages_in, next_message, poll_until
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+from left_out import leave_out  # noqa: E402
+
 SMALL = {"history_bytes": 64 << 10}
 UTC = datetime.timezone.utc
 
@@ -345,8 +348,9 @@ class BatchesAndMerging(Journals):
             self.assertEqual(sum(len(it) != 3 for it in found), 1)
             self.assertRaises(ValueError, reader.batches, 0)
 
-    @unittest.skipUnless(importlib.util.find_spec("numpy"), "this Python has no numpy")
     def test_numpy_uses_a_batch_as_it_is(self):
+        if not importlib.util.find_spec("numpy"):
+            leave_out(self, "this Python has no numpy")
         import numpy
         batch, = bowline.MergedJournalReader(self.journal).batches()
         numbers, logs, offsets = map(numpy.asarray, (batch.numbers, batch.log_indices, batch.offsets))

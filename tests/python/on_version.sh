@@ -12,7 +12,7 @@ interpreter_behind() { "$1" -c 'import ctypes, sys; print(sys.executable)' 2>/de
 if ! python=$(interpreter_behind "python$version" || interpreter_behind "$prefix/bin/python$version"); then
     command -v micromamba >/dev/null || leave_out "needs python$version or micromamba on PATH"
     step "installing Python $version"
-    micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "python=$version" ||
+    micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "python=$version" numpy ||
         fail "micromamba could not install Python $version into $prefix"
     python=$prefix/bin/python$version
 fi

@@ -104,6 +104,25 @@ class Selections(Case):
         (self.folder / "meson.json").write_text(json.dumps({"name": "a", "command": ["a-tests"], "result": "OK"}))
         self.expect("unit: a ran no case", sys.executable, TASKS / "test_report.py", "unit=.")
 
+    def test_every_skip_is_named_and_must_have_a_reason(self):
+        cases = {"testsuites": [{"name": "A", "testsuite": [{"name": "B", "result": "SKIPPED"}]}]}
+        (self.folder / "a-tests_1.json").write_text(json.dumps(cases))
+        of_case = "[ RUN      ] A.B\na.cpp:1: Skipped\n{}\n[  SKIPPED ] A.B (0 ms)\n"
+        of_python = subprocess.run([sys.executable, "-Bc", "import left_out, unittest\nclass A(unittest.TestCase):\n"
+                                    " def test(self): left_out.leave_out(self, 'why')\nunittest.main(buffer=True)"],
+                                   cwd=ROOT / "tests", capture_output=True, text=True).stdout
+        report = sys.executable, TASKS / "test_report.py", "unit=."
+        for program, result, output, said in (
+                ("a-tests", "OK", of_case.format("why"), "left out: unit: A.B: why\n"),
+                ("a-tests", "OK", of_case.format(""), "FAILED: unit: A.B was skipped without a reason"),
+                ("a.sh", "SKIP", "left out: why", "left out: unit: a: why\n"),
+                ("a.sh", "SKIP", "", "FAILED: unit: a was skipped without a reason"),
+                ("python3", "OK", of_python, "left out: unit: a (A.test): why\n")):
+            test = {"name": "a", "command": [program], "result": result, "stdout": output}
+            (self.folder / "meson.json").write_text(json.dumps(test))
+            self.expect(said if "FAILED" in said else None, *report)
+            self.expect(said, *report, "--require-all")
+
     def test_each_suite_of_a_stage_must_have_a_test(self):
         (self.folder / "meson-info").mkdir()
         tests = [{"name": "a", "suite": ["p:e2e"], "is_parallel": True},

@@ -175,6 +175,13 @@ private:
         self.check_text("tests/meson.build", "[files('a.py'), '-k', 'b']",
                         "[files('strict_unittest.py', 'a.py'), '-k', 'b']", "-k matches nothing")
 
+    def test_skips_have_reasons_and_rights_are_tried(self):
+        self.check_text("tests/a.cpp", "GTEST_SKIP();", "GTEST_SKIP() << why;", "give the reason")
+        self.check_text("tests/a.py", "self.skipTest(why)", "leave_out(self, why)", "left_out.py")
+        self.check_text("tests/a.sh", "exit 77", "echo left out: why; exit 77", "the reason first")
+        self.check_text("tests/a.sh", "((EUID == 0))", "may mounts", "rights.py")
+        self.check_text("tests/a.py", "os.geteuid() != 0", "name(os.geteuid())", "rights.py")
+
     def test_every_form_of_import_can_close_a_cycle(self):
         for text in ("from ._a import A", "from . import _a", "import bowline._a", "from bowline import A",
                      "import bowline", "if TYPE_CHECKING:\n  from ._a import A", "def f():\n  from ._a import A"):

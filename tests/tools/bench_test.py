@@ -19,6 +19,10 @@ import time
 import unittest
 from typing import Callable
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+import rights  # noqa: E402
+from left_out import leave_out  # noqa: E402
+
 BOWLINE = ""
 NAMESPACES = "/run/netns/bowline-bench*"
 MUST_HAVE_ALL = os.environ.get("CI") == "true" or os.environ.get("BOWLINE_REQUIRE_ALL") == "1"
@@ -56,7 +60,7 @@ class BenchTest(unittest.TestCase):
                 self.assertIn(named, done.stderr)
 
     def test_af_xdp_is_left_out_with_the_reason(self):
-        without_sockets = ["setpriv", "--bounding-set=-net_raw"] if os.geteuid() == 0 else []
+        without_sockets = [] if rights.lacking("network") else ["setpriv", "--bounding-set=-net_raw"]
         done = bench("--only", "af_xdp", prefix=without_sockets)
         self.assertEqual(done.returncode, 1, done.stderr)
         self.assertRegex(done.stderr, "left out: .*af_xdp.*(CAP_NET_RAW|need root|namespace|netns)")
@@ -100,7 +104,7 @@ class BenchTest(unittest.TestCase):
         self.assertGreater(report["scale"]["points"][-1]["active_ns"], 0)
         media = {result["medium"] for result in report["results"]}
         self.assertLessEqual({"host", "memif", "virtio", "udp"}, media)
-        if os.geteuid() == 0 and MUST_HAVE_ALL:
+        if MUST_HAVE_ALL:
             self.assertLessEqual({"veth", "af_xdp", "bridge"}, media, report["warnings"])
         if "veth" not in media:
             self.assertIn("left out: veth", " ".join(report["warnings"]))
@@ -138,7 +142,7 @@ class BenchTest(unittest.TestCase):
 
 class UdpTest(unittest.TestCase):
     def test_only_udp_and_without_privileges_over_loopback(self):
-        as_user = ["setpriv", "--bounding-set=-all,+dac_read_search", "--inh-caps=-all"] if os.geteuid() == 0 else []
+        as_user = rights.without_capabilities()
         with tempfile.TemporaryDirectory() as output:
             done = bench("--only", "udp", "--pairs", "1", "--time", "50ms", "--output", output, prefix=as_user)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
@@ -411,7 +415,7 @@ class ProductsTest(unittest.TestCase):
                     self.assertEqual(peer["warmed_up"], "Java" in peer["name"] or "JGroups" in peer["name"])
         if not has_rust or not report["goodput"]:
             self.assertFalse(MUST_HAVE_ALL, (done.stderr, report["warnings"]))
-            self.skipTest("iceoryx2 needs a newer Rust, or goodput needs root")
+            leave_out(self, "iceoryx2 needs a newer Rust, or goodput needs root")
         self.assertEqual([result["loss_percent"] for result in report["goodput"]["results"]], [0, 0.1, 1, 5])
 
 
@@ -423,9 +427,7 @@ class TwoHostsTest(unittest.TestCase):
     """Two namespaces, joined by one pair of interfaces and nothing else."""
 
     def setUp(self):
-        if os.geteuid() != 0 or shutil.which("ip") is None:
-            self.assertFalse(MUST_HAVE_ALL, "needs root and `ip`")
-            self.skipTest("needs root for network namespaces")
+        rights.need(self, "network")
         self.spaces = [f"bowline-test-{os.getpid()}-{end}" for end in "ab"]
         for space in self.spaces:
             ip("netns", "add", space)

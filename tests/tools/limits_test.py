@@ -2,16 +2,21 @@
 
 import json
 import os
+import pathlib
 import subprocess
 import sys
 import unittest
 
 from commands import PATIENCE, Commands
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+import rights  # noqa: E402
+from left_out import leave_out  # noqa: E402
+
 MIB = 1 << 20
 # The usual hard limit. Heap and stacks count against it, so they are kept small.
-UNDER_A_LIMIT = ("env", "MALLOC_ARENA_MAX=1", "prlimit", f"--memlock={8 * MIB}", f"--stack={MIB // 4}", "setpriv",
-                 "--bounding-set=-ipc_lock")
+UNDER_A_LIMIT = ("env", "MALLOC_ARENA_MAX=1", "prlimit", f"--memlock={8 * MIB}", f"--stack={MIB // 4}",
+                 *rights.without_capabilities())
 
 # Prints how many MiB the engine has made resident, and how many of the shared ones are locked.
 LOCKING_PROGRAM = """
@@ -22,8 +27,7 @@ def resident():
     return figure(open("/proc/self/status").read(), "VmRSS")
 device = sys.argv[1]
 bowline.symbol_key("loads the library")
-if ctypes.CDLL(None).mlockall(2) != 0:  # MCL_FUTURE
-    sys.exit(77)
+assert ctypes.CDLL(None).mlockall(2) == 0  # MCL_FUTURE
 before = resident()
 more = {"address": "10.0.0.1/24", "hugepages": "off", "memory": "1GiB"} if device == "null" else {}
 with bowline.Engine(name="a", device=device, control_socket="none", peers_max=2, **more) as engine:
@@ -33,10 +37,6 @@ with bowline.Engine(name="a", device=device, control_socket="none", peers_max=2,
     mappings = re.split(r"(?m)^(?=[0-9a-f]+-)", open("/proc/self/smaps").read())
     print(resident() - before, sum(figure(it, "Locked") for it in mappings if "bowline-host" in it))
 """
-
-
-def can(*command):
-    return subprocess.run(command, capture_output=True).returncode == 0
 
 
 class AddressSpace(Commands):
@@ -53,28 +53,30 @@ class LockedMemory(Commands):
     def measure(self, device, through=()):
         done = subprocess.run([*through, sys.executable, "-c", LOCKING_PROGRAM, device],
                               capture_output=True, text=True, timeout=PATIENCE)
-        if done.returncode == 77:
-            self.skipTest("needs to lock memory")
         self.assertEqual(done.returncode, 0, done.stderr)
         return map(int, done.stdout.split())
 
-    @unittest.skipUnless(os.geteuid() == 0, "needs root")
     def test_only_what_is_used_is_locked(self):
+        rights.need(self, "locking")
         resident, locked = self.measure(f"host:{self.folder}/group")
         self.assertLess(resident, 400)
         self.assertGreaterEqual(locked, 16)
 
-    @unittest.skipUnless(os.geteuid() == 0, "needs root")
     def test_the_same_holds_for_the_memory_of_dpdk(self):
+        rights.need(self, "locking")
         self.assertLess(next(self.measure("null")), 600)
 
-    @unittest.skipUnless(can(*UNDER_A_LIMIT, "true"), "needs to set its limit, and to drop a capability")
     def test_reserved_memory_does_not_count_against_a_limit(self):
+        if not rights.succeeds(*UNDER_A_LIMIT, "true"):
+            leave_out(self, "needs the right to lock 8 MiB of memory")
         self.assertLess(next(self.measure(f"host:{self.folder}/group", through=UNDER_A_LIMIT)), 400)
 
 
-@unittest.skipUnless(can("unshare", "--mount", "mount", "--bind", "/sys", "/sys"), "needs a mount namespace")
 class ControlGroups(Commands):
+    def setUp(self):
+        rights.need(self, "mounts")
+        super().setUp()
+
     def doctor(self, membership, files, mount=""):
         """Returns the findings by their names. `mount` is a line of /proc/self/mountinfo, without its two ids."""
         made = self.folder / str(len(os.listdir(self.folder)))

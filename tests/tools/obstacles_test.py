@@ -11,6 +11,9 @@ import sys
 import tempfile
 import unittest
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+import rights  # noqa: E402
+
 BOWLINE = ""
 PATIENCE = 60  # seconds
 USER, OTHER_USER = 24301, 24302
@@ -87,9 +90,12 @@ class AnyUser(StartTest):
         self.stops("create its target", device=f"host:{self.folder}/link")
 
 
-@unittest.skipUnless(os.geteuid() == 0, "needs root to act as other users")
 class OrdinaryUser(StartTest):
     user = USER
+
+    def setUp(self):
+        rights.need(self, "users")
+        super().setUp()
 
     def dead_socket(self, name, mode):
         path = self.folder / name

@@ -4,7 +4,7 @@
 set -euo pipefail
 command=(tshark -X "lua_script:$(dirname "$0")/../../wireshark/bowline.lua" "$@")
 reader=(setpriv --reuid 65534 --regid 65534 --clear-groups --inh-caps +dac_override --ambient-caps +dac_override)
-if ((EUID == 0)) && "${reader[@]}" true 2>/dev/null; then
+if "${reader[@]}" true 2>/dev/null; then
     exec "${reader[@]}" "${command[@]}"
 fi
 exec "${command[@]}"

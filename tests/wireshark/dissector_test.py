@@ -248,7 +248,7 @@ class DissectorTest(unittest.TestCase):
 def main():
     if shutil.which("tshark") is None:
         required = os.environ.get("CI") == "true" or os.environ.get("BOWLINE_REQUIRE_ALL") == "1"
-        print("tshark is not installed (./run deps installs it)")
+        print("left out: tshark is not installed (./run deps installs it)")
         sys.exit(1 if required else 77)
     if "--write" in sys.argv:
         with tempfile.NamedTemporaryFile() as capture, open(EXPECTED, "w", encoding="utf-8") as out:

@@ -250,6 +250,19 @@ def checks_need_their_input(tree: Tree) -> Iterator[str]:
                 yield f"{path}:{line_of(found)}: this passes if -k matches nothing, so use tests/strict_unittest.py"
 
 
+def skips_have_reasons(tree: Tree) -> Iterator[str]:
+    traps = {r"GTEST_SKIP\(\)(?!\s*<<)": "give the reason with <<",
+             r"\b(?:[sS]kipTest|skipIf|skipUnless|unittest\.skip)\(": "no summary names this, so use tests/left_out.py",
+             r"(?:\bEUID|\bgeteuid\(\)|\bid -u\))\W* (?:[=!]=|-eq|-ne) 0": "root may lack it, so ask tests/rights.py"}
+    exempt = "tests/left_out.py", "tests/released/assemble.py", "tests/tasks/house_rules_test.py"
+    for path, text in tree.text.items():
+        if path.startswith("tests/") and path not in exempt:
+            for pattern, advice in traps.items():
+                yield from (f"{path}:{line_of(found)}: {advice}" for found in re.finditer(pattern, text))
+            if (skip := re.search(r"\b(?:exit|return)[ (]77\b", text)) and "left out: " not in text:
+                yield f"{path}:{line_of(skip)}: print `left out: ` and the reason first"
+
+
 def imported_modules(source: str) -> Iterator[str]:
     """The names that a module of the Python package imports from it, also in functions and for type checking."""
     for node in ast.walk(ast.parse(source)):
@@ -276,7 +289,7 @@ def python_has_no_import_cycles(tree: Tree) -> Iterator[str]:
 RULES = (layers, purity, processors,
          worker_takes_no_lock, worker_has_no_virtual_functions, engine_state, dpdk, include_style,
          expensive_templates, assertions, lint_exemptions, sizes, folders_are_described, scenarios_are_described,
-         python_has_no_import_cycles, class_sizes, checks_need_their_input, one_poll)
+         python_has_no_import_cycles, class_sizes, checks_need_their_input, skips_have_reasons, one_poll)
 
 
 def main() -> int:

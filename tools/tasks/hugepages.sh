@@ -1,7 +1,19 @@
 # shellcheck shell=bash
-# Reserves huge pages temporarily and restores the previous state. Sourced by tasks and tests that run as root.
+# Reserves huge pages temporarily and restores the previous state. Sourced by tasks and tests.
 
 hugepages_pool=/sys/kernel/mm/hugepages/hugepages-2048kB
+
+# Prints why not.
+hugepages_may_reserve() {
+    if [[ ! -d $hugepages_pool ]]; then
+        echo "needs a kernel with huge pages of 2 MiB"
+    elif [[ ! -w $hugepages_pool/nr_hugepages ]]; then
+        echo "needs the right to reserve huge pages in /sys"
+    else
+        return 0
+    fi
+    return 1
+}
 
 # Saves the machine's state for hugepages_restore.
 hugepages_save() {

@@ -3,7 +3,7 @@
 
 A stage is a directory with meson's test log (meson.json, one JSON object per line) and the reports that GoogleTest
 programs left beside it. A program that fails without a failed case in its report (a crash, a sanitizer, a leak) counts
-as one failure."""
+as one failure. So does a test or a case that is skipped without a reason."""
 
 import argparse
 import collections
@@ -43,7 +43,22 @@ def gtest_cases(reports, program):
 
 def reason(test):
     found = re.search(r"^left out: (.*)$", test.get("stdout") or "", re.MULTILINE)
-    return found.group(1) if found else "it asked to be skipped"
+    return found and found.group(1)
+
+
+def reasons_of_cases(tests):
+    """By the case's name. GoogleTest 1.12 has the text of GTEST_SKIP() only in its output."""
+    reasons = {}
+    for test in tests:
+        for output in re.split(r"\[ RUN +\] ", test.get("stdout") or "")[1:]:
+            if found := re.search(r": Skipped\n([^\[\n].*)", output):
+                reasons[output.split()[0]] = found.group(1)
+    return reasons
+
+
+def parts_left_out(test):
+    """(part, reason) for each line of leave_out_part in lib.sh and of tests/left_out.py."""
+    return re.findall(r"^left out in part: (.*?): (.*)$", test.get("stdout") or "", re.MULTILINE)
 
 
 def last_words(test):
@@ -61,6 +76,7 @@ def stage_summary(name, reports):
     if not tests:
         return Summary(0, [f"{name}: no test ran (did it build?)"], [])
     passed, failed, left_out = 0, [], []
+    reasons = reasons_of_cases(tests)
     has_cases = {}  # by program; all its cases are counted with its first test
     for test in tests:
         words = [pathlib.PurePath(word).name for word in test["command"] if not word.startswith("-")]
@@ -68,20 +84,22 @@ def stage_summary(name, reports):
         cases = None if program in has_cases else gtest_cases(reports, program)
         has_cases.setdefault(program, cases is not None)
         ok = test["result"] in ("OK", "EXPECTEDFAIL")
+        left_out += [(f"{test['name']} ({part})", why) for part, why in parts_left_out(test)]
         if test["result"] == "SKIP":
-            left_out.append(f"{name}: {test['name']}: {reason(test)}")
+            left_out.append((test["name"], reason(test)))
             continue
         if ok and cases == (0, [], []):
             failed.append(f"{name}: {test['name']} ran no case")
         elif cases:
             passed += cases[0]
             failed += [f"{name}: {case}" for case in cases[1]]
-            left_out += [f"{name}: {case}: skipped itself" for case in cases[2]]
+            left_out += [(case, reasons.get(case)) for case in cases[2]]
         elif ok and not has_cases[program]:
             passed += 1
         if not ok and not (cases and cases[1]):
             failed.append(f"{name}: {test['name']} ({test['result'].lower()}, status {test['returncode']}){last_words(test)}")
-    return Summary(passed, failed, left_out)
+    failed += [f"{name}: {what} was skipped without a reason" for what, why in left_out if not why]
+    return Summary(passed, failed, [f"{name}: {what}: {why}" for what, why in left_out if why])
 
 
 def main():

@@ -3,9 +3,8 @@
 # from a package. The crate is that of the last commit.
 source "$(dirname "$0")/../../e2e/helpers/lib.sh"
 need_bowline
-need_root "a /run of its own"
+need_rights network
 need_command cargo git meson pkg-config unshare setpriv python3
-unshare --mount --net true || leave_out "needs namespaces, which this kernel or container refuses"
 
 step "meson install"
 meson install -C "$build_root" --no-rebuild --quiet --destdir "$work/tree" >"$work/install.err" 2>&1 ||

@@ -19,6 +19,7 @@
 #include "dataplane/device/device_check.hpp"
 #include "dataplane/dpdk/kernel/kernel_copies.hpp"
 #include "tests/dataplane/dpdk/fake_card.hpp"
+#include "tests/rights.hpp"
 
 namespace bowline::dataplane::dpdk {
 namespace {
@@ -40,8 +41,8 @@ Frame broadcast(const Frame& bytes) {
 /// A ConnectX whose kernel interface is `card0`, with `wire` at the other end, in a network namespace of its own.
 struct SharedCard : testing::Test, FakeCard {
     void SetUp() override {
-        if (unshare(CLONE_NEWNET) != 0) {
-            GTEST_SKIP() << "needs root";
+        if (!tests::enter_own_network()) {
+            GTEST_SKIP() << tests::kNeedsOwnNetwork;
         }
         ASSERT_EQ(std::system("ip link add card0 mtu 4000 type veth peer wire && ip link set wire addrgenmode none && "
                               "ip link set wire up && ip link set card0 up && ip address add 10.0.0.9/24 dev card0"),

@@ -78,7 +78,7 @@ double median(std::vector<double> values) {
 
 int run() {
     if (std::thread::hardware_concurrency() < 2) {
-        std::fprintf(stderr, "workers-scale: needs two CPUs\n");
+        std::puts("left out: needs two CPUs");
         return 77;
     }
     if (!test_eal()) {

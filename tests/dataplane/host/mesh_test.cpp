@@ -12,6 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../../rights.hpp"
 #include "../../tools/scratch_folder.hpp"
 #include "station.hpp"
 
@@ -197,8 +198,8 @@ TEST_F(Group, ALogsDescriptorIsOnlyForReading) {
 }
 
 TEST_F(Group, AnotherUserCannotOpenALogAnewForWriting) {
-    if (geteuid() != 0) {
-        GTEST_SKIP() << "only root can be another user";
+    if (!tests::may_be_another_user()) {
+        GTEST_SKIP() << tests::kNeedsOtherUsers;
     }
     const std::array<ReceivedGreeting, 2> answers = call_for_log();
     // A forked child loses every os::Descriptor, but not these.

@@ -16,6 +16,7 @@
 #include "os/descriptor.hpp"
 #include "protocol/wire/group.hpp"
 #include "tests/dataplane/udp/udp_fixture.hpp"
+#include "tests/rights.hpp"
 
 namespace bowline::dataplane::test {
 namespace {
@@ -26,8 +27,8 @@ using testing::IsSubstring;
 class UdpGroups : public UdpFixture {
 protected:
     void SetUp() override {
-        if (unshare(CLONE_NEWNET) != 0) {
-            GTEST_SKIP() << "needs root";
+        if (!tests::enter_own_network()) {
+            GTEST_SKIP() << tests::kNeedsOwnNetwork;
         }
         make_interfaces();
     }
@@ -36,7 +37,7 @@ protected:
     static bool shell(const std::string& command) { return std::system(command.c_str()) == 0; }
     static void make_interfaces() {
         ASSERT_TRUE(
-            shell("ip link set lo up && ip link add near index 7 type veth peer far && ip link set far up && "
+            shell("ip link add near index 7 type veth peer far && ip link set far up && "
                   "ip link set near up && ip address add 10.0.0.1/24 dev near && "
                   "ip address add fd00::1/64 dev near nodad"));
         // IPv6 waits for the carrier, of which it hears a moment later.

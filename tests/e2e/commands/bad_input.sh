@@ -135,10 +135,12 @@ finish_ok owner 10
 
 step "no hugepages, and no privilege"
 expect 1 'huge ?pages; hugepage-setup' "$BOWLINE" node "${good[@]}" -o hugepages=on -o memory=64GiB
-if ((EUID == 0)); then
+if may_or_leave_out "a kernel without huge pages" mounts; then
     # Other programs may be using the machine's pages, so they are only hidden.
     expect 1 'huge ?pages; hugepage-setup' unshare --mount sh -c 'mount -t tmpfs none /sys/kernel/mm && exec "$@"' sh \
         "$BOWLINE" node "${good[@]}" -o hugepages=on
+fi
+if may users; then
     # Use copies: user nobody may have no access to this tree.
     install -m 755 "$BOWLINE" "$work/bowline"
     chmod 755 "$work"

@@ -4,17 +4,9 @@ source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/diagnose.sh"
 need_bowline
 let_nodes_sleep_longer
-need_command ip unshare
 
 # In a network of its own every port is free, and no name server can be asked.
-if [[ -z ${in_own_network:-} ]]; then
-    apart=(unshare --net)
-    ((EUID == 0)) || apart+=(--map-root-user)
-    "${apart[@]}" true || leave_out "needs network namespaces, which this kernel or container refuses"
-    rm -r "$work"
-    in_own_network=1 exec "${apart[@]}" "$0" "$@"
-fi
-ip link set lo up
+need_own_network "$@"
 
 # on_udp a|b SUBCOMMAND ARGUMENTS…: a has a wildcard, and knows b by a host name.
 on_udp() {

@@ -29,7 +29,7 @@ done
 kill -TERM "${pids[b]}"
 finish_ok b 10
 
-need_root "network namespaces and packet sockets"
+may_or_leave_out "the checks of a network and of the machine" network || exit 0
 net_make
 medium=on_veth
 

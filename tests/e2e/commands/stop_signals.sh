@@ -6,7 +6,7 @@ source "$(dirname "$0")/../helpers/nodes.sh"
 need_bowline
 enter_own_mounts "$@"
 # Other programs' files must not count as leftovers.
-export XDG_RUNTIME_DIR=$work
+export RUNTIME_DIRECTORY=$work
 if [[ -n ${in_own_mounts:-} ]] && mountpoint -q /dev/hugepages; then
     mount -t hugetlbfs nodev /dev/hugepages
 fi
@@ -14,7 +14,7 @@ fi
 # Lists possible leftovers: hugetlbfs pages and EAL runtime directories. All processes share the empty one that EAL
 # insists on, `rte`.
 residue() {
-    find /dev/hugepages /var/run/dpdk "$XDG_RUNTIME_DIR/dpdk" -mindepth 1 ! -name rte 2>/dev/null | sort || true
+    find /dev/hugepages "$RUNTIME_DIRECTORY/dpdk" -mindepth 1 ! -name rte 2>/dev/null | sort || true
 }
 
 residue >"$work/residue.before"
@@ -34,7 +34,7 @@ residue >"$work/residue.after"
 diff "$work/residue.before" "$work/residue.after" || fail "engines left files behind"
 
 step "SIGHUP, without a file to reread"
-need_root "network namespaces and packet sockets"
+may_or_leave_out "SIGHUP on af_packet" network || exit 0
 net_make
 start survivor on_veth b node --json -o suspect_after=5min
 a_is af_packet:eth0

@@ -4,7 +4,7 @@ source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/netns.sh"
 source "$(dirname "$0")/../helpers/nodes.sh"
 need_bowline
-need_root "network namespaces and packet sockets"
+need_rights network
 net_make
 read -ra flags < <(pkg-config --cflags libdpdk)
 cc -shared -fPIC "${flags[@]}" -o "$work/card.so" "$source_root/tests/e2e/devices/moody_card.c"

@@ -4,7 +4,7 @@
 source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/netns.sh"
 need_bowline
-need_root "network namespaces and packet sockets"
+need_rights network
 net_make
 
 readonly spokes=(p1 p2 p3 p4) # all on namespace b's interface, each with its own address

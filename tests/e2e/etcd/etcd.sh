@@ -3,9 +3,8 @@
 source "$(dirname "$0")/../helpers/lib.sh"
 need_bowline
 let_nodes_sleep_longer
-need_root "network namespaces and packet sockets"
+need_rights network
 need_command ip unshare python3 etcd openssl
-unshare --net true || leave_out "needs network namespaces, which this kernel or container refuses"
 
 export BOWLINE TMPDIR=$work PYTHONPATH=$source_root/tests
 # With a PID namespace, no process outlives the test. libfaketime leaves files in /dev/shm.

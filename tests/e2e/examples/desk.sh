@@ -1,14 +1,9 @@
 #!/usr/bin/env bash
 # Runs examples/desk, in namespaces of its own, because the example's ports and names are fixed.
-if [[ -z ${in_own_network:-} ]] && ((EUID == 0)) && unshare --net --mount true; then
-    in_own_network=1 exec unshare --net --mount "$0" "$@"
-fi
 source "$(dirname "$0")/../helpers/lib.sh"
 need_bowline
-[[ -n ${in_own_network:-} ]] || leave_out "needs root, for a network namespace"
-need_command ip
+need_own_network "$@"
 let_nodes_sleep_longer
-ip link set lo up
 mount -t tmpfs -o mode=755 tmpfs /run
 export BOWLINE BOWLINE_LIBRARY=$build_root/engine/libbowline.so.1
 export PYTHONPATH=$source_root/python PYTHONDONTWRITEBYTECODE=1

@@ -102,8 +102,11 @@ done
 [[ -n ${WITH_ADDRESSES:-} ]] || exit 0
 step "hello over udp, between C++ and C"
 apart=(unshare --net --pid --kill-child)
-((EUID == 0)) || apart+=(--map-root-user)
-"${apart[@]}" true || leave_out "needs network namespaces, which this kernel or container refuses"
+may network || apart+=(--map-root-user)
+if ! "${apart[@]}" ip link set lo up; then
+    leave_out_part "hello over udp" "$needs_own_network"
+    exit 0
+fi
 # shellcheck disable=SC2016 # expanded by the inner shell
 start both "${apart[@]}" sh -ec 'ip link set lo up; ip address add 10.0.0.1 dev lo; ip address add 10.0.0.2 dev lo
     "$0/hello" a udp & "$0/hello-c" b udp; wait $!' "$examples"

@@ -3,7 +3,7 @@
 source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/pub_sub.sh"
 need_bowline
-enter_own_network "$@"
+try_own_network "$@"
 program=${EXAMPLES:-$build_root/examples}/market_data
 [[ -x $program ]] || fail "$program does not exist; ./run build makes it"
 group=host:$work/group
@@ -73,7 +73,9 @@ while read -r name line; do
     grep -Eaq -- "$line" "$work/$name".{out,err} || fail "$name does not say $line, but: $(tail -n 4 "$work/$name.out")"
 done <"$work/expected"
 
-if [[ ${EXAMPLES_OF_A_RELEASE:-} != 0.4.0 ]]; then # that one has no `live`, and needs the lengths
+if [[ -z ${in_own_network:-} ]]; then
+    leave_out_part "the live feed, whose groups and ports are fixed" "$needs_own_network"
+elif [[ ${EXAMPLES_OF_A_RELEASE:-} != 0.4.0 ]]; then # that one has no `live`
     step "the same day, live on two lines that lose datagrams"
     sed 's/^wait = .*/wait = "1s"/' "$source_root/examples/market_data/live.toml" >"$work/live.toml"
     start feed "$program" live "$work/live.toml" 1 "$group"
@@ -88,7 +90,9 @@ if [[ ${EXAMPLES_OF_A_RELEASE:-} != 0.4.0 ]]; then # that one has no `live`, and
     while read -r name line; do
         [[ $name != @(feed|strategy) ]] || grep -Eaq -- "$line" "$work/$name.out" || fail "$name does not say $line when live"
     done <"$work/expected"
+fi
 
+if [[ ${EXAMPLES_OF_A_RELEASE:-} != 0.4.0 ]]; then # that one needs the lengths
     step "lengths of 0, as RITCH writes them"
     python3 -S - "$work/again" >"$work/zeros" <<'END'
 import sys

@@ -3,9 +3,8 @@
 # `-k signals`.
 source "$(dirname "$0")/../helpers/lib.sh"
 need_bowline
-need_root "namespaces, packet sockets and other users"
+need_rights network users
 need_command ip unshare setpriv prlimit python3 readelf
-unshare --net true || leave_out "needs network namespaces, which this kernel or container refuses"
 
 export BOWLINE TMPDIR=$work PYTHONPATH=$source_root/python:$source_root/tests/e2e/etcd:$source_root/tests/e2e/host
 chmod 755 "$work"

@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
 """Follows a page's instructions in the current directory: saves its files and types its commands.
 
-    console_page.py PAGE.md [HEADING]
+    console_page.py [--unprivileged REASON] PAGE.md [HEADING]
 
-With a heading, it follows only the section `## HEADING`.
+With a heading, it follows only the section `## HEADING`. --unprivileged is for a caller that cannot make a network
+namespace: free ports replace those of the page, and the blocks with the prompt `# ` are left out for that reason.
 
 In a block ```console, what follows `# ` or `$ ` is typed into a terminal, `^C` is Ctrl-C, and the other lines must appear
 in the output, in order; numbers, times and sizes may differ, and `…` matches anything. ```console terminal-2 selects
@@ -13,9 +14,11 @@ A terminal whose prompt is `$ ` has no privilege. A command continues on the nex
 A prompt without a command waits until the terminal's last command has ended.
 """
 
+import argparse
 import atexit
 import contextlib
 import os
+import pathlib
 import pty
 import re
 import select
@@ -24,11 +27,14 @@ import sys
 import termios
 import time
 
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[2]))
+import rights  # noqa: E402
+from free_port import free_port  # noqa: E402
+
 PATIENCE_S = 120  # some pages compile
 BLOCK = re.compile(r"^```(\w+)(?: (\S+))?\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 PROMPT = re.compile(r"<(\d+) ready>")  # a job in the background may write behind it
-# Root may still read the tree, which can be another user's.
-AS_USER = ["setpriv", "--bounding-set=-all,+dac_read_search", "--inh-caps=-all"] if os.geteuid() == 0 else []
+AS_USER = rights.without_capabilities()
 
 
 class Terminal:
@@ -110,11 +116,22 @@ def pattern_of(line):
     return pattern + re.escape(line[end:])
 
 
-def main(page, heading=None):
+def with_free_ports(text):
+    for port in set(re.findall(r"(?:127\.0\.0\.1:|\bport ?= ?)(\d{4})\b", text)):
+        text = re.sub(rf"\b{port}\b", str(free_port()), text)
+    return text
+
+
+def main(page, heading, unprivileged):
     terminals = {}
     whole = open(page).read()
     section = whole.split(f"\n## {heading}\n")[1].split("\n## ")[0] if heading else whole
-    for language, word, text in BLOCK.findall(section):
+    blocks = BLOCK.findall(with_free_ports(section) if unprivileged else section)
+    for_root = [block for block in blocks if block[0] == "console" and block[2].startswith("# ")]
+    if unprivileged and for_root:
+        print(f"left out in part: the commands for root: {unprivileged}")
+        blocks = [block for block in blocks if block not in for_root]
+    for language, word, text in blocks:
         if language in ("toml", "cpp", "python", "rust", "java", "xml") and word:
             os.makedirs(os.path.dirname(word) or ".", exist_ok=True)
             with open(word, "w") as file:
@@ -139,4 +156,8 @@ def main(page, heading=None):
 
 
 if __name__ == "__main__":
-    main(*sys.argv[1:])
+    parser = argparse.ArgumentParser()
+    parser.add_argument("--unprivileged", metavar="REASON")
+    parser.add_argument("page")
+    parser.add_argument("heading", nargs="?")
+    main(**vars(parser.parse_args()))

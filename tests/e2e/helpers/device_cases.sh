@@ -4,10 +4,9 @@
 
 # Runs the script again in a network namespace that ends with it.
 enter_own_network() {
-    need_root "a network namespace"
-    need_command ip unshare
     [[ -z ${in_own_network:-} ]] || return 0
-    unshare --net true || leave_out "needs network namespaces, which this kernel or container refuses"
+    need_command ip unshare
+    need_rights network xdp
     rm -r "$work"
     in_own_network=1 exec unshare --net --mount "$0" "$@"
 }

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Helpers for the end-to-end tests and `./run demo`: a scratch directory, named processes, bounded waits, and cleanup on
+# Helpers for the end-to-end tests: a scratch directory, named processes, bounded waits, and cleanup on
 # every exit path. Sourced, not run.
 set -euo pipefail
 
@@ -7,6 +7,9 @@ source_root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../../.." && pwd)
 BOWLINE=${BOWLINE:-$source_root/build/tools/bowline}
 # shellcheck disable=SC2034 # for the scripts
 build_root=$(realpath -m "$(dirname "$BOWLINE")/..")
+
+# An ordinary user's PATH may lack these, where Debian has tools such as mkfs.ext4 and ethtool.
+PATH=$PATH:/usr/sbin:/sbin
 
 # Exit status that meson treats as "skipped".
 readonly exit_left_out=77
@@ -34,7 +37,7 @@ clean_up() {
         printf 'FAILED: %s\n' "$(<"$work/.failed")" >&2
         status=1
     fi
-    if ((status != 0 && status != exit_left_out)); then
+    if ((status != 0 && status != exit_left_out && status != 130)); then
         show_outputs
     fi
     for name in "${!pids[@]}"; do
@@ -103,8 +106,27 @@ leave_out() {
     exit "$exit_left_out"
 }
 
-need_root() {
-    ((EUID == 0)) || leave_out "needs root: $*"
+# leave_out_part WHAT WHY: the script goes on, and the summary of `./run test` names the part.
+leave_out_part() {
+    printf 'left out in part: %s: %s\n' "$1" "$2"
+}
+
+# may RIGHT…: whether this process has those rights of tests/rights.py. If not, $lacking_right says why.
+may() {
+    lacking_right=$(python3 -BS "$source_root/tests/rights.py" "$@") && return
+    [[ -n $lacking_right ]] || fail "cannot try the rights '$*'"
+    return 1
+}
+
+need_rights() {
+    may "$@" || leave_out "$lacking_right"
+}
+
+# may_or_leave_out WHAT RIGHT…: whether that part of the script can run.
+may_or_leave_out() {
+    may "${@:2}" && return
+    leave_out_part "$1" "$lacking_right"
+    return 1
 }
 
 need_command() {
@@ -136,16 +158,40 @@ free_port() {
     python3 -S "$source_root/tests/free_port.py"
 }
 
-# enter_own_mounts ARGUMENTS…: as root, runs the script again in a mount namespace that ends with it.
+# enter_own_mounts ARGUMENTS…: if it may, runs the script again in a mount namespace that ends with it.
 enter_own_mounts() {
-    [[ -z ${in_own_mounts:-} ]] && ((EUID == 0)) && unshare --mount true || return 0
+    [[ -z ${in_own_mounts:-} ]] && may mounts || return 0
     rm -r "$work"
     in_own_mounts=1 exec unshare --mount "$0" "$@"
 }
 
+# try_own_network ARGUMENTS…: runs the script again where every port is free and where it may mount, if need be in a user
+# namespace. Sets $in_own_network there. Where both are refused, the script goes on in the machine's network.
+try_own_network() {
+    local user
+    need_command ip unshare
+    if [[ -n ${in_own_network:-} ]]; then
+        ip link set lo up
+        return
+    fi
+    for user in '' --map-root-user; do
+        if unshare --net --mount $user ip link set lo up 2>/dev/null; then
+            rm -r "$work"
+            in_own_network=1 exec unshare --net --mount $user "$0" "$@"
+        fi
+    done
+}
+readonly needs_own_network="needs the right to make network namespaces or user namespaces"
+
+# need_own_network ARGUMENTS…: the same for a script that cannot do without.
+need_own_network() {
+    try_own_network "$@"
+    [[ -n ${in_own_network:-} ]] || leave_out "$needs_own_network"
+}
+
 # Takes the machine's hugetlbfs mounts out of this script's view. Every start of DPDK clears them of unlocked files.
 hide_hugetlbfs() {
-    [[ -n ${in_own_mounts:-} ]] || leave_out "needs a mount namespace, which this kernel or container refuses"
+    [[ -n ${in_own_mounts:-} ]] || leave_out "needs the right to make mount namespaces"
     umount --all --lazy --types hugetlbfs
 }
 

@@ -44,8 +44,7 @@ on_veth() {
 # be unable to enter the folder of the build.
 prepare_unprivileged() {
     as_user=(env --default-signal=INT "$BOWLINE")
-    ((EUID == 0)) || return 0
-    need_command setpriv
+    may users || return 0
     install -m 755 "$BOWLINE" "$work/bowline"
     chown 65534:65534 "$work"
     as_user=(setpriv --reuid=65534 --regid=65534 --clear-groups --bounding-set=-all --no-new-privs

@@ -1,18 +1,12 @@
 # shellcheck shell=bash disable=SC2154 # work, pids and status come from lib.sh
 # Nodes of `bowline pub` and `bowline sub` that need no privilege. Sourced after lib.sh.
 
-# enter_own_network ARGUMENTS…: runs the script again where every port is free, and where it may mount.
+# enter_own_network ARGUMENTS…: like try_own_network. If that is refused, the nodes a and b get free ports.
 enter_own_network() {
-    need_command ip unshare
-    if [[ -z ${in_own_network:-} ]]; then
-        local apart=(unshare --net --mount)
-        ((EUID == 0)) || apart+=(--map-root-user)
-        "${apart[@]}" true || leave_out "needs network namespaces, which this kernel or container refuses"
-        rm -r "$work"
-        in_own_network=1 exec "${apart[@]}" "$0" "$@"
-    fi
-    ip link set lo up
+    try_own_network "$@"
+    [[ -n ${in_own_network:-} ]] || port_a=$(free_port) port_b=$(free_port)
 }
+port_a=7727 port_b=7728
 
 # by_name NAME SUBCOMMAND ARGUMENTS…
 by_name() {
@@ -20,8 +14,8 @@ by_name() {
 }
 # on_udp a|b SUBCOMMAND ARGUMENTS…
 on_udp() {
-    local options=(--address 127.0.0.1:7728 --peer a=127.0.0.1:7727)
-    [[ $1 == b ]] || options=(--address 127.0.0.1:7727 --peer b=127.0.0.1:7728)
+    local options=(--address "127.0.0.1:$port_b" --peer "a=127.0.0.1:$port_a")
+    [[ $1 == b ]] || options=(--address "127.0.0.1:$port_a" --peer "b=127.0.0.1:$port_b")
     exec "$BOWLINE" "${@:2}" --name "$1" --device udp "${options[@]}"
 }
 

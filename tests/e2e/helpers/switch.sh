@@ -17,7 +17,7 @@ in_ns() {
 
 # switch_make MACHINES…: builds the network, and deletes it on exit.
 switch_make() {
-    need_root "network namespaces and packet sockets"
+    need_rights network
     need_command ip bridge nft ethtool
     make_slow_clock
     local machine

@@ -2,9 +2,8 @@
 # Many processes on `device = "host"`, and `bowline share`. Arguments go to unittest, such as `-k killed`.
 source "$(dirname "$0")/../helpers/lib.sh"
 need_bowline
-need_root "namespaces, packet sockets and other users"
+need_rights network users
 need_command ip unshare setpriv ping python3 tshark
-unshare --net true || leave_out "needs network namespaces, which this kernel or container refuses"
 
 # Dozens of members import the package, so it is compiled once.
 mkdir "$work/python"

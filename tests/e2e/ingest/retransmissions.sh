@@ -4,7 +4,7 @@ source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/pub_sub.sh"
 need_bowline
 need_command ethtool
-need_root "raw sockets, af_packet and af_xdp"
+need_rights network xdp
 enter_own_network "$@"
 mount -t sysfs sysfs /sys
 BOWLINE=$BOWLINE TMPDIR=$work python3 "$(dirname "$0")/retransmissions_test.py" "$@"

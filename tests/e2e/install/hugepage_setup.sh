@@ -91,7 +91,7 @@ expect 1 'Not ready: 8 free pages of 2 MiB, 9 wanted' "$hugepage_setup" --check 
 
 step "without root: --check works, --apply says what to do"
 as_nobody=()
-if ((EUID == 0)); then
+if may users; then
     # Use a copy: user nobody may have no access to this tree.
     cp "$hugepage_setup" "$work/hugepage-setup"
     chmod 755 "$work" "$work/hugepage-setup"
@@ -99,10 +99,13 @@ if ((EUID == 0)); then
     hugepage_setup=$work/hugepage-setup
 fi
 expect 1 'Not ready: .* 9999999 wanted' "${as_nobody[@]}" "$hugepage_setup" --check --pages 9999999
-expect 1 'needs root. Run: sudo ' "${as_nobody[@]}" "$hugepage_setup" --apply --pages 8
+if [[ $("${as_nobody[@]}" whoami) == root ]]; then
+    leave_out_part "--apply without root" "$lacking_right"
+else
+    expect 1 'needs root. Run: sudo ' "${as_nobody[@]}" "$hugepage_setup" --apply --pages 8
+fi
 
-need_root "reserving huge pages"
-[[ -d $hugepages_pool ]] || leave_out "this kernel has no 2 MiB huge pages"
+reason=$(hugepages_may_reserve) || leave_out "$reason"
 
 # Other programs may take and return pages at any time, so the pool only grows, and what is free is the kernel's word.
 check_agrees() {

@@ -4,7 +4,7 @@ source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/feed.sh"
 source "$(dirname "$0")/../helpers/pub_sub.sh"
 need_bowline
-enter_own_network "$@"
+need_own_network "$@"
 
 total=60000
 make_ticks "$work/ticks" "$total"

@@ -6,7 +6,7 @@ source "$(dirname "$0")/../helpers/pub_sub.sh"
 enter_own_mounts "$@"
 need_bowline
 need_command mkfs.ext4 mkfs.xfs mkfs.btrfs
-[[ -n ${in_own_mounts:-} ]] || leave_out "needs root and a mount namespace, for disks of its own"
+[[ -n ${in_own_mounts:-} ]] || leave_out "needs the right to make mount namespaces, for disks of its own"
 
 disk=$work/disk
 journal=$disk/journal

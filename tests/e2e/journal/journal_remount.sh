@@ -2,7 +2,7 @@
 # After a clean stop a topic keeps its epoch, whatever happens to the mount. A copy of its journal does not.
 source "$(dirname "$0")/../helpers/lib.sh"
 need_bowline
-need_root "it mounts a loop device"
+need_rights mounts
 need_command mkfs.xfs losetup
 enter_own_mounts "$@"
 

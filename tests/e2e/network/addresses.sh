@@ -6,7 +6,7 @@ source "$(dirname "$0")/../helpers/netns.sh"
 source "$(dirname "$0")/../helpers/nodes.sh"
 need_bowline
 let_nodes_sleep_longer
-need_root "network namespaces and packet sockets"
+need_rights network
 need_command ping
 net_make
 

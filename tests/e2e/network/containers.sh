@@ -4,7 +4,7 @@
 source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/docker_network.sh"
 need_bowline
-need_root "network namespaces"
+need_rights network
 need_command etcd
 let_nodes_sleep_longer
 cd "$work"

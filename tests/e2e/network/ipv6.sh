@@ -5,7 +5,7 @@ source "$(dirname "$0")/../helpers/netns.sh"
 source "$(dirname "$0")/../helpers/nodes.sh"
 need_bowline
 let_nodes_sleep_longer
-need_root "network namespaces and packet sockets"
+need_rights network
 need_command ping python3 bridge tshark
 [[ -d /proc/sys/net/ipv6 ]] || leave_out "needs a kernel with IPv6"
 net_make

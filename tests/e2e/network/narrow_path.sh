@@ -5,7 +5,7 @@ source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/netns.sh"
 source "$(dirname "$0")/../helpers/nodes.sh"
 need_bowline
-need_root "network namespaces and packet sockets"
+need_rights network
 net_make
 in_ns s nft -f - <<'RULES'
 table bridge narrow {

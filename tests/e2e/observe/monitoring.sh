@@ -7,7 +7,7 @@ source "$(dirname "$0")/../helpers/lib.sh"
 enter_own_mounts "$@"
 need_bowline
 need_command curl prometheus promtool
-[[ -n ${in_own_mounts:-} ]] || leave_out "needs root and a mount namespace, for a small disk"
+[[ -n ${in_own_mounts:-} ]] || leave_out "needs the right to make mount namespaces, for a small disk"
 let_nodes_sleep_longer
 
 raised=firing

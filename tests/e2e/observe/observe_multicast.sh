@@ -4,7 +4,7 @@
 source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/netns.sh"
 need_bowline
-need_root "network namespaces"
+need_rights network
 need_command tshark
 net_make
 ip -n "$net-s" link set dev bridge0 type bridge mcast_snooping 0

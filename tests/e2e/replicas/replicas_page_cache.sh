@@ -6,7 +6,7 @@ source "$(dirname "$0")/../helpers/replica_set.sh"
 enter_own_mounts "$@"
 need_bowline
 need_command mkfs.ext4 filefrag
-[[ -n ${in_own_mounts:-} ]] || leave_out "needs root and a mount namespace, for a disk of its own"
+[[ -n ${in_own_mounts:-} ]] || leave_out "needs the right to make mount namespaces, for a disk of its own"
 list=r1,r2
 failover=1min
 with=(-o journal_segment_bytes=1MiB)

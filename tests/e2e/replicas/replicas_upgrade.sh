@@ -7,7 +7,7 @@ source "$(dirname "$0")/../helpers/pub_sub.sh"
 source "$(dirname "$0")/../helpers/release.sh"
 need_bowline
 need_command curl etcd
-enter_own_network "$@"
+need_own_network "$@"
 
 build_release f7edc58a -Ddpdk=disabled -Dmetrics=disabled
 source "$source_root/tests/e2e/helpers/upgrade.sh"

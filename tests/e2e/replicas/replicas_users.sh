@@ -2,7 +2,7 @@
 # Replicas of two users in one host group, whose directory is set up as docs/operate/HOST.md says.
 source "$(dirname "$0")/../helpers/lib.sh"
 need_bowline
-need_root "other users"
+need_rights users
 need_command setpriv
 declare -A users=([r1]=60101 [r2]=60102)
 traders=60100

@@ -2,7 +2,7 @@
 # Whoever is refused a key file can follow the advice and then use it.
 source "$(dirname "$0")/../helpers/lib.sh"
 need_bowline
-need_root "files of other users"
+need_rights users
 need_command setpriv
 
 user=24101

@@ -5,7 +5,7 @@ source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/netns.sh"
 source "$(dirname "$0")/../helpers/feed.sh"
 need_bowline
-need_root "network namespaces"
+need_rights network
 
 total=24000
 quarter=$((total / 4))

@@ -5,7 +5,7 @@ source "$(dirname "$0")/../helpers/feed.sh"
 source "$(dirname "$0")/../helpers/pub_sub.sh"
 source "$(dirname "$0")/../helpers/release.sh"
 need_bowline
-enter_own_network "$@"
+need_own_network "$@"
 
 build_release 60450b6
 old() { BOWLINE=$OLD_BOWLINE "$@"; }

@@ -163,14 +163,14 @@ at_least "$(figure feed seconds)" 0.29 || fail "31 messages at 100 a second took
 
 step "a subscriber that a reload adds, removes and adds again misses nothing"
 configure() {
-    printf '%s\n' "name = 'a'" "device = 'udp'" "address = '127.0.0.1:7727'" "control_socket = '$work/a.sock'" \
+    printf '%s\n' "name = 'a'" "device = 'udp'" "address = '127.0.0.1:$port_a'" "control_socket = '$work/a.sock'" \
         "peers_max = 2" "$@" >"$work/a.toml"
 }
 reload() {
     configure "$@"
     "$BOWLINE" ctl --socket "$work/a.sock" reload >"$work/reload.out" || fail "the reload fails"
 }
-peer_b="peer = [{name = 'b', address = '127.0.0.1:7728'}]"
+peer_b="peer = [{name = 'b', address = '127.0.0.1:$port_b'}]"
 configure
 open_input feed
 rm -f "$work/b.place"

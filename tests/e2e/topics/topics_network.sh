@@ -6,7 +6,7 @@ source "$(dirname "$0")/../helpers/netns.sh"
 source "$(dirname "$0")/../helpers/nodes.sh"
 source "$(dirname "$0")/../helpers/feed.sh"
 need_bowline
-need_root "network namespaces and packet sockets"
+need_rights network
 
 ticks=${TICKS:-$work/ticks}
 [[ -n ${TICKS:-} ]] || make_ticks "$ticks" 80000

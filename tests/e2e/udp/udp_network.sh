@@ -6,7 +6,7 @@ source "$(dirname "$0")/../helpers/netns.sh"
 source "$(dirname "$0")/../helpers/nodes.sh"
 source "$(dirname "$0")/../helpers/device_cases.sh"
 need_bowline
-need_root "network namespaces"
+need_rights network users xdp
 need_command ethtool ss
 prepare_unprivileged
 net_make

@@ -4,7 +4,7 @@
 source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/release.sh"
 need_bowline
-need_root "network namespaces"
+need_rights network
 
 build_release abc68a3
 for node in a b; do

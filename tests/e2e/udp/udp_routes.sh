@@ -4,7 +4,7 @@ source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/netns.sh"
 source "$(dirname "$0")/../helpers/nodes.sh"
 need_bowline
-need_root "network namespaces"
+need_rights network
 need_command sysctl
 net_make
 

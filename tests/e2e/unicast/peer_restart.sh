@@ -6,7 +6,7 @@ source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/netns.sh"
 source "$(dirname "$0")/../helpers/nodes.sh"
 need_bowline
-need_root "network namespaces and packet sockets"
+need_rights network
 net_make
 
 mkfifo "$work/pipe"

@@ -28,6 +28,7 @@
 #include "tests/engine/devices.hpp"
 #include "tests/engine/free_port.hpp"
 #include "tests/engine/reflector.hpp"
+#include "tests/rights.hpp"
 #include "tests/tools/scratch_folder.hpp"
 
 namespace bowline::tests::arrivals {
@@ -84,10 +85,9 @@ class ArrivalTime : public testing::TestWithParam<std::tuple<Config::Mode, Way>>
 protected:
     void SetUp() override {
         if (way() == Way::multicast) {
-            if (unshare(CLONE_NEWNET) != 0) {
-                GTEST_SKIP() << "needs root";
+            if (!enter_own_network()) {
+                GTEST_SKIP() << kNeedsOwnNetwork;
             }
-            ASSERT_EQ(std::system("ip link set lo up"), 0);
         }
         Config of_a = config_of("a", "host:" + folder_.path(), "10.0.0.1/24");
         Config of_b = config_of("b", of_a.device, "10.0.0.2/24");

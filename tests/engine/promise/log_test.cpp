@@ -10,6 +10,7 @@
 #include "bowline/bowline.hpp"
 #include "tests/engine/host_mappings.hpp"
 #include "tests/engine/promise/fixture.hpp"
+#include "tests/rights.hpp"
 
 namespace bowline::tests {
 namespace {
@@ -63,8 +64,8 @@ TEST_P(Promise, WhatAKilledWriterHasPublishedStaysReadable) {
 }
 
 TEST_P(Promise, AnotherUsersMessagesAreCopiedBeforeTheHandlerSeesThem) {
-    if (geteuid() != 0) {
-        GTEST_SKIP() << "only root can be another user";
+    if (!may_be_another_user()) {
+        GTEST_SKIP() << kNeedsOtherUsers;
     }
     std::filesystem::permissions(folder.path(), std::filesystem::perms::all);
     start_engine();
