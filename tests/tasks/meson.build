@@ -9,3 +9,10 @@ test('tasks-bench-page', python, args: files('bench_page_test.py'))
 test('tasks-generate-docs', python, args: files('generate_docs_test.py'), suite: 'tasks', timeout: 300)
 
 test('tidy', files('tidy_all.sh'), env: 'MALLOC_PERTURB_=0', suite: 'tidy', is_parallel: false, timeout: 1800)
+
+# Both commands of the README. The builds are reused, except where the situation matters to a build.
+test('situations', files('situations.sh'), suite: 'situations', timeout: 300)
+foreach situation, options : {'container': [], 'user': [], 'archive': ['--cold'], 'memory': ['--cold'], 'busy': []}
+  test('first-run-' + situation, files('first_run.sh'), args: options + [situation], env: 'MALLOC_PERTURB_=0',
+    suite: 'situations', is_parallel: false, timeout: 3600)
+endforeach

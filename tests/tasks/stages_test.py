@@ -7,8 +7,12 @@ import re
 import shutil
 import signal
 import subprocess
+import sys
 import tempfile
 import unittest
+
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+import rights  # noqa: E402
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 PROJECT = """
@@ -30,6 +34,7 @@ foreach name, suites : {
   'some-seeds': ['explore'], 'every-order': ['mutants', 'slow'], 'api': ['tsan-api'], 'old': ['old-releases'],
   'interpreter': ['pythons'], 'packages': ['packages'], 'faults': ['chaos'], 'timed': ['timing'],
   'tidy': ['tidy'], 'compose': ['manifests'], 'more-seeds': ['explore', 'slow'], 'new-seeds': ['new-seeds'],
+  'newcomer': ['situations'],
   'languages': ['bindings'], 'outside': ['new-projects'], 'exchange': ['nassau'],
 }
   test(name, note, args: name, suite: suites, depends: program, is_parallel: name not in ['device', 'guest'])
@@ -47,7 +52,7 @@ fi
 STAND_INS = {
     "deps.sh": "ensure_deps() { :; }; clang_version() { echo none; }; deps_system() { echo other; }",
     "demo.sh": '#!/bin/sh\n"$BOWLINE" && echo "ran $BOWLINE"',
-    "hugepages.sh": "hugepages_pool=/; hugepages_borrow() { :; }; hugepages_restore() { :; }",
+    "hugepages.sh": "hugepages_may_reserve() { :; }; hugepages_borrow() { echo $1 pages; }; hugepages_restore() { :; }",
     "other_debian.sh": "#!/bin/sh\necho needs a mirror; exit 1",
 }
 QUICK = ["device", "nodes", "plain", "threads"]
@@ -55,7 +60,7 @@ CI = ["bounds", "languages", "mutant", "plain", "some-seeds", "threads", "thread
 # The stage `searches` runs "plain" and "threads" again, with all of UBSan's checks.
 SLOW = sorted(CI + ["api", "device", "every-order", "faults", "feed", "guest", "interpreter", "lean", "nodes", "old",
                     "packages", "parser", "plain", "promises", "scripts", "seeds", "threads", "tidy", "timed",
-                    "compose", "more-seeds", "new-seeds", "outside", "exchange"])
+                    "newcomer", "compose", "more-seeds", "new-seeds", "outside", "exchange"])
 
 
 class Stages(unittest.TestCase):
@@ -158,6 +163,13 @@ class Stages(unittest.TestCase):
         _, output, _ = self.run_task("test", "dpdk", "unit", "cards", "small")
         self.assertEqual(self.notes.read_text().split()[-3:], ["lean", "device", "guest"], output)
 
+    def test_with_little_memory_tests_end_before_the_next_build_and_huge_pages_are_few(self):
+        machine = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (machine / "proc").mkdir()
+        (machine / "proc/meminfo").write_text(f"MemAvailable: {4 << 20} kB\n")
+        output = self.run_task("test", "e2e", "unit", BOWLINE_JOBS_ROOT=machine)[1]
+        self.assertRegex(output, r"(?s)^256 pages.* nodes +OK.*building unit")
+
     def test_the_page_on_testing_describes_every_stage(self):
         status, output, ran = self.run_task("test", "--all", "--list")
         self.assertEqual((status, ran), (0, []), output)
@@ -206,8 +218,7 @@ class Apart(unittest.TestCase):
                                            env={**os.environ, **variables}, text=True).split())
 
     def test_only_the_test_that_asks_for_it_lacks_the_drivers_of_cards(self):
-        if os.geteuid() != 0 or subprocess.run(["unshare", "--mount", "true"]).returncode != 0:
-            self.skipTest("needs a mount namespace")
+        rights.need(self, "mounts")
         both = {"librte_net_memif.so", "librte_net_ixgbe.so"}
         self.assertEqual(self.drivers(BOWLINE_TEST_DRIVERS="virtual") & both, {"librte_net_memif.so"})
         self.assertEqual(self.drivers() & both, both)

@@ -11,6 +11,9 @@ source tools/tasks/build.sh
 # the packages that ./run installs.
 [[ $(deps_system) != debian-1? ]] || PATH=/usr/bin:$PATH
 
+readonly test_mib=800 # the memory for each of the tests that run at once
+readonly jobs_max=16  # starts of DPDK take turns on a machine, so more tests would only wait for each other
+
 configure_asan() {
     configure_sanitized "$1" address,undefined -Ddpdk=disabled -Doptimize_cold=false
 }
@@ -38,7 +41,7 @@ without_totals() {
 }
 
 run() {
-    local folder=$1 reports=$2 names log=stage-$$-log options=() wrapper=${PWD@Q}/tools/tasks/own_report.sh
+    local folder=$1 reports=$2 names log=stage-$$-log options jobs extra=0 wrapper=${PWD@Q}/tools/tasks/own_report.sh
     names=$(tools/tasks/select_tests.py "$folder" "${@:3}")
     [[ -n $names ]] || return 0
     python3 -m compileall -qq python/bowline || true # or each of them would compile the package again
@@ -51,15 +54,14 @@ run() {
         wrapper="setarch -R $wrapper"
     fi
     # Whole processes spend much of their time waiting.
-    if [[ $folder != *san* && $3 != @(unit|mutants|explore|tasks) ]]; then
-        wrapper="${PWD@Q}/tests/apart.sh $wrapper"
-        options+=(--num-processes "$(($(nproc) + 1))")
-    fi
+    [[ $folder == *san* || $3 == @(unit|mutants|explore|tasks) ]] || extra=1
+    jobs=$(tools/tasks/jobs.sh "$test_mib" "$extra")
+    options=("--wrapper=${PWD@Q}/tests/apart.sh $wrapper" --num-processes "$((jobs < jobs_max ? jobs : jobs_max))")
     # The limits in meson.build are those of a quiet machine. Through a pipe, meson prints whole lines, which others
     # can share a terminal with.
     # shellcheck disable=SC2086 # a list of words
     GTEST_OUTPUT="json:$PWD/$reports/" PYTHONUNBUFFERED=1 meson test -C "$folder" --no-rebuild --print-errorlogs \
-        --timeout-multiplier 5 --logbase "$log" "--wrapper=$wrapper" "${options[@]}" $names | without_totals || true
+        --timeout-multiplier 5 --logbase "$log" "${options[@]}" $names | without_totals || true
     # Without a log meson itself has failed, and so does this step.
     cat "$folder/meson-logs/$log"*.json >>"$reports/meson.json"
     cat "$folder/meson-logs/$log"*.txt >>"$reports/output.txt"

@@ -1,15 +1,16 @@
 #!/usr/bin/env bash
 # `./run test`: builds and runs the stages of stages.txt, and adds them up in one summary.
 #
-# A stage's tests run while the next stage is built. The tests that need the machine to themselves run last, when
-# nothing is being built any more.
+# If there is enough memory, a stage's tests run while the next stage is built. The tests that need the machine to
+# themselves run last, when nothing is being built any more.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tools/tasks/background.sh
 source tools/tasks/build.sh
 source tools/tasks/hugepages.sh
 
-readonly hugepages_wanted=512 stage=tools/tasks/stage.sh
+readonly hugepages_wanted=512 stage=tools/tasks/stage.sh jobs=tools/tasks/jobs.sh
+readonly side_by_side_mib=3600 # a compiler, and a test of each of three stages
 declare -rA script_of=([arm64]=tools/tasks/arm64.sh [debian]=tools/tasks/other_debian.sh) # instead of stage.sh
 readonly results=build-results
 declare -rA tiers_of=([--quick]=quick [--ci]=ci [--slow]='ci all' [--all]='quick ci all')
@@ -71,16 +72,14 @@ leave_out() {
     report_options+=(--left-out "$1")
 }
 
-# Reserves huge pages for the tests that use them, if permitted.
+# Reserves huge pages for the tests that use them, if permitted. They take at most an eighth of the memory.
 borrow_hugepages() {
-    if ((EUID != 0)); then
-        leave_out "huge pages: needs root (DPDK ran on ordinary pages)"
-    elif [[ ! -d $hugepages_pool ]]; then
-        leave_out "huge pages: this kernel has none (DPDK ran on ordinary pages)"
-    else
-        hugepages_borrow "$hugepages_wanted" ||
-            leave_out "huge pages: the kernel gave too few (DPDK may have run on ordinary pages)"
+    local reason pages=$(($("$jobs" memory) / 8 / 2))
+    if reason=$(hugepages_may_reserve); then
+        hugepages_borrow "$((pages < hugepages_wanted ? pages : hugepages_wanted))" && return
+        reason="the kernel gave too few"
     fi
+    leave_out "huge pages: $reason (DPDK may have run on ordinary pages)"
 }
 
 # start_step JOB build|run STAGE CONDITIONS…: a step of stage.sh, as a job.
@@ -109,7 +108,7 @@ clean_up() {
     trap '' INT TERM
     end_jobs
     hugepages_restore
-    give_back build build-{test,asan,asan-full,tsan,small,arm64{,-root,-small},results} python/bowline/__pycache__
+    give_back build build-{test,asan,asan-full,tsan,small,arm64{,-root,-small},results,situations} python/bowline/__pycache__
 }
 
 read_arguments "$@"
@@ -124,6 +123,8 @@ for name in "${stages[@]}"; do
         break
     fi
 done
+side_by_side=false
+(($("$jobs" "$side_by_side_mib" 1) <= $("$jobs" cores))) || side_by_side=true
 for name in "${stages[@]}"; do
     if [[ -n ${script_of[$name]:-} ]] && ! reason=$("${script_of[$name]}" can); then
         leave_out "$name: $reason"
@@ -132,6 +133,7 @@ for name in "${stages[@]}"; do
     rm -rf "${results:?}/$name"
     mkdir -p "$results/$name"
     report_options+=("$name=$results/$name")
+    "$side_by_side" || await_tests
     build_stage "$name" || continue
     built+=("$name")
     # The stages of build-test run side by side: whole processes wait much of the time, and a search uses one core.
