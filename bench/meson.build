@@ -8,6 +8,9 @@ if dpdk.found()
   subdir('ingest')
   bench_helpers += limit
 endif
+# What `./run demo` builds.
+demo_programs = [bowline_demo] + (dpdk.found() ? [limit] : [])
+alias_target('demo', demo_programs)
 subdir('journal')
 subdir('peers')
 bench_helpers += [journal_bench] + bench_peers

@@ -155,7 +155,12 @@ share_lib = static_library('bowline-share',
 # Linked whole, so that they come before the cold code: see hot_parts.
 hot_commands = [unicast_commands_lib, topic_commands_lib, share_lib, traffic_lib]
 for_the_demo = with_engine + {'override_options': cold, 'build_by_default': false}
-demo_workers_lib = static_library('bowline-demo-workers', 'demo/demo_workers.cpp', kwargs: for_the_demo)
+# The demo does not measure dedicated workers, and optimizing them takes long.
+demo_workers_lib = static_library('bowline-demo-workers',
+  '../engine/transport/pool_dedicated.cpp', dpdk.found() ? '../engine/transport/dpdk_dedicated.cpp' : [],
+  build_by_default: false,
+  override_options: unoptimized,
+  kwargs: engine_options)
 bowline_demo = executable('bowline-demo',
   link_whole: hot_parts + hot_commands + demo_workers_lib +
     static_library('bowline-demo-main', 'demo/demo_main.cpp', kwargs: for_the_demo),

@@ -32,6 +32,7 @@ e2e_folders = {
     'etcd': 600,
   },
   'examples': {
+    'demo_scenes': 120,
     'desk': 600,
     'desk_manifests': 600,
     'examples': 120,
@@ -200,7 +201,7 @@ e2e_devices += ['bond', 'bond_paths', 'virtio_user', 'xdp_neighbours', 'xdp_shar
 e2e_slow += ['embedded', 'moody_card', 'peer_restart', 'journal', 'journal_catch_up', 'journal_disk', 'journal_orders']
 e2e_slow += ['journal_file_systems', 'tuning_page']
 # These need neither DPDK, etcd nor metrics.
-e2e_small = ['commands_on_udp', 'topics', 'udp', 'udp_loopback']
+e2e_small = ['commands_on_udp', 'demo_scenes', 'topics', 'udp', 'udp_loopback']
 # CI runs these on the release build too.
 e2e_release = ['journal_page', 'topics', 'tuning_page', 'veth_cat_loss']
 # These depend on what the drivers do to a process, or on the machine as a user finds it.
@@ -248,8 +249,10 @@ foreach scenario, seconds : e2e_seconds
   endif
 endforeach
 if is_complete
-  test('demo', files('../../run'), args: 'demo', depends: bowline_demo, suite: 'release', is_parallel: false,
-    timeout: 900)
+  test('demo', python, args: files('examples/demo_test.py'), env: 'BOWLINE=' + bowline_demo.full_path(),
+    depends: demo_programs, suite: 'release', is_parallel: false, timeout: 900)
+  test('readme', files('manual/readme.sh'), env: e2e_environment, depends: [bowline, micro_bench] + bench_helpers,
+    suite: ['e2e', 'slow'], is_parallel: false, timeout: 400)
   test('run-example', files('examples/run_example.sh'), depends: [bowline_demo, demo_library], suite: 'release',
     is_parallel: false, timeout: 300)
 endif

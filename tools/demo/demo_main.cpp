@@ -1,5 +1,4 @@
-// `bowline` with only what `./run demo` uses, so that a first result does not wait for the rest to compile. It
-// lacks the other subcommands, and the workers of dedicated mode (demo_workers.cpp).
+// `bowline` with only what `./run demo` uses, so that a first result does not wait for the rest to compile.
 #include "tools/cli/program.hpp"
 
 int main(int argc, char** argv) {

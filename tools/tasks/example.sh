@@ -13,9 +13,6 @@ if [[ ! -f $file ]]; then
     exit 2
 fi
 
-ensure_deps build
-[[ -e build/tools/bowline-demo || -e build-demo/tools/bowline-demo ]] ||
-    printf 'This first builds what ./run demo needs, which takes a few minutes.\n'
 build_demo tools/bowline-demo tools/libbowline-demo.so
 
 folder=$PWD/$demo_folder/tools
