@@ -130,9 +130,10 @@ if dpdk.found()
   endif
 endif
 threads = dependency('threads')
-# Before 2.34, glibc has some functions in libraries of their own.
+# Before 2.34, glibc has some functions in libraries of their own, and its headers may lack some socket options.
 if not cpp.has_function('dlsym')
   add_project_dependencies(threads, cpp.find_library('dl'), cpp.find_library('rt'), language: ['c', 'cpp'])
+  add_project_arguments('-DIPV6_MULTICAST_ALL=29', '-DUDP_SEGMENT=103', '-DUDP_GRO=104', language: 'cpp')
 endif
 fmt = dependency('fmt')
 spdlog = dependency('spdlog')

@@ -146,7 +146,7 @@ void require_threads(unsigned count) {
         pthread_join(threads[i], &result);
         // The library will not try twice, so wait until the thread no longer counts against the limits.
         const auto id = static_cast<pid_t>(reinterpret_cast<std::intptr_t>(result));
-        for (int attempt = 1; tgkill(getpid(), id, 0) == 0 && attempt < kThreadAttempts; ++attempt) {
+        for (int attempt = 1; syscall(SYS_tgkill, getpid(), id, 0) == 0 && attempt < kThreadAttempts; ++attempt) {
             std::this_thread::sleep_for(kBetweenThreadAttempts);
         }
     }

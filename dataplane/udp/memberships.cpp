@@ -77,7 +77,7 @@ std::optional<std::string> Memberships::set(const std::set<Membership>& wanted) 
     drop_idle_holders();
     if (const int takes_all = holders_.empty() ? 0 : 1; had_holders != (takes_all != 0)) {
         const bool is_v6 = socket_.address.is_v6();
-        setsockopt(socket_.fd.get(), is_v6 ? SOL_IPV6 : SOL_IP, is_v6 ? kIpv6MulticastAll : IP_MULTICAST_ALL,
+        setsockopt(socket_.fd.get(), is_v6 ? SOL_IPV6 : SOL_IP, is_v6 ? IPV6_MULTICAST_ALL : IP_MULTICAST_ALL,
                    &takes_all, sizeof takes_all);
     }
     return std::exchange(told_error_, first_error) != first_error ? line : std::nullopt;

@@ -63,7 +63,7 @@ bool set_ip_options(const Socket& socket) {
     set_option(fd, SOL_IP, IP_FREEBIND, 1);  // holds for both families
     if (socket.address.is_v6()) {
         set_option(fd, SOL_IPV6, IPV6_MTU_DISCOVER, IPV6_PMTUDISC_DO);
-        set_option(fd, SOL_IPV6, kIpv6MulticastAll, 0);
+        set_option(fd, SOL_IPV6, IPV6_MULTICAST_ALL, 0);
         // Peers know this node by its stable address, and would ignore packets from a temporary one (RFC 8981).
         set_option(fd, SOL_IPV6, IPV6_ADDR_PREFERENCES, kPreferStableSource);
         return set_option(fd, SOL_IPV6, IPV6_V6ONLY, 1) &&

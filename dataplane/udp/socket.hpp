@@ -12,9 +12,6 @@
 
 namespace bowline::dataplane::udp {
 
-/// IPV6_MULTICAST_ALL, which the headers of glibc 2.28 lack.
-inline constexpr int kIpv6MulticastAll = 29;
-
 /// What makes a socket faster, if the kernel has it.
 struct Offloads {
     bool batches = true;  ///< sendmmsg and recvmmsg

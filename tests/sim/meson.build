@@ -37,12 +37,12 @@ searches += ':Members.AHundred*:LossCost.AnEndlessStream*'
 variants = ':*.ADamaged*:*LinearTime:Multicast.Sixteen*:Milliseconds/OneWayCut.*/2:Explore.AHundredMoreSeeds*'
 # In two parts, which run side by side. The longest tests start first.
 whole_runs = 'Explore.*:ScenarioFiles.*'
-left_out = searches + (omits_variants ? variants : '')
+omitted_cases = searches + (omits_variants ? variants : '')
 if meson.is_cross_build()  # under emulation, each scenario runs once, and with-x86-traces has the seeds
   whole_runs = 'ScenarioFiles.*'
-  left_out += ':Explore.*:ScenarioFiles.Shortcuts*'
+  omitted_cases += ':Explore.*:ScenarioFiles.Shortcuts*'
 endif
-foreach name, filter : {'sim': '-' + whole_runs + ':' + left_out, 'sim-scenarios': whole_runs + '-' + left_out}
+foreach name, filter : {'sim': '-' + whole_runs + ':' + omitted_cases, 'sim-scenarios': whole_runs + '-' + omitted_cases}
   test(name, sim_tests, args: '--gtest_filter=' + filter, suite: slow_if_sanitized, timeout: 600, priority: 2)
 endforeach
 test('sim-searches', sim_tests, args: '--gtest_filter=' + searches, suite: 'slow', timeout: 2400, priority: 3)
