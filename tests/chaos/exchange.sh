@@ -5,7 +5,7 @@ chaos=$(dirname "$0")
 # shellcheck source=tests/e2e/helpers/lib.sh
 source "$chaos/../e2e/helpers/lib.sh"
 need_bowline
-need_rights network
+need_rights mounts network
 need_command ip nft etcd losetup nsenter mkfs.ext4
 losetup --find >/dev/null || leave_out "needs a loop device"
 enter_own_mounts "$@"

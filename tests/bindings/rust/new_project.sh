@@ -3,7 +3,7 @@
 # from a package. The crate is that of the last commit.
 source "$(dirname "$0")/../../e2e/helpers/lib.sh"
 need_bowline
-need_rights network
+may network || leave_out "$lacking_right" # downloads need the machine's network first
 need_command cargo git meson pkg-config unshare setpriv python3
 
 step "meson install"

@@ -5,7 +5,7 @@
 source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/docker_network.sh"
 need_bowline
-need_rights network
+may network || leave_out "$lacking_right" # downloads need the machine's network first
 prefix=${XDG_CACHE_HOME:-$HOME/.cache}/bowline/container-tools
 if [[ ! -x $prefix/bin/docker-compose || ! -x $prefix/bin/kubectl ]]; then
     command -v micromamba >/dev/null || leave_out "needs micromamba on PATH"

@@ -164,7 +164,7 @@ wakes as_server
 kill_hard b
 
 step "and on af_packet, also after the interface has been down"
-need_rights network
+may_or_leave_out "the steps on af_packet" network || exit 0
 net_make
 inside=(ip netns exec "$net-b")
 program b name b device af_packet:eth0 control_socket none

@@ -14,6 +14,7 @@ PATH=$PATH:/usr/sbin:/sbin
 # Exit status that meson treats as "skipped".
 readonly exit_left_out=77
 
+script_arguments=("$@")
 cores=$(nproc)
 # Scripts start Python hundreds of times, and a version manager's shim takes five times as long as Python itself.
 # They pass -S where the standard library is enough, which halves the rest.
@@ -118,8 +119,17 @@ may() {
     return 1
 }
 
+# need_rights RIGHT…: for the beginning of a script. If a user namespace gives all that it lacks, it starts again in one.
+# ${instead:-} may name a test that needs less.
 need_rights() {
-    may "$@" || leave_out "$lacking_right"
+    local inside=(unshare --map-root-user --mount --net sh -c
+        'mount -t tmpfs -o mode=755 tmpfs /run && ip link set lo up && exec "$@"' sh)
+    may "$@" && return
+    if [[ $* == network ]] && "${inside[@]}" python3 -BS "$source_root/tests/rights.py" network &>/dev/null; then
+        rm -r "$work"
+        exec "${inside[@]}" "$0" "${script_arguments[@]}"
+    fi
+    leave_out "$lacking_right${instead:+; $instead}"
 }
 
 # may_or_leave_out WHAT RIGHT…: whether that part of the script can run.

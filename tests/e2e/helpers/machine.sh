@@ -4,7 +4,7 @@
 
 # machine_start: boots the container, with $work at /mnt.
 machine_start() {
-    need_rights network
+    need_rights mounts network
     need_command unshare nsenter systemctl
     [[ -x /lib/systemd/systemd ]] || leave_out "needs systemd (./run deps installs it)"
     unshare --mount --net --pid --fork --cgroup true || leave_out "needs namespaces, which this kernel or container refuses"

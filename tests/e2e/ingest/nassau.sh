@@ -3,7 +3,7 @@
 source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/pub_sub.sh"
 need_bowline
-need_rights network
+may network || leave_out "$lacking_right" # Maven needs the machine's network first
 need_command mvn java javac
 if [[ -z ${in_own_network:-} ]]; then
     mvn -B -q -f "$(dirname "$0")/pom.xml" dependency:build-classpath "-Dmdep.outputFile=$work/class-path" \

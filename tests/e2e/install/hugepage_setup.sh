@@ -76,8 +76,12 @@ step "--apply --numa reserves on the card's node, now and by a unit that systemd
 expect 0 'reserved 64 pages of 2 MiB on NUMA node 1' "$hugepage_setup" --apply --numa --pages 64 --root "$machine"
 [[ $(<"$machine/$node1") == 64 && $(<"$machine/${node1/node1/node0}") == 0 ]] || fail "the pages are on the wrong node"
 [[ -L $machine/etc/systemd/system/sysinit.target.wants/${unit##*/} ]] || fail "the unit does not start at boot"
-systemd-analyze verify "$machine/$unit" 2>"$work/verify.err" || fail "systemd does not take the unit"
-is_empty "$work/verify.err" || fail "systemd warns of the unit"
+if [[ -d /run/systemd || -w /run ]]; then
+    systemd-analyze verify "$machine/$unit" 2>"$work/verify.err" || fail "systemd does not take the unit"
+    is_empty "$work/verify.err" || fail "systemd warns of the unit"
+else
+    leave_out_part "systemd's check of the unit" "needs /run/systemd, or the right to create it"
+fi
 # The unit's commands must reproduce this reservation.
 printf '0\n' >"$machine/$node1"
 sed -n 's/^ExecStart=//p' "$machine/$unit" | sed "s|>/sys|>$machine/sys|" | sh -e
@@ -105,7 +109,10 @@ else
     expect 1 'needs root. Run: sudo ' "${as_nobody[@]}" "$hugepage_setup" --apply --pages 8
 fi
 
-reason=$(hugepages_may_reserve) || leave_out "$reason"
+if ! reason=$(hugepages_may_reserve); then
+    leave_out_part "--apply on this machine" "$reason"
+    exit 0
+fi
 
 # Other programs may take and return pages at any time, so the pool only grows, and what is free is the kernel's word.
 check_agrees() {

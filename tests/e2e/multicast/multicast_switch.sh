@@ -5,6 +5,7 @@ source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/feed.sh"
 source "$(dirname "$0")/../helpers/switch.sh"
 need_bowline
+need_rights network xdp
 
 switch_make n{1..6}
 kernel_has n3 n3

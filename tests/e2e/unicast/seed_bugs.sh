@@ -7,7 +7,7 @@ source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/netns.sh"
 source "$(dirname "$0")/../helpers/nodes.sh"
 need_bowline
-need_rights network
+instead='demo_scenes tests the same three bugs on udp' need_rights network
 need_command nft python3
 net_make
 
