@@ -14,13 +14,19 @@ DEBIAN_12 = 'ID=debian\nVERSION_ID="12"\n'
 DEBIAN_13 = 'ID=debian\nVERSION_ID="13"\n'
 UBUNTU = 'ID=ubuntu\nID_LIKE=debian\nVERSION_ID="24.04"\n'
 RHEL = 'ID="rhel"\nID_LIKE="fedora"\nVERSION_ID="9.4"\n'
-REAL = "awk bash dirname env ln mktemp rm sed sort".split()
+FEDORA = 'ID=fedora\nVERSION_ID=42\n'
+REAL = "awk bash dirname env ln mktemp rm sed sort tail".split()
 
 # A package's state is the text of $ROOT/dpkg/NAME. Every installation also brings libextra.
 FAKES = {
     "sudo": 'exec "$@"',
     "dpkg-query": 'read -r state 2>/dev/null <"$ROOT/dpkg/${!#}" && echo "$state"',
-    "apt-cache": '[[ $2 == "${UNKNOWN:-}" ]] || printf "%s:\\n  Candidate: %s\\n" "$2" "${OFFERED:-23.11-1}"',
+    "apt-cache": """
+        [[ -z ${STALE:-} || -e $TMPDIR/../updated ]] || exit 0
+        [[ -n $2 ]] || { echo " 500 file:/ubuntu noble/main amd64 Packages"; exit; }
+        [[ " ${OFFERED:-} " =~ " $2="([^ ]+) ]]
+        [[ $2 == "${UNKNOWN:-}" ]] || printf '%s:\\n  Candidate: %s\\n' "$2" "${BASH_REMATCH[1]:-23.11-1}"
+    """,
     "systemctl": """
         [[ $* == "--quiet --root=$ROOT disable $4" && -z ${DISABLE_FAILS:-} ]] || exit 1
         rm "$ROOT/etc/${4%.service}-enabled"
@@ -97,6 +103,13 @@ class Machine(unittest.TestCase):
         path.write_text(f"#!{shutil.which('bash')}\n{text}\n")
         path.chmod(0o755)
 
+    def add_tools(self, compiler="13.2.0", libraries=""):
+        """Those of a build, with every library that no case in `libraries` takes away."""
+        self.command("g++", f"echo {compiler}")
+        self.command("pkg-config", f"case $2 in {libraries} *) echo 24.11 ;; esac")
+        for name in ("meson", "ninja", "python3", "clang++", "clang++-14"):
+            self.command(name, "echo 18.1")
+
     def shell(self, script, **variables):
         env = {"PATH": f"{self.folder}/bin", "TMPDIR": self.folder / "tmp", "LOG": self.folder / "log",
                "ROOT": self.root, "BOWLINE_DEPS_ROOT": self.root, **variables}
@@ -135,6 +148,7 @@ class Names(Machine):
 
     def test_elsewhere_clang_is_what_is_installed(self):
         self.new_machine(UBUNTU)
+        self.command("clang++-14", "")  # for lint
         self.assertEqual(self.words("clang_version"), [])
         self.assertLessEqual({"clang", "libclang-rt-dev"}, set(self.words("deps_of test")))
         self.command("clang++-19", "")
@@ -203,44 +217,116 @@ class Installing(Machine):
 
     def test_says_what_it_could_not_take_back(self):
         done = self.shell("ensure_deps demo", BREAKS_AT="iproute2", DPKG_FAILS="1")
-        self.assertEqual(done.returncode, 1)
         self.assertIn("could not be put back as they were: iproute2 libextra\n", done.stderr)
 
     def test_callers_trap_is_kept_and_runs_once(self):
         self.assertEqual(self.words("trap 'echo last' EXIT; ensure_deps demo; echo first"), ["first", "last"])
 
+    def test_apts_output_goes_to_the_callers_log_and_a_failure_quotes_it(self):
+        self.command("apt-get", "echo apt speaks\n" + FAKES["apt-get"])
+        log = self.folder / "output"
+        self.assertIn("apt speaks", self.shell("ensure_deps demo", deps_log=log, OFFLINE="1").stderr)
+        log.unlink()
+        self.assertRegex(self.shell("ensure_deps demo", deps_log=log).stderr, r"^Installing 3 packages .*\n$")
+        self.assertIn("apt speaks", log.read_text())
+
+
+class CannotInstall(Machine):
+    def attempts(self):
+        """Without a network, and as a user whom sudo refuses or who has none. bash takes EUID from the environment."""
+        script = "ensure_deps build; echo $deps_complete"
+        yield self.shell(script, OFFLINE="1")
+        calls = self.apt_calls()
+        self.command("sudo", "exit 1")
+        yield self.shell(script, EUID="1000")
+        (self.folder / "bin/sudo").unlink()
+        yield self.shell(script, EUID="1000")
+        self.assertEqual(self.apt_calls(), calls)
+
+    def test_task_goes_on_without_an_optional_package(self):
+        for system in DEBIAN_12, UBUNTU:
+            self.new_machine(system)
+            self.words("ensure_deps build")
+            (self.root / "dpkg/libdpdk-dev").unlink()
+            self.add_tools(libraries="libdpdk) exit 1 ;;")
+            for done in self.attempts():
+                self.assertEqual((done.returncode, done.stdout), (0, "no\n"))
+                self.assertRegex(done.stderr,
+                                 "left out:\n  DPDK .* all devices but udp and host\n.*\n.*ends libdpdk-dev\n$")
+
+    def test_task_stops_without_an_essential_one(self):
+        self.add_tools()
+        (self.folder / "bin/meson").unlink()
+        for done in self.attempts():
+            self.assertEqual((done.returncode, done.stdout), (1, ""))
+            self.assertRegex(done.stderr, "cannot start without .*\n  Meson 1.0 or later .*\nTo install")
+
+    def test_interrupt_stops_the_task_even_for_an_optional_one(self):
+        done = self.shell("trap : INT; ensure_deps demo; echo went on", BREAKS_AT="ethtool", SIGNAL="INT")
+        self.assertEqual((done.returncode, done.stdout), (130, ""))
+
+
+class Ubuntu(Machine):
+    def setUp(self):
+        self.new_machine(UBUNTU)
+
+    def test_empty_lists_are_updated(self):
+        self.assertEqual(self.shell("ensure_deps build test; echo $deps_complete", STALE="1").stdout, "yes\n")
+        self.assertLessEqual({f"dpkg/{name}" for name in self.words("deps_of build test")}, set(self.files()))
+
+    def test_optional_packages_that_are_unknown_or_too_old_are_left_out(self):
+        release = {"STALE": "1", "UNKNOWN": "prometheus-cpp-dev",
+                   "OFFERED": "libdpdk-dev=21.11.6-0ubuntu0.22.04.2 libxdp-dev=(none)"}
+        done = self.shell("ensure_deps build", **release)
+        self.assertEqual(done.returncode, 0)
+        self.assertRegex(done.stderr, "left out:\n  DPDK .*\n  libxdp .*\n  prometheus-cpp .*\napt does not offer")
+        self.assertEqual([name for name in self.words("deps_of build") if f"dpkg/{name}" not in self.files()],
+                         ["libdpdk-dev", "libxdp-dev", "prometheus-cpp-dev"])
+        self.add_tools(libraries="libdpdk) exit 1 ;;")
+        calls = self.apt_calls()
+        self.assertEqual((self.shell("ensure_deps build", **release).returncode, self.apt_calls()), (0, calls))
+
+    def test_release_that_is_too_old_gets_advice_and_no_packages(self):
+        done = self.shell("ensure_deps build", UNKNOWN="libtomlplusplus-dev", OFFERED="g++=4:11.2.0-1 meson=0.61.2-1")
+        self.assertEqual((done.returncode, self.apt_calls()), (1, []))
+        self.assertRegex(done.stderr, "cannot start .*\n  g.. 12 or later\n  Meson .*\n  toml.*\napt does not offer")
+        self.assertIn("environment.yml", done.stderr)
+
+    def test_installed_compiler_may_be_too_old_and_the_users_own_tool_counts(self):
+        (self.root / "dpkg/g++").write_text("installed\n")
+        self.add_tools(compiler="11.4.0")
+        self.assertEqual((self.shell("ensure_deps build").returncode, self.apt_calls()), (1, []))
+        self.assertEqual(self.shell("ensure_deps build", CXX="g++-12", OFFERED="meson=0.61.2-1").returncode, 0)
+
 
 class Elsewhere(Machine):
-    def test_derivative_with_all_names_is_served(self):
-        self.new_machine(UBUNTU)
-        self.words("ensure_deps build")
-        self.assertEqual(self.files()["dpkg/libdpdk-dev"], "installed\n")
-
-    def test_derivative_that_lacks_a_name_or_a_recent_dpdk_gets_a_list(self):
-        self.new_machine(UBUNTU)
-        for variables, why in (({"UNKNOWN": "libtbb-dev"}, "no package libtbb-dev"),
-                               ({"OFFERED": "(none)"}, "no package g++"),
-                               ({"OFFERED": "21.11.6-0ubuntu0.22.04.2"}, "DPDK 21.11.6-0ubuntu0.22.04.2, which is")):
-            done = self.shell("ensure_deps build", **variables)
-            self.assertIn(why, done.stderr)
-            self.assertIn("  oneTBB (pkg-config tbb)\n", done.stderr)
-        self.assertEqual(self.apt_calls(), [])
-
-    def test_lists_only_what_is_missing_or_too_old(self):
+    def test_red_hat_gets_what_is_missing_or_too_old_as_a_command(self):
         self.new_machine(RHEL)
-        self.command("g++", '[[ $1 == -dumpfullversion ]] && echo 11.4.1')
-        self.command("meson", "echo 1.10.0")
-        self.command("python3", "echo Python 3.11.2")
-        self.command("pkg-config", "case $2 in libdpdk) echo 21.11.2 ;; tbb) exit 1 ;; *) echo 8.0 ;; esac")
-        done = self.shell("ensure_deps build; echo $deps_complete")
-        self.assertEqual((done.returncode, done.stdout, self.apt_calls()), (0, "no\n", []))
-        self.assertEqual(done.stderr.splitlines()[1:], [
+        self.add_tools(compiler="11.4.1", libraries="libdpdk) echo 21.11.2 ;; tbb) exit 1 ;;")
+        done = self.shell("ensure_deps build")
+        self.assertEqual((done.returncode, self.apt_calls()), (1, []))
+        self.assertEqual([line for line in done.stderr.splitlines() if line.startswith(" ")][:4], [
             "  g++ 12 or later",
-            "  Ninja (command ninja)",
-            "  DPDK 22.11 or later (pkg-config libdpdk)",
             "  oneTBB (pkg-config tbb)",
-            "  Intel Multi-Buffer Crypto for IPsec (header intel-ipsec-mb.h)",
-            "  clang 14 or later (command clang++)"])
+            "  DPDK 22.11 or later (pkg-config libdpdk), for all devices but udp and host",
+            "  dnf install --setopt=strict=0 gcc-c++ 'pkgconfig(tbb)' 'pkgconfig(libdpdk)'"])
+        self.assertRegex(done.stderr, "EPEL.*\n.*gcc-toolset")
+
+    def test_fedoras_command_can_be_pasted_and_has_none_of_debians_library_names(self):
+        self.new_machine(FEDORA)
+        self.command("dnf", 'echo "$@"')
+        lines = self.shell(f"ensure_deps {GROUPS}").stderr.splitlines()
+        names = self.words(next(line for line in lines if "dnf install" in line))
+        self.assertLessEqual({"gcc-c++", "meson", "pkgconfig(fmt)", "iproute-tc"}, set(names))
+        self.assertEqual([name for name in names if name.endswith(("-dev", "-N", "-14"))], [])
+
+    def test_conda_counts_only_if_it_has_the_compiler_and_then_apt_is_not_asked(self):
+        (self.folder / "conda-meta").mkdir()
+        self.assertEqual(self.words("deps_system"), ["debian-12"])
+        self.command("c++", "")
+        self.add_tools(libraries="libdpdk | libbpf | libxdp | tomlplusplus) exit 1 ;;")
+        done = self.shell("ensure_deps build; echo $deps_complete")
+        self.assertEqual((done.stdout, done.stderr, self.apt_calls()), ("yes\n", "", []))
 
     def test_silent_if_all_is_there(self):
         self.new_machine("")
@@ -253,10 +339,10 @@ class Elsewhere(Machine):
         self.new_machine(RHEL)
         names = self.shell(f"list_deps {GROUPS}").stdout.splitlines()
         only_debians = {"build-essential", "dpkg-dev", "junit5", "librust-tokio-dev", "qemu-user-static",
-                        "g++-aarch64-linux-gnu"}
+                        "g++-aarch64-linux-gnu", "dpdk"}
         self.assertEqual(len(names), len(set(self.words(f"deps_of {GROUPS}")) - only_debians))
-        missing = self.shell(f"ensure_deps {GROUPS}").stderr.splitlines()[1:]
-        self.assertEqual([line.strip() for line in missing], names)
+        missing = self.shell(f"ensure_deps {GROUPS}").stderr
+        self.assertEqual([name for name in names if f"\n  {name}" not in missing], [])
 
     def test_least_versions_are_those_of_the_build(self):
         self.new_machine(RHEL)

@@ -11,42 +11,41 @@ apt_state() {
     printf '%s\n' "${state:-not-installed}"
 }
 
-# Reads packages and prints those that are not installed.
-apt_missing() {
-    local package
-    while read -r package; do
-        [[ $(apt_state "$package") == installed ]] || printf '%s\n' "$package"
-    done
+# apt_offers PACKAGE LEAST-VERSION
+apt_offers() {
+    local version
+    version=$(LC_ALL=C apt-cache policy "$1" 2>/dev/null | sed -n '/^ *Candidate: /{s///p;q}') || true
+    [[ -n $version && $version != '(none)' ]] && upstream_at_least "${version#*:}" "$2"
 }
 
-# apt_offers PACKAGE…: whether a relative of Debian has all these names, and a DPDK that is recent enough.
-apt_offers() {
-    local package version
-    for package in "$@"; do
-        version=$(LC_ALL=C apt-cache policy "$package" 2>/dev/null | sed -n '/^ *Candidate: /{s///p;q}') || true
-        if [[ -z $version || $version == '(none)' ]]; then
-            printf 'apt knows no package %s. If its lists are old or empty, run "apt-get update" and try again.\n' "$package" >&2
-            return 1
-        elif [[ $package == libdpdk-dev ]] && ! upstream_at_least "${version#*:}" 22.11; then
-            printf 'apt offers DPDK %s, which is too old.\n' "$version" >&2
-            return 1
-        fi
-    done
+# The image of a container has no package lists.
+apt_has_lists() {
+    [[ $(LC_ALL=C apt-cache policy 2>/dev/null) == */main\ *\ Packages* ]]
+}
+
+# apt_logged COMMAND…: its output goes to the file $deps_log, if the caller has named one.
+apt_logged() {
+    [[ -n ${deps_log:-} ]] || { "$@" >&2; return; }
+    "$@" >>"$deps_log" 2>&1
+}
+
+apt_as_root() {
+    local sudo=(sudo)
+    ((EUID != 0)) || sudo=()
+    apt_logged "${sudo[@]}" env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 "$@" </dev/null
+}
+
+# Asks for the password, if sudo needs one.
+apt_may_install() {
+    local -x SUDO_PROMPT='Packages are missing. To install them, sudo needs the password of %p: '
+    ((EUID == 0)) || { command -v sudo && sudo env; } >/dev/null </dev/null
 }
 
 # apt_install PACKAGE…: a subshell, so that its traps are not the caller's.
 apt_install() (
     exec </dev/null >&2
-    as_root=()
-    if ((EUID != 0)); then
-        if ! command -v sudo >/dev/null; then
-            printf 'Packages are missing, and without root or sudo they cannot be installed. Ask an administrator for:\n'
-            printf '  apt-get install --no-install-recommends %s\n' "$*"
-            exit 1
-        fi
-        as_root=(sudo)
-    fi
-    printf 'Installing Debian packages%s: %s\n' "${as_root[0]:+ (with sudo)}" "$*"
+    [[ -z ${deps_log:-} ]] || printf 'Installing %d packages with apt, whose output is in %s.\n' "$#" "$deps_log"
+    apt_logged printf 'Installing with apt: %s\n' "$*"
     install=(install --yes --quiet --no-install-recommends --no-remove -o DPkg::Lock::Timeout=120)
     declare -A state_before=()
     stand_ins=''
@@ -82,13 +81,11 @@ apt_install() (
 )
 
 # The functions below use apt_install's variables.
-apt_as_root() {
-    "${as_root[@]}" env DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 "$@"
-}
 
 # apt_finish STATUS
 apt_finish() {
     trap '' HUP INT TERM
+    [[ $1 != 1 || -z ${deps_log:-} ]] || tail -n 5 "$deps_log"
     (($1 == 0)) || apt_take_back
     [[ -z $stand_ins ]] || rm -rf "$stand_ins"
     exit "$1"

@@ -24,7 +24,6 @@ declare -gA upstream=(
     [prometheus-cpp-dev]="pkg-config prometheus-cpp-pull - prometheus-cpp"
     [zlib1g-dev]="pkg-config zlib - zlib"
     [libzstd-dev]="pkg-config libzstd 1.4 Zstandard"
-    [libmnl-dev]="pkg-config libmnl - libmnl"
     [libbpf-dev]="pkg-config libbpf 1.0 libbpf"
     [libxdp-dev]="pkg-config libxdp - libxdp"
 
@@ -47,6 +46,7 @@ declare -gA upstream=(
     [iputils-ping]="command ping - iputils"
     [tshark]="command tshark - Wireshark"
     [dpdk-dev]="command dpdk-telemetry.py - DPDK's tools"
+    [dpdk]=debian
     [curl]="command curl - curl"
     [man-db]="command man - man-db"
     [systemd]="command systemctl,systemd-analyze - systemd"
@@ -121,7 +121,13 @@ upstream_found() {
             done
             [[ $least == - ]] || upstream_at_least "$("$what" --version)" "$least"
             ;;
-        pkg-config) name=$(pkg-config --modversion "$what") && upstream_at_least "$name" "$least" ;;
+        pkg-config)
+            if name=$("${PKG_CONFIG:-pkg-config}" --modversion "$what"); then
+                upstream_at_least "$name" "$least"
+            else
+                [[ $what == tomlplusplus ]] && upstream_found header toml++/toml.h - '' # which is enough
+            fi
+            ;;
         header) ${CXX:-g++} -E -x c++ - <<<$'#if !__has_include(<'"$what"$'>)\n#error\n#endif' ;;
         llvm-header) name=$(llvm-config-14 --includedir) && [[ -f $name/$what ]] ;;
         runtime) name=$("clang++$suffix" -print-runtime-dir) && compgen -G "$name/libclang_rt.$what*" ;;
@@ -140,7 +146,7 @@ upstream_missing() {
     local entry kind what least version
     version=$(clang_version)
     while read -r entry; do
-        [[ ${upstream[$entry]} != debian ]] || continue
+        [[ -n $entry && ${upstream[$entry]} != debian ]] || continue
         read -r kind what least _ <<<"${upstream[$entry]}"
         upstream_found "$kind" "${what//-N/${version:+-$version}}" "$least" "${version:+-$version}" </dev/null ||
             printf '%s\n' "$entry"
