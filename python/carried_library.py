@@ -52,8 +52,9 @@ class Source:
         folder = TREE / "build-wheel"
         # The folder of an earlier build may have other options, and tools that pip has removed since.
         again = ["--reconfigure"] if (folder / "build.ninja").exists() else []
+        jobs = output_of("bash", TREE / "tools/tasks/jobs.sh", "gcc", "1").strip()
         steps = [["meson", "setup", *again, str(folder), str(TREE), *SMALL],
-                 ["meson", "compile", "-C", str(folder), "engine/bowline:shared_library"]]
+                 ["meson", "compile", "-j", jobs, "-C", str(folder), "engine/bowline:shared_library"]]
         if any(subprocess.run(step, check=False).returncode != 0 for step in steps):
             raise SystemExit(f"bowline: the library was not built; see above. {ADVICE}")
         return folder / "engine" / "libbowline.so.1"

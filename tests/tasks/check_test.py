@@ -98,7 +98,7 @@ def setUpModule():
     for name, text in PROJECT.items():
         (root / name).parent.mkdir(parents=True, exist_ok=True)
         (root / name).write_text(text)
-    for name in ("check.py", "choose_tests.py", "gtest_filter.py", "meson_tree.py", "source_graph.py"):
+    for name in ("check.py", "choose_tests.py", "gtest_filter.py", "jobs.sh", "meson_tree.py", "source_graph.py"):
         shutil.copy(TASKS / name, root / "tools/tasks")
     os.chdir(root)
     os.environ["CCACHE_DISABLE"] = "1"  # its folder is never seen again

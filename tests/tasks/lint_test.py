@@ -29,7 +29,7 @@ class Lint(unittest.TestCase):
         for name, text in PROJECT.items():
             (self.root / name).parent.mkdir(parents=True, exist_ok=True)
             (self.root / name).write_text(text)
-        for name in ("background.sh", "lint.sh"):
+        for name in ("background.sh", "jobs.sh", "lint.sh"):
             shutil.copy(TASKS / name, self.root / "tools/tasks")
         self.bin = self.root / "build/bin"
         self.bin.mkdir(parents=True)
@@ -57,6 +57,13 @@ class Lint(unittest.TestCase):
         self.command("flake8", "exit 1")
         self.assertEqual(self.lint(1, "python", "shell")[-2:], ["FAILED: python", "1 passed, 1 failed"])
 
+    def test_checks_run_in_turn_with_little_memory(self):
+        (self.root / "proc").mkdir()
+        (self.root / "proc/meminfo").write_text("MemAvailable: 3000000 kB\n")
+        self.command("mypy", ": >python-has-ended")
+        self.command("shellcheck", "[[ -e python-has-ended ]]")
+        self.lint(0, "python", "shell", BOWLINE_JOBS_ROOT=self.root)
+
     def test_exemption_ends_with_its_file(self):
         (self.root / "old.py").unlink()
         self.assertIn("old.py", self.lint(1, "python"))
@@ -64,7 +71,7 @@ class Lint(unittest.TestCase):
     def test_scripts_of_any_shell_get_shellcheck(self):
         self.assertEqual(self.lint(0, "shell")[1].split(), [
             "shellcheck", "debian/package.prerm", "tools/tasks/background.sh", "tools/tasks/build.sh",
-            "tools/tasks/deps.sh", "tools/tasks/lint.sh"])
+            "tools/tasks/deps.sh", "tools/tasks/jobs.sh", "tools/tasks/lint.sh"])
 
     def test_without_clang_14_its_checks_are_left_out_unless_asked_for(self):
         self.command("python3", "")

@@ -5,23 +5,36 @@
 source tools/tasks/deps.sh
 
 compiler_launcher=$PWD/tools/tasks/compiler.sh
+job_counter=$PWD/tools/tasks/jobs.sh
 
 # configure FOLDER OPTIONS…: configures once; an existing directory keeps its options. Warnings are errors only in CI,
 # since a compiler that we have not tried may have new ones.
 configure() {
-    local folder=$1 werror=false compiler=${CXX:-c++}
+    local folder=$1 werror=false compiler=${CXX:-c++} lacking
     shift
     [[ ${CI:-} != true ]] || werror=true
     # A CXX of several words has a launcher or flags of its own.
     [[ $compiler == *' '* ]] || compiler="${compiler_launcher@Q} $compiler"
-    [[ -f $folder/build.ninja ]] || CXX=$compiler meson setup "$folder" "-Dwerror=$werror" "$@"
+    [[ -f $folder/build.ninja ]] || CXX=$compiler meson setup "$folder" "-Dwerror=$werror" "$@" || return
+    [[ -s $folder/missing.txt ]] || return 0
+    # By itself, meson would not notice a library that has been installed since.
+    lacking=$(deps_entries build check | upstream_missing)
+    [[ ! -f $folder/lacking.txt || $(<"$folder/lacking.txt") == "$lacking" ]] || meson setup --reconfigure "$folder" || return
+    printf '%s\n' "$lacking" >"$folder/lacking.txt"
+}
+
+# compile_jobs FOLDER: how many compilers may run at once.
+compile_jobs() {
+    local compiler=gcc
+    ! grep -qs '^ command = .*clang++' "$1/build.ninja" || compiler=clang
+    "$job_counter" "$compiler" 1
 }
 
 # compile FOLDER NINJA-ARGUMENTS…: ccache takes the paths below the present folder as relative ones, so a second checkout
 # shares the units that are single files. A batch names its files by absolute paths, and is not shared.
 # The compilers run faster when malloc uses transparent huge pages.
 compile() {
-    GLIBC_TUNABLES=glibc.malloc.hugetlb=1 CCACHE_BASEDIR=$(pwd -P) ninja -j "$(($(nproc) + 1))" -C "$@"
+    GLIBC_TUNABLES=glibc.malloc.hugetlb=1 CCACHE_BASEDIR=$(pwd -P) ninja -j "$(compile_jobs "$1")" -C "$@"
 }
 
 # With the tests, also if the folder was first set up without their libraries.
@@ -30,9 +43,10 @@ configure_release() {
     [[ -d build/tests ]] || meson setup --reconfigure build -Dtests=true
 }
 
-# Prints the name of clang's C++ compiler. Fails if it is not installed.
+# Prints the name of clang's C++ compiler. Fails if it is not installed, or would not see a conda environment's libraries.
 find_clang() {
     local version
+    [[ $(deps_system) != conda ]] || return 1
     version=$(clang_version)
     command -v "clang++${version:+-$version}" >/dev/null && echo "clang++${version:+-$version}"
 }
@@ -82,7 +96,7 @@ build_release() {
 # Builds all that is installed. The library and the command come first, since most users need nothing else.
 build_everything() {
     local all first cores
-    cores=$(nproc)
+    cores=$("$job_counter" gcc)
     # The figures are minutes of one core.
     [[ -e build/tools/bowline ]] ||
         printf 'On %d cores, the library and the command take about %d minutes, and the simulator and the benchmarks %d more.\n' \

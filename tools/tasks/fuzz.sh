@@ -60,7 +60,7 @@ ensure_deps build fuzz
 configure_sanitized "$tree" address,undefined -Dfuzz_search=true
 grep -q -- -fsanitize=fuzzer "$tree/build.ninja" ||
     refuse "libFuzzer needs clang, and $tree was set up with another compiler: install clang and remove $tree"
-ninja -C "$tree" "${targets[@]/#/tests/fuzz/fuzz-}"
+compile "$tree" "${targets[@]/#/tests/fuzz/fuzz-}"
 
 failed=()
 for target in "${targets[@]}"; do

@@ -2,6 +2,7 @@
 # How many jobs this machine or container has room for. Tests set BOWLINE_JOBS_ROOT to a folder that stands for /.
 #
 #   jobs.sh MIB [EXTRA]   one job for each core and EXTRA more, as far as each can have MIB of memory; at least 1
+#                         For MIB, `gcc` and `clang` stand for what that compiler takes for the largest units.
 #   jobs.sh cores         the cores that this process may keep busy
 #   jobs.sh memory        the available memory in MiB
 set -euo pipefail
@@ -50,13 +51,12 @@ cores() {
 
 # In a cgroup, cached files do not count as used, since the kernel drops them when it needs the room.
 memory() {
-    local least folder limit name used
+    local least folder limit names used
     least=$(($(figure MemAvailable: "$root/proc/meminfo") * 1024))
     while read -r folder; do
-        used=0
-        for name in anon shmem total_rss total_shmem; do
-            used=$((used + $(figure "$name" "$folder/memory.stat")))
-        done
+        names=(anon shmem)
+        [[ ! -e $folder/memory.limit_in_bytes ]] || names=(total_rss total_shmem)
+        used=$(($(figure "${names[0]}" "$folder/memory.stat") + $(figure "${names[1]}" "$folder/memory.stat")))
         for limit in $(contents "$folder"/memory.{max,high,limit_in_bytes}); do
             [[ $limit == max ]] || least=$((limit - used < least ? limit - used : least))
         done
@@ -64,6 +64,10 @@ memory() {
     echo $((least > 0 ? least >> 20 : 0))
 }
 
+case ${1:-} in
+    gcc) set -- 2000 "${@:2}" ;;
+    clang) set -- 1200 "${@:2}" ;;
+esac
 if [[ $* == @(cores|memory) ]]; then
     "$1"
 elif [[ $* =~ ^[1-9][0-9]*(\ [0-9]+)?$ ]]; then

@@ -51,7 +51,7 @@ lint_tidy() {
 
 lint_shell() {
     files_in .sh '^#!.*[/ ](ba)?sh( |$)|^# shellcheck shell=' |
-        xargs -d '\n' -n 20 -P "$(nproc)" \
+        xargs -d '\n' -n 20 -P "$(tools/tasks/jobs.sh 2000)" \
             shellcheck --external-sources --source-path=SCRIPTDIR --source-path=.
 }
 
@@ -113,17 +113,23 @@ done
 passed=0
 failed=()
 left_out=()
-# The checks run side by side, since most of them use one core.
 [[ " ${checks[*]} " != *' tidy '* ]] || ! command -v clang-tidy-14 >/dev/null || ensure_deps transports
 outputs=$(mktemp -d)
 trap 'end_jobs; rm -r "$outputs"' EXIT
 trap 'exit 130' INT
 trap 'exit 143' TERM
-for check in "${checks[@]}"; do
-    start_job "$check" tools/tasks/lint.sh --one "$check" "${scope[@]}" >"$outputs/$check" 2>&1
-done
+start_check() {
+    start_job "$1" tools/tasks/lint.sh --one "$1" "${scope[@]}" >"$outputs/$1" 2>&1
+}
+# Most checks use one core, so they run side by side. That needs memory for the jobs of both shellcheck and clang-tidy.
+if (($(tools/tasks/jobs.sh memory) >= 4000 * $(tools/tasks/jobs.sh cores))); then
+    for check in "${checks[@]}"; do
+        start_check "$check"
+    done
+fi
 for check in "${checks[@]}"; do
     printf '== %s ==\n' "$check"
+    [[ -n ${job_pids[$check]:-} ]] || start_check "$check"
     status=0
     await_job "$check" || status=$?
     cat "$outputs/$check"

@@ -52,7 +52,7 @@ class MesonTree:
 
     def build(self, targets: list[str]) -> None:
         if targets:  # none means all to ninja
-            jobs = len(os.sched_getaffinity(0))
+            jobs = int(subprocess.check_output([Path(__file__).with_name("jobs.sh"), "gcc"]))
             subprocess.run(["ninja", "-C", self.folder, f"-j{jobs}", *dict.fromkeys(targets)], check=True)
 
     def link_command(self, program: str) -> list[str]:

@@ -22,6 +22,7 @@ from source_graph import HEADERS, SourceGraph
 from tidy_units import (UNCHECKED, WORKERS, Unit, alone_units, built_units, first_include, switched_units,
                         unbuilt_units, with_workers_together, without_unchanged_tests)
 
+UNIT_MIB = 2000  # the memory for each clang-tidy
 MARK = Path("tools/tasks/tidy_mark.txt")
 TESTS_MARK = Path("tools/tasks/tidy_tests_mark.txt")
 PRECOMPILED = Path("tools/tasks/precompiled.hpp")
@@ -129,7 +130,8 @@ def main(folder: Path, plugin: Path, checks_all: bool) -> int:
             alone = [unit for unit in alone if unread & {unit.file, *first_include(unit.file, graph)}]
     units = with_workers_together(units, folder)
     units.sort(key=lambda unit: (unit.file.name != WORKERS, -len(unit.sources)))  # the longest start first
-    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+    jobs = int(subprocess.check_output([Path(__file__).with_name("jobs.sh"), str(UNIT_MIB)]))
+    with concurrent.futures.ThreadPoolExecutor(jobs) as pool:
         results = pool.map(lambda unit: check(unit, folder, plugin, precompiled), units + switched + alone)
         for findings in filter(None, results):
             print(findings, end="", flush=True)

@@ -24,7 +24,7 @@ build_release() {
         cd "$work/source" &&
             configure_quickly ../build -Doptimization=0 "-Dcpp_args=-g0 '-fmacro-prefix-map=$work/='" \
                 -Dtests=false -Dbench_peers=disabled "${@:2}" &&
-            cd .. && compile build -j "$cores" tools/bowline ${with_library:+engine/libbowline.so.1.0.0}
+            cd .. && compile build tools/bowline ${with_library:+engine/libbowline.so.1.0.0}
     ) >"$work/build.err" 2>&1 || fail "it does not build"
     export OLD_BOWLINE=$work/build/tools/bowline
 }

@@ -8,7 +8,7 @@ need_command meson ninja "$CXX"
 
 {
     meson setup "$work/build" "$source_root" --buildtype=plain -Dcommand=disabled -Dwerror=true &&
-        ninja -C "$work/build" -j "$cores" &&
+        ninja -C "$work/build" -j "$("$source_root/tools/tasks/jobs.sh" clang)" &&
         "$CXX" -std=c++20 "-I$source_root/include" "$source_root/examples/hello.cpp" -o "$work/hello" \
             "-L$work/build/engine" -lbowline "-Wl,-rpath,$work/build/engine"
 } >"$work/build.err" 2>&1 || fail "$CXX does not build it"
