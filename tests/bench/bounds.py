@@ -1,4 +1,15 @@
-"""The output of the tests that bound a count."""
+"""What the tests that bound a count have in common."""
+
+import os
+import pathlib
+import subprocess
+
+# The bounds on counts are those of one build: see meson.build. Ratios are bounded in every release build.
+BOUNDS_COUNTS = "BOWLINE_ONLY_RATIOS" not in os.environ
+
+
+def valgrinds_at_once():
+    return int(subprocess.check_output([pathlib.Path(__file__).resolve().parents[2] / "tools/tasks/jobs.sh", "1500"]))
 
 
 def judge(line, is_met):

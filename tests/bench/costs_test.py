@@ -1,7 +1,7 @@
 """Bounds what each feature costs in instructions. The rows are in costs.json, which `./run docs` shows in TUNING.md.
 
 A row's name tells a program what to set up; see cost_case.hpp. `bound` limits its count, and `ratio_max` the ratio to
-the row `baseline`. `measured` is the count that the manual shows. All are for the release build of g++ 12.
+the row `baseline`. `measured` is the count that the manual shows. Counts are for the release build of g++ 12.
 """
 
 import argparse
@@ -19,7 +19,7 @@ import subprocess
 import sys
 import tempfile
 
-from bounds import judge
+from bounds import BOUNDS_COUNTS, judge, valgrinds_at_once
 from topic_instructions_test import least_counts
 
 TABLE = pathlib.Path(__file__).with_name("costs.json")
@@ -80,14 +80,17 @@ def count_all(rows, options):
 
 def check(row, counts):
     counted = counts.get(row["name"], 0)
-    line = f"{row['name']}: {counted} instructions, at most {row['bound']}"
-    is_met = 0 < counted <= row["bound"]
+    line = f"{row['name']}: {counted} instructions"
+    is_met = counted > 0
+    if BOUNDS_COUNTS:
+        line += f", at most {row['bound']}"
+        is_met &= counted <= row["bound"]
     if baseline := counts.get(row.get("baseline")):
         line += f"; {counted / baseline:.2f} of {row['baseline']}"
         if "ratio_max" in row:
             line += f", at most {row['ratio_max']}"
             is_met &= counted <= row["ratio_max"] * baseline
-    if 0 < counted < OUT_OF_DATE * row["measured"]:
+    if BOUNDS_COUNTS and 0 < counted < OUT_OF_DATE * row["measured"]:
         line += f"; the manual says {row['measured']}, so use --update and ./run docs"
         is_met = False
     return judge(line, is_met)
@@ -107,7 +110,7 @@ def main():
     parser.add_argument("--only", nargs="+", default=["*"], metavar="PATTERN", help="these rows, and their baselines")
     parser.add_argument("--update", action="store_true", help="store the counts, and lower the bounds; raises none")
     parser.add_argument("--profiles", type=pathlib.Path, metavar="FOLDER", help="keep files for callgrind_annotate")
-    parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), help="how many programs run at once")
+    parser.add_argument("--jobs", type=int, default=valgrinds_at_once(), help="how many programs run at once")
     options = parser.parse_args()
     groups = json.loads(TABLE.read_text())
     table = {row["name"]: row for group in groups for row in group["rows"]}

@@ -3,12 +3,11 @@ a change that wall-clock noise would hide. Usage: instructions_test.py INSTRUCTI
 """
 
 import concurrent.futures
-import os
 import re
 import subprocess
 import sys
 
-from bounds import judge
+from bounds import judge, valgrinds_at_once
 
 # For the release build of g++ 12, with up to 3% to spare for the C library's choice of memcpy. Lower them with every gain.
 BOUNDS = {"round-trip": 2030, "waited for": 800, "many-peers": 3090, "flood": 102,
@@ -34,7 +33,7 @@ def main(program, waited, host):
         command = ["--vex-guest-chase=no", program, pattern]  # otherwise it also counts instructions that are skipped
         return (count("cachegrind", command, 2 * MESSAGES) - count("cachegrind", command, MESSAGES)) / MESSAGES
 
-    with concurrent.futures.ThreadPoolExecutor(len(os.sched_getaffinity(0))) as pool:
+    with concurrent.futures.ThreadPoolExecutor(valgrinds_at_once()) as pool:
         counts = list(pool.map(per_message, BOUNDS))
     exceeded = False
     for (pattern, bound), each in zip(BOUNDS.items(), counts):
