@@ -34,7 +34,7 @@ foreach name, suites : {
   'some-seeds': ['explore'], 'every-order': ['mutants', 'slow'], 'api': ['tsan-api'], 'old': ['old-releases'],
   'interpreter': ['pythons'], 'packages': ['packages'], 'faults': ['chaos'], 'timed': ['timing'],
   'tidy': ['tidy'], 'compose': ['manifests'], 'more-seeds': ['explore', 'slow'], 'new-seeds': ['new-seeds'],
-  'newcomer': ['situations'],
+  'newcomer': ['situations'], 'by-hand': ['plain'], 'rootless': ['conda'],
   'languages': ['bindings'], 'outside': ['new-projects'], 'exchange': ['nassau'],
 }
   test(name, note, args: name, suite: suites, depends: program, is_parallel: name not in ['device', 'guest'])
@@ -60,7 +60,7 @@ CI = ["bounds", "languages", "mutant", "plain", "some-seeds", "threads", "thread
 # The stage `searches` runs "plain" and "threads" again, with all of UBSan's checks.
 SLOW = sorted(CI + ["api", "device", "every-order", "faults", "feed", "guest", "interpreter", "lean", "nodes", "old",
                     "packages", "parser", "plain", "promises", "scripts", "seeds", "threads", "tidy", "timed",
-                    "newcomer", "compose", "more-seeds", "new-seeds", "outside", "exchange"])
+                    "newcomer", "compose", "more-seeds", "new-seeds", "outside", "exchange", "by-hand", "rootless"])
 
 
 class Stages(unittest.TestCase):

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# The stage `debian` of `./run test`, on the other Debian release (13 on 12, and 12 on 13), which shares this machine's
-# kernel. build-debian/ has three root directories:
+# The stage `debian` of `./run test`, on Debian 12 and 13, which share this machine's kernel. RELEASE is bookworm or
+# trixie. build-debian/ has these root directories:
 #
-#   bare      what debootstrap has made, once
-#   readme    a new copy of that in each run, in which the README's commands run as they are typed
-#   devices   a copy that is kept, for the release build and its device tests
+#   bare-RELEASE   what debootstrap has made, once
+#   readme         a new copy of each of those in turn, in which the README's commands run as they are typed
+#   devices        a copy that is kept, of the release that this machine does not have, for the device tests
 #
-#   other_debian.sh can | bootstrap | readme REPORTS | enter ROOT COMMAND… | the arguments of stage.sh
+#   other_debian.sh can | bootstrap RELEASE | readme REPORTS [RELEASE…] | enter ROOT COMMAND… | the arguments of stage.sh
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tools/tasks/deps.sh
@@ -30,11 +30,10 @@ can() {
 }
 
 bootstrap() {
-    local release=trixie root=$roots/bare
-    [[ $(deps_system) != debian-13 ]] || release=bookworm
+    local release=${1:?name bookworm or trixie} root=$roots/bare-$1
     [[ ! -e $root/bootstrapped ]] || return 0
-    rm -rf --one-file-system "$roots"
-    mkdir "$roots"
+    rm -rf --one-file-system "$root"
+    mkdir -p "$roots"
     # In namespaces, so that an interrupted run leaves nothing mounted.
     unshare --mount --pid --fork --kill-child --mount-proc debootstrap --variant=minbase "$release" "$root"
     # The folder can be made again, so there is no need to wait for the disk, or for manual pages to be indexed.
@@ -43,19 +42,19 @@ bootstrap() {
     touch "$root/bootstrapped"
 }
 
-# prepare ROOT: makes it if need be, and copies the tree into it.
+# prepare ROOT RELEASE: makes it if need be, and copies the tree into it.
 # Keeps the build folders, and the files' times so that only what has changed is compiled.
 prepare() {
     local root=$roots/$1
-    bootstrap
+    bootstrap "$2"
     if [[ ! -d $root/bowline ]]; then
         rm -rf --one-file-system "$root"
-        cp --archive "$roots/bare" "$root"
+        cp --archive "$roots/bare-$2" "$root"
     fi
     mkdir -p "$root/bowline"
     find "$root/bowline" -mindepth 1 -maxdepth 1 ! -name 'build*' -exec rm -r {} +
     # Status 1: a folder has changed meanwhile, as it does when another stage makes its build folder.
-    { tar --create --exclude=./.git --exclude='./build' --exclude='./build-*' . || (($? == 1)); } |
+    { tar --create --exclude='./build' --exclude='./build-*' . || (($? == 1)); } |
         tar --extract --no-same-owner --directory "$root/bowline"
 }
 
@@ -84,27 +83,37 @@ enter() {
         "${@:2}" || exit' "$root" "$compiler_cache" "${@:2}"
 }
 
-# readme REPORTS: the commands install their own packages. Each is one test in the log that test_report.py reads.
-readme() {
+# readme_on REPORTS RELEASE: the commands install their own packages. Each is one test in the log that test_report.py reads.
+readme_on() {
     local task status
     mkdir -p "$1"
     rm -rf --one-file-system "$roots/readme"
-    prepare readme
+    prepare readme "$2"
     for task in demo test; do
         status=0
-        enter readme ./run "$task" </dev/null 2>&1 | tee "$1/run-$task.txt" || status=$?
-        python3 - "./run $task" "$status" "$1/run-$task.txt" >>"$1/meson.json" <<'END'
+        enter readme ./run "$task" </dev/null 2>&1 | tee "$1/run-$task-$2.txt" || status=$?
+        python3 - "./run $task on $2" "$status" "$1/run-$task-$2.txt" >>"$1/meson.json" <<'END'
 import json, pathlib, sys
 name, status, output = sys.argv[1:]
 print(json.dumps({"name": name, "command": name.split(), "result": "OK" if status == "0" else "FAIL",
                   "returncode": int(status), "stdout": pathlib.Path(output).read_text(errors="replace")}))
 END
-        printf 'On the bare system, ./run %s has ended with status %d.\n' "$task" "$status"
+        printf 'On a bare %s, ./run %s has ended with status %d.\n' "$2" "$task" "$status"
+    done
+}
+
+readme() {
+    local release
+    (($# > 1)) || set -- "$1" bookworm trixie
+    for release in "${@:2}"; do
+        readme_on "$1" "$release"
     done
 }
 
 build() {
-    prepare devices
+    local release=trixie
+    [[ $(deps_system) != debian-13 ]] || release=bookworm
+    prepare devices "$release"
     rm -rf "$inner_reports"
     enter devices bash -ec 'source tools/tasks/deps.sh; ensure_deps build demo test check'
     enter devices tools/tasks/stage.sh build build "${@:2}"
@@ -120,7 +129,7 @@ run() {
 case ${1:-} in
     can | bootstrap | readme | build | run | enter) "$@" ;;
     *)
-        echo "usage: other_debian.sh can | bootstrap | readme REPORTS | enter ROOT COMMAND… | the arguments of stage.sh" >&2
+        echo "usage: other_debian.sh can | bootstrap RELEASE | readme REPORTS [RELEASE…] | enter ROOT COMMAND… | the arguments of stage.sh" >&2
         exit 2
         ;;
 esac
