@@ -22,7 +22,7 @@ subdir('tests')
 subdir('tools')
 """
 TOOLS = """
-executable('bowline-demo', '../program.c')
+alias_target('demo', executable('bowline-demo', '../program.c'))
 executable('bowline', '../program.c', install: true)
 """
 TESTS = """
@@ -202,6 +202,20 @@ class Stages(unittest.TestCase):
             self.assertEqual(status, 0, output)
             self.assertIn(f"ran {self.root / folder}/tools/bowline-demo", output)
             self.assertEqual("quick build by clang" in output, folder == "build-demo", output)
+
+    def test_the_demos_build_shows_its_progress_and_only_on_failure_its_log(self):
+        shutil.rmtree(self.root / "build", ignore_errors=True)
+        status, output, _ = self.run_task("demo")
+        self.assertEqual(status, 0, output)
+        self.assertRegex(output, r"^Building .* build-demo/build.log.\n( +\[[# ]+\] +\d+% .*\n){1,4}ran .*\n$")
+        self.assertRegex((self.root / "build-demo/build.log").read_text(), r"(?s)The Meson build.*Linking target")
+        self.assertRegex(self.run_task("demo")[1], r"^ran .*\n$")
+        program = self.root / "program.c"
+        self.addCleanup(program.write_text, program.read_text())
+        program.write_text("#error broken\n")
+        status, output, _ = self.run_task("demo")
+        self.assertEqual(status, 1, output)
+        self.assertRegex(output, r"(?s)#error broken.*The build has failed.* build-demo/build.log.\n$")
 
     def test_wrong_arguments_are_refused_by_name(self):
         for words, said in ((["units"], '"units"'), (["dpdk e2e"], '"dpdk e2e"'), (["--all", "--slow"], "exclude"),
