@@ -14,8 +14,10 @@ else
     exit 1
 fi
 mkdir -p "$classes/bowline"
+# For LibraryPath.java. A run path in the JNI layer would be followed without asking who can write there.
+printf %s "${library%/*}" >"$classes/bowline/library-folder.txt"
 # With `now`, a library that is too old fails to load. Otherwise it would end the process at the first call that it lacks.
-# With `nodelete`, the library outlives a class loader, so the next one finds it. No path of this machine is recorded.
+# With `nodelete`, the library outlives a class loader, so the next one finds it.
 "${CC:-cc}" -std=c11 -O2 -fPIC -fno-plt -shared -fvisibility=hidden "${@:3}" -I"$here/../include" \
     -isystem "$jdk/include" -isystem "$jdk/include/linux" "$here/src/main/c/bowline_jni.c" "$library" -ldl \
     -Wl,-z,now,-z,nodelete,--no-undefined -o "$classes/bowline/libbowline_jni.so"

@@ -2,9 +2,8 @@
 # Follows docs/learn/JAVA.md and the SBE example outside the checkout, on an installed Bowline. Maven needs its registry.
 source "$(dirname "$0")/../../e2e/helpers/lib.sh"
 need_bowline
-need_root "a /run of its own"
+need_rights mounts
 need_command mvn java g++ meson pkg-config unshare setpriv python3
-unshare --mount true || leave_out "needs a mount namespace, which this kernel or container refuses"
 
 step "meson install"
 meson install -C "$build_root" --no-rebuild --quiet --destdir "$work/tree" >"$work/install.err" 2>&1 ||
@@ -12,8 +11,7 @@ meson install -C "$build_root" --no-rebuild --quiet --destdir "$work/tree" >"$wo
 PKG_CONFIG_PATH=$(dirname "$(find "$work/tree" -name bowline.pc)")
 PATH=$(dirname "$(find "$work/tree" -path '*/bin/bowline')"):$PATH
 export PKG_CONFIG_PATH CHECKOUT=$work/checkout MAVEN_OPTS="-Dmaven.repo.local=$work/repository -XX:TieredStopAtLevel=1"
-unset BOWLINE_LIBRARY CLASSPATH
-export LD_LIBRARY_PATH=${PKG_CONFIG_PATH%/*} # as the page says for a prefix of your own
+unset BOWLINE_LIBRARY CLASSPATH LD_LIBRARY_PATH
 mkdir "$CHECKOUT" "$work/project"
 tar -C "$source_root" --exclude=target -c java include examples/tutorial | tar -C "$CHECKOUT" -x
 
@@ -35,5 +33,5 @@ grep -q 'bowline/Engine.html$' "$work/javadoc" || fail "the Javadoc lacks Engine
 
 step "SBE"
 cd "$CHECKOUT/java/examples/sbe"
-follow README.md
+LD_LIBRARY_PATH=${PKG_CONFIG_PATH%/*} follow README.md
 grep '^order' README.md | diff - target/read # following a page lets numbers differ

@@ -58,9 +58,41 @@ done
 step "an engine whose thread has ended is closed"
 finish_ok orphan 60
 
-step "the JNI layer names no path of this machine, and finds the library where the system does"
+step "the JNI layer has no run path, and finds the library where the system does"
 readelf -d classes/bowline/libbowline_jni.so | lacks - -E 'PATH|\[.*/' || fail "it has the path above"
 LD_LIBRARY_PATH=${BOWLINE_LIBRARY%/*} env -u BOWLINE_LIBRARY "${java[@]}" Operation loadTwice
+
+step "without a variable, it takes the libraries of its build, unless another user could have replaced them"
+[[ $(<classes/bowline/library-folder.txt) == "${BOWLINE_LIBRARY%/*}" ]] || fail "the build has not noted the folder"
+install -d -m 755 prefix prefix/lib other
+install -m 755 "$BOWLINE_LIBRARY" prefix/lib/libbowline.so.1
+install -m 755 "${BOWLINE_LIBRARY%/*}/../testing/libbowline-testing.so.1" prefix/lib
+ln prefix/lib/* other
+printf %s "$work/prefix/lib" >classes/bowline/library-folder.txt
+# taken_from FOLDER [VARIABLE=VALUE]: prints how many of the two libraries come from there.
+taken_from() {
+    env -u BOWLINE_LIBRARY -u LD_LIBRARY_PATH "${@:2}" "${java[@]}" Libraries >maps.txt 2>refusal.txt || true
+    grep -c "/$1/libbowline" maps.txt || true
+}
+# is_passed_over PATH: a library that is installed on this machine may be taken instead.
+is_passed_over() {
+    (($(taken_from prefix/lib) == 0)) && { [[ -s maps.txt ]] || grep -q "another user can change .*/$1\.$" refusal.txt; }
+}
+(($(taken_from prefix/lib) == 2)) || fail "they were not found: $(cat refusal.txt)"
+env -u BOWLINE_LIBRARY -u LD_LIBRARY_PATH "${java[@]}" Operation loadTwice
+(($(taken_from other "LD_LIBRARY_PATH=$work/other") == 2)) || fail "LD_LIBRARY_PATH does not come first"
+for path in prefix prefix/lib/libbowline.so.1; do
+    chmod o+w "$path"
+    is_passed_over "$path" || fail "it is accepted that everybody can write to $path"
+    chmod o-w "$path"
+done
+if chown 12345 prefix/lib 2>/dev/null; then
+    is_passed_over prefix/lib || fail "another user's folder is accepted"
+    chown 12345 classes
+    (($(taken_from prefix/lib) == 2)) || fail "the owner of the classes is not trusted"
+else
+    echo "left out in part: a library of another user: needs the right to change a file's owner"
+fi
 
 step "a temporary directory that cannot be used is refused with advice, which works"
 "${java[@]}" -Djava.io.tmpdir=missing Behaviours errors 2>missing.txt && fail "it was accepted"

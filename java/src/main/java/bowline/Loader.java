@@ -6,21 +6,18 @@ import java.io.OutputStream;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.stream.Stream;
 
-/** Loads the JNI layer from the jar. The system's loader then finds libbowline, unless BOWLINE_LIBRARY names it. */
+/** Loads the JNI layer from the jar. The system's loader finds the libraries for which LibraryPath has no file. */
 final class Loader {
     private static final String OTHER_FOLDER =
         ". Start java with -Dbowline.tmpdir=DIRECTORY, and name one that is writable and allows programs";
+
+    private static volatile LibraryPath libraries;
 
     private Loader() {
     }
 
     static void load() {
-        final String library = System.getenv("BOWLINE_LIBRARY");
-        if (library != null && !library.isEmpty()) {
-            loadNamed(library);
-        }
         final Path folder = Path.of(System.getProperty("bowline.tmpdir", System.getProperty("java.io.tmpdir")));
         try (InputStream carried = Loader.class.getResourceAsStream("libbowline_jni.so")) {
             if (carried == null) {
@@ -31,6 +28,8 @@ final class Loader {
                 try (OutputStream out = Files.newOutputStream(copy)) {
                     carried.transferTo(out);
                 }
+                libraries = new LibraryPath(Files.getOwner(copy));
+                libraries.engine().ifPresent(Loader::loadNamed);
                 loadCopy(copy);
             } finally {
                 Files.delete(copy);
@@ -40,25 +39,21 @@ final class Loader {
         }
     }
 
-    /** Loads libbowline-testing. It is installed beside libbowline, and a build directory has it in testing/. */
     static void loadTesting() {
         final String name = "libbowline-testing.so.1";
-        final String library = System.getenv("BOWLINE_LIBRARY");
-        final String path = library == null || library.isEmpty() ? name
-            : Stream.of(name, "../testing/" + name).map(Path.of(library).toAbsolutePath()::resolveSibling)
-                .filter(Files::exists).map(Path::toString).findFirst().orElse(name);
         final byte[] why;
+        Bowline.version();  // the first native call runs load()
         try (Arena arena = new Arena()) {
-            why = Native.testingOpen(arena.text(path));
+            why = Native.testingOpen(arena.text(libraries.testKit(name).map(Path::toString).orElse(name)));
         }
         if (why != null) {
             throw failure(new String(why, StandardCharsets.UTF_8) + ". A World needs " + name + " beside libbowline");
         }
     }
 
-    private static void loadNamed(String library) {
+    private static void loadNamed(Path library) {
         try {
-            System.load(Path.of(library).toAbsolutePath().toString());
+            System.load(library.toString());
         } catch (UnsatisfiedLinkError error) {
             // The JVM gives a file to only one class loader, but the JNI layer needs it only to be in the process.
             if (!String.valueOf(error.getMessage()).contains("loaded in another classloader")) {
@@ -75,7 +70,7 @@ final class Loader {
                 throw failure(copy.getParent() + " is mounted with noexec" + OTHER_FOLDER);
             }
             throw failure(error.getMessage() + ". Install a libbowline1 as new as this jar, or set BOWLINE_LIBRARY to "
-                + "its path. The jar must have been built for " + System.getProperty("os.arch"));
+                + "its path. The jar must have been built for " + System.getProperty("os.arch") + libraries.refusal());
         }
     }
 
