@@ -2,6 +2,7 @@
 
 import os
 import pathlib
+import subprocess
 from typing import Optional
 
 from .nodes import answers, on_memif
@@ -27,6 +28,8 @@ def two_cpus() -> tuple[int, int]:
 class Machine:
     def __init__(self) -> None:
         self.cpus = two_cpus()
+        # A container's quota may allow fewer than it has CPUs.
+        self.cores = int(subprocess.check_output(["tools/tasks/jobs.sh", "cores"]))
         self.dpdk_refusal: Optional[str] = None
 
     def why_no_dpdk(self, processes: Processes) -> str:

@@ -25,12 +25,13 @@ show_progress() {
     [[ -z $drawn ]] || echo
 }
 
-# Sets demo_folder and demo_compiler. Clang needs about half of g++'s time. The release build is used instead if it has
-# been made already, if the user has chosen a compiler, or if there is no clang.
+# Sets demo_folder, demo_compiler and demo_minutes. Clang needs about half of g++'s time. The release build is used
+# instead if it has been made already, if the user has chosen a compiler, or if there is no clang.
+# shellcheck disable=SC2034 # example.sh reads demo_compiler
 choose_demo_build() {
-    demo_folder=build-demo
+    demo_folder=build-demo demo_minutes=4
     if [[ -e build/tools/bowline || -e build/tools/bowline-demo || -n ${CXX:-} ]] || ! demo_compiler=$(find_clang); then
-        demo_folder=build demo_compiler=${CXX:-c++}
+        demo_folder=build demo_compiler=${CXX:-c++} demo_minutes=7
     fi
 }
 
@@ -56,7 +57,7 @@ build_demo() {
     deps_log=$demo_log ensure_deps build
     choose_demo_build
     [[ -e $demo_folder/tools/bowline-demo ]] ||
-        printf 'Building with %s: about 5 minutes on two cores. The log is %s.\n' "${demo_compiler##*/}" "$demo_log" >&2
+        printf 'Building Bowline takes about %d minutes on two cores. The log is %s.\n' "$demo_minutes" "$demo_log" >&2
     if ! compile_demo "$@" 2>&1 | tee -a "$demo_log" | show_progress >&2; then
         # Other jobs go on after the one that has failed, so the first errors may be far from the end.
         head -n -20 "$demo_log" | grep -m 5 'error:' >&2 || true

@@ -24,7 +24,7 @@ def huge_pages():
 
 class Demo(unittest.TestCase):
     def start(self, *command, **variables):
-        self.folder = self.enterContext(tempfile.TemporaryDirectory(prefix="a b"))
+        self.folder = self.enterContext(tempfile.TemporaryDirectory())
         self.pages = huge_pages()
         demo = self.enterContext(subprocess.Popen(
             ["env", "--default-signal", *command], env={**os.environ, "TMPDIR": self.folder, **variables},
@@ -66,7 +66,7 @@ class Demo(unittest.TestCase):
         reasons = re.findall(r"Left out +(.*)", output)
         self.assertEqual(len(reasons), 2, output)
         self.assertIn("two CPUs", reasons[0])
-        self.assertIn("network", reasons[1])
+        self.assertIn("rights of root", reasons[1])
         self.assertIn("Both survivors", output)
 
     def test_it_goes_on_where_dpdk_does_not_start(self):
@@ -98,6 +98,11 @@ class Demo(unittest.TestCase):
         for command in ([ROOT / "run", "demo"], [SCENES]):
             self.assertRegex(self.finish(self.start(*small, *command), 1),
                              r"^The demo needs \d+ MiB in .*, which has 20 MiB free.\n.*TMPDIR=.*\n$")
+
+    def test_a_tmpdir_that_cannot_name_a_device_is_not_used(self):
+        for name in ("a b", "x" * 80):
+            with tempfile.TemporaryDirectory(prefix=name) as folder:
+                self.assertIn("uses /tmp", self.finish(self.start(SCENES, "restart", TMPDIR=folder)))
 
     def test_an_unknown_scene_is_refused(self):
         self.assertIn("no scene 'sped'", self.finish(self.start(SCENES, "sped"), 2))

@@ -1,9 +1,9 @@
 """A file crosses a bridge that drops packets, in a network namespace that ends with the scene."""
 
-import os
 import random
 import re
 import shutil
+import socket
 
 from .. import output
 from ..machine import Machine
@@ -38,8 +38,10 @@ nft list table bridge bowline
 def play(processes: Processes, machine: Machine) -> None:
     if reason := machine.why_no_dpdk(processes):
         raise LeftOut(reason)
-    if os.geteuid() != 0:
-        raise LeftOut("network namespaces need root: try sudo ./run demo loss")
+    try:
+        socket.socket(socket.AF_PACKET, socket.SOCK_RAW).close()
+    except OSError as error:
+        raise LeftOut("it needs the rights of root, as in `sudo ./run demo loss`") from error
     if not shutil.which("unshare") or not shutil.which("nsenter"):
         raise LeftOut("it needs unshare and nsenter, from util-linux")
     network = processes.start("network", "unshare", "--net", "--mount", "sh", "-ec", NETWORK).may_end(range(128))

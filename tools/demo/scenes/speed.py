@@ -96,7 +96,7 @@ def millions_a_second(sample: Any) -> float:
 
 
 def play(processes: Processes, machine: Machine) -> None:
-    if machine.cpus[0] == machine.cpus[1]:
+    if machine.cores < 2:
         raise LeftOut("it needs two CPUs, and may use only one")
     kinds = [RAW, DPDK, HOST]
     if reason := machine.why_no_dpdk(processes):
