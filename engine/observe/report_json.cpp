@@ -9,6 +9,7 @@
 
 #include "dataplane/event_names.hpp"
 #include "engine/observe/json_line.hpp"
+#include "os/local_time.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::engine {
@@ -428,7 +429,7 @@ std::string duration_text(std::int64_t ns) {
 
 std::string event_text(const Json& event) {
     const std::int64_t ns = event.value("time_ns", std::int64_t{0});
-    std::string text = fmt::format("{:%H:%M:%S}.{:06}", fmt::localtime(static_cast<std::time_t>(ns / 1'000'000'000)),
+    std::string text = fmt::format("{:%H:%M:%S}.{:06}", os::local_time(static_cast<std::time_t>(ns / 1'000'000'000)),
                                    ns % 1'000'000'000 / 1000);
     for (const auto& [name, value] : event.items()) {
         const std::string shown = value.is_string() ? value.get<std::string>() : value.is_null() ? "-" : value.dump();

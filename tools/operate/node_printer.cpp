@@ -14,6 +14,7 @@
 #include "engine/config/device.hpp"
 #include "engine/observe/json_line.hpp"
 #include "engine/operate/serving.hpp"
+#include "os/local_time.hpp"
 #include "os/wall_clock.hpp"
 #include "protocol/joined.hpp"
 #include "protocol/printable.hpp"
@@ -38,7 +39,7 @@ void write_out(const std::string& text) {
 void print_text(const std::vector<std::string>& lines) {
     const std::int64_t now = os::unix_time_ns();
     const std::time_t seconds = now / 1'000'000'000;
-    const std::string time = fmt::format("{:%H:%M:%S}.{:06} ", fmt::localtime(seconds), now % 1'000'000'000 / 1000);
+    const std::string time = fmt::format("{:%H:%M:%S}.{:06} ", os::local_time(seconds), now % 1'000'000'000 / 1000);
     std::string text;
     for (const std::string& line : lines) {
         text.append(time).append(protocol::printable(line)).push_back('\n');

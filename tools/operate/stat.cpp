@@ -15,6 +15,7 @@
 
 #include "engine/observe/json_line.hpp"
 #include "engine/operate/ctl_socket.hpp"
+#include "os/local_time.hpp"
 #include "protocol/joined.hpp"
 #include "tools/cli/command.hpp"
 #include "tools/cli/options.hpp"
@@ -174,7 +175,7 @@ Result<void> show(Watch& watch, const StatOptions& options, StatOrder order) {
                                      ? fmt::format("{}   view {}   {} peers   {} alerts   {:%H:%M:%S}   every {}ms",
                                                    watch.node(), watch.view(), rows.size(),
                                                    std::ranges::count_if(watch.alerts(), &Finding::is_present_alert),
-                                                   fmt::localtime(std::time(nullptr)), ms_of(options.interval).count())
+                                                   os::local_time(std::time(nullptr)), ms_of(options.interval).count())
                                      : trouble;
         const std::string text = stat_text(rows, (*screen)->width()) + alerts_text(watch.alerts(), (*screen)->width()) +
                                  topic_rates_text(watch.topics());
