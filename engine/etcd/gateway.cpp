@@ -26,6 +26,7 @@ using Json = nlohmann::json;
 
 constexpr std::chrono::seconds kRefusedPauseMax(30);
 constexpr const char* kLoginPath = "/v3/auth/authenticate";
+constexpr const char* kMembersPath = "/v3/cluster/member/list";
 
 std::string to_base64(std::string_view text) {
     std::string out((text.size() + 2) / 3 * 4, '\0');
@@ -144,6 +145,17 @@ std::string range_operation(const std::string& key) {
 
 std::string put_operation(const std::string& key, std::string_view value) {
     return fmt::format(R"({{"request_put":{{"key":"{}","value":"{}"}}}})", to_base64(key), to_base64(value));
+}
+
+std::string home_key(const Config& config) { return "/bowline/" + config.cluster + "/home-of-records"; }
+
+/// In a list of etcd's members. Any other answer gives the id of a cluster with several.
+ClusterId cluster_in(const Json& answer) {
+    const auto cluster = number<std::uint64_t>(field(answer, "header"), "cluster_id");
+    const Json& members = field(answer, "members");
+    return {members.is_array() && members.size() == 1
+                ? fmt::format("{:x}/{:x}", cluster, number<std::uint64_t>(members.front(), "ID"))
+                : fmt::format("{:x}", cluster)};
 }
 
 template <typename Value>
@@ -322,10 +334,15 @@ Result<Gateway::Reply> Gateway::call(const char* path, const std::string& body) 
         }
         Result<Reply> reply = send(path, body, token_.value_or(""));
         if (!reply) {
+            origin_.until = {};  // the member may be restarting
             doubts_token_ = http_.timed_out() && !http_.interrupted() && token_ && !token_->empty();
             return reply;
         }
         if (reply->is_good()) {
+            BOWLINE_TRY(check_cluster(*reply));
+            const Json& header = field(reply->body(), "header");
+            source_ = {endpoint_, number<std::uint64_t>(header, "cluster_id"),
+                       number<std::uint64_t>(header, "member_id"), number<std::uint64_t>(header, "raft_term")};
             return reply;
         }
         const Error error = error_of(*reply);
@@ -336,6 +353,76 @@ Result<Gateway::Reply> Gateway::call(const char* path, const std::string& body) 
             return error;
         }
     }
+}
+
+Result<void> Gateway::check_cluster(const Reply& reply) const {
+    const auto cluster = number<std::uint64_t>(field(reply.body(), "header"), "cluster_id");
+    if (listed_cluster_ != 0 && cluster != 0 && cluster != listed_cluster_) {
+        return system_error(fmt::format("it has answered for another etcd cluster ({:x}) than before ({:x})", cluster,
+                                        listed_cluster_));
+    }
+    return {};
+}
+
+Result<ClusterId> Gateway::ask_cluster() {
+    Result<Reply> reply = call(kMembersPath, "{}");
+    const auto says = [&](std::string_view words) { return reply.error().message.find(words) != std::string::npos; };
+    // etcd, or a proxy in front of it, may keep the list of members from this user.
+    if (!reply && (is_denied(reply.error()) || says("HTTP status 4"))) {
+        reply = call("/v3/kv/range", smallest_read());
+    }
+    BOWLINE_TRY(reply);
+    return cluster_in(reply->body());
+}
+
+Result<ClusterId> Gateway::origin(bool asks_anew) {
+    if (const Source source = source_;
+        asks_anew || source != origin_.source || origin_.until <= std::chrono::steady_clock::now()) {
+        const Result<ClusterId> cluster = ask_cluster();
+        BOWLINE_TRY(cluster);
+        // A proxy may pass each request to another member.
+        if (source_.cluster != source.cluster ||
+            (source_.member != source.member && source_.endpoint != source.endpoint)) {
+            endpoint_ = source.endpoint;
+            return system_error(source.endpoint + " has not said in time to which etcd cluster it belongs");
+        }
+        origin_ = {source, *cluster, std::chrono::steady_clock::now() + std::chrono::seconds(5)};
+    }
+    return origin_.cluster;
+}
+
+std::vector<Result<ClusterId>> Gateway::ask_clusters(const std::vector<std::string>& endpoints, bool is_patient) {
+    std::vector<Http::Request> requests;
+    for (const std::string& endpoint : endpoints) {
+        requests.push_back({endpoint + kMembersPath, "{}", ""});  // another cluster could hang on this one's token
+    }
+    std::map<std::string, std::size_t> counts;
+    const auto responses = http_.post_all(requests, [&](const std::string& body) {
+        const bool is_decided = 2 * ++counts[cluster_in(Reply(200, body).body()).text] > endpoints.size();
+        return protocol::Duration::ms(is_decided || !is_patient ? 100 : 1000);
+    });
+    std::vector<Result<ClusterId>> clusters;
+    for (const Result<Http::Response>& response : responses) {
+        if (!response) {
+            clusters.emplace_back(response.error());
+            continue;
+        }
+        const Reply reply(response->status, response->body);
+        if (reply.is_good() && field(reply.body(), "members").is_array()) {
+            clusters.emplace_back(cluster_in(reply.body()));
+        } else if (reply.wants_login() || reply.status / 100 == 4) {
+            Gateway other(*this);  // so that this one keeps its endpoint and its token
+            other.use(endpoints[clusters.size()]);
+            other.repeats_among_.clear();
+            other.listed_cluster_ = 0;
+            clusters.push_back(other.ask_cluster());
+            refusals_ = other.refusals_;
+        } else {
+            clusters.emplace_back(error_of(reply));
+        }
+    }
+    origin_.until = {};
+    return clusters;
 }
 
 /// The members of a request that select all keys of the cluster. '0' follows '/'.
@@ -371,6 +458,7 @@ Result<Gateway::Listing> Gateway::read(const std::string& request) {
 }
 
 Result<Gateway::Listing> Gateway::list() {
+    listed_cluster_ = 0;
     Result<Listing> listing = read('{' + range(reads_revocations_) + '}');
     if (!listing && reads_revocations_ && is_denied(listing.error())) {
         listing = read('{' + range(false) + '}');
@@ -379,6 +467,7 @@ Result<Gateway::Listing> Gateway::list() {
     if (listing && listing->entries.size() != listing->count) {
         return not_etcd();
     }
+    listed_cluster_ = listing ? listing->version.cluster_id : 0;
     return listing;
 }
 
@@ -491,6 +580,29 @@ Result<std::vector<Gateway::Value>> Gateway::swap(std::span<const Swap> swaps) {
     return values;
 }
 
+std::string Gateway::record_key(const std::string& topic) const {
+    return "/bowline/" + config_.cluster + "/replicas/" + topic;
+}
+
+Result<Gateway::HomeNote> Gateway::home_note() {
+    const Result<std::vector<Value>> note = get(std::vector{home_key(config_)});
+    BOWLINE_TRY(note);
+    const std::string first = record_key("");
+    const Result<Listing> records =
+        read(fmt::format(R"({{"key":"{}","range_end":"{}","count_only":true}})", to_base64(first),
+                         to_base64(first.substr(0, first.size() - 1) + '0')));
+    BOWLINE_TRY(records);
+    return HomeNote{note->front().revision != 0 ? std::optional(ClusterId{note->front().text}) : std::nullopt,
+                    records->count != 0};
+}
+
+Result<void> Gateway::note_home(const ClusterId& home, const std::string& topic) {
+    return outcome_of(
+        call("/v3/kv/txn", fmt::format(R"({{"compare":[{{"key":"{}","target":"VERSION",)"
+                                       R"("result":"GREATER","version":"0"}}],"success":[{}]}})",
+                                       to_base64(record_key(topic)), put_operation(home_key(config_), home.text))));
+}
+
 Result<Gateway::LeaseId> Gateway::grant() {
     const std::int64_t seconds = (config_.etcd_lease_ns + 999'999'999) / 1'000'000'000;
     const Result<Reply> reply = call("/v3/lease/grant", fmt::format(R"({{"TTL":"{}"}})", seconds));
@@ -527,6 +639,7 @@ Result<std::vector<EntryChange>> Gateway::changes(protocol::Duration patience) {
         if (!reply.is_good()) {
             return error_of(reply);
         }
+        BOWLINE_TRY(check_cluster(reply));
         if (number(reply.body(), "compact_revision") != 0) {
             return system_error("the watch fell behind a compaction");
         }

@@ -14,6 +14,7 @@
 
 #include "bowline/config.hpp"
 #include "control/member_list.hpp"
+#include "engine/etcd/cluster_id.hpp"
 #include "engine/etcd/http.hpp"
 
 namespace bowline::engine::etcd {
@@ -41,7 +42,14 @@ public:
     /// is used. Only for a caller whose requests are safe to repeat, as get(), swap() and try_put() are.
     void repeat_among(std::vector<std::string> endpoints) { repeats_among_ = std::move(endpoints); }
 
-    /// A linearizable read of the cluster's entries.
+    /// Asks all these endpoints at once to which etcd cluster they belong. After the first answer it waits 100 ms for
+    /// the others. If `is_patient`, it waits up to a second for more than half of them to agree.
+    std::vector<Result<ClusterId>> ask_clusters(const std::vector<std::string>& endpoints, bool is_patient = true);
+    /// The etcd cluster that gave the last answer. This costs a request if `asks_anew`, if the member or its term has
+    /// changed, and every few seconds.
+    Result<ClusterId> origin(bool asks_anew = false);
+
+    /// A linearizable read of the cluster's entries. Until the next one, an answer with another cluster id is an error.
     Result<Listing> list();
     /// Cheaper reads: only the version, at the same cost for any cluster; also the count; also the entries written
     /// after a revision.
@@ -79,6 +87,16 @@ public:
     /// Writes all if each key still has its revision, and otherwise none. Returns what they have afterwards.
     Result<std::vector<Value>> swap(std::span<const Swap> swaps);
 
+    [[nodiscard]] std::string record_key(const std::string& topic) const;
+    /// A note beside the replicas' records says in which etcd cluster they were last used. It outlasts their deletion.
+    struct HomeNote {
+        std::optional<ClusterId> home;
+        bool has_records = false;
+    };
+    Result<HomeNote> home_note();
+    /// Writes nothing where that topic has no record.
+    Result<void> note_home(const ClusterId& home, const std::string& topic);
+
     Result<LeaseId> grant();
     /// Returns false if the lease has expired.
     Result<bool> keep_alive(LeaseId lease);
@@ -105,6 +123,22 @@ private:
         std::chrono::steady_clock::time_point until;
     };
 
+    /// Who gave an answer.
+    struct Source {
+        std::string endpoint;
+        std::uint64_t cluster = 0;
+        std::uint64_t member = 0;
+        std::uint64_t term = 0;
+        bool operator==(const Source&) const = default;
+    };
+    struct Origin {
+        Source source;
+        ClusterId cluster;
+        std::chrono::steady_clock::time_point until;
+    };
+
+    Result<ClusterId> ask_cluster();
+    [[nodiscard]] Result<void> check_cluster(const Reply& reply) const;
     Result<Reply> send(const char* path, const std::string& body, const std::string& token);
     Result<Reply> call(const char* path, const std::string& body);
     Result<void> log_in();
@@ -123,6 +157,9 @@ private:
     bool reads_revocations_ = true;
     std::string endpoint_;
     std::vector<std::string> repeats_among_;
+    std::uint64_t listed_cluster_ = 0;  ///< 0: none
+    Source source_;                     ///< of the last answer
+    Origin origin_;
     std::string password_;
     std::optional<std::string> token_;  ///< nullopt: not logged in; empty: etcd asks for none
     bool doubts_token_ = false;

@@ -315,7 +315,39 @@ Result<Http::Response> Http::post(const Request& request) {
     timed_out_ = false;
     Result<std::unique_ptr<Transfer>> begun = begin(request);
     BOWLINE_TRY(begun);
-    std::unique_ptr<Transfer> awaited = await_answer(request, *std::move(begun));
+    return finish(await_answer(request, *std::move(begun)));
+}
+
+std::vector<Result<Http::Response>> Http::post_all(const std::vector<Request>& requests,
+                                                   const std::function<Duration(const std::string&)>& on_answer) {
+    using Steady = std::chrono::steady_clock;
+    std::vector<Result<std::unique_ptr<Transfer>>> transfers;
+    std::vector<const Transfer*> open;
+    for (const Request& request : requests) {
+        if (const auto& begun = transfers.emplace_back(begin(request))) {
+            open.push_back(begun->get());
+        }
+    }
+    const auto has_ended = [](const Transfer* it) { return it->outcome.has_value(); };
+    Steady::time_point end = Steady::now() + std::chrono::nanoseconds(timeout_.ns());
+    while (!open.empty() && !interrupted_ && Steady::now() < end) {
+        run_until(Duration::ns(std::chrono::nanoseconds(end - Steady::now()).count()),
+                  [&] { return std::ranges::any_of(open, has_ended); });
+        for (const Transfer* const it : open) {
+            if (it->outcome == CURLE_OK && it->status() == 200) {
+                end = std::min(end, Steady::now() + std::chrono::nanoseconds(on_answer(it->body).ns()));
+            }
+        }
+        std::erase_if(open, has_ended);
+    }
+    std::vector<Result<Response>> responses;
+    for (Result<std::unique_ptr<Transfer>>& it : transfers) {
+        responses.push_back(it ? finish(*std::move(it)) : it.error());
+    }
+    return responses;
+}
+
+Result<Http::Response> Http::finish(std::unique_ptr<Transfer> awaited) {
     Transfer& transfer = *awaited;
     if (!transfer.outcome) {
         drop(std::move(awaited));
@@ -328,7 +360,7 @@ Result<Http::Response> Http::post(const Request& request) {
         const CURLcode code = *transfer.outcome;
         const bool is_cut = code == CURLE_GOT_NOTHING || code == CURLE_RECV_ERROR || code == CURLE_SEND_ERROR;
         if (is_cut && !was_answered_ && error.kind == Error::Kind::system) {
-            error.message += request.url.starts_with("http:") ? "; if etcd has TLS, write https://" : "";
+            error.message += transfer.url.starts_with("http:") ? "; if etcd has TLS, write https://" : "";
             error.message += kHttpPort;
         }
         return error;

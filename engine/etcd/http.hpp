@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -49,6 +50,10 @@ public:
     Http& operator=(const Http&) = delete;
 
     Result<Response> post(const Request& request);
+    /// Sends all at once. `on_answer` gets the body of each answer with the status 200, and returns how much longer
+    /// the others may take at most.
+    std::vector<Result<Response>> post_all(const std::vector<Request>& requests,
+                                           const std::function<protocol::Duration(const std::string&)>& on_answer);
     /// Whether the last post() failed for lack of an answer in time.
     [[nodiscard]] bool timed_out() const { return timed_out_; }
     /// Closes all connections. The next one reads the files of the certificates again.
@@ -73,6 +78,7 @@ private:
     Result<std::unique_ptr<Transfer>> begin(const Request& request);
     /// Waits for `first`, and repeats its request meanwhile. Returns the transfer that counts, which may be unfinished.
     std::unique_ptr<Transfer> await_answer(const Request& request, std::unique_ptr<Transfer> first);
+    Result<Response> finish(std::unique_ptr<Transfer> awaited);
     /// Ends a transfer without waiting for its name lookup.
     void drop(std::unique_ptr<Transfer> transfer);
     /// Closes the connections of a CURLM that is no longer in use, and frees it.

@@ -17,6 +17,11 @@ Result<void> Http::check_built() {
 Http::Http(const Config& /*config*/) {}
 Http::~Http() = default;
 Result<Http::Response> Http::post(const Request& /*request*/) { return check_built().error(); }
+std::vector<Result<Http::Response>> Http::post_all(
+    const std::vector<Request>& requests, const std::function<protocol::Duration(const std::string&)>& /*on_answer*/) {
+    std::vector<Result<Response>> responses(requests.size(), check_built().error());
+    return responses;
+}
 void Http::hang_up() {}
 Result<void> Http::open_stream(const Request& /*request*/) { return check_built(); }
 void Http::close_stream() {}

@@ -44,7 +44,7 @@ Session::Session(const Config& config, control::MemberEntry self, const Clock& c
       gateway_(config, http_),
       registration_(std::move(self), Duration::ns(config.suspect_after_ns) * 5) {
     status_.cluster = config.cluster;
-    status_.endpoint = endpoints_.front();
+    status_.endpoint = endpoints_.all().front();
     published_ = status_;
 }
 
@@ -88,7 +88,7 @@ void Session::run() {
         is_watching_ = false;
         Result<void> well;
         const bool had_memory = os::has_spare_memory() && os::try_allocating([&] {
-                                    status_.endpoint = endpoints_[attempt % endpoints_.size()];
+                                    status_.endpoint = endpoints_.all()[attempt % endpoints_.size()];
                                     gateway_.use(status_.endpoint);
                                     while (well && !http_.interrupted()) {
                                         well = step();
@@ -140,6 +140,7 @@ Result<void> Session::step() {
 
 /// A watch can starve or lose events without a sign. If it has, it is replaced, starting from a new listing.
 Result<void> Session::follow() {
+    BOWLINE_TRY(is_watching_ && !endpoints_.has_majority() ? refuse_stray() : Result<void>());
     if (is_watching_ && !gateway_.reads_revocations()) {
         BOWLINE_TRY(gateway_.ask_for_revocations());
         is_watching_ = !gateway_.reads_revocations();
@@ -238,9 +239,32 @@ bool Session::has_lost_history() {
     return known && !*known;
 }
 
+/// A node that stayed with a stray member would find no new peer, and miss revoked keys.
+Result<void> Session::refuse_stray() {
+    if (endpoints_.size() == 1) {
+        return {};
+    }
+    const std::vector<std::string>& all = endpoints_.all();
+    std::vector<Result<ClusterId>> answers = gateway_.ask_clusters(all);
+    Result<ClusterId>& own = answers[static_cast<std::size_t>(std::ranges::find(all, status_.endpoint) - all.begin())];
+    if (!own) {  // it may only be slower than the others
+        own = gateway_.ask_clusters({status_.endpoint}).front();
+        BOWLINE_TRY(own);
+    }
+    for (const std::string& warning : endpoints_.update(answers)) {
+        hooks_.log(LogLevel::warning, warning);
+    }
+    if (endpoints_.is_stray(status_.endpoint)) {
+        ++status_.stale_answers;
+        return system_error("it belongs to another etcd cluster than the other endpoints");
+    }
+    return {};
+}
+
 Result<void> Session::list() {
     const Result<Gateway::Listing> listing = gateway_.list();
     BOWLINE_TRY(listing);
+    BOWLINE_TRY(!is_watching_ || list_.is_behind(listing->version) ? refuse_stray() : Result<void>());
     if (list_.is_behind(listing->version) && has_lost_history()) {
         hooks_.log(LogLevel::warning, fmt::format("etcd has lost its history (revision {} after {}); starting over",
                                                   listing->version.revision, list_.revision()));

@@ -12,6 +12,7 @@
 #include "control/log.hpp"
 #include "control/member_list.hpp"
 #include "control/registration.hpp"
+#include "engine/etcd/endpoints.hpp"
 #include "engine/etcd/gateway.hpp"
 #include "engine/etcd/status.hpp"
 #include "engine/members/member_store.hpp"
@@ -48,6 +49,7 @@ private:
     Result<void> follow();
     Result<bool> is_current();
     Result<void> list();
+    Result<void> refuse_stray();
     bool has_lost_history();
     Result<void> restore_revocations();
     void note_revocations(const std::vector<control::MemberEntry>& entries);
@@ -57,7 +59,7 @@ private:
     void on_failure(const Error& error);
     void publish(const std::optional<Result<void>>& start_outcome);
 
-    const std::vector<std::string> endpoints_;
+    Endpoints endpoints_;
     const protocol::Duration lease_time_;
     const protocol::Duration timeout_;
     const bool trusts_etcd_;  ///< with keys

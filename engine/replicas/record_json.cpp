@@ -23,6 +23,11 @@ std::uint64_t hexadecimal_in(const nlohmann::ordered_json& value) {
                                                                                                                 : 0;
 }
 
+nlohmann::ordered_json parse_record(const std::string& text) {
+    constexpr std::size_t kBytesMax = 4096;
+    return nlohmann::ordered_json::parse(text.substr(0, kBytesMax), nullptr, false);
+}
+
 }  // namespace
 
 std::string write_record(const std::string& topic, const topics::replicas::Record& record) {
@@ -38,8 +43,7 @@ std::string write_record(const std::string& topic, const topics::replicas::Recor
 }
 
 std::optional<topics::replicas::Record> read_record(const std::string& text) {
-    constexpr std::size_t kBytesMax = 4096;
-    nlohmann::ordered_json json = nlohmann::ordered_json::parse(text.substr(0, kBytesMax), nullptr, false);
+    nlohmann::ordered_json json = parse_record(text);
     if (!json.is_object() || json["format"] != kRecordFormat || !json["version"].is_number_unsigned() ||
         !json["leader"].is_string() || !json["replicas"].is_array() || !json["in_sync"].is_object()) {
         return std::nullopt;
@@ -65,6 +69,17 @@ std::optional<topics::replicas::Record> read_record(const std::string& text) {
                           std::ranges::all_of(record.replicas, is_listed_once) &&
                           std::ranges::all_of(record.in_sync, is_listed_once, &topics::replicas::Member::name);
     return is_sound ? std::optional(record) : std::nullopt;
+}
+
+std::string etcd_cluster_in(const std::string& text) {
+    nlohmann::ordered_json json = parse_record(text);
+    return json.is_object() && json["etcd_cluster"].is_string() ? json["etcd_cluster"].get<std::string>() : "";
+}
+
+std::string with_etcd_cluster(const std::string& text, const std::string& cluster) {
+    nlohmann::ordered_json json = parse_record(text);
+    json["etcd_cluster"] = cluster;
+    return json.dump();
 }
 
 }  // namespace bowline::engine

@@ -13,4 +13,9 @@ std::string write_record(const std::string& topic, const topics::replicas::Recor
 /// Nothing if it is malformed, or of a later format.
 std::optional<topics::replicas::Record> read_record(const std::string& text);
 
+/// The etcd cluster that a record names. Empty if it names none.
+std::string etcd_cluster_in(const std::string& text);
+/// `text`: a sound record.
+std::string with_etcd_cluster(const std::string& text, const std::string& cluster);
+
 }  // namespace bowline::engine

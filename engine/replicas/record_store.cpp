@@ -16,9 +16,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "engine/config/etcd.hpp"
 #include "engine/errors.hpp"
-#include "engine/etcd/gateway.hpp"
 #include "journal/posix_disk.hpp"
 #include "os/descriptor.hpp"
 #include "os/rights.hpp"
@@ -28,127 +26,6 @@
 namespace bowline::engine {
 
 namespace {
-
-std::vector<std::string> each_once(const std::vector<std::string>& endpoints) {
-    std::vector<std::string> different;
-    for (const std::string& endpoint : endpoints) {
-        if (std::ranges::count(different, endpoint) == 0) {
-            different.push_back(endpoint);
-        }
-    }
-    return different;
-}
-
-class EtcdRecordStore final : public RecordStore {
-public:
-    explicit EtcdRecordStore(const Config& config)
-        : prefix_("/bowline/" + config.cluster + "/replicas/"),
-          endpoints_(each_once(etcd_endpoints(config))),
-          http_(config),
-          gateway_(config, http_) {
-        gateway_.use(endpoints_.front());
-        gateway_.repeat_among(endpoints_);  // a swap may be repeated, since it succeeds at most once
-    }
-
-    Outcomes read(std::span<const std::string> topics) override {
-        return in_batches(topics, [this](std::span<const std::string> batch) { return gateway_.get(keys_of(batch)); });
-    }
-    Outcomes swap(std::span<const Swap> swaps) override {
-        return in_batches(swaps, [this](std::span<const Swap> batch) { return swap_each(batch); });
-    }
-    Outcomes try_write(std::span<const std::string> topics) override {
-        return in_batches(topics, [this](std::span<const std::string> batch) -> Result<Values> {
-            BOWLINE_TRY(gateway_.try_put(keys_of(batch)));
-            return Values(batch.size());
-        });
-    }
-    [[nodiscard]] std::string place_of(const std::string& topic) const override {
-        return "etcd's key " + prefix_ + topic;
-    }
-    void interrupt() override { http_.interrupt(); }
-
-private:
-    using Values = std::vector<etcd::Gateway::Value>;
-
-    [[nodiscard]] std::vector<std::string> keys_of(std::span<const std::string> topics) const {
-        std::vector<std::string> keys;
-        for (const std::string& topic : topics) {
-            keys.push_back(prefix_ + topic);
-        }
-        return keys;
-    }
-    /// A transaction fails as a whole. So it is repeated without the keys that have another revision.
-    Result<Values> swap_each(std::span<const Swap> swaps) {
-        Values values;
-        for (const Swap& it : swaps) {
-            values.push_back({"", it.revision});
-        }
-        for (std::size_t open_before = SIZE_MAX;;) {
-            std::vector<etcd::Gateway::Swap> open;
-            std::vector<std::size_t> places;
-            for (std::size_t at = 0; at != swaps.size(); ++at) {
-                if (values[at].revision == swaps[at].revision) {
-                    open.push_back({prefix_ + swaps[at].topic, swaps[at].revision, swaps[at].wanted});
-                    places.push_back(at);
-                }
-            }
-            if (open.empty() || std::exchange(open_before, open.size()) == open.size()) {
-                return values;
-            }
-            const Result<Values> found = gateway_.swap(open);
-            BOWLINE_TRY(found);
-            for (std::size_t at = 0; at != places.size(); ++at) {
-                values[places[at]] = (*found)[at];
-            }
-        }
-    }
-    template <typename Item, typename Call>
-    Outcomes in_batches(std::span<const Item> items, Call call) {
-        Outcomes outcomes;
-        for (std::size_t most = batch_max_; outcomes.size() != items.size();) {
-            const auto batch = items.subspan(outcomes.size(), std::min(most, items.size() - outcomes.size()));
-            const Result<Values> values = at_any_endpoint([&] { return call(batch); });
-            const auto says = [&](const char* words) {
-                return values.error().message.find(words) != std::string::npos;
-            };
-            if (values) {
-                for (const etcd::Gateway::Value& value : *values) {
-                    outcomes.emplace_back(Stored{value.text, value.revision});
-                }
-            } else if (batch.size() > 1 && says("too many operations")) {
-                most = batch_max_ = batch.size() / 2;
-            } else if (!says("permission denied") && !says("database space exceeded")) {
-                outcomes.resize(items.size(), values.error());
-            } else if (batch.size() > 1) {  // some of them may succeed alone
-                most = 1;
-            } else {
-                outcomes.emplace_back(values.error());
-            }
-        }
-        return outcomes;
-    }
-    template <typename Call>
-    Result<Values> at_any_endpoint(Call call) {
-        for (std::size_t tries = 1;; ++tries) {
-            Result<Values> result = call();
-            if (result) {
-                return result;
-            }
-            http_.hang_up();
-            if (tries == endpoints_.size() || http_.interrupted()) {
-                return Error{result.error().kind, "etcd: " + result.error().message};
-            }
-            const auto used = std::ranges::find(endpoints_, gateway_.endpoint());
-            gateway_.use(used + 1 < endpoints_.end() ? used[1] : endpoints_.front());
-        }
-    }
-
-    const std::string prefix_;
-    const std::vector<std::string> endpoints_;
-    etcd::Http http_;
-    etcd::Gateway gateway_;
-    std::size_t batch_max_ = 128;  ///< the default of etcd's --max-txn-ops
-};
 
 /// A file is replaced as a whole, so only a swap takes the lock. Whoever may join the host group must be able to do
 /// both, so the folder and its files get the rights of the group's folder, whatever the umask is.
@@ -297,8 +174,6 @@ private:
 };
 
 }  // namespace
-
-std::unique_ptr<RecordStore> make_etcd_store(const Config& config) { return std::make_unique<EtcdRecordStore>(config); }
 
 std::unique_ptr<RecordStore> make_folder_store(const std::string& group_folder) {
     return std::make_unique<FolderRecordStore>(group_folder);

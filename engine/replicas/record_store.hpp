@@ -42,8 +42,6 @@ public:
     virtual void interrupt() {}
 };
 
-/// In the etcd of the configuration, whose files have absolute paths.
-std::unique_ptr<RecordStore> make_etcd_store(const Config& config);
 /// In locked files within a host group's folder.
 std::unique_ptr<RecordStore> make_folder_store(const std::string& group_folder);
 

@@ -1,6 +1,7 @@
 #include "engine/topics/replicas.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <map>
 #include <memory>
@@ -15,6 +16,7 @@
 #include "engine/config/replicas.hpp"
 #include "engine/errors.hpp"
 #include "engine/observe/log.hpp"
+#include "engine/replicas/etcd_store.hpp"
 #include "engine/replicas/store_thread.hpp"
 #include "engine/simulation/simulated_machine.hpp"
 #include "engine/state.hpp"
@@ -31,6 +33,7 @@ namespace bowline::engine {
 namespace replicas = topics::replicas;
 
 struct Replicas::Threads {
+    std::atomic<bool> has_history = false;  ///< see make_etcd_store()
     std::optional<StoreThread> store;
     /// With `prefault`, for the replicas' DeferredWork. The owner may not wake it, so it looks regularly. It is not the
     /// StoreThread, which can wait for seconds. It asks the store, so it ends first.
@@ -69,7 +72,8 @@ Result<void> Replicas::start() {
     threads_ = std::make_shared<Threads>();
     threads_->store.emplace(
         engine_.machine() != nullptr          ? engine_.machine()->open_record_store(config)
-        : config.views == Config::Views::etcd ? make_etcd_store(with_files_in(starting_directory(), config))
+        : config.views == Config::Views::etcd ? make_etcd_store(with_files_in(starting_directory(), config),
+                                                                threads_->has_history, make_log_sink(engine_.logger))
                                               : make_folder_store(engine_.runtime->host->folder()),
         [this, &replication](replicas::StoreAnswer answer) {
             replication.answer(std::move(answer));
@@ -97,6 +101,9 @@ Result<void> Replicas::start() {
         });
         if (!opened) {
             return error_of(opened.fault());
+        }
+        if (opened->state.in_sync_among != 0 || opened->committed != 0 || !opened->loss.empty()) {
+            threads_->has_history = true;
         }
         replicas::ReplicaSettings settings{.topic = list.topic,
                                            .replicas = std::move(list.replicas),

@@ -9,6 +9,7 @@
 #include "engine/config/etcd.hpp"
 #include "engine/config/keys.hpp"
 #include "engine/etcd/credentials.hpp"
+#include "engine/etcd/endpoints.hpp"
 #include "engine/etcd/gateway.hpp"
 #include "protocol/security/primitives.hpp"
 #include "tools/cli/errors.hpp"
@@ -83,11 +84,25 @@ Result<void> run_revoke(const RevokeOptions& options) {
     }
     engine::etcd::Http http(*config);
     engine::etcd::Gateway gateway(*config, http);
+    engine::etcd::Endpoints endpoints(engine::etcd_endpoints(*config));
+    if (endpoints.size() > 1) {
+        for (const std::string& warning : endpoints.update(gateway.ask_clusters(endpoints.all()))) {
+            fmt::print(stderr, "warning: {}\n", warning);
+        }
+    }
+    // An endpoint that has not said where it belongs may be a stray member too.
+    const auto& clusters = endpoints.clusters();
     std::optional<Error> failure;
-    for (const std::string& endpoint : engine::etcd_endpoints(*config)) {
+    for (const std::string& endpoint : clusters.empty() ? endpoints.all() : clusters.front().endpoints) {
         gateway.use(endpoint);
         const Result<void> revoked = revoke_through(gateway, *config, options.whom);
         if (revoked) {
+            if (endpoints.size() > 1 && !endpoints.has_majority()) {
+                fmt::print(stderr,
+                           "warning: too few endpoints confirm that {} belongs to the nodes' etcd cluster; run this "
+                           "command again when the others are back\n",
+                           endpoint);
+            }
             return {};
         }
         // What an endpoint has answered says more than another's silence.

@@ -12,6 +12,7 @@
 #include "engine/config/etcd.hpp"
 #include "engine/config/security.hpp"
 #include "engine/etcd/credentials.hpp"
+#include "engine/etcd/endpoints.hpp"
 #include "engine/etcd/gateway.hpp"
 #include "engine/members/roster.hpp"
 #include "engine/security/key_files.hpp"
@@ -141,6 +142,31 @@ void check_access(const Config& config, bool runs, Gateway& gateway, Findings& f
     }
 }
 
+/// This also finds a stray member that is the only one to answer.
+void check_records_home(Gateway& gateway, Findings& findings) {
+    const Result<Gateway::HomeNote> note = gateway.home_note();
+    if (!note || !note->home || !note->has_records) {
+        return;
+    }
+    if (const auto cluster = gateway.origin(); cluster && !cluster->continues(*note->home)) {
+        findings.push_back(
+            {"etcd cluster", Verdict::unreachable,
+             gateway.endpoint() + " has replicas' records that were written in another etcd cluster",
+             std::string("if all of etcd was restored, start all replicas; ") + engine::etcd::kAdviceOnStray});
+    }
+}
+
+/// One by one, so that a slow member is heard too.
+engine::etcd::Endpoints find_clusters(const std::vector<std::string>& answering, Gateway& gateway) {
+    engine::etcd::Endpoints endpoints(answering);
+    std::vector<Result<engine::etcd::ClusterId>> answers;
+    for (const std::string& endpoint : endpoints.all()) {
+        answers.push_back(gateway.ask_clusters({endpoint}).front());
+    }
+    endpoints.update(answers);
+    return endpoints;
+}
+
 }  // namespace
 
 Findings check_etcd(const Config& config, bool runs) {
@@ -155,6 +181,7 @@ Findings check_etcd(const Config& config, bool runs) {
     bool is_refused = false;
     bool lacks_gateway = false;
     std::vector<std::string> answering;
+    std::map<std::string, Gateway::Listing> listings;
     for (const std::string& endpoint : engine::etcd_endpoints(config)) {
         if (stop_requested()) {
             return findings;
@@ -171,18 +198,30 @@ Findings check_etcd(const Config& config, bool runs) {
         }
         findings.push_back({"etcd endpoint", Verdict::good, endpoint + " answers", ""});
         check_server(config, endpoint, gateway, findings);
-        if (answering.empty()) {
-            check_access(config, runs, gateway, findings);
-        }
-        list.replace(listing->version, listing->entries);
+        check_records_home(gateway, findings);
+        listings[endpoint] = *listing;
         answering.push_back(endpoint);
     }
-    // A second round, because only an answer that is older than an earlier one proves a lag.
     engine::etcd::Http http(config);
     Gateway gateway(config, http);
+    const engine::etcd::Endpoints endpoints = find_clusters(answering, gateway);
+    for (const std::string& endpoint : endpoints.all()) {
+        if (const std::string text = endpoints.disagreement(endpoint); !text.empty()) {
+            findings.push_back({"etcd cluster", Verdict::unreachable, text, engine::etcd::kAdviceOnStray});
+        }
+        if (endpoints.is_stray(endpoint)) {
+            std::erase(answering, endpoint);
+        } else {
+            list.replace(listings[endpoint].version, listings[endpoint].entries);
+        }
+    }
+    // A second round, because only an answer that is older than an earlier one proves a lag.
     for (const std::string& endpoint : answering) {
         gateway.use(endpoint);
         const Result<Gateway::Listing> listing = gateway.list();
+        if (&endpoint == &answering.front()) {
+            check_access(config, runs, gateway, findings);
+        }
         findings.push_back(judged("etcd revision", listing && !list.is_behind(listing->version), Verdict::unreachable,
                                   listing ? fmt::format("{} is at revision {}, term {}", endpoint,
                                                         listing->version.revision, listing->version.term)
