@@ -17,7 +17,10 @@ from bowline import EventKind, TopicEvent, TopicMessage, symbol_key
 from nodes import PATIENCE, Case, messages_in, next_message, poll_until, until
 from topics_test import Nodes, Pair, events_in, numbers_in, poll_both
 
-RELEASED_PACKAGE = pathlib.Path(__file__).parents[1] / "released/0.3.0/python"
+sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
+from left_out import leave_out  # noqa: E402
+
+RELEASED_PACKAGE = pathlib.Path(os.environ["BOWLINE"]).resolve().parents[1] / "tests/released/0.3.0/python"
 LAG = 0.001
 
 
@@ -235,6 +238,8 @@ class Closing(Subscribed):
         self.assertEqual(self.next_of_b(), [3])
 
     def test_the_released_package_takes_the_end_for_an_unknown_event(self):
+        if not RELEASED_PACKAGE.is_dir():
+            leave_out(self, "needs the package of 0.3.0 from the git history")
         program = f"""if True:
             import bowline
             with bowline.Engine(**{self.keys("old", log_level="error")!r}) as engine:

@@ -306,13 +306,14 @@ def order_flow(bowline, shapes, names, exact):
     """A replica group, expiry, and an ingest."""
     with Group(bowline) as group:
         metrics = f"127.0.0.1:{free_port()}"
-        capture = shutil.copy(RELEASES / "0.5.0/programs/gap.pcap", group.path("gap.pcap"))
+        capture = shutil.copy(RELEASES.parent / "bindings/gap.pcap", group.path("gap.pcap"))
         for name, address in ("r1", metrics), ("r2", "none"):
             group.start(name, f"node -o journal={group.path(name)} -o replicas=t=r1,r2,u=r1,r2 -o replica_groups=g=t,u "
                               f"-o failover_after=1min -o metrics={address}",
                         "-o", f"ingest=x format=custom number=0:2:big lines=233.1.1.1:5000 capture={capture}")
         shapes["node ingest_gap"] = group.event("r1", "ingest_gap")
         shapes["ctl ingests"] = objects(group.ctl("r1", "--json ingests"))[0]
+        shapes["ctl limits"] = objects(group.ctl("r1", "--json limits"))[0]
         run(group.command("a", "pub t --lines --submit --expire-after 1min"), "one\n")
         hasty = group.start("b", "pub t --lines --submit --expire-after 1ns")
         print("two", file=hasty.stdin, flush=True)
@@ -324,6 +325,10 @@ def order_flow(bowline, shapes, names, exact):
             shapes["ctl " + order] = objects(group.ctl("r1", "--json " + order))[0]
         output = run([bowline, "journal", "cat", group.path("r1"), "t", "--lines", "--submitters"])
         exact["journal cat --submitters"] = output.splitlines()[0]
+    for option, journal, topic in (("--submitters", "services/host/r1", "reports"),
+                                   ("--retirements", "journals/retired", "orders")):
+        output = run([bowline, "journal", "cat", RELEASES / "0.6.0" / journal, topic, "--lines", option])
+        exact[f"journal cat {option} of 0.6.0"] = output.splitlines()[:4]
 
 
 def options_of(bowline, words=()):

@@ -3,15 +3,13 @@
 RELEASE/values.json has the value of every key of each, as the C interface gives it. "FILE as NAME" is one of the nodes
 that a file describes.
 
-usage: configuration_test.py LIBRARY [RELEASE]     LIBRARY: libbowline.so
+usage: configuration_test.py LIBRARY FOLDER     LIBRARY: libbowline.so; FOLDER: that of assemble.py
 """
 
 import ctypes
 import json
 import pathlib
 import sys
-
-FOLDER = pathlib.Path(__file__).parent
 
 
 def library(path):
@@ -49,7 +47,7 @@ def values_of(bowline, file, node, keys):
 
 def main():
     bowline = library(sys.argv[1])
-    releases = [FOLDER / name for name in sys.argv[2:]] or [path.parent for path in FOLDER.glob("*/values.json")]
+    releases = [path.parent for path in pathlib.Path(sys.argv[2]).glob("*/values.json")]
     checked = 0
     for release in releases:
         for name, expected in json.loads((release / "values.json").read_text()).items():

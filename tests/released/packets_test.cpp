@@ -24,6 +24,7 @@
 #include "protocol/security/noise.hpp"
 #include "protocol/security/open_envelope.hpp"
 #include "protocol/topics/frames.hpp"
+#include "protocol/topics/notices.hpp"
 #include "protocol/topics/records.hpp"
 #include "protocol/wire/bytes.hpp"
 #include "protocol/wire/control_body.hpp"
@@ -122,7 +123,12 @@ std::string name_of_kind(topics::FrameKind kind) {
                                                             {repair, "repair"},
                                                             {snapshot_list, "snapshot_list"},
                                                             {snapshot_request, "snapshot_request"},
-                                                            {snapshot_piece, "snapshot_piece"}};
+                                                            {snapshot_piece, "snapshot_piece"},
+                                                            {busy, "busy"},
+                                                            {submitter_skip, "submitter_skip"},
+                                                            {submitter_stop, "submitter_stop"},
+                                                            {results_differ, "results_differ"},
+                                                            {recalled, "recalled"}};
     return names.at(kind);
 }
 
@@ -135,6 +141,7 @@ std::string flags_of(const topics::Frame& frame) {
         {hello, topics::kHelloReplicas, "+replicas"},
         {hello, topics::kHelloAnswersAsk, "+answers_ask"},
         {hello, topics::kHelloOrderFlow, "+order_flow"},
+        {hello, topics::kHelloCauseEpochs, "+cause_epochs"},
         {offer, topics::kOfferJournaled, "+journaled"},
         {offer, topics::kOfferReplicated, "+replicated"},
         {start, topics::kStartPrompt, "+prompt"},
@@ -158,6 +165,7 @@ std::string flags_of(const topics::Frame& frame) {
         {keys, topics::kKeysLast, "+last"},
         {value_request, topics::kKeysLast, "+last"},
         {end, topics::kEndGone, "+gone"},
+        {end, topics::kEndFailed, "+failed"},
         {end_ack, topics::kEndGone, "+gone"}};
     std::string names;
     for (const auto& [kind, bit, name] : flags) {
@@ -171,9 +179,15 @@ std::string stamped_record_of(const std::byte* record) {
     std::ostringstream out;
     out << " key=" << topics::key_of(record).value_or(0) << " sent=" << topics::stamp_of(record).value_or(0);
     if (const auto submission = topics::submission_of(record)) {
-        const std::uint32_t bytes = topics::Submission::bytes_for(submission->name.size());
+        const std::uint32_t bytes = std::max(submission->bytes(), topics::Notices::of(record).bytes());
         EXPECT_EQ(topics::RecordWord::of_submission(word.length(), word.is_keyed(), bytes).value, word.value);
         out << " submission=" << submission->name << '/' << submission->run << '/' << submission->number;
+        out << (submission->node.empty() ? "" : " node=") << submission->node
+            << (submission->retires_key ? " retires_key" : "");
+        for (const topics::Notice& notice : topics::Notices::of(record)) {
+            out << (notice.kind == topics::Notice::Kind::gap ? " gap=" : " restart=") << notice.first << '/'
+                << notice.last;
+        }
     } else {
         EXPECT_EQ(topics::RecordWord::of(word.length(), word.is_keyed(), true).value, word.value);
     }
@@ -269,7 +283,11 @@ std::string replica_status_of(const topics::Frame& frame) {
                                                                       {Status::kHasSubmitters, " has_submitters"},
                                                                       {Status::kRepairs, " repairs"},
                                                                       {Status::kHasNoSubscribers, " no_subscribers"},
-                                                                      {Status::kIsLowPriority, " low_priority"}};
+                                                                      {Status::kIsLowPriority, " low_priority"},
+                                                                      {Status::kHasGateways, " gateways"},
+                                                                      {Status::kUsesSnapshots, " snapshots"},
+                                                                      {Status::kRetainsSinceSnapshot, " retains"},
+                                                                      {Status::kLacksSnapshot, " no_snapshot"}};
     std::ostringstream out;
     for (const auto& [flag, name] : flags) {
         out << (status.has(flag) ? name : "");
@@ -446,7 +464,8 @@ TEST_P(ReleasedPackets, MeanWhatTheyMeant) {
     EXPECT_GE(packets, 50U);
 }
 
-INSTANTIATE_TEST_SUITE_P(Releases, ReleasedPackets, testing::Values("0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0"));
+INSTANTIATE_TEST_SUITE_P(Releases, ReleasedPackets,
+                         testing::Values("0.1.0", "0.2.0", "0.3.0", "0.4.0", "0.5.0", "0.6.0"));
 
 // Each line has a prefix, a topic, and the multicast group to which the release has sent that topic.
 TEST(ReleasedMulticastGroups, AreThoseOfToday) {

@@ -1,7 +1,7 @@
 """The permissions of released versions allow and refuse what they did.
 
 RELEASE/permissions.json names files in RELEASE/configuration. For each, it says which of some topics that release has
-let each of some nodes publish and read, and from 0.5.0 on submit to.
+let each of some nodes publish and read, and from 0.5.0 on submit to. `serve` is to submit as the service `matcher`.
 """
 
 import json
@@ -14,6 +14,7 @@ import bowline
 
 RELEASES = pathlib.Path(__file__).parent
 PATIENCE = 60  # seconds
+ACTIONS = {"publish": {}, "submit": {"submit": True}, "serve": {"submit": True, "service": "matcher"}}
 
 
 def rights_of(name, file, topics, action="publish"):
@@ -29,15 +30,15 @@ def rights_of(name, file, topics, action="publish"):
         while "last" not in denied:
             assert time.monotonic() < deadline, f"{name} may read a topic that no rule matches"
             denied += [it.topic for it in engine.poll(0.01) if it.kind is bowline.EventKind.SUBSCRIPTION_DENIED]
-        rights = {action: [topic for topic in topics if may_publish(engine, topic, action == "submit")],
+        rights = {action: [topic for topic in topics if may_publish(engine, topic, action)],
                   "subscribe": [topic for topic in topics if topic not in denied]}
         engine.stop(0)
     return rights
 
 
-def may_publish(engine, topic, submit):
+def may_publish(engine, topic, action):
     try:
-        engine.publish(topic, history_bytes=65536, submit=submit)
+        engine.publish(topic, history_bytes=65536, **ACTIONS[action])
     except bowline.Error:
         return False
     return True

@@ -49,15 +49,26 @@ def crc32c(data):
     return crc ^ 0xFFFFFFFF
 
 
+def offset_of_creation_time(state):
+    def word_at(offset):
+        return struct.unpack_from("<Q", state, offset)[0]
+
+    submitters = 88 + 16 * word_at(80)  # after the histories
+    offset = submitters + 8
+    for _ in range(word_at(submitters)):
+        offset += 32 + word_at(offset)
+    return offset + 8
+
+
 def disguise_copy(path):
     """Gives a file `replica` the present ctime of its anchor, as if the directory had never been copied.
 
     docs/reference/JOURNAL_FORMAT.md has the layout."""
     state = bytearray(path.read_bytes())
     struct.pack_into("<Q", state, 40, path.with_name("replica.anchor").stat().st_ctime_ns)
-    if path.with_name("replica.commit").exists():  # from 0.5.0 on, the file ends with the time of its own creation
+    if path.with_name("replica.commit").exists():  # from 0.5.0 on, the file has the time of its own creation
         created = subprocess.check_output(["stat", "--format=%.9W", path], text=True)
-        struct.pack_into("<Q", state, len(state) - 8, int("".join(filter(str.isdigit, created))))
+        struct.pack_into("<Q", state, offset_of_creation_time(state), int("".join(filter(str.isdigit, created))))
     struct.pack_into("<Q", state, 8, crc32c(state[16:]))
     path.write_bytes(state)
 
@@ -172,8 +183,9 @@ class Replicas:
         def has_leader():
             state = self.state()
             if state["error"] and all(it["up"] and not it["in_sync"] for it in state["replicas"]):
-                subprocess.run([os.environ["BOWLINE"], "ctl", "--socket", self.directory / "r1.sock", "force-leader",
-                                "orders"], stdout=subprocess.DEVNULL, check=False)
+                best = max(state["replicas"], key=lambda it: it["best"])["name"]
+                subprocess.run([os.environ["BOWLINE"], "ctl", "--socket", self.directory / f"{best}.sock",
+                                "force-leader", "orders"], stdout=subprocess.DEVNULL, check=False)
             return state["leader"]
 
         with contextlib.closing(self.sets()) as sets:

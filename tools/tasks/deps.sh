@@ -25,7 +25,7 @@ declare -gA deps=(
             etcd-server openssl libfaketime make cmake mypy python3-pip python3-setuptools python3-wheel
             python3-numpy python3-pytest python3-zmq e2fsprogs xfsprogs prometheus git"
     [ci]="doxygen default-jdk-headless junit5 rustc cargo rustfmt rust-clippy strace"
-    [all]="qemu-system-x86 debootstrap debhelper build-essential patchelf python3-venv doxygen btrfs-progs junit5
+    [all]="qemu-system-x86 debootstrap debhelper build-essential patchelf python3-venv doxygen btrfs-progs junit5 libmnl-dev
            default-jdk-headless maven rustc cargo rust-clippy librust-tokio-dev qemu-user-static g++-aarch64-linux-gnu"
     [check]="$deps_to_compile_tests ccache mold"
     [fuzz]="$deps_to_compile_tests clang-N libclang-rt-N-dev llvm-N mold"

@@ -24,6 +24,7 @@ declare -gA upstream=(
     [prometheus-cpp-dev]="pkg-config prometheus-cpp-pull - prometheus-cpp"
     [zlib1g-dev]="pkg-config zlib - zlib"
     [libzstd-dev]="pkg-config libzstd 1.4 Zstandard"
+    [libmnl-dev]="pkg-config libmnl - libmnl" # only to build release 0.6.0
     [libbpf-dev]="pkg-config libbpf 1.0 libbpf"
     [libxdp-dev]="pkg-config libxdp - libxdp"
 

@@ -1,22 +1,24 @@
 #!/usr/bin/env bash
-# A replica group of release 0.5.0, which is built from the history, is upgraded one replica at a time. r1 and r2 run a
+# A replica group of a release, which is built from the history, is upgraded one replica at a time. r1 and r2 run a
 # service with snapshots, and retention removes the first orders. A gateway of each version sends orders that can expire,
 # withdraws some, and checks every result: see helpers/ledger.py. The arguments choose the record's stores.
+# OLD_COMMIT names another commit than that of 0.5.0.
 source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/pub_sub.sh"
 source "$(dirname "$0")/../helpers/release.sh"
 need_bowline
 need_command curl etcd
-enter_own_network "$@"
+need_own_network "$@"
 (($# > 0)) || set -- host etcd
 
-with_library=yes build_release 068af87d -Ddpdk=disabled -Dmetrics=disabled
+with_library=yes build_release "${OLD_COMMIT:=068af87d}" -Ddpdk=disabled -Dmetrics=disabled
+history archive "$OLD_COMMIT" python | tar -x -C "$work"
 source "$source_root/tests/e2e/helpers/upgrade.sh"
-declare -A package_of=([old]=tests/released/0.5.0/python [new]=python)
+declare -A package_of=([old]=$work/python [new]=$source_root/python)
 
 # ledger old|new NAME ROLE OPTIONS…
 ledger() {
-    as_node "$2" env "PYTHONPATH=$source_root/${package_of[$1]}" \
+    as_node "$2" env "PYTHONPATH=${package_of[$1]}" \
         "BOWLINE_LIBRARY=$(dirname "${command_of[$1]}")/../engine/libbowline.so.1" \
         python3 -B "$source_root/tests/e2e/helpers/ledger.py" "${@:3}"
 }

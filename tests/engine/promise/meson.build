@@ -21,6 +21,14 @@ test('promise', executable('promise-tests',
   args: omits_variants ? '--gtest_filter=-Modes/Promise.*/Dedicated:Modes/Answering.*/Dedicated' : [],
   kwargs: runs)
 
+if not has_history
+  test('promise-released', files('../../left_out.sh'), args: why_no_history, suite: api_suites)
+  # Only for clang-tidy, which must find every source in some target.
+  executable('promise-released', 'released_headers_test.cpp', build_by_default: false,
+    include_directories: [public_include, include_directories('../../..')], kwargs: with_partner)
+  subdir_done()
+endif
+
 # The released Config has another ABI tag, so the sanitizer would take its log callback for a function of another type.
 released_args = is_sanitized ? cpp.get_supported_arguments('-fno-sanitize=function') : []
 # The library tells a handler's calls from later ones by their stack frames, and inlining changes those.

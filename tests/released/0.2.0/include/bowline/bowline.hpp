@@ -1,8 +1,0 @@
-#pragma once
-
-/// Bowline: reliable, ordered, exactly-once messaging between nodes, at device speed. See README.md.
-#include "bowline/config.hpp"      // IWYU pragma: export
-#include "bowline/engine.hpp"      // IWYU pragma: export
-#include "bowline/peer_group.hpp"  // IWYU pragma: export
-#include "bowline/result.hpp"      // IWYU pragma: export
-#include "bowline/sender.hpp"      // IWYU pragma: export

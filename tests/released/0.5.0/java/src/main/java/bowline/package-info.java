@@ -1,8 +1,0 @@
-/**
- * Reliable, ordered, exactly-once messages between nodes. Begin with {@link bowline.Engine}.
- *
- * <p>An engine, and its peers, publishers and subscriptions, belong to one thread. A call that fails throws a
- * {@link bowline.BowlineException}, also on the wrong thread and after {@code close}. Sending, claiming, polling and
- * reading a journal allocate nothing for a message. Keys and epochs are unsigned numbers in a {@code long}.
- */
-package bowline;
