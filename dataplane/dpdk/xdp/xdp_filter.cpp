@@ -7,15 +7,21 @@
 #include <cstring>
 #include <memory>
 #include <mutex>
+#include <string>
+#include <string_view>
 
 #include <bpf/bpf.h>
 #include <bpf/libbpf.h>
 #include <fcntl.h>
+#include <linux/capability.h>
 #include <linux/if_link.h>
 #include <netinet/in.h>
 #include <sys/resource.h>
+#include <sys/utsname.h>
 
+#include "os/limits.hpp"
 #include "protocol/check.hpp"
+#include "protocol/printable.hpp"
 
 // From embed.sh.
 extern "C" const unsigned char kBowlineXdpObject[];
@@ -23,6 +29,8 @@ extern "C" const unsigned kBowlineXdpObjectBytes;
 
 namespace bowline::dataplane::dpdk {
 namespace {
+
+constexpr std::size_t kVerifierLogBytes = 1U << 20U;
 
 std::mutex libbpf_mutex;
 std::atomic<libbpf_print_fn_t> applications_print{nullptr};
@@ -70,6 +78,43 @@ void close_bpf_object(bpf_object* object) {
     errno = error;
 }
 
+/// The verifier lists the instructions that it has followed, then its objection, and then statistics. Empty if it has
+/// not run.
+std::string_view verifiers_objection(std::string_view log) {
+    log = log.substr(0, log.find('\0'));
+    const std::size_t end = log.rfind("\nprocessed ");
+    log = log.substr(0, end == std::string_view::npos ? 0 : end);
+    return log.substr(log.rfind('\n') + 1);
+}
+
+/// Before Linux 5.11, the programs and tables of all of a user's processes count as locked memory.
+bool is_bpf_memory_locked() {
+    utsname kernel{};
+    return uname(&kernel) == 0 && strverscmp(kernel.release, "5.11") < 0;
+}
+
+Error load_refusal(int error, std::string_view log) {
+    std::string text = "the kernel refuses to load the XDP program (" + os::explain_errno(error) + "): ";
+    rlimit locked{};
+    if (const std::string_view objection = verifiers_objection(log); !objection.empty()) {
+        text += "its verifier says '" + protocol::printable(objection) + "'";
+        if (!os::has_capability(CAP_PERFMON) && !os::has_capability(CAP_SYS_ADMIN)) {
+            text += ": on this kernel, also grant the privilege CAP_PERFMON";
+        }
+    } else if (error == EPERM && is_bpf_memory_locked() && getrlimit(RLIMIT_MEMLOCK, &locked) == 0 &&
+               locked.rlim_cur != RLIM_INFINITY) {
+        text += "on this kernel it counts against the limit on locked memory, which is " +
+                std::to_string(locked.rlim_cur >> 10U) +
+                " KiB, even with CAP_IPC_LOCK: lift the limit with 'ulimit -l unlimited' (LimitMEMLOCK=infinity in a "
+                "service)";
+    } else {
+        text +=
+            "that takes Linux 5.10, the privilege CAP_BPF or CAP_SYS_ADMIN outside of any user namespace, and the "
+            "system call bpf, which a container or a service may forbid";
+    }
+    return {Error::Kind::system, text};
+}
+
 }  // namespace
 
 XdpDestination XdpDestination::of(protocol::wire::IpAddress ip, std::uint16_t port) {
@@ -83,31 +128,34 @@ XdpFilter::~XdpFilter() {
     }
 }
 
-bool XdpFilter::load(std::uint32_t queues) {
+Result<void> XdpFilter::load(std::uint32_t queues) {
     const LibbpfAsGuest guest;
     bpf_object_open_opts options;
     clear_bpf_options(options);
+    std::string log(kVerifierLogBytes, '\0');
+    options.kernel_log_buf = log.data();
+    options.kernel_log_size = log.size();
 #if LIBBPF_MAJOR_VERSION > 1 || LIBBPF_MINOR_VERSION >= 4
     options.bpf_token_path = "";  // it would open /sys/fs/bpf without close-on-exec
 #endif
     const std::unique_ptr<bpf_object, decltype(&close_bpf_object)> object(
         bpf_object__open_mem(kBowlineXdpObject, kBowlineXdpObjectBytes, &options), close_bpf_object);
     if (!object) {
-        return false;
+        return load_refusal(errno, log);
     }
     bpf_map* const destinations = bpf_object__find_map_by_name(object.get(), "destinations");
     bpf_map* const sockets = bpf_object__find_map_by_name(object.get(), "sockets");
     BOWLINE_CHECK(bpf_map__key_size(destinations) == sizeof(XdpDestination));
     if (bpf_map__set_max_entries(destinations, kDestinationsMax) != 0 ||
         bpf_map__set_max_entries(sockets, queues) != 0 || bpf_object__load(object.get()) != 0) {
-        return false;
+        return load_refusal(errno, log);
     }
     // A forked child would keep libbpf's own descriptors.
     const auto copy = [](int fd) { return os::Descriptor(fcntl(fd, F_DUPFD_CLOEXEC, 0)); };
     destinations_ = copy(bpf_map__fd(destinations));
     sockets_ = copy(bpf_map__fd(sockets));
     program_ = copy(bpf_program__fd(bpf_object__find_program_by_name(object.get(), "bowline")));
-    return destinations_ && sockets_ && program_;
+    return destinations_ && sockets_ && program_ ? Result<void>() : load_refusal(errno, {});
 }
 
 bool XdpFilter::attach(int interface_index, bool is_generic) {

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 
+#include "bowline/result.hpp"
 #include "os/descriptor.hpp"
 #include "protocol/wire/address.hpp"
 
@@ -36,7 +37,7 @@ public:
     XdpFilter& operator=(const XdpFilter&) = delete;
 
     /// For the queues whose numbers are below `queues`.
-    [[nodiscard]] bool load(std::uint32_t queues);
+    [[nodiscard]] Result<void> load(std::uint32_t queues);
     [[nodiscard]] bool attach(int interface_index, bool is_generic);
     /// False once the interface has been deleted, or root has detached the link.
     [[nodiscard]] bool is_attached() const;

@@ -115,11 +115,9 @@ Result<void> XdpPort::attach_filter(int index, std::vector<std::string>& warning
     if (facts.has_xdp_program) {
         return in_use;
     }
-    if (!filter_.emplace().load(queues_.first + std::max(queues_.count, XdpQueues::kQueuesMost))) {
-        return xdp_error("the kernel refuses to load the XDP program" + errno_text() +
-                         ": that takes Linux 5.10, and the privilege CAP_BPF or CAP_SYS_ADMIN outside of any user "
-                         "namespace; af_packet:" +
-                         name + " needs neither");
+    const Result<void> loaded = filter_.emplace().load(queues_.first + std::max(queues_.count, XdpQueues::kQueuesMost));
+    if (!loaded) {
+        return xdp_error(loaded.error().message + "; af_packet:" + name + " needs no such program");
     }
     if (filter_->attach(index, is_generic_)) {
         return {};

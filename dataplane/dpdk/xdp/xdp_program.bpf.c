@@ -61,13 +61,28 @@ static __always_inline int read_ipv6(const struct ipv6hdr* ip, const void* end, 
     if ((const void*)(udp + 1) > end) {
         return 0;
     }
-    __builtin_memcpy(to->ip, &ip->daddr, sizeof(to->ip));
+    for (int word = 0; word < 4; ++word) {
+        to->ip[word] = ip->daddr.in6_u.u6_addr32[word];
+    }
     if (ip->nexthdr == IPPROTO_UDP) {
         to->port = udp->dest;
         return to->port != 0;
     }
     const __u8 type = *(const __u8*)udp;
     return ip->nexthdr == IPPROTO_ICMPV6 && (type == echo_request_v6 || type == echo_reply_v6);
+}
+
+_Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__, "find_vlan() puts the first of two words into the low bits");
+
+/// NULL if the destination is not ours. Without CAP_PERFMON, Linux 6.1 refuses a store to a part of a 64-bit word of
+/// the stack that has been written before. So the destination stays in registers, and the key is written in whole
+/// words.
+static __always_inline const __u16* find_vlan(const struct XdpDestination* to) {
+    volatile __u64 key[3];
+    key[0] = to->ip[0] | (__u64)to->ip[1] << 32;
+    key[1] = to->ip[2] | (__u64)to->ip[3] << 32;
+    key[2] = to->port;
+    return bpf_map_lookup_elem(&destinations, (const void*)key);
 }
 
 static __always_inline int insert_tag(struct xdp_md* frame, __u16 vlan) {
@@ -99,7 +114,7 @@ int bowline(struct xdp_md* frame) {
     struct XdpDestination to = {0};
     const int is_candidate = (type == bpf_htons(ETH_P_IP) && read_ipv4(ip, end, &to)) ||
                              (type == bpf_htons(ETH_P_IPV6) && read_ipv6(ip, end, &to));
-    const __u16* const vlan = is_candidate ? bpf_map_lookup_elem(&destinations, &to) : NULL;
+    const __u16* const vlan = is_candidate ? find_vlan(&to) : NULL;
     if (vlan == NULL) {
         return XDP_PASS;
     }

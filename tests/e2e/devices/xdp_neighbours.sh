@@ -151,9 +151,19 @@ many_queues() {
     kill_hard a
 }
 
-# The verifier is stricter without CAP_PERFMON.
+refusals_of_linux_5_10() {
+    wrap="prlimit --memlock=65536 $1" ends_with 1 'limit on locked memory, which is 64 KiB' on af_xdp:if_a a node "${small[@]}"
+    wrap="prlimit --memlock=8388608 $1" ends_with 1 "verifier says 'R[0-9] pointer .*CAP_PERFMON" on af_xdp:if_a a node "${small[@]}"
+}
+
+# Those of the manual. The verifier is stricter without CAP_PERFMON, and differs from kernel to kernel.
 privileges() {
-    wrap='setpriv --bounding-set -all,+net_raw,+net_admin,+bpf,+ipc_lock,+dac_override' read_feed af_xdp:if_a
+    local only='setpriv --bounding-set -all,+net_raw,+net_admin,+bpf,+ipc_lock,+dac_override'
+    if [[ $(uname -r) == 5.* ]]; then
+        [[ $(uname -r) != 5.10.* ]] || refusals_of_linux_5_10 "$only"
+        only="prlimit --memlock=8388608 $only,+perfmon"
+    fi
+    wrap=$only read_feed af_xdp:if_a
     ! says a libbpf || fail "libbpf has printed"
     stop_node a
 }
