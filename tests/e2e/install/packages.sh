@@ -130,6 +130,18 @@ told() {
 }
 wait_for 10 "the other node's word of it" told node2 "peer 'node1' is down: it shut down cleanly"
 
+step "af_xdp, with the manual's drop-in"
+in_machine sed -i 's/af_packet:eth1/af_xdp:eth1,xdp_mode=generic/' /etc/bowline/node1.toml
+sed -n '/^### With af_xdp/,/^...$/s/^# //p' "$source_root/docs/operate/INSTALL.md" | sed 's/bowline@a/bowline@node1/' | in_machine sh -e
+wait_for 30 "the nodes to meet" met node1
+[[ $(in_machine ip link show eth1) == *xdpgeneric* ]] || fail "the service has no XDP program"
+facts=$(in_machine cat "/proc/$(in_machine systemctl show --value --property=MainPID bowline@node1)/status")
+# 14 and 39 are CAP_IPC_LOCK and CAP_BPF.
+for fact in 'Uid:\s+[1-9].*' 'CapEff:\s+0+8000007000' 'CapBnd:\s+0+8000007000' 'Seccomp:\s+2'; do
+    grep -Eqx "$fact" <<<"$facts" || fail "the drop-in allows too much: the process lacks '$fact'"
+done
+in_machine systemctl stop bowline@node1
+
 step "two more over shared memory, as the example has them"
 in_machine systemctl stop bowline@node2
 in_machine sh -c 'cd /usr/share/doc/libbowline-dev/examples/configuration &&
