@@ -153,6 +153,8 @@ public:
     /// been replaced. Telling the switches is the link layer's work, unless the kernel routes. What is refused is in
     /// the news. One thread at a time; it waits for no driver.
     virtual void set_groups(std::span<const protocol::wire::Group> /*groups*/) {}
+    /// For a start, before any set_groups(): opens the device's own filters, if it has any, and waits for its driver.
+    virtual void prepare_groups(std::span<const protocol::wire::Group> /*groups*/) {}
     /// Makes that member of a bond active and preferred. Empty: the backup. "auto" ends the preference.
     virtual Result<void> switch_over(std::string_view /*member*/) {
         return Error{Error::Kind::configuration,

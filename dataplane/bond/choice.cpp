@@ -23,6 +23,8 @@ constexpr std::uint64_t kRoundsBeforeDeadBackup = 8;
 constexpr std::int64_t kSlowRound = 5;
 /// While nobody answers, the backup gets one in so many questions.
 constexpr std::uint64_t kBackupShare = 4;
+constexpr Member kSecondMember = 1;
+constexpr std::uint64_t kRoundsBeforeSeparate = 12;
 
 }  // namespace
 
@@ -31,14 +33,12 @@ Choice::Choice(const Settings& settings)
       up_delay_(settings.up_delay),
       interval_(settings.interval),
       missed_max_(settings.missed_max),
+      may_be_separate_(settings.may_be_separate),
       active_(settings.primary.value_or(0)) {}
 
 void Choice::follow_links(Time now, std::array<bool, kMembers> links) {
     if (links[0] != sides_[0].has_link || links[1] != sides_[1].has_link) {
-        sides_ = {Side{.has_link = links[0]}, Side{.has_link = links[1]}};
-        is_in_round_ = false;
-        round_at_ = now;
-        forget_questions();
+        start_over(links);
     }
     for (Side& side : sides_) {
         const bool is_good = side.has_link && (side.path == Path::up || interval_.ns() == 0);
@@ -54,9 +54,21 @@ void Choice::follow_links(Time now, std::array<bool, kMembers> links) {
     check_invariants();
 }
 
+void Choice::start_over(std::array<bool, kMembers> links) {
+    sides_ = {Side{.has_link = links[0]}, Side{.has_link = links[1]}};
+    is_in_round_ = false;
+    round_at_ = Time();
+    forget_questions();
+}
+
 std::optional<Choice::Question> Choice::begin_round(Time now, std::array<bool, kMembers> is_overrun) {
     if (std::exchange(is_in_round_, true)) {
         end_round(mutated(Mutant::bond_overrun_is_death) ? std::array{false, false} : is_overrun);
+    }
+    ++rounds_;
+    if (is_spared(other(active_))) {
+        round_at_ = now + interval_ * (are_apart() ? kSlowRound : 1);
+        return std::nullopt;
     }
     const std::optional<Question> question = misses_beacons() ? std::optional(next_question()) : std::nullopt;
     const Path backup = path(other(active_));
@@ -95,8 +107,32 @@ Choice::Question Choice::next_question() {
     return {.through = tries_backup ? backup : active_, .is_repeated = unanswered_ != 0};
 }
 
+void Choice::on_beacon(Member at) {
+    sides_[at].has_heard = true;
+    note_one_network();
+}
+
+void Choice::on_request(Member at) {
+    if (at == kSecondMember && !mutated(Mutant::bond_ignores_request)) {
+        note_one_network();
+    }
+}
+
+void Choice::note_one_network() {
+    if (std::exchange(may_be_separate_, false)) {
+        start_over({sides_[0].has_link, sides_[1].has_link});
+    }
+}
+
+bool Choice::is_spared(Member member) const {
+    return may_be_separate_ && member == kSecondMember && member != active_ &&
+           !mutated(Mutant::bond_asks_other_network);
+}
+
+bool Choice::seems_separate() const { return may_be_separate_ && rounds_ > kRoundsBeforeSeparate; }
+
 void Choice::on_answer(Member at) {
-    if (at != active_ && !has_tried_backup_) {
+    if ((at != active_ && !has_tried_backup_) || is_spared(other(active_))) {
         return;
     }
     if (at != active_ && path(at) == Path::suspect && !mutated(Mutant::bond_first_answer_wins)) {

@@ -39,8 +39,12 @@ public:
     /// Ends the previous round, whose frames must have left. The caller sends the beacons, and the question if there is
     /// one. `is_overrun`: the member has dropped frames itself since then, so that its silence means nothing.
     [[nodiscard]] std::optional<Question> begin_round(protocol::Time now, std::array<bool, kMembers> is_overrun);
-    void on_beacon(Member at) { sides_[at].has_heard = true; }
+    void on_beacon(Member at);
+    /// Somebody has asked for the node's address there.
+    void on_request(Member at);
     void on_answer(Member at);
+    /// The members are known not to be on separate networks.
+    void note_one_network();
 
     /// Makes the member active, and prefers it from now on. False if it is known not to work.
     [[nodiscard]] bool order(Member member);
@@ -51,6 +55,13 @@ public:
     [[nodiscard]] Cause cause() const { return cause_; }
     [[nodiscard]] std::optional<Member> preferred() const { return ordered_ ? ordered_ : primary_; }
     [[nodiscard]] Path path(Member member) const { return sides_[member].path; }
+    /// For operators. Lost beacons are no fault while the members may be on separate networks.
+    [[nodiscard]] Path shown_path(Member member) const { return may_be_separate_ ? Path::unknown : path(member); }
+    /// Whether no probe may leave through it. The second member may be on an exchange's network, until a beacon or a
+    /// request shows otherwise. A proxy's answer there would cut the node off from its peers.
+    [[nodiscard]] bool is_spared(Member member) const;
+    /// Nothing has shown otherwise for some seconds.
+    [[nodiscard]] bool seems_separate() const;
     [[nodiscard]] bool misses_beacons() const { return missed() != 0; }
     /// Neither the backup nor a neighbour answers the active member.
     [[nodiscard]] bool seems_cut_off() const { return unanswered_ != 0; }
@@ -68,6 +79,7 @@ private:
     [[nodiscard]] bool probes() const { return interval_.ns() != 0 && sides_[0].has_link && sides_[1].has_link; }
     [[nodiscard]] std::uint64_t missed() const;
     [[nodiscard]] bool are_apart() const;
+    void start_over(std::array<bool, kMembers> links);
     void end_round(std::array<bool, kMembers> is_overrun);
     [[nodiscard]] Question next_question();
     void set_paths(Path of_active, Path of_backup);
@@ -78,6 +90,8 @@ private:
     protocol::Duration up_delay_;
     protocol::Duration interval_;
     std::uint32_t missed_max_;
+    bool may_be_separate_;
+    std::uint64_t rounds_ = 0;
     std::optional<Member> ordered_;
     std::array<Side, kMembers> sides_;
     Member active_;

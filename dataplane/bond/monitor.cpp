@@ -54,6 +54,9 @@ void Monitor::begin_round(protocol::Time now, std::array<bool, kMembers> is_over
     }
     const std::optional<Choice::Question> question = choice_.begin_round(now, is_overrun);
     for (Member member = 0; member < kMembers; ++member) {
+        if (choice_.is_spared(member)) {
+            continue;
+        }
         frames_.push_back({.member = member, .length = wire::kEthernetFrameMin});
         wire::encode_ethernet(macs_[other(member)], macs_[member], claims_.empty() ? vlan_ : claims_.front().vlan,
                               kEtherTypeBeacon, frames_.back().bytes.data());
@@ -91,6 +94,7 @@ void Monitor::on_frame(const Frame& frame) {
     }
     if (!frame.is_from_node && parsed.src_mac == macs_[other(frame.member)]) {
         is_proved_home_ = {true, true};
+        choice_.note_one_network();
     } else if (!arp->sender_ip.is_unspecified()) {
         frame.is_from_node ? on_sent(*arp, parsed.vlan) : on_received(frame.member, *arp, parsed);
     }
@@ -114,6 +118,9 @@ void Monitor::on_received(Member at, const wire::Arp& arp, const wire::ParsedFra
         return;
     }
     const bool is_request = arp.operation == wire::ArpOperation::request;
+    if (is_request) {
+        choice_.on_request(at);
+    }
     // Two bonds that have lost the same switch would otherwise wait for each other.
     if (is_request && at != choice_.active() && choice_.seems_cut_off() && choice_.path(at) != Path::down &&
         !protocol::mutated(protocol::Mutant::bond_backup_never_answers)) {

@@ -24,6 +24,7 @@ struct Settings {
     protocol::Duration interval = protocol::Duration::ms(50);  ///< 0: only the links are watched
     std::uint32_t missed_max = 2;
     std::vector<protocol::wire::IpAddress> targets = {};  ///< empty: the node's neighbours
+    bool may_be_separate = false;                         ///< see Choice::is_spared()
 };
 
 }  // namespace bowline::dataplane::bond

@@ -177,6 +177,19 @@ void Device::set_groups(std::span<const protocol::wire::Group> groups) {
     }
 }
 
+void Device::prepare_groups(std::span<const protocol::wire::Group> groups) {
+    set_groups(groups);
+    if (!state_->spec.shares_memory()) {  // which has no filter, and whose driver may be waiting for the other end
+        state_->thread.call([] {}, kCardCloseTimeout);
+    }
+}
+
+void Device::pair_copies(std::uint16_t udp_port) {
+    if (auto* const bonded = dynamic_cast<BondKeeper*>(state_->keeper.get())) {
+        bonded->pair_copies(udp_port);
+    }
+}
+
 Result<void> Device::switch_over(std::string_view member) {
     auto* const bonded = dynamic_cast<BondKeeper*>(state_->keeper.get());
     return bonded != nullptr ? bonded->switch_over(member) : Transport::switch_over(member);

@@ -51,7 +51,8 @@ struct DeviceOptions {
     bool prefaults = false;                          ///< the pool and a memif's memory are touched before they are used
     bool arrival_times = false;                      ///< see DpdkPort::arrival_ns()
     bool is_bond_member = false;
-    rte_mempool* pool = nullptr;  ///< of another port, which outlives this one; nullptr: it makes its own
+    bool may_span_networks = false;  ///< a bond without options may have a line's own network on its second member
+    rte_mempool* pool = nullptr;     ///< of another port, which outlives this one; nullptr: it makes its own
 };
 
 /// The properties of an opened device.
@@ -159,6 +160,9 @@ public:
     /// See Transport::set_groups(). They are received beside `DeviceOptions::multicast`, which is where the queries'
     /// own group belongs.
     void set_groups(std::span<const protocol::wire::Group> groups) override;
+    void prepare_groups(std::span<const protocol::wire::Group> groups) override;
+    /// From now on, a bond passes one copy of each multicast datagram to that port. Any thread; takes no lock.
+    void pair_copies(std::uint16_t udp_port);
     Result<void> switch_over(std::string_view member) override;
     /// See Transport::set_tap(). The tap stays when the port is reopened. While the driver is stuck it takes effect
     /// late.

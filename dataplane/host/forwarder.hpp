@@ -3,8 +3,10 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "dataplane/host/listeners.hpp"
@@ -39,6 +41,8 @@ public:
     void remove_routes(std::uint32_t link) { post({{.ip = {}, .link = link}, false}); }
     /// See Listeners::withhold_leaves().
     void withhold_leaves() { routes_.listeners().withhold_leaves(); }
+    /// See Listeners::on_line().
+    void on_line(std::function<void(std::uint16_t)> hook) { routes_.listeners().on_line(std::move(hook)); }
     /// The control thread; see Listeners::take_changed().
     [[nodiscard]] std::optional<std::vector<Listeners::Listener>> take_listeners() {
         return routes_.listeners().take_changed();

@@ -13,6 +13,9 @@ namespace wire = protocol::wire;
 
 bool Listeners::on_multicast(std::uint32_t link, std::span<const std::byte> frame) {
     if (const std::optional<wire::Group> line = wire::read_line_notice(frame)) {
+        if (on_line_) {
+            on_line_(line->port);
+        }
         set({line->ip, line->vlan, link, line->port, line->source}, true);
         return false;
     }

@@ -3,9 +3,11 @@
 #include <compare>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <mutex>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "protocol/wire/address.hpp"
@@ -45,6 +47,8 @@ public:
     /// Before the first frame, if the kernel is part of that host. It has joined the groups too, and leaves them
     /// itself.
     void withhold_leaves() { withholds_leaves_ = true; }
+    /// Before the first frame. The hook gets the port of each line before any of its datagrams is forwarded.
+    void on_line(std::function<void(std::uint16_t)> hook) { on_line_ = std::move(hook); }
     void remove(std::uint32_t link);
     /// Valid until the next change. A link may be there several times, one after the other.
     [[nodiscard]] std::span<const Listener> of(protocol::wire::IpAddress group, std::uint16_t vlan) const;
@@ -66,6 +70,7 @@ private:
     std::vector<Listener> listeners_;  ///< sorted
     bool has_changed_ = false;
     bool withholds_leaves_ = false;
+    std::function<void(std::uint16_t)> on_line_;
 
     std::mutex mutex_;  ///< guards the rest
     std::vector<Listener> published_;

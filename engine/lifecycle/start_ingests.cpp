@@ -234,14 +234,18 @@ void IngestStart::finish(const control::LogSink& log) {
                   .add_device_drops = [drops](topics::IngestFigures& figures) { drops->add_to(figures); }},
                  std::move(parts_));
 
+    // Before a worker takes a datagram or a switch is told, the device must pass the lines and pair their copies.
+    std::ranges::sort(groups_);
+    groups_.erase(std::unique(groups_.begin(), groups_.end()), groups_.end());
+    if (!groups_.empty()) {
+        engine_.runtime->transport().prepare_groups(groups_);
+    }
     // Only now does anything refer to the parts, which last as long as the topics.
     for (std::size_t worker = 0; worker < inboxes.size(); ++worker) {
         engine_.runtime->workers->between_turns(worker,
                                                 [&] { topics_.schedulers[worker]->ingest_inbox = inboxes[worker]; });
     }
-    for (const protocol::wire::Group& group : groups_) {
-        engine_.control->join_group(group);
-    }
+    engine_.control->join_groups(groups_);
     send_requests(log);
     const auto threads = std::make_shared<IngestThreads>();
     engine_.runtime->ingest_threads = threads;

@@ -32,7 +32,10 @@ std::optional<dataplane::multicast::Setup> multicast_setup(detail::EngineState& 
         .ttl = static_cast<std::uint8_t>(config.multicast_ttl),
         .rate = multicast_rate_of(config),
         .packet_bytes = std::min<std::size_t>(node.packet_bytes_max, fits_all),
-        .join = [&engine](const wire::Group& group) { engine.control->join_group(group); },
+        .join =
+            [&engine](const wire::Group& group) {
+                engine.control->join_groups({&group, 1});
+            },
         .leave = [&engine](const wire::Group& group) { engine.control->leave_group(group); }};
     if (!config.multicast_b.empty()) {
         setup.lines.push_back(

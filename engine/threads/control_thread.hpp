@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -76,10 +77,10 @@ public:
         }
         return posted;
     }
-    /// Any thread: has the group's packets arrive from soon on, if device and network allow, until it has been left as
+    /// Any thread: has each group's packets arrive from soon on, if device and network allow, until it has been left as
     /// often as it has been joined.
-    void join_group(const protocol::wire::Group& group) {
-        if (shared_.groups.join(group)) {
+    void join_groups(std::span<const protocol::wire::Group> groups) {
+        if (shared_.groups.join(groups)) {
             task_.alarm().ring();
         }
     }

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <map>
 #include <mutex>
+#include <span>
 #include <vector>
 
 #include "protocol/check.hpp"
@@ -17,9 +18,14 @@ class JoinedGroups {
 public:
     // — any thread; true if the control thread has something to do —
 
-    bool join(const protocol::wire::Group& group) {
+    /// The control thread sees all of them or none.
+    bool join(std::span<const protocol::wire::Group> groups) {
         const std::lock_guard lock(mutex_);
-        return ++users_[group] == 1 && note_change();
+        const std::size_t before = users_.size();
+        for (const protocol::wire::Group& group : groups) {
+            ++users_[group];
+        }
+        return users_.size() != before && note_change();
     }
     /// Once for each join().
     bool leave(const protocol::wire::Group& group) {

@@ -7,6 +7,7 @@
 #include "dataplane/device/device_check.hpp"
 #include "engine/config/address.hpp"
 #include "engine/config/device.hpp"
+#include "engine/config/ingest.hpp"
 
 namespace bowline::engine {
 
@@ -56,6 +57,10 @@ dataplane::dpdk::DeviceOptions device_options(const Config& config, const Sizing
                                 : config.rx_timestamps == Config::RxTimestamps::on;
     options.prefaults = config.prefault == Config::Prefault::on;
     options.multicast = multicast_groups(config);
+    // A request server never asks for our address, so only probes can find the member that reaches it.
+    options.may_span_networks =
+        !live_lines(config).empty() &&
+        std::ranges::all_of(own_ingests(config), [](const IngestConfig& it) { return it.request_servers.empty(); });
     for (const control::Subnet& subnet : parse_subnets(config.address)) {
         options.endpoints.push_back(dpdk::UdpEndpoint::of(subnet.ip, config.port));
     }

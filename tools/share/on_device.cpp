@@ -52,12 +52,13 @@ public:
         endpoints_changed_ = true;
     }
     void remove(std::uint32_t link) { endpoints_changed_ = endpoints_.erase(link) != 0 || endpoints_changed_; }
+    /// Only the member knows the line's format, so the copies of every line are paired.
+    void on_line(std::uint16_t port) { transport_.pair_copies(port); }
     void listen(const std::vector<dataplane::host::Listeners::Listener>& listeners) {
         std::vector<protocol::wire::Group> groups;
         for (const dataplane::host::Listeners::Listener& listener : listeners) {
             groups.push_back(
                 {listener.group, listener.port != 0 ? listener.port : group_port_, listener.vlan, listener.source});
-            groups.back().wants_one_copy = listener.port != 0;  // a line, whose format only its member knows
         }
         std::ranges::sort(groups);
         groups.erase(std::unique(groups.begin(), groups.end()), groups.end());
@@ -100,6 +101,7 @@ Result<void> share_device(const ShareOptions& options, const dataplane::DeviceSp
     wanted.rx_descriptors = config.rx_descriptors != 0 ? config.rx_descriptors : dataplane::kUsualDescriptors;
     wanted.checksum_offload = false;  // the members compute them, which spreads the work
     wanted.all_multicast = true;
+    wanted.may_span_networks = true;  // any member may have lines
     const auto memory_mb = [&](bool hugepages) {
         // Drivers hold up to three rings a queue, and may round their buffers up to a power of two.
         const std::uint64_t packets =

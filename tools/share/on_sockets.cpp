@@ -93,6 +93,7 @@ public:
         }
     }
 
+    static void on_line(std::uint16_t /*port*/) {}
     void listen(std::vector<dataplane::host::Listeners::Listener> listeners) {
         listeners_ = std::move(listeners);
         join_groups();

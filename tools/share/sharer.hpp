@@ -42,6 +42,7 @@ namespace bowline::tools {
 ///   enter_thread(), make_alarm(epoll)
 ///   add(route), remove(link)  an address and port of a member, before its first frame and after its last
 ///   listen(listeners)         the multicast groups of all members, and the lines of their ingests
+///   on_line(port)             a line, at once and on the forwarder's thread, because its feed may already be arriving
 ///   tend()                    completes those changes, and returns warnings; called at least every 50 ms
 ///   unsent()                  frames that it has taken and dropped
 ///   missed()                  frames that the device, or the socket of a line, had no room for
@@ -85,6 +86,7 @@ private:
           link_(uplink.link()),
           link_poller_(Forwarder::kLinksMax, bells_.mapping.as<dataplane::host::BellWord>()),
           forwarder_(uplink.ports(), link_poller_, backlog_packets(config)) {
+        forwarder_.on_line([&uplink](std::uint16_t port) { uplink.on_line(port); });
         if (const auto spec = dataplane::parse_device_spec(options.device);
             spec && dataplane::kernel_has_address_on(*spec)) {
             forwarder_.withhold_leaves();

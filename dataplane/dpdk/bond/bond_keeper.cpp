@@ -32,8 +32,9 @@ constexpr std::array kCauseTexts = {"", ", because only that reaches the network
 }  // namespace
 
 Result<void> BondKeeper::open(const DeviceSpec& spec, const DeviceOptions& options) {
-    const Result<bond::Settings> settings = bond_settings(spec);
+    Result<bond::Settings> settings = bond_settings(spec);
     BOWLINE_TRY(settings);
+    settings->may_be_separate = options.may_span_networks && spec.options.empty();
     spec_ = spec;
     monitor_.emplace(*settings, options.vlan != 0 ? options.vlan : protocol::wire::kNoVlan);
     DeviceOptions each = options;
@@ -131,11 +132,27 @@ void BondKeeper::probe(protocol::Time now) {
         lock.lock();
         monitor_->begin_round(now, overruns);
     }
+    age_copies(now);
     for (const bond::Frame& frame : monitor_->take_frames()) {
         static_cast<void>(probes.try_push(frame));
         were_probes_out_ = false;
     }
     publish();
+}
+
+/// A copy that waits in a member's queue is not late. So datagrams grow older only in small steps, and only when each
+/// worker has shown, by taking an empty frame, that it has polled since the last step.
+void BondKeeper::age_copies(protocol::Time now) {
+    constexpr std::uint32_t kStepMs = 128;
+    if (!state_.has_filtered_ports.load() || now < age_copies_at_ ||
+        !std::ranges::all_of(queues_, [](BondQueue& queue) { return queue.probes().empty(); })) {
+        return;
+    }
+    age_copies_at_ = now + protocol::Duration::ms(kStepMs);
+    state_.polled_ms.fetch_add(kStepMs, std::memory_order_relaxed);
+    for (BondQueue& queue : queues_) {
+        static_cast<void>(queue.probes().try_push(bond::Frame()));
+    }
 }
 
 std::array<bool, bond::kMembers> BondKeeper::find_overruns() {
@@ -184,7 +201,7 @@ void BondKeeper::publish() {
                                    .up = link.up,
                                    .active = member == active && link.up,
                                    .preferred = choice.preferred() == member,
-                                   .path = kPathNames.at(static_cast<std::size_t>(choice.path(member)))};
+                                   .path = kPathNames.at(static_cast<std::size_t>(choice.shown_path(member)))};
     }
     store_if_changed(state_.active, active);
     const bool is_path_back = follow_paths();
@@ -207,9 +224,15 @@ void BondKeeper::publish() {
 /// True if a path works again.
 bool BondKeeper::follow_paths() {
     using bond::Path;
+    if (const bool is_separate = monitor_->choice().seems_separate();
+        std::exchange(has_told_separate_, is_separate) != is_separate) {
+        tell(is_separate ? "the members have not heard each other, and are taken to be on separate networks. If they "
+                           "should be on one, check the switches, and add the option arp_interval=50"
+                         : "the members are on one network, and both paths are probed from now on");
+    }
     bool is_back = false;
     for (bond::Member member = 0; member < bond::kMembers; ++member) {
-        const Path path = monitor_->choice().path(member);
+        const Path path = monitor_->choice().shown_path(member);
         if (path == Path::unknown || path == told_paths_[member]) {
             continue;
         }
@@ -251,15 +274,17 @@ Result<void> BondKeeper::take_from_kernel(const std::vector<UdpEndpoint>& endpoi
     return first ? second : first;
 }
 
+void BondKeeper::pair_copies(std::uint16_t udp_port) {
+    state_.filtered_ports[udp_port / 64U].fetch_or(std::uint64_t{1} << (udp_port % 64U));
+    store_if_changed(state_.has_filtered_ports, true);
+}
+
 bool BondKeeper::want_groups(std::span<const protocol::wire::Group> groups) {
-    std::array<std::uint64_t, BondState::kPortWords> ports{};
     for (const protocol::wire::Group& group : groups) {
-        ports[group.port / 64U] |= std::uint64_t{group.wants_one_copy ? 1U : 0U} << (group.port % 64U);
+        if (group.wants_one_copy) {
+            pair_copies(group.port);
+        }
     }
-    for (std::size_t word = 0; word < ports.size(); ++word) {
-        store_if_changed(state_.filtered_ports[word], ports[word]);
-    }
-    store_if_changed(state_.has_filtered_ports, std::ranges::any_of(groups, &protocol::wire::Group::wants_one_copy));
     store_if_changed(state_.marks_queries,
                      std::ranges::any_of(groups, [](const auto& group) { return group.member.has_value(); }));
     bool is_due = false;

@@ -44,11 +44,14 @@ public:
     [[nodiscard]] bool want_groups(std::span<const protocol::wire::Group> groups) override;
     /// See Transport::switch_over().
     Result<void> switch_over(std::string_view name);
+    /// See Device::pair_copies().
+    void pair_copies(std::uint16_t udp_port);
 
 private:
     Result<void> open_front(const DeviceOptions& options);
     void follow_links(protocol::Time now);
     void probe(protocol::Time now);
+    void age_copies(protocol::Time now);
     [[nodiscard]] std::array<bool, bond::kMembers> find_overruns();
     // With the lock held.
     void publish();
@@ -64,11 +67,13 @@ private:
     std::vector<UdpEndpoint> endpoints_;
     std::array<std::uint64_t, bond::kMembers> drops_{};  ///< at the last find_overruns()
     bool were_probes_out_ = true;                        ///< at the last step
+    protocol::Time age_copies_at_;
 
     mutable std::mutex mutex_;  ///< guards the rest
     std::optional<bond::Monitor> monitor_;
     std::array<LinkStatus, bond::kMembers> links_;
     std::array<bond::Path, bond::kMembers> told_paths_{};
+    bool has_told_separate_ = false;
     std::uint64_t member_epochs_ = 0;  ///< their sum at the last look
     LinkStatus published_;
     std::vector<std::string> news_;

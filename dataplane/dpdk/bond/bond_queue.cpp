@@ -183,7 +183,7 @@ inline bool BondQueue::is_first_copy(bond::Member member, std::span<const std::b
     const std::uint64_t vlan = ip_at == wire::kEthernetBytes ? 0 : wire::load_be16(ip - 4) & 0x0FFFU;
     const std::uint64_t id = wire::load_be16(ip + 4);  // in IPv6, the length
     return state_.copies.admit(hash + (vlan << 16U | id) * 0x9E37'79B9'7F4A'7C15U, member,
-                               state_.now_ms.load(std::memory_order_relaxed));
+                               state_.polled_ms.load(std::memory_order_relaxed));
 }
 
 void BondQueue::show_keeper(bond::Member member, bool is_from_node, std::span<const std::byte> frame) {
@@ -271,6 +271,9 @@ void BondQueue::send_probes() {
     constexpr std::uint32_t kPatienceMs = 20;
     const std::uint32_t now_ms = state_.now_ms.load(std::memory_order_relaxed);
     for (const bond::Frame* probe = nullptr; (probe = probes_.front()) != nullptr; probes_.pop()) {
+        if (probe->length == 0) {
+            continue;
+        }
         rte_mbuf* const packet = copy_of(probe->view());
         if (packet == nullptr) {
             return;  // which holds up the rounds, too

@@ -33,6 +33,7 @@ struct BondState {
     /// A bit for each UDP port whose multicast goes through `copies`.
     std::array<std::atomic<std::uint64_t>, kPortWords> filtered_ports{};
     alignas(processor::kLineBytesMax) std::atomic<std::uint32_t> now_ms{0};
+    std::atomic<std::uint32_t> polled_ms{0};  ///< the clock of `copies`, which stands still while a worker does
 
     // From the workers.
     std::array<std::atomic<bool>, bond::kMembers> has_heard_beacon{};
@@ -58,7 +59,7 @@ public:
     std::uint16_t receive(rte_mbuf** packets, std::uint16_t room);
     std::uint16_t send(rte_mbuf** packets, std::uint16_t count);
 
-    /// What the keeper wants sent. It uses that of the first queue.
+    /// What the keeper wants sent. Only the first queue gets any but empty frames, which are not sent.
     [[nodiscard]] SpscRing<bond::Frame>& probes() { return probes_; }
     /// Copies of ARP and neighbour discovery, for the keeper.
     [[nodiscard]] SpscRing<bond::Frame>& seen() { return seen_; }

@@ -27,6 +27,7 @@ public:
         bool sends = true;
         bool receives = true;
         bool is_overrun = false;
+        bool is_at_exchange = false;  ///< on another network
     };
     struct Host {
         Monitor monitor;
@@ -65,8 +66,14 @@ public:
         }
     }
 
+    void ask_for_first_host() {
+        send(1, frame_of(0, wire::make_arp_request(mac_of(1, 0), ip_of(1), ip_of(0)), wire::MacAddress::broadcast()));
+    }
+
     std::array<Host, 2> hosts;
     bool passes_beacons = true;
+    bool has_proxy = true;  ///< the exchange's router answers for every address
+    std::uint64_t frames_to_exchange = 0;
 
 private:
     static wire::MacAddress mac_of(std::size_t host, Member member) {
@@ -100,7 +107,13 @@ private:
     }
 
     void send(std::size_t host, const Frame& frame) {
-        if (const Port& port = hosts[host].ports[frame.member]; port.has_link && port.sends) {
+        if (const Port& port = hosts[host].ports[frame.member]; port.is_at_exchange) {
+            ++frames_to_exchange;
+            if (const auto arp = wire::parse_arp(wire::parse_frame(frame.view(), {})); arp && has_proxy) {
+                hosts[host].monitor.on_frame(
+                    frame_of(frame.member, wire::make_arp_reply(*arp, mac_of(9, 0)), arp->sender_mac));
+            }
+        } else if (port.has_link && port.sends) {
             flying_.emplace(now_ + Duration::ms(static_cast<std::int64_t>(random_.below(20))), std::pair(host, frame));
         }
     }
@@ -110,7 +123,7 @@ private:
         const Port& port = host.ports[member];
         const wire::ParsedFrame parsed = wire::parse_frame(frame.view(), {});
         const bool is_addressed = parsed.dst_mac == mac_of(index, member);
-        if (!port.has_link || !port.receives || port.is_overrun || parsed.vlan != vlan_ ||
+        if (!port.has_link || !port.receives || port.is_overrun || port.is_at_exchange || parsed.vlan != vlan_ ||
             !(is_addressed || parsed.dst_mac.is_multicast())) {
             return;
         }
@@ -142,11 +155,15 @@ public:
     explicit Faults(std::uint64_t seed)
         : random_(seed),
           settings_{.primary = random_.below(2) == 0 ? std::optional(pick()) : std::nullopt,
-                    .up_delay = Duration::s(2)},
+                    .up_delay = Duration::s(2),
+                    .may_be_separate = seed % 4 < 2},
           network_(settings_, seed) {}
 
     /// Returns the first broken promise, or nothing.
     std::string run() {
+        if (settings_.may_be_separate && !settings_.primary) {
+            pick() == 0 ? begin_on_separate_networks() : begin_on_a_dead_path();
+        }
         heal();
         for (int fault = 0; fault < 8; ++fault) {
             constexpr std::array kFaults = {&Faults::kill_port, &Faults::kill_port_in_silence, &Faults::kill_switch,
@@ -170,12 +187,34 @@ private:
         network_.run_for(Duration::ms(static_cast<std::int64_t>(ms)));
         return own_.switch_overs - before;
     }
-    Path path(Member member) { return own_.monitor.choice().path(member); }
+    Path path(Member member) { return own_.monitor.choice().shown_path(member); }
 
     void expect_left(Member dead, std::uint64_t within_ms) {
         expect(wait_ms(within_ms) <= 1 && own_.active != dead, "a dead path is left in time");
         expect(wait_ms(100 + random_.below(4000)) == 0, "it stays away from a dead path");
         expect(!own_.ports[dead].has_link || path(dead) == Path::down, "a dead backup is shown");
+    }
+    void begin_on_separate_networks() {
+        own_.ports[1].is_at_exchange = true;
+        for (const bool runs : {false, true, false, true}) {
+            peer_.runs = runs;
+            expect(wait_ms(1000 + random_.below(5000)) == 0,
+                   "a silent peer does not move it to the exchange's network");
+            network_.ask_for_first_host();
+        }
+        expect(network_.frames_to_exchange == 0 && own_.questions == 0, "neither the exchange nor a peer gets probes");
+        network_.has_proxy = false;
+        for (const bool has_link : {false, true}) {
+            own_.ports[0].has_link = has_link;
+            expect(wait_ms(1000) == 1, "it leaves its own network only while the link is down");
+        }
+        expect(path(0) == Path::unknown && path(1) == Path::unknown, "separate networks are not shown as a fault");
+    }
+    void begin_on_a_dead_path() {
+        own_.ports[0] = {.sends = false, .receives = pick() == 0};
+        wait_ms(random_.below(5000));
+        network_.ask_for_first_host();
+        expect_left(0, 300);
     }
     void kill_port() {
         const Member dead = pick();

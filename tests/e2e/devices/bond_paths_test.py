@@ -4,9 +4,12 @@
     a1 ── switch1 ── up1 ── down1 ─┴─ core ── b0, in a second network
 """
 
+import collections
 import json
 import os
 import pathlib
+import select
+import signal
 import socket
 import struct
 import subprocess
@@ -248,9 +251,9 @@ class Feeds(Switches):
             wire.bind((f"port{n}", 3))
             wire.settimeout(60)
 
-    def begin(self, device: str, ingest: str) -> None:
+    def begin(self, device: str, ingest: str, options: str = "") -> None:
         self.start("a", (f"{BOWLINE} sub x --json --name a --device {device} --address 10.9.0.1/24 "
-                         "-o control_socket=./a.sock -o").split() + [f"ingest=x {ingest}"])
+                         f"{options} -o control_socket=./a.sock -o").split() + [f"ingest=x {ingest}"])
         self.until("the start", lambda: "topic_started" in self.said())
 
     def report(self, member: int, kind: int = 0x22) -> tuple[str, bytes]:
@@ -261,16 +264,56 @@ class Feeds(Switches):
         self.assertEqual(got[6:12].hex(":"), mac_of(member))
         return socket.inet_ntoa(got[26:30]), got[42:14 + int.from_bytes(got[16:18], "big")]
 
+    def frames_so_far(self, member: int) -> list[bytes]:
+        frames = []
+        while select.select([self.wires[member]], [], [], 0)[0]:
+            frames.append(self.wires[member].recv(2000))
+        return frames
+
+    def send_on_both(self, datagram: bytes) -> None:
+        for wire in self.wires:
+            wire.send(frame(A, datagram))
+
     def check_one_copy(self, device: str) -> None:
+        """The feed is already arriving when the node starts."""
         run("ip link set up1 down")
+        enough = threading.Event()
+        self.addCleanup(enough.set)
+
+        def count() -> None:
+            while not enough.wait(0.005):
+                self.send_on_both(b"%d " % time.monotonic_ns())
+
+        exchange = threading.Thread(target=count)
+        exchange.start()
         self.begin(device, f"format=none lines={A}")
         self.assertEqual([self.report(member)[0] for member in (0, 1)], ["10.9.0.1", "0.0.0.0"])
-        self.report(1)
+        self.until("the feed", lambda: self.output("a"))
+        enough.set()
+        exchange.join()
         for member, wire in enumerate(self.wires):
-            for datagram in b"x", b"x", b"y", b"%d" % member:
+            for datagram in b"x ", b"x ", b"y ", b"end%d " % member:
                 wire.send(frame(A, datagram))
-            self.until("the datagrams", lambda: self.output("a").endswith(datagram))
-        self.assertEqual(self.output("a"), b"xxy01")
+        self.until("the datagrams", lambda: self.output("a").count(b"end") == 2)
+        counts = collections.Counter(self.output("a").split())
+        self.assertEqual({word: times for word, times in counts.items() if times != 1}, {b"x": 2})
+        self.assertIn(b"y", counts)
+
+    def test_a_pause_of_the_node_makes_no_copy_late(self) -> None:
+        run("ip link set up1 down")
+        self.begin(PACKET, f"format=none lines={A}")
+        self.wires[0].send(frame(A, b"x"))
+        self.until("the datagram", lambda: self.output("a"))
+        self.processes["a"].send_signal(signal.SIGSTOP)
+        time.sleep(3)
+        self.frames_so_far(0)
+        self.processes["a"].send_signal(signal.SIGCONT)
+        # A beacon shows that the bond has looked at its clock.
+        self.until("a beacon", lambda: any(got[12:14].hex() == "88b6" for got in self.frames_so_far(0)))
+        for datagram in b"x", b"y":
+            self.wires[1].send(frame(A, datagram))
+        self.until("the next datagram", lambda: self.output("a").endswith(b"y"))
+        self.assertEqual(self.output("a"), b"xy")
 
     def test_a_feed_without_numbers_is_published_once(self) -> None:
         self.check_one_copy(PACKET)
@@ -297,11 +340,7 @@ class Feeds(Switches):
         self.wires[1].send(frame(B, mold(1)))
         self.until("line B", lambda: self.output("a"))
         self.wires[0].getsockopt(socket.SOL_SOCKET, socket.SO_ERROR)
-        with self.assertRaises(BlockingIOError):
-            self.wires[0].setblocking(False)
-            while True:
-                self.wires[0].recv(2000)
-        self.wires[0].settimeout(60)
+        self.frames_so_far(0)
         run("ip link set port0 up")
         self.await_paths(paths)
         self.assertEqual(self.report(0), join_of_a)
@@ -311,6 +350,24 @@ class Feeds(Switches):
     def test_separate_networks(self) -> None:
         self.check_separate_networks(",primary=a0,arp_interval=0,updelay=0", "UNKNOWN unknown")
         self.assertNotIn("not reach", self.said())
+
+    def test_separate_networks_without_options(self) -> None:
+        """As 0.5.0 was configured. The peer is absent, and the exchange's network answers for its address."""
+        run("ip link set up1 down")
+        run("ip address add 10.9.0.2/24 dev switch1")
+        for name in "core", "switch0", "a0", "a1":
+            pathlib.Path(f"/proc/sys/net/ipv4/conf/{name}/arp_ignore").write_text("1")
+        self.begin(PACKET, f"format=moldudp64 lines={A},{B}", "--peer b=10.9.0.2")
+        self.until("the bond's word", lambda: "separate networks" in self.said())
+        self.assertNotRegex(self.said(), "switched over|not reach")
+        self.await_paths("UNKNOWN unknown")
+        kinds = {(got[12:14].hex(), got[23]) for got in self.frames_so_far(1) if got[6:12].hex(":") == mac_of(1)}
+        self.assertLessEqual(kinds, {("0800", socket.IPPROTO_IGMP)})
+        for member, line in enumerate((A, B)):
+            self.wires[member].send(frame(line, mold(member + 1)))
+            self.until(line, lambda: self.output("a").endswith(mold(member + 1)))
+        run("ip link set up1 up")
+        self.await_paths("UP up")
 
     def test_probes_find_the_nodes_own_network(self) -> None:
         self.check_separate_networks("", "UP down")

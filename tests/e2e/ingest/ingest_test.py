@@ -11,6 +11,7 @@ import subprocess
 import tempfile
 import time
 import unittest
+import unittest.mock
 import urllib.request
 from collections.abc import Callable
 from typing import Any
@@ -234,7 +235,11 @@ class Dpdk(Nodes):
         self.check_two_lines("bond:af_packet:own0+af_packet:own1", wire_of_b=1)
 
     def test_kinds_of_lines_pass_the_xdp_filter(self) -> None:
-        self.check_kinds_of_lines("af_xdp:own0,xdp_mode=generic")
+        source, library = pathlib.Path(__file__).with_name("slow_filter.c"), self.work / "slow_filter.so"
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, source], check=True)
+        with unittest.mock.patch.dict(os.environ, LD_PRELOAD=str(library)):
+            self.check_kinds_of_lines("af_xdp:own0,xdp_mode=generic")
+        self.assertIn("the filter is slow", self.said("feed"))
 
     def test_kinds_of_lines_on_a_node_with_keys(self) -> None:
         subprocess.run([BOWLINE, "key", "new", str(self.work / "feed.key")], check=True, capture_output=True)
