@@ -230,10 +230,10 @@ gone() {
 
 # wait_for SECONDS WHAT COMMAND…: polls until the command succeeds; on timeout, fails and names WHAT. These are the
 # seconds of a quiet machine: while more threads want to run than there are cores, they pass that much more slowly.
-# The limit only catches a hang. See checks_timing for bounds on time.
+# The limit only catches a hang. See checks_timing for bounds on time. BOWLINE_TEST_SLOWNESS multiplies it, for emulators.
 wait_for() {
     # The command sees these variables, so their names must not hide the script's.
-    local wait_left_us=$(($1 * 1000000)) wait_what=$2 wait_since=${EPOCHREALTIME//[!0-9]/} wait_now wait_load
+    local wait_left_us=$(($1 * ${BOWLINE_TEST_SLOWNESS:-1} * 1000000)) wait_what=$2 wait_since=${EPOCHREALTIME//[!0-9]/} wait_now wait_load
     local wait_pause_ms=20 wait_pause
     shift 2
     until [[ ! -e $work/.failed ]] && "$@"; do
