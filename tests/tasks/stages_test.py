@@ -174,7 +174,7 @@ class Stages(unittest.TestCase):
         status, output, ran = self.run_task("test", "--all", "--list")
         self.assertEqual((status, ran), (0, []), output)
         page = (ROOT / "docs/internals/TESTING.md").read_text()
-        self.assertEqual(re.findall(r"^\| `(\S+)` \| `build", page, re.MULTILINE), output.split())
+        self.assertEqual(re.findall(r"^\| `(\S+)` \| (?:`build|temporary)", page, re.MULTILINE), output.split())
 
     def test_a_warning_stops_only_continuous_integration(self):
         for variables, expected in (({"CI": "true"}, 1), ({}, 0)):

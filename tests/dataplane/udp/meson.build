@@ -5,8 +5,8 @@ foreach name : ['bind', 'ioctl', 'recv', 'recvfrom', 'recvmmsg', 'recvmsg', 'sen
   faked += '-Wl,--wrap=' + name
 endforeach
 udp_tests = executable('udp-tests',
-  files('fake_kernel.cpp', 'groups_test.cpp', 'hotline_test.cpp', 'receiver_test.cpp', 'send_news_test.cpp',
-    'sender_test.cpp', 'udp_transport_test.cpp'),
+  files('fake_kernel.cpp', 'groups_test.cpp', 'hotline_test.cpp', 'netlink_test.cpp', 'receiver_test.cpp',
+    'send_news_test.cpp', 'sender_test.cpp', 'udp_transport_test.cpp'),
   dependencies: [transports_dep, gmock, gtest, threads],
   include_directories: include_directories('../../..'),
   cpp_args: isa_args,
