@@ -26,8 +26,6 @@ todays_package = 'PYTHONPATH=' + meson.project_source_root() / 'python'
 test('released-answers', python, args: [files('answers_test.py'), bowline], depends: whole_command,
   env: virtual_drivers, kwargs: released)
 test('released-journals', python, args: files('journals_test.py'), env: environment + todays_package, kwargs: with_library)
-test('released-permissions', python, args: files('permissions_test.py'), env: environment + todays_package,
-  kwargs: with_library)
 test('released-replicas', python, args: [files('replicas_test.py'), 'InHostGroup'], env: environment + todays_package,
   kwargs: with_library)
 test('released-replicas-etcd', python, args: [files('replicas_test.py'), 'InEtcd'], env: environment + todays_package,
@@ -37,7 +35,7 @@ test('released-assembly', python, args: files('assemble_test.py'), env: environm
 
 if not has_history
   foreach name, suite : {'programs-scenarios-configuration': 'dpdk', 'bindings': 'bindings', 'older-programs': 'old-releases'}
-    test('released-' + name, files('../left_out.sh'), args: why_no_history, suite: suite)
+    test('released-' + name, left_out, args: why_no_history, suite: suite)
   endforeach
   subdir_done()
 endif
@@ -45,6 +43,8 @@ endif
 # The rest takes each release as assemble.py has put it together.
 assembled = meson.current_build_dir()
 test('released-configuration', python, args: [files('configuration_test.py'), shared_lib, assembled], kwargs: released)
+test('released-permissions', python, args: [files('permissions_test.py'), assembled], env: environment + todays_package,
+  kwargs: with_library)
 
 # The quick tests take the programs of the newest release alone.
 newest = releases[-1]

@@ -1,18 +1,20 @@
 """The permissions of released versions allow and refuse what they did.
 
+usage: permissions_test.py FOLDER     FOLDER: that of assemble.py
+
 RELEASE/permissions.json names files in RELEASE/configuration. For each, it says which of some topics that release has
 let each of some nodes publish and read, and from 0.5.0 on submit to. `serve` is to submit as the service `matcher`.
 """
 
 import json
 import pathlib
+import sys
 import tempfile
 import time
 import unittest
 
 import bowline
 
-RELEASES = pathlib.Path(__file__).parent
 PATIENCE = 60  # seconds
 ACTIONS = {"publish": {}, "submit": {"submit": True}, "serve": {"submit": True, "service": "matcher"}}
 
@@ -46,7 +48,7 @@ def may_publish(engine, topic, action):
 
 class Permissions(unittest.TestCase):
     def test_each_node_has_the_rights_that_it_had(self):
-        listings = sorted(RELEASES.glob("*/permissions.json"))
+        listings = sorted(pathlib.Path(sys.argv[1]).glob("*/permissions.json"))
         self.assertTrue(listings)
         for listing in listings:
             for file, expected in json.loads(listing.read_text()).items():
@@ -59,4 +61,4 @@ class Permissions(unittest.TestCase):
 
 
 if __name__ == "__main__":
-    unittest.main()
+    unittest.main(argv=sys.argv[:1])

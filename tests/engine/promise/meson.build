@@ -22,7 +22,7 @@ test('promise', executable('promise-tests',
   kwargs: runs)
 
 if not has_history
-  test('promise-released', files('../../left_out.sh'), args: why_no_history, suite: api_suites)
+  test('promise-released', left_out, args: why_no_history, suite: api_suites)
   # Only for clang-tidy, which must find every source in some target.
   executable('promise-released', 'released_headers_test.cpp', build_by_default: false,
     include_directories: [public_include, include_directories('../../..')], kwargs: with_partner)
