@@ -9,6 +9,10 @@ using dataplane::PeerIndex;
 SlotTable::SlotTable(std::size_t capacity) : slots_(capacity), index_(2 * capacity + 1), free_count_(capacity) {
     freed_.reserve(capacity);
     just_bound_.reserve(capacity);
+    PeerName& unused = names_.emplace_back();
+    for (Slot& slot : slots_) {
+        slot.name.store(&unused, std::memory_order_relaxed);
+    }
 }
 
 void SlotTable::set_prepare(std::function<bool(PeerIndex)> prepare) {

@@ -54,7 +54,7 @@ public:
     [[nodiscard]] std::size_t capacity() const { return slots_.size(); }
     /// The slots below this have had a name.
     [[nodiscard]] std::size_t size() const { return size_.load(std::memory_order_acquire); }
-    /// The slot's latest name. Requires `slot` < size().
+    /// The slot's latest name. Its text is empty if the slot has never had one.
     [[nodiscard]] PeerName& name(std::size_t slot) const { return *slots_[slot].name.load(std::memory_order_acquire); }
     /// Whether the slot has lost a name at `time` or later. What was meant for it then is not for its present name.
     [[nodiscard]] bool was_freed_since(std::size_t slot, protocol::Time time) const {
@@ -120,7 +120,7 @@ private:
     std::function<bool(PeerIndex)> prepare_;
     std::function<void(PeerIndex, PeerName&)> on_bound_;
     std::vector<Slot> slots_;
-    std::deque<PeerName> names_;
+    std::deque<PeerName> names_;  ///< the first is that of the unused slots
     std::unordered_map<std::string_view, PeerName*> former_;
     /// Hash table of the bound names with linear probing, at most half full: a slot plus one, or 0. A reader without
     /// the lock may miss an entry that a removal is moving.

@@ -37,6 +37,15 @@ TEST(Roster, AViewKeepsItsOrderAndLeavesOutTheNodeItself) {
     EXPECT_TRUE(alone->empty());
 }
 
+TEST(Roster, AnUnusedSlotHasAnEmptyNameThatNobodyFinds) {
+    const Roster roster(config());
+    ASSERT_GT(roster.capacity(), roster.size());
+    for (std::size_t slot = roster.size(); slot < roster.capacity(); ++slot) {
+        EXPECT_EQ(roster.name(slot), "");
+    }
+    EXPECT_FALSE(roster.number_of(""));
+}
+
 TEST(Roster, ErrorsNameTheOffenderAndWhatThereIs) {
     EXPECT_EQ(error_of(config(), {"bee", "catt"}),
               "no peer 'catt' is configured (did you mean 'cat'?); known peers: bee, cat, dog");

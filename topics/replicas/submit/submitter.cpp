@@ -202,8 +202,8 @@ void Submitter::on_rules() {
         report_denial(node_.self());
     }
     for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
-        if (!is_source(peer) && may_use(peer)) {  // it may have ignored that one's answer
-            on_hello(peer);
+        if (node_.outbox.knows_replicas(peer) && !is_source(peer) && may_use(peer)) {
+            on_hello(peer);  // it may have ignored that one's answer
         }
     }
 }
