@@ -6,6 +6,52 @@
 
 namespace bowline::sim {
 
+namespace {
+
+/// Whether a stream leaves data unsent that both windows have room for, or for which neither an ack nor a timer will
+/// come. `has_unqueued`: it has messages that are in no queued packet yet. This uses only the windows' numbers, and not
+/// the conditions by which the worker decides.
+bool waits_needlessly(const dataplane::StreamHead& stream, bool has_unqueued) {
+    const protocol::SendStream& send = stream.send;
+    if (stream.dirty || !send.is_open()) {
+        return false;  // the next turn serves it, or it needs a handshake
+    }
+    if (send.window().size() == 0) {
+        return has_unqueued;
+    }
+    const bool has_room = send.window().nxt().before(send.limit()) && send.in_flight_pkts() < send.cwnd_pkts();
+    const bool has_lost_all = send.lost_pkts() != 0 && send.in_flight_pkts() == 0;
+    return has_room && (stream.open.has_frames() || send.window().queued_pkts() != 0 || has_lost_all);
+}
+
+bool message_waits_needlessly(const dataplane::Peer& peer) {
+    const bool has_unqueued = peer.open.has_frames() || peer.large.active();
+    // A new connection, behind a withdrawn message or on a log, begins only when the old one's packets are
+    // acknowledged.
+    const bool awaits_connection = peer.withdrawing || (peer.log != nullptr && !peer.send.is_on_log());
+    if (awaits_connection && peer.send.window().unacked_pkts() != 0) {
+        return false;
+    }
+    if (peer.send.is_on_log()) {
+        return !peer.dirty && !peer.log->is_full && (has_unqueued || peer.send.window().queued_pkts() != 0);
+    }
+    return waits_needlessly(peer, has_unqueued);
+}
+
+const char* find_needless_wait(const dataplane::Peer& peer, const TopicEnd* topics) {
+    if (message_waits_needlessly(peer)) {
+        return "a message";
+    }
+    const dataplane::topics::TopicStream* const stream =
+        topics != nullptr ? topics->scheduler().stream_of(peer.index) : nullptr;
+    if (stream != nullptr && stream->is_flowing() && waits_needlessly(*stream, stream->first_waiting != nullptr)) {
+        return "a topic's message";
+    }
+    return nullptr;
+}
+
+}  // namespace
+
 bool Node::settled_with(NodeId node) const {
     const protocol::Handshake& handshake = process_->controller.handshake(peer_of(node));
     const dataplane::Peer& peer = process_->worker.peer(peer_of(node));
@@ -98,7 +144,8 @@ SenderView Node::sender_view(NodeId to) const {
             .given_up_first = peer.send.given_up_first(),
             .given_up_last = peer.send.given_up_last(),
             .peer_incarnation = peer.addressee(),
-            .handled_shown = shown.handled};
+            .handled_shown = shown.handled,
+            .needless_wait = find_needless_wait(peer, topics_.get())};
 }
 
 std::optional<Unseen> Node::unseen_by(const Node& reader) const {

@@ -20,8 +20,9 @@ struct SenderView {
     std::uint64_t acknowledged_message = 0;
     std::uint64_t given_up_first = 1;  ///< the messages most recently given up
     std::uint64_t given_up_last = 0;
-    std::uint64_t peer_incarnation = 0;  ///< the receiver's incarnation; 0: none yet
-    std::uint64_t handled_shown = 0;     ///< the watermark `handled`, as the application would be told
+    std::uint64_t peer_incarnation = 0;   ///< the receiver's incarnation; 0: none yet
+    std::uint64_t handled_shown = 0;      ///< the watermark `handled`, as the application would be told
+    const char* needless_wait = nullptr;  ///< what could be sent, although the worker has no plan to send it
 };
 
 /// A worker's observable receive state.

@@ -71,7 +71,10 @@ public:
     [[gnu::flatten, gnu::noinline]] bool finish_checked(protocol::Time now, S& stream) {
         serve_acks(now, stream);
         core_.pending.leave_fast_path(stream);
-        if (stream.send.window().queued_pkts() == 0 && may_be_quiet(stream)) {
+        // A quiet peer's ack does not always give it a turn, so nothing may be waiting for one (R9).
+        const bool has_unsent = stream.send.window().queued_pkts() != 0 ||
+                                (stream.open.has_frames() && !mutated(protocol::Mutant::short_ack_leaves_unsent));
+        if (!has_unsent && may_be_quiet(stream)) {
             stream.quiet_below = stream.whole_message_below();
             stream.quiet_header = transmitter_.quiet_header_of(stream);
         }
@@ -184,10 +187,7 @@ private:
             }
             if (!peer.send.may_send_new()) {
                 pack_more(now, peer);
-                if (!peer.send.may_send_new() && peer.open.packet != nullptr && peer.open.has_frames() &&
-                    !peer.large.active() && (peer.send.open_for_new() || peer.send.drained())) {
-                    // Move the packet into the window or, if that is closed and the queue is empty, into the queue,
-                    // which has a timer. A lost window update must not strand it here.
+                if (!peer.large.active() && should_seal(peer)) {
                     packer_.seal_open(now, peer);
                 }
                 if (!peer.send.may_send_new()) {
@@ -209,6 +209,12 @@ private:
             core_.recorder.on_sent(now, peer.send.packet(next).sent_at);
             peer.send.on_sent_new(now);
         }
+    }
+
+    /// The open packet moves into the window or, if that is closed and the queue is empty, into the queue. Only the
+    /// queue has a timer, without which a lost window update would leave the packet unsent.
+    [[nodiscard]] static bool should_seal(const Peer& peer) {
+        return peer.open.has_frames() && (peer.send.open_for_new() || peer.send.drained());
     }
 
     /// Lets the long message, or else the inbox, fill more packets.
@@ -358,8 +364,7 @@ private:
             return !peer.log->is_full && (peer.send.window().queued_pkts() != 0 || peer.open.has_frames() ||
                                           peer.large.active() || peer.inbox_waiting);
         }
-        return peer.send.may_send_new() ||
-               (peer.open.packet != nullptr && peer.open.has_frames() && peer.send.open_for_new()) ||
+        return peer.send.may_send_new() || should_seal(peer) ||
                (peer.large.active() && peer.associated && !peer.send.queue_full()) ||
                (peer.inbox_waiting && peer.associated && !peer.large.active() && !peer.send.queue_full());
     }

@@ -16,7 +16,8 @@ Duration microseconds(std::uint64_t n) { return Duration::us(static_cast<std::in
 class Run : public WorkerPair {
 public:
     struct Trace {
-        std::vector<Bytes> frames;  ///< from both nodes, in transmit order
+        std::vector<Bytes> frames;             ///< from both nodes, in transmit order
+        std::vector<std::int64_t> sent_at_ns;  ///< of each frame
         std::vector<Handed> handed_a;
         std::vector<Handed> handed_b;
         std::vector<bool> accepted;
@@ -24,14 +25,24 @@ public:
         std::size_t lazy_turns = 0;     ///< in which no deadline was computed
         std::size_t cleared_turns = 0;  ///< after which the next packet was known to be free to leave
         std::size_t quiet_floods = 0;   ///< turns in which a peer stayed quiet with packets queued
+        std::size_t blocked_turns = 0;  ///< after which only an open packet waited for room
     };
 
-    Run(bool short_cuts, std::uint64_t seed, unsigned faults_percent)
+    /// What holds the sender back. Unless that is nothing, only A sends, so that bare acks make the room.
+    enum class Limit : std::uint8_t { none, receive_window, congestion_window };
+
+    Run(bool short_cuts, std::uint64_t seed, unsigned faults_percent, Limit limit = Limit::none)
         : network_(seed),
           script_(seed + 1),
           faults_percent_(faults_percent),
           is_chatty_(seed % 2 == 0),
-          floods_(seed % 5 == 0) {
+          floods_(seed % 5 == 0),
+          limit_(limit) {
+        if (limit == Limit::receive_window) {
+            b_options_.settings.window_pkts = 2;
+        } else if (limit == Limit::congestion_window) {
+            a_options_.settings.congestion = protocol::CongestionAlgorithm::swift;
+        }
         a_options_.short_cuts = b_options_.short_cuts = short_cuts;
         a_options_.data_packets_max = b_options_.data_packets_max = floods_ ? 100 : 40;  // small enough to be used up
         start();
@@ -45,14 +56,18 @@ public:
         for (int step = 0; step < steps; ++step) {
             const Duration pause = is_chatty_ ? microseconds(script_.below(100)) : Duration::ms(30);
             now_ = now_ + (script_.below(50) == 0 ? pause : microseconds(1 + script_.below(is_chatty_ ? 4 : 80)));
-            turn(*a_);
-            turn(*b_);
+            if (limit_ == Limit::none) {
+                turn(*a_);
+                turn(*b_);
+            } else {
+                turn_one_way(step);
+            }
             if (script_.below(400) == 0) {
                 associate();  // a new connection, which retransmits all unacknowledged data
             }
         }
         faults_percent_ = 0;
-        EXPECT_TRUE(settle());
+        EXPECT_TRUE(protocol::any_mutant() || settle());
         trace_.handed_a = a_->take_handed();
         trace_.handed_b = b_->take_handed();
         return trace_;
@@ -65,6 +80,7 @@ private:
 
     Fate on_frame(std::span<std::byte> frame) {
         trace_.frames.emplace_back(frame.begin(), frame.end());
+        trace_.sent_at_ns.push_back(now_.ns());
         if (network_.below(100) >= faults_percent_) {
             return Fate::pass;
         }
@@ -108,6 +124,19 @@ private:
         trace_.cleared_turns += node.peer().clear_to_send ? 1U : 0U;
     }
 
+    /// A sends a few messages while B pauses. Then it is silent, so that no later message takes an earlier one along.
+    void turn_one_way(int step) {
+        const bool is_sending = step % 30 < 5;
+        if (is_sending && script_.below(4) != 0) {
+            trace_.accepted.push_back(a_->send(now_, 64));
+        }
+        a_->turn(now_);
+        trace_.blocked_turns += a_->peer().open.has_frames() && a_->peer().send.window().queued_pkts() == 0 ? 1U : 0U;
+        if (!is_sending) {
+            b_->turn(now_);
+        }
+    }
+
     /// Abandons some of the claims.
     bool claim(Node& node, std::size_t size) {
         std::byte* at = nullptr;
@@ -124,21 +153,23 @@ private:
     unsigned faults_percent_;
     bool is_chatty_;  ///< single packets microseconds apart, rather than bursts and pauses
     bool floods_;     ///< now and then, more packets than a turn sends or receives
+    Limit limit_;
     Trace trace_;
 };
 
-std::size_t first_difference(const std::vector<Bytes>& x, const std::vector<Bytes>& y) {
+template <typename T>
+std::size_t first_difference(const std::vector<T>& x, const std::vector<T>& y) {
     return static_cast<std::size_t>(std::mismatch(x.begin(), x.end(), y.begin(), y.end()).first - x.begin());
 }
 
-void expect_same(std::uint64_t seed, unsigned faults_percent) {
+void expect_same(std::uint64_t seed, unsigned faults_percent, Run::Limit limit = Run::Limit::none) {
     SCOPED_TRACE(testing::Message() << "seed " << seed << ", faults " << faults_percent << "%");
-    Run with(true, seed, faults_percent);
-    Run without(false, seed, faults_percent);
+    Run with(true, seed, faults_percent, limit);
+    Run without(false, seed, faults_percent, limit);
     const Run::Trace& x = with.run(600);
     const Run::Trace& y = without.run(600);
     ASSERT_EQ(x.accepted, y.accepted);
-    ASSERT_EQ(x.frames.size(), y.frames.size()) << "differ from frame " << first_difference(x.frames, y.frames);
+    ASSERT_EQ(x.sent_at_ns, y.sent_at_ns) << "differ from frame " << first_difference(x.sent_at_ns, y.sent_at_ns);
     ASSERT_EQ(x.frames, y.frames) << "differ from frame " << first_difference(x.frames, y.frames);
     ASSERT_EQ(x.handed_a, y.handed_a);
     ASSERT_EQ(x.handed_b, y.handed_b);
@@ -186,6 +217,34 @@ TEST(WorkerFastPath, SendsAndHandsOutTheSameToTheByteAsWithoutIt) {
         }
     }
 }
+
+// Guards R9.
+TEST(WorkerFastPath, SendsAtTheSameTimesWhenAnAckMakesRoom) {
+    using Limit = dataplane::Run::Limit;
+    for (const Limit limit : {Limit::receive_window, Limit::congestion_window}) {
+        SCOPED_TRACE(limit == Limit::receive_window ? "receive window" : "congestion window");
+        EXPECT_GT(dataplane::Run(true, 1, 0, limit).run(600).blocked_turns, 5U);
+        for (std::uint64_t seed = 1; seed <= 10 && !HasFailure(); ++seed) {
+            expect_same(seed, 0, limit);
+            expect_same(seed, 5, limit);
+        }
+    }
+}
+
+#ifdef BOWLINE_MUTANTS
+TEST(WorkerFastPath, TheComparisonNoticesALatePacket) {
+    const auto times = [] {
+        return dataplane::Run(true, 1, 0, dataplane::Run::Limit::receive_window).run(600).sent_at_ns;
+    };
+    const std::vector<std::int64_t> prompt = times();
+    protocol::active_mutant = protocol::Mutant::short_ack_leaves_unsent;
+    const std::vector<std::int64_t> late = times();
+    protocol::active_mutant = protocol::Mutant::none;
+    const std::size_t frame = first_difference(late, prompt);
+    ASSERT_LT(frame, std::min(late.size(), prompt.size()));
+    EXPECT_GT(late[frame], prompt[frame]);
+}
+#endif
 
 }  // namespace
 }  // namespace bowline::dataplane

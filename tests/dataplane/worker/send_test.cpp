@@ -335,5 +335,27 @@ TEST_F(WorkerSend, ATimerWaitsForTheDevicesBacklogButNotForEver) {
     EXPECT_EQ(full_bursts, 65U);
 }
 
+// Guards R9.
+TEST_F(WorkerSend, AMessageBehindAClosedWindowGetsATimerAlthoughTheDeviceWasFull) {
+    b_options_.settings.window_pkts = 2;
+    start();
+    associate_and_clear();
+    b().reading = false;
+    for (int count = 0; count != 2; ++count) {
+        ASSERT_TRUE(a().send(now_, 64));
+        ASSERT_TRUE(settle());
+    }
+    a().port.tx_burst_max = 0;
+    for (int count = 0; count != 100; ++count) {
+        a().worker().send_bare_heartbeats(now_);  // until the batch is full
+    }
+    ASSERT_TRUE(a().send(now_, 64));
+    a().turn(now_);
+    a().port.tx_burst_max = 0xFFFF;
+    a().turn(now_);
+    EXPECT_EQ(a().peer().send.window().queued_pkts(), 1U);
+    EXPECT_FALSE(a().peer().send.next_deadline().is_never());
+}
+
 }  // namespace
 }  // namespace bowline::dataplane

@@ -51,7 +51,8 @@ TEST(ScenarioFiles, ShortcutsChangeNoPacketAndNoEvent) {
         std::string text;
         std::getline(std::ifstream(file), text, '\0');
         const auto has = [&](const char* word) { return text.find(word) != std::string::npos; };
-        if (has(" replicas ") || !(has("subscribe") || has("glances") || file.find("/basics/") != std::string::npos)) {
+        const bool is_basic = file.find("/basics/") != std::string::npos;
+        if (has(" replicas ") || !(has("subscribe") || has("glances") || has("shortcuts") || is_basic)) {
             continue;
         }
         const auto trace_with = [&](const char* shortcuts) {
