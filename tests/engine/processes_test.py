@@ -13,13 +13,14 @@ import sys
 import tempfile
 import unittest
 
-sys.dont_write_bytecode = True  # nothing may change in a release's folder
-sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "released" / "0.2.0" / "programs"))
-import hello
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).parents[1]))
+import c_interface
 
 WRONG_PROCESS = 15
 FORK = multiprocessing.get_context("fork")
-LIB = hello.load()
+ADDRESSES = {"a": "10.0.0.1", "b": "10.0.0.2"}
+LIB = c_interface.load()
 
 
 class Node:
@@ -29,13 +30,14 @@ class Node:
         self.engine = ctypes.c_void_p()
         self.heard = []
         LIB.bowline_config_create(ctypes.byref(self.config))
-        keys.update(name=name, device=device, address=hello.ADDRESSES[name] + "/24", log_level="error",
-                    peer=f"{other}={hello.ADDRESSES[other]}", suspect_after="20s")
+        keys.update(name=name, device=device, address=ADDRESSES[name] + "/24", log_level="error",
+                    peer=f"{other}={ADDRESSES[other]}", suspect_after="20s")
         for key, value in keys.items():
             assert LIB.bowline_config_set(self.config, key.encode(), value.encode()) == 0, LIB.bowline_last_error()
         assert LIB.bowline_engine_start(self.config, ctypes.byref(self.engine)) == 0, LIB.bowline_last_error()
         self.peer = ctypes.c_void_p(LIB.bowline_engine_peer_at(self.engine, 0))
-        self.handler = hello.Handler(ctypes.sizeof(hello.Handler), None, hello.ON_MESSAGE(self.on_message))
+        self.handler = c_interface.Handler(
+            ctypes.sizeof(c_interface.Handler), None, c_interface.ON_MESSAGE(self.on_message))
 
     def on_message(self, _context, message):
         self.heard.append(ctypes.string_at(message.contents.data, message.contents.length))
@@ -48,7 +50,7 @@ class Node:
         for text in texts:
             while LIB.bowline_peer_send(self.peer, text, len(text), None) != 0:
                 self.poll()
-        status = hello.PeerStatus(ctypes.sizeof(hello.PeerStatus))
+        status = c_interface.PeerStatus(ctypes.sizeof(c_interface.PeerStatus))
         while LIB.bowline_peer_get_status(self.peer, ctypes.byref(status)) == 0 and status.acknowledged < status.sent:
             self.poll()
 

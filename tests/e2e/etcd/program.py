@@ -12,9 +12,9 @@ import pathlib
 import select
 import sys
 
-sys.dont_write_bytecode = True  # nothing may change in a release's folder
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "released" / "0.2.0" / "programs"))
-import hello
+sys.dont_write_bytecode = True
+sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2]))
+import c_interface
 
 
 class Member(ctypes.Structure):
@@ -29,7 +29,7 @@ PEER_UP, VIEW_CHANGED = 0, 4
 
 def main(library, *settings):
     os.environ["BOWLINE_LIBRARY"] = library
-    lib = hello.load()
+    lib = c_interface.load()
     lib.bowline_peer_name.argtypes, lib.bowline_peer_name.restype = [ctypes.c_void_p], ctypes.c_char_p
     config, engine = ctypes.c_void_p(), ctypes.c_void_p()
     sent, received, upsets = {}, collections.Counter(), collections.Counter()
@@ -63,7 +63,8 @@ def main(library, *settings):
     for setting in settings:
         check(lib.bowline_config_set(config, *setting.encode().split(b"=", 1)))
     check(lib.bowline_engine_start(config, ctypes.byref(engine)))
-    handler = hello.Handler(ctypes.sizeof(hello.Handler), None, hello.ON_MESSAGE(on_message), hello.ON_EVENT(on_event))
+    handler = c_interface.Handler(
+        ctypes.sizeof(c_interface.Handler), None, c_interface.ON_MESSAGE(on_message), c_interface.ON_EVENT(on_event))
     line, quiet = "", "PROGRAM_IS_QUIET" in os.environ
     while True:
         if line == "freeze\n" or select.select([sys.stdin], [], [], 0.05 if quiet else 0.005)[0]:
