@@ -5,6 +5,7 @@ source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/nodes.sh"
 need_bowline
 need_command curl dpdk-telemetry.py
+export RUNTIME_DIRECTORY=$work # for DPDK's telemetry, since /run may be the machine's
 
 ctl() {
     local node=$1

@@ -13,6 +13,7 @@ steady_replicas = executable('steady-replicas', 'steady_replicas.cpp', export_dy
   kwargs: as_a_program + {'dependencies': threads, 'cpp_args': few_headers})
 if is_complete
   foreach mode : ['memory', 'synced']
-    test('steady-replicas-' + mode, steady_replicas, args: mode, env: 'MALLOC_PERTURB_=0', suite: 'dpdk', timeout: 300)
+    test('steady-replicas-' + mode, steady_replicas, args: mode, env: 'MALLOC_PERTURB_=0', suite: 'dpdk', timeout: 300,
+      is_parallel: false)  # it takes 1.4 GiB
   endforeach
 endif
