@@ -22,5 +22,5 @@ check_room_for_scenes() {
         printf 'The demo uses /tmp, since its devices and sockets need a shorter or plainer path than TMPDIR.\n'
         TMPDIR=/tmp
     fi
-    check_room "$TMPDIR" 200 'Choose another directory for its files, as in: TMPDIR=/var/tmp ./run demo'
+    check_room "$TMPDIR" 100 'Choose another directory for its files, as in: TMPDIR=/var/tmp ./run demo'
 }
