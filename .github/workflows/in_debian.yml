@@ -22,7 +22,7 @@ jobs:
         with:
           fetch-depth: 0 # old releases are built from the history
       - run: git config --global --add safe.directory "$PWD"
-      - if: inputs.name == 'pythons' || inputs.name == 'manifests'
+      - if: inputs.name == 'pythons' || inputs.name == 'manifests' || inputs.name == 'conda'
         uses: mamba-org/setup-micromamba@v2
       - run: ${{ inputs.command }}
       - if: failure()

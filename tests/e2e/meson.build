@@ -251,8 +251,12 @@ endforeach
 if is_complete
   test('demo', python, args: files('examples/demo_test.py'), env: 'BOWLINE=' + bowline_demo.full_path(),
     depends: demo_programs, suite: 'release', is_parallel: false, timeout: 900)
-  test('readme', files('manual/readme.sh'), env: e2e_environment, depends: [bowline, micro_bench] + bench_helpers,
-    suite: ['e2e', 'slow'], is_parallel: false, timeout: 400)
+  if benchmark_dep.found()
+    test('readme', files('manual/readme.sh'), env: e2e_environment, depends: [bowline, micro_bench] + bench_helpers,
+      suite: ['e2e', 'slow'], is_parallel: false, timeout: 400)
+  else
+    test('readme', left_out, args: 'needs Google Benchmark', suite: ['e2e', 'slow'])
+  endif
   test('run-example', files('examples/run_example.sh'), depends: [bowline_demo, demo_library], suite: 'release',
     is_parallel: false, timeout: 300)
 endif

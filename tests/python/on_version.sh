@@ -7,10 +7,10 @@ version=$1
 prefix=${XDG_CACHE_HOME:-$HOME/.cache}/bowline/python-$version
 
 # A version manager puts commands on PATH for versions that it cannot run, so each is tried.
-interpreter_behind() { "$1" -c 'import ctypes, sys; print(sys.executable)' 2>/dev/null; }
+interpreter_behind() { "$1" -c 'import ctypes, numpy, sys; print(sys.executable)' 2>/dev/null; }
 
 if ! python=$(interpreter_behind "python$version" || interpreter_behind "$prefix/bin/python$version"); then
-    command -v micromamba >/dev/null || leave_out "needs python$version or micromamba on PATH"
+    command -v micromamba >/dev/null || leave_out "needs python$version with numpy, or micromamba on PATH"
     step "installing Python $version"
     micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "python=$version" numpy ||
         fail "micromamba could not install Python $version into $prefix"

@@ -82,10 +82,11 @@ class Configure(unittest.TestCase):
         with self.assertRaisesRegex(ChildProcessError, "libdpdk.* not found"):
             configure(self.folder, "-Ddpdk=enabled", hidden="libdpdk")
 
-    def test_tests_do_without_valgrind(self):
-        tests = configure(self.folder, hidden="valgrind")
-        self.assertIn("instructions-and-ratios", left_out(tests))
+    def test_tests_do_without_valgrind_and_google_benchmark_until_they_are_installed(self):
+        tests = configure(self.folder, hidden="valgrind benchmark")
+        self.assertLessEqual({"instructions-and-ratios", "readme"}, left_out(tests))
         self.assertIn("timing-config", tests)
+        self.assertNotIn("readme", left_out(configure(self.folder)))
 
     def test_without_the_libraries_of_the_tests_no_unit_includes_them(self):
         hidden = "gtest gtest_main gmock rapidcheck asio benchmark valgrind"

@@ -16,7 +16,7 @@ configure() {
     # A CXX of several words has a launcher or flags of its own.
     [[ $compiler == *' '* ]] || compiler="${compiler_launcher@Q} $compiler"
     [[ -f $folder/build.ninja ]] || CXX=$compiler meson setup "$folder" "-Dwerror=$werror" "$@" || return
-    [[ -s $folder/missing.txt ]] || return 0
+    [[ -f $folder/missing.txt ]] || return 0
     # By itself, meson would not notice a library that has been installed since.
     lacking=$(deps_entries build check | upstream_missing)
     [[ ! -f $folder/lacking.txt || $(<"$folder/lacking.txt") == "$lacking" ]] || meson setup --reconfigure "$folder" || return

@@ -54,7 +54,7 @@ class Demo(unittest.TestCase):
         self.assertEqual([line for line in output.splitlines() if len(line) > 100 or not line.isprintable()], [])
         self.assertEqual(re.findall(r"^(\d)\. ", output, re.MULTILINE), list("1234567"))
         self.assertIn("DPDK's memif", lines[2])
-        if len(os.sched_getaffinity(0)) < 2:
+        if int(subprocess.check_output([ROOT / "tools/tasks/jobs.sh", "cores"])) < 2:
             leave_out(self, "the figures need two CPUs")
         self.assertEqual(len(re.findall(r"\d (µs|M/s) +[\d.]+ \1 +[\d.]+ \(", output)), 4)
         rights.need(self, "network")
