@@ -8,11 +8,12 @@ import re
 import subprocess
 import tempfile
 
-CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "bowline" / "guest-2"
+CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "bowline" / "guest-3"
 MIRROR = os.environ.get("DEBIAN_MIRROR", "http://deb.debian.org/debian")
 # A change needs a new number for the cache.
 MODULES = {"dpdk": "uio_pci_generic vfio_iommu_type1 vfio-pci",
-           "kernel": "igb virtio_pci virtio_net 8021q bonding xsk_diag"}
+           "kernel": "igb virtio_pci virtio_net 8021q bonding xsk_diag",
+           "veths": "virtio_pci 9pnet_virtio 9p overlay veth bridge 8021q tun"}
 
 
 def output(*command, **options):
@@ -64,10 +65,8 @@ def fill_kernel(suite, work, kept):
     apt = apt_for(work, suite)
     image = re.search(r"linux-image-\d\S+", output("apt-cache", *apt, "depends", "linux-image-amd64"))[0]
     parts = re.findall(r"Depends: (linux-(?:binary|modules)-\d\S+)", output("apt-cache", *apt, "depends", image))
-    unpack(work, apt, [image, *parts, *([] if suite else ["busybox-static"])], work / "all")
+    unpack(work, apt, [image, *parts], work / "all")
     next(file for file in work.glob("all/**/vmlinuz*") if not file.is_symlink()).rename(kept / "vmlinuz")
-    if not suite:
-        next(work.glob("all/**/bin/busybox")).rename(kept / "busybox")
     for use, names in MODULES.items():
         files = {file.name.split(".")[0].replace("-", "_"): file for file in work.glob("all/**/*.ko*")}
         (kept / use).mkdir()
@@ -81,7 +80,8 @@ def kernel(suite=None):
 
 
 def busybox():
-    return kernel() / "busybox"
+    root = cached("busybox", lambda work, kept: unpack(work, apt_for(work, None), ["busybox-static"], kept))
+    return next(root.glob("**/bin/busybox"))
 
 
 def backported_qemu():

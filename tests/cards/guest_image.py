@@ -50,7 +50,11 @@ def make_initramfs(work, bowline, case, cards, modules):
         (root / "bin" / applet).symlink_to("busybox")
     shutil.copytree(modules, root / "modules")
     (root / "cards").write_text(cards)
-    archive = work / "initramfs"
+    return pack(root)
+
+
+def pack(root: pathlib.Path) -> pathlib.Path:
+    archive = root.with_name("initramfs")
     with archive.open("wb") as file:
         subprocess.run([busybox(), "cpio", "-o", "-H", "newc", "-R", "0:0"], cwd=root, check=True, stdout=file,
                        input=output("find", ".", cwd=root).encode())

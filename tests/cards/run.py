@@ -8,11 +8,8 @@ keep Linux's own drivers, and the case also has lib_kernel.sh. The variable QEMU
 
 import argparse
 import json
-import os
 import pathlib
 import re
-import shlex
-import shutil
 import socket
 import subprocess
 import sys
@@ -20,9 +17,10 @@ import tempfile
 import threading
 
 import debian_parts
+import emulator
 import guest_image
+from emulator import QEMU
 
-QEMU = shlex.split(os.environ.get("QEMU", "qemu-system-x86_64"))
 MODELS = {
     "e1000": "e1000",
     "e1000e": "e1000e",
@@ -37,7 +35,6 @@ MODELS = {
 # igb has a zero-copy mode from Linux 6.14 on.
 RECENT_KERNEL = "trixie-backports"
 OWN_NETWORK = ["unshare", "--map-root-user", "--net"]
-SECONDS_MAX = 1100
 BOOT_SECONDS_MAX = 120
 
 
@@ -78,7 +75,7 @@ def hardware(cards, each):
     return options, devices
 
 
-def run_guest(work, emulator, bowline, case, cards, settings):
+def run_guest(work, program, bowline, case, cards, settings):
     """Shows the console, and returns the cards on which the case has passed, or None if the kernel did not boot."""
     iommu, each = settings.get("iommu") != "no", 3 if settings.get("spare") == "yes" else 2
     use = settings.get("driver", "dpdk")
@@ -90,14 +87,9 @@ def run_guest(work, emulator, bowline, case, cards, settings):
     ours, theirs = socket.socketpair()
     command = [
         *(OWN_NETWORK if "virtio-queues" in cards else []),
-        "timeout", "--foreground", str(SECONDS_MAX), *emulator, "-machine", "q35", "-accel", "tcg,thread=multi",
-        "-cpu", "Nehalem", "-smp", "2", "-m", "2048", "-nodefaults", "-no-user-config", "-no-reboot",
-        "-display", "none", "-serial", "stdio",
+        *emulator.command(program, kernel, guest_image.make_initramfs(work, bowline, case, table, kernel / use),
+                          "intel_iommu=on hugepages=512"),
         "-chardev", f"socket,id=monitor,fd={theirs.fileno()}", "-mon", "monitor,mode=control",
-        "-kernel", kernel / "vmlinuz", "-initrd", guest_image.make_initramfs(work, bowline, case, table, kernel / use),
-        # no_timer_check and tsc=reliable: on a busy host the kernel would take its timers for broken.
-        "-append", "console=ttyS0 quiet panic=-1 mitigations=off cryptomgr.notests no_timer_check tsc=reliable "
-                   "init_on_alloc=0 intel_iommu=on hugepages=512",
         *(["-device", "intel-iommu,intremap=on"] if iommu else []), *options]
     passed = None
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, errors="replace",
@@ -142,11 +134,8 @@ def main():
     for file in (case, options.bowline):
         if not file.is_file():
             parser.error(f"there is no file {file}")
-    if os.uname().machine != "x86_64":
-        print("left out: needs x86, since the emulated machine runs this one's programs")
-        return 77
-    if not shutil.which(QEMU[0]) or not shutil.which("apt-get"):
-        print("left out: needs Debian, and its package qemu-system-x86")
+    if lack := emulator.lack():
+        print(f"left out: {lack}")
         return 77
     settings = dict(re.findall(r"^# (cards|driver|iommu|spare): (.*)$", case.read_text(), re.MULTILINE))
     cards = options.card or settings["cards"].split()

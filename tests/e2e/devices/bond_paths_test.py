@@ -102,7 +102,7 @@ class Switches(unittest.TestCase):
         return (self.work / f"{name}.err").read_text()
 
     def until(self, what: str, condition: Callable[[], object]) -> None:
-        deadline = time.monotonic() + 60
+        deadline = time.monotonic() + 60 * int(os.environ.get("BOWLINE_TEST_SLOWNESS", 1))
         while not condition():
             self.assertLess(time.monotonic(), deadline, f"{what}: " + "".join(map(self.said, self.processes)))
             time.sleep(0.02)
