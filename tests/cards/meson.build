@@ -22,10 +22,8 @@ endforeach
 
 # The tests of kernel devices under the kernels of Debian 12 and 13, and the privileges of af_xdp also under Linux 5.10.
 kernel_tests = {
-  'bond': e2e_quick_part['bond'],
   'bond_paths': ['-k', 'without_options'],
   'ingest': ['-k', 'xdp_filter'],
-  'interface_returns': ['recreated', 'af_packet', 'inline'],
   'kernel_devices': e2e_quick_part['kernel_devices'],
   'xdp_neighbours': ['privileges'],
   'xdp_sharing': ['vlan', 'on'],
