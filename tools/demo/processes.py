@@ -69,7 +69,8 @@ class Process:
 
     def events(self, kind: Optional[str]) -> list[Any]:
         """The whole JSON lines of this kind, or all of them."""
-        lines = [line for file in (self.output, self.errors) for line in file.read_bytes().split(b"\n")[:-1]]
+        texts = [text for text in (self.output.read_bytes(), self.errors.read_bytes()) if b"{" in text]
+        lines = [line for text in texts for line in text.split(b"\n")[:-1]]
         found = [json.loads(line) for line in lines if line.startswith(b'{"')]
         return [event for event in found if kind in (None, event.get("kind"))]
 

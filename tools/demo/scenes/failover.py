@@ -6,7 +6,7 @@ from .. import output
 from ..machine import Machine
 from ..nodes import journal_in
 from ..processes import Process, Processes, check
-from ..ticks import TOTAL, ticks
+from ..ticks import HALF, TOTAL, ticks
 
 TITLE = "A topic with three replicas loses its leader while orders flow"
 
@@ -30,12 +30,13 @@ def play(processes: Processes, machine: Machine) -> None:
                 for name in ("r1", "r2", "r3")]
     audit = processes.node("audit", *read, "--times", "--count", TOTAL)
     gateway = processes.node("gateway", "pub", "fills", "--lines", "--submit", "--rate", "100k")
-    gateway.write(ticks(1, TOTAL - 1))  # the last order needs the next leader, however late the kill comes
-    processes.wait("a quarter of the orders", lambda: audit.lines() >= TOTAL // 4)
+    rest = ticks(HALF + 1)  # these need the next leader, however late the kill comes
+    gateway.write(ticks(1, HALF))
+    processes.wait("the first orders", lambda: audit.lines() >= TOTAL // 10)
     killed = last_leader(replicas)
     killed.kill()
     replicas.remove(killed)
-    gateway.write(ticks(TOTAL), last=True)
+    gateway.write(rest, last=True)
     processes.finish(gateway, audit)
     processes.wait("the orders at the replicas", lambda: all(replica.lines() >= TOTAL for replica in replicas))
     lines = audit.output.read_bytes().splitlines(keepends=True)
