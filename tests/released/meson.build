@@ -92,8 +92,9 @@ foreach version, programs : {
     foreach language, source : programs
       name = '-'.join(prefix, language, kind)
       # tests/engine/ has the successors of the C programs, and compiles those with today's headers.
-      test(name,
-        executable(name, assembled / version / 'programs' / source, include_directories: headers, kwargs: as_a_user),
+      unit = configure_file(input: 'source.in', output: name + '-' + source,
+        configuration: {'path': version / 'programs' / source})
+      test(name, executable(name, unit, include_directories: headers, kwargs: as_a_user),
         kwargs: released + (kind == 'api' and language != 'cpp' ? slow : age))
     endforeach
   endforeach
@@ -101,7 +102,8 @@ foreach version, programs : {
   foreach name, sources : changed_examples.get(version, all_examples)
     paths = []
     foreach source : sources
-      paths += assembled / version / 'programs' / source
+      paths += configure_file(input: 'source.in', output: prefix + '-' + source.replace('/', '-'),
+        configuration: {'path': version / 'programs' / source})
     endforeach
     example_sources += {name: paths}
   endforeach
@@ -149,8 +151,8 @@ if soversion == '1'
   }
     headers = include_directories(name.split('-')[0] / 'include')
     name = 'released-' + name + '-abi'
-    test(name, executable(name, assembled / source, include_directories: headers, kwargs: as_a_user),
-      kwargs: released + slow)
+    unit = configure_file(input: 'source.in', output: name + '-' + source.split('/')[-1], configuration: {'path': source})
+    test(name, executable(name, unit, include_directories: headers, kwargs: as_a_user), kwargs: released + slow)
   endforeach
 endif
 
