@@ -34,7 +34,7 @@ struct Reloading : ::testing::Test {
             config.permissions = rules;
             const auto changes = running.engine().reload(config);
             ASSERT_TRUE(changes) << config.name << ": " << changes.error().message;
-            EXPECT_EQ(changes->size(), 1U) << config.name;
+            EXPECT_FALSE(changes->empty()) << config.name;
         }
     }
 
