@@ -5,15 +5,16 @@
 namespace bowline::engine::etcd {
 
 /// Tells etcd clusters apart. `etcd --force-new-cluster` makes a cluster of one member that keeps the old cluster's id,
-/// so the id of a sole member counts too.
+/// so the members count too.
 struct ClusterId {
-    std::string text;  ///< CLUSTER, or CLUSTER/MEMBER; both are hexadecimal, as etcdctl prints them
+    /// CLUSTER/MEMBER,MEMBER,… with the voting members in order, or CLUSTER alone if etcd does not list them. All are
+    /// hexadecimal, as etcdctl prints them.
+    std::string text;
 
-    [[nodiscard]] bool has_one_member() const { return text.find('/') != std::string::npos; }
-    /// Whether this is that cluster, to which members may have been added.
-    [[nodiscard]] bool continues(const ClusterId& earlier) const {
-        return text == earlier.text || earlier.text.starts_with(text + '/');
-    }
+    [[nodiscard]] bool has_members() const { return text.find('/') != std::string::npos; }
+    [[nodiscard]] bool has_one_member() const { return has_members() && text.find(',') == std::string::npos; }
+    /// Whether this has that cluster's id and more than half of its members, which no two clusters can have at once.
+    [[nodiscard]] bool continues(const ClusterId& earlier) const;
     bool operator==(const ClusterId&) const = default;
 };
 

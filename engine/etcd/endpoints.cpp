@@ -28,7 +28,10 @@ std::vector<std::string> Endpoints::update(const std::vector<Result<ClusterId>>&
         if (!answers[at]) {
             continue;
         }
-        if (const auto known = std::ranges::find(found, *answers[at], &Cluster::id); known != found.end()) {
+        // A member may not have heard yet that another has been added or removed.
+        const ClusterId& id = *answers[at];
+        const auto is_same = [&](const Cluster& it) { return it.id.continues(id) && id.continues(it.id); };
+        if (const auto known = std::ranges::find_if(found, is_same); known != found.end()) {
             known->endpoints.push_back(all_[at]);
         } else {
             found.push_back({*answers[at], {all_[at]}});

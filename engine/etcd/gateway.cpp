@@ -149,13 +149,20 @@ std::string put_operation(const std::string& key, std::string_view value) {
 
 std::string home_key(const Config& config) { return "/bowline/" + config.cluster + "/home-of-records"; }
 
-/// In a list of etcd's members. Any other answer gives the id of a cluster with several.
+/// In a list of etcd's members. Any other answer gives an id without members.
 ClusterId cluster_in(const Json& answer) {
-    const auto cluster = number<std::uint64_t>(field(answer, "header"), "cluster_id");
-    const Json& members = field(answer, "members");
-    return {members.is_array() && members.size() == 1
-                ? fmt::format("{:x}/{:x}", cluster, number<std::uint64_t>(members.front(), "ID"))
-                : fmt::format("{:x}", cluster)};
+    std::vector<std::uint64_t> voters;
+    for (const Json& member : field(answer, "members")) {
+        if (field(member, "isLearner") != Json(true)) {
+            voters.push_back(number<std::uint64_t>(member, "ID"));
+        }
+    }
+    std::ranges::sort(voters);
+    ClusterId id{fmt::format("{:x}", number<std::uint64_t>(field(answer, "header"), "cluster_id"))};
+    for (const std::uint64_t voter : voters) {
+        id.text += fmt::format("{}{:x}", id.has_members() ? ',' : '/', voter);
+    }
+    return id;
 }
 
 template <typename Value>
@@ -368,7 +375,8 @@ Result<ClusterId> Gateway::ask_cluster() {
     Result<Reply> reply = call(kMembersPath, "{}");
     const auto says = [&](std::string_view words) { return reply.error().message.find(words) != std::string::npos; };
     // etcd, or a proxy in front of it, may keep the list of members from this user.
-    if (!reply && (is_denied(reply.error()) || says("HTTP status 4"))) {
+    if (!reply &&
+        (is_denied(reply.error()) || says("HTTP status 403") || says("HTTP status 404") || says("HTTP status 405"))) {
         reply = call("/v3/kv/range", smallest_read());
     }
     BOWLINE_TRY(reply);

@@ -254,7 +254,8 @@ Result<void> Session::refuse_stray() {
     for (const std::string& warning : endpoints_.update(answers)) {
         hooks_.log(LogLevel::warning, warning);
     }
-    if (endpoints_.is_stray(status_.endpoint)) {
+    // A cluster lists its members even without a quorum, so fewer than most endpoints may be of no use.
+    if (endpoints_.has_majority() && endpoints_.is_stray(status_.endpoint)) {
         ++status_.stale_answers;
         return system_error("it belongs to another etcd cluster than the other endpoints");
     }

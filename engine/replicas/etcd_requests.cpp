@@ -40,19 +40,21 @@ std::vector<std::string> EtcdRequests::keys_of(std::span<const std::string> topi
 
 Result<EtcdRequests::Values> EtcdRequests::checked(Result<Values> values) {
     BOWLINE_TRY(values);
-    // Another replica may have noticed first that the cluster has grown.
-    const bool may_have_grown =
-        cluster_.has_one_member() && std::ranges::any_of(*values, [this](const etcd::Gateway::Value& it) {
+    // Another replica may have noticed first that the cluster's members have changed.
+    const bool may_have_changed =
+        cluster_.has_members() && std::ranges::any_of(*values, [this](const etcd::Gateway::Value& it) {
             const etcd::ClusterId named{etcd_cluster_in(it.text)};
             return named != cluster_ && named.continues(cluster_);
         });
-    const Result<etcd::ClusterId> origin = gateway_.origin(may_have_grown);
+    const Result<etcd::ClusterId> origin = gateway_.origin(may_have_changed);
     BOWLINE_TRY(origin);
     if (!origin->continues(cluster_)) {
         avoid(gateway_.endpoint());
         return on_stray_(gateway_.endpoint(), *origin);
     }
-    cluster_ = *origin;
+    if (origin->has_members()) {
+        cluster_ = *origin;
+    }
     return values;
 }
 
@@ -107,6 +109,7 @@ EtcdRequests::Outcomes EtcdRequests::in_batches(std::span<const Item> items, Cal
 }
 
 Result<EtcdRequests::Values> EtcdRequests::at_any_endpoint(const std::function<Result<Values>()>& call) {
+    const std::size_t tries_max = usable_endpoints().size();
     for (std::size_t tries = 1;; ++tries) {
         const std::vector<std::string> usable = usable_endpoints();
         auto at = static_cast<std::size_t>(std::ranges::find(endpoints_, gateway_.endpoint()) - endpoints_.begin());
@@ -121,7 +124,7 @@ Result<EtcdRequests::Values> EtcdRequests::at_any_endpoint(const std::function<R
             return result;
         }
         http_.hang_up();
-        if (tries == endpoints_.size() || http_.interrupted()) {
+        if (tries == tries_max || http_.interrupted()) {
             Error error{result.error().kind, "etcd: " + result.error().message};
             for (const std::string& it : endpoints_) {
                 error.message +=

@@ -28,7 +28,7 @@ public:
     void use(const etcd::ClusterId& cluster, const std::string& endpoint);
     /// Sends nothing to that endpoint for a while, unless there is no other.
     void avoid(const std::string& endpoint);
-    /// It changes when a cluster of one member grows.
+    /// It follows the changes of the cluster's members.
     [[nodiscard]] const etcd::ClusterId& cluster() const { return cluster_; }
 
     // As in RecordStore.

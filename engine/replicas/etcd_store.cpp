@@ -12,15 +12,13 @@
 #include "engine/errors.hpp"
 #include "engine/etcd/endpoints.hpp"
 #include "engine/replicas/etcd_requests.hpp"
+#include "engine/replicas/kept_records.hpp"
 #include "engine/replicas/record_home.hpp"
 #include "engine/replicas/record_json.hpp"
 
 namespace bowline::engine {
 
 namespace {
-
-constexpr const char* kAdviceOnLostMembers =
-    "if the other members are gone for good, take them out of the setting `etcd`, and restart all replicas";
 
 /// Each record names the etcd cluster for which it was written. In any other it is a copy, which replicas take for a
 /// lost record. So neither a backup nor a swap that reaches a stray member makes a record there.
@@ -29,6 +27,7 @@ public:
     EtcdRecordStore(const Config& config, const std::atomic<bool>& has_history, protocol::LogSink log)
         : has_history_(has_history),
           log_(std::move(log)),
+          kept_(config.journal, log_),
           timeout_(config.etcd_timeout_ns),
           endpoints_(etcd_endpoints(config)),
           http_(config),
@@ -52,6 +51,7 @@ public:
             take(topics[at], outcomes[at]);
         }
         name_home(topics, outcomes);
+        kept_.keep(topics, outcomes);
         return outcomes;
     }
     Outcomes swap(std::span<const Swap> swaps) override {
@@ -91,11 +91,19 @@ private:
         return outcomes;
     }
 
+    [[nodiscard]] std::string advice() const {
+        const std::string restored = "if all of etcd was restored, delete its keys below " + gateway_.record_key("");
+        return endpoints_.size() == 1 ? restored
+                                      : restored +
+                                            "; start the other members or, if they are gone for good, take them out of "
+                                            "the setting `etcd`, and restart all replicas";
+    }
+
     Error on_stray(const std::string& endpoint, const etcd::ClusterId& id) {
         has_met_stray_ = true;
         const std::string text =
             fmt::format("{} belongs to another etcd cluster ({}) than the replicas' records ({}); {}; {}", endpoint,
-                        id.text, requests_.cluster().text, etcd::kAdviceOnStray, kAdviceOnLostMembers);
+                        id.text, requests_.cluster().text, etcd::kAdviceOnStray, advice());
         if (std::exchange(reported_[endpoint], id) != id) {
             log_(protocol::LogLevel::warning, text);
         }
@@ -165,7 +173,8 @@ private:
                 const Result<void> noted = gateway_.note_home(home_->id, topics[at]);
                 home_->noted = noted || noted.error().kind == Error::Kind::configuration ? home_->id : home_->noted;
             }
-            if (etcd_cluster_in(stored->text) != home_->id.text && read_record(stored->text) &&
+            const std::string named = etcd_cluster_in(stored->text);
+            if (named != home_->id.text && (named.empty() || home_->id.has_members()) && read_record(stored->text) &&
                 std::exchange(topics_[topics[at]].named_revision, stored->revision) != stored->revision) {
                 swaps.push_back({topics[at], stored->revision, stored->text});
                 places.push_back(at);
@@ -210,7 +219,8 @@ private:
         HomeCandidate found{.id = cluster.id,
                             .endpoints = cluster.endpoints.size(),
                             .is_largest = endpoints_.disagreement(cluster.endpoints.front()).empty()};
-        for (const Result<Stored>& stored : outcomes) {
+        for (std::size_t at = 0; at != names.size(); ++at) {
+            const Result<Stored>& stored = outcomes[at];
             found.versions.emplace_back();
             if (!stored || stored->revision == 0) {
                 continue;
@@ -221,6 +231,7 @@ private:
                 continue;
             }
             (named.text.empty() ? found.has_unnamed : found.has_own) = true;
+            found.is_former = found.is_former || kept_.has_moved(names[at], stored->text, cluster.id);
             if (const auto record = read_record(stored->text)) {
                 found.versions.back() = {record->epoch, record->version};
             }
@@ -244,16 +255,20 @@ private:
         }
         std::vector<HomeCandidate> candidates;
         for (const etcd::Endpoints::Cluster& cluster : endpoints_.clusters()) {
+            if (is_home_working() && cluster.id == unreadable_ && !cluster.id.continues(home_->id) &&
+                cluster.endpoints.size() == 1) {
+                continue;  // a member without a quorum takes the whole timeout each time
+            }
             if (Result<HomeCandidate> candidate = examine(cluster)) {
                 candidates.push_back(*std::move(candidate));
             } else {
                 refusal_ = candidate.error();
+                unreadable_ = cluster.id;
             }
             if (candidates.size() == 1 && &cluster == &endpoints_.clusters().front()) {
-                refusal_ = system_error(fmt::format(
-                    "etcd: {} may belong to another etcd cluster than the replicas' records; start the other members; "
-                    "{}",
-                    cluster.endpoints.front(), kAdviceOnLostMembers));
+                refusal_ = system_error(
+                    fmt::format("etcd: {} may belong to another etcd cluster than the replicas' records; {}",
+                                cluster.endpoints.front(), advice()));
             }
         }
         searched_at_ = Steady::now();
@@ -275,7 +290,7 @@ private:
                 }
                 home_ = Home{.id = chosen->id};
             }
-            home_->id = chosen->id;
+            home_->id = chosen->id.has_members() ? chosen->id : home_->id;
             home_->has_majority = home_->has_majority || 2 * chosen->endpoints > endpoints_.size();
         } else if (home_ && !home_->has_records) {
             home_.reset();
@@ -287,6 +302,7 @@ private:
 
     const std::atomic<bool>& has_history_;
     const protocol::LogSink log_;
+    KeptRecords kept_;
     const std::chrono::nanoseconds timeout_;
     etcd::Endpoints endpoints_;
     etcd::Http http_;
@@ -296,6 +312,7 @@ private:
     Error refusal_ = system_error("etcd has not answered yet");  ///< why there is no home
     std::map<std::string, Topic> topics_;
     std::map<std::string, etcd::ClusterId> reported_;  ///< by endpoint
+    etcd::ClusterId unreadable_;                       ///< the last that a search could not read
     bool has_met_stray_ = false;                       ///< since the home's last answer
     Steady::time_point answered_at_ = Steady::now();   ///< by a home that has records
     Steady::time_point searched_at_;

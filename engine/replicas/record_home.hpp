@@ -20,6 +20,7 @@ struct HomeCandidate {
     bool has_own = false;       ///< a record that names this cluster
     bool has_copy = false;      ///< one that names another
     bool has_unnamed = false;   ///< one that names none, as Bowline 0.6.0 writes them
+    bool is_former = false;     ///< this node has seen its records move to another cluster
     /// It has been a home, or was restored from a backup of one, whose records were then deleted.
     bool is_prepared = false;
     /// The epoch and version of each topic's record; zeros for none, and for a copy.

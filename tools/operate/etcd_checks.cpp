@@ -149,10 +149,10 @@ void check_records_home(Gateway& gateway, Findings& findings) {
         return;
     }
     if (const auto cluster = gateway.origin(); cluster && !cluster->continues(*note->home)) {
-        findings.push_back(
-            {"etcd cluster", Verdict::unreachable,
-             gateway.endpoint() + " has replicas' records that were written in another etcd cluster",
-             std::string("if all of etcd was restored, start all replicas; ") + engine::etcd::kAdviceOnStray});
+        findings.push_back({"etcd cluster", Verdict::unreachable,
+                            gateway.endpoint() + " has replicas' records that were written in another etcd cluster",
+                            "if all of etcd was restored, delete its keys below " + gateway.record_key("") + "; " +
+                                engine::etcd::kAdviceOnStray});
     }
 }
 

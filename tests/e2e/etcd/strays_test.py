@@ -166,8 +166,8 @@ class Strays(Cluster):
         _, follower = self.start_both(self.etcd)
         stray = self.restored()
         self.kill_both()
-        self.start(follower, etcd=stray.url).says(f"{stray.url} has records that were written in another etcd cluster")
-        self.waits(follower, "its record is lost")
+        self.start(follower, etcd=stray.url)
+        self.waits(follower, "delete its keys below /bowline/desk/replicas/")
         self.assertRegex(self.doctor(etcd=stray.url)[1], f"unreachable +etcd cluster +{stray.url}")
 
     def test_a_member_that_was_forced_to_be_a_new_cluster_is_a_stray(self):
@@ -188,6 +188,7 @@ class Strays(Cluster):
         stray.command += ["--force-new-cluster", "--listen-peer-urls", f"http://127.0.0.1:{next(PORTS)}"]
         stray.start()
         self.assertEqual(stray.answers()["header"]["cluster_id"], self.etcd.answers()["header"]["cluster_id"])
+        stray.call("cluster/member/add", peerURLs=[f"http://127.0.0.1:{next(PORTS)}"], isLearner=True)
         connect(stray, self.first)
         self.start(follower)
         self.waits(follower)
@@ -232,6 +233,30 @@ class Strays(Cluster):
         connect(etcd, *relays)
         self.start("r1")
         self.start("r2")
+        self.goes_on_in(etcd)
+
+    def test_a_former_home_that_comes_back_is_a_stray_after_a_restart(self):
+        self.start_both(former := self.etcd)
+        self.kill_both()
+        self.etcd = self.restored()
+        self.etcd.call("kv/deleterange", key=b64(KEY))
+        connect(self.etcd, *self.relays)
+        _, follower = self.start_both(self.etcd)
+        home = record_in(self.etcd)["etcd_cluster"]
+        wait_for("the kept record", lambda: any(
+            home in it.read_text() for it in (self.folder / follower).glob("replica-records/*.json")))
+        self.kill_both()
+        connect(former, self.first)
+        self.start(follower)
+        self.waits(follower)
+        self.takes_over_at_home(follower)
+
+    def test_behind_a_sole_endpoint_a_backup_counts_only_without_its_records(self):
+        self.keys["etcd"] = self.first.url
+        _, follower = self.start_both(self.etcd)
+        connect(etcd := self.restored(), self.first)
+        self.replicas[follower].says("delete its keys below /bowline/desk/replicas/")
+        etcd.call("kv/deleterange", key=b64(KEY))
         self.goes_on_in(etcd)
 
     def test_a_whole_restore_with_another_id(self):

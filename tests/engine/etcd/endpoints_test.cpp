@@ -7,11 +7,20 @@ namespace {
 
 Error no_answer() { return {Error::Kind::system, "down"}; }
 
-TEST(EtcdEndpoints, AClusterMayGrowButNotShrinkToOneMember) {
-    EXPECT_TRUE(ClusterId{"a"}.continues({"a/1"}));
-    EXPECT_FALSE(ClusterId{"a/1"}.continues({"a"}));
-    EXPECT_FALSE(ClusterId{"a/1"}.continues({"a/2"}));
-    EXPECT_FALSE(ClusterId{"a"}.continues({"ab/1"}));
+TEST(EtcdEndpoints, AClusterGoesOnWhereMostOfItsMembersAre) {
+    for (const char* const later : {"a/1,2", "a/1,2,4", "a/1,2,3,4,5", "a"}) {
+        EXPECT_TRUE(ClusterId{later}.continues({"a/1,2,3"})) << later;
+    }
+    for (const char* const other : {"a/1", "a/1,4,5", "a/11,12,3", "ab/1,2,3", "b", ""}) {
+        EXPECT_FALSE(ClusterId{other}.continues({"a/1,2,3"})) << other;
+    }
+    EXPECT_TRUE(ClusterId{"a/1,2,3"}.continues({"a/1"}));
+    EXPECT_FALSE(ClusterId{"a/1"}.continues({"a/1,2"}));
+}
+
+TEST(EtcdEndpoints, AMemberThatHasMissedAReplacementIsNoStray) {
+    Endpoints endpoints({"p", "q", "r"});
+    EXPECT_TRUE(endpoints.update({ClusterId{"a/1,2,3"}, ClusterId{"a/1,2,4"}, ClusterId{"a/1,2,4"}}).empty());
 }
 
 TEST(EtcdEndpoints, AStrayIsReportedOnceAndCountsOnce) {
@@ -30,7 +39,7 @@ TEST(EtcdEndpoints, WithoutAMajorityOnlyASoleMemberIsAStray) {
     Endpoints endpoints({"p", "q", "r"});
     EXPECT_EQ(endpoints.update({ClusterId{"b"}, ClusterId{"a"}, no_answer()}).size(), 2U);
     EXPECT_FALSE(endpoints.has_majority() || endpoints.is_stray("p") || endpoints.is_stray("q"));
-    endpoints.update({ClusterId{"a/1"}, ClusterId{"a"}, no_answer()});
+    endpoints.update({ClusterId{"a/1"}, ClusterId{"a/1,2,3"}, no_answer()});
     EXPECT_TRUE(endpoints.is_stray("p"));
 }
 

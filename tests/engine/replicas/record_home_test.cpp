@@ -72,5 +72,27 @@ TEST_F(RecordHome, IsLeftOnlyForAMajorityAndAfterASilence) {
     EXPECT_EQ(chosen({most}), "none");
 }
 
+TEST_F(RecordHome, IsNotChosenByOneNewTopic) {
+    most.has_own = one.has_own = true;
+    most.versions = {{0, 0}, {7, 2}};
+    one.versions = {{9, 1}, {0, 0}};
+    EXPECT_EQ(chosen({most, one}), "a");
+}
+
+TEST_F(RecordHome, IsNoMinorityThatTheRecordsHaveLeft) {
+    one.has_own = one.is_former = one.is_prepared = true;
+    EXPECT_EQ(chosen({one}), "none");
+}
+
+TEST_F(RecordHome, IsNoBackupBehindASoleEndpointUntilItsRecordsAreDeleted) {
+    search.endpoints = 1;
+    one.has_copy = true;
+    EXPECT_EQ(chosen({one}), "none");
+    search.home = most.id;
+    EXPECT_EQ(chosen({one}), "none");
+    one.has_copy = false;
+    EXPECT_EQ(chosen({one}), "b/1");
+}
+
 }  // namespace
 }  // namespace bowline::engine
