@@ -272,8 +272,8 @@ Result<void> Publication::turn(std::chrono::nanoseconds length, pollfd other) {
             fmt::format("the replicas of '{}' refuse this submitter; the line above says why", denied_));
     }
     if (!denied_.empty()) {
-        return system_error(
-            fmt::format("permission denied: the leader's rules do not let this node publish '{}'", denied_));
+        return system_error(fmt::format(
+            "permission denied: this node's rules, or the leader's, do not let this node publish '{}'", denied_));
     }
     return deadline_.check();
 }

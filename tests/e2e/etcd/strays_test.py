@@ -2,7 +2,9 @@
 
 import base64
 import json
+import os
 import shutil
+import subprocess
 import threading
 
 from cluster import Cluster
@@ -246,6 +248,8 @@ class Strays(Cluster):
         wait_for("the kept record", lambda: any(
             home in it.read_text() for it in (self.folder / follower).glob("replica-records/*.json")))
         self.kill_both()
+        verified = subprocess.check_output([os.environ["BOWLINE"], "journal", "verify", self.folder / follower])
+        self.assertNotIn(b"replica-records", verified)
         connect(former, self.first)
         self.start(follower)
         self.waits(follower)

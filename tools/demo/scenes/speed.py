@@ -105,7 +105,7 @@ def play(processes: Processes, machine: Machine) -> None:
     elif not LIMIT.exists():
         output.left_out("the raw device's figures, because bench/limit/limit has not been built.")
         kinds.remove(RAW)
-    table_line(f"Medians of {ROUNDS} rounds", "Raw DPDK memif", "With Bowline", "Ratio (its range)", "On shared memory")
+    table_line(f"Medians of {ROUNDS} rounds", "Raw DPDK memif", "With Bowline", "Ratio in a round", "On shared memory")
     cases = [measure(processes, machine.cpus, kinds, "ping", 64)]
     for rank in ("p50", "p99"):
         show(f"Round trip, 64 B, {rank}", cases[0], "µs", lambda sample: float(sample["rtt_ns"][rank]) / 1e3)
