@@ -33,7 +33,9 @@ bool message_waits_needlessly(const dataplane::Peer& peer) {
         return false;
     }
     if (peer.send.is_on_log()) {
-        return !peer.dirty && !peer.log->is_full && (has_unqueued || peer.send.window().queued_pkts() != 0);
+        // A log has no acks, so its stream passes a withdrawn message at a timed look at the reader's cursor.
+        const bool awaits_reader = peer.log->is_full || (peer.withdrawing && !peer.log->look_at.is_never());
+        return !peer.dirty && !awaits_reader && (has_unqueued || peer.send.window().queued_pkts() != 0);
     }
     return waits_needlessly(peer, has_unqueued);
 }
