@@ -32,6 +32,9 @@ bool message_waits_needlessly(const dataplane::Peer& peer) {
     if (awaits_connection && peer.send.window().unacked_pkts() != 0) {
         return false;
     }
+    if (peer.withdrawing && peer.events.free() <= dataplane::kEventsPerAssociation) {
+        return false;  // expired messages are reported first, and the application has left no room for that
+    }
     if (peer.send.is_on_log()) {
         // A log has no acks, so its stream passes a withdrawn message at a timed look at the reader's cursor.
         const bool awaits_reader = peer.log->is_full || (peer.withdrawing && !peer.log->look_at.is_never());
