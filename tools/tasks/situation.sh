@@ -47,6 +47,7 @@ in_container() {
     for name in audit_write chown dac_override fowner fsetid kill mknod net_bind_service net_raw set{fcap,gid,pcap,uid} sys_chroot; do
         kept+=,+$name
     done
+    umount --all --types hugetlbfs # or DPDK would find a mount that the new /dev hides
     mkdir /run/dev
     mount -t tmpfs -o mode=755 tmpfs /run/dev
     cp --archive /dev/{fd,full,null,ptmx,random,stderr,stdin,stdout,tty,urandom,zero} /run/dev
