@@ -138,6 +138,8 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     log_stale_word_stays,    ///< an earlier lap's bytes are left where they look like the next record
     log_rubbish_stays,       ///< a log with a destroyed record word is kept
     log_withdrawn_leaves,    ///< a withdrawn message is published with its record
+    log_withdrawn_asks_no_ack,  ///< a stream that waits at a withdrawn message does not ask the reader for an ack
+    log_withdrawn_awaits_look,  ///< a withdrawn message that may be passed holds its stream until the next timed look
     log_farewell_overtakes,  ///< a farewell is acted on before its sender's last records
     log_leftovers_count,     ///< what a stop throws away moves the cursor
     // R15: each number of a topic once, or a gap

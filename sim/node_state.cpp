@@ -24,27 +24,26 @@ bool waits_needlessly(const dataplane::StreamHead& stream, bool has_unqueued) {
     return has_room && (stream.open.has_frames() || send.window().queued_pkts() != 0 || has_lost_all);
 }
 
-bool message_waits_needlessly(const dataplane::Peer& peer) {
+/// `ages` is null if messages do not expire.
+bool message_waits_needlessly(const dataplane::Peer& peer, const dataplane::MessageAges* ages) {
     const bool has_unqueued = peer.open.has_frames() || peer.large.active();
-    // A new connection, behind a withdrawn message or on a log, begins only when the old one's packets are
-    // acknowledged.
-    const bool awaits_connection = peer.withdrawing || (peer.log != nullptr && !peer.send.is_on_log());
-    if (awaits_connection && peer.send.window().unacked_pkts() != 0) {
-        return false;
-    }
-    if (peer.withdrawing && peer.events.free() <= dataplane::kEventsPerAssociation) {
+    const std::uint64_t unsent = peer.send.first_unsent_message();
+    if (ages != nullptr && ages->reported < ages->expired && peer.events.free() <= dataplane::kEventsPerAssociation) {
         return false;  // expired messages are reported first, and the application has left no room for that
     }
     if (peer.send.is_on_log()) {
-        // A log has no acks, so its stream passes a withdrawn message at a timed look at the reader's cursor.
-        const bool awaits_reader = peer.log->is_full || (peer.withdrawing && !peer.log->look_at.is_never());
-        return !peer.dirty && !awaits_reader && (has_unqueued || peer.send.window().queued_pkts() != 0);
+        return !peer.dirty && !peer.log->is_full && (has_unqueued || peer.send.window().queued_pkts() != 0);
     }
-    return waits_needlessly(peer, has_unqueued);
+    // A new connection, behind a withdrawn message or on a log, begins only when the old one's packets are
+    // acknowledged. To split a packet at a withdrawn message, the window needs a free entry.
+    const bool is_withdrawn = (ages != nullptr && ages->expired >= unsent) ||
+                              (peer.withdrawn != nullptr && peer.withdrawn->first_from(unsent).first == unsent);
+    const bool needs_ack = is_withdrawn || peer.log != nullptr || (peer.withdrawing && peer.send.window().full());
+    return !(needs_ack && peer.send.window().unacked_pkts() != 0) && waits_needlessly(peer, has_unqueued);
 }
 
-const char* find_needless_wait(const dataplane::Peer& peer, const TopicEnd* topics) {
-    if (message_waits_needlessly(peer)) {
+const char* find_needless_wait(const dataplane::Peer& peer, const dataplane::MessageAges* ages, const TopicEnd* topics) {
+    if (message_waits_needlessly(peer, ages)) {
         return "a message";
     }
     const dataplane::topics::TopicStream* const stream =
@@ -150,7 +149,7 @@ SenderView Node::sender_view(NodeId to) const {
             .given_up_last = peer.send.given_up_last(),
             .peer_incarnation = peer.addressee(),
             .handled_shown = shown.handled,
-            .needless_wait = find_needless_wait(peer, topics_.get())};
+            .needless_wait = find_needless_wait(peer, process_->worker.ages_of(peer.index), topics_.get())};
 }
 
 std::optional<Unseen> Node::unseen_by(const Node& reader) const {

@@ -290,12 +290,23 @@ private:
             log_sender_.announce(now, peer);
         }
         if (peer.withdrawing) [[unlikely]] {
-            log_sender_.await_cursor(now, peer);
+            await_reader_at_withdrawn(now, peer);
         }
         if (peer.send.window().queued_pkts() != 0
                 ? !log_sender_.make_log_room(now, peer, peer.send.first_queued().payload_bytes)
                 : peer.send.window().full()) {
             log_sender_.wish_for_room(now, peer);
+        }
+    }
+
+    /// The stream passes a withdrawn message once all before it is acknowledged. A log's reader sends an ack only if it
+    /// is asked for one.
+    [[gnu::noinline]] void await_reader_at_withdrawn(protocol::Time now, Peer& peer) {
+        if (undelivered_.waits_at_withdrawn(peer) && peer.send.window().unacked_pkts() != 0 &&
+            !mutated(protocol::Mutant::log_withdrawn_asks_no_ack)) {
+            log_sender_.wish_for_room(now, peer);
+        } else {
+            log_sender_.await_cursor(now, peer);
         }
     }
 
@@ -357,8 +368,12 @@ private:
         }
         const bool is_due = peer.answer_probe || peer.receive.ack_due(now) ||
                             (peer.send.has_lost() && peer.send.next_to_resend().has_value());
-        if (is_due || (peer.withdrawing && undelivered_.waits_at_withdrawn(peer)) || LogSender<P>::awaits_log(peer)) {
+        if (is_due || LogSender<P>::awaits_log(peer)) {
             return is_due;
+        }
+        if (peer.withdrawing && undelivered_.waits_at_withdrawn(peer)) [[unlikely]] {
+            // A look at a log's cursor may have ended the wait in this turn, and no ack follows that.
+            return undelivered_.may_pass_withdrawn(peer) && !mutated(protocol::Mutant::log_withdrawn_awaits_look);
         }
         if (peer.send.is_on_log()) {
             return !peer.log->is_full && (peer.send.window().queued_pkts() != 0 || peer.open.has_frames() ||

@@ -210,28 +210,32 @@ public:
         return true;
     }
 
+    /// Whether withdrawn messages are next in the stream, and nothing keeps it from moving past them.
+    [[nodiscard, gnu::noinline]] bool may_pass_withdrawn(const Peer& peer) const {
+        const protocol::SendWindow& window = peer.send.window();
+        const bool is_next = next_withdrawn(peer).first == peer.send.first_unsent_message();
+        const MessageAges* const ages = core_.timers.ages_of(peer.index);
+        const bool is_reported = !core_.timers.messages_expire() || ages->reported == ages->expired;
+        // A new connection sends one packet even into a closed window, where it could no longer be withdrawn.
+        const bool has_room = !peer.send.is_open() || window.una().before(peer.send.limit()) ||
+                              mutated(protocol::Mutant::r13_forces_closed_window);
+        // One report must be able to span all from the first unhandled message on, so the queue has to bound that.
+        const bool is_bounded = (peer.associated && peer.in_view()) || !peer.send.has_unhandled();
+        return is_next && window.unacked_pkts() == 0 && is_reported && has_room && is_bounded;
+    }
+
     /// Moves the stream past withdrawn messages that are next in it.
     [[gnu::noinline]] void pass_withdrawn(Peer& peer) {
-        using protocol::Mutant;
         for (;;) {
             if (peer.withdrawn != nullptr) {
                 peer.withdrawn->drop_through(peer.send.acknowledged_message());
             }
             const protocol::NumberSet::Range withdrawn = next_withdrawn(peer);
             peer.withdrawing = withdrawn.first != 0;
-            const protocol::SendWindow& window = peer.send.window();
-            const bool is_next = withdrawn.first == peer.send.first_unsent_message();
-            const bool is_reported = !core_.timers.messages_expire() || core_.timers.ages_of(peer.index)->reported ==
-                                                                            core_.timers.ages_of(peer.index)->expired;
-            // A new connection sends one packet even into a closed window, where it could no longer be withdrawn.
-            const bool has_room = !peer.send.is_open() || window.una().before(peer.send.limit()) ||
-                                  mutated(Mutant::r13_forces_closed_window);
-            // One report must be able to span all from the first unhandled message on, so the queue has to bound that.
-            const bool is_bounded = (peer.associated && peer.in_view()) || !peer.send.has_unhandled();
-            if (is_next && mutated(Mutant::r13_skips_before_ack)) {
-                peer.send.acknowledge_up_to(core_.turn_at, window.nxt(), core_.buffers.releaser(peer));
+            if (mutated(protocol::Mutant::r13_skips_before_ack) && withdrawn.first == peer.send.first_unsent_message()) {
+                peer.send.acknowledge_up_to(core_.turn_at, peer.send.window().nxt(), core_.buffers.releaser(peer));
             }
-            if (!is_next || window.unacked_pkts() > 0 || !is_reported || !has_room || !is_bounded) {
+            if (!may_pass_withdrawn(peer)) {
                 return;
             }
             drop_withdrawn(peer, withdrawn.last);
