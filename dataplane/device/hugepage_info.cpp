@@ -9,15 +9,37 @@
 #include <filesystem>
 #include <thread>
 
+#include <dlfcn.h>
 #include <fcntl.h>
 #include <linux/memfd.h>
 #include <sys/file.h>
 #include <sys/mman.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
 #include "dataplane/device/sysfs.hpp"
 
 namespace bowline::dataplane {
+
+namespace {
+
+/// DPDK asks for the NUMA node of each hugepage, unless libnuma says that there are no nodes, and fails without an
+/// answer. Containers often refuse that call, and only newer versions of libnuma take a refusal to mean "no nodes".
+bool is_numa_query_refused() {
+    if (syscall(SYS_get_mempolicy, nullptr, nullptr, 0UL, nullptr, 0UL) == 0) {
+        return false;
+    }
+    void* const library = dlopen("libnuma.so.1", RTLD_LAZY | RTLD_NOLOAD);
+    if (library == nullptr) {
+        return false;
+    }
+    const auto numa_available = std::bit_cast<int (*)()>(dlsym(library, "numa_available"));
+    const bool is_asked = numa_available != nullptr && numa_available() >= 0;
+    dlclose(library);
+    return is_asked;
+}
+
+}  // namespace
 
 std::vector<HugepageSize> hugepage_sizes(const std::string& root) {
     namespace fs = std::filesystem;
@@ -58,6 +80,10 @@ std::uint64_t hugepage_bytes_available(const std::string& root) {
 }
 
 bool can_get_hugepages(std::uint64_t bytes, std::string& why_not) {
+    if (is_numa_query_refused()) {
+        why_not = "its container or sandbox refuses the system call get_mempolicy";
+        return false;
+    }
     for (const HugepageSize& size : hugepage_sizes()) {
         if (size.available() == 0) {
             continue;

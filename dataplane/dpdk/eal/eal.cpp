@@ -110,6 +110,8 @@ PageChoice choose_pages(const EalOptions& options) {
         trouble = "hugepages are free, but unavailable to this process (" + why_not + ")";
         if (why_not.find("hugetlb limit") != std::string::npos) {
             remedy = "raise that limit";
+        } else if (why_not.find("get_mempolicy") != std::string::npos) {
+            remedy = "allow that call";
         }
     }
     if (options.hugepages == EalOptions::Hugepages::on) {
@@ -325,6 +327,9 @@ std::vector<std::string> eal_arguments(const EalOptions& options, std::span<cons
     if (use_hugepages) {
         // A memif shares its memory with the peer as a single file (required by zero-copy=yes).
         args.emplace_back("--single-file-segments");
+        // The pages need no mount of hugetlbfs. EAL would still lock one that it finds, fail if it may not, and delete
+        // others' files there. It finds none in this directory.
+        args.emplace_back("--huge-dir=/");
     } else {
         args.emplace_back("--no-huge");
     }

@@ -47,6 +47,34 @@ hugetlb_limit() {
     umount "$pages"
 }
 
+# Docker's default profile refuses the calls for memory policies, without which DPDK may be unable to use free pages.
+refused_memory_policy() {
+    local wrap="python3 $source_root/tools/tasks/situation_seccomp.py"
+    pretend_free_pages
+    start a on null a node
+    await_node a
+    stop_node a
+    if $wrap python3 -c 'import ctypes; exit(ctypes.CDLL("libnuma.so.1").numa_available())'; then
+        ends_with 1 'get_mempolicy.: allow that call' on null a node -o hugepages=on
+    fi
+    umount "$pages"
+}
+
+# This matters where pages are free, as they are during `./run test`.
+closed_mount() {
+    local wrap='setpriv --bounding-set -dac_override,-dac_read_search'
+    umount --all --types hugetlbfs
+    mkdir "$work/closed"
+    if ! mount -t hugetlbfs -o uid=65534,mode=700 none "$work/closed"; then
+        leave_out_part "a closed mount of huge pages" "hugetlbfs cannot be mounted"
+        return
+    fi
+    start a on null a node
+    await_node a
+    stop_node a
+    umount "$work/closed"
+}
+
 advice() {
     pretend_free_pages
     input=$source_root/hugepage-setup/hugepage-setup \
@@ -60,5 +88,5 @@ advice() {
     umount /sys/bus
 }
 
-cases=(not_there_yet xdp_without_ipc_lock hugetlb_limit advice)
+cases=(not_there_yet xdp_without_ipc_lock hugetlb_limit refused_memory_policy closed_mount advice)
 run_cases "$@"
