@@ -264,7 +264,7 @@ void Controller::on_associated(Time now, PeerIndex index) {
     peer.advertises = (terms.features & wire::kAdvertises) != 0;
     peer.greetings_from_elsewhere = 0;
     if (!was_up) peer.changed_at = now;
-    peer.restart_due = has_restarted && !mutated(protocol::Mutant::r8_dead_comes_up);
+    peer.restart_due = has_restarted && !protocol::mutated("r8_dead_comes_up");
     link_->end_greeting(index);
     counters_.add(Counter::associations);
     if (is_static() && !peer.in_view) {

@@ -98,8 +98,7 @@ Controller::ReplyBytes Controller::on_frame(Time now, const Notice& notice) {
 
 /// Handles a datagram that the worker cannot match by tag. Only handshake packets are accepted.
 void Controller::on_greeting(Time now, Frame frame) {
-    if (mutated(protocol::Mutant::greeted_in_one_family) &&
-        frame.dst_ip.is_v6() != local_.address.subnets.front().ip.is_v6())
+    if (protocol::mutated("greeted_in_one_family") && frame.dst_ip.is_v6() != local_.address.subnets.front().ip.is_v6())
         return;
     const wire::Decoded<wire::Segment> segment = wire::decode(frame.payload);
     if (!segment) return counters_.add(segment.error());
@@ -203,7 +202,7 @@ void Controller::on_unknown_tag(Time now, const Notice& notice) {
     if (type == wire::Type::reset || type == wire::Type::hello || type == wire::Type::hello_ack) {
         return counters_.add(Counter::unexpected_type);
     }
-    if (!is_secured() && !mutated(protocol::Mutant::published_tag_by_address)) {
+    if (!is_secured() && !protocol::mutated("published_tag_by_address")) {
         find_sender_by_number(now, frame, dataplane::peer_of_slot(segment.header.slot));
     }
     const PeerIndex index = frame.sender;

@@ -50,12 +50,12 @@ void Controller::on_host_link_lost(Time now, PeerIndex index) {
     if (!was_on_host) return;
     choose_way(index);
     due_.hasten(index, now);
-    if (!peer.handshake.in_use() || stopping_ || mutated(protocol::Mutant::host_loss_waits)) return;
+    if (!peer.handshake.in_use() || stopping_ || protocol::mutated("host_loss_waits")) return;
     log(LogLevel::info, fmt::format("{} has died or hung up", who(index)));
     counters_.add(Counter::peers_silent);
     // The process may live, and link again. So this counts as silence, which forgets nothing.
     leave(now, index, dataplane::DownReason::silent);
-    if (mutated(protocol::Mutant::host_loss_forgets)) forget(now, index);
+    if (protocol::mutated("host_loss_forgets")) forget(now, index);
 }
 
 void Controller::choose_way(PeerIndex index) {
@@ -67,7 +67,7 @@ void Controller::choose_way(PeerIndex index) {
     }
     link_->end_greeting(index);  // its answer would take the old way
     peer.endpoints_due = true;
-    liveness_.set_on_host(index, is_on_host(index) && !mutated(protocol::Mutant::host_heartbeats_apart));
+    liveness_.set_on_host(index, is_on_host(index) && !protocol::mutated("host_heartbeats_apart"));
 }
 
 }  // namespace bowline::control

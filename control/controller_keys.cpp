@@ -248,7 +248,7 @@ void Controller::read_first_packet(Time now, PeerIndex index, Frame frame) {
     if (envelope.empty()) return;
     const std::optional<std::vector<std::byte>> packet = exchange_of(index).open_first(envelope);
     if (!packet) return counters_.add(Counter::key_forged_hello);
-    if (!mutated(protocol::Mutant::r11_greets_twice)) peers_[index].handshake.give_way(now);
+    if (!protocol::mutated("r11_greets_twice")) peers_[index].handshake.give_way(now);
     frame.payload = *packet;
     on_greeting(now, frame);
 }

@@ -14,7 +14,6 @@ namespace bowline::control {
 namespace wire = protocol::wire;
 using dataplane::PeerIndex;
 using protocol::KeyMessage;
-using protocol::Mutant;
 using protocol::Time;
 
 namespace {
@@ -25,8 +24,8 @@ constexpr std::uint8_t kGreetingsBeforeWarning = 10;
 }  // namespace
 
 bool Controller::is_translated(bool peer_advertises) const {
-    return (peer_advertises && !mutated(Mutant::published_peer_by_address)) ||
-           (local_.advertised && !mutated(Mutant::published_node_trusts_source));
+    return (peer_advertises && !protocol::mutated("published_peer_by_address")) ||
+           (local_.advertised && !protocol::mutated("published_node_trusts_source"));
 }
 
 void Controller::find_sender_by_name(Time now, Frame& frame, const wire::Hello& hello) {
@@ -41,7 +40,8 @@ void Controller::find_sender_by_name(Time now, Frame& frame, const wire::Hello& 
 
 void Controller::find_sender_by_key(Time now, Frame& frame, const KeyMessage& message) {
     if (!is_secured() || message.type == KeyMessage::Type::refusal || message.level != settings_.security ||
-        !is_translated(message.max_packet == KeyMessage::kAdvertises) || mutated(Mutant::published_keys_by_address)) {
+        !is_translated(message.max_packet == KeyMessage::kAdvertises) ||
+        protocol::mutated("published_keys_by_address")) {
         return;
     }
     if (frame.sender != dataplane::kNoPeer && exchange_of(frame.sender).is_from_peer(message)) return;
@@ -70,7 +70,7 @@ void Controller::find_sender_by_number(Time now, Frame& frame, PeerIndex index) 
 
 /// A RESET repeats the slot and the tag that its sender has given us.
 void Controller::find_sender_of_reset(Time now, Frame& frame, const wire::Header& header) {
-    if (mutated(Mutant::published_reset_by_address)) return;
+    if (protocol::mutated("published_reset_by_address")) return;
     const auto sender = std::ranges::find_if(peers_, [&](const Peer& peer) {
         return is_translated(peer.advertises) && peer.handshake.in_use() &&
                peer.handshake.agreement().peer.tag == header.tag && peer.handshake.agreement().peer.slot == header.slot;

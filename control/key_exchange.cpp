@@ -14,7 +14,6 @@ namespace wire = protocol::wire;
 using protocol::Duration;
 using protocol::Handshake;
 using protocol::KeyMessage;
-using protocol::Mutant;
 using protocol::NoiseKk;
 using protocol::SessionName;
 using protocol::Time;
@@ -69,7 +68,7 @@ void KeyExchange::on_clock_jump(Time now) {
     // An unanswered INIT goes too: a recording of its RESPONSE would give the copy's keys again.
     drop(candidate_);
     end_initiation();
-    if (has_session() && !mutated(Mutant::r11_sends_after_jump)) {
+    if (has_session() && !protocol::mutated("r11_sends_after_jump")) {
         drop(previous_);
         previous_ = std::exchange(current_, kNowhere);
         retire_at_ = now + kOverlap;
@@ -156,7 +155,7 @@ KeyExchange::Outcome KeyExchange::on_response(Time now, const KeyMessage& respon
     if (!noise.read(response.body, payload)) return {Verdict::wrong_key};
     add_candidate(noise, response.session, session_in(payload));
     promote(now, NoiseKk::Role::initiator);
-    if (!mutated(Mutant::r11_stamp_forgotten)) peer_stamp_ = std::max(peer_stamp_, response.stamp);
+    if (!protocol::mutated("r11_stamp_forgotten")) peer_stamp_ = std::max(peer_stamp_, response.stamp);
     return {};
 }
 
@@ -198,7 +197,7 @@ KeyExchange::Outcome KeyExchange::on_init(Time now, const KeyMessage& init) {
     if (candidate_ != kNowhere && init.session == response_.session) return {Verdict::stale, response_};
     // Until a session has proved one stamp to be recent, a recording could offer ever higher ones.
     const bool is_newer = sessions_made_ > 0 && init.stamp > peer_stamp_;
-    if (!is_newer && init.ticket != ticket_ && !mutated(Mutant::r11_replayed_init_taken)) {
+    if (!is_newer && init.ticket != ticket_ && !protocol::mutated("r11_replayed_init_taken")) {
         KeyMessage retry{.type = KeyMessage::Type::retry, .session = init.session, .ticket = ticket_};
         wire::store_le64(retry.body.data(), init.ticket);
         return {Verdict::stale, sign(retry)};
@@ -274,7 +273,7 @@ void KeyExchange::promote(Time now, NoiseKk::Role role) {
     current_ = std::exchange(candidate_, kNowhere);
     switch_due_ = true;
     ++sessions_made_;
-    retire_at_ = mutated(Mutant::r11_old_key_kept) ? Time::never() : now + kOverlap;
+    retire_at_ = protocol::mutated("r11_old_key_kept") ? Time::never() : now + kOverlap;
     // The responder renews later than the initiator, so that they do not both start.
     renew_at_ = now + (is_initiator_ ? terms_.rekey_after : terms_.rekey_after * 9 / 8);
     expire_at_ = renew_at_ + kRenewalGrace;

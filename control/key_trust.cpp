@@ -6,7 +6,6 @@
 
 namespace bowline::control {
 
-using protocol::Mutant;
 using protocol::PublicKey;
 
 KeyTrust::KeyTrust(std::string own_name, Keyring ring) : own_name_(std::move(own_name)), ring_(std::move(ring)) {
@@ -25,7 +24,7 @@ void KeyTrust::index_holders() {
 void KeyTrust::change(Keyring ring) {
     const bool hands_over = ring.trusts_source && !ring_.trusts_source;
     for (const auto& [name, key] : ring_.peers) {
-        if (hands_over || ring.peers.contains(name) || mutated(Mutant::members_withdrawn_listed)) continue;
+        if (hands_over || ring.peers.contains(name) || protocol::mutated("members_withdrawn_listed")) continue;
         withdrawn_names_.insert(name);
         withdrawn_keys_.insert(key.bytes);
     }
@@ -34,7 +33,7 @@ void KeyTrust::change(Keyring ring) {
 }
 
 bool KeyTrust::revoke(std::span<const PublicKey> keys) {
-    if (mutated(Mutant::members_revoked_stays)) revoked_.clear();
+    if (protocol::mutated("members_revoked_stays")) revoked_.clear();
     const std::size_t before = revoked_.size();
     for (const PublicKey& key : keys) {
         if (revoked_.size() < kRevokedMax) revoked_.insert(key.bytes);

@@ -12,7 +12,6 @@ namespace bowline::control {
 
 namespace wire = protocol::wire;
 using protocol::Duration;
-using protocol::Mutant;
 using protocol::Time;
 
 namespace {
@@ -55,7 +54,7 @@ void Membership::set_entries(std::vector<MemberEntry> entries) {
         if (entry.ip6 && controller_.local().address.subnet_for(entry.ip) == nullptr) entry.ip = *entry.ip6;
     }
     std::ranges::stable_sort(entries_, std::greater(), &MemberEntry::modified);
-    if (mutated(Mutant::members_oldest_wins)) std::ranges::reverse(entries_);
+    if (protocol::mutated("members_oldest_wins")) std::ranges::reverse(entries_);
     std::map<std::uint64_t, Superseded> unchanged;
     for (const MemberEntry& entry : entries_) {
         const auto old = superseded_.find(entry.incarnation);
@@ -106,7 +105,7 @@ std::string Membership::objection_to_key(const MemberEntry& entry, const Plan& p
     const std::optional<protocol::PublicKey> key = key_of(entry);
     if (!key) return trust->objection_to(entry.name, entry.public_key);
     const auto holder = plan.key_holders.find(key->bytes);
-    if (holder == plan.key_holders.end() || mutated(Mutant::members_share_key)) return {};
+    if (holder == plan.key_holders.end() || protocol::mutated("members_share_key")) return {};
     return KeyTrust::shared_with(holder->second);
 }
 
@@ -118,7 +117,7 @@ std::vector<PeerChange> Membership::decide(Time now) {
 
     Plan plan{.members = {}, .refusals = {}, .holders = fixed_holders_};
     for (const auto& [name, member] : members_) {
-        if (controller_.answers(now, member.peer) && !mutated(Mutant::members_obey_source)) {
+        if (controller_.answers(now, member.peer) && !protocol::mutated("members_obey_source")) {
             add({.entry = member.entry, .peer = member.peer}, plan);
         }
     }
@@ -228,7 +227,7 @@ std::vector<PeerChange> Membership::changes_for(const Plan& plan) const {
     for (const auto& [name, member] : members_) {
         const auto next = plan.members.find(name);
         const bool is_gone = next == plan.members.end();
-        if (is_gone || (!same_place(next->second.entry, member.entry) && !mutated(Mutant::members_move_in_use))) {
+        if (is_gone || (!same_place(next->second.entry, member.entry) && !protocol::mutated("members_move_in_use"))) {
             changes.push_back({.peer = member.peer, .spec = {}});
         }
         if (is_gone) {

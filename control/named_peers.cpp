@@ -70,7 +70,7 @@ bool NamedPeers::on_stranger(Time now, std::string_view name, wire::IpAddress fr
 bool NamedPeers::is_up(Time now, Peer& peer) const {
     if (peer.ip.is_unspecified() || !controller_.answers(now, peer.index)) return false;
     peer.is_proved = peer.is_proved || !controller_.handshake(peer.index).greeting() ||
-                     mutated(protocol::Mutant::named_peer_stays_if_heard);
+                     protocol::mutated("named_peer_stays_if_heard");
     return peer.is_proved;
 }
 

@@ -45,8 +45,8 @@ public:
     /// Like holder_of(), but a peer that is alone at its IP address may send from any port, as it does behind a NAT.
     [[nodiscard]] dataplane::PeerIndex sender_of(const protocol::wire::UdpAddress& source) const {
         const std::span<const dataplane::PeerIndex> there = peers_at(source.ip);
-        const bool any_port = there.size() == 1 ? !mutated(protocol::Mutant::lone_peer_needs_its_port)
-                                                : !there.empty() && mutated(protocol::Mutant::peer_by_ip_alone);
+        const bool any_port = there.size() == 1 ? !protocol::mutated("lone_peer_needs_its_port")
+                                                : !there.empty() && protocol::mutated("peer_by_ip_alone");
         return any_port ? there.front() : holder_of(source);
     }
 

@@ -49,7 +49,7 @@ bool MessageReader::apply(PeerEvent& event) {
 /// Reading is deterministic, so going back to the start of the batch and reading `count` items again ends up exactly
 /// behind them, wherever that is in a packet or a long message.
 void MessageReader::rewind(std::size_t count) {
-    if (mutated(protocol::Mutant::r12_throw_drops_batch)) {
+    if (protocol::mutated("r12_throw_drops_batch")) {
         return;
     }
     std::size_t told = 0;

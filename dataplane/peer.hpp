@@ -209,7 +209,7 @@ struct Peer : PeerBase, Stream<MessageKind> {
     [[nodiscard]] bool try_end_hold() {
         return shared.hold.try_end([this] {
             return ((inbox == nullptr || inbox->ring().empty()) && reader.first_unreported(false) == UINT64_MAX) ||
-                   mutated(protocol::Mutant::r12_send_overtakes_report);
+                   protocol::mutated("r12_send_overtakes_report");
         });
     }
 

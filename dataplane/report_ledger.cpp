@@ -7,7 +7,7 @@
 namespace bowline::dataplane {
 
 void ReportLedger::add(const PeerEvent& report) {
-    if (mutated(protocol::Mutant::r13_reported_again) && report.kind == PeerEvent::Kind::undelivered) {
+    if (protocol::mutated("r13_reported_again") && report.kind == PeerEvent::Kind::undelivered) {
         reported_ = {};
     }
     for (;;) {

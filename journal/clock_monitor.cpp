@@ -37,7 +37,7 @@ void ClockMonitor::start(std::uint64_t retain_age_ns, std::optional<std::uint64_
     }
     offset_ns_ = static_cast<std::int64_t>(now->wall_ns - now->monotonic_ns);
     if (retain_age_ns == 0 || !newest_ns || now->wall_ns <= *newest_ns + kClockToleranceNs ||
-        (*newest_ns == 0 && protocol::mutated(protocol::Mutant::r21_unsynced_no_grace))) {
+        (*newest_ns == 0 && protocol::mutated("r21_unsynced_no_grace"))) {
         return;
     }
     // A long pause and a clock that is ahead look the same.

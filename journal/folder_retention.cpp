@@ -74,7 +74,7 @@ Outcome<void> FolderRetention::load(Log& log) {
 
 bool FolderRetention::apply(const OnRemoved& on_removed) {
     const std::set<std::string> claimed = has_more() ? std::set<std::string>() : folder_.take_new_claims();
-    if (!has_limit() || protocol::mutated(protocol::Mutant::r21_closed_log_kept)) {
+    if (!has_limit() || protocol::mutated("r21_closed_log_kept")) {
         return true;
     }
     for (const std::string& path : claimed) {

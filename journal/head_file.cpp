@@ -180,7 +180,7 @@ Outcome<void> HeadFile::store(Head& head, Syncing syncing) {
         BOWLINE_TRY(files[copy]->write(0, {&content, 1}));
         BOWLINE_TRY(files[copy]->sync());
         worse_ = first;
-        if (protocol::mutated(protocol::Mutant::store_one_head)) {
+        if (protocol::mutated("store_one_head")) {
             break;
         }
     }
@@ -236,7 +236,7 @@ Outcome<HeadFile> HeadFile::create(Disk& disk, const std::string& folder, const 
 }
 
 Outcome<Point> read_synced_point(Disk& disk, const std::string& log, const Head& head) {
-    if (!head.is_growing() || protocol::mutated(protocol::Mutant::store_marks_ignored)) {
+    if (!head.is_growing() || protocol::mutated("store_marks_ignored")) {
         return head.end;
     }
     // The mark only adds to what is known, so a lost one is no fault.

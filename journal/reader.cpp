@@ -26,9 +26,8 @@ void Reader::seek(std::uint64_t number) {
 
 Outcome<std::uint64_t> Reader::number_at(std::uint64_t time_ns) {
     BOWLINE_TRY(refresh());
-    return head().has_send_times && !protocol::mutated(protocol::Mutant::r22_time_of_copy)
-               ? number_by_send_time(time_ns)
-               : view_.number_at(time_ns);
+    return head().has_send_times && !protocol::mutated("r22_time_of_copy") ? number_by_send_time(time_ns)
+                                                                           : view_.number_at(time_ns);
 }
 
 Outcome<Item> Reader::next(std::span<std::byte> buffer) {
@@ -125,8 +124,8 @@ Outcome<Reader::Step> Reader::gap_to(std::uint64_t end, GapCause cause, std::uin
     }
     number_ = end;
     has_read_ = true;
-    if (cause == GapCause::retired ? protocol::mutated(protocol::Mutant::store_retired_untold)
-                                   : is_harm(cause) && protocol::mutated(protocol::Mutant::store_gap_untold)) {
+    if (cause == GapCause::retired ? protocol::mutated("store_retired_untold")
+                                   : is_harm(cause) && protocol::mutated("store_gap_untold")) {
         return Step(std::nullopt);
     }
     return Step(std::move(item));
@@ -173,8 +172,7 @@ Outcome<Reader::Step> Reader::step(std::span<std::byte> buffer) {
     if (!stretch_ || is_stretch_stale_) {
         return locate();
     }
-    const bool is_unbounded =
-        (stretch_->is_growing && !stops_at_synced()) || protocol::mutated(protocol::Mutant::store_stale_revived);
+    const bool is_unbounded = (stretch_->is_growing && !stops_at_synced()) || protocol::mutated("store_stale_revived");
     if (!stretch_->segment || (number_ >= stretch_->gap_from && !is_unbounded)) {
         return pass_rest(Shape::unwritten);
     }

@@ -60,7 +60,7 @@ bool Retention::is_too_old(const Head& head, std::uint64_t segment, std::uint64_
     if (is_in_future(last_ns, now.wall_ns)) {
         last_ns = corrected_time(head, segment, now.wall_ns).value_or(last_ns);
     }
-    if (protocol::mutated(protocol::Mutant::r21_clock_jump_believed)) {
+    if (protocol::mutated("r21_clock_jump_believed")) {
         return has_expired(last_ns, now.wall_ns);
     }
     return has_expired(last_ns, now.trusted_ns) && has_expired(last_ns + skipped_since(head, segment), now.wall_ns);

@@ -87,7 +87,7 @@ void Segment::note_read_error() {
 
 Outcome<std::size_t> Segment::read(std::uint64_t offset, std::span<std::byte> into, std::span<std::byte> rest) {
     if (auto got = file_->read(offset, into, rest);
-        !got.is(Fault::Kind::unreadable) || protocol::mutated(protocol::Mutant::r21_bad_block_ends)) {
+        !got.is(Fault::Kind::unreadable) || protocol::mutated("r21_bad_block_ends")) {
         return got;
     }
     const auto size = file_->size();
@@ -197,7 +197,7 @@ Outcome<Shape> Segment::read_records(const Probe& batch, std::span<std::byte> in
         ahead_offset_ = trailer;
         ahead_bytes_ = *got - into.size();
     }
-    if (crc32c(into) == batch.header.records_crc || protocol::mutated(protocol::Mutant::store_crc_unchecked)) {
+    if (crc32c(into) == batch.header.records_crc || protocol::mutated("store_crc_unchecked")) {
         return bytes_of_records(into, batch.header.count) == into.size() ? Shape::whole : Shape::damaged;
     }
     if (!is_ahead(trailer, kBatchTrailer.size())) {

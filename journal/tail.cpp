@@ -26,9 +26,8 @@ void pass_unknown(Tail& tail, std::uint64_t offset, GapCause cause, const std::s
 }
 
 bool is_torn(Shape shape) {
-    return shape == Shape::unwritten
-               ? !protocol::mutated(protocol::Mutant::store_torn_is_damage)
-               : shape == Shape::damaged && protocol::mutated(protocol::Mutant::store_damage_is_torn);
+    return shape == Shape::unwritten ? !protocol::mutated("store_torn_is_damage")
+                                     : shape == Shape::damaged && protocol::mutated("store_damage_is_torn");
 }
 
 /// One pass over the batches from `tail.end` on.
@@ -52,7 +51,7 @@ public:
 private:
     Outcome<bool> pass_batch(const Probe& batch) {
         while (!cuts_.empty() && cuts_.front().end.offset < batch.header.synced &&
-               !protocol::mutated(protocol::Mutant::store_marks_ignored)) {
+               !protocol::mutated("store_marks_ignored")) {
             cuts_.pop_front();
         }
         records_.resize(batch.header.length);

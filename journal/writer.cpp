@@ -66,10 +66,10 @@ void Writer::skip_to(std::uint64_t number) {
 }
 
 Outcome<void> Writer::note(Outcome<void> outcome) {
-    if (outcome.may_pass() && !protocol::mutated(outcome.is(Fault::Kind::full) ? protocol::Mutant::store_full_is_final
-                                                                               : protocol::Mutant::r21_busy_is_final)) {
+    if (outcome.may_pass() && !(outcome.is(Fault::Kind::full) ? protocol::mutated("store_full_is_final")
+                                                              : protocol::mutated("r21_busy_is_final"))) {
         release_files();
-    } else if (!outcome && !protocol::mutated(protocol::Mutant::store_sync_retried)) {
+    } else if (!outcome && !protocol::mutated("store_sync_retried")) {
         fault_ = outcome.fault();
         close_files();
         claim_.reset();
@@ -236,8 +236,8 @@ Outcome<void> Writer::sync() {
 
 Outcome<void> Writer::sync_written() {
     if (written_.offset != synced_.offset) {
-        if (!protocol::mutated(needs_file_system_sync_ ? protocol::Mutant::r28_closed_file_synced
-                                                       : protocol::Mutant::store_synced_unsynced)) {
+        if (!(needs_file_system_sync_ ? protocol::mutated("r28_closed_file_synced")
+                                      : protocol::mutated("store_synced_unsynced"))) {
             BOWLINE_TRY(needs_file_system_sync_ ? folder_.lock().sync_file_system() : segment_->sync());
         }
         BOWLINE_TRY(confirm_sync());
@@ -348,7 +348,7 @@ Outcome<std::uint64_t> Writer::make_draft(std::uint64_t least, std::uint64_t wan
 
 Outcome<void> Writer::roll(std::span<const Queued> batches) {
     // Only the newest segment is ever recovered.
-    if (!protocol::mutated(protocol::Mutant::store_roll_unsynced)) {
+    if (!protocol::mutated("store_roll_unsynced")) {
         BOWLINE_TRY(sync_written());
     }
     std::uint64_t queued = 0;
@@ -394,7 +394,7 @@ Outcome<void> Writer::adopt_draft(std::uint64_t bytes) {
         static_cast<void>(disk.remove(draft_path(path())));
         return renamed;
     }
-    unfinished_.folder_sync = !protocol::mutated(protocol::Mutant::store_folder_unsynced);
+    unfinished_.folder_sync = !protocol::mutated("store_folder_unsynced");
     unfinished_.seal = false;
     last_header_.reset();
     close_files();

@@ -47,7 +47,7 @@ Outcome<void> check_same_file(const std::string& path, const Outcome<FileStatus>
 }  // namespace
 
 Outcome<void> Writer::check_newest() {
-    if (head_.is_sealed || protocol::mutated(protocol::Mutant::r20_removed_file_synced)) {
+    if (head_.is_sealed || protocol::mutated("r20_removed_file_synced")) {
         return {};
     }
     const std::string name = segment_path(path(), head_.newest);

@@ -25,7 +25,7 @@ Outcome<void> Writer::follow_clock(std::uint64_t time_ns, const ClockMonitor::St
     // The caller may have read `time_ns` before the step. Then the step belongs before a later batch.
     const bool is_measured = size_ns > kClockToleranceNs && distance_ns(time_ns, clock.wall_ns) < size_ns / 2;
     const bool is_set_back = is_in_future(written_.time_ns, time_ns);
-    if ((!is_measured && !is_set_back) || protocol::mutated(protocol::Mutant::r22_future_time_sticks)) {
+    if ((!is_measured && !is_set_back) || protocol::mutated("r22_future_time_sticks")) {
         return {};
     }
     if (is_set_back) {

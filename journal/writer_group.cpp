@@ -39,7 +39,7 @@ void WriterGroup::store_heads(Members& members) {
 
 void WriterGroup::sync_members(Members& members) {
     const auto is_unsynced = [](const Writer* writer) { return writer->written_.offset != writer->synced_.offset; };
-    if (std::ranges::any_of(members, is_unsynced) && !protocol::mutated(protocol::Mutant::r28_group_unsynced)) {
+    if (std::ranges::any_of(members, is_unsynced) && !protocol::mutated("r28_group_unsynced")) {
         sync_file_system(members);
     }
     step(members, [&](Writer& writer) { return is_unsynced(&writer) ? writer.confirm_sync() : Outcome<void>(); });
@@ -70,7 +70,7 @@ void WriterGroup::create_logs(Members members) {
         return !turn;
     });
     step(members, [&](Writer& it) { return HeadFile::draft_log(disk, folder_.path(), it.head_, Syncing::in_group); });
-    if (!protocol::mutated(protocol::Mutant::r28_group_draft_unsynced)) {
+    if (!protocol::mutated("r28_group_draft_unsynced")) {
         sync_file_system(members);
     }
     step(members, [&](Writer& writer) { return HeadFile::name_log(disk, folder_.path(), writer.head_); });

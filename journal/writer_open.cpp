@@ -105,12 +105,12 @@ Head new_head(const WriterOptions& options, std::uint64_t created_ns) {
 Outcome<void> make_durable(Disk& disk, const std::string& log, std::uint64_t segment) {
     const auto file = disk.open(segment_path(log, segment), Disk::Mode::write);
     if (file.is(Fault::Kind::absent) || file.is(Fault::Kind::unreadable) ||
-        protocol::mutated(protocol::Mutant::store_recovery_unsynced)) {
+        protocol::mutated("store_recovery_unsynced")) {
         return {};
     }
     BOWLINE_TRY(file);
     BOWLINE_TRY((*file)->sync());
-    if (!protocol::mutated(protocol::Mutant::store_cache_believed)) {
+    if (!protocol::mutated("store_cache_believed")) {
         (*file)->drop_cache();
     }
     return {};
@@ -216,8 +216,8 @@ Outcome<void> Writer::recover() {
     const std::uint32_t stamp = std::exchange(head_.stamp, 0);
     const bool is_copy = stamp != 0 && stamp != stamp_of(disk.changed_ns(mark_path(path()), Syncing::alone));
     recovery_.has_new_epoch =
-        !options_.is_recorder && (head_.is_recorded || is_copy ||
-                                  (recovery_.was_unclean && !protocol::mutated(protocol::Mutant::store_epoch_kept)));
+        !options_.is_recorder &&
+        (head_.is_recorded || is_copy || (recovery_.was_unclean && !protocol::mutated("store_epoch_kept")));
     if (recovery_.has_new_epoch) {
         // A position in an epoch that the recorder has not reached is valid up to the end of the recording.
         for (const Epoch& epoch : std::exchange(head_.announced, {})) {

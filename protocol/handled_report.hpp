@@ -38,7 +38,7 @@ public:
     void on_number_sent() { deadline_ = Time::never(); }
     /// The application has handled more. Returns whether that sets the deadline.
     bool on_progress(Time now) {
-        if (!is_owed_ || !deadline_.is_never() || mutated(Mutant::r12_progress_untold)) {
+        if (!is_owed_ || !deadline_.is_never() || mutated("r12_progress_untold")) {
             return false;
         }
         deadline_ = now + kDelay;

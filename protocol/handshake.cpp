@@ -74,7 +74,7 @@ Duration Handshake::retry_after(std::uint32_t sent) {
 wire::Hello Handshake::own_hello(std::uint64_t nonce, std::uint32_t tag, bool greets_returned) const {
     wire::Hello hello;
     hello.features = wire::kFeatures;
-    if (greets_returned && !mutated(Mutant::r8_return_untold)) hello.features |= wire::kGreetsReturned;
+    if (greets_returned && !mutated("r8_return_untold")) hello.features |= wire::kGreetsReturned;
     if (own_->advertises) hello.features |= wire::kAdvertises;
     hello.incarnation = own_->incarnation;
     hello.nonce = nonce;
@@ -147,7 +147,7 @@ void Handshake::on_reset(Time now) {
     greet(now);
     // Data is waiting, so the first retry need not wait for the timer. An earlier RESET may have crossed the answer.
     const Duration overdue = std::max(rtt_ * 2, Duration::us(500));
-    if (candidate_ && candidate_->sent == 1 && now - candidate_->begun >= overdue && !mutated(Mutant::r8_reset_waits)) {
+    if (candidate_ && candidate_->sent == 1 && now - candidate_->begun >= overdue && !mutated("r8_reset_waits")) {
         candidate_->next_at = earlier(candidate_->next_at, now);
     }
 }
@@ -171,7 +171,7 @@ HandshakeRefusal Handshake::check_hello(const wire::Hello& hello) const {
     if (hello.tag == 0 || hello.nonce == 0 || hello.max_packet < kPacketBytesMin) {
         return HandshakeRefusal::bad_parameters;
     }
-    const bool may_return = is_peer_gone_ && !mutated(Mutant::r8_never_returns);
+    const bool may_return = is_peer_gone_ && !mutated("r8_never_returns");
     if (is_dead(hello.incarnation) && !may_return) return HandshakeRefusal::dead_incarnation;
     return HandshakeRefusal::none;
 }
@@ -341,7 +341,7 @@ void Handshake::on_forgotten() {
 
 void Handshake::stop() {
     stopped_ = true;
-    if (!live_ || mutated(Mutant::r8_stop_half_open)) drop_candidate();
+    if (!live_ || mutated("r8_stop_half_open")) drop_candidate();
     greeting_ = Greeting{};
     hello_due_ = false;
     done_due_ = false;

@@ -56,7 +56,7 @@ LossDetector::Delivery LossDetector::judge_resent(Time now, const SentPacket& pa
         ++spurious_;
         // RFC 8985 §6.2 step 4 widens the window on a DSACK; the echoed timestamp gives the same signal.
         spurious_seen_ = resent_delivered_ = true;
-        if (mutated(Mutant::r9_widen_per_packet)) {
+        if (mutated("r9_widen_per_packet")) {
             reorder_steps_ = std::min(reorder_steps_ + 1, 16U);
         }
         reordering_seen_ = true;
@@ -252,7 +252,7 @@ std::optional<Seqno> LossDetector::next_lost(SendWindow& window) {
     if (window.at(window.una()).state == State::lost) {
         return window.una();
     }
-    if (mutated(Mutant::r9_one_gap)) {
+    if (mutated("r9_one_gap")) {
         return std::nullopt;
     }
     while (!lost_.empty()) {

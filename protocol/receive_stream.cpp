@@ -17,7 +17,7 @@ ReceiveStream::Admission ReceiveStream::place(Time now, const wire::Header& head
     const Seqno seqno = Seqno::expand(header.seqno, window_.rcv_nxt());
     Admission admission{.verdict = Verdict::in_order, .position = 0, .seqno = seqno, .opened = false};
     const bool comparable =
-        now - newest_at_ < kTimestampComparable && !(mutated(Mutant::r15_old_packet_taken) && conn_id_ == 0);
+        now - newest_at_ < kTimestampComparable && !(mutated("r15_old_packet_taken") && conn_id_ == 0);
     if (comparable && timestamp_too_old(header.timestamp, newest_timestamp_)) [[unlikely]] {
         ++counters_.too_old;
         ack_now_ = true;  // RFC 7323 §5.3 R1
@@ -46,7 +46,7 @@ ReceiveStream::Admission ReceiveStream::place(Time now, const wire::Header& head
         case ReceiveWindow::Place::beyond:
             admission.verdict = Verdict::beyond;
             ++counters_.beyond_window;
-            if (mutated(Mutant::r1_ack_before_ring) && seqno == window_.rcv_nxt()) {
+            if (mutated("r1_ack_before_ring") && seqno == window_.rcv_nxt()) {
                 window_.jump(seqno + 1);
             }
             ack_now_ = true;
@@ -74,7 +74,7 @@ void ReceiveStream::hold(Time now, Seqno seqno) {
     // A packet that merely follows the last one held tells the sender of no loss. An ack for each would keep the sender
     // from reading the one that does, and so keep the gap open (compare RFC 9000 §13.2.1).
     const bool is_news = window_.out_of_order_pkts() < kPromptSacks || seqno != window_.last_held() + 1 ||
-                         mutated(Mutant::r9_sack_for_every_packet);
+                         mutated("r9_sack_for_every_packet");
     window_.hold(seqno);
     held_at_ = now;
     sack_due_ = true;

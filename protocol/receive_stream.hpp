@@ -64,7 +64,7 @@ public:
         sack_due_ = false;
         unacked_pkts_ = 0;
         ack_deadline_ = Time::never();
-        if (mutated(Mutant::r5_no_tombstone)) {
+        if (mutated("r5_no_tombstone")) {
             known_ = false;
             conn_id_ = 0;
         }
@@ -231,7 +231,7 @@ public:
 
     [[nodiscard]] std::uint32_t ack_conn_id() const { return conn_id_; }
     [[nodiscard]] std::uint32_t cum_ack() const {
-        if (mutated(Mutant::r1_ack_over_gap) && window_.out_of_order_pkts() > 0) {
+        if (mutated("r1_ack_over_gap") && window_.out_of_order_pkts() > 0) {
             return (window_.last_held() + 1).wire();
         }
         return window_.rcv_nxt().wire();
@@ -311,7 +311,7 @@ private:
 
 template <typename Drop>
 void ReceiveStream::bind(std::uint64_t incarnation, std::uint64_t stream_id, Drop&& drop) {
-    if (known_ && incarnation == incarnation_ && stream_id == stream_id_ && !mutated(Mutant::r5_memory_by_tag)) {
+    if (known_ && incarnation == incarnation_ && stream_id == stream_id_ && !mutated("r5_memory_by_tag")) {
         return;
     }
     close(drop);
@@ -325,24 +325,24 @@ void ReceiveStream::bind(std::uint64_t incarnation, std::uint64_t stream_id, Dro
 
 template <typename Drop>
 ReceiveStream::Verdict ReceiveStream::open_for(const wire::Segment& segment, bool& opened, Drop&& drop) {
-    if (segment.header.conn_id < conn_id_ && !mutated(Mutant::r2_take_lower_conn)) {
+    if (segment.header.conn_id < conn_id_ && !mutated("r2_take_lower_conn")) {
         ++counters_.stale;
         return Verdict::stale;
     }
     // R2: a conn-id opens a window only once. R3: the window opens at the sender's first seqno, not at whichever packet
     // arrives.
-    const bool is_over = segment.header.conn_id == conn_id_ && !mutated(Mutant::r2_reopen_same_conn);
-    if ((is_over || !segment.header.has(wire::kFlagFirst)) && !mutated(Mutant::r3_guess_first)) {
+    const bool is_over = segment.header.conn_id == conn_id_ && !mutated("r2_reopen_same_conn");
+    if ((is_over || !segment.header.has(wire::kFlagFirst)) && !mutated("r3_guess_first")) {
         ++counters_.no_window;
         return Verdict::no_window;
     }
     Seqno first(segment.first.first_seqno);
-    if (mutated(Mutant::r3_guess_first)) {
+    if (mutated("r3_guess_first")) {
         first = Seqno::expand(segment.header.seqno, known_ ? window_.rcv_nxt() : Seqno(1));
-    } else if (mutated(Mutant::r1_ack_discarded) && segment.header.seqno != first.wire()) {
+    } else if (mutated("r1_ack_discarded") && segment.header.seqno != first.wire()) {
         return Verdict::no_window;  // only the first packet opens the window; the caller still acks this one
-    } else if ((mutated(Mutant::r2_reopen_same_conn) && segment.header.conn_id == conn_id_) ||
-               (mutated(Mutant::r2_take_lower_conn) && segment.header.conn_id < conn_id_)) {
+    } else if ((mutated("r2_reopen_same_conn") && segment.header.conn_id == conn_id_) ||
+               (mutated("r2_take_lower_conn") && segment.header.conn_id < conn_id_)) {
         known_ = false;  // as if never opened
     }
     if (!known_ || first.after(window_.rcv_nxt())) {

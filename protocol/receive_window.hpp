@@ -61,7 +61,7 @@ public:
         if (distance < 0) {
             return Place::duplicate;
         }
-        if (distance >= (mutated(Mutant::r10_no_window_bound) ? capacity_ : free_pkts(consumed))) {
+        if (distance >= (mutated("r10_no_window_bound") ? capacity_ : free_pkts(consumed))) {
             return Place::beyond;
         }
         if (distance == 0) [[likely]] {

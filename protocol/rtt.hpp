@@ -51,7 +51,7 @@ public:
     /// The ack of the original came `after` the probe. If leaving the ack delay in the samples would have spared the
     /// probe, it stays in the next kWarySamples, or until a probe seems needed.
     void on_probe_needless(Duration after) {
-        if (wary_samples_ == 0 && after.ns() < 2 * std::int64_t{held_ns_} && !mutated(Mutant::r9_probe_never_wary)) {
+        if (wary_samples_ == 0 && after.ns() < 2 * std::int64_t{held_ns_} && !mutated("r9_probe_never_wary")) {
             wary_samples_ = kWarySamples;
         }
     }
@@ -105,7 +105,7 @@ inline void Rtt::sample_held(Duration held) {
 }
 
 inline Duration Rtt::probe_timeout(Duration ack_delay) const {
-    if (held_ns_ == 0 || wary_samples_ > 0 || mutated(Mutant::r9_probe_counts_ack_delay)) {
+    if (held_ns_ == 0 || wary_samples_ > 0 || mutated("r9_probe_counts_ack_delay")) {
         return srtt_ * 2 + ack_delay;
     }
     return std::min(path() + std::max(path(), kTimerSlack), srtt_ * 2) + ack_delay;

@@ -24,7 +24,7 @@ SendStream::SendStream(const Settings& settings, std::uint64_t stream_id, const 
     first_seqno_ = first;
     if (from != nullptr) {
         acknowledged_message_ = handled_message_ = from->last_message;
-        conn_id_ = mutated(Mutant::r47_conn_id_unsaved) ? 0 : from->conn_id;
+        conn_id_ = mutated("r47_conn_id_unsaved") ? 0 : from->conn_id;
     }
 }
 
@@ -37,12 +37,12 @@ void SendStream::grant(Time now, std::uint32_t peer_window_pkts, Duration peer_a
 void SendStream::open(Time now) {
     BOWLINE_CHECK(conn_id_ != UINT32_MAX);
     leave_log();
-    conn_id_ += mutated(Mutant::r7_same_conn) && conn_id_ > 0 ? 0U : 1U;
+    conn_id_ += mutated("r7_same_conn") && conn_id_ > 0 ? 0U : 1U;
     open_ = true;
     opening_ = true;
     first_seqno_ = window_.una();
     first_message_ = acknowledged_message_ + 1;
-    if (mutated(Mutant::r7_first_is_nxt) && window_.unacked_pkts() > 0) {
+    if (mutated("r7_first_is_nxt") && window_.unacked_pkts() > 0) {
         first_seqno_ = window_.nxt();
         first_message_ = window_.at(window_.nxt() - 1).next_message;
     }
@@ -52,7 +52,7 @@ void SendStream::open(Time now) {
         expect_again(now);
     }
     // The receiver may have dropped out-of-order packets with its window, so retransmit them too.
-    if (!mutated(Mutant::r5_sacked_is_done)) {
+    if (!mutated("r5_sacked_is_done")) {
         loss_.restart(window_);
         sacked_pkts_ = 0;
     }
@@ -126,7 +126,7 @@ void SendStream::skip(std::uint64_t last, std::uint64_t pkts) {
     const Seqno before = window_.una();
     window_.advance(window_.nxt() + pkts);
     // Only a jump in the seqnos makes the receiver look at first_message.
-    if (pkts == 0 && !mutated(Mutant::r13_no_seqno_skipped)) {
+    if (pkts == 0 && !mutated("r13_no_seqno_skipped")) {
         window_.renumber();
     }
     // Skipped seqnos take no places in the peer's ring.
@@ -193,7 +193,7 @@ Seqno SendStream::begin_tail_probe(bool early) {
     Seqno seqno = window_.nxt() - 1;
     tail_probe_end_ = seqno;
     tail_probe_unanswered_ = false;
-    tail_probe_was_early_ = early && !mutated(Mutant::r9_early_probe_is_last);
+    tail_probe_was_early_ = early && !mutated("r9_early_probe_is_last");
     ++counters_.tail_probes;
     while (window_.at(seqno).state != State::in_flight) {
         BOWLINE_CHECK(seqno != window_.una());
@@ -207,11 +207,11 @@ Seqno SendStream::begin_tail_probe(bool early) {
 std::optional<Seqno> SendStream::take_early_probe(Time now, bool all_read) {
     peer_repeats_ = false;
     // The network duplicates packets too, so the duplicate alone is no reason to cut the peer's ack delay short.
-    const Duration ack_delay = mutated(Mutant::r9_probe_before_ack_is_due) ? Duration() : peer_ack_delay_;
+    const Duration ack_delay = mutated("r9_probe_before_ack_is_due") ? Duration() : peer_ack_delay_;
     const bool is_overdue = now - last_sent_ >= rtt_.path() + ack_delay;
     const bool may_probe =
-        open_ && !tail_probe_end_.has_value() && !tail_probe_deadline().is_never() && !mutated(Mutant::r9_no_timeout);
-    if (!may_probe || !all_read || !is_overdue || mutated(Mutant::r9_reply_waits_for_timer)) {
+        open_ && !tail_probe_end_.has_value() && !tail_probe_deadline().is_never() && !mutated("r9_no_timeout");
+    if (!may_probe || !all_read || !is_overdue || mutated("r9_reply_waits_for_timer")) {
         return std::nullopt;
     }
     return begin_tail_probe(true);
@@ -226,7 +226,7 @@ void SendStream::follow_tail_probe(Time now, const AckInfo& ack) {
         const bool original_arrived = ack.echo.has_value() ? timestamp_before(*ack.echo, tail_probe_timestamp_)
                                                            : elapsed_since(tail_probe_timestamp_, now) < rtt_.min_rtt();
         original_arrived ? rtt_.on_probe_needless(elapsed_since(tail_probe_timestamp_, now)) : rtt_.on_probe_needed();
-        if (!original_arrived && !mutated(Mutant::r9_probe_hides_loss)) {
+        if (!original_arrived && !mutated("r9_probe_hides_loss")) {
             ++counters_.lost;
             congestion_word_ = congestion_.on_lost(congestion_view(now));
         }
@@ -240,8 +240,8 @@ void SendStream::follow_tail_probe(Time now, const AckInfo& ack) {
 /// first ack tells them apart: its echo shows that an original arrived and not the retransmission (RFC 3522), so the
 /// rest of the flight follows. To repeat it would only put copies behind the originals (RFC 4015 §3.2).
 void SendStream::follow_timeout(Time now, const AckInfo& ack) {
-    const bool was_early = timeout_unanswered_ && ack.echo.has_value() && !mutated(Mutant::r9_timeout_is_final) &&
-                           loss_.revive(window_) != 0;
+    const bool was_early =
+        timeout_unanswered_ && ack.echo.has_value() && !mutated("r9_timeout_is_final") && loss_.revive(window_) != 0;
     timeout_unanswered_ = false;
     if (was_early || !window_.una().before(*timeout_end_)) {
         timeout_end_.reset();
@@ -284,7 +284,7 @@ SendStream::Due SendStream::on_deadline(Time now) {
         due.gave_up = true;
         return due;
     }
-    if (!open_ || is_on_log_ || mutated(Mutant::r9_no_timeout)) {
+    if (!open_ || is_on_log_ || mutated("r9_no_timeout")) {
         return due;
     }
     if (congestion_word_.cwnd_pkts == 0) [[unlikely]] {

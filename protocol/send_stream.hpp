@@ -312,7 +312,7 @@ private:
     static constexpr std::uint16_t kOften = 5;  ///< transmissions after which a packet is_stuck()
     friend struct bowline::Inspector;
     [[nodiscard]] Time give_up_deadline() const {
-        if (mutated(Mutant::r9_never_give_up)) {
+        if (mutated("r9_never_give_up")) {
             return Time::never();
         }
         return retain_until_.is_never() ? last_progress_ + give_up_ : retain_until_;
@@ -321,7 +321,7 @@ private:
     /// The latest timeout has had its retransmission, and only an ack can say whether more is missing (RFC 5682 §2).
     [[nodiscard]] bool doubts_timeout() const {
         return timeout_end_.has_value() && timeout_unanswered_ && resent_since_timeout_ && loss_.in_flight_pkts() > 0 &&
-               !mutated(Mutant::r9_timeout_repeats_many);
+               !mutated("r9_timeout_repeats_many");
     }
     void fit_queue() {
         queue_pkts_max_ = std::min(send_queue_pkts_, static_cast<std::uint32_t>(window_.capacity() - 1));
@@ -419,7 +419,7 @@ template <typename Release>
 SendStream::AckResult SendStream::on_ack(Time now, const AckInfo& ack, Release&& release) {
     // R4: ignore acks for another connection or for packets never sent.
     const Seqno cum = Seqno::expand(ack.cum_ack, window_.una());
-    const bool is_other_conn = ack.conn_id != conn_id_ && !mutated(Mutant::r4_any_conn_ack);
+    const bool is_other_conn = ack.conn_id != conn_id_ && !mutated("r4_any_conn_ack");
     if (!open_ || is_other_conn || cum.before(window_.una()) || cum.after(window_.nxt()) || is_on_log_) [[unlikely]] {
         counters_.stale_acks += is_on_log_ ? 0U : 1U;  // there the cursor acknowledges, and knows more
         const bool covers_all =
@@ -433,14 +433,14 @@ SendStream::AckResult SendStream::on_ack(Time now, const AckInfo& ack, Release&&
 
     const bool advanced = cum != window_.una();
     std::uint32_t newly = pass(now, cum, ack.echo, release);
-    if (!ack.leaves_unhandled || mutated(Mutant::r12_acked_is_handled)) {
+    if (!ack.leaves_unhandled || mutated("r12_acked_is_handled")) {
         on_all_handled();
     }
     const bool sacked = ack.sack.count() != 0;
     if (sacked) [[unlikely]] {
         newly += apply_sack(now, cum, ack);
     }
-    if (advanced || ack.window_pkts == 0 || !is_stuck() || mutated(Mutant::r9_any_ack_is_progress)) [[likely]] {
+    if (advanced || ack.window_pkts == 0 || !is_stuck() || mutated("r9_any_ack_is_progress")) [[likely]] {
         last_progress_ = now;
     }
     after_ack(now, ack, newly);
@@ -589,7 +589,7 @@ inline Time SendStream::next_deadline() {
         return Time::never();
     }
     Time deadline = give_up_deadline();
-    if (!open_ || is_on_log_ || mutated(Mutant::r9_no_timeout)) {
+    if (!open_ || is_on_log_ || mutated("r9_no_timeout")) {
         return deadline;
     }
     if (loss_.in_flight_pkts() > 0) {

@@ -42,7 +42,8 @@ bool message_waits_needlessly(const dataplane::Peer& peer, const dataplane::Mess
     return !(needs_ack && peer.send.window().unacked_pkts() != 0) && waits_needlessly(peer, has_unqueued);
 }
 
-const char* find_needless_wait(const dataplane::Peer& peer, const dataplane::MessageAges* ages, const TopicEnd* topics) {
+const char* find_needless_wait(const dataplane::Peer& peer, const dataplane::MessageAges* ages,
+                               const TopicEnd* topics) {
     if (message_waits_needlessly(peer, ages)) {
         return "a message";
     }

@@ -9,7 +9,6 @@ namespace bowline::control {
 
 namespace wire = protocol::wire;
 using dataplane::PeerIndex;
-using protocol::Mutant;
 using protocol::Time;
 
 KernelLink::KernelLink(OwnAddress own, std::size_t peers, LinkOwner& owner, Counters& counters)
@@ -43,7 +42,7 @@ std::optional<Route> KernelLink::route_of_answer(PeerIndex peer) const {
 
 /// An address that is not proved is still a better guess than the kernel's.
 void KernelLink::on_key_message(Time now, PeerIndex peer, const Route& back) {
-    const bool may_guess = !peers_[peer].is_up || mutated(Mutant::source_follows_any_hello);
+    const bool may_guess = !peers_[peer].is_up || protocol::mutated("source_follows_any_hello");
     if (may_guess && may_use(peer, back.source)) use(now, peer, back.source);
 }
 
@@ -55,7 +54,7 @@ void KernelLink::on_proved(Time now, PeerIndex peer, const Route& back) {
 
 void KernelLink::set_down(Time now, PeerIndex peer, bool is_down) {
     Peer& known = peers_[peer];
-    if (!known.is_reachable || (is_down && mutated(Mutant::source_outlives_peer))) return;
+    if (!known.is_reachable || (is_down && protocol::mutated("source_outlives_peer"))) return;
     known.is_up = !is_down;
     use(now, peer, is_down ? own_.source_for(known.source) : known.proved);
 }
@@ -67,7 +66,7 @@ std::size_t KernelLink::on_frame(Time /*now*/, const wire::ParsedFrame& /*frame*
 
 bool KernelLink::may_use(PeerIndex peer, wire::IpAddress source) const {
     return peers_[peer].is_reachable && peers_[peer].source.is_v6() == source.is_v6() &&
-           !mutated(Mutant::source_left_to_kernel);
+           !protocol::mutated("source_left_to_kernel");
 }
 
 void KernelLink::use(Time now, PeerIndex peer, wire::IpAddress source) {

@@ -8,8 +8,6 @@
 
 namespace bowline::dataplane::bond {
 
-using protocol::Mutant;
-using protocol::mutated;
 using protocol::Time;
 
 namespace {
@@ -45,7 +43,7 @@ void Choice::follow_links(Time now, std::array<bool, kMembers> links) {
         side.good_since = is_good ? earlier(side.good_since, now) : Time::never();
     }
     const Member backup = other(active_);
-    const protocol::Duration delay = mutated(Mutant::bond_returns_at_once) ? protocol::Duration() : up_delay_;
+    const protocol::Duration delay = protocol::mutated("bond_returns_at_once") ? protocol::Duration() : up_delay_;
     if (!links[active_] && links[backup]) {
         switch_to(backup, Cause::link);
     } else if (preferred() == backup && !misses_beacons() && now >= sides_[backup].good_since + delay) {
@@ -63,7 +61,7 @@ void Choice::start_over(std::array<bool, kMembers> links) {
 
 std::optional<Choice::Question> Choice::begin_round(Time now, std::array<bool, kMembers> is_overrun) {
     if (std::exchange(is_in_round_, true)) {
-        end_round(mutated(Mutant::bond_overrun_is_death) ? std::array{false, false} : is_overrun);
+        end_round(protocol::mutated("bond_overrun_is_death") ? std::array{false, false} : is_overrun);
     }
     ++rounds_;
     if (is_spared(other(active_))) {
@@ -96,7 +94,7 @@ Choice::Question Choice::next_question() {
     const Member backup = other(active_);
     const bool is_backup_dead = path(backup) == Path::down;
     if (are_apart() && unanswered_ >= missed_max_ + (is_backup_dead ? kRoundsBeforeDeadBackup : kTrialRounds)) {
-        if (mutated(Mutant::bond_silence_switches)) {
+        if (protocol::mutated("bond_silence_switches")) {
             switch_to(backup, Cause::path);
         }
         set_paths(Path::suspect, Path::suspect);
@@ -113,7 +111,7 @@ void Choice::on_beacon(Member at) {
 }
 
 void Choice::on_request(Member at) {
-    if (at == kSecondMember && !mutated(Mutant::bond_ignores_request)) {
+    if (at == kSecondMember && !protocol::mutated("bond_ignores_request")) {
         note_one_network();
     }
 }
@@ -126,7 +124,7 @@ void Choice::note_one_network() {
 
 bool Choice::is_spared(Member member) const {
     return may_be_separate_ && member == kSecondMember && member != active_ &&
-           !mutated(Mutant::bond_asks_other_network);
+           !protocol::mutated("bond_asks_other_network");
 }
 
 bool Choice::seems_separate() const { return may_be_separate_ && rounds_ > kRoundsBeforeSeparate; }
@@ -135,7 +133,7 @@ void Choice::on_answer(Member at) {
     if ((at != active_ && !has_tried_backup_) || is_spared(other(active_))) {
         return;
     }
-    if (at != active_ && path(at) == Path::suspect && !mutated(Mutant::bond_first_answer_wins)) {
+    if (at != active_ && path(at) == Path::suspect && !protocol::mutated("bond_first_answer_wins")) {
         // The neighbour may just have come back, so the active member gets its chance first.
         set_paths(Path::unknown, Path::unknown);
     } else if (are_apart()) {
@@ -155,7 +153,8 @@ bool Choice::order(Member member) {
 }
 
 std::uint64_t Choice::missed() const {
-    return mutated(Mutant::bond_only_listens) ? sides_[active_].missed : std::max(sides_[0].missed, sides_[1].missed);
+    return protocol::mutated("bond_only_listens") ? sides_[active_].missed
+                                                  : std::max(sides_[0].missed, sides_[1].missed);
 }
 
 bool Choice::are_apart() const { return missed() > missed_max_; }

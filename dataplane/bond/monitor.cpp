@@ -123,7 +123,7 @@ void Monitor::on_received(Member at, const wire::Arp& arp, const wire::ParsedFra
     }
     // Two bonds that have lost the same switch would otherwise wait for each other.
     if (is_request && at != choice_.active() && choice_.seems_cut_off() && choice_.path(at) != Path::down &&
-        !protocol::mutated(protocol::Mutant::bond_backup_never_answers)) {
+        !protocol::mutated("bond_backup_never_answers")) {
         send(at, wire::make_arp_reply(arp, macs_[at]), arp.sender_mac, claim->vlan);
     }
     if (std::erase_if(targets_, [&](const Target& it) { return it.ip == arp.sender_ip; }) == 0 && !learns_targets_) {

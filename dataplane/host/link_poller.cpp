@@ -113,7 +113,7 @@ Link* LinkPoller::take_finished() {
         const bool has_packets = link->has_packet() && link->in.taken() - link->taken_at_detach < kSlots;
         const bool has_records =
             link->log.in.has_record() && link->log.in.position() - link->position_at_detach < kLogBytes;
-        if (mutated(protocol::Mutant::host_loss_overtakes) || link->polling == Polling::none ||
+        if (protocol::mutated("host_loss_overtakes") || link->polling == Polling::none ||
             (!has_packets && !has_records)) {
             std::erase(watched_, link);
             std::erase(detached_, link);
@@ -209,7 +209,7 @@ void LinkPoller::review() {
 void LinkPoller::sweep(std::size_t count) {
     for (count = std::min(count, attached_.size()); count > 0; --count) {
         Link& link = *attached_[++swept_ % attached_.size()];
-        if (link.polling != Polling::none && !link.in.is_sound() && !mutated(protocol::Mutant::host_rubbish_stays)) {
+        if (link.polling != Polling::none && !link.in.is_sound() && !protocol::mutated("host_rubbish_stays")) {
             break_off(link);
         } else if (link.polling == Polling::belled && link.has_input()) {
             watch(link);

@@ -22,8 +22,7 @@ void Arbiter::resume(const Datagram& last, std::uint64_t next) {
     BOWLINE_CHECK(runs_.newest() == 0);
     runs_.resume(last);
     progress_.run = runs_.newest();
-    progress_.place = {last.header.session,
-                       protocol::mutated(protocol::Mutant::ingest_resume_repeats) ? last.header.number : next};
+    progress_.place = {last.header.session, protocol::mutated("ingest_resume_repeats") ? last.header.number : next};
     counters_.next.store(next, std::memory_order_relaxed);
 }
 
@@ -32,7 +31,7 @@ void Arbiter::resume(const Datagram& last, std::uint64_t next) {
     LineTracker& line = runs_.line(datagram.line);
     if (header.end() > progress_.place.next || line.run() != progress_.run || progress_.run != runs_.newest() ||
         !line.is_continued_by(header) || header.is_heartbeat() || header.number + kLagMax < progress_.place.next ||
-        protocol::mutated(protocol::Mutant::ingest_late_line_restarts)) [[unlikely]] {
+        protocol::mutated("ingest_late_line_restarts")) [[unlikely]] {
         return on_any_datagram(datagram);
     }
     // The slower line's copy.
@@ -50,8 +49,7 @@ void Arbiter::resume(const Datagram& last, std::uint64_t next) {
         return false;
     }
     if (header.is_unsequenced) {
-        const bool is_new =
-            unsequenced_.admit(datagram) || protocol::mutated(protocol::Mutant::ingest_unsequenced_twice);
+        const bool is_new = unsequenced_.admit(datagram) || protocol::mutated("ingest_unsequenced_twice");
         is_new ? store(datagram, 0) : counters_.duplicates.add();  // in no run, it goes before all that waits
         return false;
     }
@@ -114,7 +112,7 @@ bool Arbiter::have_all_passed(const ReorderBuffer::Entry& lowest) const {
         return line.run() > progress_.run ||
                (is_hole && line.run() == progress_.run && line.latest() > progress_.place.next);
     };
-    if (protocol::mutated(protocol::Mutant::ingest_one_line_passes)) {
+    if (protocol::mutated("ingest_one_line_passes")) {
         return std::ranges::any_of(runs_.regular_lines(), has_passed);
     }
     return (!is_hole || runs_.regular_lines().size() > 1) && std::ranges::all_of(runs_.regular_lines(), has_passed);
@@ -178,7 +176,7 @@ Arbiter::Step Arbiter::poll(protocol::Time now) {
         }
         if (lowest.run == progress_.run) {
             if (has_retransmission_lines() && !is_over(retransmission_wait_, now) &&
-                !protocol::mutated(protocol::Mutant::ingest_gap_before_retransmission)) {
+                !protocol::mutated("ingest_gap_before_retransmission")) {
                 break;
             }
             return {.kind = Step::Kind::gap, .first = progress_.place.next, .last = header.number - 1};

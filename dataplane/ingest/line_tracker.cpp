@@ -92,7 +92,7 @@ bool LineTracker::confirms(const Datagram& datagram, Doubt its) const {
     const Header& header = datagram.header;
     const std::uint64_t end = held_.header.end();
     if (header.session != held_.header.session || header.number < end || header.number - end > kSkipMax) {
-        return protocol::mutated(protocol::Mutant::ingest_believes_wild);
+        return protocol::mutated("ingest_believes_wild");
     }
     // A restart soon reaches numbers that look like copies, or like the old run's.
     return its != Doubt::none || (doubt_ == Doubt::restart && header.number != high_ && !is_copy(datagram) &&

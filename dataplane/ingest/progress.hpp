@@ -26,9 +26,8 @@ struct Progress {
         if (its != run) {
             return its < run;
         }
-        return header.is_heartbeat() || protocol::mutated(protocol::Mutant::ingest_drops_overlap)
-                   ? header.number < place.next
-                   : header.end() <= place.next;
+        return header.is_heartbeat() || protocol::mutated("ingest_drops_overlap") ? header.number < place.next
+                                                                                  : header.end() <= place.next;
     }
 };
 

@@ -35,9 +35,8 @@ void Requester::follow(protocol::Time now, const Arbiter& arbiter) {
 protocol::Time Requester::due_of(const Arbiter::Hole& hole) const {
     const protocol::Time wanted = asked_ == hole.first ? std::max(repeat_at_, now_) : now_;
     const std::int64_t burst = std::min(kBurst, settings_.rate);
-    return protocol::mutated(protocol::Mutant::ingest_requests_unpaced)
-               ? wanted
-               : std::max(wanted, rested_at_ - spacing_ * (burst - 1));
+    return protocol::mutated("ingest_requests_unpaced") ? wanted
+                                                        : std::max(wanted, rested_at_ - spacing_ * (burst - 1));
 }
 
 void Requester::choose_server(bool is_repeat) {
@@ -61,7 +60,7 @@ void Requester::ask(const Arbiter::Hole& hole) {
     const bool is_repeat = std::exchange(asked_, hole.first) == hole.first;
     choose_server(is_repeat);
     repeats_ = is_repeat ? repeats_ + 1 : 0;
-    repeat_at_ = protocol::mutated(protocol::Mutant::ingest_requests_once)
+    repeat_at_ = protocol::mutated("ingest_requests_once")
                      ? protocol::Time::never()
                      : now_ + first_timeout_ * (std::int64_t{1} << std::min(repeats_ / answers_.size(), kDoublingsMax));
     leave_at_ = earlier(leave_at_, repeat_at_);

@@ -17,8 +17,7 @@ std::uint64_t numbers_between(std::uint64_t a, std::uint64_t b) { return std::ma
 
 /// Whether the line goes on below numbers that it has had itself, which a line that is merely late does not.
 bool is_repeating(const LineTracker& line, const Header& header) {
-    return (line.is_below_high() && header.number < line.high()) ||
-           protocol::mutated(protocol::Mutant::ingest_late_line_restarts);
+    return (line.is_below_high() && header.number < line.high()) || protocol::mutated("ingest_late_line_restarts");
 }
 
 }  // namespace
@@ -144,7 +143,7 @@ bool RunFinder::goes_by_send_time(const LineTracker& line, const Mark& mark) con
 Run RunFinder::run_of_old_sender(const LineTracker& line, const Datagram& datagram) const {
     const Mark mark = mark_of(datagram);
     if (!line.first().is_after(mark) || mark.number <= line.first().number || mark.number == line.high() ||
-        protocol::mutated(protocol::Mutant::ingest_old_sender_counts)) {
+        protocol::mutated("ingest_old_sender_counts")) {
         return 0;
     }
     const RunHistory::Record* const old = history_.before(line.run());
@@ -368,7 +367,7 @@ bool RunFinder::needs_no_second(const LineTracker& line, bool is_last) const {
 
 void RunFinder::settle(protocol::Time now) {
     lone_due_ = protocol::Time::never();
-    const bool is_last = now.is_never() && !protocol::mutated(protocol::Mutant::ingest_ends_holding);
+    const bool is_last = now.is_never() && !protocol::mutated("ingest_ends_holding");
     for (LineTracker& line : lines_) {
         if (line.doubt() == Doubt::none || !needs_no_second(line, is_last)) {
             continue;

@@ -135,7 +135,7 @@ private:
     /// The bytes behind a record are an earlier lap's, and may by chance or design look like the next record's word.
     /// Looking first spares a store, which would have to take the line from the reader.
     void go_on(RecordWord word, std::byte* next, LogPosition position) {
-        if (RecordWord::load(next).is_at(position) && !mutated(protocol::Mutant::log_stale_word_stays)) [[unlikely]] {
+        if (RecordWord::load(next).is_at(position) && !protocol::mutated("log_stale_word_stays")) [[unlikely]] {
             RecordWord{0}.store(next);
         }
         head_ = position;

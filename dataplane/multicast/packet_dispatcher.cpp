@@ -5,7 +5,6 @@
 
 namespace bowline::dataplane::multicast {
 
-using protocol::Mutant;
 using protocol::Time;
 
 void PacketDispatcher::set_source(MulticastPeer& remote, TopicId topic, std::uint64_t source) {
@@ -72,12 +71,12 @@ void PacketDispatcher::set_arrival(std::span<const std::byte> payload, std::int6
 bool PacketDispatcher::receive(Time now, MulticastPeer& remote, std::size_t line,
                                const protocol::wire::Segment& segment) {
     MulticastReceiver* receiver = remote.receivers.find(protocol::multicast::topic_of(segment.header));
-    if (receiver == nullptr && protocol::mutated(Mutant::r25_any_topic)) {
+    if (receiver == nullptr && protocol::mutated("r25_any_topic")) {
         remote.receivers.for_each([&](MulticastReceiver& any) { receiver = &any; });
     }
     if (receiver == nullptr || receiver->source() == 0 ||
         (receiver->source() != protocol::multicast::source_of(segment.header) &&
-         !protocol::mutated(Mutant::r25_any_source))) {
+         !protocol::mutated("r25_any_source"))) {
         counters_.rx_foreign.add();
         return false;
     }

@@ -10,7 +10,6 @@
 namespace bowline::dataplane::multicast {
 
 using protocol::Duration;
-using protocol::Mutant;
 using protocol::Time;
 using protocol::multicast::expand;
 using protocol::multicast::kHistory;
@@ -173,7 +172,7 @@ void MulticastReceiver::on_line(Time now, std::size_t line, std::uint32_t seqno,
 /// A probe may overtake the packets that it announces, so they are missing only once the group's delay has passed.
 [[gnu::noinline]] void MulticastReceiver::on_probe(Time now, std::uint32_t seqno) {
     const PacketNumber announced = expand(seqno, next());
-    const Duration wait = protocol::mutated(Mutant::r27_delay_ignored) ? Duration() : group_delay_.wait(now);
+    const Duration wait = protocol::mutated("r27_delay_ignored") ? Duration() : group_delay_.wait(now);
     if (announced > std::max(lines_[0].end, lines_[1].end)) {
         group_delay_.on_probe(now, seqno);
     }
@@ -231,7 +230,7 @@ void MulticastReceiver::insert(PacketNumber packet, DeliveryQueue::BufferId buff
 /// Returns true if the packet is new and has been stored.
 bool MulticastReceiver::admit(Time now, PacketNumber packet, std::span<const std::byte> content) {
     DeliveryQueue& queue = remote.queue;
-    if (packet > next() && window_.out_of_order_pkts() == 0 && protocol::mutated(Mutant::r24_hole_passed)) {
+    if (packet > next() && window_.out_of_order_pkts() == 0 && protocol::mutated("r24_hole_passed")) {
         window_.jump(to_seqno(packet));
     }
     const WindowPlace where = place(packet);
@@ -265,13 +264,13 @@ MulticastReceiver::PacketNumber MulticastReceiver::limit() {
 MulticastReceiver::PacketNumber MulticastReceiver::lost_end() const {
     const LineState& a = lines_[0];
     const LineState& b = lines_[1];
-    const bool has_both = a.is_heard == b.is_heard && !protocol::mutated(Mutant::r27_asks_before_b);
+    const bool has_both = a.is_heard == b.is_heard && !protocol::mutated("r27_asks_before_b");
     return has_both ? std::min(a.end, b.end) : std::max(a.end, b.end);
 }
 
 Time MulticastReceiver::retry_time(Time now) const {
     const Duration wait = (remote.repair_rtt * 2 + kRetryMin) * (1 << std::min(state_.retries, 8));
-    return protocol::mutated(Mutant::r26_asks_once) ? Time::never() : now + std::min(wait, kRetryMax);
+    return protocol::mutated("r26_asks_once") ? Time::never() : now + std::min(wait, kRetryMax);
 }
 
 /// Sets the timers for the current state. The receiver sends no NAK for a packet that it has no room for.

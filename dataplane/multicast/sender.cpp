@@ -11,7 +11,6 @@
 namespace bowline::dataplane::multicast {
 
 using protocol::Duration;
-using protocol::Mutant;
 using protocol::Time;
 
 namespace {
@@ -105,7 +104,7 @@ inline bool MulticastSender::may_send(const MulticastChannel& channel) {
     bool is_inside = false;
     std::span<const std::byte> rest = content;
     while (const std::optional<protocol::topics::Frame> frame = protocol::topics::take_frame(rest)) {
-        if (frame->bytes.empty() && !protocol::mutated(Mutant::r24_overrun_is_cast)) [[unlikely]] {
+        if (frame->bytes.empty() && !protocol::mutated("r24_overrun_is_cast")) [[unlikely]] {
             counters_.breaks.add();
             seek(channel, channel.log.next_number());
             return 0;
@@ -146,7 +145,7 @@ void MulticastSender::on_heartbeat(Time now, MulticastChannel& channel) {
         const bool is_heartbeat = channel.next() == before && channel.sending.heartbeat_at <= now;
         if (is_heartbeat) {
             on_heartbeat(now, channel);
-        } else if (channel.next() != before && !protocol::mutated(Mutant::r26_no_beat)) {
+        } else if (channel.next() != before && !protocol::mutated("r26_no_beat")) {
             schedule_heartbeat(now, channel, kHeartbeatGapMin);
         } else if (channel.sending.heartbeat_at <= now) {
             schedule_heartbeat(now, channel, kHeartbeatGapUnheard);
@@ -158,7 +157,7 @@ void MulticastSender::on_heartbeat(Time now, MulticastChannel& channel) {
         if (may_send(channel)) {
             ready_.push(channel);
         }
-        if (!protocol::mutated(Mutant::r27_no_pace)) {
+        if (!protocol::mutated("r27_no_pace")) {
             pace_.spend(now, kHeaderBytes + bytes);
         }
         if (context_.setup.lines.size() > 1) {

@@ -18,7 +18,7 @@ namespace bowline::dataplane::multicast {
 
 /// A node with security uses only unicast, because every owner of a shared group key could forge packets (R25).
 [[nodiscard]] inline bool is_allowed_with(protocol::Security security) {
-    return security == protocol::Security::none || protocol::mutated(protocol::Mutant::r25_casts_with_keys);
+    return security == protocol::Security::none || protocol::mutated("r25_casts_with_keys");
 }
 
 /// How a node uses multicast. Constant.

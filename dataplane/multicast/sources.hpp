@@ -38,8 +38,7 @@ public:
     }
     [[nodiscard]] std::optional<PeerIndex> find(std::uint64_t source) const {
         for (std::size_t at = 0, count = count_.load(std::memory_order_acquire); at != count; ++at) {
-            if (entries_[at].source.load(std::memory_order_relaxed) == source ||
-                protocol::mutated(protocol::Mutant::r25_any_source)) {
+            if (entries_[at].source.load(std::memory_order_relaxed) == source || protocol::mutated("r25_any_source")) {
                 return entries_[at].peer;
             }
         }

@@ -10,7 +10,6 @@
 namespace bowline::dataplane::multicast {
 
 using protocol::Duration;
-using protocol::Mutant;
 using protocol::Time;
 using protocol::multicast::expand;
 using protocol::multicast::kHistory;
@@ -153,7 +152,7 @@ bool SubscriberTracker::try_multicast(Time now, Subscriber& subscriber, const to
     const PacketNumber next = channel.next();
     const std::optional<MulticastChannel::Position> position = channel.position_of(next);
     if (!position || (cursor.told() < position->number + (position->is_inside ? 1 : 0) &&
-                      !protocol::mutated(Mutant::r24_cast_before_caught_up))) {
+                      !protocol::mutated("r24_cast_before_caught_up"))) {
         return false;
     }
     // A slow subscriber can make the channel lag. That may delay others only if it holds the publisher (R27).
@@ -178,7 +177,7 @@ bool SubscriberTracker::try_multicast(Time now, Subscriber& subscriber, const to
 void SubscriberTracker::pace_for_holder(Time now, Subscriber& subscriber, const topics::TopicCursor& cursor) {
     Subscriber::State& state = subscriber.state;
     if (state.way == Way::catching_up && state.holds && now >= state.returns_at && cursor.is_in_log() &&
-        !protocol::mutated(Mutant::r27_holder_unpaced)) {
+        !protocol::mutated("r27_holder_unpaced")) {
         const PacketNumber most = subscriber.channel.next() + kHeadStart;
         state.is_half_step = !state.is_half_step;
         state.limit = state.limit == 0 ? most : std::min(most, state.limit + (state.is_half_step ? 0 : 1));
@@ -190,7 +189,7 @@ void SubscriberTracker::fall_back(Time now, Subscriber& subscriber) {
     Subscriber::State& state = subscriber.state;
     const bool was_on_channel = state.way == Way::multicast;
     if (was_on_channel) {
-        if (protocol::mutated(Mutant::r24_resumes_at_sent)) {
+        if (protocol::mutated("r24_resumes_at_sent")) {
             state.number =
                 subscriber.channel.position_of(subscriber.channel.next()).value_or(MulticastChannel::Position()).number;
         }
@@ -200,7 +199,7 @@ void SubscriberTracker::fall_back(Time now, Subscriber& subscriber) {
     }
     const bool has_stayed = was_on_channel && now - state.cast_at > kBackoffMax;
     state.backoff = std::clamp(has_stayed ? Duration() : state.backoff * 2, kBackoffMin, kBackoffMax);
-    state.returns_at = protocol::mutated(Mutant::r26_never_returns) ? Time::never() : now + state.backoff;
+    state.returns_at = protocol::mutated("r26_never_returns") ? Time::never() : now + state.backoff;
     state.limit = state.nak_first = state.nak_end = 0;
     state.naks.reset();
     state.stalls = 0;
@@ -229,12 +228,12 @@ void SubscriberTracker::on_report(Time now, MulticastPeer& remote, const protoco
     const PacketNumber next = subscriber->channel.next();
     const PacketNumber acked = expand(header.seqno, next);
     if (reception == Reception::hears || state.way != Way::multicast ||
-        (acked < state.acked && !protocol::mutated(Mutant::r25_any_report)) || acked > next) {
+        (acked < state.acked && !protocol::mutated("r25_any_report")) || acked > next) {
         return;
     }
     const std::optional<MulticastChannel::Position> position = subscriber->channel.position_of(acked);
     state.number = std::max(state.number, position ? position->number : 0);
-    if (!position || (reception == Reception::deaf && !protocol::mutated(Mutant::r26_never_falls_back))) {
+    if (!position || (reception == Reception::deaf && !protocol::mutated("r26_never_falls_back"))) {
         return fall_back(now, *subscriber);
     }
     state.acked = acked;
@@ -312,7 +311,7 @@ std::size_t SubscriberTracker::write_repair(Time now, Subscriber& subscriber, st
         return 0;
     } else {
         state.naks[bit_of(packet)] = false;
-        if (!protocol::mutated(Mutant::r27_no_budget)) {
+        if (!protocol::mutated("r27_no_budget")) {
             subscriber.remote.repair_budget.spend(now, bytes);
             repair_budget_.spend(now, bytes);
         }
@@ -372,10 +371,10 @@ bool SubscriberTracker::tick(Time now, Subscriber& subscriber, PacketNumber sent
     const bool has_acked = std::exchange(state.acked_at_tick, state.acked) != state.acked;
     const bool has_granted = std::exchange(state.limit_at_tick, state.limit) != state.limit;
     state.stalls = is_late && !has_acked && !has_granted ? state.stalls + 1 : 0;
-    if (protocol::mutated(Mutant::r26_no_probe)) {
+    if (protocol::mutated("r26_no_probe")) {
         return false;
     }
-    if (state.stalls >= kStallsMax && !protocol::mutated(Mutant::r26_never_falls_back)) {
+    if (state.stalls >= kStallsMax && !protocol::mutated("r26_never_falls_back")) {
         fall_back(now, subscriber);
     } else if (is_late && is_on_channel) {
         state.needs_probe = true;
@@ -394,8 +393,8 @@ void SubscriberTracker::publish_demand(TrackedTopic& tracked) {
     tracked.subscribers.keep_if([&](const Subscriber& subscriber) {
         const Subscriber::State& state = subscriber.state;
         fastest = std::max(fastest, state.way == Way::multicast ? state.limit : 0);
-        if (state.limit != 0 && ((state.holds && !protocol::mutated(Mutant::r27_holder_unpaced)) ||
-                                 protocol::mutated(Mutant::r27_slowest_holds))) {
+        if (state.limit != 0 &&
+            ((state.holds && !protocol::mutated("r27_holder_unpaced")) || protocol::mutated("r27_slowest_holds"))) {
             holders = std::min(holders, state.limit);
         }
         has_unheard = has_unheard || (state.way == Way::unheard && subscriber.remote.is_up);

@@ -78,7 +78,7 @@ bool TopicCursor::has_more_elsewhere() const {
         return {};
     }
     std::memcpy(out.data(), begin, run.bytes);
-    if (!log_.has_kept(position_) && !protocol::mutated(protocol::Mutant::r15_overrun_unchecked)) [[unlikely]] {
+    if (!log_.has_kept(position_) && !protocol::mutated("r15_overrun_unchecked")) [[unlikely]] {
         return {};
     }
     // Another process can change the log, but not the copy.
@@ -135,7 +135,7 @@ bool TopicCursor::read(std::span<std::byte>& out, std::size_t capacity, RecordRa
     } else if (is_record && (piece_at_ != 0 || kFrameHeaderBytes + word.size() > capacity)) {
         bytes = copy_piece(out, begin, word);
     }
-    if (!log_.has_kept(position_) && !protocol::mutated(protocol::Mutant::r15_overrun_unchecked)) [[unlikely]] {
+    if (!log_.has_kept(position_) && !protocol::mutated("r15_overrun_unchecked")) [[unlikely]] {
         // The next message may still be there, if the cursor stood at the very end of a segment.
         piece_at_ = 0;
         state_ = State::seeking;
@@ -188,20 +188,18 @@ bool TopicCursor::finish_piece(std::span<std::byte>& out, std::uint64_t number, 
 
 /// One that joins goes to the oldest message. One that has been overrun would only be overrun there again.
 void TopicCursor::fall_behind() {
-    if (wants_replay_ && !protocol::mutated(protocol::Mutant::r22_never_replays)) {  // R22
+    if (wants_replay_ && !protocol::mutated("r22_never_replays")) {  // R22
         state_ = replay_ != nullptr ? State::replaying : State::stranded;
         position_ = 0;
         return replay_ != nullptr ? replay_->request(number_) : void();
     }
-    const bool is_overrun = std::exchange(has_read_, true) &&
-                            (number_ >= overlap_end_ || protocol::mutated(protocol::Mutant::r24_resume_overrun));
+    const bool is_overrun =
+        std::exchange(has_read_, true) && (number_ >= overlap_end_ || protocol::mutated("r24_resume_overrun"));
     const std::uint64_t next = std::max(number_, is_overrun ? log_.next_number() : log_.oldest_number());
-    if (wants_latest_ && !protocol::mutated(protocol::Mutant::r18_overrun_skips_keys)) {  // R18
+    if (wants_latest_ && !protocol::mutated("r18_overrun_skips_keys")) {  // R18
         return begin_snapshot(next);
     }
-    passed_ = keys_ != nullptr && protocol::mutated(protocol::Mutant::r30_gap_is_filtered)
-                  ? protocol::topics::kPassedFiltered
-                  : 0;
+    passed_ = keys_ != nullptr && protocol::mutated("r30_gap_is_filtered") ? protocol::topics::kPassedFiltered : 0;
     number_ = next;
     state_ = State::seeking;
 }
@@ -221,7 +219,7 @@ void TopicCursor::fall_behind() {
 
 /// A gap is told at once, even if nothing follows it (R19).
 void TopicCursor::tell_passed(std::span<std::byte>& out) {
-    if (std::exchange(told_, number_) != number_ && !protocol::mutated(protocol::Mutant::r19_gap_waits)) {
+    if (std::exchange(told_, number_) != number_ && !protocol::mutated("r19_gap_waits")) {
         out = out.subspan(encode_frame_header(
             {.kind = FrameKind::records, .flags = passed_, .topic = topic_, .a = number_}, 0, out.data()));
     }
@@ -271,10 +269,10 @@ void TopicCursor::end_replay() {
 [[gnu::noinline]] bool TopicCursor::read_replay(std::span<std::byte>& out, std::size_t capacity, std::byte*& previous) {
     const ReplayQueue::Run* const run = replay_->front();
     if (piece_at_ == 0 && number_ >= (run != nullptr ? log_.middle_number() : log_.oldest_number()) &&
-        !protocol::mutated(protocol::Mutant::r22_stays_in_files)) {
+        !protocol::mutated("r22_stays_in_files")) {
         end_replay();
-        wants_replay_ = !protocol::mutated(protocol::Mutant::r22_replays_once);
-        number_ = protocol::mutated(protocol::Mutant::r22_joins_at_end) ? log_.next_number() : number_;
+        wants_replay_ = !protocol::mutated("r22_replays_once");
+        number_ = protocol::mutated("r22_joins_at_end") ? log_.next_number() : number_;
         return true;
     }
     if (run == nullptr) {
@@ -282,7 +280,7 @@ void TopicCursor::end_replay() {
     }
     // The files may be ahead of the log, and have what is not to be delivered yet.
     const std::uint64_t end = log_.next_number();
-    if (position_ == 0 && run->first > number_ && !protocol::mutated(protocol::Mutant::r21_damage_untold)) {
+    if (position_ == 0 && run->first > number_ && !protocol::mutated("r21_damage_untold")) {
         tell_passed(out);
         number_ = std::min(run->first, std::max(number_, log_.oldest_number()));
         if (number_ != run->first) {

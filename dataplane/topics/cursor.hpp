@@ -201,7 +201,7 @@ inline bool TopicCursor::take_lone(const std::byte* record, RecordWord word, std
     }
     protocol::wire::store_le32(out.data(), word.value);
     copy_message(out.data() + RecordWord::kBytes, record + RecordWord::kBytes, size - RecordWord::kBytes);
-    if (!log_.has_kept(position_) && !protocol::mutated(protocol::Mutant::r15_lone_unchecked)) [[unlikely]] {
+    if (!log_.has_kept(position_) && !protocol::mutated("r15_lone_unchecked")) [[unlikely]] {
         return false;
     }
     position_ += size;

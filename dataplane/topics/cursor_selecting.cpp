@@ -49,7 +49,7 @@ bool TopicCursor::wants(const std::byte* record, RecordWord word) const {
 /// A frame for each unwanted message would cost almost as much as the messages. So they are told with the next wanted
 /// one, whenever the publisher has looked at its activity, and as soon as the topic is quiet.
 bool TopicCursor::owes_passed() const {
-    if (passed_ != protocol::topics::kPassedFiltered || protocol::mutated(protocol::Mutant::r30_filtered_untold)) {
+    if (passed_ != protocol::topics::kPassedFiltered || protocol::mutated("r30_filtered_untold")) {
         return false;
     }
     const std::uint32_t activity = log_.activity();
@@ -60,7 +60,7 @@ void TopicCursor::pass_unwanted(std::span<std::byte>& out, protocol::topics::Run
     position_ += run.bytes;
     number_ += run.count;
     untold_bytes_ += static_cast<std::uint32_t>(run.bytes);
-    passed_ = protocol::mutated(protocol::Mutant::r30_filtered_is_gap) ? 0 : protocol::topics::kPassedFiltered;
+    passed_ = protocol::mutated("r30_filtered_is_gap") ? 0 : protocol::topics::kPassedFiltered;
     if (untold_bytes_ >= log_.shape().history_bytes / kUntoldPartsOfHistory) {
         tell_passed(out);
     }

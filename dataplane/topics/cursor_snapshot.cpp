@@ -55,7 +55,7 @@ void TopicCursor::choose_slots() {
 [[gnu::noinline]] bool TopicCursor::read_snapshot(std::span<std::byte>& out, std::size_t capacity) {
     if (snapshot_.round_end == 0) {
         const bool is_superseded =
-            log_.has_only_keyed(told_, snapshot_.end) || protocol::mutated(protocol::Mutant::r31_unkeyed_superseded);
+            log_.has_only_keyed(told_, snapshot_.end) || protocol::mutated("r31_unkeyed_superseded");
         passed_ = is_superseded ? protocol::topics::kPassedSuperseded : 0;
         choose_slots();
         return true;

@@ -33,7 +33,7 @@ protocol::Settings settings_for_topics(protocol::Settings settings) {
 
 /// All zeros if there is none, or if the peer is too old for topics.
 AssociationInUse association_of(const Peer& peer) {
-    const bool takes_topics = peer.takes_topics || protocol::mutated(protocol::Mutant::r16_sent_to_old_peer);
+    const bool takes_topics = peer.takes_topics || protocol::mutated("r16_sent_to_old_peer");
     return peer.associated && takes_topics ? peer.association : AssociationInUse();
 }
 
@@ -68,7 +68,7 @@ protocol::SendCounters TopicStream::sent_in_all() const {
 
 [[gnu::noinline]] void TopicStream::take_recalls() {
     mailbox.take_recalls([this](TopicId topic) {
-        if (is_made[topic] && !protocol::mutated(protocol::Mutant::r42_resends_withdrawn)) {
+        if (is_made[topic] && !protocol::mutated("r42_resends_withdrawn")) {
             recalled_before = reader(topic).recalled_before = next_packet();
         }
     });
@@ -246,7 +246,7 @@ TopicStream* TopicScheduler::receive(Time now, PeerIndex peer, const protocol::w
     if (!std::exchange(stream->has_heard, true) && segment.header.window > kOldWindowMax) {
         stream->frames_bytes_max = stream->association.packet_bytes_max - std::uint32_t{protocol::wire::kHeaderBytes};
     }
-    if (!protocol::mutated(protocol::Mutant::r19_unwanted_for_ever) && std::exchange(stream->is_unwanted, false)) {
+    if (!protocol::mutated("r19_unwanted_for_ever") && std::exchange(stream->is_unwanted, false)) {
         stream->send.open_unnumbered(now);  // what was sent has been thrown away
         shared_state_.set_uses_no_topics(peer, false);
     }
@@ -276,8 +276,7 @@ TopicStream* TopicScheduler::receive(Time now, PeerIndex peer, const protocol::w
 std::size_t TopicScheduler::write_farewell(PeerIndex peer, TopicId& next, std::byte* out) const {
     namespace wire = protocol::wire;
     TopicStream* const stream = entries_[peer].stream;
-    if (stream == nullptr || stream->association.local_tag == 0 ||
-        protocol::mutated(protocol::Mutant::r19_end_needs_window)) {
+    if (stream == nullptr || stream->association.local_tag == 0 || protocol::mutated("r19_end_needs_window")) {
         return 0;
     }
     const AssociationInUse& carrier = stream->association;
@@ -307,8 +306,8 @@ std::size_t TopicScheduler::write_farewell(PeerIndex peer, TopicId& next, std::b
             note_change(peer);  // no command may be dropped before follow() has ended the stream
         }
         // A stream without an association never flows again, so its commands would pile up (R50).
-        if (stream.association.local_tag == 0 && stream.mailbox.wants_room &&
-            !protocol::mutated(protocol::Mutant::r50_frames_kept)) [[unlikely]] {
+        if (stream.association.local_tag == 0 && stream.mailbox.wants_room && !protocol::mutated("r50_frames_kept"))
+            [[unlikely]] {
             for (auto& commands = stream.mailbox.commands; commands.front() != nullptr; commands.pop()) {
                 const TopicCommand& command = *commands.front();
                 const bool ends_cursor =
@@ -345,7 +344,7 @@ bool TopicScheduler::look_at(TopicId id) {
     const LogView& log = topic.first->cursor.log();
     const bool is_polled = ready_ == nullptr && log.is_polled();
     const bool is_active = log.is_active();
-    if (ready_ != nullptr && !protocol::mutated(protocol::Mutant::r19_worker_not_told)) {
+    if (ready_ != nullptr && !protocol::mutated("r19_worker_not_told")) {
         ready_->await(kReader, id);
     }
     if (const std::uint64_t next = log.next_number();
@@ -455,7 +454,7 @@ void TopicScheduler::check_invariants() const {
             }
             protocol::topics::Frame frame = command->frame;
             if (command->kind == TopicCommand::Kind::mark && stream.is_made[frame.topic] &&
-                !protocol::mutated(protocol::Mutant::r30_mark_at_told)) {
+                !protocol::mutated("r30_mark_at_told")) {
                 frame.a = stream.reader(frame.topic).cursor.number();
             }
             stream.last_command = stream.next_packet();

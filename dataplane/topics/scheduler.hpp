@@ -198,7 +198,7 @@ private:
             if (topic.first == nullptr || !topic.first->cursor.log().is_active()) [[unlikely]] {
                 return watch(id);
             }
-            if (!protocol::mutated(protocol::Mutant::r19_worker_not_told)) {
+            if (!protocol::mutated("r19_worker_not_told")) {
                 ready_->await(kReader, id);
             }
             wake_readers(topic);

@@ -28,7 +28,7 @@ void TopicScheduler::apply_multicast_command(TopicStream& stream, const TopicCom
         return multicast_->dispatcher.set_source(remote, topic, command.frame.a);
     }
     const bool takes_packets = multicast_->context.setup.packet_bytes <= stream.association.packet_bytes_max ||
-                               protocol::mutated(protocol::Mutant::r24_any_packet_size);
+                               protocol::mutated("r24_any_packet_size");
     if (takes_packets && stream.is_made[topic] && stream.reader(topic).is_running) {
         stream.reader(topic).tracked = &multicast_->tracker.add(remote, topic, command.frame.a != 0);
     }

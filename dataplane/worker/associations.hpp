@@ -176,7 +176,7 @@ public:
         drop_tags(peer);
         peer.associated = false;
         if (peer.receive.is_known()) {
-            peer.dropped_dirty = !peer.receive.is_clean() && !mutated(protocol::Mutant::r5_dirty_taken_clean);
+            peer.dropped_dirty = !peer.receive.is_clean() && !protocol::mutated("r5_dirty_taken_clean");
             ++(peer.receive.is_clean() ? core_.counters.forgotten_clean : core_.counters.forgotten_dirty);
             core_.delivery.push_event(peer, {.kind = PeerEvent::Kind::forgotten});
         }
@@ -297,11 +297,10 @@ private:
     /// Handles unacknowledged data: resumes if the peer remembers the stream, retransmits if the peer certainly never
     /// had the data, and reports it if that is unknown (R5, R8).
     void resume_sending(protocol::Time now, Peer& peer, const Association& association, bool restarted) {
-        using protocol::Mutant;
         const protocol::StreamMemory& memory = association.peer_memory;
         const auto release = core_.buffers.releaser(peer);
-        if (restarted && !mutated(Mutant::r8_replay)) {
-            if (mutated(Mutant::r8_silent_restart)) {
+        if (restarted && !protocol::mutated("r8_replay")) {
+            if (protocol::mutated("r8_silent_restart")) {
                 peer.send.abandon(peer.next_message, release);
                 return;
             }
@@ -311,11 +310,12 @@ private:
             memory.stream_id == peer.send.stream_id()) {
             return connections_.acknowledge_up_to(now, peer, protocol::Seqno(memory.rcv_nxt));
         }
-        if (association.peer_met_successor && peer.send.has_unhandled() && !mutated(Mutant::r8_return_certain)) {
+        if (association.peer_met_successor && peer.send.has_unhandled() && !protocol::mutated("r8_return_certain")) {
             // The peer no longer knows how far its application got with our stream.
             undelivered_.report_unhandled(peer);
         }
-        if (association.peer_states_drops && !association.peer_dropped_dirty && !mutated(Mutant::r5_stale_greeting)) {
+        if (association.peer_states_drops && !association.peer_dropped_dirty &&
+            !protocol::mutated("r5_stale_greeting")) {
             return;  // snd_una begins a message, unless the peer has acknowledged data since it wrote its greeting
         }
         // The peer may have forgotten our stream with its end unknown, so it can resume only at a message boundary.

@@ -32,7 +32,7 @@ public:
     void rotate(protocol::Time now, Peer& peer, std::uint64_t conn_id) {
         peer.rotation_asked = 0;
         const bool is_meant = conn_id == 0 || (peer.send.is_open() && conn_id == peer.send.conn_id()) ||
-                              mutated(protocol::Mutant::r7_obey_stale);
+                              protocol::mutated("r7_obey_stale");
         if (peer.associated && peer.in_view() && is_meant) {
             ++core_.counters.rotations;
             core_.recorder.note(LogKind::rotated, &peer, peer.send.conn_id());
@@ -55,7 +55,7 @@ public:
     [[gnu::noinline]] void send_close(protocol::Time now, Peer& peer, wire::CloseReason reason) {
         std::array<std::byte, wire::kCloseBytes> body;
         // Until a packet of the peer's stream has come, rcv_nxt is still that of its predecessor's (R4).
-        const bool knows_stream = peer.receive.is_known() || mutated(protocol::Mutant::r4_close_acks_any_stream);
+        const bool knows_stream = peer.receive.is_known() || protocol::mutated("r4_close_acks_any_stream");
         wire::encode_close({.reason = reason,
                             .rcv_nxt = knows_stream ? peer.receive.window().rcv_nxt().value() : 0,
                             .next_message = peer.send.acknowledged_message() + 1},
@@ -63,7 +63,7 @@ public:
         // A farewell with the number promises that the application gets nothing beyond it (R12).
         const bool is_final = reason == wire::CloseReason::orderly_stop &&
                               (peer.is_unread || !core_.delivery.lags(peer, wire::Type::close) ||
-                               mutated(protocol::Mutant::r12_any_farewell_is_final));
+                               protocol::mutated("r12_any_farewell_is_final"));
         if (send_control(now, peer, wire::Type::close, body, 0, is_final)) {
             ++core_.counters.closes_sent;
         }
@@ -82,7 +82,7 @@ public:
     void take_final_ack(protocol::Time now, Peer& peer, const wire::Header& header, protocol::Seqno rcv_nxt) {
         const protocol::SendWindow& window = peer.send.window();
         if (header.has(wire::kFlagAck) || (peer.send.is_open() && !peer.send.opening()) ||
-            mutated(protocol::Mutant::r4_close_acks_any_stream)) {
+            protocol::mutated("r4_close_acks_any_stream")) {
             acknowledge_up_to(now, peer, rcv_nxt);
         } else if (rcv_nxt.after(window.una()) && !rcv_nxt.after(window.nxt())) {
             peer.may_have_unacked = true;
@@ -92,10 +92,10 @@ public:
     /// Sends NEED_FIRST: the peer's connection has no window here and can no longer get one (R2), so the peer must open
     /// another (R6). Returns false if rate-limited.
     [[gnu::noinline]] bool ask_first(protocol::Time now, Peer& peer, std::uint32_t conn_id) {
-        if (mutated(protocol::Mutant::r6_never_ask)) {
+        if (protocol::mutated("r6_never_ask")) {
             return false;
         }
-        if (!peer.asks.try_ask(now, conn_id) && !mutated(protocol::Mutant::r6_ask_always)) {
+        if (!peer.asks.try_ask(now, conn_id) && !protocol::mutated("r6_ask_always")) {
             ++core_.counters.asks_suppressed;
             return false;
         }
@@ -114,7 +114,7 @@ public:
     void on_need_first(Peer& peer, const wire::Segment& segment) {
         const std::uint32_t conn_id = segment.header.ack_conn_id;
         const bool is_present =
-            (peer.send.is_open() && conn_id == peer.send.conn_id()) || mutated(protocol::Mutant::r7_obey_stale);
+            (peer.send.is_open() && conn_id == peer.send.conn_id()) || protocol::mutated("r7_obey_stale");
         ++(is_present ? core_.counters.need_first_received : core_.counters.need_first_stale);
         core_.recorder.note(is_present ? LogKind::need_first_received : LogKind::need_first_stale, &peer, conn_id);
         if (!is_present || peer.rotation_asked == conn_id) {
@@ -150,7 +150,7 @@ public:
     /// Also repeats how far the application has got, in case the last word of that was lost.
     bool send_heartbeat(protocol::Time now, Peer& peer) {
         const bool with_handled =
-            core_.delivery.handled_of(peer) != 0 && !mutated(protocol::Mutant::r12_heartbeat_tells_nothing);
+            core_.delivery.handled_of(peer) != 0 && !protocol::mutated("r12_heartbeat_tells_nothing");
         return send_control(now, peer, wire::Type::heartbeat, {}, 0, with_handled);
     }
 

@@ -55,8 +55,8 @@ public:
                      HandleOf handle_of = {}) {
         constexpr std::uint32_t header = wire::kFrameHeaderBytes;
         const ReceiveRing::Slot* const slot = lone_packet_;
-        if (slot == nullptr ||
-            (slot->each + header != slot->bytes && !mutated(protocol::Mutant::short_packet_drops_rest)) || limit == 0) {
+        if (slot == nullptr || (slot->each + header != slot->bytes && !protocol::mutated("short_packet_drops_rest")) ||
+            limit == 0) {
             return ready_.empty() ? 0 : read_any(limit, on_message, on_event, on_fragment, handle_of);
         }
         Peer& peer = *ready_.front();
@@ -152,8 +152,7 @@ public:
         const ReceiveRing::Handled handled = context_.has_application_thread ? peer.ring.handled()
                                              : batch_is_unhandled_           ? peer.reader.handled_before()
                                                                              : peer.reader.handled();
-        const bool is_present =
-            handled.stream == peer.handled_report.stream() || mutated(protocol::Mutant::r12_any_stream);
+        const bool is_present = handled.stream == peer.handled_report.stream() || protocol::mutated("r12_any_stream");
         return is_present ? handled.message : 0;
     }
 

@@ -23,7 +23,7 @@ template <Port P>
 [[gnu::always_inline]] inline protocol::Duration device_wait(P& port, Packet* packet) {
     if constexpr (P::kTraits.stamps_packets) {
         constexpr std::uint32_t kLeastNs = 2000;
-        if (port.has_timestamps() && !mutated(protocol::Mutant::own_wait_is_congestion)) [[unlikely]] {
+        if (port.has_timestamps() && !protocol::mutated("own_wait_is_congestion")) [[unlikely]] {
             const std::uint32_t waited = port.waited_ns(packet);
             return protocol::Duration::ns(waited >= kLeastNs ? waited : 0);
         }

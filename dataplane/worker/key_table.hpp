@@ -121,7 +121,7 @@ public:
         const std::span<std::byte> packet = envelope.first(envelope.size() - wire::kTrailerBytes);
         const std::byte* const nonce = &envelope[packet.size()];
         const std::uint64_t counter = wire::Nonce::load(nonce).counter;
-        if (!session.window.is_new(counter) && !mutated(protocol::Mutant::r11_no_replay_window)) [[unlikely]] {
+        if (!session.window.is_new(counter) && !protocol::mutated("r11_no_replay_window")) [[unlikely]] {
             return Opened::replayed;
         }
         const std::size_t clear = clear_bytes(packet.size());
@@ -146,7 +146,7 @@ private:
         return encrypts_ ? protocol::wire::kHeaderBytes : packet_bytes;
     }
     [[nodiscard]] static std::span<const std::byte> associated(const std::byte* packet, std::size_t clear) {
-        const std::size_t skipped = mutated(protocol::Mutant::r11_header_left_out) ? protocol::wire::kHeaderBytes : 0;
+        const std::size_t skipped = protocol::mutated("r11_header_left_out") ? protocol::wire::kHeaderBytes : 0;
         return {packet + skipped, clear - skipped};
     }
 

@@ -69,19 +69,19 @@ public:
 
     /// Moves our cursor behind what the application has read.
     [[gnu::noinline]] void tell_consumed(Peer& peer) {
-        if (peer.is_unread && !mutated(protocol::Mutant::log_leftovers_count)) [[unlikely]] {
+        if (peer.is_unread && !protocol::mutated("log_leftovers_count")) [[unlikely]] {
             return;  // a stop without a handler reads on to find its reports, which must not count as handled
         }
         LogChannel& log = *peer.log;
         const std::uint64_t oldest = peer.ring.reclaimed();
         const auto unread = static_cast<std::uint32_t>(peer.ring.published() - oldest);
-        if (unread == 0 || log.copies || mutated(protocol::Mutant::log_consumed_unread)) {
+        if (unread == 0 || log.copies || protocol::mutated("log_consumed_unread")) {
             log.consumed = log.in.position();
         } else if (const Packet* const handle = peer.ring.slot(oldest).packet;
                    oldest >= log.first_slot && is_record(handle)) {
             log.consumed = static_cast<LogPosition>(behind_handle(handle));
         }
-        if (!mutated(protocol::Mutant::log_admits_unsaid) || unread == 0) {
+        if (!protocol::mutated("log_admits_unsaid") || unread == 0) {
             log.our_cursor->admit(log.in_conn_id, log.in_rcv_nxt);  // again, which mends a stray write
         }
         log.our_cursor->consume(log.consumed, log.in_rcv_nxt + core_.config.settings.window_pkts - unread);
@@ -99,8 +99,7 @@ public:
         const LogChannel& log = *peer.log;
         return log.reading == LogChannel::Reading::following && peer.receive.is_in_order() && !peer.stopping &&
                peer.receive.conn_id() == log.in_conn_id && peer.receive.window().rcv_nxt().wire() == log.in_rcv_nxt &&
-               (core_.peers.tags.is_in_use(log.opening.slot, log.opening.tag) ||
-                mutated(protocol::Mutant::log_any_tag));
+               (core_.peers.tags.is_in_use(log.opening.slot, log.opening.tag) || protocol::mutated("log_any_tag"));
     }
 
     /// Decides which logs a glance may read. Call after a turn.
@@ -229,7 +228,7 @@ private:
         }
         log.in.pass(word);
         ++log.in_rcv_nxt;
-        if (!mutated(protocol::Mutant::log_admits_unsaid)) {
+        if (!protocol::mutated("log_admits_unsaid")) {
             log.our_cursor->admit(log.in_conn_id, log.in_rcv_nxt);
         }
         count_admitted(core_);
@@ -262,8 +261,7 @@ private:
         }
         core_.peers.expected = {};
         core_.pending.mark_dirty(peer);
-        const bool is_known =
-            core_.peers.tags.is_known(opening.slot, opening.tag) || mutated(protocol::Mutant::log_any_tag);
+        const bool is_known = core_.peers.tags.is_known(opening.slot, opening.tag) || protocol::mutated("log_any_tag");
         if (!is_known ||
             (core_.peers.tags.is_expected(opening.slot) && !associations_.confirm(now, peer, opening.tag)) ||
             !peer.associated || peer.stopping || !peer.in_view() || peer.events.free() <= kEventsAtEnd) {

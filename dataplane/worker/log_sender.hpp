@@ -44,7 +44,7 @@ public:
     [[gnu::noinline]] void end_log(protocol::Time now, Peer& peer) {
         LogChannel& log = *peer.log;
         take_cursor(now, peer);
-        const bool is_dead = log.reader_is_dead.load() || mutated(protocol::Mutant::log_any_end_is_death);
+        const bool is_dead = log.reader_is_dead.load() || protocol::mutated("log_any_end_is_death");
         if (is_dead && log.reader_incarnation == peer.association.peer_incarnation && has_exact_cursor(peer)) {
             peer.never_saw_unacked = true;
         }
@@ -66,7 +66,7 @@ public:
             LogChannel& log = **at;
             const bool is_needed =
                 log.peer->ring.reclaimed() < log.end_slot || log.peer->send.window().una().before(log.end_seqno);
-            if (is_needed && !mutated(protocol::Mutant::log_unmapped_early)) {
+            if (is_needed && !protocol::mutated("log_unmapped_early")) {
                 at = &log.next_retired;
             } else {
                 *at = log.next_retired;
@@ -92,7 +92,7 @@ public:
     [[gnu::noinline]] void tend_log(protocol::Time now, Peer& peer) {
         end_record(now, peer);
         if (std::exchange(peer.log->is_look_due, false) && !take_cursor(now, peer) &&
-            !mutated(protocol::Mutant::log_refusal_unseen)) {
+            !protocol::mutated("log_refusal_unseen")) {
             ++core_.counters.log_refusals;
             core_.recorder.note(LogKind::rotated, &peer, peer.send.conn_id());
             connections_.open_connection(now, peer);
@@ -267,8 +267,7 @@ public:
     /// A message in the open record is being withdrawn, so the record must not be published. It cannot be moved yet
     /// either, since the application may hold a claim in it. False if there is no packet to move it to.
     [[gnu::noinline]] bool find_refuge(Peer& peer) {
-        if (!is_record(peer.open.packet) || peer.log->refuge != nullptr ||
-            mutated(protocol::Mutant::log_withdrawn_leaves)) {
+        if (!is_record(peer.open.packet) || peer.log->refuge != nullptr || protocol::mutated("log_withdrawn_leaves")) {
             return true;
         }
         peer.log->refuge = core_.buffers.alloc();
@@ -314,7 +313,7 @@ public:
         }
         const bool has_start =
             log.out_conn_id == 0 || log.our_start->load(std::memory_order_relaxed) == kLogStart.value;
-        if (!(has_start && log.out.is_sound()) && !mutated(protocol::Mutant::log_rubbish_stays)) {
+        if (!(has_start && log.out.is_sound()) && !protocol::mutated("log_rubbish_stays")) {
             break_log(peer);
         }
         if (log.trim_at <= now) {
@@ -336,7 +335,7 @@ public:
         LogChannel& log = *peer.log;
         protocol::SendStream& send = peer.send;
         const LogCursor::View cursor = log.their_cursor->load();
-        const bool is_present = cursor.conn_id == send.conn_id() || mutated(protocol::Mutant::log_any_conn_cursor);
+        const bool is_present = cursor.conn_id == send.conn_id() || protocol::mutated("log_any_conn_cursor");
         if (const protocol::Seqno una = send.window().una(); is_present && log.out_conn_id == send.conn_id()) {
             if (!send.is_on_log()) {
                 connections_.acknowledge_up_to(now, peer, protocol::Seqno::expand(cursor.rcv_nxt, una));
@@ -354,7 +353,7 @@ public:
         if (!log.out.holds(cursor.consumed) || (cursor.consumed == 0 && cursor.limit == 0)) {
             return true;
         }
-        if (send.window().unacked_pkts() == 0 || mutated(protocol::Mutant::log_reclaims_refused)) {
+        if (send.window().unacked_pkts() == 0 || protocol::mutated("log_reclaims_refused")) {
             log.out.reclaim(cursor.consumed);
         } else if (send.is_on_log()) {
             const LogPosition oldest = log.out.position_of(frames_of(send.packet(send.window().una())));

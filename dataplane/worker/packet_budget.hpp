@@ -31,9 +31,8 @@ public:
     }
     /// A stopped subscriber keeps its packets for as long as it is associated, so half of all are guaranteed (R17).
     void share_for_topics(std::uint64_t peers, const WorkerConfig& config) {
-        limit_ = mutated(protocol::Mutant::r17_pool_unshared) ? UINT32_MAX : config.topic_packets_max;
-        rationed_ =
-            peers > 1 && peers * config.settings.window_pkts > limit_ && !mutated(protocol::Mutant::r17_no_guarantee);
+        limit_ = protocol::mutated("r17_pool_unshared") ? UINT32_MAX : config.topic_packets_max;
+        rationed_ = peers > 1 && peers * config.settings.window_pkts > limit_ && !protocol::mutated("r17_no_guarantee");
         guaranteed_ = static_cast<std::uint32_t>(rationed_ ? std::max<std::uint64_t>(limit_ / 2 / peers, 1) : 0);
         reserved_ = guaranteed_ * peers;
         ample_below_ = rationed_ ? 0 : limit_;

@@ -88,7 +88,7 @@ public:
         if (wire::is_envelope(parsed.payload)) {
             return parsed.payload;
         }
-        if (mutated(protocol::Mutant::r11_downgrade_taken) && wire::decode(parsed.payload)) {
+        if (protocol::mutated("r11_downgrade_taken") && wire::decode(parsed.payload)) {
             on_segment(now, packet, frame, *wire::decode(parsed.payload));
             return {};
         }
@@ -232,7 +232,7 @@ private:
         if (peer.stopping) {
             return false;  // the peer has been told where its stream ended
         }
-        if (!peer.in_view() && !mutated(protocol::Mutant::r6_admit_excluded)) [[unlikely]] {
+        if (!peer.in_view() && !protocol::mutated("r6_admit_excluded")) [[unlikely]] {
             on_excluded_data(now, peer);
             return false;
         }
@@ -266,7 +266,7 @@ private:
         }
         if (admission.verdict == Verdict::no_window) {
 #ifdef BOWLINE_MUTANTS
-            if (mutated(protocol::Mutant::r1_ack_discarded)) {
+            if (protocol::mutated("r1_ack_discarded")) {
                 connections_.send_discarded_ack(now, peer, header);
             }
 #endif
@@ -287,7 +287,7 @@ private:
         ++core_.counters.closes_received;
         switch (body->reason) {
             case wire::CloseReason::orderly_stop:
-                if (log_of<P>(peer) != nullptr && !mutated(protocol::Mutant::log_farewell_overtakes)) {
+                if (log_of<P>(peer) != nullptr && !protocol::mutated("log_farewell_overtakes")) {
                     log_receiver_.read_log(now, peer, SIZE_MAX, kLogBytes);  // what it has written before
                 }
                 connections_.take_final_ack(now, peer, segment.header, protocol::Seqno(body->rcv_nxt));
@@ -297,7 +297,7 @@ private:
             case wire::CloseReason::idle: {
                 // Match each direction by its own conn-id, so that a late duplicate cannot close a newer connection
                 // (R4).
-                const bool any = mutated(protocol::Mutant::r4_any_close);
+                const bool any = protocol::mutated("r4_any_close");
                 const bool receiving =
                     peer.receive.is_open() && (any || segment.header.conn_id == peer.receive.conn_id());
                 const bool sending =

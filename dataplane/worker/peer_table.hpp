@@ -110,7 +110,7 @@ public:
 
     /// See SendStream::discount().
     [[gnu::noinline]] void discount(protocol::Time now, protocol::Duration pause) {
-        if (mutated(protocol::Mutant::r9_own_pause_counts)) {
+        if (protocol::mutated("r9_own_pause_counts")) {
             return;
         }
         for (Peer* const peer : own_peers_) {

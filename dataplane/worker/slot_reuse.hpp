@@ -24,18 +24,17 @@ public:
 
     /// True once nothing in the slot is left to send, read or report. Otherwise call it again after some turns.
     [[nodiscard, gnu::noinline, gnu::cold]] bool drain(PeerIndex index) {
-        using protocol::Mutant;
         restore(index);
         Peer& peer = core_.peers[index];
         const bool owes_report =
-            has_something_to_send(peer) || (peer.send.has_unhandled() && !mutated(Mutant::r47_frees_unreported));
+            has_something_to_send(peer) || (peer.send.has_unhandled() && !protocol::mutated("r47_frees_unreported"));
         const bool is_unread = peer.reader.has_work() || peer.events.popped() != peer.events.pushed() ||
                                peer.ring.reclaimed() != peer.ring.published();
         if (peer.associated || peer.expected || peer.dirty || peer.log != nullptr || owes_report ||
-            (is_unread && !mutated(Mutant::r47_frees_unread))) {
+            (is_unread && !protocol::mutated("r47_frees_unread"))) {
             return false;
         }
-        if (peer.reader.is_inside_message() && !mutated(Mutant::r47_half_message)) {
+        if (peer.reader.is_inside_message() && !protocol::mutated("r47_half_message")) {
             // Its first fragments cannot be kept, so the sender has to learn that the stream was dropped (R5).
             associations_.forget(peer);
             return false;
@@ -60,10 +59,10 @@ public:
                  .has_stopped = peer.has_stopped,
                  .has_given_up = peer.has_given_up,
                  .dropped_dirty = peer.dropped_dirty};
-        if (mutated(protocol::Mutant::r47_receiver_unsaved)) {
+        if (protocol::mutated("r47_receiver_unsaved")) {
             saved.received = {};
         }
-        if (mutated(protocol::Mutant::r47_reader_unsaved)) {
+        if (protocol::mutated("r47_reader_unsaved")) {
             saved.read = {};
         }
         ++core_.counters.peer_slots_freed;

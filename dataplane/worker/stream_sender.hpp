@@ -73,7 +73,7 @@ public:
         core_.pending.leave_fast_path(stream);
         // A quiet peer's ack does not always give it a turn, so nothing may be waiting for one (R9).
         const bool has_unsent = stream.send.window().queued_pkts() != 0 ||
-                                (stream.open.has_frames() && !mutated(protocol::Mutant::short_ack_leaves_unsent));
+                                (stream.open.has_frames() && !protocol::mutated("short_ack_leaves_unsent"));
         if (!has_unsent && may_be_quiet(stream)) {
             stream.quiet_below = stream.whole_message_below();
             stream.quiet_header = transmitter_.quiet_header_of(stream);
@@ -303,7 +303,7 @@ private:
     /// is asked for one.
     [[gnu::noinline]] void await_reader_at_withdrawn(protocol::Time now, Peer& peer) {
         if (undelivered_.waits_at_withdrawn(peer) && peer.send.window().unacked_pkts() != 0 &&
-            !mutated(protocol::Mutant::log_withdrawn_asks_no_ack)) {
+            !protocol::mutated("log_withdrawn_asks_no_ack")) {
             log_sender_.wish_for_room(now, peer);
         } else {
             log_sender_.await_cursor(now, peer);
@@ -373,7 +373,7 @@ private:
         }
         if (peer.withdrawing && undelivered_.waits_at_withdrawn(peer)) [[unlikely]] {
             // A look at a log's cursor may have ended the wait in this turn, and no ack follows that.
-            return undelivered_.may_pass_withdrawn(peer) && !mutated(protocol::Mutant::log_withdrawn_awaits_look);
+            return undelivered_.may_pass_withdrawn(peer) && !protocol::mutated("log_withdrawn_awaits_look");
         }
         if (peer.send.is_on_log()) {
             return !peer.log->is_full && (peer.send.window().queued_pkts() != 0 || peer.open.has_frames() ||

@@ -31,7 +31,7 @@ public:
         if (!has_slot(slot)) {
             return false;
         }
-        if (mutated(protocol::Mutant::r4_any_tag) && slots_[slot].state == State::in_use) {
+        if (protocol::mutated("r4_any_tag") && slots_[slot].state == State::in_use) {
             return true;
         }
         return slots_[slot].tag == tag && tag != 0;

@@ -45,7 +45,7 @@ void publish_progress(const S& stream) {
 class Timers {
 public:
     Timers(WorkerContext& context, protocol::Time now) : context_(context), wheel_(context.config.peers, now) {
-        if (context_.config.settings.expire_after.ns() > 0 && !mutated(protocol::Mutant::r13_never_expires)) {
+        if (context_.config.settings.expire_after.ns() > 0 && !protocol::mutated("r13_never_expires")) {
             ages_ = std::make_unique<MessageAges[]>(context_.config.peers);
         }
     }
@@ -69,7 +69,7 @@ public:
     [[nodiscard]] protocol::Time deadline_of(protocol::Time now, S& stream) const {
         protocol::Time deadline = earlier(stream.send.next_deadline(), stream.receive.ack_deadline());
         if constexpr (S::kIsTopics) {
-            return mutated(protocol::Mutant::r19_no_timer) ? stream.receive.ack_deadline() : deadline;
+            return protocol::mutated("r19_no_timer") ? stream.receive.ack_deadline() : deadline;
         } else {
             if (stream.awaits_application()) [[unlikely]] {
                 deadline = earlier(deadline, handled_deadline(stream));
@@ -125,7 +125,7 @@ public:
 
     /// While packets are unacknowledged, their give-up time stands for both.
     [[nodiscard]] protocol::Time unhandled_deadline(const Peer& peer) const {
-        if (!peer.send.has_unhandled() || !peer.send.drained() || mutated(protocol::Mutant::r12_dead_waits_for_ever)) {
+        if (!peer.send.has_unhandled() || !peer.send.drained() || protocol::mutated("r12_dead_waits_for_ever")) {
             return protocol::Time::never();
         }
         // A peer with a slow application may send nothing but heartbeats.
@@ -138,7 +138,7 @@ public:
     /// Whether this turn has left packets in the device. The ack that a timer misses may be among them (R9).
     [[nodiscard]] bool is_behind() const {
         return full_burst_turn_ == context_.counters.turns && full_bursts_ <= kBacklogBursts &&
-               !mutated(protocol::Mutant::r9_timer_before_backlog);
+               !protocol::mutated("r9_timer_before_backlog");
     }
 
     [[nodiscard]] MessageAges* ages_of(PeerIndex peer) {

@@ -71,7 +71,7 @@ public:
                 // It has been forgotten, and there may be no message to make it wanted.
                 core_.ask_for_greeting(changed);
             } else if (stream != nullptr && stream->needs_new_association(changed) &&
-                       !protocol::mutated(protocol::Mutant::r50_not_replaced)) {
+                       !protocol::mutated("r50_not_replaced")) {
                 core_.ask_for_greeting(changed, changed.association.local_tag);
             }
         }

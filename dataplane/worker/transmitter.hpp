@@ -100,8 +100,8 @@ public:
             header.flags |= wire::kFlagBoundary;
         }
         bowline = port_.payload(packet) - wire::kHeaderBytes;
-        const bool says_first = !mutated(protocol::Mutant::r3_say_first_once) ||
-                                (seqno == stream.send.first_seqno() && sent.transmissions == 0);
+        const bool says_first =
+            !protocol::mutated("r3_say_first_once") || (seqno == stream.send.first_seqno() && sent.transmissions == 0);
         if (stream.send.opening() && says_first) [[unlikely]] {
             bowline -= wire::kFirstExtensionBytes;
             header.flags |= wire::kFlagFirst;
@@ -180,7 +180,7 @@ public:
         }
         std::byte* bowline = nullptr;
         const wire::Header header = write_data_header(now, stream, seqno, packet, bowline);
-        if (mutated(protocol::Mutant::r11_nonce_reused) && sent.transmissions > 0 && envelopes_.is_on() &&
+        if (protocol::mutated("r11_nonce_reused") && sent.transmissions > 0 && envelopes_.is_on() &&
             envelopes_.keys().sending(stream.index)) {
             --envelopes_.keys().sending(stream.index)->next.counter;
         }

@@ -79,8 +79,7 @@ public:
         } else if (peer.never_saw_unacked && !peer.may_have_unacked) {
             abandoned.unsent_first = abandoned.uncertain_first;
             abandoned.uncertain_last = abandoned.unsent_first - 1;
-        } else if (mutated(protocol::Mutant::r12_death_is_certain) &&
-                   abandoned.uncertain_last < abandoned.uncertain_first) {
+        } else if (protocol::mutated("r12_death_is_certain") && abandoned.uncertain_last < abandoned.uncertain_first) {
             abandoned.unsent_first = first_unhandled;
             abandoned.uncertain_last = first_unhandled - 1;
         }
@@ -108,8 +107,8 @@ public:
         if (index == core_.self() || number > last_accepted(peer)) {
             return false;
         }
-        const std::uint64_t first = mutated(protocol::Mutant::r13_withdraws_sent) ? peer.send.acknowledged_message() + 1
-                                                                                  : peer.send.first_unsent_message();
+        const std::uint64_t first = protocol::mutated("r13_withdraws_sent") ? peer.send.acknowledged_message() + 1
+                                                                            : peer.send.first_unsent_message();
         const bool is_withdrawn = (peer.withdrawn != nullptr && peer.withdrawn->contains(number)) ||
                                   (core_.timers.messages_expire() && number <= core_.timers.ages_of(index)->reported);
         if (number < first || is_withdrawn) {
@@ -185,7 +184,7 @@ public:
             return false;
         }
         protocol::SentPacket rest = peer.send.first_queued();
-        if (withdrawn == 0 || rest.next_message < withdrawn || mutated(protocol::Mutant::r13_withdrawn_leaves)) {
+        if (withdrawn == 0 || rest.next_message < withdrawn || protocol::mutated("r13_withdrawn_leaves")) {
             return true;
         }
         const std::span<const std::byte> frames(core_.port.payload(rest.packet), rest.payload_bytes);
@@ -218,7 +217,7 @@ public:
         const bool is_reported = !core_.timers.messages_expire() || ages->reported == ages->expired;
         // A new connection sends one packet even into a closed window, where it could no longer be withdrawn.
         const bool has_room = !peer.send.is_open() || window.una().before(peer.send.limit()) ||
-                              mutated(protocol::Mutant::r13_forces_closed_window);
+                              protocol::mutated("r13_forces_closed_window");
         // One report must be able to span all from the first unhandled message on, so the queue has to bound that.
         const bool is_bounded = (peer.associated && peer.in_view()) || !peer.send.has_unhandled();
         return is_next && window.unacked_pkts() == 0 && is_reported && has_room && is_bounded;
@@ -232,7 +231,7 @@ public:
             }
             const protocol::NumberSet::Range withdrawn = next_withdrawn(peer);
             peer.withdrawing = withdrawn.first != 0;
-            if (mutated(protocol::Mutant::r13_skips_before_ack) && withdrawn.first == peer.send.first_unsent_message()) {
+            if (protocol::mutated("r13_skips_before_ack") && withdrawn.first == peer.send.first_unsent_message()) {
                 peer.send.acknowledge_up_to(core_.turn_at, peer.send.window().nxt(), core_.buffers.releaser(peer));
             }
             if (!may_pass_withdrawn(peer)) {

@@ -197,11 +197,10 @@ public:
         Peer& peer = core_.peers[index];
         core_.turn_at = now;
         if (peer.dirty && index != self()) {
-            if (peer.reader.position() != peer.ring.reclaimed() &&
-                !mutated(protocol::Mutant::r12_early_reply_confirms)) {
+            if (peer.reader.position() != peer.ring.reclaimed() && !protocol::mutated("r12_early_reply_confirms")) {
                 peer.handled_report.watch();
             }
-            core_.delivery.set_batch_unhandled(!mutated(protocol::Mutant::r12_early_reply_confirms));
+            core_.delivery.set_batch_unhandled(!protocol::mutated("r12_early_reply_confirms"));
             if (core_.timers.messages_expire() || !peer.is_quiet() || !transmitter_.batch().empty() ||
                 !transmitter_.send_open(core_, now, peer, true)) [[unlikely]] {
                 sender_.transmit_any_now(now, peer);
@@ -459,7 +458,7 @@ public:
     /// that wait for a handshake (R12), but not those for a peer that is out of view.
     [[nodiscard]] bool drained() const {
         const auto is_busy = [](const Peer* peer) {
-            return peer->in_view() && (peer->associated || !mutated(protocol::Mutant::r12_stops_before_hello)) &&
+            return peer->in_view() && (peer->associated || !protocol::mutated("r12_stops_before_hello")) &&
                    (has_something_to_send(*peer) || (peer->associated && !peer->receive.ack_deadline().is_never()));
         };
         return transmitter_.batch().empty() && std::ranges::none_of(core_.peers.own(), is_busy);

@@ -30,7 +30,7 @@ Outcome<void> LogCopy::suspend() {
 Outcome<void> LogCopy::reopen(std::uint64_t now_ns) {
     const End last = *suspended_;
     const bool starts_anew = queue_.front().kind == Step::Kind::start && queue_.front().first == 1 && last.next > 1;
-    if (!starts_anew || protocol::mutated(protocol::Mutant::r28_restart_overwrites)) {
+    if (!starts_anew || protocol::mutated("r28_restart_overwrites")) {
         BOWLINE_TRY(open(last.log_id, {.end = last.next, .epochs = {{.id = last.epoch, .first = last.next}}}, now_ns));
     }
     suspended_.reset();
@@ -38,7 +38,7 @@ Outcome<void> LogCopy::reopen(std::uint64_t now_ns) {
 }
 
 void LogCopy::start(std::uint64_t epoch, std::uint64_t first, std::uint64_t floor, std::vector<Epoch> epochs) {
-    if (epochs.empty() || epochs.back().id != epoch || protocol::mutated(protocol::Mutant::r28_epochs_merged)) {
+    if (epochs.empty() || epochs.back().id != epoch || protocol::mutated("r28_epochs_merged")) {
         epochs.assign(1, {.id = epoch, .first = first});
     }
     // An epoch that a later one has rolled back entirely becomes an empty epoch. It still ends at the same number.
@@ -80,7 +80,7 @@ void LogCopy::add(std::uint64_t number, std::optional<std::uint64_t> key, std::s
                                    static_cast<std::uint64_t>(*sent_ns));
         batch.has_send_times = true;
     }
-    if (!notices.empty() && !protocol::mutated(protocol::Mutant::r46_notices_unrecorded)) {
+    if (!notices.empty() && !protocol::mutated("r46_notices_unrecorded")) {
         notices.store(record + word.message_offset() + message.size() + RecordWord::kStampBytes);
     }
     if (submission.bytes() != 0) {
@@ -158,17 +158,15 @@ Outcome<void> LogCopy::begin(const Step& start, std::uint64_t now_ns) {
     if (start.has_opened) {
         return writer_->write();  // which creates the log, if the group has not
     }
-    if (writer_ && start.first == 1 && writer_->end() > 1 &&
-        !protocol::mutated(protocol::Mutant::r28_restart_overwrites)) {
+    if (writer_ && start.first == 1 && writer_->end() > 1 && !protocol::mutated("r28_restart_overwrites")) {
         BOWLINE_TRY(writer_->close());
         writer_.reset();
     }
     if (!writer_) {
         // An attempt that failed may have created the log. With the same id, this attempt continues that log.
-        return open(protocol::mutated(protocol::Mutant::r28_log_per_attempt) ? entropy_() | 1U : start.log_id, start,
-                    now_ns);
+        return open(protocol::mutated("r28_log_per_attempt") ? entropy_() | 1U : start.log_id, start, now_ns);
     }
-    if (start.first >= writer_->end() || !protocol::mutated(protocol::Mutant::r28_rollback_kept)) {
+    if (start.first >= writer_->end() || !protocol::mutated("r28_rollback_kept")) {
         BOWLINE_TRY(adopt_epochs(start));
     }
     writer_->skip_to(start.first);

@@ -44,7 +44,7 @@ Outcome<void> Recorder::open(Disk& disk, const std::string& path) {
                        options_.empty_logs_kept);
     Outcome<std::vector<LogInfo>> logs = list(disk, path);
     BOWLINE_TRY(logs);
-    if (!protocol::mutated(protocol::Mutant::r28_oldest_log_resumed)) {
+    if (!protocol::mutated("r28_oldest_log_resumed")) {
         std::reverse(logs->begin(), logs->end());
     }
     for (const LogInfo& log : *logs) {
@@ -200,12 +200,12 @@ void Recorder::fail(Fault fault) {
 // — reporting what is stored —
 
 bool Recorder::is_stored(const Topic& topic) const {
-    if (!topic.copy || topic.copy->is_synced() || protocol::mutated(protocol::Mutant::r28_unsynced_released)) {
+    if (!topic.copy || topic.copy->is_synced() || protocol::mutated("r28_unsynced_released")) {
         return true;
     }
     // A full disk may refuse even the note of a gap. That must not hold the publisher.
     return topic.is_full && options_.skips_when_full &&
-           (!topic.copy->has_unsynced_messages() || protocol::mutated(protocol::Mutant::r28_full_releases_unsynced));
+           (!topic.copy->has_unsynced_messages() || protocol::mutated("r28_full_releases_unsynced"));
 }
 
 std::vector<Recorder::Position> Recorder::take_stored() {
@@ -324,7 +324,7 @@ Outcome<void> Recorder::write_queues(const TimeSlice& slice) {
     for (Topic* const topic : unwritten_) {
         if (topic->copy->is_suspended() && !topic->is_full && std::exchange(has_opened, true) && slice.is_over()) {
             has_new_items_ = true;
-        } else if (!is_retry || is_held_ || !protocol::mutated(protocol::Mutant::r28_gap_not_retried)) {
+        } else if (!is_retry || is_held_ || !protocol::mutated("r28_gap_not_retried")) {
             BOWLINE_TRY(write_queue(*topic));
         }
     }
@@ -357,7 +357,7 @@ Outcome<void> Recorder::write_queue(Topic& topic) {
     if (!std::exchange(topic.is_full, true)) {
         options_.on_full(topic.received.name, left_out_.why);
     }
-    const bool skips = options_.skips_when_full || protocol::mutated(protocol::Mutant::r28_full_drops);
+    const bool skips = options_.skips_when_full || protocol::mutated("r28_full_drops");
     return skips ? leave_out_queue(topic) : Outcome<void>();
 }
 

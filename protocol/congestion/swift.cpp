@@ -103,13 +103,13 @@ std::uint64_t SwiftCongestion::share_for(Duration delay, Duration target) const 
 void SwiftCongestion::on_queue(Time now, Duration delay, Duration target) {
     // A burst or a descheduled process delays what is under way. Only a standing queue also delays what is sent after.
     late_since_ = earlier(late_since_, now);
-    const bool stands = now - late_since_ >= rtt_ || mutated(Mutant::swift_spike_is_queue);
+    const bool stands = now - late_since_ >= rtt_ || mutated("swift_spike_is_queue");
     if (!stands || !may_decrease(now, rtt_)) {
         return;
     }
     doubles_until_ = 0;
     if (cwnd_ <= kLeastForDelay) {
-        if (now - late_since_ >= kPathChangedAfter && !mutated(Mutant::swift_path_never_grows)) {
+        if (now - late_since_ >= kPathChangedAfter && !mutated("swift_path_never_grows")) {
             least_delay_us_ = 0;
             has_drained_ = 0;
             doubles_until_ = max_cwnd_;
@@ -120,7 +120,7 @@ void SwiftCongestion::on_queue(Time now, Duration delay, Duration target) {
     cwnd_ = std::max(cwnd_, kLeastForDelay);
     // The least delay may include the queue of earlier flows, which we would then crowd out. They have just given way,
     // so the queue empties if we step back once.
-    if (has_drained_ == 0 && !mutated(Mutant::swift_latecomer_stays)) {
+    if (has_drained_ == 0 && !mutated("swift_latecomer_stays")) {
         has_drained_ = 1;
         doubles_until_ = cwnd_;
         cwnd_ = kLeastForDelay;
@@ -166,7 +166,7 @@ void SwiftCongestion::on_lost(const CongestionView& view) {
 
 void SwiftCongestion::on_timeout(const CongestionView& view) {
     // Behind a kernel, most timeouts are pauses of the peer. If it is congestion, delay or loss ends the regrowth.
-    const bool regrows = is_relative() && !mutated(Mutant::swift_timeout_lasts);
+    const bool regrows = is_relative() && !mutated("swift_timeout_lasts");
     doubles_until_ = regrows ? std::max(doubles_until_, cwnd_) : 0;
     const std::uint32_t least = regrows ? std::min(cwnd_, kOnePacket) : 0;  // or the pause would set a pacing gap
     timeouts_ = std::min<std::uint32_t>(timeouts_ + 1U, kTimeoutsToReset) & 7U;

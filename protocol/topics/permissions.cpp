@@ -40,11 +40,11 @@ bool Permissions::allows(std::vector<std::string> PermissionRule::*list, std::st
         if (overlaps(rule.topics, topics) && std::ranges::any_of(rule.*list, is_node)) {
             return true;
         }
-        if (covers(rule.topics, topics) && !mutated(Mutant::r29_any_rule_allows)) {
+        if (covers(rule.topics, topics) && !mutated("r29_any_rule_allows")) {
             return false;
         }
     }
-    return rules_.empty() || mutated(Mutant::r29_unmatched_is_open);
+    return rules_.empty() || mutated("r29_unmatched_is_open");
 }
 
 bool Permissions::may_serve(std::string_view node, std::string_view topic, std::string_view service) const {

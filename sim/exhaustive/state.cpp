@@ -341,7 +341,7 @@ struct Inspector {
     /// Protocol rules make stale packets harmless, unless a mutant deliberately breaks one.
     static bool nothing_old_has_effects() {
 #ifdef BOWLINE_MUTANTS
-        return protocol::active_mutant == protocol::Mutant::none;
+        return !protocol::any_mutant();
 #else
         return true;
 #endif

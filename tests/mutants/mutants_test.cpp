@@ -26,7 +26,7 @@
 #include "../sim/path_drills.hpp"
 #include "../sim/replica_sequences.hpp"
 #include "../sim/topic_sequences.hpp"
-#include "protocol/mutant.hpp"
+#include "protocol/mutant_list.hpp"
 #include "sim/explore.hpp"
 #include "sim/isolated.hpp"
 #include "sim/scenario/files.hpp"
@@ -81,7 +81,7 @@ std::vector<std::string> likeliest_first(Mutant mutant) {
 std::string with_mutant(Mutant mutant, const std::function<std::string()>& work) {
     const Isolated run = run_isolated(
         [&] {
-            protocol::active_mutant = mutant;
+            protocol::activate(mutant);
             return work();
         },
         kPatience);
@@ -244,7 +244,7 @@ TEST(LogSequences, NoticeBrokenRulesByThemselves) {
           Mutant::log_stale_word_stays, Mutant::log_rubbish_stays, Mutant::log_withdrawn_leaves}) {
         const Isolated run = run_isolated(
             [mutant] {
-                protocol::active_mutant = mutant;
+                protocol::activate(mutant);
                 return run_all({.nodes = kLogPair, .length = 2}).failure;
             },
             Duration::s(300));

@@ -47,6 +47,14 @@ class HouseRules(unittest.TestCase):
         self.assertIn(advice, violations(path, wrong))
         self.assertEqual(violations(path, right), "")
 
+    def test_mutants_are_listed_and_used(self):
+        listed = {"protocol/mutant_list.hpp": "    none,\n    r1_a,  ///< why\n"}
+        used = {"control/a.hpp": 'bool a = mutated("r1_a");\n'}
+        self.assertEqual(violations_in(listed | used), "")
+        self.assertIn("control/a.hpp:1: add the mutant r1_a", violations_in(used))
+        self.assertIn("no code has the mutant r1_a", violations_in(listed))
+        self.check_place('#include "protocol/mutant_list.hpp"\n', "control/a.hpp", "tests/a.hpp", "as text")
+
     def test_layer_includes_only_lower_layers(self):
         self.check_place('#include "sim/a.hpp"', "engine/a.cpp", "tools/a.cpp", "may include only")
         self.check_text("os/a.cpp", '#include "bowline/engine.hpp"', '#include "bowline/result.hpp"', "only")

@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 
 #ifdef BOWLINE_MUTANTS
-#include "protocol/mutant.hpp"
+#include "protocol/mutant_list.hpp"
 #endif
 #include "protocol/letter_case.hpp"
 #include "protocol/printable.hpp"
@@ -218,7 +218,7 @@ Result<void> explore_all(const SimOptions& options) {
 Result<void> break_rule(const std::string& name) {
     for (auto i = 0; i < static_cast<int>(protocol::Mutant::count); ++i) {
         if (protocol::same_word(name, protocol::name_of(static_cast<protocol::Mutant>(i)))) {
-            protocol::active_mutant = static_cast<protocol::Mutant>(i);
+            protocol::activate(static_cast<protocol::Mutant>(i));
             return {};
         }
     }

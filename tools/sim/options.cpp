@@ -18,7 +18,7 @@ void bind_sim(Command& command, SimOptions& options) {
         .type_name("FOLDER")
         .capture_default_str();
 #ifdef BOWLINE_MUTANTS
-    command.add_option("--mutant", options.mutant, "break this rule of the protocol (protocol/mutant.hpp)")
+    command.add_option("--mutant", options.mutant, "break this rule of the protocol (protocol/mutant_list.hpp)")
         .type_name("NAME");
 #endif
     const Option exhaustive = command

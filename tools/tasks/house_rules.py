@@ -55,6 +55,7 @@ FILE_LINES_MAX = 900
 FUNCTION_LINES_MAX = 120
 CLASS_MAX = Size(functions=50, fields=20, sources=2)
 LARGE_CLASSES = "tools/tasks/large_classes.txt"
+MUTANT_LIST = "protocol/mutant_list.hpp"
 UNCHECKED_PYTHON_MAX = 38
 
 COMMENT_OR_LITERAL = re.compile(
@@ -181,6 +182,18 @@ def assertions(tree: Tree) -> Iterator[str]:
     yield from tree.forbid(tree.files(*PRODUCT), r"\bassert(?=\()", "use BOWLINE_CHECK or BOWLINE_DCHECK")
 
 
+def mutants_are_listed(tree: Tree) -> Iterator[str]:
+    listed = set(re.findall(r"^ +(\w+),", tree.code.get(MUTANT_LIST, ""), re.MULTILINE)) - {"none"}
+    used = set()
+    for path in tree.code:
+        for found in re.finditer(r'\bmutated\(\s*"(.*?)"', tree.text[path]):
+            used.add(found[1])
+            if found[1] not in listed:
+                yield f"{path}:{line_of(found)}: add the mutant {found[1]} to {MUTANT_LIST}"
+    yield from (f"{MUTANT_LIST}: no code has the mutant {name}: remove it" for name in sorted(listed - used))
+    yield from tree.forbid_includes(tree.files(*LAYERS), MUTANT_LIST, "name the mutant as text, with mutant.hpp")
+
+
 def lint_exemptions(tree: Tree) -> Iterator[str]:
     for path in tree.code:
         for found in re.finditer(r"NOLINT(?!END|\w*\(.+\): \S)", tree.text[path]):
@@ -289,7 +302,8 @@ def python_has_no_import_cycles(tree: Tree) -> Iterator[str]:
 RULES = (layers, purity, processors,
          worker_takes_no_lock, worker_has_no_virtual_functions, engine_state, dpdk, include_style,
          expensive_templates, assertions, lint_exemptions, sizes, folders_are_described, scenarios_are_described,
-         python_has_no_import_cycles, class_sizes, checks_need_their_input, skips_have_reasons, one_poll)
+         python_has_no_import_cycles, class_sizes, checks_need_their_input, skips_have_reasons, one_poll,
+         mutants_are_listed)
 
 
 def main() -> int:

@@ -19,7 +19,7 @@ def tagged():
     for layer in ("protocol", "dataplane", "control", "topics", "poll", "journal"):
         for path in pathlib.Path(layer).rglob("*.?pp"):
             text = path.read_text()
-            if path.name == "mutant.hpp":
+            if path.name == "mutant_list.hpp":
                 for name, number in re.findall(r"^ +(r(\d+)_\w+),", text, re.MULTILINE):
                     yield "R" + number, "mutants", name
                 yield from (("R14", "mutants", name) for name in re.findall(r"^ +(log_\w+),", text, re.MULTILINE))

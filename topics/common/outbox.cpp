@@ -132,8 +132,7 @@ void Outbox::give(PeerIndex peer, TopicCommand command) {
         return void(waiting_.erase(found));
     }
     const bool is_up = mailbox.state().is_up;
-    if (commands.size() > (is_up ? limits.while_up : limits.while_down) &&
-        !protocol::mutated(protocol::Mutant::r50_stream_kept)) {
+    if (commands.size() > (is_up ? limits.while_up : limits.while_down) && !protocol::mutated("r50_stream_kept")) {
         abandon(peer);
     }
     if (!is_up) {

@@ -62,8 +62,7 @@ journal::Outcome<std::uint64_t> follow_to(std::uint64_t end, journal::Reader& re
 
 journal::Outcome<FeedTail> read_feed_tail(journal::Disk& disk, const std::string& path, std::uint64_t end,
                                           const dataplane::ingest::Format& format) {
-    if (end == 1 || format.kind == dataplane::ingest::Format::Kind::none ||
-        protocol::mutated(protocol::Mutant::r46_journal_ignored)) {
+    if (end == 1 || format.kind == dataplane::ingest::Format::Kind::none || protocol::mutated("r46_journal_ignored")) {
         return FeedTail();
     }
     const journal::Outcome<std::unique_ptr<journal::Reader>> reader = journal::Reader::open(disk, path);

@@ -158,7 +158,7 @@ inline bool Ingest::add_item(Feed& feed, const std::byte* record, std::size_t by
     if (!datagram.header.is_unsequenced) {
         tail_.lacks_later = false;
         if (std::exchange(tail_.state, FeedTail::State::none) == FeedTail::State::unknown &&
-            !protocol::mutated(protocol::Mutant::r46_unknown_start_untold)) [[unlikely]] {
+            !protocol::mutated("r46_unknown_start_untold")) [[unlikely]] {
             counters_.restarts.add();
             report({protocol::topics::Notice::Kind::restart, datagram.header.number, 0}, !is_read_here());
         }
@@ -241,7 +241,7 @@ bool Ingest::is_read_here() const {
 }
 
 [[gnu::noinline]] void Ingest::report(const protocol::topics::Notice& notice, bool adds_event) {
-    if (!protocol::mutated(protocol::Mutant::r46_notices_stay_local)) {
+    if (!protocol::mutated("r46_notices_stay_local")) {
         notices_.add(notice);
     }
     if (adds_event) {

@@ -48,12 +48,12 @@ Rounds::Awaited Appender::awaited() const {
                             link_.is_filling(log_) || obstacle_.has_value();
     const std::uint64_t synced = awaits_all ? UINT64_MAX : requests.sync_to + 1;
     return {.written = link_.user.is_replica && pacing_.has_jobs ? UINT64_MAX : 0,
-            .synced = protocol::mutated(protocol::Mutant::r20_waiter_gets_round) ? 0 : synced};  // R20
+            .synced = protocol::mutated("r20_waiter_gets_round") ? 0 : synced};  // R20
 }
 
 void Appender::write(Time now, std::uint64_t wall_ns) {
     rounds_.begin(now, marks(), awaited());
-    if (retry_at_ <= now && !protocol::mutated(protocol::Mutant::r21_full_is_final)) {
+    if (retry_at_ <= now && !protocol::mutated("r21_full_is_final")) {
         tend(wall_ns);
         retry_at_ = Time::never();
         if (std::exchange(is_sync_blocked_, false)) {
@@ -138,7 +138,7 @@ void Appender::skip_to(std::uint64_t number) {
     }
     skipped_to_ = number;
     link_.write_figures.skipped += number - first;
-    if (!protocol::mutated(protocol::Mutant::r21_gap_unrecorded)) {
+    if (!protocol::mutated("r21_gap_unrecorded")) {
         link_.tell(topics::Item::Kind::journal_gap, first, number - 1);  // R21
     }
     writer_->skip_to(number);
@@ -176,7 +176,7 @@ journal::Outcome<void> Appender::try_close(std::uint64_t wall_ns) {
 }
 
 void Appender::close(std::uint64_t wall_ns) {
-    if (protocol::mutated(protocol::Mutant::r20_stop_leaves_unsynced)) {
+    if (protocol::mutated("r20_stop_leaves_unsynced")) {
         return;
     }
     is_sync_blocked_ = false;
@@ -247,8 +247,7 @@ void Appender::show() {
     link_.write_figures.writes = figures.writes;
     link_.write_figures.syncs = figures.syncs;
     const std::uint64_t written = writer_->written() - 1;
-    const std::uint64_t synced =
-        protocol::mutated(protocol::Mutant::r20_written_is_synced) ? written : writer_->synced() - 1;  // R20
+    const std::uint64_t synced = protocol::mutated("r20_written_is_synced") ? written : writer_->synced() - 1;  // R20
     const std::uint64_t taken =
         link_.state == State::failed && link_.may_skip ? UINT64_MAX : std::max(written, skipped_to_ - 1);
     if (link_.written != written || link_.synced != synced || link_.taken != taken) {

@@ -57,7 +57,7 @@ journal::Outcome<std::unique_ptr<Journal::Opened>> Journal::open(topics::TopicMa
     journal::WriterOptions options = options_for({topic, settings_.publisher}, entropy, wall_ns);
     options.epoch = topics::epoch_from(entropy);
     options.delivers_synced = delivers_synced;
-    options.may_create_later = !protocol::mutated(protocol::Mutant::r21_full_refuses);
+    options.may_create_later = !protocol::mutated("r21_full_refuses");
     journal::Outcome<std::unique_ptr<journal::Writer>> writer = journal::Writer::open(*folder_, options);
     BOWLINE_TRY(writer);
     auto log = std::make_unique<Opened>();
@@ -350,7 +350,7 @@ journal::Outcome<void> Journal::try_close(std::uint64_t wall_ns) {
 void Journal::close_idle_replica_logs() {
     run_jobs();
     for (const std::shared_ptr<journal::Writer>& writer : replica_writers_) {
-        if (writer.use_count() == 1 && !protocol::mutated(protocol::Mutant::r37_stop_is_crash)) {
+        if (writer.use_count() == 1 && !protocol::mutated("r37_stop_is_crash")) {
             static_cast<void>(writer->close());  // otherwise the next start finds that it has crashed
         }
     }

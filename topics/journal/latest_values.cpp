@@ -15,11 +15,10 @@ namespace bowline::topics::journaling {
 
 bool restore_record(dataplane::topics::TopicWriter& writer, const std::byte* record, std::uint64_t number) {
     const std::optional<std::uint64_t> key = protocol::topics::key_of(record);
-    if (!key || (protocol::mutated(protocol::Mutant::r31_oldest_restored) && writer.find_slot(*key))) {
+    if (!key || (protocol::mutated("r31_oldest_restored") && writer.find_slot(*key))) {
         return true;
     }
-    const bool retires =
-        protocol::topics::retires_key(record) && !protocol::mutated(protocol::Mutant::r48_restored_anyway);
+    const bool retires = protocol::topics::retires_key(record) && !protocol::mutated("r48_restored_anyway");
     // An earlier process may have had other options.
     if (retires || protocol::topics::word_of(record).size() > writer.view().shape().slot_bytes() ||
         !writer.has_room_for_key(*key)) {

@@ -146,8 +146,8 @@ bool Replayer::find_time(topics::JournalLink::Reader& shared) {
     const std::uint64_t asked = shared.asked;
     const bool has_files = link_.written != 0;
     const std::uint64_t taken = link_.taken;
-    const auto since = static_cast<std::uint64_t>(
-        protocol::mutated(protocol::Mutant::r22_time_ignored) ? 0 : std::max<std::int64_t>(shared.since, 0));
+    const auto since =
+        static_cast<std::uint64_t>(protocol::mutated("r22_time_ignored") ? 0 : std::max<std::int64_t>(shared.since, 0));
     const journal::Outcome<std::unique_ptr<journal::Reader>> reader = journal::Reader::open(disk_, path_);
     const journal::Outcome<std::uint64_t> found = reader ? (*reader)->number_at(since) : reader.fault();
     if (found.may_pass()) {
@@ -196,7 +196,7 @@ journal::Outcome<journal::Item> Replayer::next_item(Session& session, std::vecto
 }
 
 bool Replayer::postpone(Time now, Session& session, const journal::Outcome<journal::Item>& item) {
-    if (item.may_pass() && !protocol::mutated(protocol::Mutant::r21_busy_is_gap)) {  // R21
+    if (item.may_pass() && !protocol::mutated("r21_busy_is_gap")) {  // R21
         if (++session.waits == kWaitsBeforeWarning) {
             report_(protocol::LogLevel::warning, fmt::format("a replay is waiting: {}", item.fault().message));
         }
@@ -230,7 +230,7 @@ bool Replayer::admit(Time now, Session& session, journal::Outcome<journal::Item>
         return rest();
     }
     if (item->kind == journal::Item::Kind::gap && item->cause != journal::GapCause::retired &&
-        !protocol::mutated(protocol::Mutant::r37_damage_is_gap)) {  // R37
+        !protocol::mutated("r37_damage_is_gap")) {  // R37
         const std::uint64_t given_up_to =
             link_.holes->meet({item->first, std::min(item->first + item->count, end), journal::is_harm(item->cause)});
         if (given_up_to == item->first) {

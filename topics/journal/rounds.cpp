@@ -31,7 +31,7 @@ void Rounds::begin(protocol::Time now, const Marks& marks, const Awaited& awaite
     if (step == Step::sync) {
         sync_to_ = marks.published;
         sync_at_ = next_round(now, delays_.sync);
-    } else if (protocol::mutated(protocol::Mutant::r20_write_puts_off_sync)) {
+    } else if (protocol::mutated("r20_write_puts_off_sync")) {
         sync_at_ = now + delays_.sync;
     }
 }

@@ -26,7 +26,7 @@ protocol::wire::JournalState listed_state_of(JournalLink::State state) {
 
 bool ListAnswering::is_shown(PeerIndex peer, const Answer& answer, const Topic& topic) const {
     return protocol::topics::matches(answer.pattern, topic.name) &&
-           (offers_.may_subscribe(peer, topic) || protocol::mutated(protocol::Mutant::r29_names_listed));
+           (offers_.may_subscribe(peer, topic) || protocol::mutated("r29_names_listed"));
 }
 
 bool ListAnswering::on_request(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame) {

@@ -10,7 +10,7 @@ namespace bowline::topics {
 bool ListAsking::is_believed(PeerIndex peer, std::string_view name) const {
     return protocol::topics::matches(pattern_, name) &&
            (guard_.judge(peer, outbox_.self(), name, true) == protocol::topics::Denial::none ||
-            protocol::mutated(protocol::Mutant::r29_any_list_believed));
+            protocol::mutated("r29_any_list_believed"));
 }
 
 void ListAsking::request(std::string pattern) {
@@ -59,7 +59,7 @@ void ListAsking::on_new_stream(PeerIndex peer) {
     }
     Source& source = found->second;
     source.lists.reset();
-    if (!protocol::mutated(protocol::Mutant::r16_lists_once)) {
+    if (!protocol::mutated("r16_lists_once")) {
         source.asked = 0;
     }
     if (source.answer.state == State::pending) {

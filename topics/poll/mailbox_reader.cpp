@@ -162,8 +162,7 @@ inline bool MailboxReader::read_mailbox(PeerInput& input, std::size_t packets) {
             continue;
         }
         if (outcome == Outcome::deferred) {
-            const std::size_t unread =
-                protocol::mutated(protocol::Mutant::r16_deferred_frame_lost) ? frames.size() : left;
+            const std::size_t unread = protocol::mutated("r16_deferred_frame_lost") ? frames.size() : left;
             input.read_bytes = static_cast<std::uint32_t>(input.mailbox->content(input.read).size() - unread);
             input.needs_care = true;
             return false;
@@ -185,7 +184,7 @@ inline bool MailboxReader::read_multicast(PeerIndex peer, std::size_t packets, s
     for (const std::uint64_t last = std::min(queue.published(), begin + packets); input.multicast_read != last;
          ++input.multicast_read) {
         const dataplane::multicast::DeliveryQueue::Entry entry = queue.entry(input.multicast_read);
-        if (entry.after > input.read && !protocol::mutated(protocol::Mutant::r24_inbox_unordered)) {
+        if (entry.after > input.read && !protocol::mutated("r24_inbox_unordered")) {
             end = std::min(end, entry.after);
             break;
         }
@@ -248,7 +247,7 @@ inline bool MailboxReader::read_multicast(PeerIndex peer, std::size_t packets, s
         // A topic that may not be offered makes no frame, and only a frame brings the next poll here.
         while (!node_.outbox.has_own() && publishing_.offers.owes_offers(node_.self())) {
             publishing_.offers.offer_next(now, node_.self());
-            if (protocol::mutated(protocol::Mutant::r16_own_offers_end_early)) {
+            if (protocol::mutated("r16_own_offers_end_early")) {
                 break;
             }
         }
@@ -309,7 +308,7 @@ void MailboxReader::release() {
             return false;
         }
         // A farewell does not mean that the process has ended: it also follows a removal.
-        const bool is_final = state.has_stopped && protocol::mutated(protocol::Mutant::r49_farewell_forgotten);
+        const bool is_final = state.has_stopped && protocol::mutated("r49_farewell_forgotten");
         if (state.is_up || !router_.release(peer, is_final ? 0 : input.incarnation)) {
             return false;
         }

@@ -140,7 +140,7 @@ inline void MailboxReader::read(Time now) {
 inline bool MailboxReader::read_lone_frame(const PeerInput& input, std::span<const std::byte> frames) {
     const std::optional<Frame> frame = protocol::topics::take_frame(frames);
     if (!frame || frame->kind != FrameKind::records || !input.has_short_cuts ||
-        (!frames.empty() && !protocol::mutated(protocol::Mutant::short_frame_drops_rest))) {
+        (!frames.empty() && !protocol::mutated("short_frame_drops_rest"))) {
         return false;
     }
     Feed* const feed = input.source->feed_of(frame->topic);

@@ -132,8 +132,8 @@ public:
     void confirm(Time now, std::size_t count) {
         is_collected_ = false;
         const Item* const run = count != 0 ? node_.lone_run() : nullptr;
-        if (run != nullptr && (run->count == count || protocol::mutated(protocol::Mutant::short_run_drops_rest)) &&
-            cancelled_.empty()) [[likely]] {
+        if (run != nullptr && (run->count == count || protocol::mutated("short_run_drops_rest")) && cancelled_.empty())
+            [[likely]] {
             subscribing_.progress.advance(now, subscribing_.feeds.at(run->label), run->number + run->count - 1);
             node_.items.pop_back();
             if (mailboxes_.has_borrowed() || subscribing_.intake.needs_release()) {

@@ -73,7 +73,7 @@ void Activity::find_quiet(Time now) {
     if (topic.gate.is_quiet()) {
         topic.gate.set_quiet(false);
         topic.writer.set_polled(true);
-        if (!protocol::mutated(protocol::Mutant::r19_quiet_stays_quiet)) {
+        if (!protocol::mutated("r19_quiet_stays_quiet")) {
             activity_ring_.announce(topic.id);
         }
         add_polled(topic);
@@ -93,7 +93,7 @@ void Activity::find_quiet(Time now) {
     if (topic.gate.is_active()) {
         return topic.gate.set_active(true);
     }
-    if (topic.gate.note_look(0) == 0 || !protocol::mutated(protocol::Mutant::r19_idle_stays_idle)) {
+    if (topic.gate.note_look(0) == 0 || !protocol::mutated("r19_idle_stays_idle")) {
         topic.writer.activate(activity_ring_, topic.id);
     }
     topic.gate.set_active(true);

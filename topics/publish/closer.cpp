@@ -42,8 +42,7 @@ bool Closer::continue_closing(Time now, Topic& topic) {
     if (topic.phase == Phase::ending) {
         const Time gone_at =
             is_read_to_end(topic) ? earlier(hellos_due(topic), topic.closing.gone_at) : topic.closing.gone_at;
-        if (topic.settings.role == Role::plain && now < gone_at &&
-            !protocol::mutated(protocol::Mutant::r32_waits_for_nobody)) {
+        if (topic.settings.role == Role::plain && now < gone_at && !protocol::mutated("r32_waits_for_nobody")) {
             table_.look_by(gone_at);
             return false;
         }
@@ -74,7 +73,7 @@ bool Closer::continue_closing(Time now, Topic& topic) {
 
 /// The streams begin with the node's first topic, and this thread learns of each one only later.
 Time Closer::hellos_due(const Topic& topic) const {
-    if (protocol::mutated(protocol::Mutant::r32_gone_before_hello)) {
+    if (protocol::mutated("r32_gone_before_hello")) {
         return {};
     }
     for (PeerIndex peer = 0; peer != node_.self(); ++peer) {
@@ -123,7 +122,7 @@ void Closer::tell_gone(Time now, Topic& topic) {
         }
     }
     for (const PeerIndex peer : topic.peers.kept_out) {
-        if (!protocol::mutated(protocol::Mutant::r29_denied_end_once)) {
+        if (!protocol::mutated("r29_denied_end_once")) {
             unheard_ends_.insert_or_assign({peer, topic.id}, last_end);
         }
     }
@@ -154,7 +153,7 @@ void Closer::send_gone(PeerIndex peer, const LastEnd& end) {
 
 void Closer::repeat_ends(PeerIndex peer) {
     for (auto end = unheard_ends_.lower_bound({peer, 0}); end != unheard_ends_.end() && end->first.first == peer;) {
-        if (node_.outbox.knows_symbols(peer) && !protocol::mutated(protocol::Mutant::r32_end_sent_once)) {
+        if (node_.outbox.knows_symbols(peer) && !protocol::mutated("r32_end_sent_once")) {
             send_gone(peer, (end++)->second);
         } else {
             end = unheard_ends_.erase(end);
@@ -184,7 +183,7 @@ void Closer::remember(PeerIndex peer, std::uint64_t incarnation) {
     };
     const auto is_read = [peer](const Topic& topic) {
         return (topic.subscribers.contains(peer) && !topic.subscribers.at(peer).has_died) ||
-               (topic.peers.kept_out.contains(peer) && !protocol::mutated(protocol::Mutant::r49_denied_forgotten));
+               (topic.peers.kept_out.contains(peer) && !protocol::mutated("r49_denied_forgotten"));
     };
     for (Absent& it : absent_) {
         if (it.peer == peer && !is_read(*table_.at(it.topic))) {

@@ -22,7 +22,7 @@ void FirstReaders::serve(Time now) {
     if (asked_.empty()) {
         return;
     }
-    const bool awaits_hello = lacks_hello() && !protocol::mutated(protocol::Mutant::r32_stops_before_hello);
+    const bool awaits_hello = lacks_hello() && !protocol::mutated("r32_stops_before_hello");
     for (auto entry = asked_.begin(); entry != asked_.end();) {
         Topic* const topic = table_.at(entry->first);
         const bool is_open = topic != nullptr && topic->phase == Topic::Phase::open;  // otherwise the Closer waits
@@ -62,7 +62,7 @@ bool FirstReaders::ask_peers(Topic& topic, std::pmr::set<PeerIndex>& asked) {
         lacks_answer = lacks_answer || !asked.contains(peer) ||
                        (topic.peers.unaware.contains(peer) && !topic.subscribers.contains(peer));
     }
-    return lacks_answer && !protocol::mutated(protocol::Mutant::r32_stops_before_open);
+    return lacks_answer && !protocol::mutated("r32_stops_before_open");
 }
 
 }  // namespace bowline::topics

@@ -33,7 +33,7 @@ void JournalNews::pass_events(Topic& topic) {
         event.peer = node_.self();
         node_.items.push_back(event);
         if (event.kind == Item::Kind::journal_failed && !topic.journal->may_skip &&
-            !protocol::mutated(protocol::Mutant::r20_failure_ignored)) {
+            !protocol::mutated("r20_failure_ignored")) {
             topic.front().writer.end_segment();  // so that the next send looks at the journal
         }
     }
@@ -44,7 +44,7 @@ void JournalNews::release_synced(Topic& topic) {
     constexpr std::size_t kBytesMax = 32'768;
     Stage& stage = *topic.stage;
     const std::uint64_t end =
-        (protocol::mutated(protocol::Mutant::r20_shows_unsynced) ? topic.journal->written : topic.journal->synced) + 1;
+        (protocol::mutated("r20_shows_unsynced") ? topic.journal->written : topic.journal->synced) + 1;
     for (std::size_t bytes = 0; stage.cursor.number() < end;) {
         if (bytes >= std::min(kBytesMax, topic.settings.shape.history_bytes / std::size_t{4})) {
             node_.agenda.raise(News::room);

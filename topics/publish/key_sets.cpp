@@ -98,7 +98,7 @@ bool KeySets::on_value_request(PeerIndex peer, const Frame& frame) {
     if (topic == nullptr || !topic->subscribers.contains(peer) || topic->subscribers.at(peer).has_died) {
         return true;
     }
-    if (topic->replica.is_restoring && !protocol::mutated(protocol::Mutant::r48_values_too_early)) {
+    if (topic->replica.is_restoring && !protocol::mutated("r48_values_too_early")) {
         defer(peer, frame);
         return true;
     }

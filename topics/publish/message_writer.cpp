@@ -35,13 +35,13 @@ namespace bowline::topics {
     }
     if (topic.journal != nullptr && topic.taken != nullptr && !topic.journal->may_skip &&
         topic.journal->state == JournalLink::State::failed) {
-        if (!protocol::mutated(protocol::Mutant::r20_refusal_forgotten)) {
+        if (!protocol::mutated("r20_refusal_forgotten")) {
             topic.writer.end_segment();  // or a shorter message would still fit
         }
         return Refusal::journal_failed;
     }
     const bool awaits_journal = topic.taken != nullptr && *topic.taken < topic.writer.oldest_after_segment() - 1 &&
-                                !protocol::mutated(protocol::Mutant::r21_journal_overrun);
+                                !protocol::mutated("r21_journal_overrun");
     if (subscribers_.is_held(topic) || awaits_journal) {
         topic.gate.count_refusal();
         return Refusal::held;
@@ -84,7 +84,7 @@ namespace bowline::topics {
 
 [[gnu::noinline]] void MessageWriter::free_key(Topic& topic, std::uint64_t key) {
     restorations_.leave_out(topic, key);
-    if (!protocol::mutated(protocol::Mutant::r48_slot_kept)) {
+    if (!protocol::mutated("r48_slot_kept")) {
         topic.writer.free_key(key);
     }
 }

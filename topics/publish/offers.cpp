@@ -55,7 +55,7 @@ void Offers::offer_next(Time now, PeerIndex peer) {
     while (owes_offers(peer) &&
            node_.outbox.backlog(peer) == 0) {  // after a backlog, the worker rings when there is room
         if (!budget.spend(WorkBudget::kOffer)) {
-            return !protocol::mutated(protocol::Mutant::r16_offers_cut_short);
+            return !protocol::mutated("r16_offers_cut_short");
         }
         offer_next(now, peer);
     }
@@ -63,11 +63,11 @@ void Offers::offer_next(Time now, PeerIndex peer) {
 }
 
 void Offers::introduce(Time now, Topic& topic, PeerIndex peer) {
-    if (may_subscribe(peer, topic) || protocol::mutated(protocol::Mutant::r29_names_offered)) {
+    if (may_subscribe(peer, topic) || protocol::mutated("r29_names_offered")) {
         offer(now, topic, peer);
     }
     if (topic.peers.kept_out.contains(peer) && !may_subscribe(peer, topic) &&
-        !protocol::mutated(protocol::Mutant::r29_withdrawn_once)) {
+        !protocol::mutated("r29_withdrawn_once")) {
         tell_withdrawn(now, topic, peer, true);
     }
 }
@@ -138,7 +138,7 @@ bool Offers::may_multicast(const Permissions& rules, const Topic& topic) const {
 void Offers::ask(Topic& topic, PeerIndex peer) {
     node_.outbox.send(peer, {.kind = FrameKind::ask, .topic = topic.id, .a = topic.writer.next_number()});
     if (topic.settings.role == Role::replicated && node_.outbox.has_said(peer, protocol::topics::kHelloAnswersAsk) &&
-        !protocol::mutated(protocol::Mutant::r39_last_replica_leaves)) {
+        !protocol::mutated("r39_last_replica_leaves")) {
         topic.peers.unaware.insert(peer);
     }
 }

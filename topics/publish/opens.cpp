@@ -41,7 +41,7 @@ bool Opens::on_open(Time now, PeerIndex peer, const Frame& asked) {
         return false;
     }
     openers_.insert(peer);
-    if (!offers_.may_subscribe(peer, topic) && !protocol::mutated(protocol::Mutant::r29_open_unchecked)) {
+    if (!offers_.may_subscribe(peer, topic) && !protocol::mutated("r29_open_unchecked")) {
         report_denied(topic, peer);
         node_.outbox.send(peer, {.kind = FrameKind::refuse, .topic = topic.id, .a = asked.a});
         return true;
@@ -52,7 +52,7 @@ bool Opens::on_open(Time now, PeerIndex peer, const Frame& asked) {
     if (asked.b == protocol::topics::kFromTime) {
         searches_.find_time(topic, peer, asked, key_set, static_cast<std::int64_t>(word_in(asked.bytes, 0)));
     } else if (is_extended && !has_word && asked.bytes.size() >= 8 * protocol::topics::kTimedOpenWords &&
-               !protocol::mutated(protocol::Mutant::r15_now_is_birth)) {
+               !protocol::mutated("r15_now_is_birth")) {
         open_from_now(now, topic, peer, asked, key_set);
     } else if (!searches_.defer(topic, peer, asked, key_set)) {
         starts_.open(now, topic, peer, asked, key_set);
@@ -126,7 +126,7 @@ void Opens::remove_subscriber(Time now, Topic& topic, PeerIndex peer) {
     if (const auto found = topic.subscribers.find(peer); found != topic.subscribers.end()) {
         subscribers_.unlist(now, topic, peer, found->second);
         topic.subscribers.erase(found);
-        if (!protocol::mutated(protocol::Mutant::r16_cursor_outlives_close)) {
+        if (!protocol::mutated("r16_cursor_outlives_close")) {
             node_.outbox.halt(peer, topic.id);
         }
     }

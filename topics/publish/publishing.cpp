@@ -46,7 +46,7 @@ void Publishing::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
 void Publishing::on_arrival(PeerIndex peer, std::uint64_t incarnation) {
     closer.on_arrival(peer, incarnation);
     closer.for_each_returned([&](PeerIndex reader, Topic& topic) {
-        if (reader == peer && !protocol::mutated(protocol::Mutant::r49_denied_freed_slot)) {
+        if (reader == peer && !protocol::mutated("r49_denied_freed_slot")) {
             access.judge_returned(topic, reader);
         }
     });
@@ -54,7 +54,7 @@ void Publishing::on_arrival(PeerIndex peer, std::uint64_t incarnation) {
 
 void Publishing::on_rules(Time now, const Permissions& before) {
     access.on_rules(now, before);
-    if (!protocol::mutated(protocol::Mutant::r49_denied_on_return)) {
+    if (!protocol::mutated("r49_denied_on_return")) {
         closer.for_each_returned([this](PeerIndex reader, Topic& topic) { access.judge_returned(topic, reader); });
     }
 }

@@ -36,14 +36,13 @@ void ReadPermissions::follow_rules(Time now, Topic& topic, const Permissions& be
     const PeerIndex self = node_.self();
     const Permissions was = before.for_topic(topic.name);
     const Permissions is = node_.guard.rules().for_topic(topic.name);
-    if (node_.guard.hooks.restrict_log && !protocol::mutated(protocol::Mutant::r29_log_stays_lent)) {
+    if (node_.guard.hooks.restrict_log && !protocol::mutated("r29_log_stays_lent")) {
         node_.guard.hooks.restrict_log(topic);
     }
     dataplane::multicast::MulticastContext* const context = node_.outbox.multicast_context();
     const bool changes_way =
         context != nullptr && offers_.may_multicast(was, topic) != offers_.may_multicast(is, topic);
-    if (changes_way && context->channel(topic.id) != nullptr &&
-        !protocol::mutated(protocol::Mutant::r29_channel_stays)) {
+    if (changes_way && context->channel(topic.id) != nullptr && !protocol::mutated("r29_channel_stays")) {
         context->channel(topic.id)->is_restricted = !offers_.may_multicast(is, topic);
         context->changed_channels.ring(topic.id);
     }
@@ -68,19 +67,19 @@ void ReadPermissions::follow_rules(Time now, Topic& topic, const Permissions& be
     for (const PeerIndex peer : peers) {
         const bool was_allowed = node_.guard.judge(was, self, peer, topic.name, topic.is_replicated()) == Denial::none;
         if (node_.guard.judge(is, self, peer, topic.name, topic.is_replicated()) != Denial::none) {
-            if (was_allowed && !protocol::mutated(protocol::Mutant::r29_reader_stays)) {
+            if (was_allowed && !protocol::mutated("r29_reader_stays")) {
                 revoke(now, topic, peer, waiting.contains(peer));
             }
             continue;
         }
         topic.peers.denied.erase(peer);
-        if (protocol::mutated(protocol::Mutant::r29_grant_forgets)) {
+        if (protocol::mutated("r29_grant_forgets")) {
             topic.peers.kept_out.erase(peer);
         }
         // A subscriber answers an offer by opening again, at its next message. It is then given the way that now fits.
         const auto reader = topic.subscribers.find(peer);
         const bool reopens = changes_way && reader != topic.subscribers.end() && !reader->second.shares_log;
-        const bool is_granted = !was_allowed && !protocol::mutated(protocol::Mutant::r29_grant_not_offered);
+        const bool is_granted = !was_allowed && !protocol::mutated("r29_grant_not_offered");
         if (offers_.is_introduced(topic, peer) && (is_granted || reopens)) {
             offers_.offer(now, topic, peer);
         }
@@ -92,7 +91,7 @@ void ReadPermissions::revoke(Time now, Topic& topic, PeerIndex peer, bool was_wa
     // The process that has taken the place of a dead holder may never have heard of the topic.
     const bool was_reading = (reader != topic.subscribers.end() && !reader->second.has_died) ||
                              searches_.contains(topic, peer) || was_waiting;
-    if (reader != topic.subscribers.end() && !protocol::mutated(protocol::Mutant::r29_halt_waits)) {
+    if (reader != topic.subscribers.end() && !protocol::mutated("r29_halt_waits")) {
         node_.outbox.set_barred(peer, topic.id, true);
     }
     if (was_reading) {

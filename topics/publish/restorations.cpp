@@ -121,8 +121,7 @@ void Restorations::begin(Topic& topic, std::uint64_t oldest, bool has_gap) {
 }
 
 void Restorations::leave_out(const Topic& topic, std::uint64_t key) {
-    if (const auto job = jobs_.find(topic.id);
-        job != jobs_.end() && !protocol::mutated(protocol::Mutant::r48_restored_too_late)) {
+    if (const auto job = jobs_.find(topic.id); job != jobs_.end() && !protocol::mutated("r48_restored_too_late")) {
         job->second->left_out.insert(key);
     }
 }

@@ -25,7 +25,7 @@ void Searches::find_time(Topic& topic, PeerIndex peer, const Frame& open, std::u
 
 bool Searches::defer(const Topic& topic, PeerIndex peer, const Frame& open, std::uint64_t key_set) {
     if (topic.settings.role != Role::replicated || open.b >= protocol::topics::kNumberLimit ||
-        protocol::mutated(protocol::Mutant::r39_ahead_is_rewound)) {
+        protocol::mutated("r39_ahead_is_rewound")) {
         return false;
     }
     std::uint64_t first = open.b;

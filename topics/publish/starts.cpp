@@ -37,16 +37,15 @@ std::uint8_t place_in_journal(const Topic& topic, Frame& open) {
         const std::vector<JournalLink::Epoch>& epochs = topic.journal->epochs;
         auto known =
             std::ranges::find(epochs, protocol::wire::load_le64(open.bytes.data()), &JournalLink::Epoch::epoch);
-        if (known == epochs.end() || protocol::mutated(protocol::Mutant::r23_old_epoch_from_one)) {
+        if (known == epochs.end() || protocol::mutated("r23_old_epoch_from_one")) {
             // The journal was replaced, or restored from before that epoch. Any of its messages may be another one.
             return std::exchange(open.b, 1U) > 1 ? protocol::topics::kStartRewound : 0;
         }
         while (++known != epochs.end()) {
-            end = protocol::mutated(protocol::Mutant::r23_only_last_epoch) ? known->first
-                                                                           : std::min(end, known->first);  // R23
+            end = protocol::mutated("r23_only_last_epoch") ? known->first : std::min(end, known->first);  // R23
         }
     }
-    if (open.b <= end || protocol::mutated(protocol::Mutant::r23_position_trusted)) {
+    if (open.b <= end || protocol::mutated("r23_position_trusted")) {
         return 0;
     }
     open.b = end;
@@ -57,15 +56,14 @@ std::uint8_t place_in_journal(const Topic& topic, Frame& open) {
 bool needs_restored_keys(const Topic& topic, const Frame& open) {
     return topic.replica.is_restoring && (open.flags & protocol::topics::kOpenLatest) != 0 &&
            (open.b < topic.journal->first || open.b == protocol::topics::kFromFirst) &&
-           !protocol::mutated(protocol::Mutant::r48_snapshot_too_early);
+           !protocol::mutated("r48_snapshot_too_early");
 }
 
 dataplane::topics::Reading reading_for(const Topic& topic, const Frame& open, std::uint64_t now_at) {
     const bool wants_latest = (open.flags & protocol::topics::kOpenLatest) != 0;
     const std::uint64_t next = topic.writer.next_number();
-    const std::uint64_t keyed = wants_latest && !protocol::mutated(protocol::Mutant::r18_joins_without_keys)
-                                    ? topic.writer.oldest_keyed()
-                                    : next;
+    const std::uint64_t keyed =
+        wants_latest && !protocol::mutated("r18_joins_without_keys") ? topic.writer.oldest_keyed() : next;
     const bool wants_replay = topic.journal != nullptr && (open.flags & protocol::topics::kOpenReplay) != 0;
     if (open.b == protocol::topics::kFromNow) {
         const std::uint64_t live = std::min(now_at, next);
@@ -74,10 +72,9 @@ dataplane::topics::Reading reading_for(const Topic& topic, const Frame& open, st
                 .snapshot_end = keyed < live ? live : 0,
                 .wants_replay = wants_replay};
     }
-    const std::uint64_t oldest = std::min({keyed, topic.writer.view().oldest_number(),
-                                           wants_replay && !protocol::mutated(protocol::Mutant::r22_first_is_in_memory)
-                                               ? topic.journal->oldest.load()
-                                               : next});
+    const std::uint64_t oldest =
+        std::min({keyed, topic.writer.view().oldest_number(),
+                  wants_replay && !protocol::mutated("r22_first_is_in_memory") ? topic.journal->oldest.load() : next});
     const std::uint64_t first = open.b == protocol::topics::kFromFirst ? oldest : open.b;
     return {.first = std::min(first, next), .wants_latest = wants_latest, .wants_replay = wants_replay};
 }
@@ -103,7 +100,7 @@ void Starts::open(Time now, Topic& topic, PeerIndex peer, Frame frame, std::uint
         if (topic.subscribers.size() >= topic.settings.subscribers_max &&
             std::ranges::count_if(topic.subscribers, is_listed) >= topic.settings.subscribers_max) {
             topic.peers.refused.insert(peer);
-            if (!protocol::mutated(protocol::Mutant::r32_refused_end_once)) {
+            if (!protocol::mutated("r32_refused_end_once")) {
                 topic.peers.kept_out.insert(peer);
             }
             node_.outbox.send(
@@ -120,7 +117,7 @@ void Starts::open(Time now, Topic& topic, PeerIndex peer, Frame frame, std::uint
         found->second.handled = reading.first - 1;
         found->second.holds = succeeds_holder && reading.first >= topic.writer.view().oldest_number();
         found->second.is_named =
-            topic.settings.hold_for_all || protocol::mutated(protocol::Mutant::r17_anybody_holds) ||
+            topic.settings.hold_for_all || protocol::mutated("r17_anybody_holds") ||
             std::ranges::find(topic.settings.hold_for, node_.name_of(peer)) != topic.settings.hold_for.end();
     } else if (frame.b == protocol::topics::kFromNow || frame.b == protocol::topics::kFromFirst) {
         reading = found->second.reading;  // it has not heard the answer, but the application has
@@ -182,8 +179,7 @@ void Starts::allow_stamps(Topic& topic) {
 
 void Starts::send_epochs(const Topic& topic, PeerIndex peer, std::uint64_t serial) {
     using protocol::topics::kEpochEntryBytes;
-    const std::size_t most =
-        protocol::mutated(protocol::Mutant::r23_epoch_list_cut) ? 1 : protocol::topics::kEpochListMax;
+    const std::size_t most = protocol::mutated("r23_epoch_list_cut") ? 1 : protocol::topics::kEpochListMax;
     const auto epochs = std::span(topic.journal->epochs).last(std::min(topic.journal->epochs.size(), most));
     std::array<char, protocol::topics::kNameBytesMax> entries{};  // as much as a command to the worker can carry
     std::byte* const bytes = std::as_writable_bytes(std::span(entries)).data();
@@ -223,8 +219,7 @@ bool Starts::open_channel(const Topic& topic, PeerIndex peer) {
     dataplane::multicast::MulticastContext* const context = node_.outbox.multicast_context();
     return context != nullptr && peer != node_.self() &&
            (!topic.writer.view().may_have_stamps() || node_.outbox.knows_symbols(peer)) &&
-           (offers_.may_multicast(node_.guard.rules(), topic) ||
-            protocol::mutated(protocol::Mutant::r29_restricted_is_cast)) &&
+           (offers_.may_multicast(node_.guard.rules(), topic) || protocol::mutated("r29_restricted_is_cast")) &&
            context->open_channel(topic.id, topic.name, topic.writer.view());
 }
 

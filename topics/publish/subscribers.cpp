@@ -44,7 +44,7 @@ void Subscribers::take_progress(const Topic& topic, Subscriber& subscriber, std:
         table_.look_at_closing();
     }
     if (!subscriber.holds && subscriber.is_named && subscriber.is_listed &&
-        (handled + 1 >= topic.writer.middle_number() || protocol::mutated(protocol::Mutant::r17_holds_from_afar))) {
+        (handled + 1 >= topic.writer.middle_number() || protocol::mutated("r17_holds_from_afar"))) {
         set_hold(topic, subscriber, true);
     }
     if (subscriber.blocks && handled + 1 >= topic.writer.oldest_after_segment()) {
@@ -60,7 +60,7 @@ bool Subscribers::on_progress(PeerIndex peer, const Frame& frame) {
         return frame.topic < table_.ids_used() && table_.has_unreadable();  // it may be about a closed topic
     }
     Topic& topic = *table_.at(frame.topic);
-    if (protocol::mutated(protocol::Mutant::r16_progress_revives) && !topic.subscribers.contains(peer)) {
+    if (protocol::mutated("r16_progress_revives") && !topic.subscribers.contains(peer)) {
         list(topic, peer, topic.subscribers[peer]);
     }
     if (const auto found = topic.subscribers.find(peer);
@@ -88,7 +88,7 @@ void Subscribers::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
         if ((!has_restarted && topic.settings.role == Role::plain) || found == topic.subscribers.end()) {
             continue;
         }
-        if (found->second.holds && !protocol::mutated(protocol::Mutant::r17_restart_unholds)) {
+        if (found->second.holds && !protocol::mutated("r17_restart_unholds")) {
             found->second.has_died = true;
             found->second.is_up = false;
             tend_soon(topic);
@@ -122,7 +122,7 @@ bool Subscribers::is_held(Topic& topic) {
     bool is_held = false;
     for (auto& [peer, subscriber] : topic.subscribers) {
         if (subscriber.holds && subscriber.handled + 1 < topic.writer.oldest_after_segment()) {
-            is_held = !protocol::mutated(protocol::Mutant::r17_holder_overrun);
+            is_held = !protocol::mutated("r17_holder_overrun");
             if (!subscriber.blocks) {
                 subscriber.blocks = true;
                 tend_soon(topic);
@@ -168,8 +168,7 @@ void Subscribers::tend_soon(Topic& topic) {
 bool Subscribers::tend_holds(Time now, Topic& topic) {
     bool is_timed = false;
     for (auto& [peer, subscriber] : topic.subscribers) {
-        if (!subscriber.holds || (!subscriber.blocks && subscriber.is_up) ||
-            protocol::mutated(protocol::Mutant::r17_hold_never_ends)) {
+        if (!subscriber.holds || (!subscriber.blocks && subscriber.is_up) || protocol::mutated("r17_hold_never_ends")) {
             continue;
         }
         if (subscriber.hold_ends.is_never()) {

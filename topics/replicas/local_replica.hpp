@@ -59,8 +59,8 @@ public:
     [[nodiscard]] bool has_caught_up() const { return has_caught_up_; }
     [[nodiscard]] bool may_be_replica(const std::string& name) const {
         return node_.guard.rules().may_replicate(name, settings_.topic) ||
-               protocol::mutated(name == member_.name ? protocol::Mutant::r29_forbidden_leads
-                                                      : protocol::Mutant::r29_replica_unchecked);
+               (name == member_.name ? protocol::mutated("r29_forbidden_leads")
+                                     : protocol::mutated("r29_replica_unchecked"));
     }
 
     [[nodiscard]] const Standing& standing() const { return standing_; }

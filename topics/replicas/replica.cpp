@@ -103,8 +103,7 @@ bool Replica::on_status(Time now, const Other& other, const Frame& frame) {
         snapshots_.on_new_partner();
     }
     keeper_.on_status(status);
-    const bool is_current =
-        status.epoch >= epoch() || (!leads() && protocol::mutated(protocol::Mutant::r36_follows_older_epoch));
+    const bool is_current = status.epoch >= epoch() || (!leads() && protocol::mutated("r36_follows_older_epoch"));
     if (!self_.is_permitted() || !other.is_permitted) [[unlikely]] {
         if (self_.is_permitted() && status.has(Status::kTakeOver) && status.epoch == epoch()) {
             candidate_.set_asked(true);
@@ -114,7 +113,7 @@ bool Replica::on_status(Time now, const Other& other, const Frame& frame) {
             enter_epoch(now, status.epoch);
         }
         if (follower_.leader() != other.peer) [[unlikely]] {
-            if (self_.knows_other_leader(other.name) && !protocol::mutated(protocol::Mutant::r36_follows_two_leaders)) {
+            if (self_.knows_other_leader(other.name) && !protocol::mutated("r36_follows_two_leaders")) {
                 return true;
             }
             self_.set_epoch_leader(other.name);
@@ -242,8 +241,7 @@ bool Replica::may_be_steady() const {
                                : follower_.leader() == peer ? &set_.followed()
                                                             : nullptr;
     if (other == nullptr || !set_.is_heard(*other) || status.number >= protocol::topics::kNumberLimit ||
-        !(status.has_state_of(*other->status) || protocol::mutated(protocol::Mutant::r33_state_taken_for_numbers)))
-        [[unlikely]] {
+        !(status.has_state_of(*other->status) || protocol::mutated("r33_state_taken_for_numbers"))) [[unlikely]] {
         return false;
     }
     const Time now = std::max(polled, self_.now());
@@ -304,8 +302,7 @@ bool Replica::advance(Time polled) {
 [[gnu::noinline]] bool Replica::awaits_snapshot() const {
     const bool is_member = keeper_.record() && keeper_.version() >= set_.at(*follower_.leader())->status->version &&
                            keeper_.record()->is_in_sync(self_.member());
-    return !is_member && snapshots_.starting_points().is_awaited() &&
-           !protocol::mutated(protocol::Mutant::r44_joins_without);
+    return !is_member && snapshots_.starting_points().is_awaited() && !protocol::mutated("r44_joins_without");
 }
 
 void Replica::serve_repair() {

@@ -36,7 +36,7 @@ const Other* ReplicaSet::ahead_in_commits() const {
     return find([this](const Other& other) {
         return other.is_permitted && other.committed.history == history_of(self_.epoch()) &&
                !contains(self_.log().epochs(), self_.log().next(), other.committed) &&
-               !protocol::mutated(protocol::Mutant::r41_lacking_claims);
+               !protocol::mutated("r41_lacking_claims");
     });
 }
 
@@ -122,7 +122,7 @@ bool ReplicaSet::on_status(Time now, PeerIndex peer, const Status& status,
 
 void ReplicaSet::hear_busy() {
     for (Other& other : others_) {
-        if (other.status && !protocol::mutated(protocol::Mutant::r44_busy_is_silent)) {  // R44
+        if (other.status && !protocol::mutated("r44_busy_is_silent")) {  // R44
             other.heard_at = std::max(other.heard_at, earlier(self_.node().outbox.busy_at(*other.peer), self_.now()));
         }
     }
@@ -137,7 +137,7 @@ void ReplicaSet::excuse(Duration pause) {
 
 [[gnu::noinline]] bool ReplicaSet::puts_off_mark(Other& other) const {
     if (!self_.leads() || self_.is_stopping() || !other.status ||
-        !(other.status->has(Status::kHasNoSubscribers) || protocol::mutated(protocol::Mutant::r39_mark_always_waits))) {
+        !(other.status->has(Status::kHasNoSubscribers) || protocol::mutated("r39_mark_always_waits"))) {
         return false;
     }
     other.mark_due = earlier(other.mark_due, self_.now() + self_.slack());

@@ -62,8 +62,7 @@ void Replication::add_group(Time now, const std::string& name,
     std::string copies;
     for (const auto& [settings, opened] : topics) {
         names += settings.topic + ' ';
-        copies = fmt::format("{}{:x} ", protocol::mutated(protocol::Mutant::r45_copy_of_one_topic) ? "" : copies,
-                             opened.state.copy);
+        copies = fmt::format("{}{:x} ", protocol::mutated("r45_copy_of_one_topic") ? "" : copies, opened.state.copy);
     }
     Group group{name, fmt::format("group {} {:016x}", name, hash_of(names)), node_.host.entropy(),
                 hash_of(copies) | 1U};

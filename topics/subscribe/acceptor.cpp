@@ -17,15 +17,14 @@ constexpr Duration kOfferDelayMax = Duration::s(60);
 
 /// The application notices nothing, unless the topic is another one or initial values are owed.
 void resume_at(const Bookmark& bookmark, Feed& feed) {
-    if (bookmark.serial != 0 && bookmark.epoch == feed.epoch &&
-        !protocol::mutated(protocol::Mutant::r49_hold_begins_anew)) {
+    if (bookmark.serial != 0 && bookmark.epoch == feed.epoch && !protocol::mutated("r49_hold_begins_anew")) {
         feed.opening.serial = bookmark.serial;
         feed.opening.continues_hold = true;
         feed.progress.stored = bookmark.stored;
     }
     // A publisher offers a closed topic until it is gone. Only a journal can go on in the same epoch.
     feed.end.is_told = bookmark.has_ended && bookmark.epoch == feed.epoch && !bookmark.is_journaled &&
-                       !protocol::mutated(protocol::Mutant::r32_farewell_end_twice);
+                       !protocol::mutated("r32_farewell_end_twice");
     if (feed.end.is_told) {
         feed.values.lacks_end = false;
     } else if (bookmark.values_version != (feed.selection != nullptr ? feed.selection->shared.version : 0)) {
@@ -39,7 +38,7 @@ void resume_at(const Bookmark& bookmark, Feed& feed) {
         feed.progress.handled = bookmark.next - 1;
         feed.progress.known_next = 0;
         feed.opening.continues_hold = false;
-        if (!protocol::mutated(protocol::Mutant::r49_options_freed)) {
+        if (!protocol::mutated("r49_options_freed")) {
             feed.opening.wants_latest = bookmark.wants_latest;
             feed.opening.wants_replay = bookmark.wants_replay;
         }
@@ -50,8 +49,7 @@ void resume_at(const Bookmark& bookmark, Feed& feed) {
 /// not take the new topic for one that is older than its subscription.
 bool is_reopened_since_subscription(const Feed& feed) {
     return feed.opening.is_from_now && !feed.has_started() && feed.offer.is_journaled && !feed.is_replicated &&
-           feed.offer.born >= feed.opening.subscribed_at &&
-           !protocol::mutated(protocol::Mutant::r15_reopened_log_from_now);
+           feed.offer.born >= feed.opening.subscribed_at && !protocol::mutated("r15_reopened_log_from_now");
 }
 
 }  // namespace
@@ -69,21 +67,20 @@ void Acceptor::accept(Feed& feed, TopicId topic, std::uint64_t subscription) {
     feed.offer.is_journaled = offer.is_journaled;
     feed.offer.born = offer.born;
     feed.opening.repeats = 0;
-    if (std::exchange(feed.end.has_stopped, false) && protocol::mutated(protocol::Mutant::r32_farewell_end_twice)) {
+    if (std::exchange(feed.end.has_stopped, false) && protocol::mutated("r32_farewell_end_twice")) {
         feed.end.is_detached = feed.end.is_detached || feed.end.is_told;
     }
     if (feed.subscription == 0 || feed.end.is_detached ||
-        (feed.epoch != offer.epoch && !protocol::mutated(protocol::Mutant::r15_epoch_ignored))) {
+        (feed.epoch != offer.epoch && !protocol::mutated("r15_epoch_ignored"))) {
         begin(feed, offer, subscription);
-    } else if (feed.has_started() && protocol::mutated(protocol::Mutant::r16_opens_once)) {
+    } else if (feed.has_started() && protocol::mutated("r16_opens_once")) {
         return;
     } else if (is_reopened_since_subscription(feed)) {
         feed.opening.from = protocol::topics::kFromBirth;
     }
     if (offer.ends_at != 0) {
         endings_.expect_end(feed, offer.ends_at, offer.has_failed);
-    } else if (offer.is_journaled && feed.end.closes_at != 0 &&
-               !protocol::mutated(protocol::Mutant::r32_end_outlives_offer)) {
+    } else if (offer.is_journaled && feed.end.closes_at != 0 && !protocol::mutated("r32_end_outlives_offer")) {
         // If the topic is still ending, another end follows the offer. Otherwise its journal goes on in the same epoch.
         endings_.forget_end(feed);
         feed.end.stops_at = 0;
@@ -124,8 +121,8 @@ void Acceptor::begin(Feed& feed, const Offer& offer, std::uint64_t subscription)
     feed.opening.subscribed_at = interest.made;
     const std::optional<Time> dropped_at = bookmarks_.dropped_at(feed, subscription);
     feed.opening.has_lost_position = feed.opening.continues_hold = false;
-    const bool is_young = feed.subscription != 0 ||
-                          (offer.born >= interest.made && !protocol::mutated(protocol::Mutant::r15_young_log_from_now));
+    const bool is_young =
+        feed.subscription != 0 || (offer.born >= interest.made && !protocol::mutated("r15_young_log_from_now"));
     if (feed.progress.known_next != 0) {
         // A journal may go on from an earlier epoch. Only its publisher knows how far.
         feed.opening.from =

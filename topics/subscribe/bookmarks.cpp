@@ -12,28 +12,26 @@ namespace {
 
 /// Whether the process that publishes the feed's epoch will never offer it again.
 bool is_over(const FeedEnd& end) {
-    return (end.is_told && (end.is_certain || protocol::mutated(protocol::Mutant::r49_first_end_is_final))) ||
-           (end.has_stopped && (end.is_certain || protocol::mutated(protocol::Mutant::r49_removal_is_final)));
+    return (end.is_told && (end.is_certain || protocol::mutated("r49_first_end_is_final"))) ||
+           (end.has_stopped && (end.is_certain || protocol::mutated("r49_removal_is_final")));
 }
 
 }  // namespace
 
 void Bookmarks::add(const Feed& feed) {
     const bool is_known = feed.progress.known_next != 0;
-    if (feed.subscription == 0 || (!is_known && !feed.has_started()) ||
-        protocol::mutated(protocol::Mutant::r49_position_freed)) {
+    if (feed.subscription == 0 || (!is_known && !feed.has_started()) || protocol::mutated("r49_position_freed")) {
         return;
     }
-    Bookmark made{
-        .subscription = feed.subscription,
-        .epoch = is_known ? feed.progress.known_epoch : feed.epoch,
-        .next = is_known ? feed.progress.known_next : feed.next,
-        .wants_latest = feed.opening.wants_latest,
-        .wants_replay = feed.opening.wants_replay,
-        .is_journaled = feed.opening.was_journaled || feed.offer.is_journaled,
-        .has_ended = feed.end.is_told,
-        .has_started = !is_known && !feed.end.is_told && !feed.end.is_detached,
-        .is_denied = feed.offer.denial.first != Denial::none && !protocol::mutated(protocol::Mutant::r49_denial_freed)};
+    Bookmark made{.subscription = feed.subscription,
+                  .epoch = is_known ? feed.progress.known_epoch : feed.epoch,
+                  .next = is_known ? feed.progress.known_next : feed.next,
+                  .wants_latest = feed.opening.wants_latest,
+                  .wants_replay = feed.opening.wants_replay,
+                  .is_journaled = feed.opening.was_journaled || feed.offer.is_journaled,
+                  .has_ended = feed.end.is_told,
+                  .has_started = !is_known && !feed.end.is_told && !feed.end.is_detached,
+                  .is_denied = feed.offer.denial.first != Denial::none && !protocol::mutated("r49_denial_freed")};
     if (feed.progress.reports_stored && (made.has_started || feed.opening.continues_hold)) {
         made.serial = feed.opening.serial;
         made.stored = feed.progress.stored;
@@ -82,7 +80,7 @@ std::pair<std::string_view, Bookmark*> Bookmarks::find_unended(PeerIndex peer, s
 
 void Bookmarks::mark_stored(const Position& position) {
     const auto found = all_.find({node_.names.find(position.publisher), node_.names.find(position.topic)});
-    if (found == all_.end() || protocol::mutated(protocol::Mutant::r49_stored_freed)) {
+    if (found == all_.end() || protocol::mutated("r49_stored_freed")) {
         return;
     }
     Bookmark& it = found->second.bookmark;

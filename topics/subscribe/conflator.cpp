@@ -11,7 +11,6 @@
 
 namespace bowline::topics {
 
-using protocol::Mutant;
 using protocol::Time;
 
 namespace {
@@ -38,7 +37,7 @@ void Conflator::Queue::add(Entry entry, const std::byte* record) {
 }
 
 bool Conflator::is_late(Time now, const Entry& entry) const {
-    return now - entry.pushed_at >= lag_ || protocol::mutated(Mutant::r31_no_lag);
+    return now - entry.pushed_at >= lag_ || protocol::mutated("r31_no_lag");
 }
 
 void Conflator::push(Time now, const Item& item) {
@@ -54,13 +53,13 @@ void Conflator::drop_superseded(Queue& queue, std::size_t first) {
     seen_.clear();
     const std::size_t count = queue.entries.size();
     for (std::size_t step = first; step != count; ++step) {
-        Entry& entry = queue.entries[protocol::mutated(Mutant::r31_drops_newest) ? step : count - 1 - (step - first)];
+        Entry& entry = queue.entries[protocol::mutated("r31_drops_newest") ? step : count - 1 - (step - first)];
         if (entry.item.kind == Item::Kind::values_complete) {
             seen_.clear();  // each key needs a value before this event
         }
         const std::optional<std::uint64_t> key =
             entry.item.has_records() ? protocol::topics::key_of(&queue.records[entry.offset]) : std::nullopt;
-        if (key || (entry.item.is_message() && protocol::mutated(Mutant::r31_drops_unkeyed))) {
+        if (key || (entry.item.is_message() && protocol::mutated("r31_drops_unkeyed"))) {
             seen_.reserve(1);
             if (!seen_.insert(key.value_or(0)) && !protocol::topics::retires_key(&queue.records[entry.offset])) {
                 dropped_ += entry.item.is_message() ? 1U : 0U;
@@ -97,7 +96,7 @@ std::uint64_t Conflator::conflate(Time now) {
         begin_pass();
     }
     // A pass that was conflated while it waited has lost its oldest entries, but it is late all the same.
-    if ((!is_pass_final_ || protocol::mutated(Mutant::r31_pass_restarts)) && taken_ != pass_.entries.size() &&
+    if ((!is_pass_final_ || protocol::mutated("r31_pass_restarts")) && taken_ != pass_.entries.size() &&
         (pass_.conflated_bytes != 0 || is_late(now, pass_.entries[taken_]))) {
         for (const Entry& entry : later_.entries) {
             pass_.add(entry, later_.records.data() + entry.offset);

@@ -46,7 +46,7 @@ void Denials::on_withdrawn(PeerIndex peer, const Frame& frame) {
             opener_.leave_replica(*feed);
         }
     } else if (const auto [name, bookmark] = bookmarks_.find_unended(peer, frame.a);
-               bookmark != nullptr && !protocol::mutated(protocol::Mutant::r49_freed_not_denied)) {
+               bookmark != nullptr && !protocol::mutated("r49_freed_not_denied")) {
         bookmark->is_denied = true;
         deny_name(peer, name, denial, bookmark->subscription, bookmark->has_started ? bookmark->next : 0);
     }
@@ -94,8 +94,7 @@ bool Denials::decline(Feed& feed, TopicId topic, std::uint64_t subscription) {
     const Denial by_rules = node_.guard.judge(feed.peer, node_.self(), feed.name, feed.is_replicated);
     const bool is_replicated = by_rules == Denial::none && is_namesake(feed);
     const Denial denial = is_replicated ? Denial::publisher : by_rules;
-    if (denial == Denial::none ||
-        (denial == Denial::publisher && protocol::mutated(protocol::Mutant::r29_any_publisher))) {
+    if (denial == Denial::none || (denial == Denial::publisher && protocol::mutated("r29_any_publisher"))) {
         return false;
     }
     const bool has_offer =
@@ -127,8 +126,7 @@ void Denials::know_as_replicated(std::string_view name) {
 }
 
 bool Denials::is_namesake(const Feed& feed) const {
-    return !feed.is_replicated && replicated_names_.contains(feed.name) &&
-           !protocol::mutated(protocol::Mutant::r39_plain_mixed_in);
+    return !feed.is_replicated && replicated_names_.contains(feed.name) && !protocol::mutated("r39_plain_mixed_in");
 }
 
 /// The feed keeps its position, and goes on there once it is allowed to. The new serial voids answers that are on their

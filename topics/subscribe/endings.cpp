@@ -15,7 +15,7 @@ namespace {
 bool awaits_keys(const Feed& feed) {
     return feed.selection != nullptr && feed.state != Feed::State::closed &&
            (!feed.selection->additions.empty() || !feed.selection->jobs.empty()) &&
-           !protocol::mutated(protocol::Mutant::r32_ends_before_values);
+           !protocol::mutated("r32_ends_before_values");
 }
 
 }  // namespace
@@ -48,7 +48,7 @@ bool Endings::on_end(PeerIndex peer, const Frame& frame) {
         if (feed->state != Feed::State::closed && feed->has_started() && !feed->end.is_told) {
             if (feed->offer.is_journaled && feed->opening.wants_replay) {
                 defer_to(*feed, frame.b);
-            } else if (!protocol::mutated(protocol::Mutant::r32_rest_untold)) {
+            } else if (!protocol::mutated("r32_rest_untold")) {
                 feed->skip_to(frame.b, node_.items);
             }
             tell_end(*feed);
@@ -97,7 +97,7 @@ void Endings::start_unanswered(Feed& feed, std::uint64_t published_from) {
     const bool is_known = !feed.offer.is_journaled ||
                           (!opener_.wants_epochs() && (is_from_birth || feed.progress.known_epoch == feed.epoch));
     if (feed.state != Feed::State::closed && !feed.has_started() && is_known && first != 0 &&
-        first <= feed.end.closes_at && !protocol::mutated(protocol::Mutant::r32_unstarted_untold)) {
+        first <= feed.end.closes_at && !protocol::mutated("r32_unstarted_untold")) {
         opener_.start(feed, {.kind = FrameKind::start, .b = first});
     }
 }
@@ -175,7 +175,7 @@ void Endings::serve() {
                                    subscriptions_.reports_values(feed->subscription);
         if (!feed->end.is_told && feed->subscription != 0 && feed->has_started() && !subscriptions_.has_left() &&
             !awaits_keys(*feed) && !awaits_latest &&
-            (feed->next >= feed->end.closes_at || protocol::mutated(protocol::Mutant::r32_ends_early))) {
+            (feed->next >= feed->end.closes_at || protocol::mutated("r32_ends_early"))) {
             tell_end(*feed);
         }
         // Until the end, the application may add keys, and then needs the publisher for their initial values.

@@ -16,7 +16,7 @@ namespace bowline::topics {
     using protocol::topics::measure_run;
     while (const std::size_t first_bytes = measure_run(records, 1).bytes) {
         for (const protocol::topics::Notice& notice : protocol::topics::Notices::of(records.data())) {
-            if (!protocol::mutated(protocol::Mutant::r46_notices_unread)) {
+            if (!protocol::mutated("r46_notices_unread")) {
                 items.push_back(event(Item::kind_of(notice), notice.first, notice.last));
             }
         }
@@ -34,7 +34,7 @@ namespace bowline::topics {
         return false;
     }
     skip_to(frame.a, items);
-    const bool takes_any = protocol::mutated(protocol::Mutant::r15_part_survives_gap);
+    const bool takes_any = protocol::mutated("r15_part_survives_gap");
     if (offset == 0 && !takes_any) {
         parts.bytes.clear();
         parts.number = frame.a;
@@ -49,13 +49,13 @@ namespace bowline::topics {
 
 [[gnu::noinline]] void Feed::skip_to(std::uint64_t number, std::vector<Item>& items) {
     if (number > next) {
-        if (!protocol::mutated(protocol::Mutant::r15_gap_untold)) {
+        if (!protocol::mutated("r15_gap_untold")) {
             items.push_back(event(Item::Kind::gap, next, number - 1));
         }
         doubt_values();
         counts.missed.store(counts.missed + (number - next), std::memory_order_relaxed);
         next = number;
-        if (!protocol::mutated(protocol::Mutant::r15_part_survives_gap)) {
+        if (!protocol::mutated("r15_part_survives_gap")) {
             parts.bytes.clear();
         }
     }
@@ -95,8 +95,7 @@ bool Feed::find_fork() {
 /// An application that stores its positions will resume from them, whether an exception or an operator has stopped it.
 /// So unless it has cancelled, its publisher must treat the stop like a crash (R17).
 bool Feed::keeps_hold_at_stop() const {
-    return subscription != 0 && progress.is_prompt && progress.reports_stored &&
-           !protocol::mutated(protocol::Mutant::r17_stop_unholds);
+    return subscription != 0 && progress.is_prompt && progress.reports_stored && !protocol::mutated("r17_stop_unholds");
 }
 
 void Feed::check_invariants() const {

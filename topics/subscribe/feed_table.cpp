@@ -90,10 +90,10 @@ void FeedTable::free(Feed& feed) {
     choosing_.erase(label);
     if (its.feed_of(feed.topic) == &feed) {
         its.feeds[feed.topic] = nullptr;
-        its.owes_close[feed.topic] = !protocol::mutated(protocol::Mutant::r49_close_forgotten);
+        its.owes_close[feed.topic] = !protocol::mutated("r49_close_forgotten");
         // Nobody would answer an open, and the position that a new feed needs may have been dropped by then.
         if (its.has_stopped && feed.topic < its.offers.size() && its.offers[feed.topic].name == feed.name &&
-            !protocol::mutated(protocol::Mutant::r49_offer_outlives_feed)) {
+            !protocol::mutated("r49_offer_outlives_feed")) {
             its.offers[feed.topic].name.clear();
         }
     }

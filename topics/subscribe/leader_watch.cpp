@@ -21,8 +21,7 @@ void LeaderWatch::update(protocol::Time now, std::optional<PeerIndex> leader, co
         }
     } else if (tell_at_.is_never()) {
         tell_at_ = now + (has_had_leader_ ? kPatience : kFirstPatience);
-    } else if (tell_at_ <= now && !std::exchange(is_told_, true) &&
-               !protocol::mutated(protocol::Mutant::r39_no_leader_untold)) {
+    } else if (tell_at_ <= now && !std::exchange(is_told_, true) && !protocol::mutated("r39_no_leader_untold")) {
         audience.items.push_back({.label = audience.label, .peer = audience.self, .kind = Item::Kind::leader_down});
         if (audience.log) {
             audience.log(

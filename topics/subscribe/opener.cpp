@@ -31,8 +31,7 @@ bool is_rollback(const Feed& feed, const Frame& start) {
     // without a journal is expected to begin at 1 in each epoch.
     return start.b < feed.progress.known_next &&
            (feed.offer.is_journaled || feed.opening.was_journaled || feed.progress.known_epoch == feed.epoch) &&
-           !protocol::mutated(start.b == 1 ? protocol::Mutant::r23_unknown_epoch_untold
-                                           : protocol::Mutant::r23_rewind_untold);
+           !(start.b == 1 ? protocol::mutated("r23_unknown_epoch_untold") : protocol::mutated("r23_rewind_untold"));
 }
 
 }  // namespace
@@ -132,8 +131,7 @@ bool Opener::on_answer(PeerIndex peer, const Frame& frame) {
         return false;
     }
     // A recorder that starts at 1 keeps its old files, whereas a rollback would delete messages that only it has (R28).
-    if (frame.b == 1 && !wants_epochs_ && !protocol::mutated(protocol::Mutant::r23_rewound_to_one) &&
-        feed->find_fork()) {
+    if (frame.b == 1 && !wants_epochs_ && !protocol::mutated("r23_rewound_to_one") && feed->find_fork()) {
         feed->opening.serial = subscriptions_.next_serial();
         send_open(*feed);
         return true;
@@ -149,7 +147,7 @@ bool Opener::on_answer(PeerIndex peer, const Frame& frame) {
 void Opener::start(Feed& feed, const Frame& frame) {
     feed.state = Feed::State::open;
     feed.offer.denial = {};
-    feed.offer.was_refused = feed.offer.was_refused && protocol::mutated(protocol::Mutant::r16_refused_once);
+    feed.offer.was_refused = feed.offer.was_refused && protocol::mutated("r16_refused_once");
     feed.progress.is_prompt = (frame.flags & protocol::topics::kStartPrompt) != 0;
     if (is_rollback(feed, frame)) {
         if (feed.has_started()) {
@@ -166,13 +164,12 @@ void Opener::start(Feed& feed, const Frame& frame) {
     }
     if (feed.has_started()) {
         feed.progress.told = 0;  // the last word may have gone down with the last stream
-        feed.next = protocol::mutated(protocol::Mutant::r15_no_floor) ? 1 : feed.next;
+        feed.next = protocol::mutated("r15_no_floor") ? 1 : feed.next;
         return progress_.owe(feed);
     }
     feed.next = std::exchange(feed.opening.has_lost_position, false) ? 1 : frame.b;
     feed.progress.handled = feed.progress.told = feed.next - 1;
-    if (std::exchange(feed.opening.continues_hold, false) &&
-        !protocol::mutated(protocol::Mutant::r49_start_is_stored)) {
+    if (std::exchange(feed.opening.continues_hold, false) && !protocol::mutated("r49_start_is_stored")) {
         feed.progress.stored = std::min(feed.progress.stored, feed.next - 1);
         feed.progress.told = 0;
         progress_.owe(feed);

@@ -91,7 +91,7 @@ void Progress::owe(Feed& feed) {
         const bool is_busy = std::exchange(feed.progress.seen, progress) != progress && feed.progress.is_owed;
         // Each round looks at all feeds that owe progress, so many of them share fewer rounds.
         const Duration pause = due - feed.progress.told_at < kLazyProgress ? kPromptProgress : kLazyProgress;
-        if (!is_busy || !protocol::mutated(protocol::Mutant::r17_busy_progress_untold)) {
+        if (!is_busy || !protocol::mutated("r17_busy_progress_untold")) {
             feeds_.look_by(owing_.size() > kFewFeeds ? std::max(due, now + pause / 4) : due);
         }
         return false;
@@ -128,7 +128,7 @@ bool Progress::continue_round(Time now, WorkBudget& budget) {
 // — positions —
 
 std::optional<Position> Progress::position_of(const Feed& feed) const {
-    if (feed.progress.known_next != 0 && !protocol::mutated(protocol::Mutant::r15_position_forgotten)) {
+    if (feed.progress.known_next != 0 && !protocol::mutated("r15_position_forgotten")) {
         return Position{std::string(node_.name_of(feed.publisher)), std::string(feed.name), feed.progress.known_epoch,
                         feed.progress.known_next};
     }
@@ -190,7 +190,7 @@ void Progress::hold_until_stored(std::uint64_t id) {
 
 void Progress::choose_what_to_report(Feed& feed) {
     const bool reports_stored =
-        subscriptions_.holds_until_stored(feed.name) && !protocol::mutated(protocol::Mutant::r17_unstored_released);
+        subscriptions_.holds_until_stored(feed.name) && !protocol::mutated("r17_unstored_released");
     if (std::exchange(feed.progress.reports_stored, reports_stored) != reports_stored) {
         feed.progress.stored = feed.progress.handled;
         owe(feed);

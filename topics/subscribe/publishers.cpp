@@ -72,7 +72,7 @@ void Publishers::consider(PeerIndex peer, TopicId topic) {
     if (subscription == 0) {
         // Its close may have gone down with the last stream (R16).
         if (const Feed* const feed = feeds_.feed_of(peer, topic);
-            feed != nullptr && !feed->keeps_hold_at_stop() && !protocol::mutated(protocol::Mutant::r16_closes_once)) {
+            feed != nullptr && !feed->keeps_hold_at_stop() && !protocol::mutated("r16_closes_once")) {
             node_.outbox.send(
                 peer,
                 {.kind = FrameKind::close, .topic = topic, .a = feed->opening.serial, .b = feed->progress.value()});
@@ -137,7 +137,7 @@ void Publishers::before_end(Time now, PeerIndex peer, const Frame& end) {
     };
     if (const Feed* const feed = source.feed_of(end.topic)) {
         if (feed->end.has_stopped && !feed->end.is_told && feed->subscription != 0 && feed->epoch == end.a &&
-            feed->offer.denial.first == Denial::none && !protocol::mutated(protocol::Mutant::r32_farewell_hides_end)) {
+            feed->offer.denial.first == Denial::none && !protocol::mutated("r32_farewell_hides_end")) {
             offer(feed->name, feed->offer.is_journaled);
         }
     } else if (const auto [name, bookmark] = bookmarks_.find_unended(peer, end.a); bookmark != nullptr) {
@@ -170,7 +170,7 @@ void Publishers::reconsider(Label label) {
 }
 
 void Publishers::on_rules(const Permissions& before) {
-    if (subscriptions_.has_left() || protocol::mutated(protocol::Mutant::r29_feed_stays)) {
+    if (subscriptions_.has_left() || protocol::mutated("r29_feed_stays")) {
         return;
     }
     denials_.on_rules(before);
@@ -191,7 +191,7 @@ void Publishers::on_new_stream(PeerIndex peer, bool has_restarted) {
     refused_.erase(refused_.lower_bound({peer, 0}), refused_.upper_bound({peer, protocol::topics::kTopicsMax}));
     source.wants_patterns = false;
     feeds_.choose_all_soon();
-    if (!protocol::mutated(protocol::Mutant::r30_keys_sent_once)) {
+    if (!protocol::mutated("r30_keys_sent_once")) {
         uploads_.on_new_stream(peer);
     }
     for (Feed* const feed : source.feeds) {
@@ -216,7 +216,7 @@ void Publishers::on_new_stream(PeerIndex peer, bool has_restarted) {
             feed->state = Feed::State::opening;  // by the next offer; a shared log is read on meanwhile
         }
     }
-    if (has_restarted || !protocol::mutated(protocol::Mutant::r16_farewell_stays)) {
+    if (has_restarted || !protocol::mutated("r16_farewell_stays")) {
         source.has_stopped = false;  // a process also says farewell to a peer that it removes, and may add it again
     }
     if (has_restarted) {

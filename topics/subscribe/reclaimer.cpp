@@ -19,7 +19,7 @@ bool Reclaimer::is_needed(const Feed& feed) const {
 
 bool Reclaimer::try_free(Feed& feed) {
     if (feed.progress.is_owed || feed.log.is_watched || feed.end.owes_ack ||
-        (feeds_.has_items_of(feed, node_.first_item) && !protocol::mutated(protocol::Mutant::r49_freed_with_items))) {
+        (feeds_.has_items_of(feed, node_.first_item) && !protocol::mutated("r49_freed_with_items"))) {
         return false;
     }
     bookmarks_.add(feed);
@@ -69,8 +69,7 @@ bool Reclaimer::has_read_all_of(PeerIndex peer) const {
 bool Reclaimer::release(PeerIndex peer) {
     Source& source = feeds_.source(peer);
     // Also after a farewell, which a process that goes on says to a peer that it removes.
-    if (!source.feeds.empty() &&
-        !(source.has_stopped && protocol::mutated(protocol::Mutant::r49_farewell_owes_no_close))) {
+    if (!source.feeds.empty() && !(source.has_stopped && protocol::mutated("r49_farewell_owes_no_close"))) {
         node_.names.mark(node_.names.add(node_.name_of(peer)), NameTable::Mark::was_cut_off);
     }
     publishers_.on_new_stream(peer, true);

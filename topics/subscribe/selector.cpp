@@ -67,7 +67,7 @@ void Selector::keep(Time now, Feed& feed, Item item) {
 /// An initial value that a later message of its key has overtaken is of no use, and one that was delivered is a repeat.
 bool Selector::is_newest_taken(FeedSelection& own, std::uint64_t key, std::uint64_t number) {
     std::uint64_t& newest = own.newest_taken[key];
-    const bool is_newer = number > newest || protocol::mutated(protocol::Mutant::r30_stale_initial_value);
+    const bool is_newer = number > newest || protocol::mutated("r30_stale_initial_value");
     newest = std::max(newest, number);
     return is_newer;
 }
@@ -75,7 +75,7 @@ bool Selector::is_newest_taken(FeedSelection& own, std::uint64_t key, std::uint6
 [[gnu::flatten]] void Selector::select_from_run(Time now, Feed& feed, const Item& run) {
     FeedSelection& own = *feed.selection;
     std::optional<dataplane::topics::KeySet::Reader> keys;
-    if (own.shared.keys && !protocol::mutated(protocol::Mutant::r30_subscriber_trusts)) {
+    if (own.shared.keys && !protocol::mutated("r30_subscriber_trusts")) {
         keys.emplace(*own.shared.keys);
     }
     const bool awaits_values = own.is_asking;

@@ -88,7 +88,7 @@ private:
     void await(Feed& feed) {
         if (feed.log.in_place != nullptr) {
             *feed.log.in_place = &feed;
-        } else if (feed.peer == self_ && !protocol::mutated(protocol::Mutant::r19_own_feed_not_told)) {
+        } else if (feed.peer == self_ && !protocol::mutated("r19_own_feed_not_told")) {
             ready_.await(kReader, feed.topic);
         }
     }

@@ -61,7 +61,7 @@ bool ValueReports::on_values_end(Feed& feed, const Frame& frame) {
 }
 
 void ValueReports::take_end(const Feed& feed, const Frame& frame, std::uint64_t before, ValuesDue& due) {
-    const bool waits = frame.b > before && !protocol::mutated(protocol::Mutant::r30_complete_too_early);
+    const bool waits = frame.b > before && !protocol::mutated("r30_complete_too_early");
     due.end = std::max(due.end, waits ? frame.b : 0);
     // A node of 0.4.0 sends 0, and does not say what it lacks. Without a journal it lacks nothing.
     due.is_uncertain = due.is_uncertain || (frame.flags & protocol::topics::kValuesUncertain) != 0 ||

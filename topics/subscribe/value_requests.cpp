@@ -22,7 +22,7 @@ void ValueRequests::on_keys_added(const Selection& selection, const KeyList& add
     for (Feed* const feed : selection.feeds) {
         feed->selection->additions.push_back({selection.version, added});
         begin_asking(*feed);
-        if (!feed->selection->is_filtered_remotely || protocol::mutated(protocol::Mutant::r30_added_too_early)) {
+        if (!feed->selection->is_filtered_remotely || protocol::mutated("r30_added_too_early")) {
             apply_additions(*feed, selection.version, 0);
         }
     }
@@ -62,7 +62,7 @@ void ValueRequests::end_remote_filter(Feed& feed) {
     feed.values.token = 0;
     if (feed.selection != nullptr) {
         feed.selection->is_filtered_remotely = feed.selection->awaits_upload = false;
-        if (!protocol::mutated(protocol::Mutant::r30_request_sent_once)) {
+        if (!protocol::mutated("r30_request_sent_once")) {
             feed.selection->token = 0;
         }
         apply_additions(feed, UINT64_MAX, 0);

@@ -6,6 +6,7 @@
 
 #include "../worker_pair.hpp"
 #include "dataplane/worker/worker.hpp"
+#include "protocol/mutant_list.hpp"
 
 namespace bowline::dataplane {
 namespace {
@@ -237,9 +238,9 @@ TEST(WorkerFastPath, TheComparisonNoticesALatePacket) {
         return dataplane::Run(true, 1, 0, dataplane::Run::Limit::receive_window).run(600).sent_at_ns;
     };
     const std::vector<std::int64_t> prompt = times();
-    protocol::active_mutant = protocol::Mutant::short_ack_leaves_unsent;
+    protocol::activate(protocol::Mutant::short_ack_leaves_unsent);
     const std::vector<std::int64_t> late = times();
-    protocol::active_mutant = protocol::Mutant::none;
+    protocol::activate(protocol::Mutant::none);
     const std::size_t frame = first_difference(late, prompt);
     ASSERT_LT(frame, std::min(late.size(), prompt.size()));
     EXPECT_GT(late[frame], prompt[frame]);

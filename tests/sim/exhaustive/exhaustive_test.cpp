@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "protocol/mutant.hpp"
+#include "protocol/mutant_list.hpp"
 #include "sim/exhaustive/allowance.hpp"
 #include "sim/exhaustive/snapshot.hpp"
 #include "sim/exhaustive/state_graph.hpp"
@@ -287,16 +287,16 @@ struct Broken {
 
 class ExhaustiveMutants : public testing::TestWithParam<Broken> {
 protected:
-    ~ExhaustiveMutants() override { protocol::active_mutant = protocol::Mutant::none; }
+    ~ExhaustiveMutants() override { protocol::activate(protocol::Mutant::none); }
 };
 
 TEST_P(ExhaustiveMutants, AreFoundWithAPathThatShowsThem) {
     const ExhaustiveBudget budget = budget_of(GetParam().budget);
-    protocol::active_mutant = GetParam().mutant;
+    protocol::activate(GetParam().mutant);
     const ExhaustiveResult result = explore_exhaustively({.budget = budget});
     ASSERT_NE(result.violation, "");
     EXPECT_EQ(replay_path(budget, result.path, [](const std::string&) {}), result.violation);
-    protocol::active_mutant = protocol::Mutant::none;
+    protocol::activate(protocol::Mutant::none);
     EXPECT_EQ(replay_path(budget, result.path, [](const std::string&) {}).find("message"), std::string::npos);
 }
 

@@ -40,7 +40,7 @@ void Follower::serve() {
     }
     // A leader ignores a node that is not on its list, and may put it there later.
     if ((following.phase == Phase::asking || following.phase == Phase::opening) && following.answer_by <= self_.now() &&
-        !protocol::mutated(protocol::Mutant::r36_asks_once)) {
+        !protocol::mutated("r36_asks_once")) {
         following.phase = Phase::new_leader;
         following.patience = std::min(following.patience * 2, Duration::s(8));
     }
@@ -73,7 +73,7 @@ void Follower::serve() {
 }
 
 inline std::uint64_t Follower::take_mark(const Status& leader) {
-    const std::uint64_t mark = protocol::mutated(protocol::Mutant::r39_shows_uncommitted) ? log_.last() : leader.number;
+    const std::uint64_t mark = protocol::mutated("r39_shows_uncommitted") ? log_.last() : leader.number;
     self_.raise_commit(std::min(mark, log_.last()));
     return std::max(mark, self_.commit());
 }
@@ -85,7 +85,7 @@ bool Follower::is_steady() const {
 }
 
 void Follower::advance(const Status& leader) {
-    if (leader.number > self_.commit() || protocol::mutated(protocol::Mutant::r39_shows_uncommitted)) {
+    if (leader.number > self_.commit() || protocol::mutated("r39_shows_uncommitted")) {
         log_.show(self_.now(), take_mark(leader));
     }
 }
@@ -95,30 +95,30 @@ bool Follower::match_leader() {
     const std::uint64_t agreed = first_difference(log_.epochs(), log_.next(), following.epochs);
     // Only a leader whose folder has gone back in time unnoticed can lack committed messages (R41).
     following.is_refused = following.summary->history() == log_.summary().history() && agreed <= log_.committed() &&
-                           !protocol::mutated(protocol::Mutant::r41_truncates_committed);
+                           !protocol::mutated("r41_truncates_committed");
     if (following.is_refused) {
         return false;
     }
     // A leader that has just sent a gap would send it again.
-    const bool has_gap = following.gap_end != 0 && !protocol::mutated(protocol::Mutant::r44_refetches_at_gap);
+    const bool has_gap = following.gap_end != 0 && !protocol::mutated("r44_refetches_at_gap");
     const std::optional<bool> begins_anew =
         needs_whole_log_ && !has_gap ? needs_whole_log_(*set_.at(following.leader), agreed) : false;
     if (!begins_anew) {
         return false;
     }
-    if (protocol::mutated(protocol::Mutant::r38_table_not_sent)) {
+    if (protocol::mutated("r38_table_not_sent")) {
         following.summary.emplace().begin_history(history_of(self_.epoch()), 1, 1, 1);
     }
     // The summary of another history may be behind this replica's, for which retention has removed messages (R43).
     const std::uint64_t uncovered = following.summary->number() + 1;
     const bool lacks_uncovered = following.summary->history() != log_.summary().history() &&
                                  uncovered < std::min(log_.whole_from(), agreed) &&
-                                 !protocol::mutated(protocol::Mutant::r43_forced_forgets);
+                                 !protocol::mutated("r43_forced_forgets");
     log_.adopt(*std::move(following.summary));
     following.summary.reset();
     const std::uint64_t gap_end = std::exchange(following.gap_end, 0);
     following.goal = lacks_uncovered ? uncovered : agreed == log_.next() ? std::max(agreed, gap_end) : agreed;
-    if (protocol::mutated(protocol::Mutant::r36_no_truncation)) {
+    if (protocol::mutated("r36_no_truncation")) {
         following.goal = log_.next();
     }
     if (*begins_anew) {
@@ -189,7 +189,7 @@ bool Follower::on_frame(const Frame& frame) {
         if (!fits || node_.publishing.writer.reserve(*stage, word) == nullptr) [[unlikely]] {
             node_.serve_by(Time());
             following.phase = Phase::idle;
-            if (record == nullptr && protocol::mutated(protocol::Mutant::r38_gap_forgets)) {
+            if (record == nullptr && protocol::mutated("r38_gap_forgets")) {
                 following.goal = from_leader_.gap_end();
             } else if (record == nullptr) {  // only the leader's summary tells who has submitted those messages
                 following.gap_end = from_leader_.gap_end();

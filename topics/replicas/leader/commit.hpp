@@ -26,7 +26,7 @@ public:
     /// for a replica that is gone, has been silent for two heartbeats or cannot store it, or an earlier message has
     /// been waiting for that long.
     [[nodiscard]] bool is_stalled(Duration life) const {
-        const bool minds_disks = !protocol::mutated(protocol::Mutant::r42_orders_on_full_disk);
+        const bool minds_disks = !protocol::mutated("r42_orders_on_full_disk");
         const auto is_stuck = [&](const Member& member) {
             const Other* const other = set_.present(member);
             return other != nullptr ? other->heard_at + self_.interval() * 2 < self_.now() ||
@@ -116,8 +116,7 @@ private:
         const std::vector<Member>& in_sync = keeper_.record()->in_sync;
         found.clear();
         return in_sync.size() >= set_.in_sync_min() && std::ranges::all_of(in_sync, acknowledges) &&
-               (protocol::mutated(protocol::Mutant::r33_joiner_not_awaited) ||
-                std::ranges::all_of(in_sync_.asked(), acknowledges));
+               (protocol::mutated("r33_joiner_not_awaited") || std::ranges::all_of(in_sync_.asked(), acknowledges));
     }
 
     LocalReplica& self_;

@@ -42,7 +42,7 @@ void HandOver::serve(std::uint64_t reached_by) {
     }
     const std::uint64_t lacking = (Status::kHasSubmitters | Status::kHasGateways) & ~reached_by;
     const Other* const reachable = lacking != 0 ? best_successor(lacking) : nullptr;
-    if (reachable == nullptr || protocol::mutated(protocol::Mutant::r40_unreachable_stays)) {
+    if (reachable == nullptr || protocol::mutated("r40_unreachable_stays")) {
         reached_at_ = now;
     }
     const Other* const best = best_successor();
@@ -72,7 +72,7 @@ void HandOver::serve(std::uint64_t reached_by) {
         ask(*reachable, "no submitter reaches this node");
     } else if (set_.is_low_priority() && !best->status->has(Status::kIsLowPriority) &&
                best->status->epoch == self_.epoch() && best->status->has(Status::kIsInEpoch) && is_reached_too(*best) &&
-               !protocol::mutated(protocol::Mutant::r45_low_stays)) {
+               !protocol::mutated("r45_low_stays")) {
         ask(*best, "its own priority is low");
     }
 }

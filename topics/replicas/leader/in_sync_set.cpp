@@ -19,7 +19,7 @@ bool InSyncSet::has_caught_up(const Member& member) const {
 
 bool InSyncSet::is_failing_here(const Member& member) const {
     const Other* const other = set_.named(member.name);
-    if (other == nullptr || protocol::mutated(protocol::Mutant::r34_never_evicts)) {
+    if (other == nullptr || protocol::mutated("r34_never_evicts")) {
         return false;
     }
     if (other->is_permitted && !set_.is_heard(*other)) {
@@ -55,8 +55,7 @@ void InSyncSet::serve(std::uint64_t round, bool is_heartbeat) {
             joining_.push_back(member);
         }
         if (joins && group_.all([&](const InSyncSet& it) {
-                return it.has_caught_up(member) ||
-                       (&it != this && protocol::mutated(protocol::Mutant::r45_joins_by_one_topic));
+                return it.has_caught_up(member) || (&it != this && protocol::mutated("r45_joins_by_one_topic"));
             })) {
             added.push_back(member);
         }

@@ -52,10 +52,9 @@ private:
     [[nodiscard]] const Status* ack_of(const Other& other) const {
         const auto is_for_this_leader = [this](const Status& status) {
             return status.epoch == self_.epoch() && status.has(Status::kIsInEpoch) &&
-                   (keeper_.is_own_round(status.round) || protocol::mutated(protocol::Mutant::r33_foreign_acks));
+                   (keeper_.is_own_round(status.round) || protocol::mutated("r33_foreign_acks"));
         };
-        return other.status &&
-                       (is_for_this_leader(*other.status) || protocol::mutated(protocol::Mutant::r33_any_epoch_acks))
+        return other.status && (is_for_this_leader(*other.status) || protocol::mutated("r33_any_epoch_acks"))
                    ? &*other.status
                    : nullptr;
     }

@@ -81,7 +81,7 @@ void Leader::step_down() {
     }
     std::ranges::for_each(set_.others(), [this](const Other& other) { drop(other); });
     submissions_.end_leading();
-    if (!protocol::mutated(protocol::Mutant::r39_deposed_untold)) {
+    if (!protocol::mutated("r39_deposed_untold")) {
         log_.shown().resign(self_.now());
     }
     if (std::exchange(is_announced_, false)) {

@@ -23,7 +23,7 @@ bool Submissions::has_gateways() const {
         const auto& [peer, client] = entry;
         return node_.common->is_up[peer] &&
                ((client.service.empty() && peer != node_.self() && set_.at(peer) == nullptr) ||
-                protocol::mutated(protocol::Mutant::r40_service_counts));
+                protocol::mutated("r40_service_counts"));
     });
 }
 
@@ -180,7 +180,7 @@ void Submissions::end_leading() {
     for (auto& [peer, client] : clients_) {
         client.results.reset();
         if (std::exchange(client.phase, Client::Phase::joined) != Client::Phase::joined &&
-            !protocol::mutated(protocol::Mutant::r39_deposed_untold)) {
+            !protocol::mutated("r39_deposed_untold")) {
             self_.send(peer, FrameKind::resigned, {client.run});
         }
     }
@@ -257,12 +257,12 @@ bool Submissions::serve(PeerIndex peer, Client& client) {
 [[gnu::noinline]] void Submissions::begin_waiting(PeerIndex peer, Client& client) {
     client.phase = Client::Phase::waiting;
     client.wait.round = commit_.begin_round();
-    client.wait.mark = protocol::mutated(protocol::Mutant::r38_resumes_from_commit) ? 0 : log_.next() - 1;
+    client.wait.mark = protocol::mutated("r38_resumes_from_commit") ? 0 : log_.next() - 1;
     node_.serve_by(Time());  // it may be the only in-sync replica
     if (client.terms.is_service()) {
         const auto instance = std::ranges::find_if(clients_, [&](const auto& it) {
             return it.second.results != nullptr && it.second.service == client.service &&
-                   !protocol::mutated(protocol::Mutant::r43_only_committed_count);
+                   !protocol::mutated("r43_only_committed_count");
         });
         client.results = instance != clients_.end() ? instance->second.results : std::make_shared<TakenResults>();
         if (node_.common->is_up[peer]) {
@@ -311,7 +311,7 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
     }
     const Summary& summary = log_.summary();
     if (client.phase == Client::Phase::waiting &&
-        (commit_.is_confirmed(client.wait.round) || protocol::mutated(protocol::Mutant::r38_resumes_from_commit)) &&
+        (commit_.is_confirmed(client.wait.round) || protocol::mutated("r38_resumes_from_commit")) &&
         summary.number() >= client.wait.mark && log_.has_room() && !holds_back(client)) {
         resume(peer, client);
     }
@@ -348,7 +348,7 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
 
 [[gnu::noinline]] bool Submissions::holds_back(const Client& client) const {
     return client.terms.expires() && commit_.is_stalled(client.terms.expire_after) &&
-           !protocol::mutated(protocol::Mutant::r42_orders_stalled);
+           !protocol::mutated("r42_orders_stalled");
 }
 
 /// Only an instance can tell whether a later epoch's results make its own obsolete, so it is resumed to hear of those.
@@ -379,7 +379,7 @@ Submissions::Step Submissions::step_for(Client& client, const RecordReader& read
     if (!client.is_plain && !protocol::topics::word_of(reader.record()).is_stamped()) {
         return Step::refuse;
     }
-    if (!protocol::mutated(protocol::Mutant::r42_passes_withdrawn)) {
+    if (!protocol::mutated("r42_passes_withdrawn")) {
         if (reader.number() == client.end) {
             return Step::resume;
         }
@@ -393,7 +393,7 @@ Submissions::Step Submissions::step_for(Client& client, const RecordReader& read
     if (client.terms.is_service()) {
         return step_for_result(client, reader.record());
     }
-    if (!client.terms.expires() || protocol::mutated(protocol::Mutant::r42_orders_expired)) {
+    if (!client.terms.expires() || protocol::mutated("r42_orders_expired")) {
         return Step::take;
     }
     const std::int64_t expired_ns = now_ns - client.terms.expire_after.ns();

@@ -49,9 +49,8 @@ ReplicaLog::ReplicaLog(Context& node, const ReplicaSettings& settings, journalin
 }
 
 std::uint64_t ReplicaLog::stored() const {
-    return settings_.is_synced && !protocol::mutated(protocol::Mutant::r33_unsynced_acks)
-               ? stage_->journal->synced.load()
-               : stage_->writer.next_number() - 1;
+    return settings_.is_synced && !protocol::mutated("r33_unsynced_acks") ? stage_->journal->synced.load()
+                                                                          : stage_->writer.next_number() - 1;
 }
 
 std::string ReplicaLog::trouble() const {

@@ -17,8 +17,7 @@ void ShownTopic::open(Topic& topic, const Topic& stage, std::uint64_t offer_at) 
     behind_gap_ = 0;
     offer_at_ = offer_at;
     read(stage);
-    is_restoring_ =
-        last() != 0 && summary_.may_have_keys() && !protocol::mutated(protocol::Mutant::r31_replica_forgets_values);
+    is_restoring_ = last() != 0 && summary_.may_have_keys() && !protocol::mutated("r31_replica_forgets_values");
     if (is_restoring_) {
         const std::uint64_t oldest = stage.journal->oldest;
         node_.publishing.restorations.begin(topic, oldest, oldest > 1);

@@ -99,8 +99,7 @@ const char* loss_of(journal::Disk& disk, const journal::Writer& writer, const St
         !id || WordReader(*id).word() != stored.state.copy) {
         return "its file `replica.anchor` is missing or damaged";
     }
-    if (knows_creation && created_ns != stored.created_ns &&
-        !protocol::mutated(protocol::Mutant::r37_restore_unnoticed)) {
+    if (knows_creation && created_ns != stored.created_ns && !protocol::mutated("r37_restore_unnoticed")) {
         return "its folder has been restored or copied";
     }
     if (anchor != stored.state.anchor && !knows_creation) {
@@ -132,7 +131,7 @@ Outcome<void> consider_snapshots(journal::Disk& disk, const journal::Writer& wri
         const Outcome<SnapshotNote> note = load_snapshot_note(disk, writer.path(), id);
         if (note && id.number < end && survives(copy.summary.histories(), id.history, id.number) &&
             (note->epoch == 0 || contains(epochs, end, {id.history, id.number, note->epoch})) &&
-            !protocol::mutated(protocol::Mutant::r44_valid_by_commit_point)) {
+            !protocol::mutated("r44_valid_by_commit_point")) {
             copy.committed = std::max(copy.committed, id.number);
         }
         starts.push_back(id.number + 1);
@@ -180,7 +179,7 @@ Outcome<OpenedCopy> open_copy(journaling::Journal& journal, const std::string& t
     if (stored->state.log != writer.id()) {
         copy.loss = epochs.empty() ? "" : "its file `replica` is missing or damaged";
     } else {
-        copy.loss = protocol::mutated(protocol::Mutant::r37_copy_survives) ? "" : loss_of(disk, writer, *stored, copy);
+        copy.loss = protocol::mutated("r37_copy_survives") ? "" : loss_of(disk, writer, *stored, copy);
         copy.state = stored->state;
         copy.summary = std::move(stored->summary);
     }
@@ -253,9 +252,7 @@ Outcome<std::uint64_t> first_unsummarized(journal::Disk& disk, const std::string
     BOWLINE_TRY(stored);
     const Outcome<std::uint64_t> needed = first_needed_in(disk, log);
     BOWLINE_TRY(needed);
-    return protocol::mutated(protocol::Mutant::r38_trims_before_start)
-               ? UINT64_MAX
-               : std::min(stored->summary.number() + 1, *needed);
+    return protocol::mutated("r38_trims_before_start") ? UINT64_MAX : std::min(stored->summary.number() + 1, *needed);
 }
 
 }  // namespace bowline::topics::replicas

@@ -18,7 +18,7 @@ Duration store_period(Duration every, const journaling::JournalSettings& setting
 
 std::uint64_t bytes_per_store(const journaling::JournalSettings& settings) {
     constexpr std::uint64_t kMost = std::uint64_t{512} << 20U;  // which a restart reads again
-    const bool is_limited = settings.retain_bytes != 0 && !protocol::mutated(protocol::Mutant::r38_summary_late);
+    const bool is_limited = settings.retain_bytes != 0 && !protocol::mutated("r38_summary_late");
     return is_limited ? std::min(kMost, settings.retain_bytes / 2) : kMost;
 }
 
@@ -34,8 +34,7 @@ StateKeeper::StateKeeper(const ReplicaFiles& files, const OpenedCopy& opened, Du
       is_established_(!opened.must_be_stored),
       posted_number_(opened.summary.number()),
       durable_number_(posted_number_),
-      retained_from_(
-          retains_since_snapshot && !protocol::mutated(protocol::Mutant::r44_retention_ignores) ? 1 : UINT64_MAX) {
+      retained_from_(retains_since_snapshot && !protocol::mutated("r44_retention_ignores") ? 1 : UINT64_MAX) {
     constexpr std::size_t kUsualSummaryBytes = 16'384;  // some hundred submitters
     copied_summary_.out.bytes.resize(kUsualSummaryBytes);
 }
@@ -113,7 +112,7 @@ void StateKeeper::store(const CommitPoint& point, bool is_last) {
     }
     if ((is_last || !point_job_.is_running()) && point.number != 0 &&
         (point.number != posted_point_.number || point.history != posted_point_.history) &&
-        !protocol::mutated(protocol::Mutant::r41_commit_forgotten)) {
+        !protocol::mutated("r41_commit_forgotten")) {
         posted_point_ = point;
         point_posting_.start(files_.node.host.defers_work && !is_last);
     }

@@ -101,7 +101,7 @@ void Summary::begin_history(std::uint64_t history, std::uint64_t first, std::uin
     constexpr std::size_t kHistoriesMax = 1024;
     if (number_ >= end) {  // it has come from a leader whose messages this log lacks, so it is derived again
         for (auto& [name, latest] : submitters_) {
-            if (name.starts_with(kServicePrefix) && !protocol::mutated(protocol::Mutant::r43_forced_forgets)) {
+            if (name.starts_with(kServicePrefix) && !protocol::mutated("r43_forced_forgets")) {
                 earlier_results_[name] = results_of(name);
                 latest = {.at = end - 1};
             }

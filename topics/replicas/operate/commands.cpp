@@ -179,21 +179,19 @@ std::optional<std::string> Commands::force(bool discards_better_copy) {
         self_.node().serve_by(heard_by);
         return std::nullopt;
     }
-    if (best != nullptr && !self_.leads() && !discards_better_copy &&
-        !protocol::mutated(protocol::Mutant::r41_forces_worse)) {
+    if (best != nullptr && !self_.leads() && !discards_better_copy && !protocol::mutated("r41_forces_worse")) {
         return fmt::format(
             "'{}' has a better copy, so force that replica; to discard what only that one has, add "
             "--discard-better-copy",
             best->name);
     }
-    if (set_.is_empty(nullptr) && !self_.leads() && !discards_better_copy &&
-        !protocol::mutated(protocol::Mutant::r41_forces_empty)) {
+    if (set_.is_empty(nullptr) && !self_.leads() && !discards_better_copy && !protocol::mutated("r41_forces_empty")) {
         return "this replica is empty, so forcing it would discard every message of the topic, also on replicas that "
                "it "
                "cannot reach; force one that has messages, or to begin again without any, add --discard-better-copy";
     }
     std::optional<std::string> loss;
-    if (!self_.leads() && !discards_better_copy && !protocol::mutated(protocol::Mutant::r44_forced_without) &&
+    if (!self_.leads() && !discards_better_copy && !protocol::mutated("r44_forced_without") &&
         group_.any([&](const Commands& it) { return (loss = it.trouble_.with_forcing()) != ""; })) {
         return loss;
     }

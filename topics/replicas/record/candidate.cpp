@@ -33,7 +33,7 @@ bool Candidate::is_eligible(const Record& record) const {
     };
     const auto is_later = [&](const Other& it) { return set_.is_heard(it) && it.status->epoch > record.epoch; };
     return record.epoch >= self_.epoch() && !keeper_.is_outdated(record) && set_.find(is_later) == nullptr &&
-           (protocol::mutated(protocol::Mutant::r35_anybody_claims) ||
+           (protocol::mutated("r35_anybody_claims") ||
             (record.is_in_sync(self_.member()) && set_.ahead_in_commits() == nullptr &&
              !(self_.log().is_touched() && std::ranges::any_of(record.in_sync, is_missing))));
 }
@@ -50,14 +50,12 @@ Time Candidate::find_turn(const Record& record, Time due) {
                         ? 1
                         : 0;
             is_outranked = is_outranked || other.status->rank() > rank;
-            yields =
-                yields || (is_normal && set_.is_low_priority() && !protocol::mutated(protocol::Mutant::r45_low_claims));
+            yields = yields || (is_normal && set_.is_low_priority() && !protocol::mutated("r45_low_claims"));
         }
     }
     // What that one has more may be committed, if this one's disk has gone back in time unnoticed (R41).
     outranked_since_ = is_outranked || yields ? earlier(outranked_since_, self_.now()) : Time::never();
-    const bool defers =
-        is_outranked && !self_.has_caught_up() && !protocol::mutated(protocol::Mutant::r41_shorter_claims);
+    const bool defers = is_outranked && !self_.has_caught_up() && !protocol::mutated("r41_shorter_claims");
     return (yields || defers ? outranked_since_ + self_.patience() * (yields ? 2 : 1) : due) + self_.interval() * turn;
 }
 
@@ -90,7 +88,7 @@ void Candidate::try_claim(const Record& record) {
         if (self_.now() < own) {
             return self_.node().serve_by(own);
         }
-        if (group_.all(&Candidate::seems_cut_off) && !protocol::mutated(protocol::Mutant::r40_deaf_claims)) {
+        if (group_.all(&Candidate::seems_cut_off) && !protocol::mutated("r40_deaf_claims")) {
             return;
         }
     }
@@ -115,7 +113,7 @@ bool Candidate::may_create() const {
     const std::tuple own(self_.log().epoch(), self_.leads(), self_.log().next());
     // A follower may have committed messages only in memory, and would be the only one in sync after losing them.
     const bool is_stored = self_.log().is_ready() && (self_.leads() || self_.log().stored() == self_.log().last() ||
-                                                      protocol::mutated(protocol::Mutant::r35_creates_unstored));
+                                                      protocol::mutated("r35_creates_unstored"));
     return is_stored && std::ranges::all_of(set_.others(), [&](const Other& other) {
                if (!set_.says(other, Status::kLacksRecord) || other.status->settings != set_.settings_hash()) {
                    return false;
@@ -169,7 +167,7 @@ void Candidate::try_create() {
         // Each commit has waited for the in-sync set. Nobody could join it again while a full disk keeps the leader
         // from writing the messages of its old epoch, and so nobody could take over.
         if (group_.all([](const Candidate& it) { return it.self_.leads(); }) &&
-            !protocol::mutated(protocol::Mutant::r35_creates_alone)) {
+            !protocol::mutated("r35_creates_alone")) {
             keep_members(*keeper_.record(), wanted);
         }
     }

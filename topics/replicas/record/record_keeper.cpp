@@ -7,7 +7,7 @@ namespace bowline::topics::replicas {
 
 bool RecordKeeper::names_other_leader(const Record& record) const {
     return record.epoch == self_.epoch() && self_.knows_other_leader(record.leader) &&
-           !protocol::mutated(protocol::Mutant::r35_second_winner);
+           !protocol::mutated("r35_second_winner");
 }
 
 bool RecordKeeper::is_outdated(const Record& record) const {
@@ -37,8 +37,8 @@ Record RecordKeeper::make_own(std::uint64_t epoch) const {
 }
 
 void RecordKeeper::ask(Record wanted) {
-    if (protocol::mutated(protocol::Mutant::r34_evicts_before_swap) && self_.leads() &&
-        wanted.epoch == record_->epoch && wanted.replicas == record_->replicas) {
+    if (protocol::mutated("r34_evicts_before_swap") && self_.leads() && wanted.epoch == record_->epoch &&
+        wanted.replicas == record_->replicas) {
         record_->in_sync = wanted.in_sync;
     }
     begin_asking();

@@ -102,7 +102,7 @@ void Repair::take_found(Time now) {
                 fmt::format("messages {} to {} are damaged in this replica's journal, so it fetches them from another",
                             first, end - 1));
         }
-        if (found.is_damage && protocol::mutated(protocol::Mutant::r41_repair_truncates) && log_.is_ready()) {
+        if (found.is_damage && protocol::mutated("r41_repair_truncates") && log_.is_ready()) {
             log_.change({{epoch_at(log_.epochs(), first).epoch, first}});
         }
     }

@@ -182,10 +182,10 @@ bool Service::finds_foreign() {
 bool Service::find_missing() {
     input_.serve(results_ ? history_of(results_->highest_epoch()) : 0);
     take_from_snapshot();
-    if (!results_ || input_.is_rewound() || protocol::mutated(protocol::Mutant::r43_hole_untold)) {
+    if (!results_ || input_.is_rewound() || protocol::mutated("r43_hole_untold")) {
         return false;
     }
-    const bool doubts_numbers = !protocol::mutated(protocol::Mutant::r43_cause_without_epoch);
+    const bool doubts_numbers = !protocol::mutated("r43_cause_without_epoch");
     if (const std::uint64_t last = results_->last_in(0) / kNumbersPerCause; last != 0 && doubts_numbers) {
         if (const std::optional<std::uint64_t> first = input_.take_reused(); first && *first <= last) {
             report_missing(*first, last,

@@ -8,7 +8,7 @@
 namespace bowline::topics::replicas {
 
 std::optional<std::uint64_t> ServiceInput::epoch_of(std::uint64_t cause) const {
-    if (protocol::mutated(protocol::Mutant::r43_cause_without_epoch)) {
+    if (protocol::mutated("r43_cause_without_epoch")) {
         return 0;
     }
     if (replica_ == nullptr) {
@@ -18,9 +18,9 @@ std::optional<std::uint64_t> ServiceInput::epoch_of(std::uint64_t cause) const {
     if (cause > log.committed() || log.epochs().empty() || !survives(log.summary().histories(), history_, cause)) {
         return replica_->standing().takes_part ? std::nullopt : std::optional(history_);
     }
-    return protocol::mutated(protocol::Mutant::r43_cause_by_history) ? history_ + 1
-           : cause < log.epochs().front().first                      ? history_
-                                                                     : epoch_at(log.epochs(), cause).epoch;
+    return protocol::mutated("r43_cause_by_history") ? history_ + 1
+           : cause < log.epochs().front().first      ? history_
+                                                     : epoch_at(log.epochs(), cause).epoch;
 }
 
 /// A program may cancel its subscription until its results have found room, and would then never hear of a rewind.

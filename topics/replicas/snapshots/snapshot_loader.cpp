@@ -22,7 +22,7 @@ std::optional<SnapshotLoader::Loaded> SnapshotLoader::load(std::vector<const Sub
 }
 
 std::optional<bool> SnapshotLoader::has_results(SnapshotId id) const {
-    if (id.number == 0 || protocol::mutated(protocol::Mutant::r44_loads_past_results)) {
+    if (id.number == 0 || protocol::mutated("r44_loads_past_results")) {
         return true;
     }
     for (const SentResult& sent : store_.results_before(id)) {
@@ -49,7 +49,7 @@ bool SnapshotLoader::waits_for_newer(SnapshotId id) {
             self_.log().whole_from() - 1, other->name);
     }
     return (other != nullptr || std::ranges::any_of(store_.unreadable(), is_newer)) &&
-           !protocol::mutated(protocol::Mutant::r44_loads_unusable);
+           !protocol::mutated("r44_loads_unusable");
 }
 
 /// After one usable snapshot has arrived, it waits for no newer one: they may be saved faster than they are fetched.

@@ -119,8 +119,7 @@ struct SnapshotStore::Progress {
             return false;
         }
         file.reset();
-        task.is_damaged =
-            !is_sound_snapshot(task.content, task.id) && !protocol::mutated(protocol::Mutant::r44_damage_unnoticed);
+        task.is_damaged = !is_sound_snapshot(task.content, task.id) && !protocol::mutated("r44_damage_unnoticed");
         if (task.kind == Task::Kind::read) {
             const auto skipped = static_cast<std::ptrdiff_t>(std::min(kSnapshotHeaderBytes, length));
             task.content.erase(task.content.begin(), task.content.begin() + skipped);

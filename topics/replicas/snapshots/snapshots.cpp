@@ -147,7 +147,7 @@ void Snapshots::remove_obsolete() {
     if (obsolete == store_.kept().end()) {
         return;
     }
-    const SnapshotId id = protocol::mutated(protocol::Mutant::r44_removes_newest) ? newest : *obsolete;
+    const SnapshotId id = protocol::mutated("r44_removes_newest") ? newest : *obsolete;
     const auto replaces_it = [&](SnapshotId it) {
         return it > id && it.number < self_.log().next() && points_.is_usable(it);
     };
@@ -182,7 +182,7 @@ bool Snapshots::is_backed(SnapshotId id) const {
 /// the next instance must be able to tell if a forced leader lacks them.
 std::optional<std::vector<SentResult>> Snapshots::results_before(const Saved& saved) const {
     const auto is_committed = [](const Results& it) {
-        return it.submitter->committed() >= it.sent || protocol::mutated(protocol::Mutant::r44_before_results);
+        return it.submitter->committed() >= it.sent || protocol::mutated("r44_before_results");
     };
     if (!std::ranges::all_of(saved.results, is_committed)) {
         return std::nullopt;
@@ -235,12 +235,12 @@ bool Snapshots::fetch_newer() {
     const SnapshotExchange::Offer offer =
         exchange_.newest([this](SnapshotId id) { return points_.is_within_reach(id); });
     if (offer.id.number <= newest() || self_.now() < retry_at_ || self_.is_stopping() ||
-        protocol::mutated(protocol::Mutant::r44_only_own)) {
+        protocol::mutated("r44_only_own")) {
         behind_since_ = Time::never();
         return false;
     }
     behind_since_ = earlier(behind_since_, self_.now());
-    const bool lacks_one = !points_.has_any() && !protocol::mutated(protocol::Mutant::r44_joins_without);
+    const bool lacks_one = !points_.has_any() && !protocol::mutated("r44_joins_without");
     if (!exchange_.is_fetching() &&
         (loader_.is_loading() || lacks_one || behind_since_ + self_.failover_after() <= self_.now())) {
         exchange_.fetch(offer);

@@ -10,7 +10,7 @@ namespace bowline::topics::replicas {
 /// have a number in the same epoch agree up to it.
 bool StartingPoints::has_message_of(SnapshotId id) const {
     return id.number < log_.next() && !log_.epochs().empty() && epoch_at(log_.epochs(), id.number).epoch == id.epoch &&
-           !protocol::mutated(protocol::Mutant::r44_valid_by_commit_point);
+           !protocol::mutated("r44_valid_by_commit_point");
 }
 
 bool StartingPoints::is_valid(SnapshotId id) const {

@@ -48,7 +48,7 @@ std::string Submitter::withdraw(std::uint64_t first, std::uint64_t last) {
     if (source_ && !node_.outbox.knows_order_flow(source_->peer)) {
         return fmt::format("its leader '{}' runs Bowline 0.4.0; upgrade that node", node_.name_of(source_->peer));
     }
-    if (protocol::mutated(protocol::Mutant::r42_drops_at_once) && last > committed_) {
+    if (protocol::mutated("r42_drops_at_once") && last > committed_) {
         node_.tell(Item::Kind::dropped, log_.label, std::max(first, committed_ + 1), last);
     } else if (last > committed_) {
         backlog_.withdraw(first, last);
@@ -306,7 +306,7 @@ bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
         if (log_.phase != topics::Topic::Phase::open) {
             return true;
         }
-        begin(last, may_be_forgotten && !protocol::mutated(protocol::Mutant::r38_forgets_silently));
+        begin(last, may_be_forgotten && !protocol::mutated("r38_forgets_silently"));
     } else if (const bool is_forced = history_of(frame.b) != history_of(epoch_);
                !(may_be_forgotten && !is_forced && has_nothing_new(frame)) &&
                !reconcile(run, last, may_be_forgotten, is_forced)) {
@@ -330,9 +330,8 @@ bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
 
 bool Submitter::has_nothing_new(const Frame& resume) const {
     const std::uint64_t known_from = word_in(resume.bytes, 7);  // 0 from a leader up to 0.5.0
-    return (known_from != 0 && known_from - 1 <= logged_.resumed_at &&
-            !protocol::mutated(protocol::Mutant::r38_newcomer_doubts)) ||
-           protocol::mutated(protocol::Mutant::r38_forgotten_resends);
+    return (known_from != 0 && known_from - 1 <= logged_.resumed_at && !protocol::mutated("r38_newcomer_doubts")) ||
+           protocol::mutated("r38_forgotten_resends");
 }
 
 void Submitter::resume_service(const Frame& resume, bool may_be_forgotten) {
@@ -357,8 +356,7 @@ void Submitter::resume_service(const Frame& resume, bool may_be_forgotten) {
 /// A `resume` is final: what the leader lacks now is in no log that can still be committed (R42).
 void Submitter::start_messages(std::uint64_t expired_ns) {
     const std::uint64_t from = committed_ + 1;
-    const bool can_skip =
-        node_.knows_cause_epochs(source_->peer) && !protocol::mutated(protocol::Mutant::r42_round_for_each_range);
+    const bool can_skip = node_.knows_cause_epochs(source_->peer) && !protocol::mutated("r42_round_for_each_range");
     const std::int64_t expired_here_ns = std::max<std::int64_t>(node_.host.wall_ns() - terms_.expire_after.ns(), 0);
     const Backlog::Wanted wanted =
         backlog_.wanted(from, terms_.expires() ? std::max(expired_ns, static_cast<std::uint64_t>(expired_here_ns)) : 0,
@@ -435,7 +433,7 @@ bool Submitter::reconcile(std::uint64_t run, std::uint64_t last, bool may_be_for
         return true;
     }
     if (run != run_ && last > logged_.before) {
-        if (!is_forced || protocol::mutated(protocol::Mutant::r38_forced_loss_untold)) {
+        if (!is_forced || protocol::mutated("r38_forced_loss_untold")) {
             return false;
         }
         // The forced leader has given this process's numbers to messages of an earlier one, which were not committed.
