@@ -2,6 +2,7 @@
 test('tasks-packages', python, args: files('packages_test.py'), suite: 'tasks', timeout: 300)
 test('tasks-jobs', python, args: files('jobs_test.py'), suite: 'tasks')
 test('tasks-configure', python, args: files('configure_test.py'), suite: 'tasks', timeout: 300)
+test('tasks-compiler', python, args: files('compiler_test.py'), suite: 'tasks', timeout: 300)
 test('tasks-check', python, args: files('check_test.py'), suite: 'tasks', timeout: 300)
 test('tasks-stages', python, args: files('stages_test.py'), suite: 'tasks', timeout: 300)
 test('tasks-lint', python, args: files('lint_test.py'), suite: 'tasks', timeout: 300)

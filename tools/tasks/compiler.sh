@@ -1,22 +1,46 @@
 #!/usr/bin/env bash
 # The compiler launcher of the build directories that ./run sets up. Usage: compiler.sh COMPILER ARGUMENTS…
 #
-# It compiles C++ with precompiled.hpp, which it precompiles once for each set of flags. meson can only precompile a
-# header once per target, and that saves nothing where most targets are one or two units.
-# If ccache is installed, it is asked first, and calls this script again when it has no result.
+# It compiles C++ with a header that it precompiles once for each set of flags. meson can only precompile a header once
+# per target, and that saves nothing where most targets are one or two units.
+#
+# A unit's first compile gets precompiled.hpp, which has most of our headers. Later ones get precompiled_libraries.hpp,
+# which has none of them: no edit outdates it, and it cannot hide that an edit has left out an include of ours.
+# BOWLINE_PRECOMPILED names the header for first compiles, if it should not be the large one.
 set -euo pipefail
 here=$(dirname "$0")
 compiler=$1
 shift
+large=precompiled.hpp small=precompiled_libraries.hpp
 
 # Anything but a compile that ninja has started. ccache changes the order of the arguments, so the order is ignored.
 [[ " $* " == *" -MD "* && " $* " == *" -c "* ]] || exec "$compiler" "$@"
 
-if [[ -z ${BOWLINE_CACHE_ASKED:-} ]] && command -v ccache >/dev/null; then
-    # With a base directory, checkouts share the cache. In depend mode, ccache learns a unit's headers from the compiler.
-    # Otherwise it would preprocess each unit first, without the precompiled header.
-    BOWLINE_CACHE_ASKED=yes CCACHE_DEPEND=yes PATH=$PATH:$here CCACHE_PREFIX=compiler.sh \
-        CCACHE_BASEDIR=${CCACHE_BASEDIR:-$(realpath "$here/../..")} exec ccache "$compiler" "$@"
+# The outer call, by ninja. It leads to an inner call, which compiles, unless ccache has the result.
+if [[ -z ${BOWLINE_INNER_CALL:-} ]]; then
+    previous=
+    for word in "$@"; do
+        case $previous in
+            -o) object=$word ;;
+            -MF) depfile=$word ;;
+        esac
+        previous=$word
+    done
+    export BOWLINE_INNER_CALL=yes BOWLINE_PRECOMPILED=${BOWLINE_PRECOMPILED:-$large}
+    # A compile that fails removes the object, so it leaves a mark instead.
+    [[ ! -e $object && ! -e $object.unfinished ]] || BOWLINE_PRECOMPILED=$small
+    : >"$object.unfinished"
+    if command -v ccache >/dev/null; then
+        # With a base directory, checkouts share the cache. In depend mode, ccache learns a unit's headers from the
+        # compiler. Otherwise it would preprocess each unit first, without the precompiled header.
+        CCACHE_DEPEND=yes PATH=$PATH:$here CCACHE_PREFIX=compiler.sh \
+            CCACHE_BASEDIR=${CCACHE_BASEDIR:-$(realpath "$here/../..")} ccache "$compiler" "$@"
+    else
+        "$0" "$compiler" "$@"
+    fi
+    # Only ninja gets the shorter list. ccache has recorded all that the compiler has read.
+    ! grep -qF "/$large" "$depfile" || python3 -IS "$here/prune_depfile.py" "$@"
+    exec rm "$object.unfinished"
 fi
 
 # Programs that stand for users' programs must compile with their own includes alone.
@@ -39,10 +63,11 @@ for word in "$@"; do
 done
 flags+=(${architecture:+"$architecture"})
 path=$(realpath "$(command -v "$compiler")")
-directory=precompiled/$({ stat -c '%n %Z' "$path" && printf '%s\n' "${flags[@]}" | sort -u; } | md5sum | cut -c 1-12)
-result=$directory/precompiled.hpp.gch
+name=$BOWLINE_PRECOMPILED
+directory=precompiled/${name%.hpp}-$({ stat -c '%n %Z' "$path" && printf '%s\n' "${flags[@]}" | sort -u; } | md5sum | cut -c 1-12)
+result=$directory/$name.gch
 root=$(realpath --relative-to=. "$here/../..")
-header=$root/tools/tasks/precompiled.hpp
+header=$root/tools/tasks/$name
 # By default GCC would soon collect garbage, and walk through all that it has loaded.
 large_heap=--param=ggc-min-heapsize=1000000
 if [[ $path == *clang* ]]; then
@@ -57,25 +82,39 @@ elif [[ $* == *BOWLINE_FEW_HEADERS* ||
     exec "$compiler" "$large_heap" "$@"
 else
     use=("$large_heap" -Wno-error=invalid-pch -fpch-deps
-        -iquote "$directory" -iquote "${header%/*}" -include precompiled.hpp)
+        -iquote "$directory" -iquote "${header%/*}" -include "$name")
 fi
 
 # By the inode's time, since a package's files keep the time at which the package was made.
 is_current() {
-    [[ -f $result ]] || return 1
+    [[ -f $result && -f $directory/emitted ]] || return 1
     # shellcheck disable=SC2046 # a list of words
     [[ -z $(find $(sed 's/^headers://; s/\\$//' "$directory/headers") -cnewer "$directory/started" -print -quit 2>&1) ]]
 }
 
+# Prints the symbols of ours that the header puts even into an empty unit, such as an inline variable that is
+# initialized at run time. A unit that is not recompiled would keep an old copy, and the linker might choose that one.
+emitted_symbols() {
+    # GCC crashes on -fpch-deps without -MD.
+    "$compiler" "${flags[@]}" "${use[@]}" -MD -x c++ -c /dev/null -o "$directory/empty.o" &&
+        nm --extern-only --demangle "$directory/empty.o" | sed -n '/bowline/p'
+}
+
 precompile() {
-    rm -f "$result"
+    rm -f "$directory/emitted"
     touch "$directory/started"
     "$compiler" "${flags[@]}" "${warnings[@]}" -Werror "-I$root" "-I$root/include" -x c++-header "$header" \
-        -MD -MT headers -MF "$directory/headers" -o "$result.new" 2>"$directory/errors" && mv "$result.new" "$result"
-}
+        -MD -MT headers -MF "$directory/headers" -o "$result.new" && mv "$result.new" "$result" &&
+        emitted_symbols >"$directory/emitted.new" && mv "$directory/emitted.new" "$directory/emitted"
+} 2>"$directory/errors"
 
 mkdir -p "$directory"
 # Precompiling fails if a header has an error or a warning, which the ordinary compile then reports, or if a library is
 # outside the compiler's own search path.
 { flock 9 && { is_current || precompile; }; } 9>"$directory/lock" || use=()
+if [[ -s $directory/emitted ]]; then
+    printf '%s: not using %s, which would put these into every unit. Make them constexpr, or move them to a source:\n%s\n' \
+        "${0##*/}" "$name" "$(<"$directory/emitted")" >&2
+    use=()
+fi
 exec "$compiler" "${use[@]}" "${arguments[@]}"

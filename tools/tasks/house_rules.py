@@ -161,7 +161,7 @@ def dpdk(tree: Tree) -> Iterator[str]:
 
 
 def include_style(tree: Tree) -> Iterator[str]:
-    for path in tree.files(*PRODUCT, without=("examples/",)):
+    for path in tree.files(*PRODUCT, without=("examples/", "tools/tasks/precompiled.hpp")):
         for name in tree.includes(path, '"'):
             if name.startswith(".") or str(PurePath(path).parent / name) in tree.code:
                 yield f"{path}: includes {name}: write the path from the project's root"
