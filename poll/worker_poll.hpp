@@ -49,9 +49,10 @@ public:
             return end_turn();
         }
         open_batch().phase = Phase::idle;
-        if (!protocol::mutated("short_glance_repeats") && !worker().end_glance(host().had_topic_messages))
-            [[unlikely]] {
-            return send_after_glance();
+        if (!protocol::mutated("short_glance_repeats")) {
+            if (!worker().end_glance(host().had_topic_messages)) [[unlikely]] {
+                return send_after_glance();
+            }
         }
         if (--state().glances == 0) [[unlikely]] {
             glance_on();

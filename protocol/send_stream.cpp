@@ -240,8 +240,8 @@ void SendStream::follow_tail_probe(Time now, const AckInfo& ack) {
 /// first ack tells them apart: its echo shows that an original arrived and not the retransmission (RFC 3522), so the
 /// rest of the flight follows. To repeat it would only put copies behind the originals (RFC 4015 §3.2).
 void SendStream::follow_timeout(Time now, const AckInfo& ack) {
-    const bool was_early =
-        timeout_unanswered_ && ack.echo.has_value() && !mutated("r9_timeout_is_final") && loss_.revive(window_) != 0;
+    const bool may_revive = timeout_unanswered_ && ack.echo.has_value() && !mutated("r9_timeout_is_final");
+    const bool was_early = may_revive && loss_.revive(window_) != 0;
     timeout_unanswered_ = false;
     if (was_early || !window_.una().before(*timeout_end_)) {
         timeout_end_.reset();

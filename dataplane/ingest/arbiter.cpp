@@ -49,7 +49,8 @@ void Arbiter::resume(const Datagram& last, std::uint64_t next) {
         return false;
     }
     if (header.is_unsequenced) {
-        const bool is_new = unsequenced_.admit(datagram) || protocol::mutated("ingest_unsequenced_twice");
+        const bool is_admitted = unsequenced_.admit(datagram);
+        const bool is_new = is_admitted || protocol::mutated("ingest_unsequenced_twice");
         is_new ? store(datagram, 0) : counters_.duplicates.add();  // in no run, it goes before all that waits
         return false;
     }

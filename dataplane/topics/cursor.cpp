@@ -193,8 +193,8 @@ void TopicCursor::fall_behind() {
         position_ = 0;
         return replay_ != nullptr ? replay_->request(number_) : void();
     }
-    const bool is_overrun =
-        std::exchange(has_read_, true) && (number_ >= overlap_end_ || protocol::mutated("r24_resume_overrun"));
+    const bool is_overrun = has_read_ && (number_ >= overlap_end_ || protocol::mutated("r24_resume_overrun"));
+    has_read_ = true;
     const std::uint64_t next = std::max(number_, is_overrun ? log_.next_number() : log_.oldest_number());
     if (wants_latest_ && !protocol::mutated("r18_overrun_skips_keys")) {  // R18
         return begin_snapshot(next);
@@ -219,7 +219,8 @@ void TopicCursor::fall_behind() {
 
 /// A gap is told at once, even if nothing follows it (R19).
 void TopicCursor::tell_passed(std::span<std::byte>& out) {
-    if (std::exchange(told_, number_) != number_ && !protocol::mutated("r19_gap_waits")) {
+    const bool has_passed = std::exchange(told_, number_) != number_;
+    if (has_passed && !protocol::mutated("r19_gap_waits")) {
         out = out.subspan(encode_frame_header(
             {.kind = FrameKind::records, .flags = passed_, .topic = topic_, .a = number_}, 0, out.data()));
     }

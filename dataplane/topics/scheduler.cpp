@@ -246,7 +246,8 @@ TopicStream* TopicScheduler::receive(Time now, PeerIndex peer, const protocol::w
     if (!std::exchange(stream->has_heard, true) && segment.header.window > kOldWindowMax) {
         stream->frames_bytes_max = stream->association.packet_bytes_max - std::uint32_t{protocol::wire::kHeaderBytes};
     }
-    if (!protocol::mutated("r19_unwanted_for_ever") && std::exchange(stream->is_unwanted, false)) {
+    if (stream->is_unwanted && !protocol::mutated("r19_unwanted_for_ever")) {
+        stream->is_unwanted = false;
         stream->send.open_unnumbered(now);  // what was sent has been thrown away
         shared_state_.set_uses_no_topics(peer, false);
     }

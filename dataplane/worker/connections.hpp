@@ -95,7 +95,8 @@ public:
         if (protocol::mutated("r6_never_ask")) {
             return false;
         }
-        if (!peer.asks.try_ask(now, conn_id) && !protocol::mutated("r6_ask_always")) {
+        const bool may_ask = peer.asks.try_ask(now, conn_id);
+        if (!may_ask && !protocol::mutated("r6_ask_always")) {
             ++core_.counters.asks_suppressed;
             return false;
         }

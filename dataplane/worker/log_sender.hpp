@@ -91,8 +91,8 @@ public:
     /// The log's part of serving a peer, before anything is sent.
     [[gnu::noinline]] void tend_log(protocol::Time now, Peer& peer) {
         end_record(now, peer);
-        if (std::exchange(peer.log->is_look_due, false) && !take_cursor(now, peer) &&
-            !protocol::mutated("log_refusal_unseen")) {
+        const bool is_refused = std::exchange(peer.log->is_look_due, false) && !take_cursor(now, peer);
+        if (is_refused && !protocol::mutated("log_refusal_unseen")) {
             ++core_.counters.log_refusals;
             core_.recorder.note(LogKind::rotated, &peer, peer.send.conn_id());
             connections_.open_connection(now, peer);

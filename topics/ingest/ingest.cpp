@@ -157,8 +157,8 @@ inline bool Ingest::add_item(Feed& feed, const std::byte* record, std::size_t by
 [[gnu::flatten]] bool Ingest::publish(const dataplane::ingest::Datagram& datagram) {
     if (!datagram.header.is_unsequenced) {
         tail_.lacks_later = false;
-        if (std::exchange(tail_.state, FeedTail::State::none) == FeedTail::State::unknown &&
-            !protocol::mutated("r46_unknown_start_untold")) [[unlikely]] {
+        const FeedTail::State before = std::exchange(tail_.state, FeedTail::State::none);
+        if (before == FeedTail::State::unknown && !protocol::mutated("r46_unknown_start_untold")) [[unlikely]] {
             counters_.restarts.add();
             report({protocol::topics::Notice::Kind::restart, datagram.header.number, 0}, !is_read_here());
         }

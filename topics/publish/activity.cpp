@@ -93,7 +93,8 @@ void Activity::find_quiet(Time now) {
     if (topic.gate.is_active()) {
         return topic.gate.set_active(true);
     }
-    if (topic.gate.note_look(0) == 0 || !protocol::mutated("r19_idle_stays_idle")) {
+    const std::uint64_t next_at_last_look = topic.gate.note_look(0);
+    if (next_at_last_look == 0 || !protocol::mutated("r19_idle_stays_idle")) {
         topic.writer.activate(activity_ring_, topic.id);
     }
     topic.gate.set_active(true);

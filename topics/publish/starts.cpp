@@ -217,10 +217,11 @@ void Starts::run_cursor(const Topic& topic, PeerIndex peer, dataplane::topics::R
 /// Without memory for the channel, the subscriber simply stays on its stream.
 bool Starts::open_channel(const Topic& topic, PeerIndex peer) {
     dataplane::multicast::MulticastContext* const context = node_.outbox.multicast_context();
-    return context != nullptr && peer != node_.self() &&
-           (!topic.writer.view().may_have_stamps() || node_.outbox.knows_symbols(peer)) &&
-           (offers_.may_multicast(node_.guard.rules(), topic) || protocol::mutated("r29_restricted_is_cast")) &&
-           context->open_channel(topic.id, topic.name, topic.writer.view());
+    const bool may_open =
+        context != nullptr && peer != node_.self() &&
+        (!topic.writer.view().may_have_stamps() || node_.outbox.knows_symbols(peer)) &&
+        (offers_.may_multicast(node_.guard.rules(), topic) || protocol::mutated("r29_restricted_is_cast"));
+    return may_open && context->open_channel(topic.id, topic.name, topic.writer.view());
 }
 
 void Starts::offer_channel(const Topic& topic, PeerIndex peer, Subscriber& subscriber) {

@@ -179,8 +179,8 @@ void Submissions::end_leading() {
     review();
     for (auto& [peer, client] : clients_) {
         client.results.reset();
-        if (std::exchange(client.phase, Client::Phase::joined) != Client::Phase::joined &&
-            !protocol::mutated("r39_deposed_untold")) {
+        const Client::Phase before = std::exchange(client.phase, Client::Phase::joined);
+        if (before != Client::Phase::joined && !protocol::mutated("r39_deposed_untold")) {
             self_.send(peer, FrameKind::resigned, {client.run});
         }
     }

@@ -179,7 +179,9 @@ Outcome<OpenedCopy> open_copy(journaling::Journal& journal, const std::string& t
     if (stored->state.log != writer.id()) {
         copy.loss = epochs.empty() ? "" : "its file `replica` is missing or damaged";
     } else {
-        copy.loss = protocol::mutated("r37_copy_survives") ? "" : loss_of(disk, writer, *stored, copy);
+        if (!protocol::mutated("r37_copy_survives")) {
+            copy.loss = loss_of(disk, writer, *stored, copy);
+        }
         copy.state = stored->state;
         copy.summary = std::move(stored->summary);
     }

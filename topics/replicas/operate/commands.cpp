@@ -190,9 +190,9 @@ std::optional<std::string> Commands::force(bool discards_better_copy) {
                "it "
                "cannot reach; force one that has messages, or to begin again without any, add --discard-better-copy";
     }
+    const bool refuses_loss = !self_.leads() && !discards_better_copy && !protocol::mutated("r44_forced_without");
     std::optional<std::string> loss;
-    if (!self_.leads() && !discards_better_copy && !protocol::mutated("r44_forced_without") &&
-        group_.any([&](const Commands& it) { return (loss = it.trouble_.with_forcing()) != ""; })) {
+    if (refuses_loss && group_.any([&](const Commands& it) { return (loss = it.trouble_.with_forcing()) != ""; })) {
         return loss;
     }
     if (keeper_.may_ask()) {
