@@ -6,6 +6,7 @@
 #include "engine/c/handles.hpp"
 #include "engine/state.hpp"
 #include "os/memory_limit.hpp"
+#include "protocol/event_kinds.hpp"
 
 namespace bowline::c_abi {
 
@@ -199,21 +200,6 @@ bowline_status check_running(const bowline_peer& peer) noexcept {
 using bowline::Certainty;
 using bowline::Event;
 
-static_assert(BOWLINE_EVENT_VIEW_CHANGED == static_cast<int>(Event::Kind::view_changed));
-static_assert(BOWLINE_EVENT_HOLD_EXPIRED == static_cast<int>(Event::Kind::hold_expired));
-static_assert(BOWLINE_EVENT_JOURNAL_FAILED == static_cast<int>(Event::Kind::journal_failed));
-static_assert(BOWLINE_EVENT_PUBLICATION_DENIED == static_cast<int>(Event::Kind::publication_denied));
-static_assert(BOWLINE_EVENT_TOPIC_KEYS_ADDED == static_cast<int>(Event::Kind::topic_keys_added));
-static_assert(BOWLINE_EVENT_SUBMISSIONS_UNCERTAIN == static_cast<int>(Event::Kind::submissions_uncertain));
-static_assert(BOWLINE_EVENT_LEADER_DOWN == static_cast<int>(Event::Kind::leader_down));
-static_assert(BOWLINE_EVENT_LEADER_UP == static_cast<int>(Event::Kind::leader_up));
-static_assert(BOWLINE_EVENT_INITIAL_VALUES_COMPLETE == static_cast<int>(Event::Kind::initial_values_complete));
-static_assert(BOWLINE_EVENT_INGEST_GAP == static_cast<int>(Event::Kind::ingest_gap));
-static_assert(BOWLINE_EVENT_INGEST_RESTARTED == static_cast<int>(Event::Kind::ingest_restarted));
-static_assert(BOWLINE_EVENT_SUBMISSIONS_DROPPED == static_cast<int>(Event::Kind::submissions_dropped));
-static_assert(BOWLINE_EVENT_RESULTS_MISSING == static_cast<int>(Event::Kind::results_missing));
-static_assert(BOWLINE_EVENT_RESULTS_DIFFER == static_cast<int>(Event::Kind::results_differ));
-static_assert(BOWLINE_EVENT_INGEST_FAILED == static_cast<int>(Event::Kind::ingest_failed));
 static_assert(BOWLINE_UNCERTAIN == static_cast<int>(Certainty::uncertain));
 static_assert(BOWLINE_DOWN_EXCLUDED == static_cast<int>(Event::Down::excluded));
 
@@ -225,13 +211,9 @@ const char* bowline_last_error() { return bowline::c_abi::last_error_text; }
 
 const char* bowline_version() { return BOWLINE_VERSION; }
 
-const char* bowline_event_kind_text(uint32_t kind) {
-    return kind <= BOWLINE_EVENT_INGEST_FAILED ? to_string(static_cast<Event::Kind>(kind)) : "unknown";
-}
+const char* bowline_event_kind_text(uint32_t kind) { return bowline::protocol::event_names(kind).title; }
 
-const char* bowline_event_kind_name(uint32_t kind) {
-    return kind <= BOWLINE_EVENT_INGEST_FAILED ? Event::name_of(static_cast<Event::Kind>(kind)) : "unknown";
-}
+const char* bowline_event_kind_name(uint32_t kind) { return bowline::protocol::event_names(kind).identifier; }
 
 const char* bowline_down_name(uint32_t down) {
     return down <= BOWLINE_DOWN_EXCLUDED ? Event::name_of(static_cast<Event::Down>(down)) : "unknown";

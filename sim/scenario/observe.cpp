@@ -18,23 +18,23 @@ namespace {
 namespace wire = protocol::wire;
 using dataplane::PeerEvent;
 
-AppEvent event_of(PeerEvent::Kind kind) {
+EventKind event_of(PeerEvent::Kind kind) {
     switch (kind) {
         case PeerEvent::Kind::up:
-            return AppEvent::peer_up;
+            return EventKind::peer_up;
         case PeerEvent::Kind::down:
-            return AppEvent::peer_down;
+            return EventKind::peer_down;
         case PeerEvent::Kind::undelivered:
         case PeerEvent::Kind::undelivered_ahead:
-            return AppEvent::undelivered;
+            return EventKind::undelivered;
         case PeerEvent::Kind::view_changed:
-            return AppEvent::view_changed;
+            return EventKind::view_changed;
         case PeerEvent::Kind::opened:
         case PeerEvent::Kind::restarted:
         case PeerEvent::Kind::forgotten:
-            return AppEvent::gap;  // the reader consumes `restarted`, and any `opened` without a gap
+            return EventKind::gap;  // the reader consumes `restarted`, and any `opened` without a gap
     }
-    return AppEvent::gap;
+    return EventKind::gap;
 }
 
 /// Returns the frames of a DATA packet.
@@ -104,23 +104,8 @@ NumberRange messages_of(const Node& sender, const FrameInfo& frame) {
     return messages;
 }
 
-AppEvent event_for(const topics::Item& item) {
-    using Kind = topics::Item::Kind;
-    static_assert(static_cast<int>(Kind::keys_added) - static_cast<int>(Kind::started) ==
-                  static_cast<int>(AppEvent::topic_keys_added) - static_cast<int>(AppEvent::topic_started));
-    if (item.is_notice()) {
-        return item.kind == Kind::ingest_gap ? AppEvent::ingest_gap : AppEvent::ingest_restarted;
-    }
-    if (item.kind >= Kind::dropped) {
-        return static_cast<AppEvent>(static_cast<int>(AppEvent::submissions_dropped) + static_cast<int>(item.kind) -
-                                     static_cast<int>(Kind::dropped));
-    }
-    return static_cast<AppEvent>(static_cast<int>(AppEvent::topic_started) + static_cast<int>(item.kind) -
-                                 static_cast<int>(Kind::started));
-}
-
 std::string describe(const Scenario& scenario, NodeId peer, const PeerEvent& event) {
-    const std::string text = fmt::format("{} {}", name_of(event_of(event.kind)), scenario.nodes[peer]);
+    const std::string text = fmt::format("{} {}", title_of(event_of(event.kind)), scenario.nodes[peer]);
     switch (event.kind) {
         case PeerEvent::Kind::down:
             return fmt::format("{} ({})", text, name_of(event.down));
@@ -129,7 +114,7 @@ std::string describe(const Scenario& scenario, NodeId peer, const PeerEvent& eve
         case PeerEvent::Kind::opened:
             return fmt::format("{} {}..{}", text, event.first, event.last);
         case PeerEvent::Kind::view_changed:
-            return fmt::format("{} {}", name_of(AppEvent::view_changed), event.first);
+            return fmt::format("{} {}", title_of(EventKind::view_changed), event.first);
         default:
             return text;
     }
@@ -291,7 +276,7 @@ std::string ScenarioObserver::seen_event(const Expectation& expectation, bool& g
     for (const Seen& seen : seen_) {
         if (seen.node == expectation.node) {
             times += seen.event == expectation.event && seen.peer == expectation.peer ? 1U : 0U;
-            told += fmt::format("{}{} {}", told.empty() ? "" : ", ", name_of(seen.event), scenario_.nodes[seen.peer]);
+            told += fmt::format("{}{} {}", told.empty() ? "" : ", ", title_of(seen.event), scenario_.nodes[seen.peer]);
         }
     }
     good =

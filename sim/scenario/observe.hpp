@@ -8,7 +8,6 @@
 
 #include "sim/scenario/scenario.hpp"
 #include "sim/simulation.hpp"
-#include "topics/common/item.hpp"
 
 namespace bowline::sim {
 
@@ -24,7 +23,7 @@ public:
     void begin();
     /// Records an event delivered to an application.
     void note(NodeId node, NodeId peer, const dataplane::PeerEvent& event);
-    void note(NodeId node, NodeId peer, AppEvent event) { seen_.push_back({node, event, peer}); }
+    void note(NodeId node, NodeId peer, EventKind event) { seen_.push_back({node, event, peer}); }
 
     /// Describes the mismatch, or returns nullopt if the expectation holds.
     [[nodiscard]] std::optional<std::string> check(const Expectation& expectation) const;
@@ -38,7 +37,7 @@ public:
 private:
     struct Seen {
         NodeId node;
-        AppEvent event;
+        EventKind event;
         NodeId peer;
     };
     struct Baseline {
@@ -68,9 +67,6 @@ private:
 
 /// The messages that an outgoing DATA packet of `sender` carries, wholly or in part; `first` is 0 if unknown.
 [[nodiscard]] NumberRange messages_of(const Node& sender, const FrameInfo& frame);
-
-/// Of an item that is no message.
-[[nodiscard]] AppEvent event_for(const topics::Item& item);
 
 /// `PeerDown A (silent)`, `Undelivered to A 3..4 (uncertain)`.
 [[nodiscard]] std::string describe(const Scenario& scenario, NodeId peer, const dataplane::PeerEvent& event);

@@ -564,56 +564,23 @@ void Parser::expect_topic(Expectation& expectation) {
 
 void Parser::expect_event(Expectation& expectation) {
     expectation.node = node();
+    const std::vector<EventKind> events = expectable_events();
     std::vector<std::string_view> known;
-    for (std::size_t i = 0; i < kAppEvents; ++i) {
-        known.emplace_back(name_of(static_cast<AppEvent>(i)));
+    for (const auto spelling : {&protocol::EventNames::title, &protocol::EventNames::identifier}) {
+        for (const EventKind event : events) {
+            known.emplace_back(protocol::event_names(static_cast<std::size_t>(event)).*spelling);
+        }
     }
     const std::string_view word = in_.word("an event");
-    known.insert(known.end(), {"peer_up",
-                               "peer_down",
-                               "undelivered",
-                               "gap",
-                               "view_changed",
-                               "topic_started",
-                               "topic_gap",
-                               "topic_refused",
-                               "subscriber_joined",
-                               "subscriber_left",
-                               "hold_expired",
-                               "topic_rewound",
-                               "topic_deferred",
-                               "journal_full",
-                               "journal_gap",
-                               "journal_failed",
-                               "subscription_denied",
-                               "publisher_denied",
-                               "subscriber_denied",
-                               "publication_denied",
-                               "topic_ended",
-                               "topic_closed",
-                               "topic_keys_added",
-                               "leadership_gained",
-                               "leadership_lost",
-                               "submitter_ready",
-                               "submissions_uncertain",
-                               "leader_down",
-                               "leader_up",
-                               "initial_values_complete",
-                               "submissions_dropped",
-                               "results_missing",
-                               "results_differ",
-                               "ingest_gap",
-                               "ingest_restarted"});
-    static_assert(kAppEvents == 35, "each event has both spellings, in the same order");
     const auto found = protocol::find_word(known, word);
     if (found == known.end()) {
         return in_.fail_unknown("event", word, known);
     }
-    expectation.event = static_cast<AppEvent>(static_cast<std::size_t>(found - known.begin()) % kAppEvents);
+    expectation.event = events[static_cast<std::size_t>(found - known.begin()) % events.size()];
     // These concern the node itself, so the peer is optional.
-    const bool is_own = expectation.event == AppEvent::view_changed ||
-                        expectation.event >= AppEvent::leadership_gained ||
-                        (expectation.event >= AppEvent::journal_full && expectation.event <= AppEvent::journal_failed);
+    const bool is_own =
+        expectation.event == EventKind::view_changed || expectation.event >= EventKind::leadership_gained ||
+        (expectation.event >= EventKind::journal_full && expectation.event <= EventKind::journal_failed);
     expectation.peer = is_own && in_.done() ? expectation.node : node("the peer of the event");
     if (expectation.is && in_.peek().find_first_of("=<>") == 0) {
         expectation.counted = true;

@@ -9,6 +9,7 @@
 #include "sim/scenario/keys.hpp"
 #include "sim/scenario/observe.hpp"
 #include "sim/trace.hpp"
+#include "topics/common/item.hpp"
 
 namespace bowline::sim {
 
@@ -181,10 +182,10 @@ bool Runner::prepare() {
         return action != nullptr && action->kind == Action::Kind::permit;
     });
     simulation_.topics().listener = [this](NodeId id, NodeId peer, std::string_view topic, const topics::Item& item) {
-        observed_.note(id, peer, event_for(item));
+        observed_.note(id, peer, item.event_kind());
         if (trace_) {
             trace(scenario_.nodes[id],
-                  fmt::format("its application is told: {} {} {} first={} last={}", name_of(event_for(item)),
+                  fmt::format("its application is told: {} {} {} first={} last={}", title_of(item.event_kind()),
                               scenario_.nodes[peer], topic, item.number, item.second));
         }
     };

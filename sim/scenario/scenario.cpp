@@ -148,44 +148,13 @@ bool holds(std::uint64_t seen, Comparison comparison, std::uint64_t number) {
     return false;
 }
 
-const char* name_of(AppEvent event) {
-    static constexpr std::array names = {"PeerUp",
-                                         "PeerDown",
-                                         "Undelivered",
-                                         "Gap",
-                                         "ViewChanged",
-                                         "TopicStarted",
-                                         "TopicGap",
-                                         "TopicRefused",
-                                         "SubscriberJoined",
-                                         "SubscriberLeft",
-                                         "HoldExpired",
-                                         "TopicRewound",
-                                         "TopicDeferred",
-                                         "JournalFull",
-                                         "JournalGap",
-                                         "JournalFailed",
-                                         "SubscriptionDenied",
-                                         "PublisherDenied",
-                                         "SubscriberDenied",
-                                         "PublicationDenied",
-                                         "TopicEnded",
-                                         "TopicClosed",
-                                         "TopicKeysAdded",
-                                         "LeadershipGained",
-                                         "LeadershipLost",
-                                         "SubmitterReady",
-                                         "SubmissionsUncertain",
-                                         "LeaderDown",
-                                         "LeaderUp",
-                                         "InitialValuesComplete",
-                                         "SubmissionsDropped",
-                                         "ResultsMissing",
-                                         "ResultsDiffer",
-                                         "IngestGap",
-                                         "IngestRestarted"};
-    static_assert(names.size() == kAppEvents);
-    return names[static_cast<std::size_t>(event)];
+std::vector<EventKind> expectable_events() {
+    std::vector<EventKind> events;
+    for (std::size_t number = 0; number < protocol::kEventNames.size(); ++number) {
+        events.push_back(static_cast<EventKind>(number));
+    }
+    std::erase(events, EventKind::ingest_failed);  // it concerns captures, and a scenario plays none
+    return events;
 }
 
 void LinkChange::apply(Link& to) const {
@@ -305,7 +274,7 @@ std::string format(const Scenario& scenario, const Expectation& expectation) {
         case Kind::in_sync:
             return fmt::format("{} {} {} {}", word, node, expectation.name, number);
         case Kind::event:
-            return fmt::format("{}event {} {} {}", expectation.is ? "" : "no ", node, name_of(expectation.event),
+            return fmt::format("{}event {} {} {}", expectation.is ? "" : "no ", node, title_of(expectation.event),
                                peer) +
                    (expectation.counted ? " " + number : "");
     }

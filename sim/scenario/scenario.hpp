@@ -8,6 +8,7 @@
 #include <variant>
 #include <vector>
 
+#include "protocol/event_kinds.hpp"
 #include "sim/clock.hpp"
 #include "sim/journal/deed.hpp"
 #include "sim/multicast/group_faults.hpp"
@@ -192,46 +193,9 @@ enum class Comparison : std::uint8_t { equal, less, less_equal, greater, greater
 [[nodiscard]] const char* name_of(Comparison comparison);
 [[nodiscard]] bool holds(std::uint64_t seen, Comparison comparison, std::uint64_t number);
 
-/// Application events, as named in expectations.
-enum class AppEvent : std::uint8_t {
-    peer_up,
-    peer_down,
-    undelivered,
-    gap,
-    view_changed,
-    topic_started,
-    topic_gap,
-    topic_refused,
-    subscriber_joined,
-    subscriber_left,
-    hold_expired,
-    topic_rewound,
-    topic_deferred,
-    journal_full,
-    journal_gap,
-    journal_failed,
-    subscription_denied,
-    publisher_denied,
-    subscriber_denied,
-    publication_denied,
-    topic_ended,
-    topic_closed,
-    topic_keys_added,
-    leadership_gained,
-    leadership_lost,
-    submitter_ready,
-    submissions_uncertain,
-    leader_down,
-    leader_up,
-    initial_values_complete,
-    submissions_dropped,
-    results_missing,
-    results_differ,
-    ingest_gap,
-    ingest_restarted
-};
-inline constexpr std::size_t kAppEvents = 35;
-[[nodiscard]] const char* name_of(AppEvent event);
+using protocol::EventKind;
+/// The events that an expectation may name.
+[[nodiscard]] std::vector<EventKind> expectable_events();
 
 /// A condition that must hold at its position in the script.
 struct Expectation {
@@ -275,7 +239,7 @@ struct Expectation {
     std::string name;
     LinkRef link;
     PacketKind packet = kAnyPacket;
-    AppEvent event = AppEvent::peer_up;
+    EventKind event = EventKind::peer_up;
     bool operator==(const Expectation&) const = default;
 };
 

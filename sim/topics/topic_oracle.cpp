@@ -385,7 +385,7 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
         reading.wants_replay = feed.opening.wants_replay && log.journal;
     } else if (!reading.is_open || reading.epoch != feed.epoch) {
         wrong = fmt::format("number {} comes before a start", item.number);
-    } else if (item.kind >= Item::Kind::ended) {
+    } else if (item.kind == Item::Kind::initial_value || item.kind >= Item::Kind::ended) {
         wrong = take_selection_item(node, log, reading, item);
     } else if (wrong = pass_over(node, log, reading, item.number); !wrong.empty()) {
         return wrong;

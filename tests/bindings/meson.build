@@ -13,6 +13,7 @@ if is_complete and not is_sanitized
   test('bindings-behaviours', python, args: [files('run.py'), meson.current_build_dir()], kwargs: quick)
   test('bindings-all-pairs', python, args: [files('run.py'), meson.current_build_dir() / 'all', '--all'],
     kwargs: quick + {'suite': ['new-projects', 'slow']})
+  test('bindings-event-kinds', python, args: files('event_kinds_test.py'), suite: 'bindings')
   test('bindings-left-out', python, args: files('left_out.py'), suite: 'bindings')
   test('examples-beside-others', python, args: files('examples_test.py'), is_parallel: false,
     kwargs: quick + {'suite': ['new-projects', 'slow']})

@@ -1,9 +1,12 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 
 #include "dataplane/control_messages.hpp"
+#include "protocol/check.hpp"
+#include "protocol/event_kinds.hpp"
 #include "protocol/topics/frames.hpp"
 #include "protocol/topics/notices.hpp"
 #include "protocol/wire/bytes.hpp"
@@ -19,44 +22,26 @@ inline constexpr Label kOwnLabel = 1U << 31U;  ///< plus a count of its topics f
 /// A message or an event for the application. In the TopicManager's queue, one item of kind `message` is a *run*:
 /// `count` well-formed records of one feed, which `bytes` and `size` cover. TopicManager::collect() divides it into
 /// messages. If a Conflator has kept a run, its `second` says for how many nanoseconds, and is not 0.
+///
+/// In an event, `number` and `second` are the `first` and `last` of the public `Event`, with these additions:
+/// - `refused`: if the limit is this node's, `second` is 1, and `size` is the NameId in place of a label.
+/// - `submitter_ready`: `second` is 1 if the submitter may have been forgotten.
+/// - `values_complete`: `size` is 1 if some values may be missing.
 struct Item {
+#define BOWLINE_NO_ITEM(name, title)
+#define BOWLINE_ITEM_KIND(name, title, item) item,
+#define BOWLINE_EVENT_KIND(name, title, item) protocol::EventKind::name,
     enum class Kind : std::uint8_t {
         message,
         keyed_message,  ///< `second` is its key
-        started,        ///< `second` is the epoch
-        gap,            ///< up to `second`
-        refused,  ///< `number`: the limit. If that is this node's, `second` is 1, and `size` is the NameId in place of
-                  ///< a label
-        joined,
-        left,          ///< `second`: handled
-        hold_expired,  ///< the same
-        rewound,       ///< up to `second`
-        deferred,      ///< the same
-        journal_full,
-        journal_gap,  ///< up to `second`
-        journal_failed,
-        subscription_denied,  ///< `number`: the first message that is not delivered; 0 if reading had not started
-        publisher_denied,     ///< the same
-        subscriber_denied,
-        publication_denied,
-        ended,            ///< `second`: the last number
-        closed,           ///< the same
-        keys_added,       ///< `second`: the version of the key set
-        leading,          ///< `number`: the first of its epoch. `second`: that epoch
-        deposed,          ///< `second`: the epoch that it has led
-        submitter_ready,  ///< `number`: the first that it is going to submit; `second`: 1 if it may be forgotten
-        unsubmitted,      ///< up to `second`
-        leader_down,
-        leader_up,         ///< `peer` is the leader
-        values_complete,   ///< `second`: the version of the key set. `size`: 1 if some may be missing
-        initial_value,     ///< one record like a run, which does not move the position
-        ingest_gap,        ///< the exchange's numbers, up to `second`
-        ingest_restarted,  ///< `number`: the first of the new run. `second`: the last of the old
-        ingest_failed,
-        dropped,          ///< submissions up to `second`
-        results_missing,  ///< of the causes up to `second`
-        results_differ,   ///< `number` and `second`: the cause
+        initial_value,  ///< one record like a run, which does not move the position
+        BOWLINE_EVENT_KINDS(BOWLINE_NO_ITEM, BOWLINE_ITEM_KIND)
     };
+    /// The event of each kind after `initial_value`.
+    static constexpr std::array kEventKinds = {BOWLINE_EVENT_KINDS(BOWLINE_NO_ITEM, BOWLINE_EVENT_KIND)};
+#undef BOWLINE_EVENT_KIND
+#undef BOWLINE_ITEM_KIND
+#undef BOWLINE_NO_ITEM
 
     [[nodiscard]] static Kind kind_of(const protocol::topics::Notice& notice) {
         return notice.kind == protocol::topics::Notice::Kind::gap ? Kind::ingest_gap : Kind::ingest_restarted;
@@ -64,7 +49,11 @@ struct Item {
     /// Its numbers are an exchange's.
     [[nodiscard]] bool is_notice() const { return kind == Kind::ingest_gap || kind == Kind::ingest_restarted; }
     [[nodiscard]] bool is_message() const { return kind <= Kind::keyed_message; }
-    [[nodiscard]] bool has_records() const { return is_message() || kind == Kind::initial_value; }
+    [[nodiscard]] bool has_records() const { return kind <= Kind::initial_value; }
+    [[nodiscard]] protocol::EventKind event_kind() const {
+        BOWLINE_DCHECK(!has_records());
+        return kEventKinds[static_cast<std::size_t>(kind) - static_cast<std::size_t>(Kind::initial_value) - 1];
+    }
     /// The message in one record of this run. `word` is the record's.
     [[nodiscard]] Item message_at(const std::byte* record, protocol::topics::RecordWord word,
                                   std::uint64_t its_number) const {

@@ -176,7 +176,7 @@ TEST(ScenarioParse, ReadsRunsAndExpectations) {
     EXPECT_EQ(expectation_of(scenario, 10).comparison, Comparison::less);
     EXPECT_EQ(expectation_of(scenario, 11).name, "control_heartbeats");
     EXPECT_EQ(expectation_of(scenario, 12).number, 12U);
-    EXPECT_EQ(expectation_of(scenario, 13).event, AppEvent::peer_down);
+    EXPECT_EQ(expectation_of(scenario, 13).event, EventKind::peer_down);
     EXPECT_FALSE(expectation_of(scenario, 14).is);
     EXPECT_EQ(expectation_of(scenario, 15).peer, 0);
     EXPECT_EQ(expectation_of(scenario, 16).number, 4U);
@@ -517,7 +517,7 @@ Expectation any_expectation() {
             return expectation;
         case Kind::event:
             expectation.is = *rc::gen::arbitrary<bool>();
-            expectation.event = static_cast<AppEvent>(*any_of<std::size_t>(0, kAppEvents - 1));
+            expectation.event = *rc::gen::elementOf(expectable_events());
             return expectation;
         case Kind::count:
             expectation.name = *rc::gen::element<std::string>("retransmits", "stale_acks", "duplicates");
