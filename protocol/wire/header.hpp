@@ -55,8 +55,6 @@ inline constexpr std::size_t kHeaderBytes = 36;
 inline constexpr std::size_t kFirstExtensionBytes = 16;
 inline constexpr std::size_t kHandledExtensionBytes = 8;
 
-/// Unit of the timestamp and echo fields: 256 ns, so 32 bits wrap after 18 minutes.
-inline constexpr unsigned kTimestampShift = 8;
 /// Unit of the ack_delay field: 1,024 ns, so one byte covers up to 261 us.
 inline constexpr unsigned kAckDelayShift = 10;
 
@@ -87,7 +85,7 @@ struct Header {
     std::uint32_t seqno = 0;        ///< DATA: this packet's number; else the sender's snd_nxt; low 32 bits
     std::uint32_t ack_conn_id = 0;  ///< the reverse connection, which cum_ack refers to
     std::uint32_t cum_ack = 0;      ///< low 32 bits; all earlier packets are in the sender's receive ring
-    std::uint32_t timestamp = 0;    ///< sender's clock >> kTimestampShift
+    std::uint32_t timestamp = 0;    ///< wire_timestamp() of the sender's clock
     std::uint32_t echo = 0;         ///< timestamp of the latest packet the sender received from us
     std::uint16_t window = 0;       ///< receive window: packets allowed from cum_ack on
     std::uint8_t ack_delay = 0;     ///< ACK with kFlagEcho: time since the echoed packet arrived >> kAckDelayShift
