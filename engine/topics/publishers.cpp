@@ -44,9 +44,9 @@ Result<detail::PublisherState*> Publishers::publish(Wanted wanted) {
 }
 
 detail::PublisherState* Publishers::adopt(topics::Topic& topic, const Memories& memories) {
-    topics_.page_thread.follow(topic.writer.view(), memories[0].keep);
+    topics_.page_thread.follow(topic.writer.view(), memories.log.keep);
     if (topic.stage != nullptr) {
-        topics_.page_thread.follow(topic.front().writer.view(), memories[1].keep);
+        topics_.page_thread.follow(topic.front().writer.view(), memories.stage.keep);
     }
     dataplane::multicast::MulticastContext* const context =
         topic.is_private() ? nullptr : topics_.shared_state.multicast_context.get();
@@ -57,7 +57,7 @@ detail::PublisherState* Publishers::adopt(topics::Topic& topic, const Memories& 
         context->open_channel(topic.id, topic.name, topic.writer.view());
     }
     std::erase_if(closed_, [this](const auto& entry) { return discard(entry.second); });
-    Adopted& adopted = open_[topic.label] = {&topic, nullptr, {memories[0].keep, memories[1].keep}};
+    Adopted& adopted = open_[topic.label] = {&topic, nullptr, memories};
     if (topic.settings.role == topics::Role::replicated || topic.settings.role == topics::Role::replica_log) {
         return nullptr;
     }
@@ -115,9 +115,9 @@ Result<topics::Topic*> Publishers::add_topic(Wanted wanted, Memories& memories) 
     }
     Result<OwnLogs::Memory> memory = add_log(wanted.name, wanted.settings.shape);
     BOWLINE_TRY(memory);
-    memories[0] = *std::move(memory);
+    memories.log = *std::move(memory);
     return &topics_.manager.publish(engine_.clock.now(), std::move(wanted.name), std::move(wanted.settings),
-                                    memories[0].bytes, topics::epoch_from(os::entropy()));
+                                    memories.log.bytes, topics::epoch_from(os::entropy()));
 }
 
 Result<OwnLogs::Memory> Publishers::add_log(const std::string& name, const dataplane::topics::LogShape& shape,
@@ -143,7 +143,7 @@ Result<topics::Topic*> Publishers::publish_journaled(Wanted wanted, Memories& me
     if (wanted.delivers_synced) {
         Result<OwnLogs::Memory> stage = private_log(shape);
         BOWLINE_TRY(stage);
-        memories[1] = *std::move(stage);
+        memories.stage = *std::move(stage);
     }
     const auto open_log = [&] {
         return journal.journal().open(topics_.manager, wanted.name, wanted.delivers_synced, os::entropy(),
@@ -155,13 +155,13 @@ Result<topics::Topic*> Publishers::publish_journaled(Wanted wanted, Memories& me
     }
     Result<OwnLogs::Memory> memory = add_log(wanted.name, shape);
     BOWLINE_TRY(memory);
-    memories[0] = *std::move(memory);
+    memories.log = *std::move(memory);
     const auto restore = [&] {
         const journal::Outcome<void> restored = journal::repeat_while_busy([&] {
             return wanted.read_journal
                        ? wanted.read_journal(journal.journal().disk(), (*log)->writer->path(), (*log)->link->first)
                        : journal.journal().restore_latest(**log, wanted.name, shape,
-                                                          {memories[0].bytes, memories[1].bytes});
+                                                          {memories.log.bytes, memories.stage.bytes});
         });
         if (!restored) {
             static_cast<void>((*log)->writer->close());  // or the next attempt would begin a new epoch
@@ -175,7 +175,7 @@ Result<topics::Topic*> Publishers::publish_journaled(Wanted wanted, Memories& me
     }
     topics::Topic& topic =
         journal.journal().publish(engine_.clock.now(), topics_.manager, *std::move(log), std::move(wanted.name),
-                                  std::move(wanted.settings), memories[0].bytes, memories[1].bytes);
+                                  std::move(wanted.settings), memories.log.bytes, memories.stage.bytes);
     if (!topics_.prefaults) {
         journal.hurry();  // without a topic, its thread has no rounds
     }
@@ -189,7 +189,7 @@ std::optional<topics::SharedLog> Publishers::own_log(protocol::topics::TopicId i
     }
     const auto adopted = open_.find(own->label);
     return topics::SharedLog{own->writer.view(), &topics_.logs->activity_ring(),
-                             adopted != open_.end() ? adopted->second.memories[0] : nullptr, own->journal};
+                             adopted != open_.end() ? adopted->second.memories.log.keep : nullptr, own->journal};
 }
 
 /// The page thread or a feed of this node may still have the memory, and then unmaps it later. Other processes keep

@@ -1,6 +1,5 @@
 #pragma once
 
-#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -79,6 +78,11 @@ namespace bowline::engine {
 
 /// The memory and the journal of this node's topics, from publish() until they are closed, and which neighbours may map
 /// them (R29). Thread: the owner, unless noted.
+///
+/// The parts of a topic have three lifetimes. Its memories are given up when it has closed, in release(). Its Topic
+/// stays until a later adopt() finds that nothing uses it. Its PublisherState stays as long as the engine, because the
+/// application may keep the handle. A send follows the state's pointer to a Topic without testing it, so the states of
+/// discarded topics all point to one closed Topic, which is kept to refuse their sends.
 class Publishers {
 public:
     struct Wanted {
@@ -92,8 +96,10 @@ public:
             {};
     };
 
-    /// The memory of a topic's log, and that of its stage if it has one.
-    using Memories = std::array<OwnLogs::Memory, 2>;
+    struct Memories {
+        OwnLogs::Memory log;
+        OwnLogs::Memory stage;  ///< empty unless the topic has a stage
+    };
 
     Publishers(detail::EngineState& engine, Topics& topics) : engine_(engine), topics_(topics) {}
 
@@ -118,7 +124,7 @@ private:
     struct Adopted {
         topics::Topic* topic = nullptr;
         detail::PublisherState* state = nullptr;
-        std::array<std::shared_ptr<const void>, 2> memories;  ///< of its logs, until it is closed
+        Memories memories;  ///< until it is closed
     };
     using AdoptedTopics = std::map<topics::Label, Adopted>;
 

@@ -48,8 +48,8 @@ replicas::Replication& Replicas::use_replication() {
             const Result<OwnLogs::Memory> memory = settings.role == topics::Role::replicated
                                                        ? topics_.publishers.add_log(name, settings.shape, true)
                                                        : Publishers::private_log(settings.shape);
-            next->front() = memory ? *memory : OwnLogs::Memory();
-            return next->front().bytes;
+            next->log = memory ? *memory : OwnLogs::Memory();
+            return next->log.bytes;
         };
         topics_.manager.begin_replication(
             {.allocate = allocate,
@@ -137,10 +137,10 @@ Result<void> Replicas::start() {
 Result<topics::Topic*> Replicas::add_submissions(Publishers::Wanted wanted, Publishers::Memories& memories) {
     Result<OwnLogs::Memory> memory = Publishers::private_log(wanted.settings.shape);
     BOWLINE_TRY(memory);
-    memories[0] = *std::move(memory);
+    memories.log = *std::move(memory);
     use_replication();
     topics::Topic& log = topics_.manager.publish(engine_.clock.now(), std::move(wanted.name),
-                                                 std::move(wanted.settings), memories[0].bytes, 0);
+                                                 std::move(wanted.settings), memories.log.bytes, 0);
     topics_.replica_calls().add_submitter(log, std::move(wanted.terms));
     return &log;
 }
