@@ -137,8 +137,8 @@ Outcome<std::vector<std::string>> list_other_files(Disk& disk, const std::string
     for (const std::string& name : *names) {
         const bool is_new_log = name.ends_with(".new") && name.find('@') != std::string::npos;
         const std::string path = folder + '/' + name;
-        if (name != "replica-records" && !is_new_log && path != lock_path(folder) && path != inventory_path(folder) &&
-            path != discarded_path(folder) && !is_log(disk, path)) {
+        if (!is_new_log && path != lock_path(folder) && path != inventory_path(folder) &&
+            path != discarded_path(folder) && path != replica_records_path(folder) && !is_log(disk, path)) {
             paths.push_back(entry_path(folder, name));
         }
     }

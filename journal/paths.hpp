@@ -24,6 +24,8 @@ namespace bowline::journal {
 [[nodiscard]] std::optional<std::uint64_t> patch_in_name(std::string_view name);
 /// Where replicas keep the messages that a forced leader lacks.
 [[nodiscard]] inline std::string discarded_path(const std::string& folder) { return folder + "/discarded"; }
+/// Where replicas keep their topics' records. `folder` may also be a host group's.
+[[nodiscard]] inline std::string replica_records_path(const std::string& folder) { return folder + "/replica-records"; }
 
 [[nodiscard]] inline std::string lock_path(const std::string& folder) { return folder + "/lock"; }
 [[nodiscard]] inline std::string head_path(const std::string& log, unsigned copy) {

@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "engine/errors.hpp"
+#include "journal/paths.hpp"
 #include "journal/posix_disk.hpp"
 #include "os/descriptor.hpp"
 #include "os/rights.hpp"
@@ -32,7 +33,7 @@ namespace {
 class FolderRecordStore final : public RecordStore {
 public:
     explicit FolderRecordStore(std::string group_folder)
-        : group_folder_(std::move(group_folder)), folder_(group_folder_ + "/replica-records") {}
+        : group_folder_(std::move(group_folder)), folder_(journal::replica_records_path(group_folder_)) {}
 
     Outcomes read(std::span<const std::string> topics) override {
         Outcomes outcomes;
