@@ -31,12 +31,17 @@ public:
 
     /// Call whenever the leader may have changed, and at the deadline.
     void update(protocol::Time now, std::optional<PeerIndex> leader, const Audience& audience);
+    /// This node's own rules keep it from using that leader. The warning about that replaces the advice to start the
+    /// replicas, until forget_excluded().
+    void on_excluded(PeerIndex leader, const Audience& audience);
+    void forget_excluded() { excluded_.reset(); }
     [[nodiscard]] protocol::Time deadline() const { return is_told_ ? protocol::Time::never() : tell_at_; }
     [[nodiscard]] bool has_leader() const { return has_had_leader_ && tell_at_.is_never(); }
     [[nodiscard]] bool has_told_of_none() const { return is_told_; }
 
 private:
     protocol::Time tell_at_ = protocol::Time::never();  ///< never: it has a leader, or has not looked yet
+    std::optional<PeerIndex> excluded_;
     bool has_had_leader_ = false;
     bool is_told_ = false;
 };

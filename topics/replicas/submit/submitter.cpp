@@ -16,6 +16,14 @@ namespace bowline::topics::replicas {
 using topics::Item;
 using topics::word_in;
 
+namespace {
+
+LeaderWatch::Audience audience_of(Context& node, const topics::Topic& log) {
+    return {log.name, log.label, node.self(), node.items, node.host.log, node.name_of};
+}
+
+}  // namespace
+
 Submitter::Submitter(Context& node, topics::Topic& log, Terms terms)
     : node_(node), log_(log), key_(hash_of(log.name)), run_(node.host.entropy() | 1U), terms_(std::move(terms)) {
     log_.taken = &committed_;
@@ -152,7 +160,7 @@ std::uint64_t Submitter::last_with(Verdict verdict) {
         serve_service();
     }
     if (!is_denied_ && !has_given_up_) {  // otherwise it has been told why nothing is committed
-        watch_.update(now, leader(), {log_.name, log_.label, node_.self(), node_.items, node_.host.log, node_.name_of});
+        watch_.update(now, leader(), audience_of(node_, log_));
         node_.serve_by(watch_.deadline());
     }
 }
@@ -183,6 +191,12 @@ bool Submitter::may_use(PeerIndex peer) const {
            terms_.are_permitted(rules, node_.name_of(node_.self()), log_.name);
 }
 
+void Submitter::warn_if_excluded(PeerIndex leader) {
+    if (!node_.guard.rules().may_replicate(node_.name_of(leader), log_.name)) {
+        watch_.on_excluded(leader, audience_of(node_, log_));
+    }
+}
+
 void Submitter::report_denial(PeerIndex decider) {
     node_.guard.report({.label = log_.label, .peer = decider, .kind = Item::Kind::publication_denied}, log_.name,
                        decider, false, "submit");
@@ -194,6 +208,7 @@ void Submitter::report_denial(PeerIndex decider) {
 
 void Submitter::on_rules() {
     if (source_ && !may_use(source_->peer)) {
+        warn_if_excluded(source_->peer);
         node_.outbox.set_barred(source_->peer, log_.id, true);
         set_source(std::nullopt);
     }
@@ -232,8 +247,13 @@ void Submitter::set_source(std::optional<Source> source) {
 }
 
 bool Submitter::on_frame(PeerIndex peer, const Frame& frame) {
-    if (word_in(frame.bytes, 0) != run_ || frame.b < epoch_ || has_given_up_ ||
-        (frame.kind != FrameKind::committed && !may_use(peer))) {
+    if (word_in(frame.bytes, 0) != run_ || frame.b < epoch_ || has_given_up_) {
+        return true;
+    }
+    if (frame.kind != FrameKind::committed && !may_use(peer)) {
+        if (frame.kind == FrameKind::resume || frame.kind == FrameKind::submitter_denied) {
+            warn_if_excluded(peer);
+        }
         return true;
     }
     if (frame.kind == FrameKind::resume) {
@@ -323,6 +343,7 @@ bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
     epoch_ = frame.b;
     logged_.resumed_at = terms_.is_service() ? 0 : word_in(frame.bytes, 6);
     is_denied_ = false;
+    watch_.forget_excluded();
     set_source(Source{.peer = peer, .serial = word_in(frame.bytes, 1)});
     service_ != nullptr ? serve_service() : start_messages(word_in(frame.bytes, 5));
     return true;

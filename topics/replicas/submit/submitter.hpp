@@ -104,6 +104,7 @@ private:
     void start(std::uint64_t end);
     /// No message that the leader has not got yet reaches it before its next `resume`.
     void join_again();
+    void warn_if_excluded(PeerIndex leader);
     void report_denial(PeerIndex decider);
     void report_dropped(std::uint64_t first, std::uint64_t last);
     /// Reports the skipped ranges up to that message and just behind it. Returns the last message that is decided.

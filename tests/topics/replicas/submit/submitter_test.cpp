@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include <gtest/gtest.h>
 
@@ -21,6 +22,42 @@ TEST(Submitter, GoesOnBehindTheLastMessageOfItsName) {
     EXPECT_FALSE(submitter.on_frame(LoneReplica::kB, it.frame(FrameKind::committed, {run, 41})));
     EXPECT_EQ(submitter.committed(), 40U);
     submitter.check_invariants();
+}
+
+TEST(Submitter, SaysOnceThatItsOwnRulesExcludeTheLeader) {
+    const std::string advice =
+        "topic 'orders' is led by 'b', which this node's rules do not allow, so it waits; add the replicas to "
+        "`replicate` in the topic's [[permission]] on this node, and reload\n";
+    LoneReplica it;
+    Submitter submitter(it.node, it.add_submissions());
+    const std::uint64_t run = it.take_sent().at(0).words.at(0);
+    const auto allow = [&](const std::string& replica) {
+        protocol::topics::PermissionRule rule;
+        rule.topics = "orders";
+        rule.submit = {"a"};
+        rule.replicate = {replica};
+        it.node.guard.replace_rules(protocol::topics::Permissions({rule}));
+        submitter.on_rules();
+    };
+    const auto resume = [&] {
+        EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(FrameKind::resume, {run, 1, 0, 0, 0})));
+    };
+    const auto logged_after_waiting = [&] {
+        submitter.serve(it.now);
+        it.pass(LeaderWatch::kFirstPatience);
+        submitter.serve(it.now);
+        return std::exchange(it.logged, "");
+    };
+
+    allow("c");
+    resume();
+    resume();
+    EXPECT_EQ(logged_after_waiting(), advice);
+    allow("b");
+    resume();
+    EXPECT_EQ(logged_after_waiting(), "topic 'orders' has a leader now: 'b'\n");
+    allow("c");
+    EXPECT_EQ(logged_after_waiting(), advice);
 }
 
 // Guards R42.
