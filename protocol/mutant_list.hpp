@@ -352,6 +352,8 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r35_creates_unstored,  ///< a follower creates a lost record from messages that it has only in memory
     r35_creates_alone,   ///< a leader leaves its followers out of a lost record, so none can replace it
     r35_second_winner,   ///< a record counts although another replica has led its epoch
+    r35_foreign_record_counts,   ///< a record counts in another etcd cluster than the one that it was written for
+    r35_foreign_revision_swaps,  ///< a swap may use a revision that was read in another etcd cluster
     // R36: following
     r36_follows_older_epoch,  ///< a follower goes back to a leader that has been replaced
     r36_follows_two_leaders,  ///< a follower goes to and fro between two leaders of one epoch

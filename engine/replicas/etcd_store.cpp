@@ -15,6 +15,7 @@
 #include "engine/replicas/kept_records.hpp"
 #include "engine/replicas/record_home.hpp"
 #include "engine/replicas/record_json.hpp"
+#include "engine/replicas/record_origin.hpp"
 
 namespace bowline::engine {
 
@@ -80,10 +81,8 @@ private:
         etcd::ClusterId noted = {};  ///< by Gateway::note_home()
     };
     struct Topic {
-        etcd::ClusterId read_in;                  ///< last
-        std::optional<etcd::ClusterId> found_in;  ///< where it last had a record
-        std::uint64_t copy_revision = 0;          ///< 0 unless the last answer was a copy
-        std::uint64_t named_revision = 0;         ///< at which name_home() has tried
+        RecordOrigin origin;
+        std::uint64_t named_revision = 0;  ///< at which name_home() has tried
     };
 
     [[nodiscard]] Outcomes refuse(std::size_t count) const {
@@ -115,16 +114,10 @@ private:
         if (!stored) {
             return;
         }
-        const etcd::ClusterId& id = home_->id = requests_.cluster();
-        Topic& topic = topics_[name];
-        const etcd::ClusterId named{etcd_cluster_in(stored->text)};
-        // A record without a name is a copy if it was there when this process came from another cluster.
-        const bool was_there = !id.continues(topic.read_in) || stored->revision == topic.copy_revision;
-        const bool is_copy =
-            named.text.empty() ? was_there && topic.found_in && !id.continues(*topic.found_in) : !id.continues(named);
-        topic.read_in = id;
-        topic.copy_revision = is_copy ? stored->revision : 0;
-        if (topic.copy_revision != 0) {
+        home_->id = requests_.cluster();
+        if (topics_[name].origin.on_answer(home_->id, {etcd_cluster_in(stored->text)}, stored->revision)) {
+            home_->has_records = true;
+        } else if (stored->revision != 0) {
             stored = Stored();
             if (!std::exchange(home_->has_copies, true)) {
                 log_(protocol::LogLevel::warning,
@@ -132,9 +125,6 @@ private:
                                  "all of etcd was restored, start all replicas; {}",
                                  gateway_.endpoint(), etcd::kAdviceOnStray));
             }
-        } else if (stored->revision != 0) {
-            topic.found_in = id;
-            home_->has_records = true;
         }
         has_met_stray_ = false;
         answered_at_ = home_->has_records ? Steady::now() : answered_at_;
@@ -143,12 +133,7 @@ private:
     Outcomes swap_at_home(std::span<const Swap> swaps) {
         std::vector<Swap> named;
         for (const Swap& it : swaps) {
-            // A backup has the same revisions. So a swap fails if its revision was read in another cluster.
-            constexpr std::uint64_t kRevisionOfNoKey = INT64_MAX;
-            const Topic& topic = topics_[it.topic];
-            const std::uint64_t revision = !home_->id.continues(topic.read_in) ? kRevisionOfNoKey
-                                           : it.revision == 0                  ? topic.copy_revision
-                                                                               : it.revision;
+            const std::uint64_t revision = topics_[it.topic].origin.revision_to_swap(home_->id, it.revision);
             named.push_back({it.topic, revision, with_etcd_cluster(it.wanted, home_->id.text)});
         }
         Outcomes outcomes = requests_.swap(named);
@@ -273,7 +258,7 @@ private:
         }
         searched_at_ = Steady::now();
         const bool has_read =
-            std::ranges::any_of(topics_, [](const auto& it) { return it.second.found_in.has_value(); });
+            std::ranges::any_of(topics_, [](const auto& it) { return it.second.origin.has_had_record(); });
         settle(choose_home(candidates, {.endpoints = endpoints_.size(),
                                         .home = home_ && home_->has_records ? std::optional(home_->id) : std::nullopt,
                                         .has_history = has_history_ || has_read,

@@ -4,9 +4,10 @@ if get_option('mutants')
     files('../control/address_drills.cpp', '../sim/key_drills.cpp', '../sim/log_sequences.cpp', '../sim/members.cpp',
       '../journal/histories.cpp', '../sim/journal_sequences.cpp', '../sim/multicast_sequences.cpp',
       '../sim/path_drills.cpp', '../sim/replica_sequences.cpp',
-      '../sim/topic_sequences.cpp', 'mutants_test.cpp'),
+      '../sim/topic_sequences.cpp', '../../engine/etcd/cluster_id.cpp', '../../engine/replicas/record_origin.cpp',
+      'mutants_test.cpp'),
     dependencies: [sim_dep, gtest],
-    cpp_args: sim_args + isa_args + ['-DBOWLINE_SCENARIOS="' + meson.project_source_root() / 'tests/scenarios' + '"'],
+    cpp_args: all_args + isa_args + ['-DBOWLINE_SCENARIOS="' + meson.project_source_root() / 'tests/scenarios' + '"'],
     override_options: batched,
     implicit_include_directories: false)
   sequences = '*Sequences.Any*'

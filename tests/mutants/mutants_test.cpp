@@ -17,6 +17,7 @@
 #include "../dataplane/bond/network.hpp"
 #include "../dataplane/ingest/arbitration.hpp"
 #include "../dataplane/ingest/requesting.hpp"
+#include "../engine/replicas/origin_drill.hpp"
 #include "../journal/histories.hpp"
 #include "../sim/journal_sequences.hpp"
 #include "../sim/key_drills.hpp"
@@ -171,6 +172,9 @@ std::string what_notices(Mutant mutant) {
             Arena arena;
             return drills.at(mutant)(arena);
         });
+    }
+    if (std::string_view(name_of(mutant)).starts_with("r35_foreign_")) {
+        return with_mutant(mutant, engine::test::drill_stray_member);
     }
     if (std::string_view(name_of(mutant)).starts_with("store_")) {
         return with_mutant(mutant, [] { return journal::test::first_failing_history(kHistories); });
