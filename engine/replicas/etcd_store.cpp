@@ -191,11 +191,16 @@ private:
         }
     }
 
-    Result<HomeCandidate> examine(const etcd::Endpoints::Cluster& cluster) {
+    [[nodiscard]] std::vector<std::string> topic_names() const {
         std::vector<std::string> names;
         for (const auto& topic : topics_) {
             names.push_back(topic.first);
         }
+        return names;
+    }
+
+    Result<HomeCandidate> examine(const etcd::Endpoints::Cluster& cluster) {
+        const std::vector<std::string> names = topic_names();
         use(cluster.id);
         const Outcomes outcomes = requests_.read(names);
         if (std::ranges::none_of(outcomes, [](const Result<Stored>& it) { return it.has_value(); })) {
@@ -238,9 +243,10 @@ private:
         if (!answers.back()) {
             refusal_ = Error{answers.back().error().kind, "etcd: " + answers.back().error().message};
         }
+        std::erase_if(unreadable_until_, [](const auto& it) { return it.second <= Steady::now(); });
         std::vector<HomeCandidate> candidates;
         for (const etcd::Endpoints::Cluster& cluster : endpoints_.clusters()) {
-            if (is_home_working() && cluster.id == unreadable_ && !cluster.id.continues(home_->id) &&
+            if (is_home_working() && unreadable_until_.contains(cluster.id.text) && !cluster.id.continues(home_->id) &&
                 cluster.endpoints.size() == 1) {
                 continue;  // a member without a quorum takes the whole timeout each time
             }
@@ -248,7 +254,7 @@ private:
                 candidates.push_back(*std::move(candidate));
             } else {
                 refusal_ = candidate.error();
-                unreadable_ = cluster.id;
+                unreadable_until_[cluster.id.text] = Steady::now() + std::chrono::minutes(1);
             }
             if (candidates.size() == 1 && &cluster == &endpoints_.clusters().front()) {
                 refusal_ = system_error(
@@ -259,10 +265,30 @@ private:
         searched_at_ = Steady::now();
         const bool has_read =
             std::ranges::any_of(topics_, [](const auto& it) { return it.second.origin.has_had_record(); });
-        settle(choose_home(candidates, {.endpoints = endpoints_.size(),
-                                        .home = home_ && home_->has_records ? std::optional(home_->id) : std::nullopt,
-                                        .has_history = has_history_ || has_read,
-                                        .has_waited = searched_at_ - answered_at_ >= timeout_}));
+        const HomeCandidate* const chosen =
+            choose_home(candidates, {.endpoints = endpoints_.size(),
+                                     .home = home_ && home_->has_records ? std::optional(home_->id) : std::nullopt,
+                                     .has_history = has_history_ || has_read,
+                                     .has_waited = searched_at_ - answered_at_ >= timeout_});
+        const Result<void> trusted = chosen != nullptr ? rule_out_former_home(*chosen) : Result<void>();
+        if (!trusted) {
+            refusal_ = trusted.error();
+        }
+        settle(trusted ? chosen : nullptr);
+    }
+
+    /// Unless most endpoints speak for a cluster, only the kept records show that it is not a former home.
+    Result<void> rule_out_former_home(const HomeCandidate& chosen) {
+        if (2 * chosen.endpoints > endpoints_.size() || (home_ && chosen.id.continues(home_->id))) {
+            return {};
+        }
+        if (const Result<void> checked = kept_.check(topic_names()); !checked) {
+            return system_error(fmt::format(
+                "etcd: this node waits for more of etcd's members, because it cannot tell whether the records have "
+                "left {} for another etcd cluster: {}",
+                chosen.id.text, checked.error().message));
+        }
+        return {};
     }
 
     void settle(const HomeCandidate* chosen) {
@@ -297,9 +323,10 @@ private:
     Error refusal_ = system_error("etcd has not answered yet");  ///< why there is no home
     std::map<std::string, Topic> topics_;
     std::map<std::string, etcd::ClusterId> reported_;  ///< by endpoint
-    etcd::ClusterId unreadable_;                       ///< the last that a search could not read
-    bool has_met_stray_ = false;                       ///< since the home's last answer
-    Steady::time_point answered_at_ = Steady::now();   ///< by a home that has records
+    /// The clusters that a search could not read. One of them may come back with later records.
+    std::map<std::string, Steady::time_point> unreadable_until_;
+    bool has_met_stray_ = false;                      ///< since the home's last answer
+    Steady::time_point answered_at_ = Steady::now();  ///< by a home that has records
     Steady::time_point searched_at_;
 };
 

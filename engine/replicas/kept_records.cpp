@@ -1,43 +1,85 @@
 #include "engine/replicas/kept_records.hpp"
 
 #include <cstddef>
+#include <filesystem>
+#include <system_error>
 #include <utility>
 
+#include "engine/errors.hpp"
 #include "engine/replicas/record_json.hpp"
+#include "protocol/printable.hpp"
 
 namespace bowline::engine {
+
+namespace {
+
+bool is_named_record(const std::string& text) { return read_record(text) && !etcd_cluster_in(text).empty(); }
+
+}  // namespace
 
 KeptRecords::KeptRecords(const std::string& journal, protocol::LogSink log)
     : files_(make_folder_store(journal)), log_(std::move(log)) {}
 
-/// A file that is damaged names no cluster, so keep() replaces it.
+/// The text is empty for a file that is damaged, so keep() replaces it.
 RecordStore::Stored& KeptRecords::kept(const std::string& topic) {
     const auto [entry, is_new] = kept_.try_emplace(topic);
     if (is_new) {
         const Result<RecordStore::Stored> stored = files_->read({&topic, 1}).front();
         entry->second = stored ? *stored : RecordStore::Stored();
+        if (entry->second.revision != 0 && !is_named_record(entry->second.text)) {
+            entry->second.text.clear();
+            log_(protocol::LogLevel::warning,
+                 protocol::printable(files_->place_of(topic)) +
+                     " is damaged; this node writes it again once it has read its record in etcd");
+        }
     }
     return entry->second;
 }
 
 void KeptRecords::keep(std::span<const std::string> topics, const RecordStore::Outcomes& records) {
     for (std::size_t at = 0; at != topics.size(); ++at) {
-        const etcd::ClusterId named{records[at] ? etcd_cluster_in(records[at]->text) : ""};
-        RecordStore::Stored& file = kept(topics[at]);
-        if (named.text.empty() || named.text == etcd_cluster_in(file.text)) {
-            continue;
+        const Result<RecordStore::Stored>& record = records[at];
+        if (record && etcd_cluster_in(record->text) != etcd_cluster_in(kept(topics[at]).text) &&
+            is_named_record(record->text)) {
+            return write(topics[at], record->text);
         }
-        const RecordStore::Swap swap{topics[at], file.revision, records[at]->text};
-        const Result<RecordStore::Stored> written = files_->swap({&swap, 1}).front();
-        if (written) {
-            file = *written;
-        } else if (!has_warned_) {
+    }
+}
+
+void KeptRecords::write(const std::string& topic, const std::string& record) {
+    RecordStore::Stored& file = kept(topic);
+    const RecordStore::Swap swap{topic, file.revision, record};
+    const Result<RecordStore::Stored> written = files_->swap({&swap, 1}).front();
+    if (written && written->text == record) {
+        file = *written;
+        has_warned_ = false;
+    } else if (written) {  // the file has changed, so the next attempt needs its revision
+        file.revision = written->revision;
+    } else {
+        // The old file would speak for a former home after a restart. To empty it takes no room on the disk.
+        if (!etcd::ClusterId{etcd_cluster_in(record)}.continues({etcd_cluster_in(file.text)})) {
+            std::error_code ignored;
+            std::filesystem::resize_file(files_->place_of(topic), 0, ignored);
+        }
+        if (!std::exchange(has_warned_, true)) {
             log_(protocol::LogLevel::warning,
                  "this node cannot note which etcd cluster has its records: " + written.error().message);
         }
-        has_warned_ = !written;
-        return;
     }
+}
+
+Result<void> KeptRecords::check(std::span<const std::string> topics) {
+    for (const std::string& topic : topics) {
+        const Result<RecordStore::Stored> writable = files_->try_write({&topic, 1}).front();
+        BOWLINE_TRY(writable);
+        const Result<RecordStore::Stored> stored = files_->read({&topic, 1}).front();
+        BOWLINE_TRY(stored);
+        if (stored->revision != 0 && !is_named_record(stored->text)) {
+            return system_error(protocol::printable(files_->place_of(topic)) +
+                                " is damaged; delete it if you are sure that the other replicas use this etcd cluster");
+        }
+    }
+    return {};
 }
 
 bool KeptRecords::has_moved(const std::string& topic, const std::string& record, const etcd::ClusterId& cluster) {

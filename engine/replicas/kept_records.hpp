@@ -24,8 +24,11 @@ public:
     void keep(std::span<const std::string> topics, const RecordStore::Outcomes& records);
     /// Whether this node has read this record, or a later one, in a cluster that `cluster` does not continue.
     [[nodiscard]] bool has_moved(const std::string& topic, const std::string& record, const etcd::ClusterId& cluster);
+    /// Fails if has_moved() may miss a move, because a file is damaged or cannot be written. It looks at the disk anew.
+    [[nodiscard]] Result<void> check(std::span<const std::string> topics);
 
 private:
+    void write(const std::string& topic, const std::string& record);
     RecordStore::Stored& kept(const std::string& topic);
 
     std::unique_ptr<RecordStore> files_;

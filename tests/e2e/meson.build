@@ -169,7 +169,7 @@ e2e_quick_part = {
   'etcd': ['-k', 'join_stop_die_restart_move', '-k', 'operators_see', '-k', 'tls_with', '-k', 'a_password_from',
     '-k', 'killed_and_restarted', '-k', 'is_revoked_by_its_key', '-k', '.Keys.', '-k', '.Released.', '-k', '.Topics.',
     '-k', '.Udp.', '-k', 'takes_over_on_udp', '-k', 'a_swap_is_repeated', '-k', 'a_full_etcd_is', '-k', 'many_topics_share',
-    '-k', 'has_the_lease', '-k', 'a_swap_at_a_stray', '-k', 'restore_with_another_id'],
+    '-k', 'has_the_lease', '-k', 'a_swap_at_a_stray', '-k', 'restore_with_another_id', '-k', 'deleted_as_advised'],
   'guest': ['-k', 'while_the_engine_starts', '-k', 'nothing_of_the_services', '-k', 'only_dpdk_has_them',
     '-k', 'the_process_is_restored', '-k', '.State.', '-k', 'all_services_go_on', '-k', '.Limits.',
     '-k', 'relative_paths', '-k', 'root_finds', '-k', 'on_one_interface'],

@@ -1,6 +1,7 @@
 """An endpoint belongs to another etcd cluster, or another cluster replaces all of etcd."""
 
 import base64
+import itertools
 import json
 import os
 import shutil
@@ -36,6 +37,11 @@ def connect(etcd, *relays):
     for relay in relays:
         relay.etcd = etcd
         relay.behave()
+
+
+def remount(folder, option):
+    """It fails while a replica is still writing there."""
+    wait_for(option, lambda: subprocess.run(["mount", "-o", f"remount,{option}", folder]).returncode == 0)
 
 
 class Strays(Cluster):
@@ -221,6 +227,39 @@ class Strays(Cluster):
         self.start_both(self.etcd)
         self.assertEqual((record_in(stray), stray.names()), ({}, []))
 
+    def test_a_passing_refusal_of_the_list_of_members_leaves_them_in_the_record(self):
+        self.keys["etcd"] = self.first.url  # so only the records' store asks for the list
+        leader, follower = self.start_both(self.etcd)
+        home = record_in(self.etcd)["etcd_cluster"]
+        self.assertIn("/", home)
+        self.first.answer = lambda path, body: path == "cluster/member/list" and (429, b"too many requests")
+        for replica in self.replicas.values():
+            wait_for("the error", lambda: "HTTP status 429" in (topic_of(replica)["error"] or ""))
+        self.replicas[leader].kill()
+        self.first.answer = lambda path, body: path == "cluster/member/list" and (403, b"forbidden")
+        wait_for("the takeover", lambda: topic_of(self.replicas[follower])["leader"] == follower)
+        self.assertEqual(record_in(self.etcd)["etcd_cluster"], home)
+        self.assertNotIn("another etcd cluster", self.replicas[follower].log())
+
+    def test_a_member_without_a_quorum_neither_outvotes_the_home_nor_is_read_in_each_search(self):
+        def answer_without_quorum(path, body):
+            if path == "cluster/member/list":
+                return 200, b'{"header":{"cluster_id":"10"},"members":[{"ID":"1"},{"ID":"2"},{"ID":"3"}]}'
+            return 503, b'{"message":"etcdserver: no leader"}'
+
+        _, follower = self.start_both(self.etcd)
+        self.kill_both()
+        connect(self.etcd, self.first)
+        lone = self.relay()
+        lone.answer = answer_without_quorum
+        # With a long lease, the membership asks for the list only at its start.
+        self.start(follower, etcd=f"{self.first.url},{lone.url}", etcd_lease="5min", etcd_timeout="20s")
+        self.replicas[follower].says(f"connected to etcd at {self.first.url}")
+        wait_for("the takeover", lambda: record_in(self.etcd)["leader"] == follower)
+        lone.requests.clear()
+        wait_for("a search without a read there", lambda: any(
+            one == other == "cluster/member/list" for (_, one), (_, other) in itertools.pairwise(lone.requests)), 50)
+
     def goes_on_in(self, etcd):
         leader, follower = self.commit(etcd)
         self.replicas[leader].kill()
@@ -237,6 +276,80 @@ class Strays(Cluster):
         self.start("r2")
         self.goes_on_in(etcd)
 
+    def kept_file(self, name):
+        """Waits until that replica's disk has a whole record of the present etcd."""
+        home = record_in(self.etcd)["etcd_cluster"]
+        return wait_for("the kept record", lambda: [it for it in (self.folder / name).glob("replica-records/*.json")
+                                                    if home in (text := it.read_text()) and '"epoch"' in text])[0]
+
+    def start_with_small_disks(self):
+        """Returns the follower and its kept file, whose folder is a file system of its own."""
+        for name in ("r1", "r2"):
+            (folder := self.folder / name / "replica-records").mkdir(parents=True)
+            subprocess.run(["mount", "-t", "tmpfs", "-o", "size=256k", "tmpfs", folder], check=True)
+            self.addCleanup(subprocess.run, ["umount", folder], check=True)
+        _, follower = self.start_both(self.etcd)
+        return follower, self.kept_file(follower)
+
+    def move_home(self):
+        """Moves the records under running replicas, and returns their former home."""
+        former, self.etcd = self.etcd, self.restored()
+        connect(self.etcd, *self.relays)
+        self.commit(self.etcd)
+        return former
+
+    def refuses_former_home(self, name, former, words):
+        record = record_in(former)
+        connect(former, self.first)
+        self.start(name)
+        self.waits(name, words)
+        self.takes_over_at_home(name)
+        self.assertEqual(record_in(former), record)
+
+    def test_a_damaged_kept_record_makes_no_leader_in_a_former_home(self):
+        _, follower = self.start_both(self.etcd)
+        former = self.move_home()
+        file = self.kept_file(follower)
+        self.kill_both()
+        file.write_text(file.read_text().replace('"epoch"', '"epocx"'))
+        self.refuses_former_home(follower, former, f"{file} is damaged")
+        self.kept_file(follower)
+
+    def test_a_damaged_kept_record_can_be_deleted_as_advised(self):
+        _, follower = self.start_both(self.etcd)
+        file = self.kept_file(follower)
+        self.kill_both()
+        file.write_bytes(b"\xff\0" * 8192)
+        connect(self.etcd, self.first)
+        self.start(follower).says(f"{file} is damaged")
+        self.waits(follower, "is damaged; delete it")
+        file.unlink()
+        wait_for("the takeover", lambda: record_in(self.etcd)["leader"] == follower)
+        self.kept_file(follower)
+
+    def test_a_kept_record_on_a_disk_that_was_full_makes_no_leader_in_a_former_home(self):
+        follower, file = self.start_with_small_disks()
+        # Unlike its blocks, the file's inode does not become free when it is emptied.
+        room = os.statvfs(file)
+        remount(file.parent, f"nr_inodes={room.f_files - room.f_ffree}")
+        former = self.move_home()
+        self.replicas[follower].says("make room on that file system")
+        self.kill_both()
+        self.assertEqual(self.replicas[follower].log().count("cannot note which etcd cluster"), 1)
+        remount(file.parent, "nr_inodes=100")
+        self.refuses_former_home(follower, former, f"{file} is damaged")
+        self.kept_file(follower)
+
+    def test_a_kept_record_on_a_read_only_disk_makes_no_leader_in_a_former_home(self):
+        follower, file = self.start_with_small_disks()
+        remount(file.parent, "ro")
+        former = self.move_home()
+        self.replicas[follower].says("cannot note which etcd cluster has its records")
+        self.kill_both()
+        self.refuses_former_home(follower, former, "Read-only file system")
+        remount(file.parent, "rw")
+        self.kept_file(follower)
+
     def test_a_former_home_that_comes_back_is_a_stray_after_a_restart(self):
         self.start_both(former := self.etcd)
         self.kill_both()
@@ -244,9 +357,7 @@ class Strays(Cluster):
         self.etcd.call("kv/deleterange", key=b64(KEY))
         connect(self.etcd, *self.relays)
         _, follower = self.start_both(self.etcd)
-        home = record_in(self.etcd)["etcd_cluster"]
-        wait_for("the kept record", lambda: any(
-            home in it.read_text() for it in (self.folder / follower).glob("replica-records/*.json")))
+        self.kept_file(follower)
         self.kill_both()
         verified = subprocess.check_output([os.environ["BOWLINE"], "journal", "verify", self.folder / follower])
         self.assertNotIn(b"replica-records", verified)
