@@ -328,8 +328,10 @@ std::vector<std::string> eal_arguments(const EalOptions& options, std::span<cons
         // A memif shares its memory with the peer as a single file (required by zero-copy=yes).
         args.emplace_back("--single-file-segments");
         // The pages need no mount of hugetlbfs. EAL would still lock one that it finds, fail if it may not, and delete
-        // others' files there. It finds none in this directory.
-        args.emplace_back("--huge-dir=/");
+        // others' files there. It finds none in this directory. Newer versions take the option only once.
+        if (std::ranges::none_of(options.extra_args, [](const auto& it) { return it.starts_with("--huge-dir"); })) {
+            args.emplace_back("--huge-dir=/");
+        }
     } else {
         args.emplace_back("--no-huge");
     }

@@ -54,13 +54,13 @@ refused_memory_policy() {
     start a on null a node
     await_node a
     stop_node a
+    # With a newer libnuma, DPDK does not make those calls, so there is nothing to refuse.
     if $wrap python3 -c 'import ctypes; exit(ctypes.CDLL("libnuma.so.1").numa_available())'; then
         ends_with 1 'get_mempolicy.: allow that call' on null a node -o hugepages=on
     fi
     umount "$pages"
 }
 
-# This matters where pages are free, as they are during `./run test`.
 closed_mount() {
     local wrap='setpriv --bounding-set -dac_override,-dac_read_search'
     umount --all --types hugetlbfs
@@ -72,6 +72,7 @@ closed_mount() {
     start a on null a node
     await_node a
     stop_node a
+    lacks "$work/a.err" 'without hugepages' || leave_out_part "a closed mount of huge pages" "no huge pages are free"
     umount "$work/closed"
 }
 

@@ -30,6 +30,10 @@ TEST(EalArguments, BeginWithAProgramNameSoThatNoneIsLost) {
 
 TEST(EalArguments, LeaveNoFilesBehindWithAndWithoutHugepages) {
     EXPECT_TRUE(has(eal_arguments({}, {}, true), "--in-memory"));
+    EXPECT_TRUE(has(eal_arguments({}, {}, true), "--huge-dir=/"));
+    EalOptions own_folder;
+    own_folder.extra_args = {"--huge-dir", "/mnt/huge"};
+    EXPECT_FALSE(has(eal_arguments(own_folder, {}, true), "--huge-dir=/"));
     EXPECT_TRUE(has(eal_arguments({}, {}, false), "--no-shconf"));
     EXPECT_TRUE(has(eal_arguments({}, {}, false), "--no-huge"));
     EXPECT_TRUE(has(eal_arguments({}, {}, false), "--no-telemetry"));
