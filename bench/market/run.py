@@ -48,9 +48,9 @@ def instructions(program: str, folder: str) -> Iterator[Row]:
         messages, name = re.findall(r"^desc: Trigger: Client Request: (\d+) (.*)", text, re.M)[0]
         each = int(re.findall(r"^totals: (\d+)", text, re.M)[0]) / int(messages)
         counts[name] = min(each, counts.get(name, each))
-    for keys, bound in (10_000, 32), (1_000_000, 55):  # for the release build of g++ 12; lower them with every gain
+    for keys in 10_000, 1_000_000:  # tests/bench/market_instructions_test.py bounds these
         yield Row(f"unwanted message, 1,000,000 keys, subscriber of {keys:,}",
-                  counts[f"unwanted {keys}"] - counts["alone 1000000"], "instructions", bound)
+                  counts[f"unwanted {keys}"] - counts["alone 1000000"], "instructions")
     for keys in 10_000, 2_000_000:
         yield Row(f"keyed send, {keys:,} keys", counts[f"alone {keys}"], "instructions")
 

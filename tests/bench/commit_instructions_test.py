@@ -8,19 +8,13 @@ import subprocess
 import sys
 import tempfile
 
-from bounds import judge
+from bounds import judge, judge_counts
 
-# Instructions and system calls, for the release build of g++ 12. Lower them with every gain.
-BOUNDS = {
-    "commit, all nodes": (21000, 0.05),
-    "commit, leader": (9000, 0.05),
-    "flood, leader": (410, 0.05),
-    "flood, publisher with a journal": (90, 0.05),
-}
+SYSTEM_CALLS_MAX = 0.05  # for each message
 
 
 def main(program):
-    rounds = {name: [] for name in BOUNDS}
+    rounds = {}
     with tempfile.TemporaryDirectory(prefix="bowline-commit.") as folder:
         subprocess.run(["valgrind", "-q", "--tool=callgrind", "--instr-atstart=no", "--collect-atstart=no",
                         "--collect-systime=yes", f"--callgrind-out-file={folder}/counts.%p", program, folder],
@@ -29,14 +23,14 @@ def main(program):
             text = path.read_text(errors="replace")
             messages, name = re.search(r"^desc: Trigger: Client Request: (\d+) (.*)", text, re.M).groups()
             totals = re.search(r"^totals: (\d+) ?(\d*)", text, re.M).groups()  # a last count of 0 is left out
-            rounds[name].append([int(total or 0) / int(messages) for total in totals])
-    is_exceeded = False
-    for name, (instructions_max, calls_max) in BOUNDS.items():
-        instructions, calls = map(min, zip(*rounds[name]))  # see rounds.hpp
-        is_exceeded |= not judge(f"{name}: {instructions:.0f} instructions, at most {instructions_max}; "
-                                 f"{calls:.2f} system calls, at most {calls_max}",
-                                 0 < instructions <= instructions_max and calls <= calls_max)
-    return is_exceeded
+            rounds.setdefault(name, []).append([int(total or 0) / int(messages) for total in totals])
+    instructions = {}
+    is_met = True
+    for name, samples in sorted(rounds.items()):
+        instructions[name], calls = map(min, zip(*samples))  # see rounds.hpp
+        is_met &= judge(f"{name}: {calls:.2f} system calls, at most {SYSTEM_CALLS_MAX}", calls <= SYSTEM_CALLS_MAX)
+    is_met &= judge_counts("commit-instructions", instructions)
+    return not is_met
 
 
 if __name__ == "__main__":

@@ -1,7 +1,7 @@
 """Bounds what each feature costs in instructions. The rows are in costs.json, which `./run docs` shows in TUNING.md.
 
-A row's name tells a program what to set up; see cost_case.hpp. `bound` limits its count, and `ratio_max` the ratio to
-the row `baseline`. `measured` is the count that the manual shows. Counts are for the release build of g++ 12.
+A row's name tells a program what to set up; see cost_case.hpp. `ratio_max` limits the ratio of its count to that of the
+row `baseline`. The counts themselves are in counts.json.
 """
 
 import argparse
@@ -9,23 +9,20 @@ import concurrent.futures
 import contextlib
 import fnmatch
 import json
-import math
 import os
 import pathlib
-import re
 import resource
 import shutil
 import subprocess
 import sys
 import tempfile
 
-from bounds import BOUNDS_COUNTS, judge, valgrinds_at_once
+from bounds import BOUNDS_COUNTS, RECORDED, judge, judge_counts, valgrinds_at_once
 from topic_instructions_test import least_counts
 
 TABLE = pathlib.Path(__file__).with_name("costs.json")
 PROGRAMS = {"unicast": "costs-memif", "topic": "costs-memif", "ingest": "costs-memif",
             "host-unicast": "costs-host", "host-topic": "costs-host", "commit": "commit-host", "hops": "commit-host"}
-SPARE = 1.04  # for the C library's choice of memcpy, and the timing of the engines' other threads
 OUT_OF_DATE = 0.9  # of the count in the manual
 
 
@@ -60,47 +57,36 @@ def count(kind, cases, options):
                               env={**os.environ, "BOWLINE_ADDRESS_PROBE_MS": "0"}, check=False)
         if done.returncode != 0:
             print((folder / "log").read_text(errors="replace")[-2000:], file=sys.stderr)
+            return {}
         least = least_counts(folder)
         if options.profiles:
             options.profiles.mkdir(parents=True, exist_ok=True)
             for row, (_, path) in least.items():
                 shutil.copy(path, options.profiles / row.replace("/", "."))
-        return done.returncode == 0, {row: round(each) for row, (each, _) in least.items()}
+        return {row: round(each) for row, (each, _) in least.items()}
 
 
 def count_all(rows, options):
-    """Returns whether all programs have succeeded, and the counts. The cases of one kind share a Valgrind."""
+    """A program that fails gives no counts. The cases of one kind share a Valgrind."""
     kinds = {}
     for case in dict.fromkeys(row["name"].partition("/")[0] for row in rows):
         kinds.setdefault(case.partition("+")[0], []).append(case)
     with concurrent.futures.ThreadPoolExecutor(options.jobs) as pool:
         results = list(pool.map(lambda kind: count(kind, kinds[kind], options), kinds))
-    return all(is_sound for is_sound, _ in results), {name: it for _, counts in results for name, it in counts.items()}
+    return {name: it for counts in results for name, it in counts.items()}
 
 
-def check(row, counts):
-    counted = counts.get(row["name"], 0)
-    line = f"{row['name']}: {counted} instructions"
-    is_met = counted > 0
-    if BOUNDS_COUNTS:
-        line += f", at most {row['bound']}"
-        is_met &= counted <= row["bound"]
-    if baseline := counts.get(row.get("baseline")):
-        line += f"; {counted / baseline:.2f} of {row['baseline']}"
-        if "ratio_max" in row:
-            line += f", at most {row['ratio_max']}"
-            is_met &= counted <= row["ratio_max"] * baseline
-    if BOUNDS_COUNTS and 0 < counted < OUT_OF_DATE * row["measured"]:
-        line += f"; the manual says {row['measured']}, so use --update and ./run docs"
-        is_met = False
-    return judge(line, is_met)
+def judge_ratio(row, counts):
+    ratio = counts[row["name"]] / counts[row["baseline"]]
+    return judge(f"{row['name']}: {ratio:.2f} of {row['baseline']}, at most {row['ratio_max']}",
+                 ratio <= row["ratio_max"])
 
 
-def write_table(groups):
-    """With each row on one line."""
-    text = json.dumps(groups, indent=2, ensure_ascii=False)
-    TABLE.write_text(re.sub(r'\{\s+("name".*?)\s+\}', lambda row: "{" + " ".join(row[1].split()) + "}", text,
-                            flags=re.S) + "\n")
+def is_up_to_date(name, counted):
+    recorded = RECORDED["costs"][name]
+    if BOUNDS_COUNTS and counted < OUT_OF_DATE * recorded:
+        return judge(f"{name}: the manual says {recorded}, so run tests/bench/record_counts.py and ./run docs", False)
+    return True
 
 
 def main():
@@ -108,7 +94,6 @@ def main():
     parser.add_argument("programs", type=pathlib.Path, help="the folder of the programs, such as build/tests/bench")
     parser.add_argument("bowline", type=pathlib.Path, help="the command")
     parser.add_argument("--only", nargs="+", default=["*"], metavar="PATTERN", help="these rows, and their baselines")
-    parser.add_argument("--update", action="store_true", help="store the counts, and lower the bounds; raises none")
     parser.add_argument("--profiles", type=pathlib.Path, metavar="FOLDER", help="keep files for callgrind_annotate")
     parser.add_argument("--jobs", type=int, default=valgrinds_at_once(), help="how many programs run at once")
     options = parser.parse_args()
@@ -123,13 +108,15 @@ def main():
     most = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (min(most, 4096), most))  # each shared log takes a descriptor
     with own_etcd() if any("+udp" in name for name in names) else contextlib.nullcontext():
-        is_sound, counts = count_all(rows, options)
-    if options.update and is_sound:
-        for row in rows:
-            row["measured"] = counts[row["name"]]
-            row["bound"] = min(row["bound"], math.ceil(SPARE * row["measured"] / 10) * 10)
-        write_table(groups)
-    return not all([is_sound, *(check(row, counts) for row in rows)])
+        counts = count_all(rows, options)
+    is_met = judge_counts("costs", counts, [row["name"] for row in rows])
+    if not all(counts.get(name) for name in names):
+        return True
+    for row in rows:
+        is_met &= is_up_to_date(row["name"], counts[row["name"]])
+        if "ratio_max" in row and row["baseline"] in names:
+            is_met &= judge_ratio(row, counts)
+    return not is_met
 
 
 if __name__ == "__main__":

@@ -7,12 +7,8 @@ import re
 import subprocess
 import sys
 
-from bounds import judge, valgrinds_at_once
+from bounds import RECORDED, judge_counts, valgrinds_at_once
 
-# For the release build of g++ 12, with up to 3% to spare for the C library's choice of memcpy. Lower them with every gain.
-BOUNDS = {"round-trip": 2030, "waited for": 800, "many-peers": 3090, "flood": 102,
-          "round-trip-ipv6": 2070, "flood-ipv6": 103, "host round-trip": 1190, "host flood": 106,
-          "round-trip-sealed": 4700}
 MESSAGES = 12800
 
 
@@ -33,12 +29,10 @@ def main(program, waited, host):
         command = ["--vex-guest-chase=no", program, pattern]  # otherwise it also counts instructions that are skipped
         return (count("cachegrind", command, 2 * MESSAGES) - count("cachegrind", command, MESSAGES)) / MESSAGES
 
+    patterns = RECORDED["instructions"]
     with concurrent.futures.ThreadPoolExecutor(valgrinds_at_once()) as pool:
-        counts = list(pool.map(per_message, BOUNDS))
-    exceeded = False
-    for (pattern, bound), each in zip(BOUNDS.items(), counts):
-        exceeded |= not judge(f"{pattern}: {each:.1f} instructions, at most {bound}", 0 < each <= bound)
-    return exceeded
+        counts = dict(zip(patterns, pool.map(per_message, patterns)))
+    return not judge_counts("instructions", counts)
 
 
 if __name__ == "__main__":

@@ -9,7 +9,7 @@ import subprocess
 import sys
 import tempfile
 
-from bounds import judge
+from bounds import judge, save_counts
 
 UNITS = {"lines": 64, "pages": 4096}
 # (code, data) for the release build of g++ 12, with a few to spare for alignment. Lower them with every gain. What
@@ -46,6 +46,8 @@ def main(program):
         found = misses(program, device, UNITS[unit])
         for kind, (most_code, most_data) in bounds.items():
             code, data = found[kind]
+            name = f"{device}, {kind}: {unit}"
+            save_counts("lone-message", {f"{name} of code": code, f"{name} of data": data})
             exceeded |= not judge(
                 f"{device}, {kind}: {code} {unit} of code, at most {most_code}; {data} of data, at most {most_data}",
                 code <= most_code and data <= most_data and (kind != "cold" or 0 not in (code, data)))

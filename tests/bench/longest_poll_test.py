@@ -9,14 +9,16 @@ import subprocess
 import sys
 import tempfile
 
-from bounds import judge
+from bounds import bound_of, judge, save_counts
 
 sys.path.insert(0, str(pathlib.Path(__file__).parents[1]))
 from free_port import free_port  # noqa: E402
 
-# The bounds of topic_instructions_test.py: for a round trip of a topic, and for a message in a flood.
-ROUND_TRIP = {"host": 1930, "udp": 3950}
-MESSAGE = {"host": 156, "udp": 183}
+# The longest poll depends on when other threads run, so it has no count in the table. Its budget follows from the
+# bounds for a round trip of a topic, and for a message in a flood.
+ROWS = {"host": "host", "udp": "remote"}
+ROUND_TRIP = {device: bound_of("topic-instructions", f"{row} round trip") for device, row in ROWS.items()}
+MESSAGE = {device: bound_of("topic-instructions", f"{row} flood") for device, row in ROWS.items()}
 LONE_MESSAGE = 300  # alone on its topic, so that it needs a cursor's turn and a frame of its own
 ROUND_TRIPS_MAX = 20
 PHASES = 6
@@ -48,6 +50,7 @@ def main(program):
     for device, round_trip in ROUND_TRIP.items():
         longest = longest_polls(program, device)
         assert len(longest) == 2 * PHASES, f"{device}: only these were counted: {list(longest)}"
+        save_counts("longest-poll", {f"{device}, {name}": count for name, count in longest.items()})
         for name, count in longest.items():
             bound = ROUND_TRIPS_MAX * round_trip + EXTRA.get(f"{device}, {name}", 0)
             is_bounded &= judge(f"{device}, {name}: {count}, at most {bound}", count <= bound)

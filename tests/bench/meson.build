@@ -29,7 +29,7 @@ topic_instructions = [
     implicit_include_directories: false)]
 test('topic-instructions', python, args: [files('topic_instructions_test.py'), topic_instructions], kwargs: under_valgrind)
 test('market-costs', python,
-  args: [market_script, market_bench, '--only=bytes', bounds_counts ? ['--only=instructions'] : [], '--only=memory'],
+  args: [market_script, market_bench, '--only=bytes', '--only=memory'],
   kwargs: under_valgrind + {'suite': ['dpdk', 'slow']})
 if prometheus.found()
   year = [files('year_test.py'), executable('year', 'year.cpp', kwargs: through_the_api)]
@@ -52,7 +52,7 @@ if not bounds_counts
     'topic-instructions-counts']
     test(name, left_out, args: why, suite: 'release')
   endforeach
-  test('market-costs-counts', left_out, args: why, suite: ['dpdk', 'slow'])
+  test('market-instructions', left_out, args: why, suite: ['dpdk', 'slow'])
   subdir_done()
 endif
 
@@ -66,6 +66,8 @@ foreach name : ['instructions', 'instructions_waited']
 endforeach
 instructions += executable('instructions-host', 'instructions_host.cpp', kwargs: through_the_api)
 test('instructions', python, args: [files('instructions_test.py'), instructions], kwargs: under_valgrind)
+test('market-instructions', python, args: [files('market_instructions_test.py'), market_script, market_bench],
+  kwargs: under_valgrind + {'suite': ['dpdk', 'slow']})
 test('commit-instructions', python, args: [files('commit_instructions_test.py'), commit_host], kwargs: under_valgrind)
 if prometheus.found()
   test('longest-poll', python,

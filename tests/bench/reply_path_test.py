@@ -4,19 +4,12 @@ the driver. They include a handler that copies the request. Usage: reply_path_te
 
 import sys
 
-from bounds import judge
+from bounds import judge_counts
 from topic_instructions_test import counts_of
-
-# For the release build of g++ 12, with up to 3% to spare for the C library's choice of memcpy.
-# Lower them with every gain.
-BOUNDS = {"send": 720, "send_now": 750, "claim": 780, "topic": 1100}
 
 
 def main(program):
-    counts = counts_of(program)
-    are_met = [judge(f"{name}: {counts[name]:.1f} instructions, at most {bound}", 0 < counts[name] <= bound)
-               for name, bound in BOUNDS.items()]
-    return not all(are_met)
+    return not judge_counts("reply-path", counts_of(program))
 
 
 if __name__ == "__main__":

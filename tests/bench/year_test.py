@@ -14,6 +14,8 @@ import sys
 import tempfile
 import time
 
+from bounds import save_counts
+
 HOST = f"127.{64 + os.getpid() // 256 % 128}.{os.getpid() % 256}.1"  # so that no other program has its ports
 TOPICS_PER_JOB = 3
 # What may stay in the four nodes together: the text of a name, and its handle.
@@ -94,6 +96,7 @@ def main(program, names, topics, keys, retain="10"):
                 time.sleep(0.2)
             end["instructions"] = year.count_instructions()  # last, because counting takes memory
             grown = find_grown(end)
+    save_counts("year", {"after half": half["instructions"], "at the end": end["instructions"]})
     print("at the end:", end, "\nmay grow by:", room)
     return "not level: " + ", ".join(grown) if grown else 0
 

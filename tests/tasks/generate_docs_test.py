@@ -117,7 +117,8 @@ class GenerateDocs(unittest.TestCase):
         self.root = pathlib.Path(tempfile.mkdtemp())
         self.addCleanup(shutil.rmtree, self.root)
         for name in ("README.md", "bench/report.json", "docs/reference/PERFORMANCE.md", "docs/reference/METRICS.md",
-                     "docs/operate/TUNING.md", "tests/bench/costs.json", "tools/tasks/Doxyfile"):
+                     "docs/operate/TUNING.md", "tests/bench/costs.json", "tests/bench/counts.json",
+                     "tools/tasks/Doxyfile"):
             self.write(name, (ROOT / name).read_text())
         self.write("include/bowline/box.hpp", HEADER)
         self.write("examples/greet.cpp", "int greet;\n")
@@ -230,8 +231,9 @@ class GenerateDocs(unittest.TestCase):
                       self.read("docs/reference/METRICS.md"))
 
     def test_the_costs_are_those_of_the_table(self):
-        rows = [{"name": "a", "description": "Plain", "measured": 800},
-                {"name": "a+b", "description": "Bees", "baseline": "a", "measured": 1200}]
+        rows = [{"name": "a", "description": "Plain"},
+                {"name": "a+b", "description": "Bees", "baseline": "a"}]
+        self.write("tests/bench/counts.json", json.dumps({"costs": {"a": 800, "a+b": 1200}}))
         self.write("tests/bench/costs.json", json.dumps([{"counted": "A reply:", "rows": rows}]))
         self.generate(0)
         self.assertIn("| Plain | 800 |  |\n| Bees | 1,200 | 1.50 |\n\n<!-- End", self.read("docs/operate/TUNING.md"))
