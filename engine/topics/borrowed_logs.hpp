@@ -15,7 +15,7 @@
 #include "dataplane/doorbells.hpp"
 #include "dataplane/host/mesh.hpp"
 #include "os/descriptor.hpp"
-#include "topics/subscribe/feed.hpp"
+#include "topics/subscribe/neighbours.hpp"
 
 namespace bowline::engine {
 

@@ -76,12 +76,12 @@ void SimulatedRecorder::turn(Time local) {
 
 void SimulatedRecorder::on_item(const std::string& publisher, const topics::Feed& feed, const topics::Item& item) {
     using Kind = topics::Item::Kind;
-    if (recorder_ == nullptr || feed.subscription != subscription_) {
+    if (recorder_ == nullptr || feed.subscription() != subscription_) {
         return;
     }
     const journal::Recorder::Source source(publisher, feed.name);
     if (item.is_message()) {
-        parts_.machine.recording().on_message({std::string(feed.name), publisher}, feed.epoch, item.number);
+        parts_.machine.recording().on_message({std::string(feed.name), publisher}, feed.epoch(), item.number);
         const auto key = item.kind == Kind::keyed_message ? std::optional(item.second) : std::nullopt;
         const std::byte* const record =
             item.bytes - protocol::topics::RecordWord::of(0, key.has_value()).message_offset();
@@ -94,7 +94,7 @@ void SimulatedRecorder::on_item(const std::string& publisher, const topics::Feed
         recorder_->on_ended(source);
     } else if (item.kind == Kind::started) {
         std::vector<journal::Epoch> epochs;
-        for (const auto& [epoch, first] : feed.opening.epochs.list()) {
+        for (const auto& [epoch, first] : feed.epochs.list()) {
             epochs.push_back({.id = epoch, .first = first});
         }
         parts_.machine.recording().on_started({std::string(feed.name), publisher}, item.number);

@@ -450,7 +450,7 @@ void TopicEnd::on_read(std::span<const SimItem> items) {
     // As a handler sees them. To save time, only if a feed has begun a new epoch or has an event.
     const std::uint64_t serial_before = handler_.newest_serial;
     for (const topics::Feed& feed : manager_.subscribing().feeds.all()) {
-        handler_.newest_serial = std::max(handler_.newest_serial, feed.opening.serial);
+        handler_.newest_serial = std::max(handler_.newest_serial, feed.position.serial());
     }
     const auto is_event = [](const SimItem& item) { return item.is_of_topic() && !item.of_topic.is_message(); };
     if (handler_.newest_serial != serial_before || std::ranges::any_of(items, is_event)) {
@@ -476,12 +476,12 @@ void TopicEnd::after_poll() {
     }
     std::uint64_t positions = 0;
     for (const topics::Feed& feed : manager_.subscribing().feeds.all()) {
-        positions += feed.progress.handled;
+        positions += feed.progress.handled();
     }
     // An application does not notice that a feed is freed and resumed, so that is no reason to store again.
     manager_.subscribing().bookmarks.for_each(
-        [&positions](std::string_view /*publisher*/, std::string_view /*topic*/, const topics::Bookmark& bookmark) {
-            positions += bookmark.next - 1;
+        [&positions](std::string_view /*publisher*/, std::string_view /*topic*/, const topics::FeedPosition& kept) {
+            positions += kept.next() - 1;
         });
     if (std::exchange(handler_.positions, positions) != positions || handled != 0) {
         for (const auto& [id, delay] : storing_.delays) {

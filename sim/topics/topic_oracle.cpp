@@ -304,10 +304,10 @@ void TopicOracle::on_replicated_item(NodeId node, const topics::Feed& feed, cons
         protocol::topics::stamp_of(item.bytes - protocol::topics::RecordWord::of(0, is_keyed).message_offset())
             .value_or(0);
     if (read.messages.empty() && sent_ns < subscription.interest.since.value_or(0) &&
-        feed.opening.from == protocol::topics::kFromTime) {
+        feed.opening.from() == protocol::topics::kFromTime) {
         fail(node, fmt::format("in {}, it starts at {}, which is older than it asks", feed.name, item.number));
     }
-    if (read.messages.empty() && feed.opening.is_from_now && !feed.opening.wants_latest &&
+    if (read.messages.empty() && feed.opening.is_from_now() && !feed.position.wants_latest() &&
         std::cmp_less(sent_ns, time_of_day(read.earliest))) {
         fail(node, fmt::format("in {}, it starts at {}, which is older than its subscription", feed.name, item.number));
     }
@@ -315,7 +315,7 @@ void TopicOracle::on_replicated_item(NodeId node, const topics::Feed& feed, cons
 }
 
 void TopicOracle::on_item(NodeId node, NodeId publisher, const topics::Feed& feed, const Item& item) {
-    const LogRecord* const log = log_of(publisher, feed.name, feed.epoch);
+    const LogRecord* const log = log_of(publisher, feed.name, feed.epoch());
     if (log != nullptr && log->topic != nullptr) {
         on_shown(log->id);  // a neighbour may read it before the publisher's next poll
     }
@@ -352,21 +352,20 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
         ++rewinds_;
     } else if (item.kind == Item::Kind::started) {
         // A feed that was freed while it was owed initial values starts again, to ask for them (R49).
-        const bool asks_again = (feed.selection != nullptr || feed.opening.wants_latest) && reading.is_open &&
+        const bool asks_again = (feed.selection() != nullptr || feed.position.wants_latest()) && reading.is_open &&
                                 !reading.has_ended && reading.rewound.empty() && reading.epoch == item.second &&
                                 reading.next == item.number;
         wrong = asks_again ? ""
                 : reading.is_open && !reading.has_ended && !was_kept_out &&
                         &log <= log_of(log.node, log.name, reading.epoch)
                     ? "it starts again"
-                : item.second != feed.epoch ? "it starts with another epoch"
-                                            : check_start(node, log, reading, item);
-        if (wrong.empty() && !feed.opening.epochs.list().empty() &&
-            !is_epoch_list_of(log, feed.opening.epochs.list())) {
+                : item.second != feed.epoch() ? "it starts with another epoch"
+                                              : check_start(node, log, reading, item);
+        if (wrong.empty() && !feed.epochs.list().empty() && !is_epoch_list_of(log, feed.epochs.list())) {
             wrong = "it is told other epochs than the journal has";
         }
         reading.rewound.clear();
-        reading.epoch = feed.epoch;
+        reading.epoch = feed.epoch();
         reading.started_in = log.id;
         reading.next = item.number;
         const std::uint64_t stored = asks_again ? reading.stored.value_or(item.number - 1) : item.number - 1;
@@ -379,11 +378,11 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
         reading.version_owed = 0;
         reading.newest.clear();
         std::ranges::for_each(reading.added_at, [](auto& added) { added.second = 0; });
-        reading.wants_latest = feed.opening.wants_latest;
-        reading.has_snapshot = feed.values.snapshot_end != 0;
-        reading.remembers_epochs = feed.opening.epochs.is_remembered();
-        reading.wants_replay = feed.opening.wants_replay && log.journal;
-    } else if (!reading.is_open || reading.epoch != feed.epoch) {
+        reading.wants_latest = feed.position.wants_latest();
+        reading.has_snapshot = feed.values.snapshot_end() != 0;
+        reading.remembers_epochs = feed.epochs.is_remembered();
+        reading.wants_replay = feed.position.wants_replay() && log.journal;
+    } else if (!reading.is_open || reading.epoch != feed.epoch()) {
         wrong = fmt::format("number {} comes before a start", item.number);
     } else if (item.kind == Item::Kind::initial_value || item.kind >= Item::Kind::ended) {
         wrong = take_selection_item(node, log, reading, item);

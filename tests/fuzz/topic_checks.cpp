@@ -253,7 +253,7 @@ private:
         node_.receive({.kind = FrameKind::offer, .a = 7, .bytes = std::as_bytes(std::span(std::string_view("md")))});
         poll();
         if (const auto& feeds = node_.manager.subscribing().feeds.all(); !feeds.empty()) {
-            node_.receive({.kind = FrameKind::start, .a = feeds.front().opening.serial, .b = first});
+            node_.receive({.kind = FrameKind::start, .a = feeds.front().position.serial(), .b = first});
         }
     }
 

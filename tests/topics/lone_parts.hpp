@@ -77,7 +77,7 @@ public:
     /// It has started at 1. Nothing that was sent or told is left.
     Feed& started(Interest interest = {}) {
         Feed& feed = offered(std::move(interest));
-        side.opener.on_answer(publisher, {.kind = FrameKind::start, .a = feed.opening.serial, .b = 1});
+        side.opener.on_answer(publisher, {.kind = FrameKind::start, .a = feed.position.serial(), .b = 1});
         sent();
         told();
         return feed;

@@ -66,13 +66,13 @@ std::optional<SubscriberCalls::Carrier> SubscriberCalls::carrier_of(const Item& 
     const auto contains_run = [&](std::span<const std::byte> frames) {
         return std::less_equal()(frames.data(), run.bytes) && std::less()(run.bytes, frames.data() + frames.size());
     };
-    if (const std::optional<Carrier> carrier = find_carrier(manager_, feed.peer, contains_run)) {
+    if (const std::optional<Carrier> carrier = find_carrier(manager_, feed.peer(), contains_run)) {
         return carrier;
     }
     const auto ends_run = [&](std::span<const std::byte> frames) {
-        return has_last_part(frames, feed.topic, run.number);
+        return has_last_part(frames, feed.topic(), run.number);
     };
-    return find_carrier(manager_, feed.peer, ends_run);
+    return find_carrier(manager_, feed.peer(), ends_run);
 }
 
 NameId SubscriberCalls::name_id_of(const Item& event) const {
@@ -80,16 +80,16 @@ NameId SubscriberCalls::name_id_of(const Item& event) const {
         return event.kind == Item::Kind::refused ? event.size : 0;
     }
     return event.label >= kOwnLabel ? manager_.publishing().table.name_of(event.label)
-                                    : side_.feeds.at(event.label).offer.name;
+                                    : side_.feeds.at(event.label).name_id;
 }
 
 std::span<const JournalLink::Epoch> SubscriberCalls::epochs_of(PeerIndex publisher, std::string_view topic,
                                                                std::uint64_t epoch) const {
     const Feed* feed = side_.feeds.find_replicated(topic);
-    if ((feed == nullptr || feed->epoch != epoch) && publisher <= manager_.context().self()) {
+    if ((feed == nullptr || feed->epoch() != epoch) && publisher <= manager_.context().self()) {
         feed = side_.feeds.source(publisher).named(topic);
     }
-    return feed != nullptr ? feed->opening.epochs.list() : std::span<const JournalLink::Epoch>();
+    return feed != nullptr ? feed->epochs.list() : std::span<const JournalLink::Epoch>();
 }
 
 }  // namespace bowline::topics

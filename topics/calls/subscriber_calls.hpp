@@ -55,8 +55,8 @@ public:
     void remove_keys(std::uint64_t id, std::span<const std::uint64_t> keys) const { side_.remove_keys(id, keys); }
 
     // Of the feed with an item's label.
-    [[nodiscard]] std::uint64_t epoch_of(Label label) const { return side_.feeds.at(label).epoch; }
-    [[nodiscard]] std::uint64_t subscription_of(Label label) const { return side_.feeds.at(label).subscription; }
+    [[nodiscard]] std::uint64_t epoch_of(Label label) const { return side_.feeds.at(label).epoch(); }
+    [[nodiscard]] std::uint64_t subscription_of(Label label) const { return side_.feeds.at(label).subscription(); }
 
     /// The topic of any event, which the application may keep for longer than its label is valid.
     [[nodiscard]] NameId name_id_of(const Item& event) const;
@@ -68,7 +68,7 @@ public:
     /// Whether this node has read a replicated topic up to that position.
     [[nodiscard]] bool has_read(std::string_view topic, std::uint64_t epoch, std::uint64_t next) const {
         const Feed* const feed = side_.feeds.find_replicated(topic);
-        return feed != nullptr && feed->epoch == epoch && next <= feed->next;
+        return feed != nullptr && feed->epoch() == epoch && next <= feed->next();
     }
     /// For a run of the open poll. Nothing if it has come through shared memory.
     [[nodiscard]] std::optional<Carrier> carrier_of(const Item& run) const;

@@ -127,8 +127,8 @@ inline void Ingest::append(std::span<const std::byte> bytes, const std::int64_t&
     dataplane::copy_message(to, bytes.data(), bytes.size());
     const std::uint64_t number = topic.writer.commit(word);
     topic.writer.prefetch_after(bytes.size());
-    if (reader != nullptr &&
-        !(may_add_item && reader->next == number && add_item(*reader, to - word.message_offset(), size))) [[unlikely]] {
+    if (reader != nullptr && !(may_add_item && reader->next() == number &&
+                               add_item(*reader, to - word.message_offset(), size))) [[unlikely]] {
         reader = nullptr;
         node_.shared.ready.await(dataplane::topics::ReadyTopics::Reader::subscriptions, topic.id);
     }
@@ -140,17 +140,17 @@ inline void Ingest::append(std::span<const std::byte> bytes, const std::int64_t&
 /// A feed that has been closed since has no cursor, and one that has been opened again is watched.
 inline bool Ingest::add_item(Feed& feed, const std::byte* record, std::size_t bytes) {
     std::vector<Item>& items = node_.items;
-    if (!feed.log.cursor || feed.log.is_watched || feed.selection != nullptr || items.size() == items.capacity())
-        [[unlikely]] {
+    if (!feed.log.has_cursor() || feed.log.is_watched() || feed.selection() != nullptr ||
+        items.size() == items.capacity()) [[unlikely]] {
         return false;
     }
-    BOWLINE_DCHECK(feed.log.cursor->next_record() == record && feed.log.cursor->told() == feed.next);
+    BOWLINE_DCHECK(feed.log.cursor().next_record() == record && feed.log.cursor().told() == feed.next());
     if (!items.empty() && items.back().bytes + items.back().size == record) {
         feed.extend_run(items.back(), bytes);
     } else {
         feed.add_run(record, {bytes, 1}, items);
     }
-    feed.log.cursor->skip({bytes, 1});
+    feed.log.cursor().skip({bytes, 1});
     return true;
 }
 

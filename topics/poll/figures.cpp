@@ -51,32 +51,32 @@ Figures::Published published_figures(const TopicContext& node, const Topic& topi
 }
 
 const char* feed_state(const TopicManager& manager, const Feed& feed) {
-    if (feed.state == Feed::State::closed) {
-        const bool is_rejected = feed.offer.was_refused || feed.offer.denial.first != Denial::none;
+    if (feed.state() == Feed::State::closed) {
+        const bool is_rejected = feed.life.was_refused() || feed.life.was_denied();
         return feed.is_replicated && !is_rejected ? "down" : "closed";  // it waits for a replica's offer
     }
-    if (feed.state == Feed::State::away || !manager.mailboxes().is_up(feed.peer)) {
+    if (feed.state() == Feed::State::away || !manager.mailboxes().is_up(feed.peer())) {
         return "down";
     }
-    return feed.state == Feed::State::open ? "open" : "opening";
+    return feed.state() == Feed::State::open ? "open" : "opening";
 }
 
 Figures::Feed feed_figures(const TopicManager& manager, const Feed& feed) {
     Figures::Feed figures{.name = std::string(feed.name),
-                          .publisher = std::string(manager.context().name_of(feed.peer)),
+                          .publisher = std::string(manager.context().name_of(feed.peer())),
                           .state = feed_state(manager, feed),
-                          .epoch = feed.epoch,
-                          .handled = feed.progress.handled,
-                          .missed = feed.counts.missed,
-                          .shares_log = feed.log.shared && !feed.log.is_replaying,
-                          .filtered = feed.counts.filtered,
-                          .conflated = feed.counts.conflated};
+                          .epoch = feed.epoch(),
+                          .handled = feed.progress.handled(),
+                          .missed = feed.counts().missed,
+                          .shares_log = feed.log.is_direct(),
+                          .filtered = feed.counts().filtered,
+                          .conflated = feed.counts().conflated};
     if (feed.is_replicated) {
         figures.has_leader = manager.subscribing().replicas.leader_of(feed).has_leader();
     }
     if (feed.channel.has_joined()) {
         const dataplane::multicast::MulticastContext& context = *manager.context().shared.multicast_context;
-        figures.way = dataplane::multicast::name_of(context.peer_state(feed.peer)->ways_in[feed.topic]);
+        figures.way = dataplane::multicast::name_of(context.peer_state(feed.peer())->ways_in[feed.topic()]);
         figures.group = context.setup.group_of(0, feed.name).ip.to_string();
     }
     return figures;
@@ -100,7 +100,7 @@ Figures figures_of(const TopicManager& manager) {
     copy_each(manager.publishing().table.topics(),
               [&](const Topic* topic) { figures.published.push_back(published_figures(node, *topic)); });
     copy_each(subscribing.feeds.all(), [&](const Feed& feed) {
-        if ((feed.subscription != 0 && !(feed.end.is_told && (feed.end.is_detached || feed.end.has_stopped))) ||
+        if ((feed.subscription() != 0 && !(feed.end.is_told() && (feed.end.is_gone() || feed.end.has_farewell()))) ||
             (feed.is_replicated && subscribing.replicas.leader_of(feed).has_told_of_none())) {
             figures.feeds.push_back(feed_figures(manager, feed));
         }

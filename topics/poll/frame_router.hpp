@@ -30,7 +30,7 @@ public:
     /// A `records` or `part` frame. False if it is malformed.
     bool on_data(PeerIndex peer, const Frame& frame) {
         Feed* const feed = subscribing_.feeds.feed_of(peer, frame.topic);
-        if (feed == nullptr || feed->state != Feed::State::open) [[unlikely]] {
+        if (feed == nullptr || feed->state() != Feed::State::open) [[unlikely]] {
             return on_private_data(peer, frame);
         }
         return subscribing_.on_data(*feed, frame);

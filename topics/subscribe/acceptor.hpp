@@ -14,7 +14,7 @@
 
 namespace bowline::topics {
 
-/// Connects a feed to an offer and a subscription, and chooses where in the log it asks to begin (R15).
+/// Connects a feed to an offer and a subscription, and to the bookmark of a freed feed if there is one (R15, R49).
 class Acceptor {
 public:
     Acceptor(TopicContext& node, Subscriptions& subscriptions, FeedTable& feeds, Progress& progress,
@@ -29,13 +29,11 @@ public:
           denials_(denials),
           bookmarks_(bookmarks) {}
 
-    /// Answers the offer of `feed.peer` with that number.
+    /// Answers the offer of `feed.peer()` with that number.
     void accept(Feed& feed, TopicId topic, std::uint64_t subscription);
 
 private:
     void begin(Feed& feed, const Offer& offer, std::uint64_t subscription);
-
-    static void avoid_repeats(Feed& feed, const Offer& offer, Time dropped_at);
 
     TopicContext& node_;
     Subscriptions& subscriptions_;

@@ -8,70 +8,39 @@
 
 namespace bowline::topics {
 
-namespace {
-
-/// Whether the process that publishes the feed's epoch will never offer it again.
-bool is_over(const FeedEnd& end) {
-    return (end.is_told && (end.is_certain || protocol::mutated("r49_first_end_is_final"))) ||
-           (end.has_stopped && (end.is_certain || protocol::mutated("r49_removal_is_final")));
-}
-
-}  // namespace
-
 void Bookmarks::add(const Feed& feed) {
-    const bool is_known = feed.progress.known_next != 0;
-    if (feed.subscription == 0 || (!is_known && !feed.has_started()) || protocol::mutated("r49_position_freed")) {
+    if (feed.subscription() == 0 || (!feed.position.is_pinned() && !feed.has_started()) ||
+        protocol::mutated("r49_position_freed")) {
         return;
     }
-    Bookmark made{.subscription = feed.subscription,
-                  .epoch = is_known ? feed.progress.known_epoch : feed.epoch,
-                  .next = is_known ? feed.progress.known_next : feed.next,
-                  .wants_latest = feed.opening.wants_latest,
-                  .wants_replay = feed.opening.wants_replay,
-                  .is_journaled = feed.opening.was_journaled || feed.offer.is_journaled,
-                  .has_ended = feed.end.is_told,
-                  .has_started = !is_known && !feed.end.is_told && !feed.end.is_detached,
-                  .is_denied = feed.offer.denial.first != Denial::none && !protocol::mutated("r49_denial_freed")};
-    if (feed.progress.reports_stored && (made.has_started || feed.opening.continues_hold)) {
-        made.serial = feed.opening.serial;
-        made.stored = feed.progress.stored;
-    }
-    if (feed.opening.epochs.knows_others_than(made.epoch)) {
-        made.epochs = std::allocate_shared<EpochHistory>(std::pmr::polymorphic_allocator<>(node_.memory), node_.memory);
-        *made.epochs = feed.opening.epochs;
-    }
-    made.is_final = is_over(feed.end) && made.epoch == feed.epoch && !made.is_journaled && made.epochs == nullptr;
-    const FeedSelection* const own = feed.selection.get();
-    if (!feed.values.lacks_end && feed.values.due.empty() &&
-        (own == nullptr || (!own->wants_all_values && !own->awaits_values()))) {
-        made.values_version = own != nullptr ? own->shared.version : 0;
-    }
-    const Key key(node_.names.add(node_.name_of(feed.publisher)), feed.offer.name);
+    Bookmark made(feed, node_.memory);
+    const Key key(node_.names.add(node_.name_of(feed.publisher)), feed.name_id);
     if (const auto earlier_one = all_.find(key); earlier_one != all_.end()) {
         remove(earlier_one);
     }
-    std::pmr::list<Key>& queue = made.is_final ? final_ : resumable_;
+    std::pmr::list<Key>& queue = made.is_final() ? final_ : resumable_;
     std::pmr::list<Key> place({key}, node_.memory);
     all_.emplace(key, Entry{std::move(made), place.begin()});
     queue.splice(queue.end(), place);
 }
 
 Bookmark Bookmarks::remove(Entries::iterator entry) {
-    (entry->second.bookmark.is_final ? final_ : resumable_).erase(entry->second.place);
+    (entry->second.bookmark.is_final() ? final_ : resumable_).erase(entry->second.place);
     return std::move(all_.extract(entry).mapped().bookmark);
 }
 
 std::optional<Bookmark> Bookmarks::take(const Feed& feed) {
     const auto found = all_.empty() || feed.is_replicated
                            ? all_.end()
-                           : all_.find({node_.names.find(node_.name_of(feed.publisher)), feed.offer.name});
+                           : all_.find({node_.names.find(node_.name_of(feed.publisher)), feed.name_id});
     return found != all_.end() ? std::optional(remove(found)) : std::nullopt;
 }
 
 std::pair<std::string_view, Bookmark*> Bookmarks::find_unended(PeerIndex peer, std::uint64_t epoch) {
     const NameId publisher = node_.names.find(node_.name_of(peer));
     for (auto it = all_.lower_bound({publisher, 0}); it != all_.end() && it->first.first == publisher; ++it) {
-        if (Bookmark& found = it->second.bookmark; !found.has_ended && !found.is_denied && found.epoch == epoch) {
+        if (Bookmark& found = it->second.bookmark;
+            found.stage() != Bookmark::Stage::ended && !found.is_denied() && found.position().epoch() == epoch) {
             return {node_.names.text(it->first.second), &found};
         }
     }
@@ -80,12 +49,8 @@ std::pair<std::string_view, Bookmark*> Bookmarks::find_unended(PeerIndex peer, s
 
 void Bookmarks::mark_stored(const Position& position) {
     const auto found = all_.find({node_.names.find(position.publisher), node_.names.find(position.topic)});
-    if (found == all_.end() || protocol::mutated("r49_stored_freed")) {
-        return;
-    }
-    Bookmark& it = found->second.bookmark;
-    if (position.epoch == it.epoch && position.next <= it.next && position.next > it.stored + 1) {
-        it.stored = position.next - 1;
+    if (found != all_.end() && !protocol::mutated("r49_stored_freed")) {
+        found->second.bookmark.on_stored(position.epoch, position.next);
     }
 }
 
@@ -107,7 +72,7 @@ bool Bookmarks::drop_surplus(Time now) {
         node_.warn(
             fmt::format("topic '{}' of '{}': this node forgets that it has read up to message {}, because it keeps {} "
                         "positions of topics that are gone; if the topic returns, reading begins with a gap",
-                        topic, publisher, dropped.next - 1, feeds_.limits.positions));
+                        topic, publisher, dropped.position().next() - 1, feeds_.limits.positions));
     }
     return true;
 }
@@ -122,15 +87,15 @@ std::optional<Time> Bookmarks::dropped_at(const Feed& feed, std::uint64_t subscr
 void Bookmarks::on_cancel(std::uint64_t subscription, const std::function<std::uint64_t(std::string_view)>& heir_of) {
     for (auto next = all_.begin(); next != all_.end();) {
         const auto entry = next++;
-        Bookmark& it = entry->second.bookmark;
-        if (it.subscription != subscription) {
+        const FeedPosition& it = entry->second.bookmark.position();
+        if (it.subscription() != subscription) {
             continue;
         }
         const std::string_view topic = node_.names.text(entry->first.second);
-        it.subscription = heir_of(topic);
-        if (it.subscription == 0) {
+        entry->second.bookmark.pass_to(heir_of(topic));
+        if (it.subscription() == 0) {
             subscriptions_.replace_given(
-                {std::string(node_.names.text(entry->first.first)), std::string(topic), it.epoch, it.next});
+                {std::string(node_.names.text(entry->first.first)), std::string(topic), it.epoch(), it.next()});
             remove(entry);
         }
     }

@@ -4,38 +4,17 @@
 #include <functional>
 #include <list>
 #include <map>
-#include <memory>
 #include <memory_resource>
 #include <optional>
 #include <string_view>
 #include <utility>
 
 #include "topics/common/context.hpp"
+#include "topics/subscribe/bookmark.hpp"
 #include "topics/subscribe/feed_table.hpp"
 #include "topics/subscribe/subscriptions.hpp"
 
 namespace bowline::topics {
-
-/// What is left of a subscribed feed that has been freed.
-struct Bookmark {
-    std::uint64_t subscription = 0;
-    std::uint64_t epoch = 0;
-    std::uint64_t next = 0;
-    /// The serial of the feed's open, if the application says what it has stored. An open with another serial would
-    /// let the publisher release all messages before `next` (R17).
-    std::uint64_t serial = 0;
-    std::uint64_t stored = 0;                          ///< with `serial`: as in FeedProgress
-    std::shared_ptr<EpochHistory> epochs = {};         ///< if it has known others
-    std::optional<std::uint64_t> values_version = {};  ///< of the key set, if it has had all its initial values
-    /// These two are the options of the feed's open, which may have been made for another subscription.
-    bool wants_latest = false;
-    bool wants_replay = false;
-    bool is_journaled = false;
-    bool has_ended = false;
-    bool has_started = false;  ///< and has not ended
-    bool is_denied = false;    ///< the application has been told so
-    bool is_final = false;     ///< no publisher can offer that epoch again
-};
 
 /// The positions of freed feeds, by the names of publisher and topic (R49). A few final ones are kept, for the
 /// application to read. If there are too many of the others, the oldest is dropped. Its names are then marked, so that
@@ -59,11 +38,11 @@ public:
     /// Nothing, unless the subscription's position for that feed may have been dropped. That was no later than this.
     [[nodiscard]] std::optional<Time> dropped_at(const Feed& feed, std::uint64_t subscription) const;
 
-    /// Calls `visit(publisher, topic, bookmark)` for each.
+    /// Calls `visit(publisher, topic, position)` for each.
     template <typename Visit>
     void for_each(Visit&& visit) const {
         for (const auto& [key, entry] : all_) {
-            visit(node_.names.text(key.first), node_.names.text(key.second), entry.bookmark);
+            visit(node_.names.text(key.first), node_.names.text(key.second), entry.bookmark.position());
         }
     }
     /// Passes those of a cancelled subscription to `heir_of(topic)`, or removes them if that is 0.

@@ -38,17 +38,19 @@ void Denials::on_withdrawn(PeerIndex peer, const Frame& frame) {
     }
     const Denial denial =
         frame.b == static_cast<std::uint64_t>(Denial::publisher) ? Denial::publisher : Denial::subscriber;
-    if (Feed* const feed = feeds_.feed_of(peer, frame.topic); feed != nullptr && feed->subscription != 0) {
-        feed->offer.is_valid = false;
+    if (Feed* const feed = feeds_.feed_of(peer, frame.topic); feed != nullptr && feed->subscription() != 0) {
+        feed->life.on_offer_void();
         suspend(*feed);
-        report_denied(*feed, denial, feed->subscription, peer);
+        report_denied(*feed, denial, feed->subscription(), peer);
         if (feed->is_replicated) {
             opener_.leave_replica(*feed);
         }
     } else if (const auto [name, bookmark] = bookmarks_.find_unended(peer, frame.a);
                bookmark != nullptr && !protocol::mutated("r49_freed_not_denied")) {
-        bookmark->is_denied = true;
-        deny_name(peer, name, denial, bookmark->subscription, bookmark->has_started ? bookmark->next : 0);
+        bookmark->on_denied();
+        const FeedPosition& position = bookmark->position();
+        deny_name(peer, name, denial, position.subscription(),
+                  bookmark->stage() == Bookmark::Stage::reading ? position.next() : 0);
     }
 }
 
@@ -64,12 +66,12 @@ void Denials::on_rules(const Permissions& before) {
     feeds_.choose_all_soon();
     // Between two streams a feed has no offer, but it still reads a shared log.
     for (Feed& feed : feeds_.all()) {
-        const bool is_between = !feed.offer.is_valid && feed.state != Feed::State::closed;
+        const bool is_between = !feed.life.is_offered() && feed.state() != Feed::State::closed;
         if (const Denial denial =
-                is_between ? node_.guard.judge(feed.peer, self, feed.name, feed.is_replicated) : Denial::none;
+                is_between ? node_.guard.judge(feed.peer(), self, feed.name, feed.is_replicated) : Denial::none;
             denial != Denial::none) {
             suspend(feed);
-            report_denied(feed, denial, feed.subscription, self);
+            report_denied(feed, denial, feed.subscription(), self);
         }
     }
 }
@@ -91,19 +93,22 @@ void Denials::deny_name(PeerIndex peer, std::string_view name, Denial denial, st
 }
 
 bool Denials::decline(Feed& feed, TopicId topic, std::uint64_t subscription) {
-    const Denial by_rules = node_.guard.judge(feed.peer, node_.self(), feed.name, feed.is_replicated);
+    const Denial by_rules = node_.guard.judge(feed.peer(), node_.self(), feed.name, feed.is_replicated);
     const bool is_replicated = by_rules == Denial::none && is_namesake(feed);
     const Denial denial = is_replicated ? Denial::publisher : by_rules;
     if (denial == Denial::none || (denial == Denial::publisher && protocol::mutated("r29_any_publisher"))) {
         return false;
     }
     const bool has_offer =
-        topic < feeds_.source(feed.peer).offers.size() && feeds_.source(feed.peer).offers[topic].name == feed.name;
-    feed.offer.is_valid =
-        has_offer && feeds_.feed_of(feed.peer, topic) == &feed;  // an earlier close may have gone down with its stream
+        topic < feeds_.source(feed.peer()).offers.size() && feeds_.source(feed.peer()).offers[topic].name == feed.name;
+    if (has_offer && feeds_.feed_of(feed.peer(), topic) == &feed) {
+        feed.life.on_offered(topic);  // it gets a close, since an earlier one may have gone down with its stream
+    } else {
+        feed.life.on_offer_void();
+    }
     suspend(feed);
     if (has_offer) {
-        node_.guard.notify(feed.peer, PermissionNotice::declined,
+        node_.guard.notify(feed.peer(), PermissionNotice::declined,
                            {.topic = topic, .a = is_replicated ? 1U : 0U, .b = static_cast<std::uint64_t>(denial)});
     }
     report_denied(feed, denial, subscription, node_.self(), is_replicated);
@@ -118,9 +123,9 @@ void Denials::know_as_replicated(std::string_view name) {
     for (PeerIndex peer = 0; peer <= node_.self() && !subscriptions_.has_left(); ++peer) {
         // Between two streams a feed has no offer, but it still reads a shared log.
         if (Feed* const feed = feeds_.source(peer).named(name);
-            feed != nullptr && feed->subscription != 0 &&
-            (feed->offer.is_valid || feed->state != Feed::State::closed)) {
-            decline(*feed, feed->topic, feed->subscription);
+            feed != nullptr && feed->subscription() != 0 &&
+            (feed->life.is_offered() || feed->state() != Feed::State::closed)) {
+            decline(*feed, feed->topic(), feed->subscription());
         }
     }
 }
@@ -133,17 +138,16 @@ bool Denials::is_namesake(const Feed& feed) const {
 /// way.
 void Denials::suspend(Feed& feed) {
     opener_.close(feed);
-    feed.opening.serial = subscriptions_.next_serial();
+    feed.position.renew_serial(subscriptions_.next_serial());
 }
 
 void Denials::report_denied(Feed& feed, Denial denial, std::uint64_t subscription, PeerIndex decider,
                             bool is_replicated, std::uint64_t next) {
-    if (const std::pair told(denial, subscription);
-        !subscriptions_.has_left() && std::exchange(feed.offer.denial, told) != told) {
+    if (!subscriptions_.has_left() && feed.life.on_denied(denial, subscription)) {
         node_.guard.report(
-            {.number = feed.subscription != 0 ? feed.next : next,
+            {.number = feed.subscription() != 0 ? feed.next() : next,
              .label = feed.label,
-             .peer = feed.peer,
+             .peer = feed.peer(),
              .kind = denial == Denial::publisher ? Item::Kind::publisher_denied : Item::Kind::subscription_denied},
             feed.name, decider, is_replicated, feed.is_replicated ? "replicate" : "publish");
     }
@@ -151,9 +155,9 @@ void Denials::report_denied(Feed& feed, Denial denial, std::uint64_t subscriptio
 
 void Denials::check_invariants() const {
     for (const Feed& feed : feeds_.all()) {
-        BOWLINE_CHECK(feed.state != Feed::State::open ||
+        BOWLINE_CHECK(feed.state() != Feed::State::open ||
                       (!is_namesake(feed) &&
-                       node_.guard.judge(feed.peer, node_.self(), feed.name, feed.is_replicated) == Denial::none));
+                       node_.guard.judge(feed.peer(), node_.self(), feed.name, feed.is_replicated) == Denial::none));
     }
 }
 

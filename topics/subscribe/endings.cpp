@@ -1,7 +1,6 @@
 #include "topics/subscribe/endings.hpp"
 
 #include <algorithm>
-#include <utility>
 
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
@@ -13,8 +12,8 @@ namespace {
 
 /// Whether keys that the application has added are still owed their event or their initial values.
 bool awaits_keys(const Feed& feed) {
-    return feed.selection != nullptr && feed.state != Feed::State::closed &&
-           (!feed.selection->additions.empty() || !feed.selection->jobs.empty()) &&
+    return feed.selection() != nullptr && feed.state() != Feed::State::closed &&
+           (!feed.selection()->additions.empty() || !feed.selection()->jobs.empty()) &&
            !protocol::mutated("r32_ends_before_values");
 }
 
@@ -36,17 +35,17 @@ bool Endings::on_end(PeerIndex peer, const Frame& frame) {
         }
     }
     Feed* const feed = feeds_.feed_of(peer, frame.topic);
-    if (feed != nullptr && feed->epoch == frame.a && feed->is_replicated) {
+    if (feed != nullptr && feed->epoch() == frame.a && feed->is_replicated) {
         detach(*feed);
-    } else if (feed != nullptr && feed->epoch == frame.a) {
+    } else if (feed != nullptr && feed->epoch() == frame.a) {
         expect_end(*feed, frame.b, has_failed);
         if (!is_gone) {
-            feed->end.owes_ack = true;
+            feed->end.on_ack_wanted();
             return true;
         }
         start_unanswered(*feed, word_in(frame.bytes, 0));
-        if (feed->state != Feed::State::closed && feed->has_started() && !feed->end.is_told) {
-            if (feed->offer.is_journaled && feed->opening.wants_replay) {
+        if (feed->state() != Feed::State::closed && feed->has_started() && !feed->end.is_told()) {
+            if (feed->is_journaled() && feed->position.wants_replay()) {
                 defer_to(*feed, frame.b);
             } else if (!protocol::mutated("r32_rest_untold")) {
                 feed->skip_to(frame.b, node_.items);
@@ -61,9 +60,8 @@ bool Endings::on_end(PeerIndex peer, const Frame& frame) {
 
 void Endings::on_ask(PeerIndex peer, const Frame& frame) {
     if (Feed* const feed = feeds_.feed_of(peer, frame.topic)) {
-        feed->end.stops_at = std::min(frame.a, protocol::topics::kNumberLimit);
-        feed->end.is_certain = true;
-        feed->progress.is_prompt = true;
+        feed->end.on_stopping(std::min(frame.a, protocol::topics::kNumberLimit));
+        feed->progress.on_awaited();
         feeds_.look_soon();
     }
 }
@@ -72,59 +70,58 @@ void Endings::take_ends(PeerIndex peer, const dataplane::topics::Mailbox& mailbo
     for (Feed* const feed : feeds_.source(peer).feeds) {
         if (feed != nullptr) {
             const std::uint64_t end =
-                std::min(mailbox.end_of(incarnation, feed->topic), protocol::topics::kNumberLimit);
-            feed->end.stops_at = std::max(feed->end.stops_at, end);
-            feed->end.is_certain = feed->end.is_certain || end != 0;
+                std::min(mailbox.end_of(incarnation, feed->topic()), protocol::topics::kNumberLimit);
+            if (end != 0) {
+                feed->end.on_stopping(std::max(feed->end.stops_at(), end));
+            }
         }
     }
 }
 
 void Endings::expect_end(Feed& feed, std::uint64_t end, bool has_failed) {
-    feed.end.has_failed = has_failed;
-    feed.end.stops_at = end;
-    feed.progress.is_prompt = true;
-    if (std::exchange(feed.end.closes_at, end) == 0) {
+    if (feed.end.closes_at() == 0) {
         ending_.push_back(&feed);
     }
+    feed.end.on_closing(end, has_failed);
+    feed.progress.on_awaited();
     feeds_.look_soon();
 }
 
 /// The topic is gone, so an open will get no start. If the feed knows where it would have begun, it begins there, so
 /// that the application is told what it has missed. A recorder needs the list of epochs, and asks again later.
 void Endings::start_unanswered(Feed& feed, std::uint64_t published_from) {
-    const bool is_from_birth = feed.opening.from == protocol::topics::kFromBirth;
-    const std::uint64_t first = is_from_birth ? published_from : feed.opening.from;
-    const bool is_known = !feed.offer.is_journaled ||
-                          (!opener_.wants_epochs() && (is_from_birth || feed.progress.known_epoch == feed.epoch));
-    if (feed.state != Feed::State::closed && !feed.has_started() && is_known && first != 0 &&
-        first <= feed.end.closes_at && !protocol::mutated("r32_unstarted_untold")) {
+    const bool is_from_birth = feed.opening.from() == protocol::topics::kFromBirth;
+    const std::uint64_t first = is_from_birth ? published_from : feed.opening.from();
+    const bool is_known =
+        !feed.is_journaled() || (!opener_.wants_epochs() && (is_from_birth || feed.position.epoch() == feed.epoch()));
+    if (feed.state() != Feed::State::closed && !feed.has_started() && is_known && first != 0 &&
+        first <= feed.end.closes_at() && !protocol::mutated("r32_unstarted_untold")) {
         opener_.start(feed, {.kind = FrameKind::start, .b = first});
     }
 }
 
 void Endings::defer_to(Feed& feed, std::uint64_t end) {
-    if (end > feed.next) {
-        node_.items.push_back(feed.event(Item::Kind::deferred, feed.next, end - 1));
+    if (end > feed.next()) {
+        node_.items.push_back(feed.event(Item::Kind::deferred, feed.next(), end - 1));
     }
 }
 
 void Endings::tell_end(Feed& feed) {
-    if (feed.selection != nullptr) {  // the end is the last item
+    if (feed.selection() != nullptr) {  // the end is the last item
         requests_.give_up(feed);
     }
     values_.tell(feed, true);
-    feed.end.is_told = true;
-    if (feed.end.has_failed) {
+    feed.end.on_ended();
+    if (feed.end.has_failed()) {
         node_.items.push_back(feed.event(Item::Kind::ingest_failed, 0, 0));
     }
-    node_.items.push_back(feed.event(Item::Kind::ended, 0, feed.end.closes_at - 1));
+    node_.items.push_back(feed.event(Item::Kind::ended, 0, feed.end.closes_at() - 1));
 }
 
-void Endings::forget_end(Feed& feed) {
-    if (std::exchange(feed.end.closes_at, 0) != 0) {
+void Endings::forget(const Feed& feed) {
+    if (feed.end.closes_at() != 0) {
         std::erase(ending_, &feed);
     }
-    feed.end.owes_ack = false;
 }
 
 /// Its publisher's process has ended. A shared log shows how many messages are left unread, and so does an `ask`. Those
@@ -134,62 +131,61 @@ void Endings::end_log(Feed& feed) {
         return opener_.leave_replica(feed);
     }
     channels_.leave_groups(feed);
-    if (feed.offer.is_journaled && feed.opening.wants_replay) {
+    if (feed.is_journaled() && feed.position.wants_replay()) {
         const std::uint64_t end =
-            std::min(std::max(feed.end.stops_at, feed.log.shared ? feed.log.shared->log.next_number() : 0),
+            std::min(std::max(feed.end.stops_at(), feed.log.is_shared() ? feed.log.shared().log.next_number() : 0),
                      protocol::topics::kNumberLimit);
-        if (feeds_.source(feed.peer).has_stopped && feed.state != Feed::State::closed && feed.has_started()) {
+        if (feeds_.source(feed.peer()).has_stopped && feed.state() != Feed::State::closed && feed.has_started()) {
             defer_to(feed, end);
         }
-    } else if (feed.log.cursor) {
-        feed.skip_to(std::min(feed.log.cursor->log().next_number(), protocol::topics::kNumberLimit), node_.items);
-    } else if (feed.state != Feed::State::closed && feed.has_started()) {
-        feed.skip_to(feed.end.stops_at, node_.items);
+    } else if (feed.log.has_cursor()) {
+        feed.skip_to(std::min(feed.log.cursor().log().next_number(), protocol::topics::kNumberLimit), node_.items);
+    } else if (feed.state() != Feed::State::closed && feed.has_started()) {
+        feed.skip_to(feed.end.stops_at(), node_.items);
     }
-    if (feed.end.closes_at != 0 && feed.next >= feed.end.closes_at && !feed.end.is_told &&
-        feed.state != Feed::State::closed) {
+    if (feed.end.closes_at() != 0 && feed.next() >= feed.end.closes_at() && !feed.end.is_told() &&
+        feed.state() != Feed::State::closed) {
         tell_end(feed);
     }
-    forget_end(feed);
-    feed.end.has_stopped = feeds_.source(feed.peer).has_stopped;
-    feed.end.stops_at = 0;  // a journal goes on in the same epoch
+    forget(feed);
+    feeds_.source(feed.peer()).has_stopped ? feed.end.on_farewell() : feed.end.on_process_lost();
     opener_.drop(feed);
 }
 
 /// The feed keeps its position, and starts anew if its name is offered again.
 void Endings::detach(Feed& feed) {
-    feed.offer.is_valid = false;
+    feed.life.on_offer_void();
     if (feed.is_replicated) {
         return opener_.leave_replica(feed);
     }
     opener_.close(feed);
-    forget_end(feed);
-    feed.end.stops_at = 0;
-    feed.end.is_detached = feed.end.is_certain = true;
-    feeds_.source(feed.peer).feeds[feed.topic] = nullptr;
+    forget(feed);
+    feed.end.on_gone();
+    feeds_.source(feed.peer()).feeds[feed.topic()] = nullptr;
 }
 
 void Endings::serve() {
     for (Feed* const feed : ending_) {
-        const bool awaits_latest = feed->values.lacks_end && feed->state != Feed::State::closed &&
-                                   subscriptions_.reports_values(feed->subscription);
-        if (!feed->end.is_told && feed->subscription != 0 && feed->has_started() && !subscriptions_.has_left() &&
+        const bool awaits_latest = feed->values.lacks_end() && feed->state() != Feed::State::closed &&
+                                   subscriptions_.reports_values(feed->subscription());
+        if (!feed->end.is_told() && feed->subscription() != 0 && feed->has_started() && !subscriptions_.has_left() &&
             !awaits_keys(*feed) && !awaits_latest &&
-            (feed->next >= feed->end.closes_at || protocol::mutated("r32_ends_early"))) {
+            (feed->next() >= feed->end.closes_at() || protocol::mutated("r32_ends_early"))) {
             tell_end(*feed);
         }
         // Until the end, the application may add keys, and then needs the publisher for their initial values.
-        const bool needs_publisher = feed->state == Feed::State::sharing || awaits_latest ||
-                                     (feed->selection != nullptr && feed->selection->shared.keys &&
-                                      feed->state != Feed::State::closed && !feed->end.is_told);
-        if (!needs_publisher && std::exchange(feed->end.owes_ack, false)) {
-            node_.outbox.send(feed->peer, {.kind = FrameKind::end_ack, .topic = feed->topic, .a = feed->epoch});
+        const bool needs_publisher = feed->state() == Feed::State::sharing || awaits_latest ||
+                                     (feed->selection() != nullptr && feed->selection()->shared.keys &&
+                                      feed->state() != Feed::State::closed && !feed->end.is_told());
+        if (!needs_publisher && feed->end.owes_ack()) {
+            feed->end.on_ack_settled();
+            node_.outbox.send(feed->peer(), {.kind = FrameKind::end_ack, .topic = feed->topic(), .a = feed->epoch()});
         }
     }
 }
 
 void Endings::check_invariants() const {
-    BOWLINE_CHECK(lists_exactly(ending_, feeds_.all(), [](const Feed& feed) { return feed.end.closes_at != 0; }));
+    BOWLINE_CHECK(lists_exactly(ending_, feeds_.all(), [](const Feed& feed) { return feed.end.closes_at() != 0; }));
 }
 
 }  // namespace bowline::topics

@@ -33,7 +33,8 @@ public:
     /// Takes note of where that process of the peer has said that its topics end.
     void take_ends(PeerIndex peer, const dataplane::topics::Mailbox& mailbox, std::uint64_t incarnation);
     void expect_end(Feed& feed, std::uint64_t end, bool has_failed);
-    void forget_end(Feed& feed);
+    /// Call before the feed is freed, or gets an input that clears FeedEnd::closes_at().
+    void forget(const Feed& feed);
     void end_log(Feed& feed);
     void detach(Feed& feed);
     /// Call in each poll, unless it is_idle().
@@ -53,7 +54,7 @@ private:
     Channels& channels_;
     ValueRequests& requests_;
     Opener& opener_;
-    std::pmr::vector<Feed*> ending_{node_.memory};  ///< see FeedEnd::closes_at
+    std::pmr::vector<Feed*> ending_{node_.memory};  ///< see FeedEnd::closes_at()
 };
 
 }  // namespace bowline::topics

@@ -126,7 +126,7 @@ public:
     WorkBudget budget;              ///< for the rounds that look_by() asks for
 
 private:
-    [[nodiscard]] Feed* add_feed(PeerIndex peer, std::string_view name);
+    [[nodiscard]] Feed* add_feed(PeerIndex peer, std::string_view name, bool is_replicated);
 
     TopicContext& node_;
     std::vector<Source> sources_;

@@ -5,7 +5,7 @@
 namespace bowline::topics {
 
 bool Intake::take(Feed& feed, const Frame& frame) {
-    if (frame.a != feed.next) [[unlikely]] {
+    if (frame.a != feed.next()) [[unlikely]] {
         selector_.pass_over(feed, frame.a, frame.flags);
     }
     if (frame.kind == FrameKind::records) [[likely]] {

@@ -19,7 +19,7 @@ void KeyUploads::add(const Change& change) {
 
 void KeyUploads::drop(std::uint64_t id) {
     for (auto& [peer, upload] : by_peer_) {
-        std::erase_if(upload.waiting, [](const Feed* feed) { return feed->selection == nullptr; });
+        std::erase_if(upload.waiting, [](const Feed* feed) { return feed->selection() == nullptr; });
         std::erase_if(upload.changes, [id](const Change& change) { return change.set == id; });
         if (upload.sets.erase(id) != 0) {
             has_work_ = true;
@@ -30,15 +30,15 @@ void KeyUploads::drop(std::uint64_t id) {
 
 /// A publisher that shares its log, or does not know key sets, leaves the filtering to this node.
 bool KeyUploads::prepare_open(Feed& feed) {
-    FeedSelection& own = *feed.selection;
-    if (!own.shared.keys || (feed.log.shared && !feed.log.is_replaying) || feed.peer == node_.self() ||
-        !node_.outbox.knows_symbols(feed.peer)) {
+    FeedSelection& own = *feed.selection();
+    if (!own.shared.keys || feed.log.is_direct() || feed.peer() == node_.self() ||
+        !node_.outbox.knows_symbols(feed.peer())) {
         if (own.is_filtered_remotely) {
             requests_.end_remote_filter(feed);
         }
         return true;
     }
-    Upload& upload = by_peer_.try_emplace(feed.peer, node_.memory).first->second;
+    Upload& upload = by_peer_.try_emplace(feed.peer(), node_.memory).first->second;
     if (upload.sets.insert(own.shared.id).second) {
         has_work_ = true;
         upload.changes.push_back(
@@ -55,7 +55,7 @@ bool KeyUploads::prepare_open(Feed& feed) {
 }
 
 bool KeyUploads::is_waiting(const Feed& feed) const {
-    const auto upload = by_peer_.find(feed.peer);
+    const auto upload = by_peer_.find(feed.peer());
     return upload != by_peer_.end() && std::ranges::count(upload->second.waiting, &feed) != 0;
 }
 
@@ -83,7 +83,8 @@ void KeyUploads::send_changes(PeerIndex peer, Upload& upload) {
 
 void KeyUploads::check_invariants() const {
     for (const auto& [peer, upload] : by_peer_) {
-        BOWLINE_CHECK(std::ranges::all_of(upload.waiting, [](const Feed* feed) { return feed->selection != nullptr; }));
+        BOWLINE_CHECK(
+            std::ranges::all_of(upload.waiting, [](const Feed* feed) { return feed->selection() != nullptr; }));
         for (const Change& change : upload.changes) {
             BOWLINE_CHECK(upload.sets.contains(change.set) != (change.flags == protocol::topics::kKeysDrop));
         }

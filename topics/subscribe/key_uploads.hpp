@@ -35,7 +35,7 @@ public:
     /// The subscription has been cancelled, and its feeds have lost their selection.
     void drop(std::uint64_t id);
     void forget(const Feed& feed) {
-        if (const auto upload = by_peer_.find(feed.peer); upload != by_peer_.end()) {
+        if (const auto upload = by_peer_.find(feed.peer()); upload != by_peer_.end()) {
             std::erase(upload->second.waiting, &feed);
         }
     }
@@ -52,7 +52,7 @@ public:
             send_changes(peer, upload);
             has_work_ = has_work_ || !upload.changes.empty();
             for (; upload.changes.empty() && !upload.waiting.empty(); upload.waiting.pop_back()) {
-                if (Feed& feed = *upload.waiting.back(); std::exchange(feed.selection->awaits_upload, false)) {
+                if (Feed& feed = *upload.waiting.back(); std::exchange(feed.selection()->awaits_upload, false)) {
                     open(feed);
                 }
             }

@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <iterator>
 #include <span>
-#include <utility>
 
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
@@ -16,23 +15,6 @@ namespace bowline::topics {
 namespace {
 
 constexpr Duration kAskNeighboursAgain = Duration::us(200);
-/// How often an open from now is repeated, in the hope of an `age` that arrives sooner than the offer did.
-constexpr std::uint8_t kOpenRepeatsMax = 2;
-
-/// Whether a start takes back numbers before the application's position (R23).
-bool is_rollback(const Feed& feed, const Frame& start) {
-    const bool is_flagged = (start.flags & protocol::topics::kStartRewound) != 0;
-    if (feed.has_started()) {
-        // Within one epoch, only a journal that was reverted to a snapshot loses messages. The number alone does not
-        // show that, because a shared log is read on while the start is on its way.
-        return is_flagged && start.b < feed.next;
-    }
-    // The flag is not needed here, and version 0.3.0 omits it for an epoch that its journal does not have. A topic
-    // without a journal is expected to begin at 1 in each epoch.
-    return start.b < feed.progress.known_next &&
-           (feed.offer.is_journaled || feed.opening.was_journaled || feed.progress.known_epoch == feed.epoch) &&
-           !(start.b == 1 ? protocol::mutated("r23_unknown_epoch_untold") : protocol::mutated("r23_rewind_untold"));
-}
 
 }  // namespace
 
@@ -43,84 +25,83 @@ Time Opener::birth_in(Time now, const Frame& frame) {
 
 [[gnu::noinline]] void Opener::open(Feed& feed) {
     channels_.leave_groups(feed);
-    const auto waiting = sharing_.find(feed.peer);
+    const auto waiting = sharing_.find(feed.peer());
     const bool has_turn = waiting == sharing_.end() || waiting->second.size() < Neighbours::kRequestsMax;
-    if (feed.log.shared || feed.log.is_shunned || (has_turn && shared_logs_.ask_neighbours(feed))) {
+    if (feed.log.state() != FeedLog::State::absent || (has_turn && shared_logs_.ask_neighbours(feed))) {
         return send_open(feed);
     }
-    feed.state = Feed::State::sharing;
-    sharing_[feed.peer].push_back(&feed);
+    feed.life.on_log_pending();
+    sharing_[feed.peer()].push_back(&feed);
     feeds_.look_soon();
 }
 
 void Opener::send_open(Feed& feed) {
-    feed.state = Feed::State::opening;
-    if (feed.selection != nullptr && !uploads_.prepare_open(feed)) {
+    feed.life.on_opening();
+    if (feed.selection() != nullptr && !uploads_.prepare_open(feed)) {
         return;
     }
-    const bool is_extended = node_.outbox.knows_symbols(feed.peer);
+    const bool is_extended = node_.outbox.knows_symbols(feed.peer());
     const JournalLink::Epoch place =
-        feed.opening.epochs.fork().value_or(JournalLink::Epoch{feed.progress.known_epoch, feed.opening.from});
-    const std::uint64_t from = feed.has_started() ? feed.next : place.first;
+        feed.epochs.fork().value_or(JournalLink::Epoch{feed.position.epoch(), feed.opening.from()});
+    const std::uint64_t from = feed.has_started() ? feed.next() : place.first;
     const bool wants_list =
-        (wants_epochs_ || feed.opening.epochs.is_remembered()) && feed.offer.is_journaled && !feed.has_started();
-    const bool names_epoch = !feed.has_started() && feed.offer.is_journaled && feed.progress.known_next != 0;
-    const bool is_timed = is_extended && feed.opening.is_from_now && !feed.has_started();
+        (wants_epochs_ || feed.epochs.is_remembered()) && feed.is_journaled() && !feed.has_started();
+    const bool names_epoch = !feed.has_started() && feed.is_journaled() && feed.position.is_pinned();
+    const bool is_timed = is_extended && feed.opening.is_from_now() && !feed.has_started();
     const auto flags = static_cast<std::uint8_t>(
-        (is_timed && feed.opening.repeats < kOpenRepeatsMax ? protocol::topics::kOpenMayRepeat : 0) |
-        (feed.opening.wants_latest ? protocol::topics::kOpenLatest : 0) |
+        (is_timed && feed.opening.may_repeat() ? protocol::topics::kOpenMayRepeat : 0) |
+        (feed.position.wants_latest() ? protocol::topics::kOpenLatest : 0) |
         (wants_list ? protocol::topics::kOpenEpochList : 0) |
-        (node_.outbox.multicast_context() != nullptr && !feed.log.shared ? protocol::topics::kOpenMulticast : 0) |
-        (feed.log.shared && !feed.log.is_replaying ? protocol::topics::kOpenShared : 0) |
-        (feed.opening.wants_replay ? protocol::topics::kOpenReplay : 0) |
+        (node_.outbox.multicast_context() != nullptr && !feed.log.is_shared() ? protocol::topics::kOpenMulticast : 0) |
+        (feed.log.is_direct() ? protocol::topics::kOpenShared : 0) |
+        (feed.position.wants_replay() ? protocol::topics::kOpenReplay : 0) |
         (names_epoch ? protocol::topics::kOpenEpoch : 0) | (is_extended ? protocol::topics::kOpenExtended : 0));
-    const std::array words{names_epoch ? place.epoch : static_cast<std::uint64_t>(feed.opening.since), feed.epoch,
-                           feed.selection != nullptr && feed.selection->is_filtered_remotely ? feed.subscription : 0,
-                           static_cast<std::uint64_t>((feed.opening.subscribed_at - feed.offer.born).ns()),
-                           static_cast<std::uint64_t>((node_.clock.now(polled_at_) - feed.opening.subscribed_at).ns())};
+    const std::array words{
+        names_epoch ? place.epoch : static_cast<std::uint64_t>(feed.opening.since()), feed.epoch(),
+        feed.selection() != nullptr && feed.selection()->is_filtered_remotely ? feed.subscription() : 0,
+        static_cast<std::uint64_t>((feed.opening.subscribed_at() - feed.opening.born()).ns()),
+        static_cast<std::uint64_t>((node_.clock.now(polled_at_) - feed.opening.subscribed_at()).ns())};
     const std::size_t count = is_timed                                             ? protocol::topics::kTimedOpenWords
                               : is_extended                                        ? 3
                               : names_epoch || from == protocol::topics::kFromTime ? 1
                                                                                    : 0;
     node_.outbox.send(
-        feed.peer, {.kind = FrameKind::open, .flags = flags, .topic = feed.topic, .a = feed.opening.serial, .b = from},
+        feed.peer(),
+        {.kind = FrameKind::open, .flags = flags, .topic = feed.topic(), .a = feed.position.serial(), .b = from},
         FrameWords(std::span(words).first(count)).bytes());
 }
 
 void Opener::on_age(Time now, PeerIndex peer, const Frame& frame) {
     Feed* const feed = feeds_.feed_of(peer, frame.topic);
-    if (feed != nullptr && feed->opening.serial == frame.a && feed->state == Feed::State::opening &&
-        feed->offer.is_valid) {
-        feed->offer.born = earlier(feed->offer.born, birth_in(now, frame));
-        feed->opening.repeats = feed->opening.repeats < kOpenRepeatsMax
-                                    ? static_cast<std::uint8_t>(feed->opening.repeats + 1)
-                                    : feed->opening.repeats;
+    if (feed != nullptr && feed->position.serial() == frame.a && feed->state() == Feed::State::opening &&
+        feed->life.is_offered()) {
+        feed->opening.on_age(birth_in(now, frame));
         send_open(*feed);
     }
 }
 
 bool Opener::on_answer(PeerIndex peer, const Frame& frame) {
     Feed* const feed = feeds_.feed_of(peer, frame.topic);
-    if (feed == nullptr || feed->opening.serial != frame.a) {
+    if (feed == nullptr || feed->position.serial() != frame.a) {
         return true;  // to an opening that has been given up
     }
     const auto apply_key_version = [&] {
         if (frame.kind == FrameKind::start && (frame.flags & protocol::topics::kStartKeys) != 0 &&
-            feed->selection != nullptr && frame.b < protocol::topics::kNumberLimit) {
+            feed->selection() != nullptr && frame.b < protocol::topics::kNumberLimit) {
             requests_.apply_additions(*feed, word_in(frame.bytes, 1), frame.b);
         }
     };
-    if (feed->state != Feed::State::opening) {
-        if (feed->state == Feed::State::open) {  // it has taken the start of an earlier open for this one's
+    if (feed->state() != Feed::State::opening) {
+        if (feed->state() == Feed::State::open) {  // it has taken the start of an earlier open for this one's
             apply_key_version();
         }
         return true;
     }
     if (frame.kind == FrameKind::epochs) {
-        return (wants_epochs_ || feed->opening.epochs.is_remembered()) && feed->opening.epochs.take(frame);
+        return (wants_epochs_ || feed->epochs.is_remembered()) && feed->epochs.take(frame);
     }
     if (frame.kind == FrameKind::refuse) {
-        if (!std::exchange(feed->offer.was_refused, true)) {
+        if (feed->life.on_refused()) {
             node_.items.push_back({.number = frame.b, .label = feed->label, .peer = peer, .kind = Item::Kind::refused});
         }
         drop(*feed);
@@ -132,62 +113,37 @@ bool Opener::on_answer(PeerIndex peer, const Frame& frame) {
     }
     // A recorder that starts at 1 keeps its old files, whereas a rollback would delete messages that only it has (R28).
     if (frame.b == 1 && !wants_epochs_ && !protocol::mutated("r23_rewound_to_one") && feed->find_fork()) {
-        feed->opening.serial = subscriptions_.next_serial();
+        feed->position.renew_serial(subscriptions_.next_serial());
         send_open(*feed);
         return true;
     }
     start(*feed, frame);
     apply_key_version();
-    if (feed->log.shared && !feed->log.cursor && !feed->log.is_replaying) {
+    if (feed->log.state() == FeedLog::State::mapped) {
         shared_logs_.share(*feed, is_snapshot ? protocol::wire::load_le64(frame.bytes.data()) : 0);
     }
     return true;
 }
 
 void Opener::start(Feed& feed, const Frame& frame) {
-    feed.state = Feed::State::open;
-    feed.offer.denial = {};
-    feed.offer.was_refused = feed.offer.was_refused && protocol::mutated("r16_refused_once");
-    feed.progress.is_prompt = (frame.flags & protocol::topics::kStartPrompt) != 0;
-    if (is_rollback(feed, frame)) {
-        if (feed.has_started()) {
-            feed.progress.known_epoch = feed.epoch;
-            feed.progress.known_next = feed.next;
-        }
-        node_.items.push_back(feed.event(Item::Kind::rewound, frame.b, feed.progress.known_next - 1));
-        ++feed.counts.rewinds;
-        // The application undoes those messages, so it needs them again if their publisher returns.
-        feed.opening.epochs.forget_place(feed.progress.known_epoch);
-        feed.next = 0;
-        feed.parts.bytes.clear();
-        feed.log.cursor.reset();
-    }
-    if (feed.has_started()) {
-        feed.progress.told = 0;  // the last word may have gone down with the last stream
-        feed.next = protocol::mutated("r15_no_floor") ? 1 : feed.next;
-        return progress_.owe(feed);
-    }
-    feed.next = std::exchange(feed.opening.has_lost_position, false) ? 1 : frame.b;
-    feed.progress.handled = feed.progress.told = feed.next - 1;
-    if (std::exchange(feed.opening.continues_hold, false) && !protocol::mutated("r49_start_is_stored")) {
-        feed.progress.stored = std::min(feed.progress.stored, feed.next - 1);
-        feed.progress.told = 0;
+    const Feed::Started started = feed.on_started({.first = frame.b,
+                                                   .is_prompt = (frame.flags & protocol::topics::kStartPrompt) != 0,
+                                                   .is_rewound = (frame.flags & protocol::topics::kStartRewound) != 0},
+                                                  node_.items);
+    if (started.owes_progress) {
         progress_.owe(feed);
-    } else {
-        feed.progress.stored = feed.next - 1;
     }
-    feed.opening.was_journaled = feed.offer.is_journaled;
-    feed.opening.epochs.remember(feed.epoch);
-    node_.items.push_back(feed.event(Item::Kind::started, feed.next, feed.epoch));
-    feed.skip_to(frame.b, node_.items);
+    if (!started.is_new) {
+        return;
+    }
     values_.on_started(feed, frame);
-    if (feed.selection != nullptr) {
+    if (feed.selection() != nullptr) {
         requests_.on_started(feed, frame);
     }
 }
 
 [[gnu::noinline]] void Opener::on_replayed(Feed& feed, std::uint64_t number) {
-    if (number >= feed.log.shared->log.middle_number() && std::ranges::find(caught_up_, &feed) == caught_up_.end()) {
+    if (number >= feed.log.shared().log.middle_number() && std::ranges::find(caught_up_, &feed) == caught_up_.end()) {
         caught_up_.push_back(&feed);
         feeds_.look_soon();
     }
@@ -202,7 +158,8 @@ bool Opener::serve(WorkBudget& budget) {
     while (is_done && !caught_up_.empty()) {
         Feed& feed = *caught_up_.back();
         caught_up_.pop_back();
-        if (feed.state == Feed::State::open && std::exchange(feed.log.is_replaying, false)) {
+        if (feed.state() == Feed::State::open && feed.log.is_replaying()) {
+            feed.log.on_caught_up();
             open(feed);
         }
         is_done = budget.spend(WorkBudget::kControl);
@@ -215,7 +172,7 @@ Time Opener::deadline(Time now) const { return sharing_.empty() ? Time::never() 
 bool Opener::continue_sharing(std::pmr::deque<Feed*>& waiting, WorkBudget& budget) {
     for (std::size_t index = 0; index < std::min(waiting.size(), Neighbours::kRequestsMax);) {
         Feed& feed = *waiting[index];
-        const bool is_waiting = feed.state == Feed::State::sharing;
+        const bool is_waiting = feed.state() == Feed::State::sharing;
         if (is_waiting && !shared_logs_.ask_neighbours(feed)) {
             ++index;
             continue;
@@ -233,18 +190,17 @@ bool Opener::continue_sharing(std::pmr::deque<Feed*>& waiting, WorkBudget& budge
 
 void Opener::close(Feed& feed) {
     channels_.leave_groups(feed);
-    if (feed.offer.is_valid) {
+    if (feed.life.is_offered()) {
         node_.outbox.send(
-            feed.peer,
-            {.kind = FrameKind::close, .topic = feed.topic, .a = feed.opening.serial, .b = feed.progress.value()});
+            feed.peer(),
+            {.kind = FrameKind::close, .topic = feed.topic(), .a = feed.position.serial(), .b = feed.released()});
     }
-    feed.offer.is_valid = false;
-    feed.parts.bytes.clear();
+    feed.on_offer_closed();
     drop(feed);
 }
 
 void Opener::drop(Feed& feed) {
-    feed.state = Feed::State::closed;
+    feed.life.on_closed();
     requests_.end_remote_filter(feed);
     shared_logs_.unshare(feed);
     feeds_.note_idle(feed);
@@ -252,27 +208,25 @@ void Opener::drop(Feed& feed) {
 
 void Opener::forget(const Feed& feed) {
     std::erase(caught_up_, &feed);
-    if (const auto waiting = sharing_.find(feed.peer); waiting != sharing_.end()) {
+    if (const auto waiting = sharing_.find(feed.peer()); waiting != sharing_.end()) {
         std::erase(waiting->second, &feed);
     }
 }
 
-/// The feed keeps its position. The new serial voids answers that are on their way.
+/// The feed keeps its position.
 void Opener::leave_replica(Feed& feed) {
-    if (feeds_.feed_of(feed.peer, feed.topic) == &feed) {
+    if (feeds_.feed_of(feed.peer(), feed.topic()) == &feed) {
         close(feed);
-        feeds_.source(feed.peer).feeds[feed.topic] = nullptr;
-        feed.opening.serial = subscriptions_.next_serial();
-        feed.end.stops_at = 0;
-        feed.log.is_shunned = false;
+        feeds_.source(feed.peer()).feeds[feed.topic()] = nullptr;
+        feed.on_replica_left(subscriptions_.next_serial());
     }
     feeds_.choose_soon(feed);
 }
 
 void Opener::check_invariants() const {
     for (const Feed& feed : feeds_.all()) {
-        BOWLINE_CHECK(feed.state != Feed::State::sharing ||
-                      (sharing_.contains(feed.peer) && std::ranges::count(sharing_.at(feed.peer), &feed) != 0));
+        BOWLINE_CHECK(feed.state() != Feed::State::sharing ||
+                      (sharing_.contains(feed.peer()) && std::ranges::count(sharing_.at(feed.peer()), &feed) != 0));
     }
 }
 

@@ -25,24 +25,24 @@ constexpr std::size_t kFewFeeds = 32;
 /// delays the messages around it.
 Time due_of(const Feed& feed, Time now) {
     const FeedProgress& progress = feed.progress;
-    const Time lazily = progress.told_at + kLazyProgress;
-    const Time promptly = progress.told_at + kPromptProgress;
-    if (!progress.is_prompt) {
+    const Time lazily = progress.told_at() + kLazyProgress;
+    const Time promptly = progress.told_at() + kPromptProgress;
+    if (!progress.is_prompt()) {
         return lazily;
     }
-    if (feed.end.stops_at != 0 || feed.has_much_untold()) {
+    if (feed.end.stops_at() != 0 || feed.has_much_untold()) {
         return promptly;
     }
-    if (feed.channel.state == FeedChannel::State::cast) {
+    if (feed.channel.state() == FeedChannel::State::cast) {
         return lazily;
     }
     // A selection passes over messages whose size it does not know.
-    const bool is_busy =
-        progress.is_owed && progress.value() != progress.seen && !progress.reports_stored && feed.selection == nullptr;
+    const bool is_busy = progress.is_owed() && feed.released() != progress.seen() && !progress.reports_stored() &&
+                         feed.selection() == nullptr;
     if (!is_busy || now < promptly) {
         return promptly;
     }
-    return earlier(lazily, now + std::min(now - progress.told_at, kBusyLook));
+    return earlier(lazily, now + std::min(now - progress.told_at(), kBusyLook));
 }
 
 }  // namespace
@@ -52,14 +52,14 @@ void Progress::on_handled(Time now, const Item& item, std::size_t count) {
     if (item.is_message() || item.kind == Item::Kind::gap) {
         advance(now, feed, item.is_message() ? item.number + count - 1 : item.second);
     } else if (item.kind == Item::Kind::started) {
-        feed.progress.known_next = 0;
+        feed.position.unpin();
     } else if (item.kind == Item::Kind::rewound) {
-        feed.progress.known_next = item.number;
-    } else if (feed.selection != nullptr && item.kind != Item::Kind::keys_added &&
+        feed.position.pin(feed.position.epoch(), item.number);
+    } else if (feed.selection() != nullptr && item.kind != Item::Kind::keys_added &&
                item.kind != Item::Kind::values_complete && !item.has_records() && !item.is_notice()) {
         // An event that stops the reading names the next number, and covers what was left out before that.
-        const std::uint64_t next = item.kind == Item::Kind::ended ? feed.next : std::min(item.number, feed.next);
-        if (next > feed.progress.handled + 1) {
+        const std::uint64_t next = item.kind == Item::Kind::ended ? feed.next() : std::min(item.number, feed.next());
+        if (next > feed.progress.handled() + 1) {
             advance(now, feed, next - 1);
         }
     }
@@ -67,13 +67,14 @@ void Progress::on_handled(Time now, const Item& item, std::size_t count) {
 
 [[gnu::noinline]] void Progress::tell_or_owe(Time now, Feed& feed) {
     if (!tell(now, feed)) {
-        feed.progress.is_owed = true;
+        feed.progress.on_owed();
         owing_.push_back(&feed);
     }
 }
 
 void Progress::owe(Feed& feed) {
-    if (!std::exchange(feed.progress.is_owed, true)) {
+    if (!feed.progress.is_owed()) {
+        feed.progress.on_owed();
         owing_.push_back(&feed);
     }
     feeds_.look_soon();
@@ -81,43 +82,40 @@ void Progress::owe(Feed& feed) {
 
 /// False if it has to wait, and then the deadline is set.
 [[gnu::noinline]] bool Progress::tell(Time now, Feed& feed) {
-    const std::uint64_t progress = feed.progress.value();
-    if (feed.state != Feed::State::open || progress == feed.progress.told) {
+    const std::uint64_t progress = feed.released();
+    if (feed.state() != Feed::State::open || progress == feed.progress.told()) {
         return true;
     }
     // Behind a mailbox that is stuck, only the last word would count.
-    const bool is_stuck = node_.outbox.backlog(feed.peer) != 0 && feed.peer != node_.self();
+    const bool is_stuck = node_.outbox.backlog(feed.peer()) != 0 && feed.peer() != node_.self();
     if (const Time due = is_stuck ? now + kLazyProgress / 10 : due_of(feed, now); now < due) {
-        const bool is_busy = std::exchange(feed.progress.seen, progress) != progress && feed.progress.is_owed;
+        const bool is_busy = feed.progress.seen() != progress && feed.progress.is_owed();
+        feed.progress.on_postponed(progress);
         // Each round looks at all feeds that owe progress, so many of them share fewer rounds.
-        const Duration pause = due - feed.progress.told_at < kLazyProgress ? kPromptProgress : kLazyProgress;
+        const Duration pause = due - feed.progress.told_at() < kLazyProgress ? kPromptProgress : kLazyProgress;
         if (!is_busy || !protocol::mutated("r17_busy_progress_untold")) {
             feeds_.look_by(owing_.size() > kFewFeeds ? std::max(due, now + pause / 4) : due);
         }
         return false;
     }
-    feed.progress.told = progress;
-    feed.progress.told_at = now;
-    if (progress == feed.progress.handled) {  // otherwise the rest stays urgent
-        feed.progress.untold_bytes = 0;
-    }
+    feed.progress.on_told(now, progress);
     node_.outbox.send(
-        feed.peer,
-        {.kind = FrameKind::progress, .topic = feed.topic, .a = feed.opening.serial, .b = feed.progress.told});
+        feed.peer(),
+        {.kind = FrameKind::progress, .topic = feed.topic(), .a = feed.position.serial(), .b = feed.progress.told()});
     return true;
 }
 
 bool Progress::continue_round(Time now, WorkBudget& budget) {
     while (seen_ != owing_.size()) {
         Feed& feed = *owing_[seen_];
-        feed.progress.is_owed = !tell(now, feed);
-        if (feed.progress.is_owed) {
+        if (!tell(now, feed)) {
             ++seen_;
         } else {
+            feed.progress.on_settled();
             owing_[seen_] = owing_.back();
             owing_.pop_back();
         }
-        if (!budget.spend(feed.progress.is_owed ? WorkBudget::kLook : WorkBudget::kProgress)) {
+        if (!budget.spend(feed.progress.is_owed() ? WorkBudget::kLook : WorkBudget::kProgress)) {
             return false;
         }
     }
@@ -128,13 +126,13 @@ bool Progress::continue_round(Time now, WorkBudget& budget) {
 // — positions —
 
 std::optional<Position> Progress::position_of(const Feed& feed) const {
-    if (feed.progress.known_next != 0 && !protocol::mutated("r15_position_forgotten")) {
-        return Position{std::string(node_.name_of(feed.publisher)), std::string(feed.name), feed.progress.known_epoch,
-                        feed.progress.known_next};
+    if (feed.position.is_pinned() && !protocol::mutated("r15_position_forgotten")) {
+        return Position{std::string(node_.name_of(feed.publisher)), std::string(feed.name), feed.position.epoch(),
+                        feed.position.next()};
     }
     if (feed.has_started()) {
-        return Position{std::string(node_.name_of(feed.publisher)), std::string(feed.name), feed.epoch,
-                        feed.progress.handled + 1};
+        return Position{std::string(node_.name_of(feed.publisher)), std::string(feed.name), feed.epoch(),
+                        feed.progress.handled() + 1};
     }
     return std::nullopt;
 }
@@ -149,15 +147,16 @@ std::vector<Position> Progress::positions(std::uint64_t id) const {
     for (const Position& given : interest.positions) {  // a publisher that has not been met yet keeps its place
         known.try_emplace({given.publisher, given.topic}, given);
     }
-    bookmarks_.for_each([&](std::string_view publisher, std::string_view topic, const Bookmark& it) {
+    bookmarks_.for_each([&](std::string_view publisher, std::string_view topic, const FeedPosition& it) {
         if (protocol::topics::matches(interest.pattern, topic) || known.contains({publisher, topic})) {
-            known[{publisher, topic}] = {std::string(publisher), std::string(topic), it.epoch, it.next};
+            known[{publisher, topic}] = {std::string(publisher), std::string(topic), it.epoch(), it.next()};
         }
     });
     for (const Feed& feed : feeds_.all()) {
         // A program may give one list to all its subscriptions. None of them may return an outdated entry of it.
         const std::pair<std::string_view, std::string_view> log(node_.name_of(feed.publisher), feed.name);
-        if (feed.subscription != 0 && (protocol::topics::matches(interest.pattern, feed.name) || known.contains(log))) {
+        if (feed.subscription() != 0 &&
+            (protocol::topics::matches(interest.pattern, feed.name) || known.contains(log))) {
             if (std::optional<Position> position = position_of(feed)) {
                 known[log] = *std::move(position);
             }
@@ -191,8 +190,9 @@ void Progress::hold_until_stored(std::uint64_t id) {
 void Progress::choose_what_to_report(Feed& feed) {
     const bool reports_stored =
         subscriptions_.holds_until_stored(feed.name) && !protocol::mutated("r17_unstored_released");
-    if (std::exchange(feed.progress.reports_stored, reports_stored) != reports_stored) {
-        feed.progress.stored = feed.progress.handled;
+    if (feed.progress.reports_stored() != reports_stored) {
+        feed.progress.on_holders_changed(reports_stored);
+        feed.position.on_stored(feed.progress.handled());
         owe(feed);
     }
 }
@@ -204,12 +204,13 @@ bool Progress::mark_stored(std::uint64_t id, const Position& position) {
     }
     const auto mark = [&](Feed* feed) {
         // A position from before a restart or a rollback says nothing about the messages that are being read now.
-        if (feed == nullptr || node_.name_of(feed->publisher) != position.publisher || position.epoch != feed->epoch ||
-            position.next > (feed->opening.continues_hold ? feed->progress.known_next : feed->next) ||
-            position.next <= feed->progress.stored + 1) {
+        if (feed == nullptr || node_.name_of(feed->publisher) != position.publisher ||
+            position.epoch != feed->epoch() ||
+            position.next > (feed->opening.continues_hold() ? feed->position.next() : feed->next()) ||
+            position.next <= feed->position.stored() + 1) {
             return false;
         }
-        feed->progress.stored = position.next - 1;
+        feed->position.on_stored(position.next - 1);
         owe(*feed);
         return true;
     };
@@ -225,7 +226,7 @@ bool Progress::mark_stored(std::uint64_t id, const Position& position) {
 
 void Progress::check_invariants() const {
     BOWLINE_CHECK(seen_ <= owing_.size());
-    BOWLINE_CHECK(lists_exactly(owing_, feeds_.all(), [](const Feed& feed) { return feed.progress.is_owed; }));
+    BOWLINE_CHECK(lists_exactly(owing_, feeds_.all(), [](const Feed& feed) { return feed.progress.is_owed(); }));
 }
 
 }  // namespace bowline::topics

@@ -23,9 +23,8 @@ public:
     void on_handled(Time now, const Item& item, std::size_t count);
     /// It has had all numbers up to `handled`.
     void advance(Time now, Feed& feed, std::uint64_t handled) {
-        feed.progress.known_next = 0;
-        feed.progress.handled.store(handled, std::memory_order_relaxed);
-        if (!feed.progress.is_owed) [[unlikely]] {
+        feed.on_handled(handled);
+        if (!feed.progress.is_owed()) [[unlikely]] {
             tell_or_owe(now, feed);
         }
     }
@@ -40,7 +39,7 @@ public:
     void update_given_positions(const Feed& feed);
     /// Sets Interest::holds_until_stored. The messages that have been handled so far count as stored.
     void hold_until_stored(std::uint64_t id);
-    /// Sets FeedProgress::reports_stored, if any matching subscription asks for that.
+    /// The feed reports what is stored, if any matching subscription asks for that.
     void choose_what_to_report(Feed& feed);
     /// Returns whether the position is further than the last one, so that there is progress to tell.
     bool mark_stored(std::uint64_t id, const Position& position);

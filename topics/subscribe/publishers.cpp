@@ -21,22 +21,22 @@ bool Publishers::on_offer(Time now, PeerIndex peer, const Frame& frame) {
     // that, and nor is one of an earlier stream whose publisher has forgotten this node (R49).
     if (node_.outbox.knows_symbols(peer)) {
         for (Feed* const old : {feeds_.feed_of(peer, frame.topic), named}) {
-            if (old != nullptr && feeds_.feed_of(peer, old->topic) == old &&
-                (!old->has_started() || old->state == Feed::State::closed || !old->offer.is_valid) &&
-                (old->topic != frame.topic || old->epoch != frame.a || old->name != name)) {
-                if (old->has_started() && old->state != Feed::State::closed && !old->end.is_told) {
+            if (old != nullptr && feeds_.feed_of(peer, old->topic()) == old &&
+                (!old->has_started() || old->state() == Feed::State::closed || !old->life.is_offered()) &&
+                (old->topic() != frame.topic || old->epoch() != frame.a || old->name != name)) {
+                if (old->has_started() && old->state() != Feed::State::closed && !old->end.is_told()) {
                     node_.warn(
                         fmt::format("topic '{}' of '{}' was closed while this node was unreachable; any messages from "
                                     "{} on are lost",
-                                    old->name, node_.name_of(peer), old->next));
+                                    old->name, node_.name_of(peer), old->next()));
                 }
                 endings_.detach(*old);
             }
         }
     }
     const Feed* const numbered = feeds_.feed_of(peer, frame.topic);
-    const bool is_consistent = numbered != nullptr ? numbered->name == name && numbered->epoch == frame.a
-                                                   : named == nullptr || feeds_.feed_of(peer, named->topic) != named;
+    const bool is_consistent = numbered != nullptr ? numbered->name == name && numbered->epoch() == frame.a
+                                                   : named == nullptr || feeds_.feed_of(peer, named->topic()) != named;
     if (protocol::topics::fault_of_name(name) != nullptr || !is_consistent) {
         return false;
     }
@@ -57,8 +57,8 @@ bool Publishers::on_offer(Time now, PeerIndex peer, const Frame& frame) {
 bool Publishers::must_postpone(PeerIndex peer, const Frame& offer) const {
     const Feed* const feed = feeds_.source(peer).named(text_of(offer));
     return feed != nullptr &&
-           (feed->state == Feed::State::closed ||
-            (!feed->offer.is_valid && (feed->epoch != offer.a || feed->topic != offer.topic))) &&
+           (feed->state() == Feed::State::closed ||
+            (!feed->life.is_offered() && (feed->epoch() != offer.a || feed->topic() != offer.topic))) &&
            feed->has_started() && feeds_.has_items_of(*feed, node_.first_item);
 }
 
@@ -74,8 +74,7 @@ void Publishers::consider(PeerIndex peer, TopicId topic) {
         if (const Feed* const feed = feeds_.feed_of(peer, topic);
             feed != nullptr && !feed->keeps_hold_at_stop() && !protocol::mutated("r16_closes_once")) {
             node_.outbox.send(
-                peer,
-                {.kind = FrameKind::close, .topic = topic, .a = feed->opening.serial, .b = feed->progress.value()});
+                peer, {.kind = FrameKind::close, .topic = topic, .a = feed->position.serial(), .b = feed->released()});
         } else if (feed == nullptr && feeds_.source(peer).owes_close[topic] && !subscriptions_.has_left()) {
             node_.outbox.send(peer, {.kind = FrameKind::close, .topic = topic});
         }
@@ -89,7 +88,7 @@ void Publishers::consider(PeerIndex peer, TopicId topic) {
         return replicas_.consider(peer, topic);
     }
     Feed& feed = *feeds_.feed_named(peer, offer.name);
-    if (feed.topic != topic && feeds_.feed_of(peer, feed.topic) == &feed) {
+    if (feed.topic() != topic && feeds_.feed_of(peer, feed.topic()) == &feed) {
         return;  // the peer has offered one name under two numbers
     }
     acceptor_.accept(feed, topic, subscription);
@@ -136,12 +135,12 @@ void Publishers::before_end(Time now, PeerIndex peer, const Frame& end) {
                   .bytes = std::as_bytes(std::span(name))});
     };
     if (const Feed* const feed = source.feed_of(end.topic)) {
-        if (feed->end.has_stopped && !feed->end.is_told && feed->subscription != 0 && feed->epoch == end.a &&
-            feed->offer.denial.first == Denial::none && !protocol::mutated("r32_farewell_hides_end")) {
-            offer(feed->name, feed->offer.is_journaled);
+        if (feed->end.has_farewell() && !feed->end.is_told() && feed->subscription() != 0 && feed->epoch() == end.a &&
+            !feed->life.was_denied() && !protocol::mutated("r32_farewell_hides_end")) {
+            offer(feed->name, feed->is_journaled());
         }
     } else if (const auto [name, bookmark] = bookmarks_.find_unended(peer, end.a); bookmark != nullptr) {
-        offer(name, bookmark->is_journaled);
+        offer(name, bookmark->position().was_journaled());
     }
 }
 
@@ -149,7 +148,7 @@ void Publishers::consider_matching(std::string_view pattern) {
     for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
         for (TopicId topic = 0; topic < feeds_.source(peer).offers.size(); ++topic) {
             const Feed* const feed = feeds_.feed_of(peer, topic);
-            if ((feed == nullptr || feed->subscription == 0) &&
+            if ((feed == nullptr || feed->subscription() == 0) &&
                 protocol::topics::matches(pattern, feeds_.source(peer).offers[topic].name)) {
                 consider(peer, topic);
             }
@@ -162,10 +161,10 @@ void Publishers::reconsider(Label label) {
     if (feed.is_replicated) {
         return feeds_.choose_soon(feed);
     }
-    if (const std::pmr::vector<Offer>& offers = feeds_.source(feed.peer).offers;
-        feed.topic < offers.size() && offers[feed.topic].name == feed.name &&
+    if (const std::pmr::vector<Offer>& offers = feeds_.source(feed.peer()).offers;
+        feed.topic() < offers.size() && offers[feed.topic()].name == feed.name &&
         subscriptions_.earliest_for(feed.name) != 0) {
-        consider(feed.peer, feed.topic);
+        consider(feed.peer(), feed.topic());
     }
 }
 
@@ -198,22 +197,16 @@ void Publishers::on_new_stream(PeerIndex peer, bool has_restarted) {
         if (feed == nullptr) {
             continue;
         }
-        feed->offer.is_valid = false;
+        feed->on_new_stream();
         channels_.leave_groups(*feed);
         requests_.end_remote_filter(*feed);
-        feed->end.owes_ack = false;
         if (feed->is_replicated) {
             opener_.leave_replica(*feed);
         } else if (has_restarted) {
             endings_.end_log(*feed);
-            feed->end.is_detached = feed->end.is_detached || feed->end.is_told;
-            // A journal may go on in the same epoch. What the new process publishes is younger than the subscription.
-            feed->opening.from =
-                feed->opening.from == protocol::topics::kFromNow ? protocol::topics::kFromBirth : feed->opening.from;
-            feed->offer.was_refused = false;
-        } else if (feed->state != Feed::State::closed) {
-            shared_logs_.give_up(*feed);
-            feed->state = Feed::State::opening;  // by the next offer; a shared log is read on meanwhile
+            feed->on_restarted();
+        } else if (feed->state() != Feed::State::closed) {
+            shared_logs_.give_up(*feed);  // only a request: a log that it has is read on until the next offer
         }
     }
     if (has_restarted || !protocol::mutated("r16_farewell_stays")) {
@@ -230,9 +223,9 @@ void Publishers::on_liveness(PeerIndex peer, bool is_up) {
     feeds_.source(peer).is_up = is_up;
     feeds_.choose_all_soon();
     for (Feed* const feed : feeds_.source(peer).feeds) {
-        if (feed != nullptr && is_up && feed->state == Feed::State::away && feed->offer.is_valid) {
+        if (feed != nullptr && is_up && feed->state() == Feed::State::away && feed->life.is_offered()) {
             opener_.open(*feed);
-        } else if (feed != nullptr && feed->log.cursor) {
+        } else if (feed != nullptr && feed->log.has_cursor()) {
             shared_logs_.watch(*feed);
         }
     }
@@ -242,7 +235,7 @@ void Publishers::on_stopped(PeerIndex peer) {
     feeds_.source(peer).has_stopped = true;
     feeds_.choose_all_soon();
     for (Feed* const feed : feeds_.source(peer).feeds) {
-        if (feed != nullptr && !feed->log.cursor) {  // a shared log is still read to its end
+        if (feed != nullptr && !feed->log.has_cursor()) {  // a shared log is still read to its end
             endings_.end_log(*feed);
         }
     }

@@ -9,16 +9,16 @@ namespace bowline::topics {
 
 /// An ingest keeps a pointer to the feed that reads its log in place.
 bool Reclaimer::is_needed(const Feed& feed) const {
-    const Source& source = feeds_.source(feed.peer);
+    const Source& source = feeds_.source(feed.peer());
     if (feed.is_replicated && (feeds_.keeps_replicated || subscriptions_.reader_of(feed.name) != 0)) {
         return true;
     }
-    return feed.state != Feed::State::closed || feed.log.in_place != nullptr ||
-           (feed.subscription != 0 && source.feed_of(feed.topic) == &feed && !source.has_stopped);
+    return feed.state() != Feed::State::closed || feed.log.in_place() != nullptr ||
+           (feed.subscription() != 0 && source.feed_of(feed.topic()) == &feed && !source.has_stopped);
 }
 
 bool Reclaimer::try_free(Feed& feed) {
-    if (feed.progress.is_owed || feed.log.is_watched || feed.end.owes_ack ||
+    if (feed.progress.is_owed() || feed.log.is_watched() || feed.end.owes_ack() ||
         (feeds_.has_items_of(feed, node_.first_item) && !protocol::mutated("r49_freed_with_items"))) {
         return false;
     }
@@ -26,11 +26,11 @@ bool Reclaimer::try_free(Feed& feed) {
     values_.forget(feed);
     uploads_.forget(feed);
     opener_.forget(feed);
-    endings_.forget_end(feed);
+    endings_.forget(feed);
     replicas_.forget(feed);
-    if (feed.selection != nullptr) {
-        std::erase(feed.selection->shared.feeds, &feed);
-        feed.selection = nullptr;
+    if (feed.selection() != nullptr) {
+        std::erase(feed.selection()->shared.feeds, &feed);
+        feed.detach_selection();
         selector_.forget_detached();
         requests_.forget_detached();
     }
@@ -63,7 +63,7 @@ bool Reclaimer::serve(Time now, WorkBudget& budget) {
 
 bool Reclaimer::has_read_all_of(PeerIndex peer) const {
     return std::ranges::none_of(feeds_.source(peer).feeds,
-                                [](const Feed* feed) { return feed != nullptr && feed->log.cursor; });
+                                [](const Feed* feed) { return feed != nullptr && feed->log.has_cursor(); });
 }
 
 bool Reclaimer::release(PeerIndex peer) {

@@ -36,9 +36,9 @@ void ReplicaChoice::forget(PeerIndex peer) {
     std::erase_if(asked_, is_its);
     for (auto& [label, replicas] : by_feed_) {
         std::erase_if(replicas.offers, is_its);
-        if (Feed& feed = feeds_.at(label); feed.peer == peer) {
+        if (Feed& feed = feeds_.at(label); feed.peer() == peer) {
             opener_.forget(feed);
-            feed.peer = node_.self();
+            feed.life.on_replica_chosen(node_.self());
         }
     }
 }
@@ -46,7 +46,7 @@ void ReplicaChoice::forget(PeerIndex peer) {
 bool ReplicaChoice::watches_log_of(PeerIndex peer) const {
     return std::ranges::any_of(by_feed_, [&](const auto& entry) {
         const Feed& feed = feeds_.at(entry.first);
-        return feed.peer == peer && feed.log.is_watched;
+        return feed.peer() == peer && feed.log.is_watched();
     });
 }
 
@@ -84,24 +84,24 @@ bool ReplicaChoice::choose(Feed& feed) {
     std::optional<std::pair<PeerIndex, TopicId>> best;
     for (const auto& [peer, topic] : by_feed_.at(feed.label).offers) {
         const Offer* const offer = offer_of(feed, peer, topic);
-        const bool is_valid = offer != nullptr && (feed.subscription == 0 || offer->epoch >= feed.epoch);
+        const bool is_valid = offer != nullptr && (feed.subscription() == 0 || offer->epoch >= feed.epoch());
         if (is_valid && (!best || merit_of(peer, topic) > merit_of(best->first, best->second))) {
             best = {peer, topic};
         }
     }
-    if (!best || (feeds_.feed_of(best->first, best->second) == &feed && feed.state != Feed::State::closed)) {
+    if (!best || (feeds_.feed_of(best->first, best->second) == &feed && feed.state() != Feed::State::closed)) {
         return true;
     }
     const auto [peer, topic] = *best;
-    if (feeds_.feed_of(peer, topic) == &feed && feed.offer.was_refused && feed.subscription != 0) {
+    if (feeds_.feed_of(peer, topic) == &feed && feed.life.was_refused() && feed.subscription() != 0) {
         return true;  // it is offered again when there is room
     }
     opener_.leave_replica(feed);
-    if (feeds_.source(peer).offers[topic].epoch != feed.epoch && feeds_.has_items_of(feed, 0)) {
+    if (feeds_.source(peer).offers[topic].epoch != feed.epoch() && feeds_.has_items_of(feed, 0)) {
         return false;
     }
     subscriptions_.adopt_position(subscription, feed.name, node_.name_of(node_.self()));
-    feed.peer = peer;
+    feed.life.on_replica_chosen(peer);
     acceptor_.accept(feed, topic, subscription);
     return true;
 }
@@ -120,8 +120,8 @@ void ReplicaChoice::watch_leader(Time now, const Feed& feed, Replicas& replicas)
             leader = feeds_.source(peer).is_up ? std::optional(peer) : std::nullopt;
         }
     }
-    const bool is_denied = feed.offer.denial.first != Denial::none ||
-                           !node_.guard.rules().may_subscribe(node_.name_of(node_.self()), feed.name);
+    const bool is_denied =
+        feed.life.was_denied() || !node_.guard.rules().may_subscribe(node_.name_of(node_.self()), feed.name);
     if (is_denied && !leader) {  // no leader would help
         replicas.leader = {};
         return;
@@ -139,7 +139,7 @@ void ReplicaChoice::on_ask(PeerIndex peer, TopicId topic, bool wants_answer) {
 }
 
 bool ReplicaChoice::is_about_to_open(const Feed& feed) const {
-    return feeds_.is_to_choose(feed) || feed.state == Feed::State::sharing || uploads_.is_waiting(feed);
+    return feeds_.is_to_choose(feed) || feed.state() == Feed::State::sharing || uploads_.is_waiting(feed);
 }
 
 void ReplicaChoice::serve(Time now) {

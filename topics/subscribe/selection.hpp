@@ -16,7 +16,7 @@
 
 namespace bowline::topics {
 
-struct Feed;
+class Feed;
 
 /// The keys of one change, which the feeds and the peers that still need them share.
 using KeyList = std::shared_ptr<const std::pmr::vector<std::uint64_t>>;
@@ -41,7 +41,7 @@ struct Selection {
 struct ValuesDue {
     std::uint64_t version = 0;  ///< of the key set; 0 for the keys with which reading has started
     std::uint64_t end = 0;      ///< the rest of them are among the messages below this number
-    std::uint64_t missed = 0;   ///< Feed::missed when they were asked for
+    std::uint64_t missed = 0;   ///< FeedCounts::missed when they were asked for
     bool is_uncertain = false;  ///< some may be missing
 };
 

@@ -23,13 +23,13 @@ void Selections::add(std::uint64_t id, Interest& interest) {
 
 void Selections::attach(Feed& feed, std::uint64_t subscription) {
     const auto found = all_.find(subscription);
-    if (found != all_.end() && feed.selection == nullptr) {
+    if (found != all_.end() && feed.selection() == nullptr) {
         Selection& selection = found->second;
-        feed.selection = std::allocate_shared<FeedSelection>(std::pmr::polymorphic_allocator<>(node_.memory), selection,
-                                                             node_.memory);
-        feed.selection->wants_all_values = selection.wants_initial_values;
+        feed.attach_selection(std::allocate_shared<FeedSelection>(std::pmr::polymorphic_allocator<>(node_.memory),
+                                                                  selection, node_.memory));
+        feed.selection()->wants_all_values = selection.wants_initial_values;
         if (selection.conflate_after != Duration()) {
-            feed.selection->conflator.emplace(selection.conflate_after, node_.memory);
+            feed.selection()->conflator.emplace(selection.conflate_after, node_.memory);
         }
         selection.feeds.push_back(&feed);
     }
@@ -37,7 +37,7 @@ void Selections::attach(Feed& feed, std::uint64_t subscription) {
 
 void Selections::detach(std::uint64_t id) {
     for (Feed* const feed : all_.at(id).feeds) {
-        feed->selection = nullptr;
+        feed->detach_selection();
     }
 }
 
@@ -95,7 +95,7 @@ void Selections::check_invariants() const {
     for (const auto& [id, selection] : all_) {
         BOWLINE_CHECK(selection.all_keys == nullptr || selection.all_keys->size() == selection.keys->size());
         for (const Feed* const feed : selection.feeds) {
-            BOWLINE_CHECK(feed->selection != nullptr && &feed->selection->shared == &selection);
+            BOWLINE_CHECK(feed->selection() != nullptr && &feed->selection()->shared == &selection);
         }
     }
 }

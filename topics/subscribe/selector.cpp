@@ -25,36 +25,34 @@ constexpr std::size_t kOverflowBytes = std::size_t{1} << 20U;
 
 /// The numbers before `number` have been left out, which is a gap unless the subscription has asked for it.
 [[gnu::noinline]] void Selector::pass_over(Feed& feed, std::uint64_t number, std::uint8_t reason) {
-    if (feed.selection == nullptr || number >= protocol::topics::kNumberLimit) {
+    if (feed.selection() == nullptr || number >= protocol::topics::kNumberLimit) {
         return;
     }
-    const FeedSelection& own = *feed.selection;
+    const FeedSelection& own = *feed.selection();
     const bool is_filtered = reason == protocol::topics::kPassedFiltered && own.shared.keys;
     const bool is_conflated = reason == protocol::topics::kPassedSuperseded && own.conflator;
     if (const std::uint64_t end = is_filtered || is_conflated ? number : std::min(number, own.joined_at);
-        end > feed.next) {
+        end > feed.next()) {
         if (is_conflated) {
             feed.doubt_values();
         }
-        note_passed(feed, is_filtered ? end - feed.next : 0, is_filtered ? 0 : end - feed.next);
-        feed.next = end;
-        feed.parts.bytes.clear();
+        note_passed(feed, is_filtered ? end - feed.next() : 0, is_filtered ? 0 : end - feed.next());
+        feed.continue_at(end);
     }
 }
 
 void Selector::note_passed(Feed& feed, std::uint64_t filtered, std::uint64_t conflated) {
-    feed.selection->shared.filtered += filtered;
-    feed.selection->shared.conflated += conflated;
-    feed.counts.filtered.store(feed.counts.filtered + filtered, std::memory_order_relaxed);
-    feed.counts.conflated.store(feed.counts.conflated + conflated, std::memory_order_relaxed);
-    if (!std::exchange(feed.selection->has_passed, true)) {
+    feed.selection()->shared.filtered += filtered;
+    feed.selection()->shared.conflated += conflated;
+    feed.count_left_out(filtered, conflated);
+    if (!std::exchange(feed.selection()->has_passed, true)) {
         passing_.push_back(&feed);
     }
 }
 
 void Selector::keep(Time now, Feed& feed, Item item) {
     item.is_selected = true;
-    if (std::optional<Conflator>& conflator = feed.selection->conflator; !conflator) {
+    if (std::optional<Conflator>& conflator = feed.selection()->conflator; !conflator) {
         node_.items.push_back(item);
     } else {
         if (conflator->empty() && std::ranges::find(conflating_, &feed) == conflating_.end()) {
@@ -73,7 +71,7 @@ bool Selector::is_newest_taken(FeedSelection& own, std::uint64_t key, std::uint6
 }
 
 [[gnu::flatten]] void Selector::select_from_run(Time now, Feed& feed, const Item& run) {
-    FeedSelection& own = *feed.selection;
+    FeedSelection& own = *feed.selection();
     std::optional<dataplane::topics::KeySet::Reader> keys;
     if (own.shared.keys && !protocol::mutated("r30_subscriber_trusts")) {
         keys.emplace(*own.shared.keys);
@@ -113,12 +111,13 @@ bool Selector::is_newest_taken(FeedSelection& own, std::uint64_t key, std::uint6
 }
 
 inline bool Selector::is_new(const Item& item) const {
-    return !item.is_selected && item.label != 0 && item.label < kOwnLabel && feeds_.at(item.label).selection != nullptr;
+    return !item.is_selected && item.label != 0 && item.label < kOwnLabel &&
+           feeds_.at(item.label).selection() != nullptr;
 }
 
 /// That is the usual case, since the publisher filters too.
 inline bool Selector::stays_whole(const Item& item) const {
-    const FeedSelection& own = *feeds_.at(item.label).selection;
+    const FeedSelection& own = *feeds_.at(item.label).selection();
     if (!item.is_message() || own.conflator || own.is_asking || !own.shared.keys) {
         return false;
     }
@@ -155,8 +154,8 @@ inline bool Selector::stays_whole(const Item& item) const {
         if (item.is_message()) {
             select_from_run(now, feed, item);
         } else if (const std::uint64_t key = item.has_records() ? protocol::topics::key_of(item.bytes).value_or(0) : 0;
-                   !item.has_records() ||
-                   (feed.selection->shared.keys->contains(key) && is_newest_taken(*feed.selection, key, item.number))) {
+                   !item.has_records() || (feed.selection()->shared.keys->contains(key) &&
+                                           is_newest_taken(*feed.selection(), key, item.number))) {
             keep(now, feed, item);
         }
     }
@@ -164,12 +163,12 @@ inline bool Selector::stays_whole(const Item& item) const {
 
 bool Selector::wants_all_read() const {
     return !conflating_.empty() &&
-           std::ranges::none_of(conflating_, [](const Feed* feed) { return feed->selection->conflator->is_full(); });
+           std::ranges::none_of(conflating_, [](const Feed* feed) { return feed->selection()->conflator->is_full(); });
 }
 
 Feed* Selector::next_conflated_log() {
     for (Feed*& feed : conflating_) {
-        if (feed->log.cursor && feed->log.cursor->has_more()) {
+        if (feed->log.has_cursor() && feed->log.cursor().has_more()) {
             std::swap(feed, conflating_.back());
             return conflating_.back();
         }
@@ -189,7 +188,7 @@ bool Selector::add_conflated(Time now) {
     std::size_t served = 0;
     for (; served != conflating_.size() && node_.items.size() - begin < share_; ++served) {
         Feed& feed = *conflating_[served];
-        Conflator& conflator = *feed.selection->conflator;
+        Conflator& conflator = *feed.selection()->conflator;
         const std::size_t end = node_.items.size() + std::max<std::size_t>(share_ / conflating_.size(), 1);
         const std::size_t overflow_end = conflator.is_full() ? conflated_.size() + kOverflowBytes : 0;
         while (!conflator.empty() && (node_.items.size() < end || conflated_.size() < overflow_end)) {
@@ -209,7 +208,7 @@ bool Selector::add_conflated(Time now) {
         item.bytes = item.has_records() ? std::exchange(record, record + item.size) : nullptr;
     }
     std::rotate(conflating_.begin(), conflating_.begin() + static_cast<std::ptrdiff_t>(served), conflating_.end());
-    std::erase_if(conflating_, [](const Feed* feed) { return feed->selection->conflator->empty(); });
+    std::erase_if(conflating_, [](const Feed* feed) { return feed->selection()->conflator->empty(); });
     if (node_.clock.is_set() && node_.items.size() - begin >= kHandedOutMin) {
         handed_out_ = node_.items.size() - begin;
         handed_out_at_ = node_.clock.now();
@@ -230,19 +229,19 @@ void Selector::advance_over_passed(Time now) {
     if (passing_.empty()) {
         return;
     }
-    std::ranges::for_each(passing_, [](Feed* feed) { feed->selection->has_items = false; });
+    std::ranges::for_each(passing_, [](Feed* feed) { feed->selection()->has_items = false; });
     for (const Item& item : std::span(node_.items).subspan(node_.first_item)) {
         if (item.is_selected) {
-            feeds_.at(item.label).selection->has_items = true;
+            feeds_.at(item.label).selection()->has_items = true;
         }
     }
     std::erase_if(passing_, [&](Feed* feed) {
-        FeedSelection& own = *feed->selection;
+        FeedSelection& own = *feed->selection();
         if (!subscriptions_.has_left() && (own.has_items || (own.conflator && !own.conflator->empty()))) {
             return false;
         }
         if (feed->has_started() && !subscriptions_.has_left()) {
-            progress_.advance(now, *feed, feed->next - 1);
+            progress_.advance(now, *feed, feed->next() - 1);
         }
         own.has_passed = false;
         return true;
@@ -250,18 +249,18 @@ void Selector::advance_over_passed(Time now) {
 }
 
 void Selector::forget_detached() {
-    const auto is_detached = [](const Feed* feed) { return feed->selection == nullptr; };
+    const auto is_detached = [](const Feed* feed) { return feed->selection() == nullptr; };
     std::erase_if(passing_, is_detached);
     std::erase_if(conflating_, is_detached);
 }
 
 void Selector::check_invariants() const {
     BOWLINE_CHECK(lists_exactly(passing_, feeds_.all(), [](const Feed& feed) {
-        return feed.selection != nullptr && feed.selection->has_passed;
+        return feed.selection() != nullptr && feed.selection()->has_passed;
     }));
     for (const Feed* const feed : conflating_) {
-        BOWLINE_CHECK(feed->selection != nullptr && feed->selection->conflator);
-        feed->selection->conflator->check_invariants();
+        BOWLINE_CHECK(feed->selection() != nullptr && feed->selection()->conflator);
+        feed->selection()->conflator->check_invariants();
     }
     BOWLINE_CHECK(share_ >= kHandedOutMin && share_ <= kHandedOutMax);
 }

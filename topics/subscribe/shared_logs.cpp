@@ -7,61 +7,53 @@
 namespace bowline::topics {
 
 bool SharedLogs::ask_neighbours(Feed& feed) {
-    Neighbours::Answer answer = neighbours_.share(feed.peer, feed.topic, feed.epoch);
-    feed.log.shared = std::move(answer.shared);
-    if (feed.log.shared && feed.log.shared->journal != nullptr) {
-        feed.log.shared->keep_journal = feed.log.shared->journal->weak_from_this().lock();
+    Neighbours::Answer answer = neighbours_.share(feed.peer(), feed.topic(), feed.epoch());
+    if (answer.shared) {
+        if (answer.shared->journal != nullptr) {
+            answer.shared->keep_journal = answer.shared->journal->weak_from_this().lock();
+        }
+        feed.log.on_mapped(*std::move(answer.shared));
     }
     return !answer.is_pending;
 }
 
 void SharedLogs::share(Feed& feed, std::uint64_t snapshot_end) {
-    const bool wants_replay = feed.opening.wants_replay && feed.offer.is_journaled;
-    JournalLink* const own = wants_replay ? feed.log.shared->journal : nullptr;
-    feed.log.scratch.resize(feed.opening.wants_latest || snapshot_end != 0
-                                ? dataplane::topics::scratch_words_for(feed.log.shared->log.shape())
-                                : 0);
-    feed.log.cursor.emplace(
-        feed.log.shared->log, feed.topic,
-        dataplane::topics::Reading{feed.next, feed.opening.wants_latest, snapshot_end, wants_replay,
-                                   own != nullptr ? &own->reader(feed.peer, node_.memory).queue : nullptr,
-                                   feed.log.scratch});
-    feed.log.in_place = feed.peer == self_ && feed.topic < in_place_.size() ? in_place_[feed.topic] : nullptr;
-    if (feed.peer != self_ && std::ranges::find(watches_, feed.peer, &Watch::peer) == watches_.end()) {
+    const bool wants_replay = feed.position.wants_replay() && feed.is_journaled();
+    JournalLink* const own = wants_replay ? feed.log.shared().journal : nullptr;
+    feed.log.on_started(feed.topic(),
+                        {feed.next(), feed.position.wants_latest(), snapshot_end, wants_replay,
+                         own != nullptr ? &own->reader(feed.peer(), node_.memory).queue : nullptr},
+                        feed.peer() == self_ && feed.topic() < in_place_.size() ? in_place_[feed.topic()] : nullptr);
+    if (feed.peer() != self_ && std::ranges::find(watches_, feed.peer(), &Watch::peer) == watches_.end()) {
         watches_.push_back(
-            {feed.peer, dataplane::topics::ActivityReader(*feed.log.shared->activity_ring), feed.log.shared->keep});
+            {feed.peer(), dataplane::topics::ActivityReader(*feed.log.shared().activity_ring), feed.log.shared().keep});
     }
     watch(feed);
 }
 
 [[gnu::noinline]] void SharedLogs::unshare(Feed& feed) {
     give_up(feed);
-    if (feed.log.cursor) {
-        feed.log.cursor->end_replay();
-    }
-    feed.log.cursor.reset();
     awaited_ = this;
-    feed.log.is_replaying = false;
-    if (!std::exchange(feed.log.shared, std::nullopt)) {
+    if (!feed.log.is_shared()) {
         return;
     }
+    feed.log.on_unmapped();
     // The watch keeps some log of the peer alive, so it goes with the last.
-    const auto is_read = [](const Feed* other) { return other != nullptr && other->log.cursor; };
-    if (std::ranges::none_of(feeds_.source(feed.peer).feeds, is_read)) {
-        std::erase_if(watches_, [&](const Watch& watch) { return watch.peer == feed.peer; });
+    const auto is_read = [](const Feed* other) { return other != nullptr && other->log.has_cursor(); };
+    if (std::ranges::none_of(feeds_.source(feed.peer()).feeds, is_read)) {
+        std::erase_if(watches_, [&](const Watch& watch) { return watch.peer == feed.peer(); });
     }
 }
 
 [[gnu::noinline]] void SharedLogs::watch(Feed& feed) {
-    feed.log.awaited = nullptr;
-    if (!std::exchange(feed.log.is_watched, true)) {
+    if (feed.log.on_news()) {
         watched_.push_back(&feed);
     }
 }
 
 [[gnu::noinline]] void SharedLogs::read_activity(Watch& activity_ring) {
     activity_ring.news.take_news([&](TopicId topic) {
-        if (Feed* const feed = feeds_.feed_of(activity_ring.peer, topic); feed != nullptr && feed->log.cursor) {
+        if (Feed* const feed = feeds_.feed_of(activity_ring.peer, topic); feed != nullptr && feed->log.has_cursor()) {
             watch(*feed);
         }
     });
@@ -85,10 +77,11 @@ void SharedLogs::share(Feed& feed, std::uint64_t snapshot_end) {
 [[gnu::flatten, gnu::noinline]] void SharedLogs::take_own_news() {
     ready_.take(kReader, [this](TopicId topic) {
         Feed* const feed = feeds_.feed_of(self_, topic);
-        if (feed == nullptr || !feed->log.cursor) [[unlikely]] {
+        if (feed == nullptr || !feed->log.has_cursor()) [[unlikely]] {
             return;
         }
-        if (feed->log.in_place != nullptr && feed->selection == nullptr && feed->log.cursor->told() == feed->next) {
+        if (feed->log.in_place() != nullptr && feed->selection() == nullptr &&
+            feed->log.cursor().told() == feed->next()) {
             add_in_place(*feed);
         }
         has_read_own(*feed) ? await(*feed) : watch(*feed);
@@ -97,14 +90,14 @@ void SharedLogs::share(Feed& feed, std::uint64_t snapshot_end) {
 
 void SharedLogs::add_in_place(Feed& feed) {
     constexpr std::uint64_t kRunMax = 256;
-    const std::byte* const first = feed.log.cursor->peek();
+    const std::byte* const first = feed.log.cursor().peek();
     protocol::topics::RunSize run;
     protocol::topics::RecordWord any;
     for (const std::byte* record = first; record != nullptr && record == first + run.bytes && run.count < kRunMax;
-         record = feed.log.cursor->peek()) {
+         record = feed.log.cursor().peek()) {
         const std::size_t bytes = protocol::topics::word_of(record).size();
         any.value |= protocol::topics::word_of(record).value;
-        feed.log.cursor->skip({bytes, 1});
+        feed.log.cursor().skip({bytes, 1});
         run = {run.bytes + bytes, run.count + 1};
     }
     if (any.submission_bytes() != 0) [[unlikely]] {
@@ -115,12 +108,12 @@ void SharedLogs::add_in_place(Feed& feed) {
 }
 
 void SharedLogs::check_invariants() const {
-    BOWLINE_CHECK(lists_exactly(watched_, feeds_.all(), [](const Feed& feed) { return feed.log.is_watched; }));
+    BOWLINE_CHECK(lists_exactly(watched_, feeds_.all(), [](const Feed& feed) { return feed.log.is_watched(); }));
     for (const Feed& feed : feeds_.all()) {
-        BOWLINE_CHECK(!feed.log.cursor || feed.log.awaited == nullptr ||
-                      feed.log.awaited == feed.log.cursor->next_record());
-        BOWLINE_CHECK(!feed.log.cursor || feed.peer == self_ ||
-                      std::ranges::count(watches_, feed.peer, &Watch::peer) == 1);
+        BOWLINE_CHECK(!feed.log.has_cursor() || feed.log.awaited() == nullptr ||
+                      feed.log.awaited() == feed.log.cursor().next_record());
+        BOWLINE_CHECK(!feed.log.has_cursor() || feed.peer() == self_ ||
+                      std::ranges::count(watches_, feed.peer(), &Watch::peer) == 1);
     }
 }
 

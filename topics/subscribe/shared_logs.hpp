@@ -5,7 +5,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <span>
 #include <vector>
 
@@ -27,7 +26,7 @@ public:
 
     /// Asks for the feed's log. Returns false while the answer is pending.
     bool ask_neighbours(Feed& feed);
-    void give_up(const Feed& feed) { neighbours_.give_up(feed.peer, feed.topic); }
+    void give_up(const Feed& feed) { neighbours_.give_up(feed.peer(), feed.topic()); }
     void forget(PeerIndex peer) { neighbours_.forget(peer); }
     /// The feed begins to read its log itself.
     void share(Feed& feed, std::uint64_t snapshot_end);
@@ -38,7 +37,7 @@ public:
     [[nodiscard]] bool has_news();
     /// Whether its feed has to stay watched when it has no more. Needs a cursor.
     [[nodiscard]] bool is_polled(const Feed& feed) const {
-        return feed.peer != self_ && feed.log.cursor->log().is_polled();
+        return feed.peer() != self_ && feed.log.cursor().log().is_polled();
     }
     /// Items point into the log of that topic of this node, whose writer does not overwrite what an item refers to.
     /// A feed that has read all of it waits in `reader`, instead of in ReadyTopics. See Ingest::reader.
@@ -76,26 +75,27 @@ private:
     };
 
     [[nodiscard]] bool needs_reading(const Feed& feed) const {
-        const std::optional<dataplane::topics::TopicCursor>& cursor = feed.log.cursor;
-        return !cursor || cursor->has_more() || (!is_polled(feed) && !cursor->is_replaying()) ||
-               !feeds_.source(feed.peer).is_up;
+        const FeedLog& log = feed.log;
+        return !log.has_cursor() || log.cursor().has_more() || (!is_polled(feed) && !log.cursor().is_replaying()) ||
+               !feeds_.source(feed.peer()).is_up;
     }
     void read_activity(Watch& activity_ring);
     [[nodiscard]] bool has_read_own(const Feed& feed) const {
-        return feed.peer == self_ && feed.log.cursor && feed.log.cursor->is_in_log() && !feed.log.cursor->has_more();
+        return feed.peer() == self_ && feed.log.has_cursor() && feed.log.cursor().is_in_log() &&
+               !feed.log.cursor().has_more();
     }
     /// For a feed that is not going to be watched.
     void await(Feed& feed) {
-        if (feed.log.in_place != nullptr) {
-            *feed.log.in_place = &feed;
-        } else if (feed.peer == self_ && !protocol::mutated("r19_own_feed_not_told")) {
-            ready_.await(kReader, feed.topic);
+        if (feed.log.in_place() != nullptr) {
+            *feed.log.in_place() = &feed;
+        } else if (feed.peer() == self_ && !protocol::mutated("r19_own_feed_not_told")) {
+            ready_.await(kReader, feed.topic());
         }
     }
     void set_awaited(Feed& feed) const {
-        const bool awaits =
-            feed.peer != self_ && feed.log.cursor && feed.log.cursor->awaits_record() && feeds_.source(feed.peer).is_up;
-        feed.log.awaited = awaits ? feed.log.cursor->next_record() : nullptr;
+        const bool awaits = feed.peer() != self_ && feed.log.has_cursor() && feed.log.cursor().awaits_record() &&
+                            feeds_.source(feed.peer()).is_up;
+        feed.log.await(awaits ? feed.log.cursor().next_record() : nullptr);
     }
     void add_in_place(Feed& feed);
     template <typename Take>
@@ -125,9 +125,10 @@ template <typename Take>
     const std::byte* record = nullptr;
     protocol::topics::RecordWord word;
     for (Feed* const feed : watched_) {
-        const std::optional<dataplane::topics::TopicCursor>& cursor = feed->log.cursor;
-        const std::byte* const next = feed->log.awaited;
-        if (next == nullptr || !cursor || !cursor->is_kept() || !cursor->log().is_polled()) [[unlikely]] {
+        const FeedLog& log = feed->log;
+        const std::byte* const next = log.awaited();
+        if (next == nullptr || !log.has_cursor() || !log.cursor().is_kept() || !log.cursor().log().is_polled())
+            [[unlikely]] {
             return false;
         }
         __builtin_prefetch(next + 64);  // so that the two lines of a short record travel together
@@ -156,11 +157,11 @@ template <typename Take>
 [[gnu::always_inline]] inline bool SharedLogs::take_record(Feed& feed, const std::byte* record,
                                                            protocol::topics::RecordWord word,
                                                            std::span<std::byte> buffer, Take& take) {
-    if (feed.log.cursor->told() != feed.next || !feed.log.cursor->take_lone(record, word, buffer)) [[unlikely]] {
+    if (feed.log.cursor().told() != feed.next() || !feed.log.cursor().take_lone(record, word, buffer)) [[unlikely]] {
         return false;
     }
-    feed.log.awaited = record + word.size();
-    const std::uint64_t number = feed.next;
+    feed.log.await(record + word.size());
+    const std::uint64_t number = feed.next();
     take(feed.add_run(buffer.data(), {word.size(), 1}, node_.items).message_at(buffer.data(), word, number));
     return true;
 }
@@ -176,13 +177,13 @@ void SharedLogs::take_turns(const std::span<std::byte>& buffer, Read&& read) {
     std::size_t count = 0;
     for (; turns != turns_max && buffer.size() >= share; ++turns) {
         Feed& feed = *watched_[turns];
-        feed.log.is_watched = !needs_reading(feed) || (read(feed, share) && !has_read_own(feed));
-        if (!feed.log.is_watched) {
+        feed.log.on_turn_taken(!needs_reading(feed) || (read(feed, share) && !has_read_own(feed)));
+        if (!feed.log.is_watched()) {
             await(feed);
         }
         set_awaited(feed);
         kept[count] = &feed;
-        count += feed.log.is_watched ? 1 : 0;
+        count += feed.log.is_watched() ? 1 : 0;
     }
     // Those that had no turn come first the next time.
     const auto rest_end =

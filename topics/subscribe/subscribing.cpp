@@ -39,15 +39,15 @@ std::vector<Label> Subscribing::cancel(std::uint64_t id) {
     };
     bookmarks.on_cancel(id, heir_of);
     for (Feed& feed : feeds.all()) {
-        if (feed.subscription == id) {
-            feed.subscription = heir_of(feed.name);
-            if (feed.subscription == 0) {
+        if (feed.subscription() == id) {
+            feed.position.pass_to(heir_of(feed.name));
+            if (feed.subscription() == 0) {
                 opener.close(feed);
                 progress.update_given_positions(feed);
                 closed.push_back(feed.label);
             }
         }
-        if (feed.subscription != 0 && feed.progress.reports_stored) {
+        if (feed.subscription() != 0 && feed.progress.reports_stored()) {
             progress.choose_what_to_report(feed);
         }
     }
@@ -83,12 +83,12 @@ void Subscribing::leave() {
     subscriptions.leave();
     selector.leave();
     for (Feed& feed : feeds.all()) {
-        if (feed.offer.is_valid && feed.keeps_hold_at_stop()) {
-            node_.outbox.send(feed.peer, {.kind = FrameKind::progress,
-                                          .topic = feed.topic,
-                                          .a = feed.opening.serial,
-                                          .b = feed.progress.value()});
-            feed.offer.is_valid = false;  // so that no close is sent
+        if (feed.life.is_offered() && feed.keeps_hold_at_stop()) {
+            node_.outbox.send(feed.peer(), {.kind = FrameKind::progress,
+                                            .topic = feed.topic(),
+                                            .a = feed.position.serial(),
+                                            .b = feed.released()});
+            feed.life.on_offer_void();  // so that no close is sent
         }
         opener.close(feed);
     }

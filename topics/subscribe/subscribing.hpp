@@ -49,8 +49,8 @@ public:
 
     /// A `records` or `part` frame for an open feed. False if it is malformed.
     bool on_data(Feed& feed, const Frame& frame) {
-        if (feed.log.shared) [[unlikely]] {
-            if (!feed.log.is_replaying) {
+        if (feed.log.is_shared()) [[unlikely]] {
+            if (!feed.log.is_replaying()) {
                 return true;
             }
             opener.on_replayed(feed, frame.a);

@@ -1,8 +1,8 @@
 #include "topics/subscribe/value_reports.hpp"
 
 #include <algorithm>
+#include <span>
 #include <string_view>
-#include <utility>
 
 #include <fmt/format.h>
 
@@ -20,42 +20,39 @@ void ValueReports::list(Feed& feed) {
 }
 
 void ValueReports::on_started(Feed& feed, const Frame& start) {
-    feed.values.snapshot_end = (start.flags & protocol::topics::kStartSnapshot) != 0 ? word_in(start.bytes, 0) : 0;
-    feed.values.token = 0;
-    for (ValuesDue& due : feed.values.due) {  // their numbers are of the log before this one
-        due = {.version = due.version, .is_uncertain = true};
-    }
-    feed.values.lacks_end = feed.values.lacks_end && subscriptions_.reports_values(feed.subscription);
-    if (feed.values.lacks_end) {
+    feed.values.on_started((start.flags & protocol::topics::kStartSnapshot) != 0 ? word_in(start.bytes, 0) : 0);
+    if (feed.values.lacks_end() && !subscriptions_.reports_values(feed.subscription())) {
+        feed.values.on_settled();
+    } else if (feed.values.lacks_end()) {
         list(feed);
     }
     const bool wants_values =
-        feed.opening.wants_latest || (feed.selection != nullptr && feed.selection->shared.wants_initial_values);
+        feed.position.wants_latest() || (feed.selection() != nullptr && feed.selection()->shared.wants_initial_values);
     if ((start.flags & protocol::topics::kStartSlotless) != 0 && wants_values && node_.guard.hooks.log) {
         node_.guard.hooks.log(
             protocol::LogLevel::warning,
             fmt::format("topic '{}' has message keys for which '{}' does not keep the newest message, so "
                         "initial values may be missing; raise {}",
-                        std::string_view(feed.name), node_.name_of(feed.peer),
+                        std::string_view(feed.name), node_.name_of(feed.peer()),
                         feed.is_replicated ? "'replica_keys_max' or 'replica_keyed_message_max' on the replicas"
                                            : "its keys_max or keyed_message_max"));
     }
 }
 
 void ValueReports::add_due(Feed& feed, const ValuesDue& due) {
-    if (subscriptions_.reports_values(feed.subscription)) {
-        feed.values.due.push_back(due);
+    if (subscriptions_.reports_values(feed.subscription())) {
+        feed.values.add_due(due);
         list(feed);
     }
 }
 
 bool ValueReports::on_values_end(Feed& feed, const Frame& frame) {
-    if (!feed.values.lacks_end || frame.a == 0 || frame.a != feed.values.token) {
+    if (!feed.values.has_asked_with(frame.a)) {
         return false;
     }
     ValuesDue due;
     take_end(feed, frame, 0, due);
-    feed.values.lacks_end = false;
+    feed.values.on_settled();
     add_due(feed, due);
     return true;
 }
@@ -65,57 +62,57 @@ void ValueReports::take_end(const Feed& feed, const Frame& frame, std::uint64_t 
     due.end = std::max(due.end, waits ? frame.b : 0);
     // A node of 0.4.0 sends 0, and does not say what it lacks. Without a journal it lacks nothing.
     due.is_uncertain = due.is_uncertain || (frame.flags & protocol::topics::kValuesUncertain) != 0 ||
-                       (frame.b == 0 && feed.offer.is_journaled);
+                       (frame.b == 0 && feed.is_journaled());
 }
 
 void ValueReports::tell(Feed& feed, bool is_last) {
-    if (is_last && std::exchange(feed.values.lacks_end, false)) {
-        feed.values.due.push_back({.is_uncertain = true});
+    if (is_last) {
+        feed.values.give_up();
     }
-    auto due = feed.values.due.begin();
-    for (; due != feed.values.due.end() && feed.has_started() && (is_last || feed.next >= due->end); ++due) {
+    const std::span<const ValuesDue> all = feed.values.due();
+    auto due = all.begin();
+    for (; due != all.end() && feed.has_started() && (is_last || feed.next() >= due->end); ++due) {
         // With `latest`, Feed::doubt_values() decides, since the first snapshot's gaps lose no value (R18).
-        const bool has_missed = due->end != 0 && !feed.opening.wants_latest && feed.counts.missed != due->missed;
-        if (subscriptions_.reports_values(feed.subscription)) {
-            node_.items.push_back({.number = feed.next,
+        const bool has_missed = due->end != 0 && !feed.position.wants_latest() && feed.counts().missed != due->missed;
+        if (subscriptions_.reports_values(feed.subscription())) {
+            node_.items.push_back({.number = feed.next(),
                                    .second = due->version,
-                                   .size = due->is_uncertain || has_missed || feed.next < due->end ? 1U : 0U,
+                                   .size = due->is_uncertain || has_missed || feed.next() < due->end ? 1U : 0U,
                                    .label = feed.label,
                                    .peer = feed.publisher,
                                    .kind = Item::Kind::values_complete});
         }
     }
-    feed.values.due.erase(feed.values.due.begin(), due);
+    feed.values.on_told(due - all.begin());
 }
 
 /// A snapshot leaves out a key whose slot changes meanwhile. So only the publisher knows where the latest of all end.
 void ValueReports::serve() {
     std::erase_if(completing_, [this](Feed* feed) {
-        if (!subscriptions_.reports_values(feed->subscription)) {
-            feed->values.lacks_end = false;
-            feed->values.due.clear();
+        if (!subscriptions_.reports_values(feed->subscription())) {
+            feed->values.on_unwanted();
         }
-        const bool may_ask = feed->values.lacks_end && feed->values.token == 0 && feed->state == Feed::State::open &&
-                             feed->next >= feed->values.snapshot_end;
-        if (may_ask && node_.outbox.knows_symbols(feed->peer)) {
-            feed->values.token = subscriptions_.next_serial();
-            node_.outbox.send(feed->peer, {.kind = FrameKind::value_request,
-                                           .flags = protocol::topics::kKeysLast,
-                                           .topic = feed->topic,
-                                           .a = feed->values.token});
+        const bool may_ask = feed->values.state() == FeedValues::State::unasked && feed->state() == Feed::State::open &&
+                             feed->next() >= feed->values.snapshot_end();
+        if (may_ask && node_.outbox.knows_symbols(feed->peer())) {
+            const std::uint64_t token = subscriptions_.next_serial();
+            feed->values.on_asked(token);
+            node_.outbox.send(feed->peer(), {.kind = FrameKind::value_request,
+                                             .flags = protocol::topics::kKeysLast,
+                                             .topic = feed->topic(),
+                                             .a = token});
         } else if (may_ask) {
-            feed->values.lacks_end = false;
-            feed->values.due.push_back({.is_uncertain = true});
+            feed->values.give_up();
         }
         tell(*feed, false);
-        return !feed->values.lacks_end && feed->values.due.empty();
+        return feed->values.is_complete();
     });
 }
 
 void ValueReports::check_invariants() const {
     for (const Feed& feed : feeds_.all()) {
         const auto times = std::ranges::count(completing_, &feed);
-        BOWLINE_CHECK(times == 1 || (times == 0 && feed.values.due.empty()));
+        BOWLINE_CHECK(times == 1 || (times == 0 && feed.values.due().empty()));
     }
 }
 

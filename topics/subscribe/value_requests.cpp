@@ -20,22 +20,22 @@ constexpr std::size_t kFramesPerRequest = 16;
 
 void ValueRequests::on_keys_added(const Selection& selection, const KeyList& added) {
     for (Feed* const feed : selection.feeds) {
-        feed->selection->additions.push_back({selection.version, added});
+        feed->selection()->additions.push_back({selection.version, added});
         begin_asking(*feed);
-        if (!feed->selection->is_filtered_remotely || protocol::mutated("r30_added_too_early")) {
+        if (!feed->selection()->is_filtered_remotely || protocol::mutated("r30_added_too_early")) {
             apply_additions(*feed, selection.version, 0);
         }
     }
 }
 
 void ValueRequests::on_started(Feed& feed, const Frame& start) {
-    FeedSelection& own = *feed.selection;
-    own.joined_at = (start.flags & protocol::topics::kStartSlotless) == 0 ? feed.values.snapshot_end : 0;
+    FeedSelection& own = *feed.selection();
+    own.joined_at = (start.flags & protocol::topics::kStartSlotless) == 0 ? feed.values.snapshot_end() : 0;
     own.newest_taken.clear();
     own.token = 0;
     for (FeedSelection::ValueJob& job : own.jobs) {
         job.before = start.b;
-        job.due = {.version = job.due.version, .missed = feed.counts.missed, .is_uncertain = job.done != 0};
+        job.due = {.version = job.due.version, .missed = feed.counts().missed, .is_uncertain = job.done != 0};
     }
     if (std::exchange(own.wants_all_values, false)) {
         add_job(feed, selections_.all_keys_of(own.shared), start.b, 0);
@@ -44,14 +44,14 @@ void ValueRequests::on_started(Feed& feed, const Frame& start) {
 
 /// The keys up to that version are delivered from `first` on, or from the feed's next number if that is later.
 void ValueRequests::apply_additions(Feed& feed, std::uint64_t version, std::uint64_t first) {
-    FeedSelection& own = *feed.selection;
-    for (first = std::max(first, feed.next); !own.additions.empty() && own.additions.front().version <= version;
+    FeedSelection& own = *feed.selection();
+    for (first = std::max(first, feed.next()); !own.additions.empty() && own.additions.front().version <= version;
          own.additions.pop_front()) {
         const FeedSelection::Addition& addition = own.additions.front();
-        if (feed.has_started() && !feed.end.is_detached && !feed.end.is_told && !subscriptions_.has_left()) {
+        if (feed.has_started() && !feed.end.is_gone() && !feed.end.is_told() && !subscriptions_.has_left()) {
             node_.items.push_back(feed.event(Item::Kind::keys_added, first, addition.version));
         }
-        if (!own.wants_all_values && !feed.end.is_told) {
+        if (!own.wants_all_values && !feed.end.is_told()) {
             add_job(feed, addition.keys, first, addition.version);
         }
     }
@@ -59,11 +59,11 @@ void ValueRequests::apply_additions(Feed& feed, std::uint64_t version, std::uint
 
 /// The publisher has stopped filtering for this feed. Whatever it sends next is for a later open.
 void ValueRequests::end_remote_filter(Feed& feed) {
-    feed.values.token = 0;
-    if (feed.selection != nullptr) {
-        feed.selection->is_filtered_remotely = feed.selection->awaits_upload = false;
+    feed.values.on_request_void();
+    if (feed.selection() != nullptr) {
+        feed.selection()->is_filtered_remotely = feed.selection()->awaits_upload = false;
         if (!protocol::mutated("r30_request_sent_once")) {
-            feed.selection->token = 0;
+            feed.selection()->token = 0;
         }
         apply_additions(feed, UINT64_MAX, 0);
     }
@@ -71,36 +71,36 @@ void ValueRequests::end_remote_filter(Feed& feed) {
 
 void ValueRequests::give_up(Feed& feed) {
     apply_additions(feed, UINT64_MAX, 0);
-    while (!feed.selection->jobs.empty()) {
+    while (!feed.selection()->jobs.empty()) {
         end_job(feed, true);
     }
-    feed.selection->token = 0;
+    feed.selection()->token = 0;
 }
 
 void ValueRequests::begin_asking(Feed& feed) {
-    if (feed.selection->shared.wants_initial_values && !std::exchange(feed.selection->is_asking, true)) {
+    if (feed.selection()->shared.wants_initial_values && !std::exchange(feed.selection()->is_asking, true)) {
         asking_.push_back(&feed);
     }
 }
 
 void ValueRequests::add_job(Feed& feed, const KeyList& keys, std::uint64_t before, std::uint64_t version) {
-    if (feed.selection->shared.wants_initial_values &&
-        (!keys->empty() || subscriptions_.reports_values(feed.subscription))) {
+    if (feed.selection()->shared.wants_initial_values &&
+        (!keys->empty() || subscriptions_.reports_values(feed.subscription()))) {
         begin_asking(feed);
-        feed.selection->jobs.push_back({keys, before, {.version = version, .missed = feed.counts.missed}});
+        feed.selection()->jobs.push_back({keys, before, {.version = version, .missed = feed.counts().missed}});
     }
 }
 
 void ValueRequests::end_job(Feed& feed, bool is_given_up) {
-    FeedSelection::ValueJob& job = feed.selection->jobs.front();
+    FeedSelection::ValueJob& job = feed.selection()->jobs.front();
     job.due.is_uncertain = job.due.is_uncertain || (is_given_up && !job.keys->empty());
     values_.add_due(feed, job.due);
-    feed.selection->jobs.pop_front();
+    feed.selection()->jobs.pop_front();
 }
 
 void ValueRequests::serve() {
     std::erase_if(asking_, [this](Feed* feed) {
-        FeedSelection& own = *feed->selection;
+        FeedSelection& own = *feed->selection();
         ask(*feed);
         if (own.is_asking = own.awaits_values(); !own.is_asking) {
             own.newest_taken.clear();
@@ -110,17 +110,18 @@ void ValueRequests::serve() {
 }
 
 void ValueRequests::ask(Feed& feed) {
-    FeedSelection& own = *feed.selection;
-    const bool is_refused = feed.state == Feed::State::open && !node_.outbox.knows_symbols(feed.peer);
+    FeedSelection& own = *feed.selection();
+    const bool is_refused = feed.state() == Feed::State::open && !node_.outbox.knows_symbols(feed.peer());
     while (!own.jobs.empty() && (is_refused || own.jobs.front().keys->empty())) {
         end_job(feed, true);
     }
-    if (own.jobs.empty() || own.token != 0 || feed.state != Feed::State::open || node_.outbox.backlog(feed.peer) != 0) {
+    if (own.jobs.empty() || own.token != 0 || feed.state() != Feed::State::open ||
+        node_.outbox.backlog(feed.peer()) != 0) {
         return;
     }
     // A snapshot leaves out a key that changes meanwhile, so only a later answer says where the values end (R30).
-    if (feed.opening.wants_latest && feed.next < feed.values.snapshot_end &&
-        subscriptions_.reports_values(feed.subscription)) {
+    if (feed.position.wants_latest() && feed.next() < feed.values.snapshot_end() &&
+        subscriptions_.reports_values(feed.subscription())) {
         return;
     }
     const FeedSelection::ValueJob& job = own.jobs.front();
@@ -131,10 +132,10 @@ void ValueRequests::ask(Feed& feed) {
     while (!keys.empty()) {
         const FrameWords words(keys);
         keys = keys.subspan(words.count());
-        node_.outbox.send(feed.peer,
+        node_.outbox.send(feed.peer(),
                           {.kind = FrameKind::value_request,
                            .flags = keys.empty() ? protocol::topics::kKeysLast : std::uint8_t{0},
-                           .topic = feed.topic,
+                           .topic = feed.topic(),
                            .a = own.token,
                            .b = job.before},
                           words.bytes());
@@ -146,13 +147,14 @@ bool ValueRequests::on_frame(PeerIndex peer, const Frame& frame) {
     if (feed != nullptr && frame.kind == FrameKind::values_end && values_.on_values_end(*feed, frame)) {
         return true;
     }
-    if (feed == nullptr || feed->selection == nullptr) {
+    if (feed == nullptr || feed->selection() == nullptr) {
         return true;
     }
-    FeedSelection& own = *feed->selection;
+    FeedSelection& own = *feed->selection();
     if (frame.kind == FrameKind::keys_applied) {
         // Before the start, the frame may be for an earlier open. The start has the version too.
-        if (feed->state == Feed::State::open && own.is_filtered_remotely && frame.a < protocol::topics::kNumberLimit) {
+        if (feed->state() == Feed::State::open && own.is_filtered_remotely &&
+            frame.a < protocol::topics::kNumberLimit) {
             apply_additions(*feed, frame.b, frame.a);
         }
         return frame.a < protocol::topics::kNumberLimit;
@@ -176,7 +178,7 @@ bool ValueRequests::on_frame(PeerIndex peer, const Frame& frame) {
 }
 
 bool ValueRequests::take_value(Feed& feed, const Frame& frame) {
-    Feed::Bytes& record = feed.selection->value;
+    Feed::Bytes& record = feed.selection()->value;
     const std::size_t size = frame.b >> 32U;
     if ((frame.b & UINT32_MAX) == 0) {
         record.clear();
@@ -195,7 +197,7 @@ bool ValueRequests::take_value(Feed& feed, const Frame& frame) {
         !protocol::topics::word_of(record.data()).is_keyed()) {
         return false;
     }
-    if (frame.a != 0 && frame.a < feed.selection->jobs.front().before) {
+    if (frame.a != 0 && frame.a < feed.selection()->jobs.front().before) {
         node_.items.push_back({.bytes = intake_.keep(std::exchange(record, Feed::Bytes(node_.memory))),
                                .number = frame.a,
                                .size = static_cast<std::uint32_t>(size),
@@ -208,10 +210,10 @@ bool ValueRequests::take_value(Feed& feed, const Frame& frame) {
 
 void ValueRequests::check_invariants() const {
     BOWLINE_CHECK(lists_exactly(asking_, feeds_.all(), [](const Feed& feed) {
-        return feed.selection != nullptr && feed.selection->is_asking;
+        return feed.selection() != nullptr && feed.selection()->is_asking;
     }));
     for (const Feed* const feed : asking_) {
-        BOWLINE_CHECK(feed->selection->token == 0 || !feed->selection->jobs.empty());
+        BOWLINE_CHECK(feed->selection()->token == 0 || !feed->selection()->jobs.empty());
     }
 }
 

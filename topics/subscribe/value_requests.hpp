@@ -39,7 +39,7 @@ public:
     [[nodiscard]] bool is_idle() const { return asking_.empty(); }
     /// Forgets the feeds that have lost their selection.
     void forget_detached() {
-        std::erase_if(asking_, [](const Feed* feed) { return feed->selection == nullptr; });
+        std::erase_if(asking_, [](const Feed* feed) { return feed->selection() == nullptr; });
     }
     void check_invariants() const;
 

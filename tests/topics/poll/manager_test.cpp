@@ -36,7 +36,7 @@ protected:
         node.receive({.kind = FrameKind::offer, .a = 7, .bytes = name_bytes("md")});
         node.poll();
         node.receive(
-            {.kind = FrameKind::start, .a = node.manager.subscribing().feeds.all().at(0).opening.serial, .b = 1});
+            {.kind = FrameKind::start, .a = node.manager.subscribing().feeds.all().at(0).position.serial(), .b = 1});
         ASSERT_EQ(node.poll().size(), 1U);
     }
     void receive_message(std::uint64_t number) {
@@ -49,8 +49,8 @@ protected:
         node.receive({.kind = FrameKind::offer, .flags = offer_flags, .a = epoch, .bytes = name_bytes("md")});
         node.poll();
         const Feed& feed = node.manager.subscribing().feeds.all().at(0);
-        node.receive({.kind = FrameKind::start, .a = feed.opening.serial, .b = 1});
-        return feed.opening.from;
+        node.receive({.kind = FrameKind::start, .a = feed.position.serial(), .b = 1});
+        return feed.opening.from();
     }
     /// Returns how many messages the topic took.
     int fill(Topic& topic) {
@@ -209,7 +209,7 @@ TEST_F(ManagerTest, TellsOfARollbackThatAnOlderPublisherDoesNotFlag) {
     node.poll();
     node.receive({.kind = FrameKind::start,
                   .topic = 1,
-                  .a = node.manager.subscribing().feeds.all().at(1).opening.serial,
+                  .a = node.manager.subscribing().feeds.all().at(1).position.serial(),
                   .b = 1});
     const std::vector<Item> items = node.poll();
     ASSERT_EQ(items.size(), 2U);
@@ -235,7 +235,7 @@ TEST_F(ManagerTest, ResumesWithinARunAfterTheLastMessageThatWasHandled) {
             ++number;
         }
         node.manager.confirm(node.now, 1);
-        EXPECT_EQ(node.manager.subscribing().feeds.all().at(0).progress.handled, next);
+        EXPECT_EQ(node.manager.subscribing().feeds.all().at(0).progress.handled(), next);
     }
     EXPECT_FALSE(node.manager.has_items());
 }
@@ -245,7 +245,7 @@ TEST_F(ManagerTest, KeepsALoneMessageUntilItIsHandled) {
     for (const std::size_t handled : {0U, 1U}) {
         ASSERT_EQ(node.manager.collect(node.now, 8).size(), 1U);
         node.manager.confirm(node.now, handled);
-        EXPECT_EQ(node.manager.subscribing().feeds.all().at(0).progress.handled, handled);
+        EXPECT_EQ(node.manager.subscribing().feeds.all().at(0).progress.handled(), handled);
         EXPECT_EQ(node.shared_state.mailbox(0)->published() - node.shared_state.mailbox(0)->consumed(), 1 - handled);
     }
     EXPECT_FALSE(node.manager.has_items());
@@ -254,7 +254,7 @@ TEST_F(ManagerTest, KeepsALoneMessageUntilItIsHandled) {
 TEST_F(ManagerTest, CancelsWhenALoneMessageIsConfirmed) {
     receive_message(1);
     ASSERT_EQ(node.manager.collect(node.now, 8).size(), 1U);
-    node.manager.cancel(node.manager.subscribing().feeds.all().at(0).subscription);
+    node.manager.cancel(node.manager.subscribing().feeds.all().at(0).subscription());
     node.manager.confirm(node.now, 1);
     EXPECT_TRUE(node.manager.subscribing().subscriptions.all().empty());
 }
@@ -262,13 +262,13 @@ TEST_F(ManagerTest, CancelsWhenALoneMessageIsConfirmed) {
 TEST_F(ManagerTest, NoticesANewStreamBehindALoneMessage) {
     receive_message(1);
     meet_process(8);
-    EXPECT_EQ(node.manager.subscribing().feeds.all().at(0).epoch, 8U);
+    EXPECT_EQ(node.manager.subscribing().feeds.all().at(0).epoch(), 8U);
 }
 
 // Guards R23.
 TEST_F(ManagerTest, KeepsItsPositionUntilARollbackWithinTheEpochIsHandled) {
     const Feed& feed = node.manager.subscribing().feeds.all().at(0);
-    const auto next = [&] { return node.manager.subscribing().progress.positions(feed.subscription).at(0).next; };
+    const auto next = [&] { return node.manager.subscribing().progress.positions(feed.subscription()).at(0).next; };
     receive_message(5);
     node.poll();
     node.associate(2);
@@ -276,7 +276,7 @@ TEST_F(ManagerTest, KeepsItsPositionUntilARollbackWithinTheEpochIsHandled) {
     node.receive(
         {.kind = FrameKind::offer, .flags = protocol::topics::kOfferJournaled, .a = 7, .bytes = name_bytes("md")});
     node.receive(
-        {.kind = FrameKind::start, .flags = protocol::topics::kStartRewound, .a = feed.opening.serial, .b = 3});
+        {.kind = FrameKind::start, .flags = protocol::topics::kStartRewound, .a = feed.position.serial(), .b = 3});
     ASSERT_EQ(node.manager.collect(node.now, SIZE_MAX).size(), 2U);
     EXPECT_EQ(next(), 6U);
     node.manager.confirm(node.now, 1);
@@ -294,7 +294,7 @@ TEST_F(ManagerTest, AsksAReturningPublisherForTheMessagesThatWereRolledBack) {
 
 // Guards R15.
 TEST_F(ManagerTest, UsesAStoredPositionWhenItsPublisherReturns) {
-    node.manager.cancel(node.manager.subscribing().feeds.all().at(0).subscription);
+    node.manager.cancel(node.manager.subscribing().feeds.all().at(0).subscription());
     node.manager.subscribe(node.now, {.pattern = "md", .positions = {{"peer", "md", 5, 201}}});
     EXPECT_EQ(meet_process(8), 1U);
     ASSERT_EQ(node.poll().at(0).kind, Item::Kind::started);
@@ -306,7 +306,7 @@ TEST_F(ManagerTest, ReadsANameOnceThatIsOfferedUnderTwoNumbers) {
     node.receive({.kind = FrameKind::offer, .topic = 2, .a = 9, .bytes = name_bytes("twice")});
     node.poll();
     node.manager.subscribe(node.now, {.pattern = "twice", .positions = {}});
-    EXPECT_EQ(node.manager.subscribing().feeds.all().at(1).epoch, 8U);
+    EXPECT_EQ(node.manager.subscribing().feeds.all().at(1).epoch(), 8U);
 }
 
 // Guards R16.
@@ -317,7 +317,7 @@ TEST_F(ManagerTest, ReadsAYoungTopicWholeThoughThePollsTimeIsOld) {
     node.manager.subscribe(present - protocol::Duration::ms(2), {.pattern = "young", .positions = {}});
     node.receive({.kind = FrameKind::offer, .topic = 1, .a = 8, .b = 1'000'000, .bytes = name_bytes("young")});
     node.poll();
-    EXPECT_EQ(node.manager.subscribing().feeds.all().at(1).opening.from, 1U);
+    EXPECT_EQ(node.manager.subscribing().feeds.all().at(1).opening.from(), 1U);
 }
 
 // Guards R17.
@@ -368,7 +368,7 @@ TEST_F(ManagerTest, TakesAListOfEpochsOnlyInOrderAndWellFormed) {
     const Feed& feed = node.manager.subscribing().feeds.all().at(0);
     const auto receive = [&](std::uint64_t before, const std::vector<std::uint64_t>& words) {
         node.receive({.kind = FrameKind::epochs,
-                      .a = feed.opening.serial,
+                      .a = feed.position.serial(),
                       .b = before,
                       .bytes = std::as_bytes(std::span(words))});
         node.poll();
@@ -380,8 +380,8 @@ TEST_F(ManagerTest, TakesAListOfEpochsOnlyInOrderAndWellFormed) {
     receive(1, {8, UINT64_MAX});
     EXPECT_EQ(node.manager.mailboxes().malformed(), 4U);
     receive(1, {8, 9});
-    ASSERT_EQ(feed.opening.epochs.list().size(), 2U);
-    EXPECT_EQ(feed.opening.epochs.list()[1].first, 9U);
+    ASSERT_EQ(feed.epochs.list().size(), 2U);
+    EXPECT_EQ(feed.epochs.list()[1].first, 9U);
 }
 
 TEST_F(ManagerTest, AsksForPacketsWhenASharedLogHoldsRubbish) {
@@ -395,10 +395,10 @@ TEST_F(ManagerTest, AsksForPacketsWhenASharedLogHoldsRubbish) {
     node.associate(1);
     node.poll();
     node.receive({.kind = FrameKind::offer, .a = 7, .bytes = name_bytes("md")});
-    node.receive({.kind = FrameKind::start, .a = feed.opening.serial, .b = 1});
+    node.receive({.kind = FrameKind::start, .a = feed.position.serial(), .b = 1});
     EXPECT_EQ(node.poll().size(), 1U);
-    EXPECT_FALSE(feed.log.shared);
-    node.receive({.kind = FrameKind::start, .a = feed.opening.serial, .b = 2});
+    EXPECT_FALSE(feed.log.is_shared());
+    node.receive({.kind = FrameKind::start, .a = feed.position.serial(), .b = 2});
     receive_message(2);
     const std::vector<Item> items = node.poll();
     ASSERT_EQ(items.size(), 1U);
@@ -416,7 +416,7 @@ protected:
         node.associate(1);
         node.poll();
         node.receive({.kind = FrameKind::offer, .a = 7, .bytes = name_bytes("md")});
-        node.receive({.kind = FrameKind::start, .a = feed().opening.serial, .b = 1});
+        node.receive({.kind = FrameKind::start, .a = feed().position.serial(), .b = 1});
         node.poll();
         collect_lone(RecordWord::of(5, false));
     }
@@ -445,9 +445,9 @@ TEST_F(LoneInSharedLog, CountsAsHandledOnlyOnceItIsConfirmed) {
     std::uint64_t handled = 0;
     for (const RecordWord word : {RecordWord::of(0, false), RecordWord::of(255, false), RecordWord::of(256, false),
                                   RecordWord::of(3, true), RecordWord::of(3, false, true)}) {
-        EXPECT_EQ(feed().progress.handled, handled);
+        EXPECT_EQ(feed().progress.handled(), handled);
         node.manager.confirm(node.now, 1);
-        EXPECT_EQ(feed().progress.handled, ++handled);
+        EXPECT_EQ(feed().progress.handled(), ++handled);
         EXPECT_TRUE(node.poll().empty());
         collect_lone(word);
     }
@@ -455,7 +455,7 @@ TEST_F(LoneInSharedLog, CountsAsHandledOnlyOnceItIsConfirmed) {
 
 TEST_F(LoneInSharedLog, ComesAgainIfItWasNotHandedOut) {
     node.manager.confirm(node.now, 0);
-    EXPECT_EQ(feed().progress.handled, 0U);
+    EXPECT_EQ(feed().progress.handled(), 0U);
     const std::vector<Item> items = node.poll();
     ASSERT_EQ(items.size(), 1U);
     EXPECT_EQ(items[0].number, 1U);
@@ -465,7 +465,7 @@ TEST_F(LoneInSharedLog, IsHandledOnceIfItsHandlerSubscribes) {
     node.manager.subscribe(node.now, {.pattern = "other", .positions = {}});
     EXPECT_EQ(node.manager.collected(0).label, feed().label);
     node.manager.confirm(node.now, 1);
-    EXPECT_EQ(feed().progress.handled, 1U);
+    EXPECT_EQ(feed().progress.handled(), 1U);
     EXPECT_TRUE(node.poll().empty());
 }
 
@@ -476,17 +476,17 @@ TEST_F(LoneInSharedLog, IsTheLastIfItsHandlerForbidsItsPublisher) {
     EXPECT_EQ(node.manager.collected(0).first_message().size, 5U);
     writer.commit(RecordWord::of(6, false));
     node.manager.confirm(node.now, 1);
-    EXPECT_EQ(feed().progress.handled, 1U);
+    EXPECT_EQ(feed().progress.handled(), 1U);
     const std::vector<Item> items = node.poll();
     ASSERT_EQ(items.size(), 1U);
     EXPECT_EQ(items[0].kind, Item::Kind::publisher_denied);
     EXPECT_EQ(items[0].number, 2U);
-    EXPECT_FALSE(feed().log.shared);
+    EXPECT_FALSE(feed().log.is_shared());
 }
 
 TEST_F(LoneInSharedLog, KeepsItsFeedUntilItsHandlerHasEnded) {
-    node.manager.cancel(feed().subscription);
-    EXPECT_EQ(feed().state, Feed::State::open);
+    node.manager.cancel(feed().subscription());
+    EXPECT_EQ(feed().state(), Feed::State::open);
     node.manager.confirm(node.now, 1);
     EXPECT_TRUE(node.manager.subscribing().subscriptions.all().empty());
 }

@@ -44,7 +44,7 @@ protected:
     /// Starts topic 0 with that message.
     void start(std::uint64_t number) {
         static constexpr std::array kRecord = {protocol::topics::RecordWord::of(0, false).value};
-        node.receive({.kind = FrameKind::start, .a = feeds.feed_of(0, 0)->opening.serial, .b = number});
+        node.receive({.kind = FrameKind::start, .a = feeds.feed_of(0, 0)->position.serial(), .b = number});
         node.receive({.kind = FrameKind::records, .a = number, .bytes = std::as_bytes(std::span(kRecord))});
     }
     std::vector<Item> end(std::uint64_t epoch, std::uint64_t next) {
@@ -96,13 +96,13 @@ TEST_F(Releasing, APositionStaysWithItsNameAndNotWithTheIndex) {
     read_and_lose_peer();
     meet("other", 2);
     offer("md.a", 7);
-    EXPECT_EQ(feeds.feed_of(0, 0)->opening.from, 1U);
+    EXPECT_EQ(feeds.feed_of(0, 0)->opening.from(), 1U);
     node.worker.toggle_liveness(0);
     ASSERT_TRUE(is_released());
     EXPECT_EQ(calls.positions(id).back().publisher, "peer");
     meet("peer", 1);
     offer("md.a", 7);
-    EXPECT_EQ(feeds.feed_of(0, 0)->opening.from, 2U);
+    EXPECT_EQ(feeds.feed_of(0, 0)->opening.from(), 2U);
 }
 
 TEST_F(Releasing, ATopicThatHasEndedMeanwhileIsReported) {
@@ -120,7 +120,7 @@ TEST_F(Releasing, ADroppedPositionIsReportedAndRepeatsNothing) {
     EXPECT_NE(log.find("'md.a' of 'peer': this node forgets that it has read up to message 1"), std::string::npos);
     meet("peer", 1);
     offer("md.a", 7);
-    EXPECT_EQ(feeds.feed_of(0, 0)->opening.from, protocol::topics::kFromNow);
+    EXPECT_EQ(feeds.feed_of(0, 0)->opening.from(), protocol::topics::kFromNow);
     start(5);
     const Item gap = node.poll().at(1);
     EXPECT_TRUE(gap.kind == Kind::gap && gap.number == 1 && gap.second == 4);
@@ -136,7 +136,7 @@ TEST_F(Releasing, AFarewellAloneLeavesThePosition) {
     EXPECT_EQ(calls.positions(id).size(), 1U);
     meet("peer", 1);
     offer("md.a", 7);
-    EXPECT_EQ(feeds.feed_of(0, 0)->opening.from, 2U);
+    EXPECT_EQ(feeds.feed_of(0, 0)->opening.from(), 2U);
 }
 
 TEST_F(Releasing, AStoppedPublishersPositionIsDroppedSilently) {
@@ -151,7 +151,7 @@ TEST_F(Releasing, AStoppedPublishersPositionIsDroppedSilently) {
     EXPECT_EQ(log, "");
     meet("peer", 2);
     offer("md.a", 9);
-    EXPECT_EQ(feeds.feed_of(0, 0)->opening.from, 1U) << "the next process is read whole";
+    EXPECT_EQ(feeds.feed_of(0, 0)->opening.from(), 1U) << "the next process is read whole";
 }
 
 TEST_F(Releasing, ASharedLogIsReadToItsEndAfterAStopAndThenFreed) {
@@ -161,7 +161,7 @@ TEST_F(Releasing, ASharedLogIsReadToItsEndAfterAStopAndThenFreed) {
     const dataplane::topics::ActivityRing activity_ring{};
     node.shared = SharedLog{writer.view(), &activity_ring, nullptr};
     offer("md.a", 7);
-    node.receive({.kind = FrameKind::start, .a = feeds.feed_of(0, 0)->opening.serial, .b = 1});
+    node.receive({.kind = FrameKind::start, .a = feeds.feed_of(0, 0)->position.serial(), .b = 1});
     node.poll();
     writer.commit(protocol::topics::RecordWord::of(0, false));
     node.worker.hear_farewell(0);
@@ -267,7 +267,7 @@ TEST_F(Releasing, APositionThatIsStoredBeforeTheNewStartCounts) {
     offer("md.a", 7);
     start(1);
     node.poll();
-    feeds.feed_of(0, 0)->values.lacks_end = true;
+    feeds.feed_of(0, 0)->values.begin(true);
     node.worker.toggle_liveness(0);
     ASSERT_TRUE(is_released());
     meet("peer", 1);
@@ -276,7 +276,7 @@ TEST_F(Releasing, APositionThatIsStoredBeforeTheNewStartCounts) {
     ASSERT_FALSE(feed.has_started()) << "it is still owed its initial values";
     EXPECT_FALSE(calls.mark_stored(id, {"peer", "md.a", 7, 3}));
     EXPECT_TRUE(calls.mark_stored(id, {"peer", "md.a", 7, 2}));
-    EXPECT_EQ(feed.progress.stored, 1U);
+    EXPECT_EQ(feed.position.stored(), 1U);
 }
 
 TEST_F(Releasing, AHolderKeepsItsIndexUntilItsHoldExpires) {

@@ -19,7 +19,7 @@ TEST_F(ChannelsTest, TakesNothingFromAChannelThatItHasNotJoined) {
     EXPECT_TRUE(
         side.channels.on_data(kSelf, {.kind = FrameKind::records, .a = 1, .bytes = std::as_bytes(std::span(record))}));
     EXPECT_FALSE(side.channels.on_data(kSelf, {.kind = FrameKind::start}));
-    EXPECT_EQ(feed.channel.state, FeedChannel::State::none);
+    EXPECT_EQ(feed.channel.state(), FeedChannel::State::none);
     EXPECT_EQ(told(), Kinds{});
 }
 

@@ -13,7 +13,7 @@ TEST_F(DenialsTest, ClosesAnOrdinaryTopicThatHasTheNameOfAReplicatedOne) {
     const Feed& feed = started();
     side.denials.know_as_replicated("md");
     side.denials.know_as_replicated("md");
-    EXPECT_EQ(feed.state, Feed::State::closed);
+    EXPECT_EQ(feed.state(), Feed::State::closed);
     EXPECT_EQ(sent(), Sent{FrameKind::close});
     EXPECT_EQ(told(), Kinds{Item::Kind::publisher_denied});
 }

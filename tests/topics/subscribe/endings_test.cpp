@@ -25,7 +25,7 @@ TEST_F(EndingsTest, ReportsTheRestOfATopicThatIsGone) {
     EXPECT_TRUE(
         side.endings.on_end(kSelf, {.kind = FrameKind::end, .flags = protocol::topics::kEndGone, .a = 7, .b = 4}));
     EXPECT_EQ(told(), (Kinds{Item::Kind::gap, Item::Kind::ended}));
-    EXPECT_EQ(feed.counts.missed, 3U);
+    EXPECT_EQ(feed.counts().missed, 3U);
     EXPECT_TRUE(side.endings.is_idle());
 }
 

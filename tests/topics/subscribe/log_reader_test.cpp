@@ -20,9 +20,9 @@ TEST_F(LogReaderTest, ReadsALogToItsEndAndLetsItGoIfThePublisherIsDown) {
     std::array<std::byte, 4096> buffer{};
     side.log_reader.read_all(buffer);
     EXPECT_EQ(told(), Kinds{Item::Kind::message});
-    EXPECT_EQ(feed.state, Feed::State::open);
+    EXPECT_EQ(feed.state(), Feed::State::open);
     side.log_reader.read_all(buffer);
-    EXPECT_EQ(feed.state, Feed::State::away);
+    EXPECT_EQ(feed.state(), Feed::State::away);
 }
 
 }  // namespace

@@ -13,7 +13,7 @@ TEST_F(OpenerTest, SendsNoOpenWhileTheNeighboursHaveNotAnswered) {
     neighbours_answer.is_pending = true;
     const Feed& feed = offered();
     side.on_deadline(now);
-    EXPECT_EQ(feed.state, Feed::State::sharing);
+    EXPECT_EQ(feed.state(), Feed::State::sharing);
     EXPECT_EQ(sent(), Sent{});
     EXPECT_EQ(node.agenda.deadline(), now + Duration::us(200));
     neighbours_answer.is_pending = false;
@@ -23,9 +23,9 @@ TEST_F(OpenerTest, SendsNoOpenWhileTheNeighboursHaveNotAnswered) {
 
 TEST_F(OpenerTest, TakesOnlyTheStartThatAnswersItsOpen) {
     const Feed& feed = offered();
-    EXPECT_TRUE(side.opener.on_answer(kSelf, {.kind = FrameKind::start, .a = feed.opening.serial + 1, .b = 3}));
-    EXPECT_FALSE(side.opener.on_answer(kSelf, {.kind = FrameKind::start, .a = feed.opening.serial, .b = 0}));
-    EXPECT_TRUE(side.opener.on_answer(kSelf, {.kind = FrameKind::start, .a = feed.opening.serial, .b = 9}));
+    EXPECT_TRUE(side.opener.on_answer(kSelf, {.kind = FrameKind::start, .a = feed.position.serial() + 1, .b = 3}));
+    EXPECT_FALSE(side.opener.on_answer(kSelf, {.kind = FrameKind::start, .a = feed.position.serial(), .b = 0}));
+    EXPECT_TRUE(side.opener.on_answer(kSelf, {.kind = FrameKind::start, .a = feed.position.serial(), .b = 9}));
     EXPECT_EQ(told(), Kinds{Item::Kind::started});
     EXPECT_EQ(last_item.number, 9U);
 }

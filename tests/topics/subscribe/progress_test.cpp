@@ -29,9 +29,9 @@ TEST_F(ProgressTest, ReportsOnlyWhatIsStoredInThePresentEpoch) {
     receive(feed, 1);
     side.progress.advance(now, feed, 1);
     EXPECT_FALSE(side.progress.mark_stored(id, {"self", "md", 9, 2}));
-    EXPECT_EQ(feed.progress.value(), 0U);
+    EXPECT_EQ(feed.released(), 0U);
     EXPECT_TRUE(side.progress.mark_stored(id, {"self", "md", 7, 2}));
-    EXPECT_EQ(feed.progress.value(), 1U);
+    EXPECT_EQ(feed.released(), 1U);
 }
 
 }  // namespace

@@ -13,7 +13,7 @@ TEST_F(PublishersTest, StatesItsPositionAgainOnANewStream) {
     Feed& feed = started();
     receive(feed, 1);
     side.publishers.on_new_stream(kSelf, false);
-    EXPECT_EQ(feed.state, Feed::State::opening);
+    EXPECT_EQ(feed.state(), Feed::State::opening);
     EXPECT_TRUE(side.publishers.on_offer(now, kSelf, {.kind = FrameKind::offer, .a = 7, .bytes = bytes_of("md")}));
     EXPECT_EQ(sent(), Sent{FrameKind::open});
     EXPECT_EQ(last.b, 2U);

@@ -15,11 +15,11 @@ TEST_F(SelectorTest, CountsFilteredNumbersAsHandledOnlyAfterTheItemsBeforeThem) 
     side.selector.pass_over(feed, 5, protocol::topics::kPassedFiltered);
     side.selector.select_items(now);
     side.selector.advance_over_passed(now);
-    EXPECT_EQ(feed.counts.filtered, 3U);
-    EXPECT_EQ(feed.progress.handled, 0U);
+    EXPECT_EQ(feed.counts().filtered, 3U);
+    EXPECT_EQ(feed.progress.handled(), 0U);
     EXPECT_EQ(told(), Kinds{Item::Kind::message});
     side.selector.advance_over_passed(now);
-    EXPECT_EQ(feed.progress.handled, 4U);
+    EXPECT_EQ(feed.progress.handled(), 4U);
 }
 
 }  // namespace

@@ -28,7 +28,7 @@ TEST_F(SharedLogsTest, ReadsAnActiveLogUntilTheFeedIsClosed) {
     EXPECT_EQ(told(), (Kinds{Item::Kind::message, Item::Kind::message}));
     EXPECT_FALSE(side.shared_logs.has_news());
     side.opener.close(feed);
-    EXPECT_FALSE(feed.log.shared);
+    EXPECT_FALSE(feed.log.is_shared());
 }
 
 TEST_F(SharedLogsTest, TakesARecordByItselfOnlyIfNoOtherFollows) {

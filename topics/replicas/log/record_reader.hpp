@@ -32,8 +32,7 @@ public:
         }
         cursor_.reset();
         rest_ = {};
-        feed_.next = first;
-        feed_.parts.bytes.clear();
+        feed_.continue_at(first);
         clear();
     }
     /// The same for a log of this node.
@@ -51,11 +50,11 @@ public:
         record_ = frame.bytes.data();
         number_ = frame.a;
         rest_ = protocol::topics::measure_run(frame.bytes);
-        feed_.next += rest_.count;
+        feed_.pass(rest_.count);
         return rest_.bytes == frame.bytes.size();
     }
     /// The number after the last record that it has taken.
-    [[nodiscard]] std::uint64_t taken_end() const { return feed_.next; }
+    [[nodiscard]] std::uint64_t taken_end() const { return feed_.next(); }
     /// Whether there is a record or a gap. Those that follow need that, and that its log has not been written since.
     [[nodiscard]] bool has_next() {
         if (rest_.count != 0 || (!items_.empty() && take_item())) {
@@ -78,7 +77,7 @@ public:
     void pop(protocol::topics::RunSize run) {
         if (rest_.count == 0) {
             cursor_->skip(run);
-            feed_.next += run.count;
+            feed_.pass(run.count);
             return;
         }
         record_ += run.bytes;

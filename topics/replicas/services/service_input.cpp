@@ -28,8 +28,8 @@ void ServiceInput::serve(std::uint64_t known) {
     if (feed_ == nullptr || is_rewound()) {
         return;
     }
-    if (feed_->subscription != 0) {
-        history_ = feed_->has_started() ? feed_->epoch : history_;
+    if (feed_->subscription() != 0) {
+        history_ = feed_->has_started() ? feed_->epoch() : history_;
     } else if (replica_ == nullptr || !replica_->standing().takes_part) {
         is_left_behind_ = known > history_;
     } else if (const Summary& summary = replica_->log().summary(); summary.history() > history_) {
@@ -80,7 +80,7 @@ bool ServiceInput::on_cause(std::uint64_t cause) {
     } else if (feed == nullptr && feeds_seen_ != node_.feeds.replicated_count()) {
         feed = infer();
     }
-    const std::uint64_t next = feed == nullptr ? 0 : feed->has_started() ? feed->next : feed->progress.known_next;
+    const std::uint64_t next = feed == nullptr ? 0 : feed->has_started() ? feed->next() : feed->position.next();
     if (cause >= next && (feed_ == nullptr || (feed_->has_started() && cause != last_cause_))) {
         if (given_.empty()) {  // its causes are other numbers
             feeds_seen_ = feed == nullptr || next != 0 ? node_.feeds.replicated_count() : 0;
@@ -94,8 +94,8 @@ bool ServiceInput::on_cause(std::uint64_t cause) {
         const auto own = std::ranges::find_if(node_.common->replicas,
                                               [this](const auto* it) { return it->settings().topic == name(); });
         replica_ = own != node_.common->replicas.end() ? *own : nullptr;
-        history_ = feed->has_started() ? feed->epoch : feed->progress.known_epoch;
-        rewinds_ = feed->counts.rewinds;
+        history_ = feed->has_started() ? feed->epoch() : feed->position.epoch();
+        rewinds_ = feed->counts().rewinds;
     }
     last_cause_ = cause;
     serve();

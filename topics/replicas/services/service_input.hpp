@@ -26,7 +26,7 @@ public:
     [[nodiscard]] std::uint64_t history() const { return history_; }
     /// Whether messages have been taken back since the first cause.
     [[nodiscard]] bool is_rewound() const {
-        return feed_ != nullptr && (feed_->counts.rewinds != rewinds_ || is_left_behind_);
+        return feed_ != nullptr && (feed_->counts().rewinds != rewinds_ || is_left_behind_);
     }
     /// See ResultId::epoch. Nothing until this node's replica has that message.
     [[nodiscard]] std::optional<std::uint64_t> epoch_of(std::uint64_t cause) const;
