@@ -21,7 +21,6 @@ protocol_cold_lib = static_library('bowline-protocol-cold',
     'wire/address.cpp',
     'wire/control_body.cpp',
     'wire/listeners.cpp',
-    'wire/topic_list.cpp',
   ),
   override_options: cold_simulated,
   kwargs: protocol_options)

@@ -28,8 +28,9 @@ void PacketDispatcher::on_liveness(Time now, MulticastPeer& remote, bool is_same
             if (receiver == nullptr || receiver->source() == 0) {
                 continue;
             }
-            if (frame->kind == FrameKind::cast && frame->a - 1 < protocol::multicast::kPacketNumberLimit) {
-                receiver->on_cast(static_cast<PacketNumber>(frame->a));
+            if (const auto cast = protocol::topics::CastFrame::decode(*frame);
+                frame->kind == FrameKind::cast && cast.is_valid()) {
+                receiver->on_cast(static_cast<PacketNumber>(cast.packet));
                 due_.push(*receiver);
                 has_cast = true;
             } else {

@@ -109,7 +109,8 @@ inline bool MulticastSender::may_send(const MulticastChannel& channel) {
             seek(channel, channel.log.next_number());
             return 0;
         }
-        is_inside = frame->kind == FrameKind::part && frame->a == cursor.told();
+        is_inside =
+            frame->kind == FrameKind::part && protocol::topics::PartFrame::decode(*frame).number == cursor.told();
     }
     if (!content.empty()) {
         channel.append(content, {cursor.told(), is_inside});

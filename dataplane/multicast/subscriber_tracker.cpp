@@ -15,7 +15,8 @@ using protocol::multicast::expand;
 using protocol::multicast::kHistory;
 using protocol::multicast::kWindow;
 using protocol::multicast::Reception;
-using protocol::topics::FrameKind;
+using protocol::topics::CastFrame;
+using protocol::topics::UncastFrame;
 
 namespace {
 
@@ -53,7 +54,7 @@ std::uint64_t bytes_between(const topics::LogView& log, std::uint64_t first, std
     return bytes;
 }
 
-void write_change(const protocol::topics::Frame& frame, std::span<std::byte>& out) {
+void write_change(const protocol::topics::FrameHeader& frame, std::span<std::byte>& out) {
     out = out.subspan(protocol::topics::encode_frame_header(frame, 0, out.data()));
 }
 
@@ -124,7 +125,7 @@ std::size_t SubscriberTracker::pack(Time now, Subscriber& subscriber, topics::To
     const std::size_t room = out.size();
     if (std::exchange(subscriber.state.owes_uncast, false)) {
         cursor.resume_at(subscriber.state.number);
-        write_change({.kind = FrameKind::uncast, .topic = subscriber.channel.topic}, out);
+        write_change(UncastFrame{.topic = subscriber.channel.topic}.header(), out);
     }
     if (subscriber.state.way != Way::multicast && !try_multicast(now, subscriber, cursor, out)) {
         const std::size_t bytes = cursor.pack(out, capacity, known);
@@ -160,7 +161,7 @@ bool SubscriberTracker::try_multicast(Time now, Subscriber& subscriber, const to
         bytes_between(channel.log, position->number, cursor.told()) > context_.setup.rate / kWaitDivisor) {
         return false;
     }
-    write_change({.kind = FrameKind::cast, .topic = channel.topic, .a = static_cast<std::uint64_t>(next)}, out);
+    write_change(CastFrame{.topic = channel.topic, .packet = static_cast<std::uint64_t>(next)}.header(), out);
     state.acked = state.nak_first = state.nak_end = next;
     state.limit = next + kWindow;
     state.number = cursor.told();

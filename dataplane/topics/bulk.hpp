@@ -6,7 +6,8 @@
 #include <cstdint>
 #include <vector>
 
-#include "protocol/topics/frames.hpp"
+#include "protocol/check.hpp"
+#include "protocol/topics/frame_codec.hpp"
 
 namespace bowline::dataplane::topics {
 
@@ -14,9 +15,17 @@ namespace bowline::dataplane::topics {
 /// Later commands overtake them. The application's thread owns this, and leaves it alone until `is_sent`, or until the
 /// stream's generation has ended.
 struct Bulk {
-    protocol::topics::Frame header;
-    std::array<std::uint64_t, 2> prefix{};  ///< the first words of each frame
-    std::vector<std::byte> bytes;           ///< whole words
+    /// Each frame begins as this one does, whose body is two words.
+    template <typename Typed>
+    void set_start(const Typed& typed) {
+        header = typed.header();
+        const std::size_t length = protocol::topics::encode_frame_body(typed, prefix);
+        BOWLINE_CHECK(length == prefix.size());
+    }
+
+    protocol::topics::FrameHeader header;
+    std::array<std::byte, 16> prefix{};
+    std::vector<std::byte> bytes;  ///< whole words
     std::atomic<bool> is_sent{false};
 
     // The worker's.

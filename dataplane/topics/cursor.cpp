@@ -12,9 +12,10 @@ namespace bowline::dataplane::topics {
 namespace {
 
 using protocol::topics::encode_frame_header;
-using protocol::topics::FrameKind;
 using protocol::topics::kFrameHeaderBytes;
 using protocol::topics::measure_run;
+using protocol::topics::PartFrame;
+using protocol::topics::RecordsFrame;
 
 /// Adds the records from `begin` on, the first of which has `word`, while `bytes` stays within `most`. Returns the word
 /// behind them. Among records of one size no load waits for the one before, so their lines are fetched together.
@@ -143,7 +144,7 @@ bool TopicCursor::read(std::span<std::byte>& out, std::size_t capacity, RecordRa
     }
     if (is_whole) [[likely]] {
         out = out.subspan(
-            encode_frame_header({.kind = FrameKind::records, .topic = topic_, .a = number_}, bytes, out.data()));
+            encode_frame_header(RecordsFrame{.topic = topic_, .number = number_}.header(), bytes, out.data()));
         known = {.position = position_, .bytes = bytes, .records = count, .topic = topic_};
         position_ += bytes;
         told_ = number_ += count;
@@ -175,12 +176,13 @@ std::size_t TopicCursor::copy_piece(std::span<std::byte> out, const std::byte* r
 bool TopicCursor::finish_piece(std::span<std::byte>& out, std::uint64_t number, RecordWord word, std::size_t length) {
     const std::size_t size = sent_word(word).size();
     const bool is_whole = length == size;
-    out = out.subspan(encode_frame_header({.kind = is_whole ? FrameKind::records : FrameKind::part,
-                                           .flags = passed_,
-                                           .topic = topic_,
-                                           .a = number,
-                                           .b = is_whole ? 0 : std::uint64_t{size} << 32U | piece_at_},
-                                          length, out.data()));
+    const RecordsFrame whole{.topic = topic_, .passed = passed_, .number = number};
+    const PartFrame part{.topic = topic_,
+                         .passed = passed_,
+                         .number = number,
+                         .record_size = static_cast<std::uint32_t>(size),
+                         .offset = piece_at_};
+    out = out.subspan(encode_frame_header(is_whole ? whole.header() : part.header(), length, out.data()));
     piece_at_ = static_cast<std::uint32_t>((piece_at_ + length) % size);
     told_ = number_ = number + (piece_at_ == 0 ? 1 : 0);
     return piece_at_ == 0;
@@ -222,7 +224,7 @@ void TopicCursor::tell_passed(std::span<std::byte>& out) {
     const bool has_passed = std::exchange(told_, number_) != number_;
     if (has_passed && !protocol::mutated("r19_gap_waits")) {
         out = out.subspan(encode_frame_header(
-            {.kind = FrameKind::records, .flags = passed_, .topic = topic_, .a = number_}, 0, out.data()));
+            RecordsFrame{.topic = topic_, .passed = passed_, .number = number_}.header(), 0, out.data()));
     }
     on_passed_told();
 }
@@ -297,7 +299,7 @@ void TopicCursor::end_replay() {
     if (count != 0) {
         std::memcpy(out.data() + kFrameHeaderBytes, records.data(), bytes);
         out = out.subspan(
-            encode_frame_header({.kind = FrameKind::records, .topic = topic_, .a = number_}, bytes, out.data()));
+            encode_frame_header(RecordsFrame{.topic = topic_, .number = number_}.header(), bytes, out.data()));
         position_ += bytes;
         told_ = number_ += count;
     } else if (!records.empty() && !replay_selected(out, capacity, records, end - number_, previous)) {

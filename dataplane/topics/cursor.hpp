@@ -11,6 +11,7 @@
 #include "dataplane/topics/record_range.hpp"
 #include "dataplane/topics/replay_queue.hpp"
 #include "protocol/mutant.hpp"
+#include "protocol/topics/data_frames.hpp"
 #include "protocol/topics/records.hpp"
 
 namespace bowline::dataplane::topics {
@@ -211,12 +212,12 @@ inline bool TopicCursor::take_lone(const std::byte* record, RecordWord word, std
 
 inline std::size_t TopicCursor::pack_lone(const std::byte* record, RecordWord word, std::uint8_t flags,
                                           std::span<std::byte> out) {
-    using protocol::topics::FrameKind;
+    using protocol::topics::RecordsFrame;
     if (!take_lone(record, word, out.subspan(protocol::topics::kFrameHeaderBytes))) {
         return 0;
     }
     return protocol::topics::encode_frame_header(
-        {.kind = FrameKind::records, .flags = flags, .topic = topic_, .a = number_ - 1}, word.size(), out.data());
+        RecordsFrame{.topic = topic_, .passed = flags, .number = number_ - 1}.header(), word.size(), out.data());
 }
 
 inline std::size_t TopicCursor::pack_last(std::span<std::byte> out) {

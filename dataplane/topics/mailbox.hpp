@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <functional>
 #include <span>
-#include <string_view>
 #include <type_traits>
 
 #include "dataplane/large_buffer.hpp"
@@ -16,38 +15,49 @@
 #include "dataplane/topics/bulk.hpp"
 #include "dataplane/topics/cursor.hpp"
 #include "dataplane/topics/topic_flags.hpp"
+#include "protocol/topics/frame_codec.hpp"
 #include "protocol/topics/frames.hpp"
-#include "protocol/topics/names.hpp"
 
 namespace bowline::dataplane::topics {
 
 /// What the application's thread asks of the worker for one peer. Commands are carried out in turn.
 struct TopicCommand {
     enum class Kind : std::uint8_t {
-        send,        ///< `frame`, with `name` as its bytes
-        run,         ///< a cursor in `log`, which is topic `frame.topic`. `frame.b`: its serial among the node's topics
-        mark,        ///< `frame`, with that cursor's next number as `a`
+        send,        ///< `header` and `body`
+        run,         ///< a cursor in `log`, which is that of `topic`
+        mark,        ///< a `send` of `keys_applied`, which gets that cursor's next number
         halt,        ///< that cursor
-        cast,        ///< it may give way to the topic's channel. `frame.a`: 1 if its subscriber holds
-        set_source,  ///< the peer's topic `frame.topic` is read, and has a channel from source `frame.a`; 0: no longer
-        send_bulk,   ///< the Bulk whose address is `frame.a`
+        cast,        ///< it may give way to the topic's channel
+        set_source,  ///< the peer's `topic` is read, and has a channel from `source`
+        send_bulk,
+    };
+    /// Each is for one kind. They share their place, because every peer has a ring of commands.
+    union Argument {
+        std::uint64_t serial = 0;  ///< `run`: of the topic, among the node's
+        bool holds;                ///< `cast`: whether the subscriber does
+        std::uint64_t source;      ///< `set_source`; 0: no longer
+        Bulk* bulk;                ///< `send_bulk`
     };
 
-    /// Makes it a `send`, which uses neither `log` nor `reading`.
-    void set_frame(const protocol::topics::Frame& header, std::string_view bytes) {
+    /// Makes it a `send`.
+    template <typename Typed>
+    void set_frame(const Typed& typed) {
         kind = Kind::send;
-        frame = {.kind = header.kind, .flags = header.flags, .topic = header.topic, .a = header.a, .b = header.b};
-        name_bytes = static_cast<std::uint8_t>(bytes.size());
-        std::copy_n(bytes.data(), bytes.size(), name.data());
+        header = typed.header();
+        body_bytes = static_cast<std::uint8_t>(protocol::topics::encode_frame_body(typed, body));
     }
+    /// Of a `send` or a `mark`. It points into this.
+    [[nodiscard]] protocol::topics::Frame frame() const { return {header, std::span(body).first(body_bytes)}; }
 
     Kind kind = Kind::send;
-    std::uint8_t name_bytes = 0;
+    std::uint8_t body_bytes = 0;
     std::uint32_t generation = 0;  ///< a command for an earlier stream is void
-    protocol::topics::Frame frame;
-    LogView log;
-    Reading reading;
-    std::array<char, protocol::topics::kNameBytesMax> name{};
+    protocol::topics::FrameHeader header = {};
+    protocol::topics::TopicId topic = 0;
+    Argument argument = {};
+    LogView log = {};
+    Reading reading = {};
+    std::array<std::byte, protocol::topics::kBodyBytesMax> body = {};
 };
 
 /// What the application's thread and a worker share for the topics of one peer: commands one way, received packets the

@@ -40,7 +40,8 @@ AssociationInUse association_of(const Peer& peer) {
 void take_unnumbered(Time now, TopicStream& stream, std::span<const std::byte> frames) {
     while (const std::optional<protocol::topics::Frame> frame = protocol::topics::take_frame(frames)) {
         if (frame->kind == protocol::topics::FrameKind::ask) {
-            stream.mailbox.set_end(stream.association.peer_incarnation, frame->topic, frame->a);
+            const auto ask = protocol::topics::AskFrame::decode(*frame);
+            stream.mailbox.set_end(stream.association.peer_incarnation, ask.topic, ask.end);
         } else if (frame->kind == protocol::topics::FrameKind::busy) {
             stream.mailbox.busy_at_ns.store(now.ns(), std::memory_order_relaxed);
         }
@@ -75,13 +76,12 @@ protocol::SendCounters TopicStream::sent_in_all() const {
 }
 
 [[gnu::noinline]] void TopicStream::erase_recalled(std::uint64_t packet, std::span<std::byte> frames) {
-    using protocol::topics::FrameKind;
     std::span<const std::byte> rest = frames;
     while (const std::optional<protocol::topics::Frame> frame = protocol::topics::take_frame(rest)) {
-        if ((frame->kind == FrameKind::records || frame->kind == FrameKind::part) && is_made[frame->topic] &&
+        if (protocol::topics::is_data(frame->kind) && is_made[frame->topic] &&
             packet < reader(frame->topic).recalled_before) {
             std::memset(frames.data() + protocol::topics::kFrameHeaderBytes, 0, frame->bytes.size());
-            protocol::topics::encode_frame_header({.kind = FrameKind::recalled, .topic = frame->topic},
+            protocol::topics::encode_frame_header(protocol::topics::RecalledFrame{.log = frame->topic}.header(),
                                                   frame->bytes.size(), frames.data());
         }
         frames = frames.last(rest.size());
@@ -98,7 +98,7 @@ void TopicStream::add_bulk(Bulk& bulk) {
 
 [[gnu::noinline]] std::size_t TopicStream::pack_bulk(const PeerReader& waiting, std::span<std::byte> room) {
     constexpr std::size_t kOverhead = protocol::topics::kFrameHeaderBytes + sizeof(Bulk::prefix);
-    static_assert(kOverhead + 8 <= TopicCursor::kRoomMin && std::endian::native == std::endian::little);
+    static_assert(kOverhead + 8 <= TopicCursor::kRoomMin);
     if (&waiting != &bulk_turn || first_bulk == nullptr) {
         return 0;
     }
@@ -286,7 +286,7 @@ std::size_t TopicScheduler::write_farewell(PeerIndex peer, TopicId& next, std::b
         if (stream->is_made[next] && stream->reader(next).cursor.log()) {
             const std::uint64_t end = stream->reader(next).cursor.log().next_number();
             bytes += protocol::topics::encode_frame_header(
-                {.kind = protocol::topics::FrameKind::ask, .topic = next, .a = end}, 0, out + bytes);
+                protocol::topics::AskFrame{.topic = next, .end = end}.header(), 0, out + bytes);
         }
     }
     wire::encode({.type = wire::Type::topic_data, .slot = carrier.remote_slot, .tag = carrier.remote_tag}, out);
@@ -313,8 +313,8 @@ std::size_t TopicScheduler::write_farewell(PeerIndex peer, TopicId& next, std::b
                 const TopicCommand& command = *commands.front();
                 const bool ends_cursor =
                     command.kind == TopicCommand::Kind::halt || command.kind == TopicCommand::Kind::run;
-                if (ends_cursor && stream.is_made[command.frame.topic]) {
-                    halt_reader(stream.reader(command.frame.topic));
+                if (ends_cursor && stream.is_made[command.topic]) {
+                    halt_reader(stream.reader(command.topic));
                 }
             }
             after_commands(stream);
@@ -448,15 +448,15 @@ void TopicScheduler::check_invariants() const {
     while (const TopicCommand* const command = mailbox.commands.front()) {
         const bool is_frame = command->kind == TopicCommand::Kind::send || command->kind == TopicCommand::Kind::mark;
         if (command->generation == stream.generation && is_frame) [[likely]] {
-            const std::span<const std::byte> bytes = std::as_bytes(std::span(command->name)).first(command->name_bytes);
+            const std::span<const std::byte> bytes = command->frame().bytes;
             std::byte* const out = stream.open.at;
             if (kFrameHeaderBytes + bytes.size() > stream.open.room()) [[unlikely]] {
                 break;
             }
-            protocol::topics::Frame frame = command->frame;
+            protocol::topics::FrameHeader frame = command->header;
             if (command->kind == TopicCommand::Kind::mark && stream.is_made[frame.topic] &&
                 !protocol::mutated("r30_mark_at_told")) {
-                frame.a = stream.reader(frame.topic).cursor.number();
+                protocol::topics::KeysAppliedFrame::set_first(frame, stream.reader(frame.topic).cursor.number());
             }
             stream.last_command = stream.next_packet();
             stream.open.at = out + protocol::topics::encode_frame_header(frame, bytes.size(), out);
@@ -490,9 +490,9 @@ void TopicScheduler::check_invariants() const {
         return apply_multicast_command(stream, command);
     }
     if (command.kind == TopicCommand::Kind::send_bulk) {
-        return stream.add_bulk(*std::bit_cast<Bulk*>(command.frame.a));
+        return stream.add_bulk(*command.argument.bulk);
     }
-    const TopicId id = command.frame.topic;
+    const TopicId id = command.topic;
     if (!stream.is_made[id]) {
         new (&stream.reader(id))
             PeerReader{{}, &stream, id, nullptr, nullptr, nullptr, nullptr, false, false, false, false};
@@ -500,7 +500,7 @@ void TopicScheduler::check_invariants() const {
     }
     PeerReader& reader = stream.reader(id);
     halt_reader(reader);
-    if (command.kind == TopicCommand::Kind::run && command.frame.b > topics_[id].dropped) {
+    if (command.kind == TopicCommand::Kind::run && command.argument.serial > topics_[id].dropped) {
         reader.cursor = TopicCursor(command.log, id, command.reading);
         reader.is_running = true;
         link(reader);

@@ -23,14 +23,14 @@ void TopicScheduler::update_multicast_peer(protocol::Time now, TopicStream& stre
 
 void TopicScheduler::apply_multicast_command(TopicStream& stream, const TopicCommand& command) {
     multicast::MulticastPeer& remote = *multicast_->context.peer_state(stream.index);
-    const TopicId topic = command.frame.topic;
+    const TopicId topic = command.topic;
     if (command.kind == TopicCommand::Kind::set_source) {
-        return multicast_->dispatcher.set_source(remote, topic, command.frame.a);
+        return multicast_->dispatcher.set_source(remote, topic, command.argument.source);
     }
     const bool takes_packets = multicast_->context.setup.packet_bytes <= stream.association.packet_bytes_max ||
                                protocol::mutated("r24_any_packet_size");
     if (takes_packets && stream.is_made[topic] && stream.reader(topic).is_running) {
-        stream.reader(topic).tracked = &multicast_->tracker.add(remote, topic, command.frame.a != 0);
+        stream.reader(topic).tracked = &multicast_->tracker.add(remote, topic, command.argument.holds);
     }
 }
 

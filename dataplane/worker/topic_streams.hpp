@@ -99,8 +99,8 @@ public:
                               .slot = peer->association.remote_slot,
                               .tag = peer->association.remote_tag},
                              bowline);
-                const std::size_t bytes = protocol::topics::encode_frame_header(
-                    {.kind = protocol::topics::FrameKind::busy}, 0, bowline + wire::kHeaderBytes);
+                const std::size_t bytes = protocol::topics::encode_frame_header(protocol::topics::BusyFrame::header(),
+                                                                                0, bowline + wire::kHeaderBytes);
                 transmitter_.send_once(*peer, packet, bowline, wire::kHeaderBytes + bytes);
                 transmitter_.batch().drain();
             }

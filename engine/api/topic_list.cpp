@@ -21,7 +21,8 @@ namespace {
 
 using topics::ListAsking;
 
-static_assert(static_cast<int>(ListedTopic::Journal::failed) == static_cast<int>(protocol::wire::JournalState::failed));
+static_assert(static_cast<int>(ListedTopic::Journal::failed) ==
+              static_cast<int>(protocol::topics::JournalState::failed));
 
 Result<const ListAsking*> requested_list(const detail::EngineState* engine) {
     BOWLINE_TRY(detail::check_running_handle(engine));
@@ -83,7 +84,7 @@ ListedTopic listed_topic(const ListAsking::Entry& entry) {
                       .journal_bytes = entry.figures.journal_bytes,
                       .role = listed_role(entry)};
     topic.subscribers.reserve(entry.subscribers.size());
-    for (const protocol::wire::SubscriberFigures& it : entry.subscribers) {
+    for (const protocol::topics::SubscriberFigures& it : entry.subscribers) {
         topic.subscribers.push_back(
             {std::string(it.name), it.handled, it.lag, it.is_up, it.holds, it.blocks, it.replays});
     }

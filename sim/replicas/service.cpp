@@ -49,7 +49,7 @@ std::string SimService::load() {
     start_ = loaded->id;
     next_ = loaded->id.number + 1;
     sent_ = 0;
-    identity_ = topics::word_in(loaded->state, 0);
+    identity_ = protocol::topics::Words(loaded->state)[0];
     return loaded->state == service_state_after(loaded->id.number, identity_)
                ? ""
                : fmt::format("the snapshot after message {} is not what was saved", loaded->id.number);

@@ -81,7 +81,8 @@ void TopicEnd::show_what_is_exposed() {
             while (const std::optional<protocol::topics::Frame> frame = protocol::topics::take_frame(frames)) {
                 const bool is_part = frame->kind == protocol::topics::FrameKind::part;
                 const std::uint64_t count = is_part ? 1 : protocol::topics::measure_run(frame->bytes).count;
-                world_.oracle.on_exposed(own.id, frame->a + count - 1, kNoNode);
+                world_.oracle.on_exposed(own.id, protocol::topics::DataPosition::decode(*frame).number + count - 1,
+                                         kNoNode);
             }
         }
     }

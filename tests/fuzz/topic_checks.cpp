@@ -12,6 +12,7 @@
 #include <utility>
 #include <vector>
 
+#include "../topics/every_frame.hpp"
 #include "../topics/lone_manager.hpp"
 #include "dataplane/multicast/setup.hpp"
 #include "dataplane/topics/log_writer.hpp"
@@ -26,6 +27,13 @@ namespace {
 
 using protocol::topics::FrameKind;
 using protocol::topics::RecordWord;
+using topics::CastFrame;
+using topics::HelloFrame;
+using topics::OfferFrame;
+using topics::OpenFrame;
+using topics::SourceFrame;
+using topics::StartFrame;
+using topics::UncastFrame;
 using topics::test::LoneManager;
 
 enum class TopicStep : std::uint8_t {
@@ -67,6 +75,15 @@ dataplane::multicast::Setup two_lines() {
             .leave = nothing};
 }
 
+/// Encoding drops only what decoding ignores, so a second round changes nothing.
+void check_codec(const protocol::topics::Frame& frame) {
+    if (const auto once = topics::test::recode(frame)) {
+        const auto twice = topics::test::recode(once->again.frame());
+        BOWLINE_CHECK(twice && twice->again.bytes() == once->again.bytes());
+        BOWLINE_CHECK(twice->is_valid || !once->is_valid);
+    }
+}
+
 class TopicScript {
 public:
     explicit TopicScript(std::optional<dataplane::multicast::Setup> groups = std::nullopt) : node_(std::move(groups)) {
@@ -77,11 +94,11 @@ public:
     /// Both nodes are put on each other's channel, which chance would not do.
     void join_multicast() {
         node_.manager.subscribe(node_.now, {.pattern = "md", .positions = {}});
-        node_.receive({.kind = FrameKind::hello});
+        node_.receive(HelloFrame{});
         join(1);
-        node_.receive({.kind = FrameKind::source, .a = kPeersSource, .b = LoneManager::kShape.history_bytes});
+        node_.receive(SourceFrame{.source = kPeersSource, .history_bytes = LoneManager::kShape.history_bytes});
         poll();
-        node_.receive({.kind = FrameKind::cast, .a = 1});
+        node_.receive(CastFrame{.packet = 1});
         listen();
         node_.now = node_.now + protocol::Duration::ms(30);
         poll();
@@ -102,9 +119,9 @@ public:
             case CastStep::datagram:
                 return node_.scheduler.receive_from_group(node_.now, input.bytes(input.u8()));
             case CastStep::cast:
-                return node_.receive({.kind = FrameKind::cast, .topic = topic(input), .a = number(input)});
+                return node_.receive(CastFrame{.topic = topic(input), .packet = number(input)});
             case CastStep::uncast:
-                return node_.receive({.kind = FrameKind::uncast, .topic = topic(input)});
+                return node_.receive(UncastFrame{.topic = topic(input)});
             case CastStep::listen:
                 return listen();
             case CastStep::wait:
@@ -118,14 +135,9 @@ public:
     void step(Input& input) {
         switch (input.choice<TopicStep>()) {
             case TopicStep::frame:
-                return node_.receive({.kind = static_cast<FrameKind>(input.u8() % 13),
-                                      .flags = input.u8(),
-                                      .topic = static_cast<protocol::topics::TopicId>(input.u8() % 2),
-                                      .a = number(input),
-                                      .b = number(input),
-                                      .bytes = input.bytes(input.u8())});
+                return receive_any_frame(input);
             case TopicStep::frames:
-                return node_.receive(input.bytes(input.u8()));
+                return node_.receive_bytes(input.bytes(input.u8()));
             case TopicStep::packet: {
                 const ByteView packet = input.bytes(input.u8());
                 if (const auto segment = protocol::wire::decode(packet);
@@ -156,7 +168,7 @@ public:
             case TopicStep::liveness:
                 return node_.worker.toggle_liveness(0);
             case TopicStep::request_list:
-                node_.receive({.kind = FrameKind::hello, .flags = protocol::topics::kHelloLists});
+                node_.receive(HelloFrame{.features = protocol::topics::kHelloLists});
                 ++list_serial_;
                 return node_.manager.list_asking().request(input.u8() % 2 != 0 ? ">" : "md");
             case TopicStep::list_frame:
@@ -204,7 +216,7 @@ private:
     }
 
     void listen() {
-        node_.receive({.kind = FrameKind::open, .flags = protocol::topics::kOpenMulticast, .a = 1});
+        node_.receive(OpenFrame{.serial = 1, .can_multicast = true});
         poll();
         deliver(protocol::multicast::make_header(protocol::wire::Type::cast_report, kOwnSource, 0, 0), {});
         poll();
@@ -224,10 +236,10 @@ private:
                                               &content[content.size() - protocol::multicast::kRangeBytes]);
         }
         if (!is_report && input.u8() % 4 != 0) {
-            const protocol::topics::Frame frame{.kind = static_cast<FrameKind>(4 + input.u8() % 4),
-                                                .topic = topic(input),
-                                                .a = number(input),
-                                                .b = number(input)};
+            const protocol::topics::FrameHeader frame{.kind = static_cast<FrameKind>(4 + input.u8() % 4),
+                                                      .topic = topic(input),
+                                                      .a = number(input),
+                                                      .b = number(input)};
             const ByteView bytes = input.bytes(input.u8());
             content.resize(protocol::topics::kFrameHeaderBytes);
             protocol::topics::encode_frame_header(frame, bytes.size(), content.data());
@@ -250,11 +262,24 @@ private:
 
     /// What an honest publisher says first, since chance would not find it.
     void join(std::uint8_t first) {
-        node_.receive({.kind = FrameKind::offer, .a = 7, .bytes = std::as_bytes(std::span(std::string_view("md")))});
+        node_.receive(OfferFrame{.epoch = 7, .name = "md"});
         poll();
         if (const auto& feeds = node_.manager.subscribing().feeds.all(); !feeds.empty()) {
-            node_.receive({.kind = FrameKind::start, .a = feeds.front().position.serial(), .b = first});
+            node_.receive(StartFrame{.serial = feeds.front().position.serial(), .first = first});
         }
+    }
+
+    /// Half of them are of the kinds that any feed needs, and the others of any kind.
+    void receive_any_frame(Input& input) {
+        const unsigned choice = input.u8();
+        const protocol::topics::Frame frame{{.kind = static_cast<FrameKind>(choice < 128 ? choice % 13 : choice - 128),
+                                             .flags = input.u8(),
+                                             .topic = static_cast<protocol::topics::TopicId>(input.u8() % 2),
+                                             .a = number(input),
+                                             .b = number(input)},
+                                            input.bytes(input.u8())};
+        check_codec(frame);
+        node_.receive(frame);
     }
 
     /// Mostly with bytes that suit its kind.
@@ -266,16 +291,16 @@ private:
             input.u8() < 160 ? std::as_bytes(std::span(std::string_view(kind == FrameKind::list_figures ? "\1" : "md")))
                              : input.bytes(input.u8());
         bytes.insert(bytes.end(), rest.begin(), rest.end());
-        node_.receive({.kind = kind,
-                       .flags = input.u8(),
-                       .topic = static_cast<protocol::topics::TopicId>(input.u8() % 2),
-                       .a = input.u8() < 200 ? list_serial_ : number(input),
-                       .b = number(input),
-                       .bytes = bytes});
+        node_.receive(protocol::topics::Frame{{.kind = kind,
+                                               .flags = input.u8(),
+                                               .topic = static_cast<protocol::topics::TopicId>(input.u8() % 2),
+                                               .a = input.u8() < 200 ? list_serial_ : number(input),
+                                               .b = number(input)},
+                                              bytes});
         poll();
         for (const topics::ListAsking::Entry& entry : node_.manager.list_asking().topics_of(0)) {
             BOWLINE_CHECK(protocol::is_printable(entry.name) && entry.figures.synced <= entry.figures.sent);
-            for (const protocol::wire::SubscriberFigures& subscriber : entry.subscribers) {
+            for (const protocol::topics::SubscriberFigures& subscriber : entry.subscribers) {
                 BOWLINE_CHECK(protocol::is_printable(subscriber.name));
             }
         }

@@ -19,11 +19,13 @@
 
 #include <gtest/gtest.h>
 
+#include "../topics/every_frame.hpp"
 #include "protocol/multicast/prefix.hpp"
 #include "protocol/security/key_message.hpp"
 #include "protocol/security/noise.hpp"
 #include "protocol/security/open_envelope.hpp"
 #include "protocol/topics/frames.hpp"
+#include "protocol/topics/list_frames.hpp"
 #include "protocol/topics/notices.hpp"
 #include "protocol/topics/records.hpp"
 #include "protocol/wire/bytes.hpp"
@@ -31,8 +33,6 @@
 #include "protocol/wire/envelope.hpp"
 #include "protocol/wire/frame.hpp"
 #include "protocol/wire/header.hpp"
-#include "protocol/wire/topic_list.hpp"
-#include "topics/common/frame_words.hpp"
 #include "topics/replicas/epochs.hpp"
 #include "topics/replicas/frames.hpp"
 #include "topics/replicas/log/summary.hpp"
@@ -215,7 +215,7 @@ std::string records_of(std::span<const std::byte> rest) {
 std::string words_of(std::span<const std::byte> bytes) {
     std::ostringstream out;
     for (std::size_t index = 0; index < bytes.size() / 8; ++index) {
-        out << (index == 0 ? " words=" : ",") << bowline::topics::word_in(bytes, index);
+        out << (index == 0 ? " words=" : ",") << topics::Words(bytes)[index];
     }
     return out.str();
 }
@@ -234,45 +234,37 @@ std::string permission_of(const topics::Frame& frame) {
            " denial=" + denials.at(static_cast<topics::Denial>(frame.b));
 }
 
-void expect_same(const ListFrame& again, const topics::Frame& frame) {
-    EXPECT_EQ(std::tie(again.header.kind, again.header.flags, again.header.topic, again.header.a, again.header.b),
-              std::tie(frame.kind, frame.flags, frame.topic, frame.a, frame.b));
-    EXPECT_TRUE(std::ranges::equal(view_of(again.bytes()), frame.bytes));
+/// The struct of its kind accepts a released frame, and encodes it as it was. A later version may append words.
+void expect_same_again(const topics::Frame& frame) {
+    auto recoded = bowline::topics::test::recode(frame).value();
+    EXPECT_TRUE(recoded.is_valid) << name_of_kind(frame.kind);
+    recoded.again.body.resize(frame.bytes.size());
+    EXPECT_TRUE(recoded.again.bytes() == bowline::topics::test::encoded(frame).bytes()) << name_of_kind(frame.kind);
 }
 
 std::string listed_topic_of(const topics::Frame& frame) {
-    const auto figures = decode_topic_figures(frame);
-    if (!figures) {
-        return " figures refused";
-    }
-    expect_same(encode_topic_figures(frame.a, frame.topic, *figures), frame);
+    const auto figures = topics::ListFiguresFrame::decode(frame).figures;
     std::ostringstream out;
-    out << " sent=" << figures->sent << " age=" << figures->age_ns << " oldest=" << figures->oldest
-        << " synced=" << figures->synced << " journal=" << static_cast<int>(figures->journal) << '/'
-        << figures->journal_bytes;
+    out << " sent=" << figures.sent << " age=" << figures.age_ns << " oldest=" << figures.oldest
+        << " synced=" << figures.synced << " journal=" << static_cast<int>(figures.journal) << '/'
+        << figures.journal_bytes;
     return out.str();
 }
 
 std::string listed_subscriber_of(const topics::Frame& frame) {
-    const auto figures = decode_subscriber_figures(frame);
-    if (!figures) {
-        return " subscriber refused";
-    }
-    expect_same(encode_subscriber_figures(frame.a, frame.topic, *figures), frame);
+    const auto figures = topics::ListSubscriberFrame::decode(frame);
     std::ostringstream out;
-    out << " name=" << figures->name << " handled=" << figures->handled << " lag=" << figures->lag
-        << " up=" << figures->is_up << " holds=" << figures->holds << " blocks=" << figures->blocks
-        << " replays=" << figures->replays;
+    out << " name=" << figures.name << " handled=" << figures.handled << " lag=" << figures.lag
+        << " up=" << figures.is_up << " holds=" << figures.holds << " blocks=" << figures.blocks
+        << " replays=" << figures.replays;
     return out.str();
 }
 
 std::string replica_status_of(const topics::Frame& frame) {
     using bowline::topics::replicas::Status;
-    const Status status = Status::of(frame);
-    const auto point = Status::commit_point_in(frame);
-    const std::string again(point ? bowline::topics::FrameWords(status.words_with(*point)).bytes() : status.bytes());
-    // A later version may append words.
-    EXPECT_TRUE(std::ranges::equal(view_of(std::string_view(again).substr(0, frame.bytes.size())), frame.bytes));
+    const auto decoded = bowline::topics::replicas::ReplicaStatusFrame::decode(frame);
+    const Status& status = decoded.status;
+    const auto& point = decoded.commit_point;
     const std::vector<std::pair<std::uint64_t, const char*>> flags = {{Status::kLeads, " leads"},
                                                                       {Status::kIsInEpoch, " in_epoch"},
                                                                       {Status::kHearsLeader, " hears_leader"},
@@ -292,7 +284,7 @@ std::string replica_status_of(const topics::Frame& frame) {
     for (const auto& [flag, name] : flags) {
         out << (status.has(flag) ? name : "");
     }
-    out << " of_orders=" << (frame.a == bowline::topics::replicas::hash_of("orders")) << " epoch=" << status.epoch
+    out << " of_orders=" << (decoded.key == bowline::topics::replicas::hash_of("orders")) << " epoch=" << status.epoch
         << " copy=" << status.copy << " version=" << status.version << " number=" << status.number
         << " round=" << status.round << " settings=" << status.settings << " log=" << status.log_epoch << '/'
         << status.log_end;
@@ -304,7 +296,7 @@ std::string replica_status_of(const topics::Frame& frame) {
 
 std::string replica_state_of(const topics::Frame& frame) {
     constexpr std::size_t kSerialAndSizeBytes = 16;
-    if (bowline::topics::word_in(frame.bytes, 1) + kSerialAndSizeBytes != frame.bytes.size()) {
+    if (bowline::topics::replicas::ReplicaStateFrame::decode(frame).size + kSerialAndSizeBytes != frame.bytes.size()) {
         return words_of(frame.bytes);  // only a piece
     }
     bowline::topics::replicas::WordReader in(frame.bytes.subspan(kSerialAndSizeBytes));
@@ -326,7 +318,7 @@ std::string content_of(const topics::Frame& frame) {
         case records:
             return records_of(frame.bytes);
         case value:
-            return frame.b >> 32U == frame.bytes.size() ? records_of(frame.bytes) : "";
+            return topics::ValueFrame::decode(frame).record_size == frame.bytes.size() ? records_of(frame.bytes) : "";
         case open:
             return (frame.flags & topics::kOpenExtended) != 0 ? words_of(frame.bytes) : "";
         case start:
@@ -334,9 +326,9 @@ std::string content_of(const topics::Frame& frame) {
         case permission:
             return permission_of(frame);
         case list:
-            return " pattern=" + std::string(decode_list_pattern(frame).value_or("refused"));
+            return " pattern=" + std::string(topics::ListFrame::decode(frame).pattern);
         case list_topic:
-            return " name=" + std::string(decode_listed_name(frame).value_or("refused"));
+            return " name=" + std::string(topics::ListTopicFrame::decode(frame).name);
         case list_figures:
             return listed_topic_of(frame);
         case list_subscriber:
@@ -365,6 +357,7 @@ std::string topic_frames_of(std::span<const std::byte> rest) {
         std::array<std::byte, topics::kFrameHeaderBytes> again{};
         topics::encode_frame_header(*frame, frame->bytes.size(), again.data());
         EXPECT_TRUE(std::equal(again.begin(), again.end(), begin));
+        expect_same_again(*frame);
         out << ' ' << name_of_kind(frame->kind) << flags_of(*frame) << '=' << frame->topic << '/' << frame->a << '/'
             << frame->b << '/' << frame->bytes.size() << content_of(*frame);
     }

@@ -55,6 +55,12 @@ class HouseRules(unittest.TestCase):
         self.assertIn("no code has the mutant r1_a", violations_in(listed))
         self.check_place('#include "protocol/mutant_list.hpp"\n', "control/a.hpp", "tests/a.hpp", "as text")
 
+    def test_only_codecs_read_the_words_of_a_frame(self):
+        for text in ("f(frame.a);", "f(frame->b);", "f({.a = 1});", "word_in(frame, 3);"):
+            self.check_place(text, "dataplane/a.hpp", "protocol/topics/feed_frames.hpp", "named fields")
+        self.check_text("tools/a.cpp", "f(take_frame(rest)->a);", "f(link.a);", "named fields")
+        self.check_text("dataplane/a.hpp", "f(frame.b);", "f(frame.bytes);", "named fields")
+
     def test_layer_includes_only_lower_layers(self):
         self.check_place('#include "sim/a.hpp"', "engine/a.cpp", "tools/a.cpp", "may include only")
         self.check_text("os/a.cpp", '#include "bowline/engine.hpp"', '#include "bowline/result.hpp"', "only")

@@ -12,6 +12,7 @@
 #include "dataplane/large_buffer.hpp"
 #include "dataplane/topics/scheduler.hpp"
 #include "dataplane/topics/shared_state.hpp"
+#include "encoded_frame.hpp"
 #include "protocol/check.hpp"
 #include "protocol/topics/frames.hpp"
 #include "protocol/wire/decoded.hpp"
@@ -45,7 +46,7 @@ public:
     }
 
     /// The peer's next packet.
-    void receive(std::span<const std::byte> frames) {
+    void receive_bytes(std::span<const std::byte> frames) {
         std::vector<std::byte> packet(protocol::wire::kHeaderBytes);
         protocol::wire::encode({.type = protocol::wire::Type::topic_data,
                                 .flags = protocol::wire::kFlagAck,
@@ -58,11 +59,9 @@ public:
         seqno += protocol::wire::decode(packet) ? 1U : 0U;
         worker.receive(now, 0, packet);
     }
-    void receive(const protocol::topics::Frame& frame) {
-        std::vector<std::byte> bytes(protocol::topics::kFrameHeaderBytes);
-        protocol::topics::encode_frame_header(frame, frame.bytes.size(), bytes.data());
-        bytes.insert(bytes.end(), frame.bytes.begin(), frame.bytes.end());
-        receive(bytes);
+    template <typename Typed>
+    void receive(const Typed& frame) {
+        receive_bytes(encoded(frame).bytes());
     }
 
     /// The worker's turn. All that it sends must be well-formed.

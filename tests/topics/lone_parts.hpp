@@ -13,6 +13,7 @@
 
 #include "dataplane/large_buffer.hpp"
 #include "dataplane/topics/shared_state.hpp"
+#include "encoded_frame.hpp"
 #include "topics/publish/publishing.hpp"
 #include "topics/subscribe/subscribing.hpp"
 
@@ -36,10 +37,16 @@ public:
     Sent sent() {
         Sent kinds;
         for (; node.outbox.has_own(); node.outbox.pop_own()) {
-            last = node.outbox.next_own().frame;
-            kinds.push_back(last.kind);
+            last_frame = encoded(node.outbox.next_own().frame());
+            kinds.push_back(last_frame.header.kind);
         }
         return kinds;
+    }
+    template <typename Typed>
+    [[nodiscard]] Typed last() const {
+        const Typed frame = Typed::decode(last_frame.frame());
+        EXPECT_EQ(frame.header().kind, last_frame.header.kind);
+        return frame;
     }
     /// Takes the items, and keeps the last.
     Kinds told() {
@@ -53,7 +60,7 @@ public:
 
     Time now = Time() + Duration::s(1);
     Answer neighbours_answer;
-    Frame last;
+    EncodedFrame last_frame;
     Item last_item;
     dataplane::topics::ActivityRing ring{};
     dataplane::topics::SharedState shared{dataplane::Spread(1, 1), 1400, ring, std::nullopt};
@@ -71,13 +78,16 @@ public:
         interest.pattern = "md";
         id = side.subscribe(now, std::move(interest));
         side.publishers.on_offer(now, publisher,
-                                 {.kind = FrameKind::offer, .flags = flags, .a = 7, .bytes = bytes_of("md")});
+                                 OfferFrame{.epoch = 7,
+                                            .name = "md",
+                                            .is_journaled = (flags & protocol::topics::kOfferJournaled) != 0,
+                                            .is_replicated = (flags & protocol::topics::kOfferReplicated) != 0});
         return side.feeds.at(1);
     }
     /// It has started at 1. Nothing that was sent or told is left.
     Feed& started(Interest interest = {}) {
         Feed& feed = offered(std::move(interest));
-        side.opener.on_answer(publisher, {.kind = FrameKind::start, .a = feed.position.serial(), .b = 1});
+        side.opener.on_start(publisher, StartFrame{.serial = feed.position.serial(), .first = 1});
         sent();
         told();
         return feed;
@@ -85,8 +95,7 @@ public:
     /// Gives the feed an empty message.
     void receive(Feed& feed, std::uint64_t number) {
         static constexpr std::array kRecord = {protocol::topics::RecordWord::of(0, false).value};
-        EXPECT_TRUE(
-            side.on_data(feed, {.kind = FrameKind::records, .a = number, .bytes = std::as_bytes(std::span(kRecord))}));
+        EXPECT_TRUE(side.on_data(feed, {RecordsFrame{.number = number}.header(), std::as_bytes(std::span(kRecord))}));
     }
     /// A log of "md" for the neighbours to share.
     dataplane::topics::TopicWriter& share_log() {
@@ -133,8 +142,7 @@ public:
         return topic;
     }
     bool open(std::uint64_t from) {
-        return side.opens.on_open(now, kSelf,
-                                  {.kind = FrameKind::open, .flags = protocol::topics::kOpenShared, .a = 5, .b = from});
+        return side.opens.on_open(now, kSelf, OpenFrame{.serial = 5, .from = from, .shares_log = true});
     }
     Refusal send(Topic& topic, std::size_t size = 1000, std::optional<std::uint64_t> key = {}) {
         const Refusal refusal = side.writer.make_room(topic, size, key);

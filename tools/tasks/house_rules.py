@@ -51,6 +51,10 @@ ENGINE_STATE_USERS = ("engine/state.", "engine/api/", "engine/c/", "engine/compa
                       "engine/topics/topics.", "engine/topics/topics_poller.", "engine/topics/publishers.",
                       "engine/topics/permissions.", "engine/topics/replicas.", "engine/topics/with_heartbeats.",
                       "engine/multicast/setup.")
+FRAME_CODECS = r"(?:protocol/topics|topics/replicas)/(?:.*frames|frame_codec)\.hpp"
+# They test the header itself, or make frames of arbitrary words.
+RAW_FRAME_TESTS = ("tests/protocol/topics/frames_test.cpp", "tests/released/packets_test.cpp",
+                   "tests/fuzz/topic_checks.cpp")
 FILE_LINES_MAX = 900
 FUNCTION_LINES_MAX = 120
 CLASS_MAX = Size(functions=50, fields=20, sources=2)
@@ -151,6 +155,15 @@ def one_poll(tree: Tree) -> Iterator[str]:
                            "reach the topics layer through TopicManager and topics/calls/")
     steps = "fetch|receive|read|read_any|send|send_topics|finish_batch|(?:begin_|end_)?glance|stop_admitting|report_all"
     yield from tree.forbid(tree.files("sim/"), rf"worker(?:\(\))?\.(?:{steps})\(", "run the code in poll/")
+
+
+def frames_have_names(tree: Tree) -> Iterator[str]:
+    users = ("protocol/", "dataplane/", "topics/", "poll/", "engine/", "testing/", "sim/topics/", "sim/replicas/",
+             "tests/topics/", "tests/dataplane/topics/")
+    paths = [path for path, code in tree.code.items()
+             if (path.startswith(users) or re.search(r"\b(?:take_frame|topics::Frame)", code))
+             and not re.fullmatch(FRAME_CODECS, path) and path not in RAW_FRAME_TESTS]
+    return tree.forbid(paths, r"(?:\.|->)[ab]\b|\bword_in\b", "use the named fields of the frame's struct")
 
 
 def dpdk(tree: Tree) -> Iterator[str]:
@@ -303,7 +316,7 @@ RULES = (layers, purity, processors,
          worker_takes_no_lock, worker_has_no_virtual_functions, engine_state, dpdk, include_style,
          expensive_templates, assertions, lint_exemptions, sizes, folders_are_described, scenarios_are_described,
          python_has_no_import_cycles, class_sizes, checks_need_their_input, skips_have_reasons, one_poll,
-         mutants_are_listed)
+         frames_have_names, mutants_are_listed)
 
 
 def main() -> int:

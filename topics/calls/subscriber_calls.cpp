@@ -40,8 +40,8 @@ std::optional<SubscriberCalls::Carrier> find_carrier(const TopicManager& manager
 /// Whether one of the frames completes the topic's message `number`.
 bool has_last_part(std::span<const std::byte> frames, protocol::topics::TopicId topic, std::uint64_t number) {
     while (const std::optional<protocol::topics::Frame> frame = protocol::topics::take_frame(frames)) {
-        if (frame->kind == protocol::topics::FrameKind::part && frame->topic == topic && frame->a == number &&
-            (frame->b & UINT32_MAX) + frame->bytes.size() == frame->b >> 32U) {
+        if (const auto part = PartFrame::decode(*frame);
+            frame->kind == FrameKind::part && part.topic == topic && part.number == number && part.is_last()) {
             return true;
         }
     }

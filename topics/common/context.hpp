@@ -11,6 +11,7 @@
 #include "topics/common/agenda.hpp"
 #include "topics/common/exact_clock.hpp"
 #include "topics/common/figures_lock.hpp"
+#include "topics/common/frames.hpp"
 #include "topics/common/item.hpp"
 #include "topics/common/name_table.hpp"
 #include "topics/common/outbox.hpp"
@@ -20,23 +21,13 @@ namespace bowline::topics {
 
 using protocol::Duration;
 using protocol::Time;
-using protocol::topics::Denial;
-using protocol::topics::Frame;
-using protocol::topics::FrameKind;
-using protocol::topics::PermissionNotice;
 using protocol::topics::Permissions;
-using protocol::topics::TopicId;
 
 /// Of one node.
 inline constexpr std::size_t kSubscriptionsMax = 1024;
 
 /// Also answers for the node itself, which is the peer after the last.
 using NameOf = std::function<std::string_view(PeerIndex)>;
-
-/// The name or pattern in a frame.
-[[nodiscard]] inline std::string_view text_of(const Frame& frame) {
-    return {static_cast<const char*>(static_cast<const void*>(frame.bytes.data())), frame.bytes.size()};
-}
 
 /// What all parts of this layer share. They run on the application's thread, and are pure.
 struct TopicContext {

@@ -1,7 +1,6 @@
 #include "topics/common/outbox.hpp"
 
 #include <algorithm>
-#include <bit>
 #include <utility>
 
 #include "protocol/check.hpp"
@@ -19,15 +18,9 @@ void Outbox::begin_generation(PeerIndex peer, std::uint32_t generation) {
     bulk_.erase(peer);
 }
 
-[[gnu::noinline]] void Outbox::give_frame(PeerIndex peer, protocol::topics::Frame frame, std::string_view name) {
-    TopicCommand command;
-    command.set_frame(frame, name);
-    give(peer, command);
-}
-
 void Outbox::send_bulk(PeerIndex peer, std::shared_ptr<dataplane::topics::Bulk> bulk) {
-    const auto address = std::bit_cast<std::uint64_t>(bulk_.emplace(peer, std::move(bulk))->second.get());
-    give(peer, {.kind = TopicCommand::Kind::send_bulk, .frame = {.a = address}, .log = {}, .reading = {}});
+    dataplane::topics::Bulk* const kept = bulk_.emplace(peer, std::move(bulk))->second.get();
+    give(peer, {.kind = TopicCommand::Kind::send_bulk, .argument = {.bulk = kept}});
 }
 
 void Outbox::free_sent_bulk() {
@@ -41,12 +34,15 @@ void Outbox::run(PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t 
     if (memory != nullptr) {
         lent_[{peer, topic}] = std::move(memory);
     }
-    give(peer,
-         {.kind = TopicCommand::Kind::run, .frame = {.topic = topic, .b = serial}, .log = log, .reading = reading});
+    give(peer, {.kind = TopicCommand::Kind::run,
+                .topic = topic,
+                .argument = {.serial = serial},
+                .log = log,
+                .reading = reading});
 }
 
-void Outbox::mark(PeerIndex peer, const protocol::topics::Frame& frame) {
-    give(peer, {.kind = TopicCommand::Kind::mark, .frame = frame, .log = {}, .reading = {}});
+void Outbox::mark(PeerIndex peer, const KeysAppliedFrame& frame) {
+    give(peer, {.kind = TopicCommand::Kind::mark, .header = frame.header()});
 }
 
 void Outbox::take_back(PeerIndex peer, protocol::topics::TopicId topic) {
@@ -73,7 +69,7 @@ void Outbox::keep_for_worker(PeerIndex peer, std::shared_ptr<const void> memory)
 
 void Outbox::halt(PeerIndex peer, protocol::topics::TopicId topic) {
     take_back(peer, topic);
-    give(peer, {.kind = TopicCommand::Kind::halt, .frame = {.topic = topic}, .log = {}, .reading = {}});
+    give(peer, {.kind = TopicCommand::Kind::halt, .topic = topic});
 }
 
 void Outbox::set_barred(PeerIndex peer, protocol::topics::TopicId topic, bool is_barred) {
@@ -90,13 +86,11 @@ void Outbox::recall(PeerIndex peer, protocol::topics::TopicId topic) {
 }
 
 void Outbox::cast(PeerIndex peer, protocol::topics::TopicId topic, bool holds) {
-    give(peer,
-         {.kind = TopicCommand::Kind::cast, .frame = {.topic = topic, .a = holds ? 1U : 0U}, .log = {}, .reading = {}});
+    give(peer, {.kind = TopicCommand::Kind::cast, .topic = topic, .argument = {.holds = holds}});
 }
 
 void Outbox::set_source(PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t source) {
-    give(peer,
-         {.kind = TopicCommand::Kind::set_source, .frame = {.topic = topic, .a = source}, .log = {}, .reading = {}});
+    give(peer, {.kind = TopicCommand::Kind::set_source, .topic = topic, .argument = {.source = source}});
 }
 
 void Outbox::give(PeerIndex peer, TopicCommand command) {

@@ -7,11 +7,11 @@
 #include <map>
 #include <memory>
 #include <memory_resource>
-#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "dataplane/topics/shared_state.hpp"
+#include "topics/common/frames.hpp"
 #include "topics/common/item.hpp"
 
 namespace bowline::topics {
@@ -57,7 +57,8 @@ public:
     }
 
     /// Unless there is a backlog() afterwards, no packet that the worker begins from now on has records ahead of this.
-    void send(PeerIndex peer, const protocol::topics::Frame& frame, std::string_view name = {});
+    template <typename Typed>
+    void send(PeerIndex peer, const Typed& frame);
     /// Not to the node itself. It is kept until it has been sent and free_sent_bulk() is called.
     void send_bulk(PeerIndex peer, std::shared_ptr<dataplane::topics::Bulk> bulk);
     void free_sent_bulk();
@@ -69,8 +70,8 @@ public:
     void run(PeerIndex peer, protocol::topics::TopicId topic, std::uint64_t serial,
              const dataplane::topics::LogView& log, const dataplane::topics::Reading& reading,
              std::shared_ptr<const void> memory = {});
-    /// Sends `frame` with the next number of its topic's cursor as `a`.
-    void mark(PeerIndex peer, const protocol::topics::Frame& frame);
+    /// Sends `frame` with the next number of its topic's cursor as `first`.
+    void mark(PeerIndex peer, const KeysAppliedFrame& frame);
     /// Keeps memory that the peer's worker may be reading now, until the worker has carried out a later command.
     void keep_for_worker(PeerIndex peer, std::shared_ptr<const void> memory);
     void halt(PeerIndex peer, protocol::topics::TopicId topic);
@@ -109,7 +110,13 @@ private:
     using Returning = std::pair<std::uint64_t, std::shared_ptr<const void>>;
 
     void give(PeerIndex peer, TopicCommand command);
-    void give_frame(PeerIndex peer, protocol::topics::Frame frame, std::string_view name);
+    /// It takes a copy, so that send() need not keep the frame in memory.
+    template <typename Typed>
+    [[gnu::noinline]] void give_frame(PeerIndex peer, Typed frame) {
+        TopicCommand command;
+        command.set_frame(frame);
+        give(peer, command);
+    }
     [[nodiscard]] std::size_t count_waiting(PeerIndex peer) const;
     /// Call just before the command that ends the cursor.
     void take_back(PeerIndex peer, protocol::topics::TopicId topic);
@@ -125,15 +132,16 @@ private:
 };
 
 /// A command is large, and this kind needs little of it. So it is written in place, if it need not wait.
-inline void Outbox::send(PeerIndex peer, const protocol::topics::Frame& frame, std::string_view name) {
+template <typename Typed>
+inline void Outbox::send(PeerIndex peer, const Typed& frame) {
     dataplane::topics::Mailbox* const mailbox =
         peer != self() && !has_backlog() && returning_.empty() ? shared_state_.mailbox(peer) : nullptr;
     TopicCommand* const command = mailbox != nullptr ? mailbox->commands.try_claim() : nullptr;
     if (command == nullptr) [[unlikely]] {
-        return give_frame(peer, frame, name);
+        return give_frame(peer, frame);
     }
     command->generation = generations_[peer];
-    command->set_frame(frame, name);
+    command->set_frame(frame);
     mailbox->commands.publish();
     shared_state_.call_worker(peer, *mailbox);
 }

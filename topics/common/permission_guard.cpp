@@ -17,15 +17,6 @@ PermissionGuard::Denial PermissionGuard::judge(const Permissions& rules, PeerInd
     return rules.may_subscribe(name_of_(subscriber), topic) ? Denial::none : Denial::subscriber;
 }
 
-void PermissionGuard::notify(PeerIndex peer, protocol::topics::PermissionNotice notice, protocol::topics::Frame frame,
-                             std::string_view bytes) {
-    if (is_known_to(peer)) {
-        frame.kind = protocol::topics::FrameKind::permission;
-        frame.flags = static_cast<std::uint8_t>(notice);
-        outbox_.send(peer, frame, bytes);
-    }
-}
-
 /// Names of topics and nodes are printable ASCII.
 void PermissionGuard::report(const Item& event, std::string_view topic, PeerIndex decider, bool is_replicated,
                              const char* list) {

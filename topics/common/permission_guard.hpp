@@ -52,8 +52,12 @@ public:
     [[nodiscard]] bool is_known_to(PeerIndex peer) const { return is_known_to_[peer]; }
     void set_known_to(PeerIndex peer, bool is_known) { is_known_to_[peer] = is_known; }
     /// Sends a `permission` frame, unless the peer does not know it.
-    void notify(PeerIndex peer, protocol::topics::PermissionNotice notice, protocol::topics::Frame frame = {},
-                std::string_view bytes = {});
+    template <typename Notice>
+    void notify(PeerIndex peer, const Notice& notice) {
+        if (is_known_to(peer)) {
+            outbox_.send(peer, notice);
+        }
+    }
 
     /// Makes a refusal an event, a count and a line in the log. `decider`: the node whose rules have caused it.
     /// `is_replicated`: no rule has, but that node knows the name as that of a replicated topic (R39).

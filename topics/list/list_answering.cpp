@@ -5,7 +5,6 @@
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/topics/names.hpp"
-#include "protocol/wire/topic_list.hpp"
 
 namespace bowline::topics {
 
@@ -15,8 +14,8 @@ namespace {
 constexpr protocol::Duration kListPauseMin = protocol::Duration::us(50);
 constexpr protocol::Duration kListPauseMax = protocol::Duration::s(1);
 
-protocol::wire::JournalState listed_state_of(JournalLink::State state) {
-    using protocol::wire::JournalState;
+protocol::topics::JournalState listed_state_of(JournalLink::State state) {
+    using protocol::topics::JournalState;
     return state == JournalLink::State::writing ? JournalState::writing
            : state == JournalLink::State::full  ? JournalState::full
                                                 : JournalState::failed;
@@ -29,12 +28,12 @@ bool ListAnswering::is_shown(PeerIndex peer, const Answer& answer, const Topic& 
            (offers_.may_subscribe(peer, topic) || protocol::mutated("r29_names_listed"));
 }
 
-bool ListAnswering::on_request(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame) {
-    const std::optional<std::string_view> pattern = protocol::wire::decode_list_pattern(frame);
-    if (pattern && !is_stopping_) {
+bool ListAnswering::on_request(protocol::Time now, PeerIndex peer, const protocol::topics::ListFrame& frame) {
+    const bool is_valid = frame.is_valid();
+    if (is_valid && !is_stopping_) {
         drop(peer);
-        answers_.emplace(peer, Answer{.serial = frame.a,
-                                      .pattern = std::pmr::string(*pattern, node_.memory),
+        answers_.emplace(peer, Answer{.serial = frame.serial,
+                                      .pattern = std::pmr::string(frame.pattern, node_.memory),
                                       .topic = 0,
                                       .label = 0,
                                       .next_subscriber = std::nullopt,
@@ -42,7 +41,7 @@ bool ListAnswering::on_request(protocol::Time now, PeerIndex peer, const protoco
                                       .place = queue_.emplace(now, peer)});
         node_.agenda.advance(Task::lists, now);
     }
-    return pattern.has_value();
+    return is_valid;
 }
 
 void ListAnswering::drop(PeerIndex peer) {
@@ -76,7 +75,7 @@ void ListAnswering::continue_answer(protocol::Time now, PeerIndex peer) {
         answer.moved_at = now;
         for (std::size_t steps = 0; steps < kStepsPerPoll; ++steps) {
             if (answer.topic == table_.ids_used()) {
-                node_.outbox.send(peer, {.kind = protocol::topics::FrameKind::list_end, .a = answer.serial});
+                node_.outbox.send(peer, protocol::topics::ListEndFrame{.serial = answer.serial});
                 return drop(peer);
             }
             step(now, peer, answer);
@@ -116,7 +115,7 @@ void ListAnswering::step(protocol::Time now, PeerIndex peer, Answer& answer) {
 }
 
 void ListAnswering::send_topic(protocol::Time now, PeerIndex peer, const Answer& answer, const Topic& topic) {
-    protocol::wire::TopicFigures figures{
+    protocol::topics::TopicFigures figures{
         .sent = topic.front().writer.next_number() - 1,
         .age_ns = static_cast<std::uint64_t>(std::max<std::int64_t>((now - topic.born()).ns(), 0)),
         .oldest = topic.writer.view().oldest_number(),
@@ -128,12 +127,10 @@ void ListAnswering::send_topic(protocol::Time now, PeerIndex peer, const Answer&
         figures.journal_bytes = journal->write_figures.file_bytes;
         figures.journal = listed_state_of(journal->state);
     }
+    node_.outbox.send(peer, protocol::topics::ListTopicFrame{
+                                .topic = topic.id, .serial = answer.serial, .epoch = topic.epoch, .name = topic.name});
     node_.outbox.send(
-        peer,
-        {.kind = protocol::topics::FrameKind::list_topic, .topic = topic.id, .a = answer.serial, .b = topic.epoch},
-        topic.name);
-    const protocol::wire::ListFrame frame = protocol::wire::encode_topic_figures(answer.serial, topic.id, figures);
-    node_.outbox.send(peer, frame.header, frame.bytes());
+        peer, protocol::topics::ListFiguresFrame{.topic = topic.id, .serial = answer.serial, .figures = figures});
 }
 
 void ListAnswering::send_subscriber(PeerIndex peer, const Answer& answer, const Topic& topic, PeerIndex reader) {
@@ -143,16 +140,16 @@ void ListAnswering::send_subscriber(PeerIndex peer, const Answer& answer, const 
     }
     const std::uint64_t sent = topic.front().writer.next_number() - 1;
     const std::uint64_t handled = subscriber.handled;
-    const protocol::wire::ListFrame frame = protocol::wire::encode_subscriber_figures(
-        answer.serial, topic.id,
-        {.name = std::pmr::string(node_.name_of(reader), node_.memory),
-         .handled = handled,
-         .lag = sent - std::min(sent, handled),
-         .is_up = subscriber.is_up,
-         .holds = subscriber.holds,
-         .blocks = subscriber.blocks,
-         .replays = topic.journal != nullptr && topic.journal->is_replaying(reader)});
-    node_.outbox.send(peer, frame.header, frame.bytes());
+    node_.outbox.send(peer, protocol::topics::ListSubscriberFrame{
+                                .topic = topic.id,
+                                .serial = answer.serial,
+                                .name = node_.name_of(reader),
+                                .handled = handled,
+                                .lag = sent - std::min(sent, handled),
+                                .is_up = subscriber.is_up,
+                                .holds = subscriber.holds,
+                                .blocks = subscriber.blocks,
+                                .replays = topic.journal != nullptr && topic.journal->is_replaying(reader)});
 }
 
 void ListAnswering::check_invariants() const {

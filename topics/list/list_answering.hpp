@@ -10,6 +10,7 @@
 
 #include "protocol/time.hpp"
 #include "protocol/topics/frames.hpp"
+#include "protocol/topics/list_frames.hpp"
 #include "topics/publish/offers.hpp"
 
 namespace bowline::topics {
@@ -28,7 +29,7 @@ public:
         : node_(node), table_(table), offers_(offers) {}
 
     /// Takes a `list` frame, which replaces the peer's earlier request. False if it is malformed.
-    bool on_request(protocol::Time now, PeerIndex peer, const protocol::topics::Frame& frame);
+    bool on_request(protocol::Time now, PeerIndex peer, const protocol::topics::ListFrame& frame);
     void on_new_stream(PeerIndex peer) { drop(peer); }
     /// Answers nobody any more, so that no peer can delay the stop by asking.
     void begin_stop();

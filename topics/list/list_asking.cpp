@@ -1,5 +1,6 @@
 #include "topics/list/list_asking.hpp"
 
+#include <type_traits>
 #include <utility>
 
 #include "protocol/mutant.hpp"
@@ -24,7 +25,7 @@ void ListAsking::request(std::string pattern) {
 
 void ListAsking::ask_if_due(PeerIndex peer, Source& source) {
     if (has_request() && source.lists.value_or(false) && source.asked == 0 && source.answer.state == State::pending) {
-        outbox_.send(peer, {.kind = protocol::topics::FrameKind::list, .a = serial_}, pattern_);
+        outbox_.send(peer, protocol::topics::ListFrame{.serial = serial_, .pattern = pattern_});
         source.asked = serial_;
     }
 }
@@ -45,9 +46,9 @@ std::span<const ListAsking::Entry> ListAsking::topics_of(PeerIndex peer) const {
     return found != sources_.end() ? std::span<const Entry>(found->second.answer.topics) : std::span<const Entry>();
 }
 
-void ListAsking::on_hello(PeerIndex peer, const protocol::topics::Frame& frame) {
+void ListAsking::on_hello(PeerIndex peer, const HelloFrame& frame) {
     Source& source = sources_[peer];
-    source.lists = (frame.flags & protocol::topics::kHelloLists) != 0;
+    source.lists = frame.has(protocol::topics::kHelloLists);
     ask_if_due(peer, source);
 }
 
@@ -67,62 +68,67 @@ void ListAsking::on_new_stream(PeerIndex peer) {
     }
 }
 
-bool ListAsking::on_answer(PeerIndex peer, const protocol::topics::Frame& frame) {
+template <typename Typed>
+bool ListAsking::on_answer(PeerIndex peer, const Typed& frame) {
     const auto found = sources_.find(peer);
-    if (found == sources_.end() || found->second.asked == 0 || found->second.asked != frame.a) {
+    if (found == sources_.end() || found->second.asked == 0 || found->second.asked != frame.serial) {
         return false;
     }
     Source& source = found->second;
-    const bool is_wanted = frame.a == serial_ && source.answer.state == State::pending;
+    const bool is_wanted = frame.serial == serial_ && source.answer.state == State::pending;
     const bool is_sound = !is_wanted || take(peer, source.answer, frame);
     if (!is_sound) {
         source.answer = {.state = State::invalid};
     }
-    if (frame.kind == protocol::topics::FrameKind::list_end) {
+    if constexpr (std::is_same_v<Typed, protocol::topics::ListEndFrame>) {
         source.asked = 0;
         ask_if_due(peer, source);
     }
     return is_sound;
 }
+template bool ListAsking::on_answer(PeerIndex, const protocol::topics::ListTopicFrame&);
+template bool ListAsking::on_answer(PeerIndex, const protocol::topics::ListFiguresFrame&);
+template bool ListAsking::on_answer(PeerIndex, const protocol::topics::ListSubscriberFrame&);
+template bool ListAsking::on_answer(PeerIndex, const protocol::topics::ListEndFrame&);
 
 /// The numbers of the topics must rise, which limits how many there can be.
-bool ListAsking::take(PeerIndex peer, Answer& answer, const protocol::topics::Frame& frame) const {
-    using protocol::topics::FrameKind;
-    if (answer.unfinished.has_value() != (frame.kind == FrameKind::list_figures)) {
+bool ListAsking::take(PeerIndex peer, Answer& answer, const protocol::topics::ListTopicFrame& frame) const {
+    if (answer.unfinished || !frame.is_valid() || (answer.last_topic && frame.topic <= *answer.last_topic)) {
         return false;
     }
-    if (frame.kind == FrameKind::list_end) {
-        answer.state = State::answered;
-        return true;
-    }
-    if (frame.kind == FrameKind::list_topic) {
-        const std::optional<std::string_view> name = protocol::wire::decode_listed_name(frame);
-        if (!name || (answer.last_topic && frame.topic <= *answer.last_topic)) {
-            return false;
-        }
-        answer.last_topic = frame.topic;
-        answer.unfinished = Entry{.name = std::string(*name), .epoch = frame.b};
-        answer.keeps_last = is_believed(peer, *name);
-        return true;
-    }
-    if (answer.last_topic != frame.topic) {
-        return false;
-    }
-    if (frame.kind == FrameKind::list_figures) {
-        const std::optional<protocol::wire::TopicFigures> figures = protocol::wire::decode_topic_figures(frame);
-        if (figures && answer.keeps_last) {
-            answer.topics.emplace_back(*std::move(answer.unfinished)).figures = *figures;
-        }
-        answer.unfinished.reset();
-        return figures.has_value();
-    }
-    std::optional<protocol::wire::SubscriberFigures> subscriber = protocol::wire::decode_subscriber_figures(frame);
-    if (!subscriber || ++answer.subscribers > kSubscribersMax) {
+    answer.last_topic = frame.topic;
+    answer.unfinished = Entry{.name = std::string(frame.name), .epoch = frame.epoch};
+    answer.keeps_last = is_believed(peer, frame.name);
+    return true;
+}
+
+bool ListAsking::take(PeerIndex /*peer*/, Answer& answer, const protocol::topics::ListFiguresFrame& frame) {
+    if (!answer.unfinished || answer.last_topic != frame.topic || !frame.is_valid()) {
         return false;
     }
     if (answer.keeps_last) {
-        answer.topics.back().subscribers.push_back(*std::move(subscriber));
+        answer.topics.emplace_back(*std::move(answer.unfinished)).figures = frame.figures;
     }
+    answer.unfinished.reset();
+    return true;
+}
+
+bool ListAsking::take(PeerIndex /*peer*/, Answer& answer, const protocol::topics::ListSubscriberFrame& frame) {
+    if (answer.unfinished || answer.last_topic != frame.topic || !frame.is_valid() ||
+        ++answer.subscribers > kSubscribersMax) {
+        return false;
+    }
+    if (answer.keeps_last) {
+        answer.topics.back().subscribers.push_back(frame.figures());
+    }
+    return true;
+}
+
+bool ListAsking::take(PeerIndex /*peer*/, Answer& answer, const protocol::topics::ListEndFrame& /*frame*/) {
+    if (answer.unfinished) {
+        return false;
+    }
+    answer.state = State::answered;
     return true;
 }
 

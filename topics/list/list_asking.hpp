@@ -12,7 +12,7 @@
 
 #include "dataplane/topics/shared_state.hpp"
 #include "protocol/topics/frames.hpp"
-#include "protocol/wire/topic_list.hpp"
+#include "protocol/topics/list_frames.hpp"
 #include "topics/common/outbox.hpp"
 #include "topics/common/permission_guard.hpp"
 
@@ -36,8 +36,8 @@ public:
     struct Entry {
         std::string name;
         std::uint64_t epoch = 0;
-        protocol::wire::TopicFigures figures = {};
-        std::vector<protocol::wire::SubscriberFigures> subscribers = {};
+        protocol::topics::TopicFigures figures = {};
+        std::vector<protocol::topics::SubscriberFigures> subscribers = {};
     };
 
     /// What it keeps for a peer before the first request is allocated from `memory`.
@@ -52,11 +52,12 @@ public:
     /// What has arrived so far, in the order in which the peer opened the topics. Valid until the next poll or request.
     [[nodiscard]] std::span<const Entry> topics_of(PeerIndex peer) const;
 
-    void on_hello(PeerIndex peer, const protocol::topics::Frame& frame);
+    void on_hello(PeerIndex peer, const HelloFrame& frame);
     void on_new_stream(PeerIndex peer);
     void forget(PeerIndex peer) { sources_.erase(peer); }
     /// Takes a frame of an answer. False if it is malformed, or if it was not asked for.
-    bool on_answer(PeerIndex peer, const protocol::topics::Frame& frame);
+    template <typename Typed>
+    bool on_answer(PeerIndex peer, const Typed& frame);
 
 private:
     struct Answer {
@@ -76,7 +77,10 @@ private:
     /// Whether a topic that a peer lists is kept.
     [[nodiscard]] bool is_believed(PeerIndex peer, std::string_view name) const;
     void ask_if_due(PeerIndex peer, Source& source);
-    bool take(PeerIndex peer, Answer& answer, const protocol::topics::Frame& frame) const;
+    bool take(PeerIndex peer, Answer& answer, const protocol::topics::ListTopicFrame& frame) const;
+    static bool take(PeerIndex peer, Answer& answer, const protocol::topics::ListFiguresFrame& frame);
+    static bool take(PeerIndex peer, Answer& answer, const protocol::topics::ListSubscriberFrame& frame);
+    static bool take(PeerIndex peer, Answer& answer, const protocol::topics::ListEndFrame& frame);
 
     Outbox& outbox_;
     const dataplane::topics::SharedState& shared_state_;

@@ -1,5 +1,8 @@
 #include "topics/poll/frame_router.hpp"
 
+#include <algorithm>
+#include <cstddef>
+
 #include "topics/list/list_answering.hpp"
 #include "topics/list/list_asking.hpp"
 #include "topics/replicas/replication.hpp"
@@ -8,11 +11,10 @@ namespace bowline::topics {
 
 namespace {
 
-constexpr Frame kHello{.kind = FrameKind::hello,
-                       .flags = protocol::topics::kHelloPermissions | protocol::topics::kHelloLists |
-                                protocol::topics::kHelloSymbols | protocol::topics::kHelloReplicas |
-                                protocol::topics::kHelloAnswersAsk | protocol::topics::kHelloOrderFlow |
-                                protocol::topics::kHelloCauseEpochs};
+constexpr HelloFrame kHello{.features = protocol::topics::kHelloPermissions | protocol::topics::kHelloLists |
+                                        protocol::topics::kHelloSymbols | protocol::topics::kHelloReplicas |
+                                        protocol::topics::kHelloAnswersAsk | protocol::topics::kHelloOrderFlow |
+                                        protocol::topics::kHelloCauseEpochs};
 
 }  // namespace
 
@@ -28,90 +30,205 @@ FrameRouter::FrameRouter(TopicContext& node, const dataplane::topics::SharedStat
 
 FrameRouter::~FrameRouter() = default;
 
-/// The logs of replicas and submitters are offered to nobody, so no feed reads them.
-bool FrameRouter::on_private_data(PeerIndex peer, const Frame& frame) {
-    return replication_ == nullptr || replication_->on_data(peer, frame);
+bool FrameRouter::on_log_data(replicas::Replica& reader, PeerIndex peer, const Frame& frame) {
+    return reader.on_data(peer, frame);
 }
 
 void FrameRouter::advance_replicas(Time now) { replication_->advance(now); }
 
-bool FrameRouter::on_replication(Time now, PeerIndex peer, const Frame& frame) {
-    return replication_ == nullptr || replication_->on_frame(now, peer, frame);
+bool FrameRouter::on_status(Time now, PeerIndex peer, const Frame& frame) {
+    return replication_ == nullptr || replication_->on_status(now, peer, frame);
 }
 
-[[gnu::noinline]] bool FrameRouter::on_control(Time now, PeerIndex peer, const Frame& frame) {
+template <typename Typed>
+bool FrameRouter::to_replica(Time now, PeerIndex peer, const Frame& frame, ReplicaHandler<Typed> handler) {
+    return replication_ == nullptr || replication_->to_replica(now, peer, frame, handler);
+}
+
+template <typename Typed>
+[[gnu::noinline]] bool FrameRouter::start_log(Time now, PeerIndex peer, const Frame& frame,
+                                              ReplicaHandler<Typed> handler) {
+    const bool is_sound = to_replica(now, peer, frame, handler);
+    const Typed start = Typed::decode(frame);
+    replicas::Replica* const replica = replication_ != nullptr ? replication_->replica_with(start.key) : nullptr;
+    if (replica != nullptr && replica->reads(peer, start.log)) {
+        std::pmr::vector<replicas::Replica*>& readers = log_readers_[peer];
+        readers.resize(std::max<std::size_t>(readers.size(), start.log + 1U));
+        readers[start.log] = replica;
+    }
+    return is_sound;
+}
+
+template <typename Typed>
+bool FrameRouter::to_submitter(PeerIndex peer, const Frame& frame) {
+    return replication_ == nullptr || replication_->to_submitter<Typed>(peer, frame);
+}
+
+// A kind or a notice without a route fails to compile in every build.
+#pragma GCC diagnostic push
+#pragma GCC diagnostic error "-Wswitch"
+
+[[gnu::noinline]] bool FrameRouter::route(Time now, PeerIndex peer, const Frame& frame) {
     switch (frame.kind) {
-        case FrameKind::progress:
-            return publishing_.subscribers.on_progress(peer, frame);
+        case FrameKind::records:
+        case FrameKind::part:
+            return on_data(peer, frame);
+        case FrameKind::busy:
+            return true;  // only the worker reads it
         case FrameKind::hello:
-            node_.guard.set_known_to(peer, (frame.flags & protocol::topics::kHelloPermissions) != 0);
-            node_.outbox.set_hello(peer, frame.flags);
-            publishing_.on_hello(peer);
-            list_asking_->on_hello(peer, frame);
-            if (replication_ != nullptr) {
-                replication_->on_hello(peer);
-            }
-            return true;
-        case FrameKind::lead:
-            subscribing_.replicas.on_lead(peer, frame);
-            return true;
-        case FrameKind::permission:
-            return on_permission(now, peer, frame);
+            return on_hello(peer, HelloFrame::decode(frame));
         case FrameKind::offer:
-            return subscribing_.publishers.on_offer(now, peer, frame);
-        case FrameKind::ask:
-            subscribing_.replicas.on_ask(peer, frame.topic, frame.b == protocol::topics::kAskForAnswer);
-            subscribing_.endings.on_ask(peer, frame);
+            return on_offer(now, peer, OfferFrame::decode(frame));
+        case FrameKind::lead:
+            subscribing_.replicas.on_lead(peer, LeadFrame::decode(frame));
             return true;
         case FrameKind::start:
+            return subscribing_.opener.on_start(peer, StartFrame::decode(frame));
         case FrameKind::refuse:
+            subscribing_.opener.on_refuse(peer, RefuseFrame::decode(frame));
+            return true;
         case FrameKind::epochs:
-            return subscribing_.opener.on_answer(peer, frame);
+            return subscribing_.opener.on_epochs(peer, EpochsFrame::decode(frame));
         case FrameKind::age:
-            subscribing_.opener.on_age(now, peer, frame);
+            subscribing_.opener.on_age(now, peer, AgeFrame::decode(frame));
+            return true;
+        case FrameKind::ask:
+            return on_ask(peer, AskFrame::decode(frame));
+        case FrameKind::end:
+            return on_end(now, peer, EndFrame::decode(frame));
+        case FrameKind::source:
+            subscribing_.channels.on_source(peer, SourceFrame::decode(frame));
+            return true;
+        case FrameKind::cast:
+            subscribing_.channels.on_cast(peer, CastFrame::decode(frame));
+            return true;
+        case FrameKind::uncast:
+            subscribing_.channels.on_uncast(peer, UncastFrame::decode(frame));
+            return true;
+        case FrameKind::keys_applied:
+            return subscribing_.requests.on_keys_applied(peer, KeysAppliedFrame::decode(frame));
+        case FrameKind::value:
+            return subscribing_.requests.on_value(peer, ValueFrame::decode(frame));
+        case FrameKind::values_end:
+            subscribing_.requests.on_values_end(peer, ValuesEndFrame::decode(frame));
             return true;
         case FrameKind::open:
-            return publishing_.opens.on_open(now, peer, frame);
+            return publishing_.opens.on_open(now, peer, OpenFrame::decode(frame));
+        case FrameKind::progress:
+            return publishing_.subscribers.on_progress(peer, ProgressFrame::decode(frame));
         case FrameKind::close:
-            return publishing_.opens.on_close(now, peer, frame);
-        case FrameKind::source:
-        case FrameKind::cast:
-        case FrameKind::uncast:
-            subscribing_.channels.on_frame(peer, frame);
-            return true;
-        case FrameKind::end:
-            subscribing_.publishers.before_end(now, peer, frame);
-            return subscribing_.endings.on_end(peer, frame);
+            return publishing_.opens.on_close(now, peer, CloseFrame::decode(frame));
         case FrameKind::end_ack:
-            return publishing_.closer.on_end_ack(peer, frame);
+            return publishing_.closer.on_end_ack(peer, EndAckFrame::decode(frame));
         case FrameKind::keys:
-            return publishing_.key_sets.on_keys(peer, frame);
+            return publishing_.key_sets.on_keys(peer, KeysFrame::decode(frame));
         case FrameKind::value_request:
-            return publishing_.key_sets.on_value_request(peer, frame);
-        case FrameKind::keys_applied:
-        case FrameKind::value:
-        case FrameKind::values_end:
-            return subscribing_.requests.on_frame(peer, frame);
+            return publishing_.key_sets.on_value_request(peer, ValueRequestFrame::decode(frame));
+        case FrameKind::permission:
+            return on_permission(now, peer, frame);
         case FrameKind::list:
-            return list_answering_->on_request(now, peer, frame);
+            return list_answering_->on_request(now, peer, protocol::topics::ListFrame::decode(frame));
         case FrameKind::list_topic:
+            return list_asking_->on_answer(peer, protocol::topics::ListTopicFrame::decode(frame));
         case FrameKind::list_figures:
+            return list_asking_->on_answer(peer, protocol::topics::ListFiguresFrame::decode(frame));
         case FrameKind::list_subscriber:
+            return list_asking_->on_answer(peer, protocol::topics::ListSubscriberFrame::decode(frame));
         case FrameKind::list_end:
-            return list_asking_->on_answer(peer, frame);
-        default:
-            // Of replication, or of a later version.
-            return !is_of_replication(frame.kind) || on_replication(now, peer, frame);
+            return list_asking_->on_answer(peer, protocol::topics::ListEndFrame::decode(frame));
+        case FrameKind::replica_status:
+            return on_status(now, peer, frame);
+        case FrameKind::follow:
+            return to_replica(now, peer, frame, &replicas::Replica::on_follow);
+        case FrameKind::replica_state:
+            return to_replica(now, peer, frame, &replicas::Replica::on_leader_frame<replicas::ReplicaStateFrame>);
+        case FrameKind::replica_start:
+            return start_log(now, peer, frame, &replicas::Replica::on_leader_frame<replicas::ReplicaStartFrame>);
+        case FrameKind::repair_request:
+            return to_replica(now, peer, frame, &replicas::Replica::on_repair_request);
+        case FrameKind::repair:
+            return to_replica(now, peer, frame, &replicas::Replica::on_repair);
+        case FrameKind::snapshot_list:
+            return to_replica(now, peer, frame, &replicas::Replica::on_snapshot_frame<replicas::SnapshotListFrame>);
+        case FrameKind::snapshot_request:
+            return to_replica(now, peer, frame, &replicas::Replica::on_snapshot_frame<replicas::SnapshotRequestFrame>);
+        case FrameKind::snapshot_piece:
+            return to_replica(now, peer, frame, &replicas::Replica::on_snapshot_frame<replicas::SnapshotPieceFrame>);
+        case FrameKind::submitter_join:
+            return to_replica(now, peer, frame, &replicas::Replica::on_submitter_frame<replicas::SubmitterJoinFrame>);
+        case FrameKind::submitter_leave:
+            return to_replica(now, peer, frame, &replicas::Replica::on_submitter_frame<replicas::SubmitterLeaveFrame>);
+        case FrameKind::submitter_skip:
+            return to_replica(now, peer, frame, &replicas::Replica::on_submitter_frame<replicas::SubmitterSkipFrame>);
+        case FrameKind::submitter_stop:
+            return to_replica(now, peer, frame, &replicas::Replica::on_submitter_frame<replicas::SubmitterStopFrame>);
+        case FrameKind::submitter_start:
+            return start_log(now, peer, frame, &replicas::Replica::on_submitter_frame<replicas::SubmitterStartFrame>);
+        case FrameKind::recalled:
+            return replication_ == nullptr || replication_->on_recalled(now, peer, RecalledFrame::decode(frame));
+        case FrameKind::resume:
+            return to_submitter<replicas::ResumeFrame>(peer, frame);
+        case FrameKind::committed:
+            return to_submitter<replicas::CommittedFrame>(peer, frame);
+        case FrameKind::submitter_denied:
+            return to_submitter<replicas::SubmitterDeniedFrame>(peer, frame);
+        case FrameKind::resigned:
+            return to_submitter<replicas::ResignedFrame>(peer, frame);
+        case FrameKind::results_differ:
+            return to_submitter<replicas::ResultsDifferFrame>(peer, frame);
     }
+    return true;  // of a later release
 }
 
 bool FrameRouter::on_permission(Time now, PeerIndex peer, const Frame& frame) {
-    if (const auto notice = static_cast<PermissionNotice>(frame.flags);
-        notice == PermissionNotice::pattern || notice == PermissionNotice::declined) {
-        return publishing_.access.on_permission(now, peer, frame);
+    using protocol::topics::PermissionNotice;
+    switch (notice_in(frame)) {
+        case PermissionNotice::has_rules:
+            subscribing_.denials.on_has_rules(peer);
+            return true;
+        case PermissionNotice::pattern_denied:
+            subscribing_.denials.on_pattern_denied(peer, PatternDeniedFrame::decode(frame));
+            return true;
+        case PermissionNotice::withdrawn:
+            subscribing_.denials.on_withdrawn(peer, WithdrawnFrame::decode(frame));
+            return true;
+        case PermissionNotice::pattern:
+            return publishing_.access.on_pattern(peer, PatternFrame::decode(frame));
+        case PermissionNotice::declined:
+            return publishing_.access.on_declined(now, peer, DeclinedFrame::decode(frame));
     }
-    subscribing_.denials.on_permission(peer, frame);
+    return true;  // of a later release
+}
+
+#pragma GCC diagnostic pop
+
+bool FrameRouter::on_hello(PeerIndex peer, const HelloFrame& hello) {
+    node_.guard.set_known_to(peer, hello.has(protocol::topics::kHelloPermissions));
+    node_.outbox.set_hello(peer, hello.features);
+    publishing_.on_hello(peer);
+    list_asking_->on_hello(peer, hello);
+    if (replication_ != nullptr) {
+        replication_->on_hello(peer);
+    }
     return true;
+}
+
+bool FrameRouter::on_offer(Time now, PeerIndex peer, const OfferFrame& offer) {
+    if (log_reader(peer, offer.topic) != nullptr) {
+        log_readers_[peer][offer.topic] = nullptr;
+    }
+    return subscribing_.publishers.on_offer(now, peer, offer);
+}
+
+bool FrameRouter::on_ask(PeerIndex peer, const AskFrame& ask) {
+    subscribing_.replicas.on_ask(peer, ask.topic, ask.wants_answer);
+    subscribing_.endings.on_ask(peer, ask);
+    return true;
+}
+
+bool FrameRouter::on_end(Time now, PeerIndex peer, const EndFrame& end) {
+    subscribing_.publishers.before_end(now, peer, end);
+    return subscribing_.endings.on_end(peer, end);
 }
 
 void FrameRouter::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
@@ -143,6 +260,7 @@ bool FrameRouter::release(PeerIndex peer, std::uint64_t incarnation) {
     list_answering_->on_new_stream(peer);
     list_asking_->forget(peer);
     if (replication_ != nullptr) {
+        log_readers_[peer].clear();
         replication_->forget_peer(peer);
     }
     const bool has_no_feeds = subscribing_.reclaimer().release(peer);

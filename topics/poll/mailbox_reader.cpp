@@ -14,7 +14,7 @@ namespace {
 /// A peer that asks and takes no answers is not listened to. One that is only slow never has this many waiting.
 constexpr std::size_t kBacklogMax = 16 * protocol::topics::kTopicsMax;
 
-/// Of a frame for FrameRouter::on_control(), in the units of a WorkBudget.
+/// Of a frame for FrameRouter::route(), in the units of a WorkBudget.
 std::int64_t cost_of(FrameKind kind) {
     const bool opens_feed = kind == FrameKind::offer || kind == FrameKind::start;
     const bool is_small = kind == FrameKind::keys || kind == FrameKind::value;
@@ -95,8 +95,8 @@ void MailboxReader::skim() {
         std::span<const std::byte> frames = mailbox->content(input.skimmed);
         bool is_done = true;
         while (const std::optional<Frame> frame = protocol::topics::take_frame(frames)) {
-            is_done =
-                frame->kind == FrameKind::progress && publishing_.subscribers.on_progress(peer, *frame) && is_done;
+            is_done = frame->kind == FrameKind::progress &&
+                      publishing_.subscribers.on_progress(peer, ProgressFrame::decode(*frame)) && is_done;
         }
         // Such packets would otherwise close the window for those that follow.
         if (is_done && frames.empty() && !is_lent && input.read == input.skimmed) {
@@ -229,21 +229,21 @@ inline bool MailboxReader::read_multicast(PeerIndex peer, std::size_t packets, s
     std::unique_lock lock(node_.lock, std::defer_lock);
     own_budget_.refill(now);
     while (node_.outbox.has_own()) {
-        Outbox::TopicCommand command = node_.outbox.next_own();
-        if (!own_budget_.spend(cost_of(command.frame.kind))) {
+        const Outbox::TopicCommand command = node_.outbox.next_own();  // a copy, which outlasts pop_own()
+        const Frame frame = command.frame();
+        if (!own_budget_.spend(cost_of(frame.kind))) {
             break;
         }
-        const bool needs_lock = !is_of_replication(command.frame.kind) && command.frame.kind != FrameKind::progress;
+        const bool needs_lock = !is_of_replication(frame.kind) && frame.kind != FrameKind::progress;
         if (needs_lock && !lock && !lock.try_lock()) {
             break;
         }
-        command.frame.bytes = std::as_bytes(std::span(command.name)).first(command.name_bytes);
-        if (command.frame.kind == FrameKind::offer &&
-            subscribing_.publishers.must_postpone(node_.self(), command.frame)) {
+        if (frame.kind == FrameKind::offer &&
+            subscribing_.publishers.must_postpone(node_.self(), OfferFrame::decode(frame))) {
             break;
         }
         node_.outbox.pop_own();
-        router_.on_control(now, node_.self(), command.frame);
+        router_.route(now, node_.self(), frame);
         // A topic that may not be offered makes no frame, and only a frame brings the next poll here.
         while (!node_.outbox.has_own() && publishing_.offers.owes_offers(node_.self())) {
             publishing_.offers.offer_next(now, node_.self());
@@ -256,14 +256,16 @@ inline bool MailboxReader::read_multicast(PeerIndex peer, std::size_t packets, s
 
 inline MailboxReader::Outcome MailboxReader::dispatch(PeerInput& input, const Frame& frame) {
     const auto outcome_of = [](bool is_sound) { return is_sound ? Outcome::taken : Outcome::malformed; };
-    if (frame.kind == FrameKind::records || frame.kind == FrameKind::part) {
+    if (is_data(frame.kind)) {
         return outcome_of(router_.on_data(input.peer, frame));
     }
     if (is_of_replication(frame.kind)) {
         // A piece of a snapshot is only copied, like records.
-        return budget().spend(WorkBudget::kControl) || frame.kind == FrameKind::snapshot_piece
-                   ? outcome_of(router_.on_replication(now_, input.peer, frame))
-                   : Outcome::deferred;
+        if (!budget().spend(WorkBudget::kControl) && frame.kind != FrameKind::snapshot_piece) {
+            return Outcome::deferred;
+        }
+        return outcome_of(frame.kind == FrameKind::replica_status ? router_.on_status(now_, input.peer, frame)
+                                                                  : router_.route(now_, input.peer, frame));
     }
     const std::optional<bool> is_sound = try_dispatch_other(input, frame);
     return is_sound ? outcome_of(*is_sound) : Outcome::deferred;
@@ -272,16 +274,16 @@ inline MailboxReader::Outcome MailboxReader::dispatch(PeerInput& input, const Fr
 [[gnu::noinline]] std::optional<bool> MailboxReader::try_dispatch_other(PeerInput& input, const Frame& frame) {
     const PeerIndex peer = input.peer;
     if (frame.kind == FrameKind::progress) {
-        return budget().spend(WorkBudget::kProgress) ? std::optional(publishing_.subscribers.on_progress(peer, frame))
-                                                     : std::nullopt;
+        return budget().spend(WorkBudget::kProgress)
+                   ? std::optional(publishing_.subscribers.on_progress(peer, ProgressFrame::decode(frame)))
+                   : std::nullopt;
     }
     input.needs_care = true;  // it may be owed offers afterwards
-    if (frame.kind == FrameKind::offer && subscribing_.publishers.must_postpone(peer, frame)) {
+    if (frame.kind == FrameKind::offer && subscribing_.publishers.must_postpone(peer, OfferFrame::decode(frame))) {
         return std::nullopt;
     }
     const std::unique_lock lock(node_.lock, std::try_to_lock);
-    return lock && budget().spend(cost_of(frame.kind)) ? std::optional(router_.on_control(now_, peer, frame))
-                                                       : std::nullopt;
+    return lock && budget().spend(cost_of(frame.kind)) ? std::optional(router_.route(now_, peer, frame)) : std::nullopt;
 }
 
 void MailboxReader::release() {

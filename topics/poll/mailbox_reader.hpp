@@ -144,7 +144,8 @@ inline bool MailboxReader::read_lone_frame(const PeerInput& input, std::span<con
         return false;
     }
     Feed* const feed = input.source->feed_of(frame->topic);
-    if (feed == nullptr || feed->state() != Feed::State::open || feed->log.is_shared() || !feed->expects(frame->a) ||
+    if (feed == nullptr || feed->state() != Feed::State::open || feed->log.is_shared() ||
+        !feed->expects(RecordsFrame::decode(*frame).number) ||
         !protocol::topics::is_one_record(frame->bytes, feed->is_replicated) ||
         node_.items.size() == node_.items.capacity()) [[unlikely]] {
         return false;

@@ -5,7 +5,6 @@
 
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
-#include "topics/common/frame_words.hpp"
 
 namespace bowline::topics {
 
@@ -97,33 +96,31 @@ bool Closer::is_read_to_end(const Topic& topic) const {
 }
 
 void Closer::tell_gone(Time now, Topic& topic) {
-    const Frame gone{.kind = FrameKind::end,
-                     .flags = static_cast<std::uint8_t>(protocol::topics::kEndGone | topic.closing.flags),
-                     .topic = topic.id,
-                     .a = topic.epoch,
-                     .b = topic.writer.next_number()};
-    const LastEnd last_end{gone, topic.journal != nullptr ? topic.journal->first : 1};
-    end_for_absent(last_end);
+    const EndFrame gone{.topic = topic.id,
+                        .flags = static_cast<std::uint8_t>(protocol::topics::kEndGone | topic.closing.flags),
+                        .epoch = topic.epoch,
+                        .end = topic.writer.next_number(),
+                        .published_from = topic.journal != nullptr ? topic.journal->first : 1};
+    end_for_absent(gone);
     topic.peers.refused.clear();
     searches_.erase(topic);
     for (auto& [peer, subscriber] : topic.subscribers) {
-        if (subscriber.holds && subscriber.handled + 1 < gone.b) {
+        if (subscriber.holds && subscriber.handled + 1 < gone.end) {
             subscribers_.tell(Item::Kind::hold_expired, topic, peer, subscriber);
         }
         subscribers_.unlist(now, topic, peer, subscriber);
         node_.outbox.halt(peer, topic.id);
         if (offers_.greeted().contains(peer) && !node_.outbox.knows_symbols(peer)) {
-            node_.outbox.send(peer,
-                              {.kind = FrameKind::records, .topic = topic.id, .a = gone.b});  // a gap for the rest
+            node_.outbox.send(peer, RecordsFrame{.topic = topic.id, .number = gone.end});  // a gap for the rest
             offers_.warn_of_old_peer(topic, peer,
                                      "it is not told that the topic is closed, and will not read that name again");
         } else if (!subscriber.has_died) {
-            unheard_ends_.insert_or_assign({peer, topic.id}, last_end);
+            unheard_ends_.insert_or_assign({peer, topic.id}, gone);
         }
     }
     for (const PeerIndex peer : topic.peers.kept_out) {
         if (!protocol::mutated("r29_denied_end_once")) {
-            unheard_ends_.insert_or_assign({peer, topic.id}, last_end);
+            unheard_ends_.insert_or_assign({peer, topic.id}, gone);
         }
     }
     for (const auto& [peer, greeting] : offers_.greeted()) {
@@ -135,7 +132,7 @@ void Closer::tell_gone(Time now, Topic& topic) {
             offers_.spend(topic, peer);
         } else if (has_heard_of_it || topic.subscribers.contains(peer) || topic.peers.denied.contains(peer) ||
                    topic.peers.kept_out.contains(peer)) {
-            send_gone(peer, last_end);
+            node_.outbox.send(peer, gone);
         }
     }
     topic.subscribers.clear();
@@ -147,27 +144,23 @@ void Closer::tell_gone(Time now, Topic& topic) {
     table_.withdraw(topic);
 }
 
-void Closer::send_gone(PeerIndex peer, const LastEnd& end) {
-    node_.outbox.send(peer, end.frame, FrameWords(std::span(&end.first, 1)).bytes());
-}
-
 void Closer::repeat_ends(PeerIndex peer) {
     for (auto end = unheard_ends_.lower_bound({peer, 0}); end != unheard_ends_.end() && end->first.first == peer;) {
         if (node_.outbox.knows_symbols(peer) && !protocol::mutated("r32_end_sent_once")) {
-            send_gone(peer, (end++)->second);
+            node_.outbox.send(peer, (end++)->second);
         } else {
             end = unheard_ends_.erase(end);
         }
     }
 }
 
-bool Closer::on_end_ack(PeerIndex peer, const Frame& frame) {
-    if ((frame.flags & protocol::topics::kEndGone) != 0) {
+bool Closer::on_end_ack(PeerIndex peer, const EndAckFrame& frame) {
+    if (frame.is_gone()) {
         if (const auto found = unheard_ends_.find({peer, frame.topic});
-            found != unheard_ends_.end() && found->second.frame.a == frame.a) {
+            found != unheard_ends_.end() && found->second.epoch == frame.epoch) {
             unheard_ends_.erase(found);
         }
-    } else if (Topic* const topic = table_.at(frame.topic); topic != nullptr && topic->epoch == frame.a) {
+    } else if (Topic* const topic = table_.at(frame.topic); topic != nullptr && topic->epoch == frame.epoch) {
         topic->peers.unaware.erase(peer);
         table_.look_soon();
     }
@@ -175,7 +168,7 @@ bool Closer::on_end_ack(PeerIndex peer, const Frame& frame) {
 }
 
 void Closer::remember(PeerIndex peer, std::uint64_t incarnation) {
-    const auto add = [&](TopicId topic, const std::optional<LastEnd>& end) {
+    const auto add = [&](TopicId topic, const std::optional<EndFrame>& end) {
         absent_.push_back({node_.names.add(node_.name_of(peer)), incarnation, topic, end});
         if (absent_.size() > kAbsentMax) {
             absent_.pop_front();
@@ -218,16 +211,16 @@ void Closer::on_arrival(PeerIndex peer, std::uint64_t incarnation) {
 }
 
 /// One that has returned, but has not been offered the topic again, would not be told otherwise.
-void Closer::end_for_absent(const LastEnd& end) {
+void Closer::end_for_absent(const EndFrame& end) {
     for (Absent& it : absent_) {
-        if (it.topic != end.frame.topic || it.end) {
+        if (it.topic != end.topic || it.end) {
             continue;
         }
         it.end = end;
         if (it.peer) {
             unheard_ends_.insert_or_assign({*it.peer, it.topic}, end);
             if (node_.outbox.knows_symbols(*it.peer) && !offers_.is_introduced(*table_.at(it.topic), *it.peer)) {
-                send_gone(*it.peer, end);
+                node_.outbox.send(*it.peer, end);
             }
         }
     }

@@ -39,7 +39,7 @@ public:
 
     void set_hooks(Hooks hooks) { hooks_ = std::move(hooks); }
     void serve(Time now);
-    bool on_end_ack(PeerIndex peer, const Frame& frame);
+    bool on_end_ack(PeerIndex peer, const EndAckFrame& frame);
     /// For a peer that has said hello.
     void repeat_ends(PeerIndex peer);
     /// Another process has taken the peer's place.
@@ -60,26 +60,19 @@ public:
     void check_invariants() const;
 
 private:
-    /// That a topic is gone.
-    struct LastEnd {
-        Frame frame;
-        std::uint64_t first = 1;  ///< the first number since it was published
-    };
-
     /// A subscriber that has lost its index, and is owed the end of a topic (R49).
     struct Absent {
         NameId name = 0;
         std::uint64_t incarnation = 0;
         TopicId topic = 0;
-        std::optional<LastEnd> end = {};     ///< nothing while the topic is there
+        std::optional<EndFrame> end = {};    ///< nothing while the topic is there
         std::optional<PeerIndex> peer = {};  ///< once it has returned
     };
     static constexpr std::size_t kAbsentMax = 4096;
 
-    void end_for_absent(const LastEnd& end);
+    void end_for_absent(const EndFrame& end);
     bool continue_closing(Time now, Topic& topic);
     void tell_gone(Time now, Topic& topic);
-    void send_gone(PeerIndex peer, const LastEnd& end);
     /// Until then, a subscriber that was there before the topic may not have said hello.
     [[nodiscard]] Time hellos_due(const Topic& topic) const;
     [[nodiscard]] bool is_read_to_end(const Topic& topic) const;
@@ -93,7 +86,7 @@ private:
     Searches& searches_;
     Hooks hooks_;
     /// The last `end` frames that subscribers have not acknowledged, which each new stream repeats.
-    std::pmr::map<std::pair<PeerIndex, TopicId>, LastEnd> unheard_ends_{node_.memory};
+    std::pmr::map<std::pair<PeerIndex, TopicId>, EndFrame> unheard_ends_{node_.memory};
     std::pmr::list<Absent> absent_{node_.memory};  ///< oldest first
 };
 

@@ -54,10 +54,8 @@ bool FirstReaders::ask_peers(Topic& topic, std::pmr::set<PeerIndex>& asked) {
         }
         if (offers_.is_introduced(topic, peer) && asked.insert(peer).second) {
             topic.peers.unaware.insert(peer);
-            node_.outbox.send(peer, {.kind = FrameKind::ask,
-                                     .topic = topic.id,
-                                     .a = topic.writer.next_number(),
-                                     .b = protocol::topics::kAskForAnswer});
+            node_.outbox.send(peer,
+                              AskFrame{.topic = topic.id, .end = topic.writer.next_number(), .wants_answer = true});
         }
         lacks_answer = lacks_answer || !asked.contains(peer) ||
                        (topic.peers.unaware.contains(peer) && !topic.subscribers.contains(peer));

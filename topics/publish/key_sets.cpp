@@ -4,34 +4,33 @@
 #include <cstddef>
 #include <memory_resource>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <utility>
 
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
-#include "topics/common/frame_words.hpp"
 
 namespace bowline::topics {
 
-bool KeySets::on_keys(PeerIndex peer, const Frame& frame) {
+bool KeySets::on_keys(PeerIndex peer, const KeysFrame& frame) {
     PeerKeys& sets = by_peer_[peer];
-    if ((frame.flags & protocol::topics::kKeysDrop) != 0) {
-        sets.erase(frame.a);  // a cursor keeps its set for as long as it needs it
+    if (frame.action == KeyAction::drop_set) {
+        sets.erase(frame.set);  // a cursor keeps its set for as long as it needs it
         return true;
     }
-    if (frame.a == 0 || frame.bytes.size() % 8 != 0 || (sets.size() == kSubscriptionsMax && !sets.contains(frame.a))) {
+    if (!frame.is_valid() || (sets.size() == kSubscriptionsMax && !sets.contains(frame.set))) {
         return false;
     }
-    Set& set = sets[frame.a];
+    Set& set = sets[frame.set];
     if (set.keys == nullptr) {
         set.keys = std::allocate_shared<dataplane::topics::KeySet>(std::pmr::polymorphic_allocator<>(node_.memory),
                                                                    node_.memory);
     }
-    const std::size_t count = frame.bytes.size() / 8;
-    const bool is_last = (frame.flags & protocol::topics::kKeysLast) != 0;
-    if ((frame.flags & protocol::topics::kKeysRemove) != 0) {
+    const std::size_t count = frame.keys.size();
+    if (frame.action == KeyAction::remove) {
         for (std::size_t index = 0; index != count; ++index) {
-            set.keys->erase(word_in(frame.bytes, index));
+            set.keys->erase(frame.keys[index]);
         }
         return true;
     }
@@ -42,17 +41,17 @@ bool KeySets::on_keys(PeerIndex peer, const Frame& frame) {
     if (count > room) {
         return false;
     }
-    node_.outbox.keep_for_worker(peer,
-                                 set.keys->reserve(is_last ? count : std::clamp<std::uint64_t>(frame.b, count, room)));
+    node_.outbox.keep_for_worker(
+        peer, set.keys->reserve(frame.is_last ? count : std::clamp<std::uint64_t>(frame.keys_left, count, room)));
     for (std::size_t index = 0; index != count; ++index) {
-        set.keys->insert(word_in(frame.bytes, index));
+        set.keys->insert(frame.keys[index]);
     }
-    if (is_last) {
-        set.version = frame.b;
+    if (frame.is_last) {
+        set.version = frame.version;
         for (const Topic* const topic : table_.topics()) {
             if (const auto found = topic->subscribers.find(peer);
-                found != topic->subscribers.end() && found->second.key_set == frame.a) {
-                node_.outbox.mark(peer, {.kind = FrameKind::keys_applied, .topic = topic->id, .b = set.version});
+                found != topic->subscribers.end() && found->second.key_set == frame.set) {
+                node_.outbox.mark(peer, KeysAppliedFrame{.topic = topic->id, .version = set.version});
             }
         }
     }
@@ -70,11 +69,12 @@ void KeySets::on_new_stream(PeerIndex peer) {
 }
 
 /// A subscriber waits only for the answers to its latest two requests, which have up to 17 frames together.
-void KeySets::defer(PeerIndex peer, const Frame& frame) {
+void KeySets::defer(PeerIndex peer, const ValueRequestFrame& frame) {
     constexpr std::size_t kFramesMax = 64;
     std::pmr::list<Request>& requests = deferred_[{frame.topic, peer}];
-    requests.push_back({frame, std::pmr::vector<std::byte>(frame.bytes.begin(), frame.bytes.end(), node_.memory)});
-    requests.back().frame.bytes = requests.back().keys;
+    const std::span<const std::byte> keys = frame.keys.bytes();
+    requests.push_back({frame, std::pmr::vector<std::byte>(keys.begin(), keys.end(), node_.memory)});
+    requests.back().frame.keys = Words(requests.back().keys);
     if (requests.size() > kFramesMax) {
         requests.pop_front();
     }
@@ -90,8 +90,8 @@ void KeySets::answer_deferred(TopicId topic) {
 }
 
 /// This thread writes the slots, so it reads them without a race. Only a subscriber gets an answer (R29).
-bool KeySets::on_value_request(PeerIndex peer, const Frame& frame) {
-    if (frame.bytes.size() % 8 != 0 || frame.bytes.size() / 8 > FrameWords::kMost) {
+bool KeySets::on_value_request(PeerIndex peer, const ValueRequestFrame& frame) {
+    if (!frame.is_valid()) {
         return false;
     }
     Topic* const topic = table_.at(frame.topic);
@@ -104,39 +104,36 @@ bool KeySets::on_value_request(PeerIndex peer, const Frame& frame) {
     }
     const dataplane::topics::LogView& log = topic->writer.view();
     Subscriber& subscriber = topic->subscribers.at(peer);
-    if (frame.bytes.empty()) {  // about all keys
+    if (frame.keys.empty()) {  // about all keys
         subscriber.values_end = topic->writer.next_number();
         subscriber.lacks_values = topic->may_lack_values();
     }
-    for (std::size_t index = 0; index != frame.bytes.size() / 8; ++index) {
-        const std::optional<std::uint32_t> slot = topic->writer.find_slot(word_in(frame.bytes, index));
+    for (std::size_t index = 0; index != frame.keys.size(); ++index) {
+        const std::optional<std::uint32_t> slot = topic->writer.find_slot(frame.keys[index]);
         if (!slot) {
             subscriber.lacks_values = subscriber.lacks_values || topic->may_lack_values();
             continue;
         }
-        if (log.number_in(*slot) >= frame.b) {
+        if (log.number_in(*slot) >= frame.before) {
             subscriber.values_end = std::max(subscriber.values_end, log.number_in(*slot) + 1);
             continue;
         }
-        const std::string_view record(static_cast<const char*>(static_cast<const void*>(log.slot(*slot))),
-                                      protocol::topics::word_of(log.slot(*slot)).size());
-        for (std::size_t offset = 0; offset < record.size(); offset += protocol::topics::kNameBytesMax) {
-            node_.outbox.send(peer,
-                              {.kind = FrameKind::value,
-                               .topic = topic->id,
-                               .a = log.number_in(*slot),
-                               .b = std::uint64_t{record.size()} << 32U | offset},
-                              record.substr(offset, protocol::topics::kNameBytesMax));
+        const std::span<const std::byte> record(log.slot(*slot), protocol::topics::word_of(log.slot(*slot)).size());
+        for (std::size_t offset = 0; offset < record.size(); offset += protocol::topics::kBodyBytesMax) {
+            node_.outbox.send(
+                peer, ValueFrame{.topic = topic->id,
+                                 .number = log.number_in(*slot),
+                                 .record_size = static_cast<std::uint32_t>(record.size()),
+                                 .offset = static_cast<std::uint32_t>(offset),
+                                 .bytes = record.subspan(
+                                     offset, std::min(record.size() - offset, protocol::topics::kBodyBytesMax))});
         }
     }
-    if ((frame.flags & protocol::topics::kKeysLast) != 0) {
-        node_.outbox.send(peer,
-                          {.kind = FrameKind::values_end,
-                           .flags = std::exchange(subscriber.lacks_values, false) ? protocol::topics::kValuesUncertain
-                                                                                  : std::uint8_t{0},
-                           .topic = topic->id,
-                           .a = frame.a,
-                           .b = std::exchange(subscriber.values_end, 1U)});
+    if (frame.is_last) {
+        node_.outbox.send(peer, ValuesEndFrame{.topic = topic->id,
+                                               .token = frame.token,
+                                               .end = std::exchange(subscriber.values_end, 1U),
+                                               .is_uncertain = std::exchange(subscriber.lacks_values, false)});
     }
     return true;
 }

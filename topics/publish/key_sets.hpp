@@ -24,8 +24,8 @@ public:
     KeySets(TopicContext& node, TopicTable& table) : node_(node), table_(table) {}
 
     /// These two return false for a frame that no subscriber sends.
-    bool on_keys(PeerIndex peer, const Frame& frame);
-    bool on_value_request(PeerIndex peer, const Frame& frame);
+    bool on_keys(PeerIndex peer, const KeysFrame& frame);
+    bool on_value_request(PeerIndex peer, const ValueRequestFrame& frame);
     /// Answers the requests that have come while the topic was restoring its keys. It may be gone.
     void answer_deferred(TopicId topic);
     void on_new_stream(PeerIndex peer);
@@ -36,11 +36,11 @@ public:
 private:
     using PeerKeys = std::pmr::map<std::uint64_t, Set>;
     struct Request {
-        Frame frame;
+        ValueRequestFrame frame;
         std::pmr::vector<std::byte> keys;
     };
 
-    void defer(PeerIndex peer, const Frame& frame);
+    void defer(PeerIndex peer, const ValueRequestFrame& frame);
 
     TopicContext& node_;
     TopicTable& table_;

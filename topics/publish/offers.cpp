@@ -80,18 +80,15 @@ void Offers::offer(Time now, Topic& topic, PeerIndex peer) {
         return warn_of_old_peer(topic, peer, "it cannot read a topic that has taken the place of a closed one");
     }
     const auto age = static_cast<std::uint64_t>(std::max<std::int64_t>((table_.now(now) - topic.born()).ns(), 0));
-    node_.outbox.send(peer,
-                      {.kind = FrameKind::offer,
-                       .flags = static_cast<std::uint8_t>(
-                           (topic.journal != nullptr ? protocol::topics::kOfferJournaled : 0) |
-                           (topic.settings.role == Role::replicated ? protocol::topics::kOfferReplicated : 0)),
-                       .topic = topic.id,
-                       .a = topic.epoch,
-                       .b = age},
-                      topic.name);
+    node_.outbox.send(peer, OfferFrame{.topic = topic.id,
+                                       .epoch = topic.epoch,
+                                       .age_ns = age,
+                                       .name = topic.name,
+                                       .is_journaled = topic.journal != nullptr,
+                                       .is_replicated = topic.settings.role == Role::replicated});
     if (topic.replica.leader_epoch != 0) {
         node_.outbox.send(
-            peer, {.kind = FrameKind::lead, .topic = topic.id, .a = topic.epoch, .b = topic.replica.leader_epoch});
+            peer, LeadFrame{.topic = topic.id, .epoch = topic.epoch, .leader_epoch = topic.replica.leader_epoch});
     }
     if (topic.phase == Topic::Phase::ending) {
         tell_end(topic, peer);
@@ -110,7 +107,7 @@ void Offers::announce(Time now, Topic& topic, std::uint64_t leader_epoch) {
         if (was_withheld) {
             introduce(now, topic, peer);
         } else if (may_offer(topic, peer) && may_subscribe(peer, topic)) {
-            node_.outbox.send(peer, {.kind = FrameKind::lead, .topic = topic.id, .a = topic.epoch, .b = leader_epoch});
+            node_.outbox.send(peer, LeadFrame{.topic = topic.id, .epoch = topic.epoch, .leader_epoch = leader_epoch});
         }
     }
 }
@@ -136,7 +133,7 @@ bool Offers::may_multicast(const Permissions& rules, const Topic& topic) const {
 }
 
 void Offers::ask(Topic& topic, PeerIndex peer) {
-    node_.outbox.send(peer, {.kind = FrameKind::ask, .topic = topic.id, .a = topic.writer.next_number()});
+    node_.outbox.send(peer, AskFrame{.topic = topic.id, .end = topic.writer.next_number()});
     if (topic.settings.role == Role::replicated && node_.outbox.has_said(peer, protocol::topics::kHelloAnswersAsk) &&
         !protocol::mutated("r39_last_replica_leaves")) {
         topic.peers.unaware.insert(peer);
@@ -148,19 +145,17 @@ void Offers::tell_end(Topic& topic, PeerIndex peer) {
     const std::uint64_t end = topic.writer.next_number();
     if (node_.outbox.knows_symbols(peer)) {
         topic.peers.unaware.insert(peer);
-        node_.outbox.send(
-            peer,
-            {.kind = FrameKind::end, .flags = topic.closing.flags, .topic = topic.id, .a = topic.epoch, .b = end});
+        node_.outbox.send(peer,
+                          EndFrame{.topic = topic.id, .flags = topic.closing.flags, .epoch = topic.epoch, .end = end});
     } else if (topic.subscribers.contains(peer)) {
-        node_.outbox.send(peer, {.kind = FrameKind::ask, .topic = topic.id, .a = end});
+        node_.outbox.send(peer, AskFrame{.topic = topic.id, .end = end});
     }
 }
 
 /// A release up to 0.3.0 has no frame for this. It answers another offer with an open, and understands the refusal.
 void Offers::tell_withdrawn(Time now, Topic& topic, PeerIndex peer, bool was_reading) {
     const Denial denial = node_.guard.judge(node_.self(), peer, topic.name, topic.is_replicated());
-    node_.guard.notify(peer, PermissionNotice::withdrawn,
-                       {.topic = topic.id, .a = topic.epoch, .b = static_cast<std::uint64_t>(denial)});
+    node_.guard.notify(peer, WithdrawnFrame{.topic = topic.id, .epoch = topic.epoch, .denial = denial});
     if (was_reading && !node_.guard.is_known_to(peer)) {
         offer(now, topic, peer);
     }

@@ -31,8 +31,8 @@ public:
     /// In ns since 1970. A replicated topic needs it.
     void set_wall_clock(std::function<std::int64_t()> read) { wall_ns_ = std::move(read); }
     /// These two return false for a frame that no subscriber sends.
-    bool on_open(Time now, PeerIndex peer, const Frame& asked);
-    bool on_close(Time now, PeerIndex peer, const Frame& frame);
+    bool on_open(Time now, PeerIndex peer, const OpenFrame& asked);
+    bool on_close(Time now, PeerIndex peer, const CloseFrame& frame);
     void remove_subscriber(Time now, Topic& topic, PeerIndex peer);
     void answer_searches(Time now);
     void report_denied(Topic& topic, PeerIndex peer);
@@ -44,7 +44,7 @@ public:
 
 private:
     /// For an open that says when its subscription was made, if its topic may be younger than that (R15).
-    void open_from_now(Time now, Topic& topic, PeerIndex peer, Frame frame, std::uint64_t key_set);
+    void open_from_now(Time now, Topic& topic, PeerIndex peer, OpenFrame frame);
 
     TopicContext& node_;
     TopicTable& table_;

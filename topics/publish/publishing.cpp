@@ -24,7 +24,7 @@ void Publishing::on_hello(PeerIndex peer) {
         closer.repeat_ends(peer);
         table.look_at_closing();
         if (node_.guard.rules().has_rules() && peer != node_.self()) {
-            node_.guard.notify(peer, PermissionNotice::has_rules);
+            node_.guard.notify(peer, HasRulesFrame{});
         }
     }
 }

@@ -27,7 +27,7 @@ void ReadPermissions::on_rules(Time now, const Permissions& before) {
     }
     for (const auto& [peer, greeting] : offers_.greeted()) {
         if (!before.has_rules() && node_.guard.rules().has_rules() && peer != node_.self()) {
-            node_.guard.notify(peer, PermissionNotice::has_rules);
+            node_.guard.notify(peer, HasRulesFrame{});
         }
     }
 }
@@ -111,36 +111,37 @@ void ReadPermissions::judge_returned(Topic& topic, PeerIndex peer) {
     }
 }
 
-bool ReadPermissions::on_permission(Time now, PeerIndex peer, const Frame& frame) {
+bool ReadPermissions::on_declined(Time now, PeerIndex peer, const DeclinedFrame& frame) {
     opens_.add_opener(peer);
-    if (frame.flags == static_cast<std::uint8_t>(PermissionNotice::declined)) {
-        if (table_.at(frame.topic) == nullptr) {
-            return frame.topic < table_.ids_used();
-        }
-        Topic& topic = *table_.at(frame.topic);
-        opens_.remove_subscriber(now, topic, peer);
-        if (offers_.may_subscribe(peer, topic) && topic.peers.declined.insert(peer).second) {
-            const bool is_own = frame.b == static_cast<std::uint64_t>(Denial::publisher);
-            node_.guard.report({.label = topic.label,
-                                .peer = peer,
-                                .kind = is_own ? Item::Kind::publication_denied : Item::Kind::subscriber_denied},
-                               topic.name, peer, is_own && frame.a == 1, list_for(topic));
-        }
-        return true;
+    if (table_.at(frame.topic) == nullptr) {
+        return frame.topic < table_.ids_used();
     }
+    Topic& topic = *table_.at(frame.topic);
+    opens_.remove_subscriber(now, topic, peer);
+    if (offers_.may_subscribe(peer, topic) && topic.peers.declined.insert(peer).second) {
+        const bool is_own = frame.denial == Denial::publisher;
+        node_.guard.report({.label = topic.label,
+                            .peer = peer,
+                            .kind = is_own ? Item::Kind::publication_denied : Item::Kind::subscriber_denied},
+                           topic.name, peer, is_own && frame.is_replicated, list_for(topic));
+    }
+    return true;
+}
+
+bool ReadPermissions::on_pattern(PeerIndex peer, const PatternFrame& frame) {
+    opens_.add_opener(peer);
     std::pmr::map<std::uint64_t, Pattern>& patterns = patterns_[peer];
-    if (frame.bytes.empty()) {
-        patterns.erase(frame.a);
+    if (frame.pattern.empty()) {
+        patterns.erase(frame.subscription);
         return true;
     }
-    const std::string_view text = text_of(frame);
-    if (protocol::topics::fault_of_pattern(text) != nullptr ||
-        (patterns.size() == kSubscriptionsMax && !patterns.contains(frame.a))) {
+    if (!frame.is_valid() || (patterns.size() == kSubscriptionsMax && !patterns.contains(frame.subscription))) {
         return false;
     }
-    if (const auto [at, is_new] = patterns.try_emplace(frame.a, Pattern{std::pmr::string(text, node_.memory)});
+    if (const auto [at, is_new] =
+            patterns.try_emplace(frame.subscription, Pattern{std::pmr::string(frame.pattern, node_.memory)});
         is_new) {
-        judge_pattern(peer, frame.a, at->second);
+        judge_pattern(peer, frame.subscription, at->second);
     }
     return true;
 }
@@ -152,7 +153,7 @@ void ReadPermissions::judge_pattern(PeerIndex peer, std::uint64_t subscription, 
     if (std::exchange(pattern.is_denied, is_denied) || !is_denied) {
         return;
     }
-    node_.guard.notify(peer, PermissionNotice::pattern_denied, {.a = subscription});
+    node_.guard.notify(peer, PatternDeniedFrame{.subscription = subscription});
     for (Topic* const topic : table_.topics()) {
         if (protocol::topics::matches(pattern.text, topic->name)) {
             opens_.report_denied(*topic, peer);

@@ -22,8 +22,9 @@ public:
     void on_rules(Time now, const Permissions& before);
     /// The peer had read the topic before it lost its index. If it may not now, it is told like one that kept it (R49).
     void judge_returned(Topic& topic, PeerIndex peer);
-    /// `pattern` and `declined`. False for a frame that no subscriber sends.
-    bool on_permission(Time now, PeerIndex peer, const Frame& frame);
+    /// These two return false for a frame that no subscriber sends.
+    bool on_pattern(PeerIndex peer, const PatternFrame& frame);
+    bool on_declined(Time now, PeerIndex peer, const DeclinedFrame& frame);
     void on_new_stream(PeerIndex peer) { patterns_.erase(peer); }
     /// Reports the peers whose denied patterns match a new topic.
     void report_denied_patterns(Topic& topic);

@@ -5,33 +5,28 @@
 
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
-#include "topics/common/frame_words.hpp"
 
 namespace bowline::topics {
 
-void Searches::find_time(Topic& topic, PeerIndex peer, const Frame& open, std::uint64_t key_set, std::int64_t since_ns,
-                         std::uint64_t now_from) {
+void Searches::find_time(Topic& topic, PeerIndex peer, OpenFrame open, std::int64_t since_ns, std::uint64_t now_from) {
     JournalLink::Reader& reader = topic.journal->reader(peer, node_.memory);
     reader.since = since_ns;
     ++reader.asked;
     node_.agenda.journal_bells().is_awaited = true;
-    const auto flags = static_cast<std::uint8_t>(open.flags & ~protocol::topics::kOpenEpoch);
-    all_[{peer, topic.id}] = {{.kind = open.kind, .flags = flags, .topic = open.topic, .a = open.a},
-                              &reader,
-                              key_set,
-                              topic.journal->truncations,
-                              now_from};
+    open.from_epoch.reset();
+    open.from = protocol::topics::kFromNow;  // until the number is known
+    all_[{peer, topic.id}] = {open, &reader, topic.journal->truncations, now_from};
 }
 
-bool Searches::defer(const Topic& topic, PeerIndex peer, const Frame& open, std::uint64_t key_set) {
-    if (topic.settings.role != Role::replicated || open.b >= protocol::topics::kNumberLimit ||
+bool Searches::defer(const Topic& topic, PeerIndex peer, OpenFrame open) {
+    if (topic.settings.role != Role::replicated || open.from >= protocol::topics::kNumberLimit ||
         protocol::mutated("r39_ahead_is_rewound")) {
         return false;
     }
-    std::uint64_t first = open.b;
-    if ((open.flags & protocol::topics::kOpenEpoch) != 0) {
+    std::uint64_t first = open.from;
+    if (open.from_epoch) {
         const std::vector<JournalLink::Epoch>& epochs = topic.journal->epochs;
-        auto known = std::ranges::find(epochs, word_in(open.bytes, 0), &JournalLink::Epoch::epoch);
+        auto known = std::ranges::find(epochs, *open.from_epoch, &JournalLink::Epoch::epoch);
         if (known == epochs.end()) {
             return false;
         }
@@ -42,25 +37,21 @@ bool Searches::defer(const Topic& topic, PeerIndex peer, const Frame& open, std:
     if (first <= topic.writer.next_number()) {
         return false;
     }
-    const auto flags = static_cast<std::uint8_t>(open.flags & ~protocol::topics::kOpenEpoch);
-    all_[{peer, topic.id}] = {
-        {.kind = open.kind, .flags = flags, .topic = open.topic, .a = open.a, .b = first}, nullptr, key_set};
+    open.from_epoch.reset();
+    open.from = first;
+    all_[{peer, topic.id}] = {open, nullptr};
     return true;
 }
 
-void Searches::await_keys(PeerIndex peer, const Frame& open, std::uint64_t key_set, std::uint64_t now_at) {
-    Search search{.open = open, .reader = nullptr, .key_set = key_set, .now_from = now_at, .awaits_keys = true};
-    protocol::wire::store_le64(search.epoch.data(), word_in(open.bytes, 0));
-    search.open.bytes = {};
-    all_[{peer, open.topic}] = search;
+void Searches::await_keys(PeerIndex peer, const OpenFrame& open, std::uint64_t now_at) {
+    all_[{peer, open.topic}] = {.open = open, .reader = nullptr, .now_from = now_at, .awaits_keys = true};
 }
 
 std::optional<Searches::Found> Searches::result_of(Key key, Search& search) {
     const Topic& topic = *table_.at(key.second);
     if (search.awaits_keys) {
-        return topic.replica.is_restoring
-                   ? std::nullopt
-                   : std::optional(Found{key.first, search.open, search.key_set, search.now_from, search.epoch});
+        return topic.replica.is_restoring ? std::nullopt
+                                          : std::optional(Found{key.first, search.open, search.now_from});
     }
     JournalLink::Reader* const reader = search.reader;
     if (reader != nullptr && reader->answered != reader->asked) {
@@ -73,12 +64,12 @@ std::optional<Searches::Found> Searches::result_of(Key key, Search& search) {
         return std::nullopt;
     }
     // A replica's files are ahead of what it offers, and what lies between may be older than the time.
-    const std::uint64_t number = reader != nullptr ? std::max(reader->found.load(), search.now_from) : search.open.b;
+    const std::uint64_t number = reader != nullptr ? std::max(reader->found.load(), search.now_from) : search.open.from;
     if (number > topic.writer.next_number() && (reader == nullptr || topic.settings.role == Role::replicated)) {
         return std::nullopt;
     }
-    search.open.b = search.now_from != 0 ? protocol::topics::kFromNow : std::min(number, topic.writer.next_number());
-    return Found{key.first, search.open, search.key_set, number};
+    search.open.from = search.now_from != 0 ? protocol::topics::kFromNow : std::min(number, topic.writer.next_number());
+    return Found{key.first, search.open, number};
 }
 
 bool Searches::is_awaited(const Topic& topic) const {
@@ -92,7 +83,7 @@ bool Searches::is_being_opened(const Topic& topic) const {
         return entry.first.second == topic.id && offers_.is_up(entry.first.first) &&
                (it.reader != nullptr
                     ? it.reader->answered != it.reader->asked || it.reader->found <= topic.writer.next_number()
-                    : it.awaits_keys || it.open.b == kToBeRepeated);
+                    : it.awaits_keys || it.open.from == kToBeRepeated);
     });
 }
 

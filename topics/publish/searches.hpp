@@ -1,7 +1,5 @@
 #pragma once
 
-#include <array>
-#include <cstddef>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -20,23 +18,20 @@ public:
     /// An open that can be answered now.
     struct Found {
         PeerIndex peer;
-        Frame open;
-        std::uint64_t key_set;
+        OpenFrame open;
         std::uint64_t number;
-        std::array<std::byte, 8> epoch = {};  ///< the bytes of `open`
     };
 
     Searches(TopicContext& node, TopicTable& table, Offers& offers) : node_(node), table_(table), offers_(offers) {}
 
     /// `now_from`: not 0 if the open is from now, which is that number or a later one.
-    void find_time(Topic& topic, PeerIndex peer, const Frame& open, std::uint64_t key_set, std::int64_t since_ns,
-                   std::uint64_t now_from = 0);
+    void find_time(Topic& topic, PeerIndex peer, OpenFrame open, std::int64_t since_ns, std::uint64_t now_from = 0);
     /// Keeps an open until a replicated topic has reached its number. Returns false if it can be answered now.
-    bool defer(const Topic& topic, PeerIndex peer, const Frame& open, std::uint64_t key_set);
+    bool defer(const Topic& topic, PeerIndex peer, OpenFrame open);
     /// Keeps an open until the topic has restored its keys. `now_at`: the number that kFromNow stands for.
-    void await_keys(PeerIndex peer, const Frame& open, std::uint64_t key_set, std::uint64_t now_at);
+    void await_keys(PeerIndex peer, const OpenFrame& open, std::uint64_t now_at);
     void await_repeat(const Topic& topic, PeerIndex peer) {
-        all_[{peer, topic.id}] = {{.b = kToBeRepeated}, nullptr, 0};
+        all_[{peer, topic.id}] = {{.from = kToBeRepeated}, nullptr};
     }
     /// Removes each that can be answered, and calls `answer(found)`.
     template <typename Answer>
@@ -69,13 +64,11 @@ private:
     using Key = std::pair<PeerIndex, TopicId>;
     /// Without a reader, it is ahead of the topic, awaits its keys, or is to be repeated.
     struct Search {
-        Frame open;
+        OpenFrame open;
         JournalLink::Reader* reader;
-        std::uint64_t key_set;
         std::uint64_t truncations = 0;  ///< of the files, when the reader was asked
         std::uint64_t now_from = 0;
         bool awaits_keys = false;
-        std::array<std::byte, 8> epoch = {};
     };
     static constexpr std::uint64_t kToBeRepeated = UINT64_MAX;
 

@@ -12,7 +12,6 @@
 #include <fmt/core.h>
 
 #include "protocol/mutant.hpp"
-#include "topics/common/frame_words.hpp"
 
 namespace bowline::topics {
 
@@ -24,48 +23,47 @@ struct CursorMemory {
     std::shared_ptr<const dataplane::topics::KeySet> keys;
 };
 
-/// Turns what an opening asks of a journal into a number. Returns the flags that this adds to the start.
-std::uint8_t place_in_journal(const Topic& topic, Frame& open) {
-    if (open.b == protocol::topics::kFromBirth) {
-        open.b = topic.journal->first;
+/// Turns what an opening asks of a journal into a number. Returns whether the subscriber is rewound.
+bool place_in_journal(const Topic& topic, OpenFrame& open) {
+    if (open.from == protocol::topics::kFromBirth) {
+        open.from = topic.journal->first;
     }
-    if (open.b == protocol::topics::kFromNow || open.b == protocol::topics::kFromFirst) {
-        return 0;
+    if (open.from == protocol::topics::kFromNow || open.from == protocol::topics::kFromFirst) {
+        return false;
     }
     std::uint64_t end = topic.writer.next_number();
-    if ((open.flags & protocol::topics::kOpenEpoch) != 0) {
+    if (open.from_epoch) {
         const std::vector<JournalLink::Epoch>& epochs = topic.journal->epochs;
-        auto known =
-            std::ranges::find(epochs, protocol::wire::load_le64(open.bytes.data()), &JournalLink::Epoch::epoch);
+        auto known = std::ranges::find(epochs, *open.from_epoch, &JournalLink::Epoch::epoch);
         if (known == epochs.end() || protocol::mutated("r23_old_epoch_from_one")) {
             // The journal was replaced, or restored from before that epoch. Any of its messages may be another one.
-            return std::exchange(open.b, 1U) > 1 ? protocol::topics::kStartRewound : 0;
+            return std::exchange(open.from, 1U) > 1;
         }
         while (++known != epochs.end()) {
             end = protocol::mutated("r23_only_last_epoch") ? known->first : std::min(end, known->first);  // R23
         }
     }
-    if (open.b <= end || protocol::mutated("r23_position_trusted")) {
-        return 0;
+    if (open.from <= end || protocol::mutated("r23_position_trusted")) {
+        return false;
     }
-    open.b = end;
-    return protocol::topics::kStartRewound;
+    open.from = end;
+    return true;
 }
 
 /// A snapshot goes by rising number, so the restored keys cannot follow later. One that begins behind them needs none.
-bool needs_restored_keys(const Topic& topic, const Frame& open) {
-    return topic.replica.is_restoring && (open.flags & protocol::topics::kOpenLatest) != 0 &&
-           (open.b < topic.journal->first || open.b == protocol::topics::kFromFirst) &&
+bool needs_restored_keys(const Topic& topic, const OpenFrame& open) {
+    return topic.replica.is_restoring && open.wants_latest &&
+           (open.from < topic.journal->first || open.from == protocol::topics::kFromFirst) &&
            !protocol::mutated("r48_snapshot_too_early");
 }
 
-dataplane::topics::Reading reading_for(const Topic& topic, const Frame& open, std::uint64_t now_at) {
-    const bool wants_latest = (open.flags & protocol::topics::kOpenLatest) != 0;
+dataplane::topics::Reading reading_for(const Topic& topic, const OpenFrame& open, std::uint64_t now_at) {
+    const bool wants_latest = open.wants_latest;
     const std::uint64_t next = topic.writer.next_number();
     const std::uint64_t keyed =
         wants_latest && !protocol::mutated("r18_joins_without_keys") ? topic.writer.oldest_keyed() : next;
-    const bool wants_replay = topic.journal != nullptr && (open.flags & protocol::topics::kOpenReplay) != 0;
-    if (open.b == protocol::topics::kFromNow) {
+    const bool wants_replay = topic.journal != nullptr && open.wants_replay;
+    if (open.from == protocol::topics::kFromNow) {
         const std::uint64_t live = std::min(now_at, next);
         return {.first = std::min(keyed, live),
                 .wants_latest = wants_latest,
@@ -75,21 +73,21 @@ dataplane::topics::Reading reading_for(const Topic& topic, const Frame& open, st
     const std::uint64_t oldest =
         std::min({keyed, topic.writer.view().oldest_number(),
                   wants_replay && !protocol::mutated("r22_first_is_in_memory") ? topic.journal->oldest.load() : next});
-    const std::uint64_t first = open.b == protocol::topics::kFromFirst ? oldest : open.b;
+    const std::uint64_t first = open.from == protocol::topics::kFromFirst ? oldest : open.from;
     return {.first = std::min(first, next), .wants_latest = wants_latest, .wants_replay = wants_replay};
 }
 
 }  // namespace
 
-void Starts::open(Time now, Topic& topic, PeerIndex peer, Frame frame, std::uint64_t key_set, std::uint64_t now_at) {
-    const Frame asked = frame;
-    const std::uint8_t rewound = topic.journal != nullptr ? place_in_journal(topic, frame) : 0;
+void Starts::open(Time now, Topic& topic, PeerIndex peer, OpenFrame frame, std::uint64_t now_at) {
+    const OpenFrame asked = frame;
+    const bool is_rewound = topic.journal != nullptr && place_in_journal(topic, frame);
     if (needs_restored_keys(topic, frame)) {
-        return searches_.await_keys(peer, asked, key_set, std::min(now_at, topic.writer.next_number()));
+        return searches_.await_keys(peer, asked, std::min(now_at, topic.writer.next_number()));
     }
     auto found = topic.subscribers.find(peer);
     const bool succeeds_holder = found != topic.subscribers.end() && found->second.has_died && found->second.holds;
-    if (found != topic.subscribers.end() && (found->second.serial != frame.a || found->second.has_died)) {
+    if (found != topic.subscribers.end() && (found->second.serial != frame.serial || found->second.has_died)) {
         subscribers_.unlist(now, topic, peer, found->second);
         topic.subscribers.erase(found);
         found = topic.subscribers.end();
@@ -103,54 +101,50 @@ void Starts::open(Time now, Topic& topic, PeerIndex peer, Frame frame, std::uint
             if (!protocol::mutated("r32_refused_end_once")) {
                 topic.peers.kept_out.insert(peer);
             }
-            node_.outbox.send(
-                peer,
-                {.kind = FrameKind::refuse, .topic = topic.id, .a = frame.a, .b = topic.settings.subscribers_max});
+            node_.outbox.send(peer, RefuseFrame{.topic = topic.id,
+                                                .serial = frame.serial,
+                                                .subscribers_max = topic.settings.subscribers_max});
             node_.warn(fmt::format(
                 "topic '{}' refuses '{}' until a subscriber leaves, because it has {}, which is its subscribers_max",
                 topic.name, node_.name_of(peer), topic.settings.subscribers_max));
             return;
         }
         found = topic.subscribers.try_emplace(peer).first;
-        found->second.serial = frame.a;
+        found->second.serial = frame.serial;
         found->second.reading = reading;
         found->second.handled = reading.first - 1;
         found->second.holds = succeeds_holder && reading.first >= topic.writer.view().oldest_number();
         found->second.is_named =
             topic.settings.hold_for_all || protocol::mutated("r17_anybody_holds") ||
             std::ranges::find(topic.settings.hold_for, node_.name_of(peer)) != topic.settings.hold_for.end();
-    } else if (frame.b == protocol::topics::kFromNow || frame.b == protocol::topics::kFromFirst) {
+    } else if (frame.from == protocol::topics::kFromNow || frame.from == protocol::topics::kFromFirst) {
         reading = found->second.reading;  // it has not heard the answer, but the application has
     }
     topic.peers.kept_out.erase(peer);
     Subscriber& subscriber = found->second;
-    subscriber.shares_log = (frame.flags & protocol::topics::kOpenShared) != 0;
+    subscriber.shares_log = frame.shares_log;
     subscriber.listens_as.reset();
     subscriber.is_up = true;
     subscribers_.list(topic, peer, subscriber);
     subscribers_.take_progress(topic, subscriber, subscriber.handled);
-    const KeySets::Set* const keys = key_sets_.find(peer, subscriber.key_set = key_set);
+    const KeySets::Set* const keys = key_sets_.find(peer, subscriber.key_set = frame.key_set);
     const bool is_prompt = subscriber.is_named || table_.is_stopping() || topic.phase != Topic::Phase::open;
-    const auto flags =
-        static_cast<std::uint8_t>(rewound | (is_prompt ? protocol::topics::kStartPrompt : 0) |
-                                  (reading.snapshot_end != 0 ? protocol::topics::kStartSnapshot : 0) |
-                                  (keys != nullptr ? protocol::topics::kStartKeys : 0) |
-                                  (topic.replica.has_slotless_keys ? protocol::topics::kStartSlotless : 0));
-    if ((frame.flags & protocol::topics::kOpenEpochList) != 0 && topic.journal != nullptr) {
-        send_epochs(topic, peer, frame.a);
+    if (frame.wants_epochs && topic.journal != nullptr) {
+        send_epochs(topic, peer, frame.serial);
     }
-    const std::array words{reading.snapshot_end, keys != nullptr ? keys->version : 0};
-    node_.outbox.send(peer,
-                      {.kind = FrameKind::start, .flags = flags, .topic = topic.id, .a = frame.a, .b = reading.first},
-                      FrameWords(std::span(words).first(keys != nullptr             ? 2
-                                                        : reading.snapshot_end != 0 ? 1
-                                                                                    : 0))
-                          .bytes());
+    node_.outbox.send(peer, StartFrame{.topic = topic.id,
+                                       .serial = frame.serial,
+                                       .first = reading.first,
+                                       .snapshot_end = reading.snapshot_end,
+                                       .keys_version = keys != nullptr ? std::optional(keys->version) : std::nullopt,
+                                       .is_prompt = is_prompt,
+                                       .is_rewound = is_rewound,
+                                       .has_slotless_keys = topic.replica.has_slotless_keys});
     if (subscriber.shares_log) {
         return node_.outbox.halt(peer, topic.id);
     }
     // The channel has every message, so its subscribers filter for themselves, also while the stream serves them.
-    const bool may_cast = (frame.flags & protocol::topics::kOpenMulticast) != 0 && open_channel(topic, peer);
+    const bool may_cast = frame.can_multicast && open_channel(topic, peer);
     run_cursor(topic, peer, reading, may_cast ? nullptr : keys);
     if (may_cast) {
         offer_channel(topic, peer, subscriber);
@@ -170,7 +164,7 @@ void Starts::allow_stamps(Topic& topic) {
             reading.first = subscriber.handled + 1;
             if (std::exchange(subscriber.listens_as, std::nullopt)) {
                 node_.outbox.halt(peer, topic.id);
-                node_.outbox.send(peer, {.kind = FrameKind::uncast, .topic = topic.id});
+                node_.outbox.send(peer, UncastFrame{.topic = topic.id});
             }
             run_cursor(topic, peer, reading, nullptr);
         }
@@ -178,19 +172,18 @@ void Starts::allow_stamps(Topic& topic) {
 }
 
 void Starts::send_epochs(const Topic& topic, PeerIndex peer, std::uint64_t serial) {
-    using protocol::topics::kEpochEntryBytes;
     const std::size_t most = protocol::mutated("r23_epoch_list_cut") ? 1 : protocol::topics::kEpochListMax;
     const auto epochs = std::span(topic.journal->epochs).last(std::min(topic.journal->epochs.size(), most));
-    std::array<char, protocol::topics::kNameBytesMax> entries{};  // as much as a command to the worker can carry
-    std::byte* const bytes = std::as_writable_bytes(std::span(entries)).data();
-    for (std::size_t sent = 0; sent < epochs.size();) {
-        const Frame frame{.kind = FrameKind::epochs, .topic = topic.id, .a = serial, .b = sent};
-        std::size_t size = 0;
-        for (; sent < epochs.size() && size + kEpochEntryBytes <= entries.size(); ++sent, size += kEpochEntryBytes) {
-            protocol::wire::store_le64(bytes + size, epochs[sent].epoch);
-            protocol::wire::store_le64(bytes + size + 8, epochs[sent].first);
+    for (std::size_t sent = 0; sent < epochs.size(); sent += EpochsFrame::kEntriesMax) {
+        std::array<std::uint64_t, 2 * EpochsFrame::kEntriesMax> words{};
+        std::size_t count = 0;
+        for (std::size_t index = sent; index < epochs.size() && count < words.size(); ++index) {
+            words[count++] = epochs[index].epoch;
+            words[count++] = epochs[index].first;
         }
-        node_.outbox.send(peer, frame, {entries.data(), size});
+        node_.outbox.send(
+            peer,
+            EpochsFrame{.topic = topic.id, .serial = serial, .offset = sent, .entries = Words(words).first(count)});
     }
 }
 
@@ -227,10 +220,9 @@ bool Starts::open_channel(const Topic& topic, PeerIndex peer) {
 void Starts::offer_channel(const Topic& topic, PeerIndex peer, Subscriber& subscriber) {
     subscriber.listens_as = peer;
     node_.outbox.cast(peer, topic.id, subscriber.holds);
-    node_.outbox.send(peer, {.kind = FrameKind::source,
-                             .topic = topic.id,
-                             .a = node_.outbox.multicast_context()->setup.source,
-                             .b = topic.settings.shape.history_bytes});
+    node_.outbox.send(peer, SourceFrame{.topic = topic.id,
+                                        .source = node_.outbox.multicast_context()->setup.source,
+                                        .history_bytes = topic.settings.shape.history_bytes});
 }
 
 }  // namespace bowline::topics

@@ -24,8 +24,7 @@ public:
           searches_(searches) {}
 
     /// For an open that has been checked. `now_at`: the number that kFromNow stands for, if that is not the next.
-    void open(Time now, Topic& topic, PeerIndex peer, Frame frame, std::uint64_t key_set,
-              std::uint64_t now_at = UINT64_MAX);
+    void open(Time now, Topic& topic, PeerIndex peer, OpenFrame frame, std::uint64_t now_at = UINT64_MAX);
     /// Call before a topic without timestamps gets a record that has one, which release 0.3.0 must not be sent (R16).
     void allow_stamps(Topic& topic);
 

@@ -55,17 +55,18 @@ void Subscribers::take_progress(const Topic& topic, Subscriber& subscriber, std:
 }
 
 /// Progress creates nothing, so that a late word cannot bring back a subscriber that has left (R16).
-bool Subscribers::on_progress(PeerIndex peer, const Frame& frame) {
-    if (table_.at(frame.topic) == nullptr || frame.b >= table_.at(frame.topic)->writer.next_number()) {
+bool Subscribers::on_progress(PeerIndex peer, const ProgressFrame& frame) {
+    if (table_.at(frame.topic) == nullptr || frame.handled >= table_.at(frame.topic)->writer.next_number()) {
         return frame.topic < table_.ids_used() && table_.has_unreadable();  // it may be about a closed topic
     }
     Topic& topic = *table_.at(frame.topic);
     if (protocol::mutated("r16_progress_revives") && !topic.subscribers.contains(peer)) {
         list(topic, peer, topic.subscribers[peer]);
     }
-    if (const auto found = topic.subscribers.find(peer);
-        found != topic.subscribers.end() && found->second.serial == frame.a && frame.b > found->second.handled) {
-        take_progress(topic, found->second, frame.b);
+    if (const auto found = topic.subscribers.find(peer); found != topic.subscribers.end() &&
+                                                         found->second.serial == frame.serial &&
+                                                         frame.handled > found->second.handled) {
+        take_progress(topic, found->second, frame.handled);
     }
     return true;
 }

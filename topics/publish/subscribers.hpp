@@ -21,7 +21,7 @@ public:
     void tell(Item::Kind kind, const Topic& topic, PeerIndex peer, const Subscriber& subscriber);
     void take_progress(const Topic& topic, Subscriber& subscriber, std::uint64_t handled);
     /// False for a frame that no subscriber sends.
-    bool on_progress(PeerIndex peer, const Frame& frame);
+    bool on_progress(PeerIndex peer, const ProgressFrame& frame);
     /// The peer's stream has been replaced: by that of another process if `has_restarted`.
     void on_new_stream(Time now, PeerIndex peer, bool has_restarted);
     void on_liveness(Time now, PeerIndex peer, bool is_up);

@@ -1,10 +1,9 @@
 #pragma once
 
-#include <array>
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
-#include <initializer_list>
 #include <memory>
 #include <memory_resource>
 #include <span>
@@ -21,8 +20,6 @@ namespace bowline::topics::replicas {
 
 using protocol::Duration;
 using protocol::Time;
-using protocol::topics::Frame;
-using protocol::topics::FrameKind;
 using topics::PeerIndex;
 
 /// What the topics of a group have in common on one node (R45).
@@ -87,26 +84,14 @@ struct Context {
     [[nodiscard]] bool knows_cause_epochs(PeerIndex peer) const {
         return outbox.has_said(peer, protocol::topics::kHelloCauseEpochs);
     }
-    /// `topic`: the hash of its name. `log`: the number of the sender's private topic, where the frame has one.
-    void send(PeerIndex peer, FrameKind kind, std::uint64_t topic, std::uint64_t epoch,
-              std::span<const std::uint64_t> words, protocol::topics::TopicId log = 0) const {
-        outbox.send(peer, {.kind = kind, .topic = log, .a = topic, .b = epoch}, topics::FrameWords::in_place(words));
-    }
-    void send(PeerIndex peer, FrameKind kind, std::uint64_t topic, std::uint64_t epoch,
-              std::initializer_list<std::uint64_t> words, protocol::topics::TopicId log = 0) const {
-        send(peer, kind, topic, epoch, std::span(words.begin(), words.size()), log);
-    }
-    /// Sends `bytes` in frames that each have `serial`, their whole size and a piece. See Pieces.
-    void send_in_pieces(PeerIndex peer, FrameKind kind, std::uint64_t topic, std::uint64_t epoch, std::uint64_t serial,
-                        std::vector<std::byte> bytes) const {
+    /// Sends `bytes` in frames that have the key, the epoch and the serial of `piece`. See Pieces.
+    template <FrameKind kKind>
+    void send_in_pieces(PeerIndex peer, PieceFrame<kKind> piece, std::vector<std::byte> bytes) const {
         bytes.resize((bytes.size() + 7) / 8 * 8);
-        for (std::size_t at = 0; at < bytes.size();) {
-            std::array<std::uint64_t, topics::FrameWords::kMost> words{serial, bytes.size()};
-            std::size_t count = 2;
-            for (; count < words.size() && at < bytes.size(); ++count, at += 8) {
-                words[count] = protocol::wire::load_le64(&bytes[at]);
-            }
-            send(peer, kind, topic, epoch, std::span(words).first(count));
+        piece.size = bytes.size();
+        for (std::span<const std::byte> rest = bytes; !rest.empty(); rest = rest.subspan(piece.bytes.size())) {
+            piece.bytes = rest.first(std::min(rest.size(), PieceFrame<kKind>::kBytesMax));
+            outbox.send(peer, piece);
         }
     }
     /// Has a poll serve this unit by then: with Time(), the rest of this poll or the next.

@@ -1,7 +1,6 @@
 #pragma once
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -11,12 +10,20 @@
 #include <utility>
 #include <vector>
 
-#include "protocol/topics/frames.hpp"
-#include "topics/common/frame_words.hpp"
+#include "protocol/topics/frame_codec.hpp"
 #include "topics/replicas/epochs.hpp"
 
-/// The frames of replication. docs/PROTOCOL.md §15.2 has their words.
+/// What the frames of replication have in common, and `replica_status`. The others are in the folders of their
+/// subjects. In each of them, `key` is the hash of the topic's name, and `epoch` is a leader's. See
+/// protocol/topics/frame_codec.hpp.
 namespace bowline::topics::replicas {
+
+using protocol::topics::BodyWriter;
+using protocol::topics::Frame;
+using protocol::topics::FrameHeader;
+using protocol::topics::FrameKind;
+using protocol::topics::TopicId;
+using protocol::topics::Words;
 
 /// FNV-1a. It stands for a topic's name in frames, and for a list of replicas.
 [[nodiscard]] constexpr std::uint64_t hash_of(std::string_view text, std::uint64_t hash = 0xCBF2'9CE4'8422'2325U) {
@@ -46,7 +53,6 @@ struct Status {
     static constexpr std::uint64_t kUsesSnapshots = 16'384;
     static constexpr std::uint64_t kRetainsSinceSnapshot = 32'768;
     static constexpr std::uint64_t kLacksSnapshot = 65'536;  ///< see StartingPoints::is_lacking()
-    static constexpr std::size_t kWords = 8;
 
     std::uint64_t epoch = 0;  ///< the latest that the sender knows
     std::uint64_t flags = 0;
@@ -59,27 +65,8 @@ struct Status {
     std::uint64_t log_end = 0;    ///< the number after its last message
 
     [[nodiscard]] bool has(std::uint64_t flag) const { return (flags & flag) != 0; }
-    /// Of its frame: the fields after `epoch`.
-    [[nodiscard]] std::string_view bytes() const {
-        static_assert(offsetof(Status, flags) == 8 && sizeof(Status) == 8 * (1 + kWords));
-        return {static_cast<const char*>(static_cast<const void*>(this)) + 8, 8 * kWords};
-    }
-    /// A heartbeat also says what the sender knows to be committed.
-    [[nodiscard]] std::array<std::uint64_t, kWords + 3> words_with(const CommitPoint& point) const {
-        return {flags,     copy,    version,       number,       round,      settings,
-                log_epoch, log_end, point.history, point.number, point.epoch};
-    }
-    [[nodiscard]] static std::optional<CommitPoint> commit_point_in(const protocol::topics::Frame& frame) {
-        const auto word = [&frame](std::size_t index) { return topics::word_in(frame.bytes, kWords + index); };
-        return frame.bytes.size() >= 8 * (kWords + 3) ? std::optional(CommitPoint{word(0), word(1), word(2)})
-                                                      : std::nullopt;
-    }
     /// Of two copies, the one with the higher rank has all committed messages of the other.
     [[nodiscard]] std::pair<std::uint64_t, std::uint64_t> rank() const { return {log_epoch, log_end}; }
-    [[nodiscard]] static Status of(const protocol::topics::Frame& frame) {
-        const auto word = [&frame](std::size_t index) { return topics::word_in(frame.bytes, index); };
-        return {frame.b, word(0), word(1), word(2), word(3), word(4), word(5), word(6), word(7)};
-    }
     /// The receiver has to hear of such a difference before the next heartbeat, and of one in `number`.
     [[nodiscard]] bool has_state_of(const Status& other) const {
         return std::tie(epoch, flags, copy, version, round) ==
@@ -87,42 +74,112 @@ struct Status {
     }
 };
 
-/// Joins what Context::send_in_pieces() has sent. The caller checks the serial.
+/// A `replica_status` without a commit point. Each commit takes several, so this reads and writes one without a copy.
+struct BriefStatus {
+    static constexpr std::size_t kBodyBytes = 64;
+
+    std::uint64_t key;
+    const Status& status;
+
+    [[nodiscard]] static bool is_in(const Frame& frame) { return frame.bytes.size() == kBodyBytes; }
+    [[nodiscard]] static std::uint64_t key_in(const Frame& frame) { return frame.a; }
+    [[nodiscard]] static Status status_in(const Frame& frame) {
+        return {.epoch = frame.b,
+                .flags = word_in(frame, 0),
+                .copy = word_in(frame, 1),
+                .version = word_in(frame, 2),
+                .number = word_in(frame, 3),
+                .round = word_in(frame, 4),
+                .settings = word_in(frame, 5),
+                .log_epoch = word_in(frame, 6),
+                .log_end = word_in(frame, 7)};
+    }
+    [[nodiscard]] FrameHeader header() const {
+        return {.kind = FrameKind::replica_status, .a = key, .b = status.epoch};
+    }
+    void write_body(BodyWriter& out) const {
+        static_assert(offsetof(Status, flags) == 8 && sizeof(Status) == 8 + kBodyBytes);
+        out.add_bytes(std::as_bytes(std::span(&status, 1)).last(kBodyBytes));
+    }
+};
+
+/// A replica's Status. A heartbeat also says what the sender knows to be committed.
+struct ReplicaStatusFrame {
+    std::uint64_t key = 0;
+    Status status = {};
+    std::optional<CommitPoint> commit_point = {};
+    bool is_cut_short = false;  ///< set only by decode()
+
+    [[nodiscard]] static ReplicaStatusFrame decode(const Frame& frame) {
+        return {
+            .key = frame.a,
+            .status = BriefStatus::status_in(frame),
+            .commit_point = Words(frame.bytes).size() >= 11
+                                ? std::optional(CommitPoint{word_in(frame, 8), word_in(frame, 9), word_in(frame, 10)})
+                                : std::nullopt,
+            .is_cut_short = frame.bytes.size() < BriefStatus::kBodyBytes};
+    }
+    [[nodiscard]] FrameHeader header() const {
+        return {.kind = FrameKind::replica_status, .a = key, .b = status.epoch};
+    }
+    void write_body(BodyWriter& out) const {
+        BriefStatus{key, status}.write_body(out);
+        if (commit_point) {
+            out.add_words(commit_point->history, commit_point->number, commit_point->epoch);
+        }
+    }
+    [[nodiscard]] bool is_valid() const {
+        return !is_cut_short && std::max(status.number, status.epoch) < protocol::topics::kNumberLimit;
+    }
+};
+
+/// A piece of an answer that may be too long for one frame. Three kinds have this layout.
+template <FrameKind kKind>
+struct PieceFrame {
+    static constexpr std::size_t kBytesMax = 8 * (protocol::topics::kBodyWordsMax - 2);  ///< unless it is sent in bulk
+    static constexpr std::size_t kSizeMax = std::size_t{4} << 20U;
+
+    std::uint64_t key = 0;
+    std::uint64_t epoch = 0;
+    std::uint64_t serial = 0;  ///< of the request
+    std::uint64_t size = 0;    ///< of the whole answer, padded to whole words
+    std::span<const std::byte> bytes = {};
+    bool is_cut_short = false;  ///< set only by decode()
+
+    [[nodiscard]] static PieceFrame decode(const Frame& frame) {
+        return {.key = frame.a,
+                .epoch = frame.b,
+                .serial = word_in(frame, 0),
+                .size = word_in(frame, 1),
+                .bytes = Words(frame.bytes).from(2).bytes(),
+                .is_cut_short = frame.bytes.size() < 16};
+    }
+    [[nodiscard]] FrameHeader header() const { return {.kind = kKind, .a = key, .b = epoch}; }
+    void write_body(BodyWriter& out) const {
+        out.add_words(serial, size);
+        out.add_bytes(bytes);
+    }
+    [[nodiscard]] bool is_valid() const { return !is_cut_short; }
+    [[nodiscard]] bool has_plausible_size() const { return size != 0 && size <= kSizeMax; }
+};
+
+/// Joins the pieces of an answer. The caller checks the serial.
 class Pieces {
 public:
     /// Returns all bytes with the last piece.
-    std::optional<std::vector<std::byte>> take(const protocol::topics::Frame& frame) {
-        constexpr std::size_t kBytesMax = std::size_t{4} << 20U;
-        const std::uint64_t size = topics::word_in(frame.bytes, 1);
-        if (size == 0 || size > kBytesMax) {
+    template <FrameKind kKind>
+    std::optional<std::vector<std::byte>> take(const PieceFrame<kKind>& piece) {
+        if (!piece.has_plausible_size()) {
             return std::nullopt;
         }
-        bytes_.reserve(size);
-        bytes_.insert(bytes_.end(), frame.bytes.begin() + 16, frame.bytes.end());
-        return bytes_.size() >= size ? std::optional(std::exchange(bytes_, {})) : std::nullopt;
+        bytes_.reserve(piece.size);
+        bytes_.insert(bytes_.end(), piece.bytes.begin(), piece.bytes.end());
+        return bytes_.size() >= piece.size ? std::optional(std::exchange(bytes_, {})) : std::nullopt;
     }
 
 private:
     std::vector<std::byte> bytes_;
 };
-
-/// Appends a name of up to 64 characters to a frame's words, padded with zeros. name_in() reads it.
-inline void add_name(std::vector<std::uint64_t>& words, std::string_view name) {
-    for (std::size_t at = 0; at < name.size(); ++at) {
-        words.resize(words.size() + (at % 8 == 0 ? 1 : 0));
-        words.back() |= std::uint64_t{static_cast<unsigned char>(name[at])} << (at % 8 * 8);
-    }
-}
-/// The name that begins with that word; empty if there is none.
-[[nodiscard]] inline std::string_view name_in(const protocol::topics::Frame& frame, std::size_t index) {
-    const std::span<const std::byte> bytes = frame.bytes.subspan(std::min(frame.bytes.size(), 8 * index));
-    const std::string_view padded(static_cast<const char*>(static_cast<const void*>(bytes.data())), bytes.size());
-    return padded.substr(0, padded.find('\0'));
-}
-
-/// In `follow`, in place of a number.
-inline constexpr std::uint64_t kFollowNothing = 0;
-inline constexpr std::uint64_t kFollowState = UINT64_MAX;
 
 /// What a replica's logs are made for, whatever a submitter has chosen for its own.
 inline constexpr std::size_t kMessageMax = (std::size_t{256} << 10U) - 128;

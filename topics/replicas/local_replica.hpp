@@ -109,9 +109,12 @@ public:
 
     /// For a request that the answer has to name.
     std::uint64_t next_serial() { return ++last_serial_; }
-    void send(PeerIndex peer, FrameKind kind, std::initializer_list<std::uint64_t> words,
-              protocol::topics::TopicId log = 0) const {
-        node_.send(peer, kind, key_, epoch_, words, log);
+    /// Fills in the frame's key and epoch.
+    template <typename Typed>
+    void send(PeerIndex peer, Typed frame) const {
+        frame.key = key_;
+        frame.epoch = epoch_;
+        node_.outbox.send(peer, frame);
     }
     /// Whether a frame that supersedes earlier ones has to wait. If so, it sees to a later attempt. The pauses grow,
     /// since the peer may be gone for days. Each heartbeat brings another attempt in any case.

@@ -52,44 +52,27 @@ void Replica::on_rules() {
     self_.node().serve_by(Time());
 }
 
-bool Replica::on_frame(Time now, PeerIndex peer, const Frame& frame) {
-    if (frame.kind != FrameKind::replica_status) [[unlikely]] {
-        shared_figures_.mark_stale();
-    }
-    if (frame.kind == FrameKind::submitter_join || frame.kind == FrameKind::submitter_leave ||
-        frame.kind == FrameKind::submitter_start || frame.kind >= FrameKind::submitter_skip) {
-        return leader_.submissions().on_frame(peer, frame);
-    }
+bool Replica::admit(PeerIndex peer) {
+    shared_figures_.mark_stale();
     const Other* const other = set_.at(peer);
-    if (other == nullptr || !set_.is_listed()) {
-        return true;
-    }
-    if (frame.kind == FrameKind::replica_status) {
-        return on_status(now, *other, frame);
-    }
-    if (!self_.is_permitted() || !other->is_permitted) {
-        return true;
-    }
-    if (frame.kind == FrameKind::repair_request || frame.kind == FrameKind::repair) {
-        return frame.kind == FrameKind::repair ? repair_.on_answer(now, peer, frame)
-                                               : repair_server_.on_request(peer, frame);
-    }
-    if (frame.kind >= FrameKind::snapshot_list) {
-        return snapshots_.on_frame(peer, frame);
-    }
-    if (frame.b != epoch()) {
-        return true;
-    }
-    return frame.kind == FrameKind::follow ? leader_.on_follow(peer, frame)
-                                           : follower_.leader() != peer || follower_.on_frame(frame);
+    return other != nullptr && set_.is_listed() && self_.is_permitted() && other->is_permitted;
 }
 
-bool Replica::on_status(Time now, const Other& other, const Frame& frame) {
-    const Status status = Status::of(frame);
-    if (frame.bytes.size() < 8 * Status::kWords ||
-        std::max(status.number, status.epoch) >= protocol::topics::kNumberLimit) {
+[[gnu::flatten]] bool Replica::on_data(PeerIndex peer, const Frame& frame) {
+    return follower_.reads(peer, frame.topic) ? follower_.on_records(frame)
+                                              : leader_.submissions().on_records(peer, frame);
+}
+
+bool Replica::on_status(Time now, PeerIndex peer, const ReplicaStatusFrame& frame) {
+    const Other* const sender = set_.at(peer);
+    if (sender == nullptr || !set_.is_listed()) {
+        return true;
+    }
+    if (!frame.is_valid()) {
         return false;
     }
+    const Other& other = *sender;
+    const Status& status = frame.status;
     if (!set_.is_heard(other) || !status.has_state_of(*other.status) ||
         (leads() && !other.is_in_sync(*keeper_.record()))) [[unlikely]] {
         leader_.review_soon();
@@ -98,7 +81,7 @@ bool Replica::on_status(Time now, const Other& other, const Frame& frame) {
         }
         shared_figures_.mark_stale();
     }
-    if (set_.on_status(now, *other.peer, status, Status::commit_point_in(frame))) [[unlikely]] {
+    if (set_.on_status(now, *other.peer, status, frame.commit_point)) [[unlikely]] {
         repair_.try_again();
         snapshots_.on_new_partner();
     }
@@ -232,11 +215,10 @@ bool Replica::may_be_steady() const {
 }
 
 [[gnu::flatten]] bool Replica::take_numbers(Time polled, PeerIndex peer, const Frame& frame) {
-    if (course_ != Course::steady || self_.node().due <= polled || frame.bytes.size() != 8 * Status::kWords)
-        [[unlikely]] {
+    if (course_ != Course::steady || self_.node().due <= polled || !BriefStatus::is_in(frame)) [[unlikely]] {
         return false;
     }
-    const Status status = Status::of(frame);
+    const Status status = BriefStatus::status_in(frame);
     const Other* const other = leads()                      ? leader_.awaited(peer)
                                : follower_.leader() == peer ? &set_.followed()
                                                             : nullptr;

@@ -2,7 +2,6 @@
 
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <string>
 #include <utility>
 
@@ -53,7 +52,7 @@ public:
     /// The part of serve() that follows from new numbers alone. It needs a unit that is not due. False
     /// unless the replica is steady.
     [[nodiscard]] bool advance(Time polled);
-    /// on_frame() for a status that has only new numbers, and that a steady replica waits for. Otherwise it does
+    /// on_status() for a status that has only new numbers, and that a steady replica waits for. Otherwise it does
     /// nothing, and returns false.
     [[nodiscard]] bool take_numbers(Time polled, PeerIndex peer, const Frame& frame);
     void on_hello(PeerIndex peer) {
@@ -64,13 +63,37 @@ public:
     void on_liveness(PeerIndex peer) { leader_.submissions().on_liveness(peer); }
     /// The node has new rules. By its return, a replica that they exclude gets no later message (R29).
     void on_rules();
-    /// False for a frame that no replica or submitter sends.
-    bool on_frame(Time now, PeerIndex peer, const Frame& frame);
-    /// `records` and `part`. Nothing if they are not for this replica, and otherwise whether they are well-formed.
-    std::optional<bool> on_data(PeerIndex peer, const Frame& frame) {
-        return follower_.reads(peer, frame.topic) ? follower_.on_records(frame)
-                                                  : leader_.submissions().on_records(peer, frame);
+
+    /// FrameRouter chooses among these handlers. They return false for a frame that no replica or submitter sends.
+    bool on_status(Time now, PeerIndex peer, const ReplicaStatusFrame& frame);
+    bool on_follow(Time /*now*/, PeerIndex peer, const FollowFrame& frame) {
+        return !admit(peer) || frame.epoch != epoch() || leader_.on_follow(peer, frame);
     }
+    template <typename Typed>
+    bool on_leader_frame(Time /*now*/, PeerIndex peer, const Typed& frame) {
+        return !admit(peer) || frame.epoch != epoch() || follower_.leader() != peer || follower_.on_frame(frame);
+    }
+    template <typename Typed>
+    bool on_submitter_frame(Time /*now*/, PeerIndex peer, const Typed& frame) {
+        shared_figures_.mark_stale();
+        return leader_.submissions().on_frame(peer, frame);
+    }
+    bool on_repair_request(Time /*now*/, PeerIndex peer, const RepairRequestFrame& frame) {
+        return !admit(peer) || repair_server_.on_request(peer, frame);
+    }
+    bool on_repair(Time now, PeerIndex peer, const RepairFrame& frame) {
+        return !admit(peer) || repair_.on_answer(now, peer, frame);
+    }
+    template <typename Typed>
+    bool on_snapshot_frame(Time /*now*/, PeerIndex peer, const Typed& frame) {
+        return !admit(peer) || snapshots_.on_frame(peer, frame);
+    }
+    /// `records` and `part` of a leader's or a submitter's log. It drops those of one that it no longer reads().
+    bool on_data(PeerIndex peer, const Frame& frame);
+    [[nodiscard]] bool reads(PeerIndex peer, TopicId log) {
+        return follower_.reads(peer, log) || leader_.submissions().reads(peer, log);
+    }
+
     void on_answer(Time now, const StoreAnswer& answer);
     /// Any thread. See Host::defers_work.
     void finish_deferred_work() {
@@ -95,7 +118,8 @@ private:
     /// As of the last serve(). Whatever changes more than numbers makes the unit due.
     enum class Course : std::uint8_t { changing, steady, has_told_of_stop };
 
-    bool on_status(Time now, const Other& other, const Frame& frame);
+    /// For a frame between replicas, other than a status. Returns whether both are replicas that the rules permit.
+    bool admit(PeerIndex peer);
     void enter_epoch(Time now, std::uint64_t epoch);
     void serve_repair();
     void serve_snapshots(bool is_heartbeat);

@@ -180,8 +180,9 @@ void ReplicaSet::send_ack() {
 }
 
 [[gnu::noinline]] void ReplicaSet::tell_with_commit_point(const Other& other) const {
-    self_.node().send(*other.peer, FrameKind::replica_status, self_.key(), own_.epoch,
-                      other.sent.words_with(self_.log().commit_point()));
+    self_.node().outbox.send(
+        *other.peer,
+        ReplicaStatusFrame{.key = self_.key(), .status = other.sent, .commit_point = self_.log().commit_point()});
 }
 
 [[gnu::flatten, gnu::noinline]] void ReplicaSet::tell(Other& other) {
@@ -195,8 +196,7 @@ void ReplicaSet::send_ack() {
     if (std::exchange(other.owes_status, false)) [[unlikely]] {
         return tell_with_commit_point(other);
     }
-    self_.node().outbox.send(*other.peer, {.kind = FrameKind::replica_status, .a = self_.key(), .b = own_.epoch},
-                             other.sent.bytes());
+    self_.node().outbox.send(*other.peer, BriefStatus{self_.key(), other.sent});
 }
 
 void ReplicaSet::check_invariants() const {

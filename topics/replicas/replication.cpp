@@ -4,6 +4,7 @@
 #include <bit>
 #include <iterator>
 #include <span>
+#include <type_traits>
 
 #include <fmt/format.h>
 
@@ -307,61 +308,42 @@ bool Replication::uses_peer(PeerIndex peer) const {
 /// How far a submitter has got is kept under its name. All that is kept by index belongs to one stream.
 void Replication::forget_peer(PeerIndex peer) {
     node_.common->is_up[peer] = false;
-    routes_[peer].clear();
     on_new_stream(peer);
 }
 
-[[gnu::flatten]] bool Replication::on_frame(Time polled, PeerIndex peer, const Frame& frame) {
-    const auto found =
-        frame.kind == FrameKind::replica_status ? replicas_by_key_.find(frame.a) : replicas_by_key_.end();
+Replica* Replication::replica_with(std::uint64_t key) const {
+    const auto found = replicas_by_key_.find(key);
+    return found != replicas_by_key_.end() ? found->second : nullptr;
+}
+
+[[gnu::flatten]] bool Replication::on_status(Time polled, PeerIndex peer, const Frame& frame) {
+    const auto found = replicas_by_key_.find(BriefStatus::key_in(frame));
     return (found != replicas_by_key_.end() && found->second->take_numbers(polled, peer, frame)) ||
-           route(polled, peer, frame);
+           to_replica(polled, peer, frame, &Replica::on_status);
 }
 
-[[gnu::noinline]] bool Replication::route(Time polled, PeerIndex peer, const Frame& frame) {
-    if (!node_.outbox.knows_replicas(peer)) {
+bool Replication::on_recalled(Time polled, PeerIndex peer, const RecalledFrame& frame) {
+    return !node_.outbox.knows_replicas(peer) ||
+           std::ranges::all_of(replicas_, [&](const auto& it) { return it->on_submitter_frame(polled, peer, frame); });
+}
+
+template <typename Typed>
+bool Replication::to_submitter(PeerIndex peer, const Frame& encoded) {
+    const Typed frame = Typed::decode(encoded);
+    Submitter* const submitter = node_.outbox.knows_replicas(peer) ? submitter_with(frame.key) : nullptr;
+    if (submitter == nullptr) {
         return true;
     }
-    if (frame.kind == FrameKind::resume || frame.kind == FrameKind::committed ||
-        frame.kind == FrameKind::submitter_denied || frame.kind == FrameKind::resigned ||
-        frame.kind == FrameKind::results_differ) {
-        Submitter* const submitter = submitter_with(frame.a);
-        if (frame.kind == FrameKind::resume && submitter != nullptr && submitter->service() != nullptr) {
-            serve_all_soon();  // which snapshot may be loaded depends on the results that its leader has
-        }
-        return submitter == nullptr || submitter->on_frame(peer, frame);
+    if (std::is_same_v<Typed, ResumeFrame> && submitter->service() != nullptr) {
+        serve_all_soon();  // which snapshot may be loaded depends on the results that its leader has
     }
-    if (frame.kind == FrameKind::recalled) [[unlikely]] {  // it names only the sender's private topic
-        return std::ranges::all_of(replicas_, [&](const auto& it) { return it->on_frame(polled, peer, frame); });
-    }
-    const auto found = replicas_by_key_.find(frame.a);
-    if (found == replicas_by_key_.end()) {
-        return true;
-    }
-    found->second->local().node().serve_by(Time());
-    return found->second->on_frame(node_.clock.now(polled), peer, frame);
+    return submitter->on_frame(peer, frame);
 }
-
-[[gnu::flatten]] bool Replication::on_data(PeerIndex peer, const Frame& frame) {
-    if (const std::pmr::vector<std::uint8_t>& routes = routes_[peer]; frame.topic < routes.size()) [[likely]] {
-        if (const std::optional<bool> is_sound = replicas_[routes[frame.topic]]->on_data(peer, frame)) [[likely]] {
-            return *is_sound;
-        }
-    }
-    return find_route(peer, frame);
-}
-
-[[gnu::noinline]] bool Replication::find_route(PeerIndex peer, const Frame& frame) {
-    for (std::size_t index = 0; index != replicas_.size(); ++index) {
-        if (const std::optional<bool> is_sound = replicas_[index]->on_data(peer, frame)) {
-            std::pmr::vector<std::uint8_t>& routes = routes_[peer];
-            routes.resize(std::max<std::size_t>(routes.size(), frame.topic + 1U));
-            routes[frame.topic] = static_cast<std::uint8_t>(index);
-            return *is_sound;
-        }
-    }
-    return true;
-}
+template bool Replication::to_submitter<ResumeFrame>(PeerIndex, const Frame&);
+template bool Replication::to_submitter<CommittedFrame>(PeerIndex, const Frame&);
+template bool Replication::to_submitter<SubmitterDeniedFrame>(PeerIndex, const Frame&);
+template bool Replication::to_submitter<ResignedFrame>(PeerIndex, const Frame&);
+template bool Replication::to_submitter<ResultsDifferFrame>(PeerIndex, const Frame&);
 
 // — the stop —
 

@@ -28,7 +28,7 @@ namespace bowline::topics::replicas {
 /// thread that reads the figures.
 class Replication {
 public:
-    explicit Replication(Context node) : node_(std::move(node)), routes_(node_.self() + 1U, node_.memory) {}
+    explicit Replication(Context node) : node_(std::move(node)) {}
 
     /// Under the lock. `journal` outlives this. The caller has checked the limit, and that the topic is new.
     void add_replica(Time now, ReplicaSettings settings, journaling::Journal& journal, OpenedCopy opened);
@@ -40,6 +40,8 @@ public:
     /// Under the lock, and before that is released if a topic has been closed.
     void drop_closed_submitters();
     [[nodiscard]] Replica* replica_of(std::string_view topic) const;
+    /// By the hash of its topic's name. It lasts as long as this.
+    [[nodiscard]] Replica* replica_with(std::uint64_t key) const;
     /// The submitters of results whose topics are not closed.
     [[nodiscard]] std::vector<const Submitter*> services() const;
     /// One whose topic is not closed yet.
@@ -67,9 +69,27 @@ public:
     /// The slot is going to get another name. It may give the outbox commands for that peer, so call it before the
     /// outbox forgets the peer. If the peer returns, both nodes must begin a new stream.
     void forget_peer(PeerIndex peer);
-    /// These two return false for a frame that is malformed. The first takes those of is_of_replication().
-    bool on_frame(Time polled, PeerIndex peer, const Frame& frame);
-    bool on_data(PeerIndex peer, const Frame& frame);
+
+    // For FrameRouter. These return false for a frame that is malformed, and drop one that has no addressee here.
+    /// Decodes a frame for that handler of the replica that it names, and makes that replica due.
+    template <typename Typed>
+    [[gnu::noinline]] bool to_replica(Time polled, PeerIndex peer, const Frame& encoded,
+                                      bool (Replica::*handler)(Time, PeerIndex, const Typed&)) {
+        const Typed frame = Typed::decode(encoded);
+        Replica* const replica = node_.outbox.knows_replicas(peer) ? replica_with(frame.key) : nullptr;
+        if (replica == nullptr) {
+            return true;
+        }
+        replica->local().node().serve_by(Time());
+        return (replica->*handler)(node_.clock.now(polled), peer, frame);
+    }
+    /// Decodes a leader's frame for the submitter that it names.
+    template <typename Typed>
+    bool to_submitter(PeerIndex peer, const Frame& encoded);
+    /// to_replica() for a `replica_status`, unless a steady replica takes its numbers.
+    bool on_status(Time polled, PeerIndex peer, const Frame& frame);
+    /// It names only the sender's private topic, so every replica gets it.
+    bool on_recalled(Time polled, PeerIndex peer, const RecalledFrame& frame);
 
     void begin_stop();
     [[nodiscard]] bool is_drained() const;
@@ -95,10 +115,6 @@ private:
     void add_to(Unit& unit, Time now, ReplicaSettings settings, journaling::Journal& journal, OpenedCopy opened);
     void serve(Unit& unit, Time now);
     void take_timers(Time now);
-    /// on_data() for records that the replica of their route has refused.
-    bool find_route(PeerIndex peer, const Frame& frame);
-    /// on_frame() for a frame that no steady replica has taken.
-    bool route(Time polled, PeerIndex peer, const Frame& frame);
     /// For a change that may concern any of them.
     void serve_all_soon();
     [[nodiscard]] Submitter* submitter_with(std::uint64_t key) const;
@@ -115,8 +131,6 @@ private:
     std::vector<std::size_t> serving_;
     std::unordered_map<std::uint64_t, Replica*> replicas_by_key_;
     std::unordered_map<std::uint64_t, Submitter*> submitters_by_key_;
-    /// By peer and the id of its private log: the replica that has last taken records of that.
-    std::pmr::vector<std::pmr::vector<std::uint8_t>> routes_;
     std::vector<std::unique_ptr<Replica>> replicas_;
     std::deque<Submitter> all_submitters_;
     std::vector<Submitter*> submitters_;  ///< whose topics are not closed

@@ -5,20 +5,34 @@
 
 namespace bowline::topics {
 
-void Channels::on_frame(PeerIndex peer, const Frame& frame) {
-    dataplane::multicast::MulticastContext* const context = node_.outbox.multicast_context();
-    Feed* const feed = feeds_.feed_of(peer, frame.topic);
-    if (context == nullptr || feed == nullptr || feed->state() != Feed::State::open || feed->log.is_shared() ||
-        peer == node_.self()) {
-        return;
-    }
-    if (frame.kind != FrameKind::source) {
-        frame.kind == FrameKind::cast ? feed->channel.on_cast() : feed->channel.on_uncast();
+Feed* Channels::feed_for_channel(PeerIndex peer, TopicId topic) const {
+    Feed* const feed = feeds_.feed_of(peer, topic);
+    const bool may_listen = node_.outbox.multicast_context() != nullptr && feed != nullptr &&
+                            feed->state() == Feed::State::open && !feed->log.is_shared() && peer != node_.self();
+    return may_listen ? feed : nullptr;
+}
+
+void Channels::on_cast(PeerIndex peer, const CastFrame& frame) {
+    if (Feed* const feed = feed_for_channel(peer, frame.topic)) {
+        feed->channel.on_cast();
         feeds_.look_soon();  // progress may have become urgent
-    } else if (frame.a != 0 && !feed->channel.has_joined()) {
-        feed->channel.on_joined(frame.b);
-        context->sources.set(peer, frame.a);
-        node_.outbox.set_source(peer, frame.topic, frame.a);
+    }
+}
+
+void Channels::on_uncast(PeerIndex peer, const UncastFrame& frame) {
+    if (Feed* const feed = feed_for_channel(peer, frame.topic)) {
+        feed->channel.on_uncast();
+        feeds_.look_soon();  // progress may have become urgent
+    }
+}
+
+void Channels::on_source(PeerIndex peer, const SourceFrame& frame) {
+    Feed* const feed = feed_for_channel(peer, frame.topic);
+    if (feed != nullptr && frame.source != 0 && !feed->channel.has_joined()) {
+        dataplane::multicast::MulticastContext* const context = node_.outbox.multicast_context();
+        feed->channel.on_joined(frame.history_bytes);
+        context->sources.set(peer, frame.source);
+        node_.outbox.set_source(peer, frame.topic, frame.source);
         for (std::size_t line = 0; line < context->setup.lines.size(); ++line) {
             context->setup.join(context->setup.group_of(line, feed->name));
         }
@@ -38,7 +52,7 @@ void Channels::leave_groups(Feed& feed) {
 }
 
 bool Channels::on_data(PeerIndex peer, const Frame& frame) {
-    if (frame.kind != FrameKind::records && frame.kind != FrameKind::part) [[unlikely]] {
+    if (!is_data(frame.kind)) [[unlikely]] {
         return false;
     }
     Feed* const feed = feeds_.feed_of(peer, frame.topic);

@@ -10,7 +10,7 @@ namespace bowline::topics {
 void Denials::announce(std::uint64_t subscription, std::string_view pattern) {
     for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
         if (feeds_.source(peer).wants_patterns) {
-            node_.guard.notify(peer, PermissionNotice::pattern, {.a = subscription}, pattern);
+            node_.guard.notify(peer, PatternFrame{.subscription = subscription, .pattern = pattern});
         }
     }
     if (!pattern.empty() && !node_.guard.rules().may_subscribe(node_.name_of(node_.self()), pattern)) {
@@ -18,38 +18,30 @@ void Denials::announce(std::uint64_t subscription, std::string_view pattern) {
     }
 }
 
-void Denials::on_permission(PeerIndex peer, const Frame& frame) {
-    Source& source = feeds_.source(peer);
-    const auto notice = static_cast<PermissionNotice>(frame.flags);
-    if (notice == PermissionNotice::has_rules && !std::exchange(source.wants_patterns, true)) {
+void Denials::on_has_rules(PeerIndex peer) {
+    if (!std::exchange(feeds_.source(peer).wants_patterns, true)) {
         for (const auto& [id, subscription] : subscriptions_.all()) {
-            node_.guard.notify(peer, PermissionNotice::pattern, {.a = id}, subscription.pattern);
+            node_.guard.notify(peer, PatternFrame{.subscription = id, .pattern = subscription.pattern});
         }
-    } else if (notice == PermissionNotice::pattern_denied) {
-        deny_pattern(peer, frame.a);
-    } else if (notice == PermissionNotice::withdrawn) {
-        on_withdrawn(peer, frame);
     }
 }
 
-void Denials::on_withdrawn(PeerIndex peer, const Frame& frame) {
+void Denials::on_withdrawn(PeerIndex peer, const WithdrawnFrame& frame) {
     if (Source& source = feeds_.source(peer); frame.topic < source.offers.size()) {
         source.offers[frame.topic] = {};
     }
-    const Denial denial =
-        frame.b == static_cast<std::uint64_t>(Denial::publisher) ? Denial::publisher : Denial::subscriber;
     if (Feed* const feed = feeds_.feed_of(peer, frame.topic); feed != nullptr && feed->subscription() != 0) {
         feed->life.on_offer_void();
         suspend(*feed);
-        report_denied(*feed, denial, feed->subscription(), peer);
+        report_denied(*feed, frame.denial, feed->subscription(), peer);
         if (feed->is_replicated) {
             opener_.leave_replica(*feed);
         }
-    } else if (const auto [name, bookmark] = bookmarks_.find_unended(peer, frame.a);
+    } else if (const auto [name, bookmark] = bookmarks_.find_unended(peer, frame.epoch);
                bookmark != nullptr && !protocol::mutated("r49_freed_not_denied")) {
         bookmark->on_denied();
         const FeedPosition& position = bookmark->position();
-        deny_name(peer, name, denial, position.subscription(),
+        deny_name(peer, name, frame.denial, position.subscription(),
                   bookmark->stage() == Bookmark::Stage::reading ? position.next() : 0);
     }
 }
@@ -108,8 +100,8 @@ bool Denials::decline(Feed& feed, TopicId topic, std::uint64_t subscription) {
     }
     suspend(feed);
     if (has_offer) {
-        node_.guard.notify(feed.peer(), PermissionNotice::declined,
-                           {.topic = topic, .a = is_replicated ? 1U : 0U, .b = static_cast<std::uint64_t>(denial)});
+        node_.guard.notify(feed.peer(),
+                           DeclinedFrame{.topic = topic, .is_replicated = is_replicated, .denial = denial});
     }
     report_denied(feed, denial, subscription, node_.self(), is_replicated);
     return true;

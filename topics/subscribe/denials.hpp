@@ -21,8 +21,9 @@ public:
 
     /// Tells the peers that have rules. An empty pattern: it has been cancelled.
     void announce(std::uint64_t subscription, std::string_view pattern);
-    /// `has_rules`, `pattern_denied` and `withdrawn`.
-    void on_permission(PeerIndex peer, const Frame& frame);
+    void on_has_rules(PeerIndex peer);
+    void on_pattern_denied(PeerIndex peer, const PatternDeniedFrame& frame) { deny_pattern(peer, frame.subscription); }
+    void on_withdrawn(PeerIndex peer, const WithdrawnFrame& frame);
     /// The guard has new rules in place of `before`. Only the offers are left to be considered again.
     void on_rules(const Permissions& before);
     /// Returns whether this node's rules make it decline the offer of that topic.
@@ -39,7 +40,6 @@ private:
     /// Whether the feed is of an ordinary topic that has the name of a replicated one.
     [[nodiscard]] bool is_namesake(const Feed& feed) const;
     void deny_pattern(PeerIndex peer, std::uint64_t subscription);
-    void on_withdrawn(PeerIndex peer, const Frame& frame);
     /// For a name that may have no feed. `next`: where its reading goes on, or 0.
     void deny_name(PeerIndex peer, std::string_view name, Denial denial, std::uint64_t subscription,
                    std::uint64_t next);

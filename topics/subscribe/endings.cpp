@@ -4,7 +4,6 @@
 
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
-#include "topics/common/frame_words.hpp"
 
 namespace bowline::topics {
 
@@ -19,15 +18,15 @@ bool awaits_keys(const Feed& feed) {
 
 }  // namespace
 
-bool Endings::on_end(PeerIndex peer, const Frame& frame) {
-    if (frame.b == 0 || frame.b >= protocol::topics::kNumberLimit) {
+bool Endings::on_end(PeerIndex peer, const EndFrame& frame) {
+    if (!frame.is_valid()) {
         return false;
     }
-    const bool is_gone = (frame.flags & protocol::topics::kEndGone) != 0;
-    const bool has_failed = (frame.flags & protocol::topics::kEndFailed) != 0;
+    const bool is_gone = frame.is_gone();
+    const bool has_failed = frame.has_failed();
     std::pmr::vector<Offer>& offers = feeds_.source(peer).offers;
-    if (frame.topic < offers.size() && offers[frame.topic].epoch == frame.a) {
-        offers[frame.topic].ends_at = frame.b;
+    if (frame.topic < offers.size() && offers[frame.topic].epoch == frame.epoch) {
+        offers[frame.topic].ends_at = frame.end;
         offers[frame.topic].has_failed = has_failed;
         if (is_gone) {
             offers[frame.topic].name.clear();
@@ -35,32 +34,32 @@ bool Endings::on_end(PeerIndex peer, const Frame& frame) {
         }
     }
     Feed* const feed = feeds_.feed_of(peer, frame.topic);
-    if (feed != nullptr && feed->epoch() == frame.a && feed->is_replicated) {
+    if (feed != nullptr && feed->epoch() == frame.epoch && feed->is_replicated) {
         detach(*feed);
-    } else if (feed != nullptr && feed->epoch() == frame.a) {
-        expect_end(*feed, frame.b, has_failed);
+    } else if (feed != nullptr && feed->epoch() == frame.epoch) {
+        expect_end(*feed, frame.end, has_failed);
         if (!is_gone) {
             feed->end.on_ack_wanted();
             return true;
         }
-        start_unanswered(*feed, word_in(frame.bytes, 0));
+        start_unanswered(*feed, frame.published_from);
         if (feed->state() != Feed::State::closed && feed->has_started() && !feed->end.is_told()) {
             if (feed->is_journaled() && feed->position.wants_replay()) {
-                defer_to(*feed, frame.b);
+                defer_to(*feed, frame.end);
             } else if (!protocol::mutated("r32_rest_untold")) {
-                feed->skip_to(frame.b, node_.items);
+                feed->skip_to(frame.end, node_.items);
             }
             tell_end(*feed);
         }
         detach(*feed);
     }
-    node_.outbox.send(peer, {.kind = FrameKind::end_ack, .flags = frame.flags, .topic = frame.topic, .a = frame.a});
+    node_.outbox.send(peer, EndAckFrame{.topic = frame.topic, .flags = frame.flags, .epoch = frame.epoch});
     return true;
 }
 
-void Endings::on_ask(PeerIndex peer, const Frame& frame) {
+void Endings::on_ask(PeerIndex peer, const AskFrame& frame) {
     if (Feed* const feed = feeds_.feed_of(peer, frame.topic)) {
-        feed->end.on_stopping(std::min(frame.a, protocol::topics::kNumberLimit));
+        feed->end.on_stopping(std::min(frame.end, protocol::topics::kNumberLimit));
         feed->progress.on_awaited();
         feeds_.look_soon();
     }
@@ -96,7 +95,7 @@ void Endings::start_unanswered(Feed& feed, std::uint64_t published_from) {
         !feed.is_journaled() || (!opener_.wants_epochs() && (is_from_birth || feed.position.epoch() == feed.epoch()));
     if (feed.state() != Feed::State::closed && !feed.has_started() && is_known && first != 0 &&
         first <= feed.end.closes_at() && !protocol::mutated("r32_unstarted_untold")) {
-        opener_.start(feed, {.kind = FrameKind::start, .b = first});
+        opener_.start(feed, StartFrame{.first = first});
     }
 }
 
@@ -179,7 +178,7 @@ void Endings::serve() {
                                       feed->state() != Feed::State::closed && !feed->end.is_told());
         if (!needs_publisher && feed->end.owes_ack()) {
             feed->end.on_ack_settled();
-            node_.outbox.send(feed->peer(), {.kind = FrameKind::end_ack, .topic = feed->topic(), .a = feed->epoch()});
+            node_.outbox.send(feed->peer(), EndAckFrame{.topic = feed->topic(), .epoch = feed->epoch()});
         }
     }
 }

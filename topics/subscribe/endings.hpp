@@ -27,9 +27,9 @@ public:
           opener_(opener) {}
 
     /// False for a frame that no publisher sends.
-    bool on_end(PeerIndex peer, const Frame& frame);
+    bool on_end(PeerIndex peer, const EndFrame& frame);
     /// The publisher is stopping, and waits for this node's progress.
-    void on_ask(PeerIndex peer, const Frame& frame);
+    void on_ask(PeerIndex peer, const AskFrame& frame);
     /// Takes note of where that process of the peer has said that its topics end.
     void take_ends(PeerIndex peer, const dataplane::topics::Mailbox& mailbox, std::uint64_t incarnation);
     void expect_end(Feed& feed, std::uint64_t end, bool has_failed);

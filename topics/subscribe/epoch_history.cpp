@@ -5,21 +5,19 @@
 
 namespace bowline::topics {
 
-bool EpochHistory::take(const Frame& frame) {
-    using protocol::topics::kEpochEntryBytes;
-    if (frame.b == 0) {
+bool EpochHistory::take(const EpochsFrame& frame) {
+    if (frame.offset == 0) {
         list_.clear();
     }
-    if (frame.b != list_.size() || frame.bytes.size() % kEpochEntryBytes != 0) {
+    if (frame.offset != list_.size() || !frame.is_valid()) {
         return false;
     }
-    for (std::size_t at = 0; at < frame.bytes.size(); at += kEpochEntryBytes) {
-        const Place entry{protocol::wire::load_le64(&frame.bytes[at]), protocol::wire::load_le64(&frame.bytes[at + 8])};
-        if (entry.first == 0 || entry.first >= protocol::topics::kNumberLimit ||
-            list_.size() == protocol::topics::kEpochListMax) {
+    for (std::size_t index = 0; index != frame.count(); ++index) {
+        const EpochsFrame::Entry entry = frame.entry(index);
+        if (!entry.is_valid() || list_.size() == protocol::topics::kEpochListMax) {
             return false;
         }
-        list_.push_back(entry);
+        list_.push_back({entry.epoch, entry.first});
     }
     return true;
 }

@@ -26,7 +26,7 @@ public:
     }
     [[nodiscard]] bool is_remembered() const { return remembers_; }
     /// Takes an `epochs` frame. False if it is malformed.
-    bool take(const Frame& frame);
+    bool take(const EpochsFrame& frame);
     /// The publisher's epochs, oldest first, if they were asked for. The list is complete once the feed has started.
     [[nodiscard]] const std::pmr::vector<Place>& list() const { return list_; }
     /// Call when the feed has started in that epoch.

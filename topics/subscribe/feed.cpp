@@ -218,25 +218,22 @@ void Feed::on_replica_left(std::uint64_t serial) {
     return records.empty();
 }
 
-[[gnu::noinline]] bool Feed::take_part(Frame frame, std::vector<Item>& items, std::pmr::vector<Bytes>& assembled) {
-    const std::size_t size = frame.b >> 32U;
-    const std::size_t offset = frame.b & UINT32_MAX;
-    if (size > protocol::topics::kRecordBytesMax || offset + frame.bytes.size() > size ||
-        frame.a >= protocol::topics::kNumberLimit) {
+[[gnu::noinline]] bool Feed::take_part(PartFrame frame, std::vector<Item>& items, std::pmr::vector<Bytes>& assembled) {
+    if (!frame.is_valid()) {
         return false;
     }
-    skip_to(frame.a, items);
+    skip_to(frame.number, items);
     const bool takes_any = protocol::mutated("r15_part_survives_gap");
-    if (offset == 0 && !takes_any) {
+    if (frame.offset == 0 && !takes_any) {
         parts_.bytes.clear();
-        parts_.number = frame.a;
+        parts_.number = frame.number;
     }
-    if ((frame.a != next_ || parts_.number != next_ || offset != parts_.bytes.size()) && !takes_any) {
+    if ((frame.number != next_ || parts_.number != next_ || frame.offset != parts_.bytes.size()) && !takes_any) {
         return true;  // of a cursor from before the latest opening
     }
     parts_.bytes.insert(parts_.bytes.end(), frame.bytes.begin(), frame.bytes.end());
-    return parts_.bytes.size() != size ||
-           take_records(frame.a, assembled.emplace_back(std::exchange(parts_.bytes, {})), items);
+    return parts_.bytes.size() != frame.record_size ||
+           take_records(frame.number, assembled.emplace_back(std::exchange(parts_.bytes, {})), items);
 }
 
 [[gnu::noinline]] void Feed::skip_to(std::uint64_t number, std::vector<Item>& items) {

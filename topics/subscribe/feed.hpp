@@ -147,7 +147,7 @@ public:
     /// Copies the next records straight from its log to `buffer`. Returns their size, or 0 if it has taken none.
     std::size_t take_run_from_log(std::span<std::byte> buffer, std::vector<Item>& items);
     /// Takes a `part` frame. A record that is complete is moved to `assembled`, where its item points.
-    bool take_part(Frame frame, std::vector<Item>& items, std::pmr::vector<Bytes>& assembled);
+    bool take_part(PartFrame frame, std::vector<Item>& items, std::pmr::vector<Bytes>& assembled);
     /// Gives a run the next numbers, and adds its item.
     Item& add_run(const std::byte* records, protocol::topics::RunSize run, std::vector<Item>& items);
     /// The same for one record that lies behind its last run.

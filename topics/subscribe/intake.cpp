@@ -5,13 +5,14 @@
 namespace bowline::topics {
 
 bool Intake::take(Feed& feed, const Frame& frame) {
-    if (frame.a != feed.next()) [[unlikely]] {
-        selector_.pass_over(feed, frame.a, frame.flags);
+    if (const auto position = DataPosition::decode(frame); position.number != feed.next()) [[unlikely]] {
+        selector_.pass_over(feed, position.number, position.passed);
     }
     if (frame.kind == FrameKind::records) [[likely]] {
-        return feed.take_records(frame.a, frame.bytes, node_.items);
+        const auto records = RecordsFrame::decode(frame);
+        return feed.take_records(records.number, records.bytes, node_.items);
     }
-    const bool is_sound = feed.take_part(frame, node_.items, assembled_);
+    const bool is_sound = feed.take_part(PartFrame::decode(frame), node_.items, assembled_);
     needs_release_ = needs_release_ || !assembled_.empty();
     return is_sound;
 }

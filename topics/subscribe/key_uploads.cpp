@@ -4,7 +4,6 @@
 #include <span>
 
 #include "protocol/check.hpp"
-#include "topics/common/frame_words.hpp"
 
 namespace bowline::topics {
 
@@ -23,7 +22,7 @@ void KeyUploads::drop(std::uint64_t id) {
         std::erase_if(upload.changes, [id](const Change& change) { return change.set == id; });
         if (upload.sets.erase(id) != 0) {
             has_work_ = true;
-            upload.changes.push_back({.set = id, .keys = nullptr, .flags = protocol::topics::kKeysDrop});
+            upload.changes.push_back({.set = id, .keys = nullptr, .action = KeyAction::drop_set});
         }
     }
 }
@@ -65,16 +64,15 @@ void KeyUploads::send_changes(PeerIndex peer, Upload& upload) {
         Change& change = upload.changes.front();
         const auto left =
             change.keys != nullptr ? std::span(*change.keys).subspan(change.sent) : std::span<const std::uint64_t>();
-        const FrameWords words(left);
-        const bool is_last = words.count() == left.size();
-        node_.outbox.send(
-            peer,
-            {.kind = FrameKind::keys,
-             .flags = static_cast<std::uint8_t>(change.flags | (is_last ? protocol::topics::kKeysLast : 0)),
-             .a = change.set,
-             .b = is_last ? change.version : left.size()},
-            words.bytes());
-        change.sent += words.count();
+        const Words keys = Words(left).first(protocol::topics::kBodyWordsMax);
+        const bool is_last = keys.size() == left.size();
+        node_.outbox.send(peer, KeysFrame{.set = change.set,
+                                          .action = change.action,
+                                          .is_last = is_last,
+                                          .version = change.version,
+                                          .keys_left = left.size(),
+                                          .keys = keys});
+        change.sent += keys.size();
         if (is_last) {
             upload.changes.pop_front();
         }
@@ -86,7 +84,7 @@ void KeyUploads::check_invariants() const {
         BOWLINE_CHECK(
             std::ranges::all_of(upload.waiting, [](const Feed* feed) { return feed->selection() != nullptr; }));
         for (const Change& change : upload.changes) {
-            BOWLINE_CHECK(upload.sets.contains(change.set) != (change.flags == protocol::topics::kKeysDrop));
+            BOWLINE_CHECK(upload.sets.contains(change.set) != (change.action == KeyAction::drop_set));
         }
     }
 }

@@ -21,8 +21,8 @@ class KeyUploads {
 public:
     struct Change {
         std::uint64_t set;
-        KeyList keys;            ///< nullptr: none
-        std::uint8_t flags = 0;  ///< of its frames
+        KeyList keys;  ///< nullptr: none
+        KeyAction action = KeyAction::add;
         std::uint64_t version = 0;
         std::size_t sent = 0;  ///< keys
     };

@@ -1,14 +1,13 @@
 #include "topics/subscribe/opener.hpp"
 
 #include <algorithm>
-#include <array>
 #include <cstddef>
 #include <iterator>
+#include <optional>
 #include <span>
 
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
-#include "topics/common/frame_words.hpp"
 
 namespace bowline::topics {
 
@@ -18,9 +17,9 @@ constexpr Duration kAskNeighboursAgain = Duration::us(200);
 
 }  // namespace
 
-Time Opener::birth_in(Time now, const Frame& frame) {
+Time Opener::birth_in(Time now, std::uint64_t age_ns) {
     polled_at_ = now;
-    return node_.clock.now(now) - Duration::ns(static_cast<std::int64_t>(std::min(frame.b, std::uint64_t{1} << 62U)));
+    return node_.clock.now(now) - Duration::ns(static_cast<std::int64_t>(age_ns));
 }
 
 [[gnu::noinline]] void Opener::open(Feed& feed) {
@@ -48,47 +47,66 @@ void Opener::send_open(Feed& feed) {
         (wants_epochs_ || feed.epochs.is_remembered()) && feed.is_journaled() && !feed.has_started();
     const bool names_epoch = !feed.has_started() && feed.is_journaled() && feed.position.is_pinned();
     const bool is_timed = is_extended && feed.opening.is_from_now() && !feed.has_started();
-    const auto flags = static_cast<std::uint8_t>(
-        (is_timed && feed.opening.may_repeat() ? protocol::topics::kOpenMayRepeat : 0) |
-        (feed.position.wants_latest() ? protocol::topics::kOpenLatest : 0) |
-        (wants_list ? protocol::topics::kOpenEpochList : 0) |
-        (node_.outbox.multicast_context() != nullptr && !feed.log.is_shared() ? protocol::topics::kOpenMulticast : 0) |
-        (feed.log.is_direct() ? protocol::topics::kOpenShared : 0) |
-        (feed.position.wants_replay() ? protocol::topics::kOpenReplay : 0) |
-        (names_epoch ? protocol::topics::kOpenEpoch : 0) | (is_extended ? protocol::topics::kOpenExtended : 0));
-    const std::array words{
-        names_epoch ? place.epoch : static_cast<std::uint64_t>(feed.opening.since()), feed.epoch(),
-        feed.selection() != nullptr && feed.selection()->is_filtered_remotely ? feed.subscription() : 0,
-        static_cast<std::uint64_t>((feed.opening.subscribed_at() - feed.opening.born()).ns()),
-        static_cast<std::uint64_t>((node_.clock.now(polled_at_) - feed.opening.subscribed_at()).ns())};
-    const std::size_t count = is_timed                                             ? protocol::topics::kTimedOpenWords
-                              : is_extended                                        ? 3
-                              : names_epoch || from == protocol::topics::kFromTime ? 1
-                                                                                   : 0;
-    node_.outbox.send(
-        feed.peer(),
-        {.kind = FrameKind::open, .flags = flags, .topic = feed.topic(), .a = feed.position.serial(), .b = from},
-        FrameWords(std::span(words).first(count)).bytes());
+    const protocol::topics::OpenTiming timing{
+        .topic_age_ns = (feed.opening.subscribed_at() - feed.opening.born()).ns(),
+        .subscription_age_ns = (node_.clock.now(polled_at_) - feed.opening.subscribed_at()).ns()};
+    const bool is_filtered = feed.selection() != nullptr && feed.selection()->is_filtered_remotely;
+    node_.outbox.send(feed.peer(),
+                      OpenFrame{.topic = feed.topic(),
+                                .serial = feed.position.serial(),
+                                .from = from,
+                                .from_epoch = names_epoch ? std::optional(place.epoch) : std::nullopt,
+                                .since_ns = feed.opening.since(),
+                                .offer_epoch = is_extended ? std::optional(feed.epoch()) : std::nullopt,
+                                .key_set = is_filtered ? feed.subscription() : 0,
+                                .timing = is_timed ? std::optional(timing) : std::nullopt,
+                                .wants_latest = feed.position.wants_latest(),
+                                .shares_log = feed.log.is_direct(),
+                                .wants_replay = feed.position.wants_replay(),
+                                .can_multicast = node_.outbox.multicast_context() != nullptr && !feed.log.is_shared(),
+                                .wants_epochs = wants_list,
+                                .may_repeat = is_timed && feed.opening.may_repeat()});
 }
 
-void Opener::on_age(Time now, PeerIndex peer, const Frame& frame) {
-    Feed* const feed = feeds_.feed_of(peer, frame.topic);
-    if (feed != nullptr && feed->position.serial() == frame.a && feed->state() == Feed::State::opening &&
-        feed->life.is_offered()) {
-        feed->opening.on_age(birth_in(now, frame));
+void Opener::on_age(Time now, PeerIndex peer, const AgeFrame& frame) {
+    Feed* const feed = feed_awaiting(peer, frame.topic, frame.serial);
+    if (feed != nullptr && feed->life.is_offered()) {
+        feed->opening.on_age(birth_in(now, frame.age_ns));
         send_open(*feed);
     }
 }
 
-bool Opener::on_answer(PeerIndex peer, const Frame& frame) {
+Feed* Opener::feed_awaiting(PeerIndex peer, TopicId topic, std::uint64_t serial) const {
+    Feed* const feed = feeds_.feed_of(peer, topic);
+    return feed != nullptr && feed->position.serial() == serial && feed->state() == Feed::State::opening ? feed
+                                                                                                         : nullptr;
+}
+
+bool Opener::on_epochs(PeerIndex peer, const EpochsFrame& frame) {
+    Feed* const feed = feed_awaiting(peer, frame.topic, frame.serial);
+    return feed == nullptr || ((wants_epochs_ || feed->epochs.is_remembered()) && feed->epochs.take(frame));
+}
+
+void Opener::on_refuse(PeerIndex peer, const RefuseFrame& frame) {
+    Feed* const feed = feed_awaiting(peer, frame.topic, frame.serial);
+    if (feed == nullptr) {
+        return;
+    }
+    if (feed->life.on_refused()) {
+        node_.items.push_back(
+            {.number = frame.subscribers_max, .label = feed->label, .peer = peer, .kind = Item::Kind::refused});
+    }
+    drop(*feed);
+}
+
+bool Opener::on_start(PeerIndex peer, const StartFrame& frame) {
     Feed* const feed = feeds_.feed_of(peer, frame.topic);
-    if (feed == nullptr || feed->position.serial() != frame.a) {
+    if (feed == nullptr || feed->position.serial() != frame.serial) {
         return true;  // to an opening that has been given up
     }
     const auto apply_key_version = [&] {
-        if (frame.kind == FrameKind::start && (frame.flags & protocol::topics::kStartKeys) != 0 &&
-            feed->selection() != nullptr && frame.b < protocol::topics::kNumberLimit) {
-            requests_.apply_additions(*feed, word_in(frame.bytes, 1), frame.b);
+        if (frame.keys_version && feed->selection() != nullptr && frame.first < protocol::topics::kNumberLimit) {
+            requests_.apply_additions(*feed, *frame.keys_version, frame.first);
         }
     };
     if (feed->state() != Feed::State::opening) {
@@ -97,22 +115,11 @@ bool Opener::on_answer(PeerIndex peer, const Frame& frame) {
         }
         return true;
     }
-    if (frame.kind == FrameKind::epochs) {
-        return (wants_epochs_ || feed->epochs.is_remembered()) && feed->epochs.take(frame);
-    }
-    if (frame.kind == FrameKind::refuse) {
-        if (feed->life.on_refused()) {
-            node_.items.push_back({.number = frame.b, .label = feed->label, .peer = peer, .kind = Item::Kind::refused});
-        }
-        drop(*feed);
-        return true;
-    }
-    const bool is_snapshot = (frame.flags & protocol::topics::kStartSnapshot) != 0;
-    if (frame.b == 0 || frame.b >= protocol::topics::kNumberLimit || (is_snapshot && frame.bytes.size() < 8)) {
+    if (!frame.is_valid()) {
         return false;
     }
     // A recorder that starts at 1 keeps its old files, whereas a rollback would delete messages that only it has (R28).
-    if (frame.b == 1 && !wants_epochs_ && !protocol::mutated("r23_rewound_to_one") && feed->find_fork()) {
+    if (frame.first == 1 && !wants_epochs_ && !protocol::mutated("r23_rewound_to_one") && feed->find_fork()) {
         feed->position.renew_serial(subscriptions_.next_serial());
         send_open(*feed);
         return true;
@@ -120,16 +127,14 @@ bool Opener::on_answer(PeerIndex peer, const Frame& frame) {
     start(*feed, frame);
     apply_key_version();
     if (feed->log.state() == FeedLog::State::mapped) {
-        shared_logs_.share(*feed, is_snapshot ? protocol::wire::load_le64(frame.bytes.data()) : 0);
+        shared_logs_.share(*feed, frame.snapshot_end);
     }
     return true;
 }
 
-void Opener::start(Feed& feed, const Frame& frame) {
-    const Feed::Started started = feed.on_started({.first = frame.b,
-                                                   .is_prompt = (frame.flags & protocol::topics::kStartPrompt) != 0,
-                                                   .is_rewound = (frame.flags & protocol::topics::kStartRewound) != 0},
-                                                  node_.items);
+void Opener::start(Feed& feed, const StartFrame& frame) {
+    const Feed::Started started = feed.on_started(
+        {.first = frame.first, .is_prompt = frame.is_prompt, .is_rewound = frame.is_rewound}, node_.items);
     if (started.owes_progress) {
         progress_.owe(feed);
     }
@@ -193,7 +198,7 @@ void Opener::close(Feed& feed) {
     if (feed.life.is_offered()) {
         node_.outbox.send(
             feed.peer(),
-            {.kind = FrameKind::close, .topic = feed.topic(), .a = feed.position.serial(), .b = feed.released()});
+            CloseFrame{.topic = feed.topic(), .serial = feed.position.serial(), .handled = feed.released()});
     }
     feed.on_offer_closed();
     drop(feed);

@@ -41,14 +41,16 @@ public:
     /// Stands in for the clock if there is none.
     void set_poll_time(Time now) { polled_at_ = now; }
     /// When the topic of an `offer` or an `age` was made: on our clock, and not before the truth.
-    [[nodiscard]] Time birth_in(Time now, const Frame& frame);
+    [[nodiscard]] Time birth_in(Time now, std::uint64_t age_ns);
 
     void open(Feed& feed);
     void send_open(Feed& feed);
-    void on_age(Time now, PeerIndex peer, const Frame& frame);
-    /// `start`, `refuse` and `epochs`. False for a frame that no publisher sends.
-    bool on_answer(PeerIndex peer, const Frame& frame);
-    void start(Feed& feed, const Frame& frame);
+    void on_age(Time now, PeerIndex peer, const AgeFrame& frame);
+    void on_refuse(PeerIndex peer, const RefuseFrame& frame);
+    /// These two return false for a frame that no publisher sends.
+    bool on_epochs(PeerIndex peer, const EpochsFrame& frame);
+    bool on_start(PeerIndex peer, const StartFrame& frame);
+    void start(Feed& feed, const StartFrame& frame);
     /// A feed that has a shared log has been sent that number from the journal.
     void on_replayed(Feed& feed, std::uint64_t number);
     /// Goes on with the opens that are waiting. Returns false if the budget has run out.
@@ -66,6 +68,8 @@ public:
     void check_invariants() const;
 
 private:
+    /// The feed that waits for the answer to that open. nullptr if it has one, or has given up.
+    [[nodiscard]] Feed* feed_awaiting(PeerIndex peer, TopicId topic, std::uint64_t serial) const;
     bool continue_sharing(std::pmr::deque<Feed*>& waiting, WorkBudget& budget);
 
     TopicContext& node_;

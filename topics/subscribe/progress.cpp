@@ -101,7 +101,7 @@ void Progress::owe(Feed& feed) {
     feed.progress.on_told(now, progress);
     node_.outbox.send(
         feed.peer(),
-        {.kind = FrameKind::progress, .topic = feed.topic(), .a = feed.position.serial(), .b = feed.progress.told()});
+        ProgressFrame{.topic = feed.topic(), .serial = feed.position.serial(), .handled = feed.progress.told()});
     return true;
 }
 

@@ -13,8 +13,8 @@
 
 namespace bowline::topics {
 
-bool Publishers::on_offer(Time now, PeerIndex peer, const Frame& frame) {
-    const std::string_view name = text_of(frame);
+bool Publishers::on_offer(Time now, PeerIndex peer, const OfferFrame& frame) {
+    const std::string_view name = frame.name;
     Source& source = feeds_.source(peer);
     Feed* const named = source.named(name);
     // A name, a number and an epoch go together until the topic is closed. A feed that had not started is not told
@@ -23,7 +23,7 @@ bool Publishers::on_offer(Time now, PeerIndex peer, const Frame& frame) {
         for (Feed* const old : {feeds_.feed_of(peer, frame.topic), named}) {
             if (old != nullptr && feeds_.feed_of(peer, old->topic()) == old &&
                 (!old->has_started() || old->state() == Feed::State::closed || !old->life.is_offered()) &&
-                (old->topic() != frame.topic || old->epoch() != frame.a || old->name != name)) {
+                (old->topic() != frame.topic || old->epoch() != frame.epoch || old->name != name)) {
                 if (old->has_started() && old->state() != Feed::State::closed && !old->end.is_told()) {
                     node_.warn(
                         fmt::format("topic '{}' of '{}' was closed while this node was unreachable; any messages from "
@@ -35,9 +35,9 @@ bool Publishers::on_offer(Time now, PeerIndex peer, const Frame& frame) {
         }
     }
     const Feed* const numbered = feeds_.feed_of(peer, frame.topic);
-    const bool is_consistent = numbered != nullptr ? numbered->name == name && numbered->epoch() == frame.a
+    const bool is_consistent = numbered != nullptr ? numbered->name == name && numbered->epoch() == frame.epoch
                                                    : named == nullptr || feeds_.feed_of(peer, named->topic()) != named;
-    if (protocol::topics::fault_of_name(name) != nullptr || !is_consistent) {
+    if (!frame.is_valid() || !is_consistent) {
         return false;
     }
     if (constexpr TopicId kFewTopics = 32; frame.topic >= kFewTopics) {
@@ -46,19 +46,19 @@ bool Publishers::on_offer(Time now, PeerIndex peer, const Frame& frame) {
     while (source.offers.size() <= frame.topic) {
         source.offers.push_back({.name = std::pmr::string(node_.memory)});
     }
-    source.offers[frame.topic] = {std::pmr::string(name, node_.memory), frame.a, opener_.birth_in(now, frame),
-                                  (frame.flags & protocol::topics::kOfferJournaled) != 0};
-    source.offers[frame.topic].is_replicated = (frame.flags & protocol::topics::kOfferReplicated) != 0;
+    source.offers[frame.topic] = {std::pmr::string(name, node_.memory), frame.epoch,
+                                  opener_.birth_in(now, frame.age_ns), frame.is_journaled};
+    source.offers[frame.topic].is_replicated = frame.is_replicated;
     consider(peer, frame.topic);
     return true;
 }
 
 /// While the application has items of a feed before it, the feed's epoch and position must stay as they are.
-bool Publishers::must_postpone(PeerIndex peer, const Frame& offer) const {
-    const Feed* const feed = feeds_.source(peer).named(text_of(offer));
+bool Publishers::must_postpone(PeerIndex peer, const OfferFrame& offer) const {
+    const Feed* const feed = feeds_.source(peer).named(offer.name);
     return feed != nullptr &&
            (feed->state() == Feed::State::closed ||
-            (!feed->life.is_offered() && (feed->epoch() != offer.a || feed->topic() != offer.topic))) &&
+            (!feed->life.is_offered() && (feed->epoch() != offer.epoch || feed->topic() != offer.topic))) &&
            feed->has_started() && feeds_.has_items_of(*feed, node_.first_item);
 }
 
@@ -74,9 +74,9 @@ void Publishers::consider(PeerIndex peer, TopicId topic) {
         if (const Feed* const feed = feeds_.feed_of(peer, topic);
             feed != nullptr && !feed->keeps_hold_at_stop() && !protocol::mutated("r16_closes_once")) {
             node_.outbox.send(
-                peer, {.kind = FrameKind::close, .topic = topic, .a = feed->position.serial(), .b = feed->released()});
+                peer, CloseFrame{.topic = topic, .serial = feed->position.serial(), .handled = feed->released()});
         } else if (feed == nullptr && feeds_.source(peer).owes_close[topic] && !subscriptions_.has_left()) {
-            node_.outbox.send(peer, {.kind = FrameKind::close, .topic = topic});
+            node_.outbox.send(peer, CloseFrame{.topic = topic});
         }
         return;
     }
@@ -98,10 +98,7 @@ void Publishers::refuse(PeerIndex peer, TopicId topic) {
     const Offer& offer = feeds_.source(peer).offers[topic];
     if (std::exchange(refused_[{peer, topic}], offer.epoch) != offer.epoch) {
         feeds_.report_full(peer, offer.name);
-        node_.outbox.send(peer, {.kind = FrameKind::close,
-                                 .flags = protocol::topics::kCloseNoRoom,
-                                 .topic = topic,
-                                 .a = feeds_.limits.feeds});
+        node_.outbox.send(peer, CloseFrame{.topic = topic, .feeds_max = feeds_.limits.feeds});
     }
     feeds_.look_soon();
 }
@@ -120,26 +117,20 @@ bool Publishers::consider_refused() {
 }
 
 /// Such an end comes before any offer of its number.
-void Publishers::before_end(Time now, PeerIndex peer, const Frame& end) {
+void Publishers::before_end(Time now, PeerIndex peer, const EndFrame& end) {
     const Source& source = feeds_.source(peer);
-    if ((end.flags & protocol::topics::kEndGone) == 0 ||
-        (end.topic < source.offers.size() && !source.offers[end.topic].name.empty())) {
+    if (!end.is_gone() || (end.topic < source.offers.size() && !source.offers[end.topic].name.empty())) {
         return;
     }
     const auto offer = [&](std::string_view name, bool is_journaled) {
-        on_offer(now, peer,
-                 {.kind = FrameKind::offer,
-                  .flags = is_journaled ? protocol::topics::kOfferJournaled : std::uint8_t{0},
-                  .topic = end.topic,
-                  .a = end.a,
-                  .bytes = std::as_bytes(std::span(name))});
+        on_offer(now, peer, {.topic = end.topic, .epoch = end.epoch, .name = name, .is_journaled = is_journaled});
     };
     if (const Feed* const feed = source.feed_of(end.topic)) {
-        if (feed->end.has_farewell() && !feed->end.is_told() && feed->subscription() != 0 && feed->epoch() == end.a &&
-            !feed->life.was_denied() && !protocol::mutated("r32_farewell_hides_end")) {
+        if (feed->end.has_farewell() && !feed->end.is_told() && feed->subscription() != 0 &&
+            feed->epoch() == end.epoch && !feed->life.was_denied() && !protocol::mutated("r32_farewell_hides_end")) {
             offer(feed->name, feed->is_journaled());
         }
-    } else if (const auto [name, bookmark] = bookmarks_.find_unended(peer, end.a); bookmark != nullptr) {
+    } else if (const auto [name, bookmark] = bookmarks_.find_unended(peer, end.epoch); bookmark != nullptr) {
         offer(name, bookmark->position().was_journaled());
     }
 }

@@ -41,13 +41,13 @@ public:
           bookmarks_(bookmarks) {}
 
     /// False for a frame that no publisher sends.
-    bool on_offer(Time now, PeerIndex peer, const Frame& frame);
+    bool on_offer(Time now, PeerIndex peer, const OfferFrame& frame);
     /// Call before Endings takes the frame. Opens its feed again, if that was freed, or closed by a farewell.
-    void before_end(Time now, PeerIndex peer, const Frame& end);
+    void before_end(Time now, PeerIndex peer, const EndFrame& end);
     /// Answers one of the offers that have found no room, if there is some now. Returns whether it has done so.
     bool consider_refused();
     /// Whether an offer has to wait for a later poll.
-    [[nodiscard]] bool must_postpone(PeerIndex peer, const Frame& offer) const;
+    [[nodiscard]] bool must_postpone(PeerIndex peer, const OfferFrame& offer) const;
     /// Answers the offers that a new subscription matches.
     void consider_matching(std::string_view pattern);
     /// Opens a feed that has been closed again, if a subscription wants it. Call this once its items have been removed.

@@ -50,10 +50,10 @@ bool ReplicaChoice::watches_log_of(PeerIndex peer) const {
     });
 }
 
-void ReplicaChoice::on_lead(PeerIndex peer, const Frame& frame) {
+void ReplicaChoice::on_lead(PeerIndex peer, const LeadFrame& frame) {
     std::pmr::vector<Offer>& offers = feeds_.source(peer).offers;
-    if (frame.topic < offers.size() && offers[frame.topic].epoch == frame.a) {
-        offers[frame.topic].leader_epoch = frame.b;
+    if (frame.topic < offers.size() && offers[frame.topic].epoch == frame.epoch) {
+        offers[frame.topic].leader_epoch = frame.leader_epoch;
         if (const Feed* const feed = feeds_.find_replicated(offers[frame.topic].name)) {
             feeds_.choose_soon(*feed);
         }
@@ -166,7 +166,7 @@ void ReplicaChoice::serve(Time now) {
             feeds_.look_by(now + kAnswerSoon);
             return false;
         }
-        node_.outbox.send(peer, {.kind = FrameKind::end_ack, .topic = topic, .a = offer.epoch});
+        node_.outbox.send(peer, EndAckFrame{.topic = topic, .epoch = offer.epoch});
         return true;
     });
 }

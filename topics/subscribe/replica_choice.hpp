@@ -33,7 +33,7 @@ public:
     void expect(std::string_view name);
     /// Answers a replica's offer.
     void consider(PeerIndex peer, TopicId topic);
-    void on_lead(PeerIndex peer, const Frame& frame);
+    void on_lead(PeerIndex peer, const LeadFrame& frame);
     /// A peer is stopping. If it is a replica, or `wants_answer`, it waits for this node's answer.
     void on_ask(PeerIndex peer, TopicId topic, bool wants_answer);
     [[nodiscard]] bool watches_log_of(PeerIndex peer) const;

@@ -74,7 +74,7 @@ std::uint64_t Subscribing::add_keys(std::uint64_t id, std::span<const std::uint6
 
 void Subscribing::remove_keys(std::uint64_t id, std::span<const std::uint64_t> keys) {
     if (const KeyList removed = selections.remove_keys(id, keys); !removed->empty()) {
-        uploads.add({.set = id, .keys = removed, .flags = protocol::topics::kKeysRemove});
+        uploads.add({.set = id, .keys = removed, .action = KeyAction::remove});
         feeds.look_soon();
     }
 }
@@ -84,10 +84,9 @@ void Subscribing::leave() {
     selector.leave();
     for (Feed& feed : feeds.all()) {
         if (feed.life.is_offered() && feed.keeps_hold_at_stop()) {
-            node_.outbox.send(feed.peer(), {.kind = FrameKind::progress,
-                                            .topic = feed.topic(),
-                                            .a = feed.position.serial(),
-                                            .b = feed.released()});
+            node_.outbox.send(
+                feed.peer(),
+                ProgressFrame{.topic = feed.topic(), .serial = feed.position.serial(), .handled = feed.released()});
             feed.life.on_offer_void();  // so that no close is sent
         }
         opener.close(feed);

@@ -53,7 +53,7 @@ public:
             if (!feed.log.is_replaying()) {
                 return true;
             }
-            opener.on_replayed(feed, frame.a);
+            opener.on_replayed(feed, DataPosition::decode(frame).number);
         }
         return intake.take(feed, frame);
     }

@@ -8,7 +8,6 @@
 
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
-#include "topics/common/frame_words.hpp"
 
 namespace bowline::topics {
 
@@ -19,8 +18,8 @@ void ValueReports::list(Feed& feed) {
     }
 }
 
-void ValueReports::on_started(Feed& feed, const Frame& start) {
-    feed.values.on_started((start.flags & protocol::topics::kStartSnapshot) != 0 ? word_in(start.bytes, 0) : 0);
+void ValueReports::on_started(Feed& feed, const StartFrame& start) {
+    feed.values.on_started(start.snapshot_end);
     if (feed.values.lacks_end() && !subscriptions_.reports_values(feed.subscription())) {
         feed.values.on_settled();
     } else if (feed.values.lacks_end()) {
@@ -28,7 +27,7 @@ void ValueReports::on_started(Feed& feed, const Frame& start) {
     }
     const bool wants_values =
         feed.position.wants_latest() || (feed.selection() != nullptr && feed.selection()->shared.wants_initial_values);
-    if ((start.flags & protocol::topics::kStartSlotless) != 0 && wants_values && node_.guard.hooks.log) {
+    if (start.has_slotless_keys && wants_values && node_.guard.hooks.log) {
         node_.guard.hooks.log(
             protocol::LogLevel::warning,
             fmt::format("topic '{}' has message keys for which '{}' does not keep the newest message, so "
@@ -46,8 +45,8 @@ void ValueReports::add_due(Feed& feed, const ValuesDue& due) {
     }
 }
 
-bool ValueReports::on_values_end(Feed& feed, const Frame& frame) {
-    if (!feed.values.has_asked_with(frame.a)) {
+bool ValueReports::on_values_end(Feed& feed, const ValuesEndFrame& frame) {
+    if (!feed.values.has_asked_with(frame.token)) {
         return false;
     }
     ValuesDue due;
@@ -57,12 +56,11 @@ bool ValueReports::on_values_end(Feed& feed, const Frame& frame) {
     return true;
 }
 
-void ValueReports::take_end(const Feed& feed, const Frame& frame, std::uint64_t before, ValuesDue& due) {
-    const bool waits = frame.b > before && !protocol::mutated("r30_complete_too_early");
-    due.end = std::max(due.end, waits ? frame.b : 0);
+void ValueReports::take_end(const Feed& feed, const ValuesEndFrame& frame, std::uint64_t before, ValuesDue& due) {
+    const bool waits = frame.end > before && !protocol::mutated("r30_complete_too_early");
+    due.end = std::max(due.end, waits ? frame.end : 0);
     // A node of 0.4.0 sends 0, and does not say what it lacks. Without a journal it lacks nothing.
-    due.is_uncertain = due.is_uncertain || (frame.flags & protocol::topics::kValuesUncertain) != 0 ||
-                       (frame.b == 0 && feed.is_journaled());
+    due.is_uncertain = due.is_uncertain || frame.is_uncertain || (frame.end == 0 && feed.is_journaled());
 }
 
 void ValueReports::tell(Feed& feed, bool is_last) {
@@ -97,10 +95,7 @@ void ValueReports::serve() {
         if (may_ask && node_.outbox.knows_symbols(feed->peer())) {
             const std::uint64_t token = subscriptions_.next_serial();
             feed->values.on_asked(token);
-            node_.outbox.send(feed->peer(), {.kind = FrameKind::value_request,
-                                             .flags = protocol::topics::kKeysLast,
-                                             .topic = feed->topic(),
-                                             .a = token});
+            node_.outbox.send(feed->peer(), ValueRequestFrame{.topic = feed->topic(), .token = token, .is_last = true});
         } else if (may_ask) {
             feed->values.give_up();
         }

@@ -16,12 +16,12 @@ public:
         : node_(node), subscriptions_(subscriptions), feeds_(feeds) {}
 
     /// The feed has had its `started` event.
-    void on_started(Feed& feed, const Frame& start);
+    void on_started(Feed& feed, const StartFrame& start);
     void add_due(Feed& feed, const ValuesDue& due);
     /// A `values_end`. Returns whether it answers the feed's request about all keys.
-    bool on_values_end(Feed& feed, const Frame& frame);
+    bool on_values_end(Feed& feed, const ValuesEndFrame& frame);
     /// Notes what a `values_end` says about the keys that count from `before`.
-    static void take_end(const Feed& feed, const Frame& frame, std::uint64_t before, ValuesDue& due);
+    static void take_end(const Feed& feed, const ValuesEndFrame& frame, std::uint64_t before, ValuesDue& due);
     /// Adds the events that are due, and with `is_last` also those whose values cannot come any more.
     void tell(Feed& feed, bool is_last);
     void forget(const Feed& feed) { std::erase(completing_, &feed); }

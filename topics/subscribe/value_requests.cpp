@@ -7,7 +7,6 @@
 
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
-#include "topics/common/frame_words.hpp"
 
 namespace bowline::topics {
 
@@ -28,17 +27,17 @@ void ValueRequests::on_keys_added(const Selection& selection, const KeyList& add
     }
 }
 
-void ValueRequests::on_started(Feed& feed, const Frame& start) {
+void ValueRequests::on_started(Feed& feed, const StartFrame& start) {
     FeedSelection& own = *feed.selection();
-    own.joined_at = (start.flags & protocol::topics::kStartSlotless) == 0 ? feed.values.snapshot_end() : 0;
+    own.joined_at = start.has_slotless_keys ? 0 : feed.values.snapshot_end();
     own.newest_taken.clear();
     own.token = 0;
     for (FeedSelection::ValueJob& job : own.jobs) {
-        job.before = start.b;
+        job.before = start.first;
         job.due = {.version = job.due.version, .missed = feed.counts().missed, .is_uncertain = job.done != 0};
     }
     if (std::exchange(own.wants_all_values, false)) {
-        add_job(feed, selections_.all_keys_of(own.shared), start.b, 0);
+        add_job(feed, selections_.all_keys_of(own.shared), start.first, 0);
     }
 }
 
@@ -126,67 +125,65 @@ void ValueRequests::ask(Feed& feed) {
     }
     const FeedSelection::ValueJob& job = own.jobs.front();
     std::span<const std::uint64_t> keys = std::span(*job.keys).subspan(job.done);
-    keys = keys.first(std::min(keys.size(), kFramesPerRequest * FrameWords::kMost));
+    keys = keys.first(std::min(keys.size(), kFramesPerRequest * protocol::topics::kBodyWordsMax));
     own.asked = keys.size();
     own.token = subscriptions_.next_serial();
     while (!keys.empty()) {
-        const FrameWords words(keys);
-        keys = keys.subspan(words.count());
-        node_.outbox.send(feed.peer(),
-                          {.kind = FrameKind::value_request,
-                           .flags = keys.empty() ? protocol::topics::kKeysLast : std::uint8_t{0},
-                           .topic = feed.topic(),
-                           .a = own.token,
-                           .b = job.before},
-                          words.bytes());
+        const Words some = Words(keys).first(protocol::topics::kBodyWordsMax);
+        keys = keys.subspan(some.size());
+        node_.outbox.send(feed.peer(), ValueRequestFrame{.topic = feed.topic(),
+                                                         .token = own.token,
+                                                         .before = job.before,
+                                                         .is_last = keys.empty(),
+                                                         .keys = some});
     }
 }
 
-bool ValueRequests::on_frame(PeerIndex peer, const Frame& frame) {
+bool ValueRequests::on_keys_applied(PeerIndex peer, const KeysAppliedFrame& frame) {
     Feed* const feed = feeds_.feed_of(peer, frame.topic);
-    if (feed != nullptr && frame.kind == FrameKind::values_end && values_.on_values_end(*feed, frame)) {
-        return true;
-    }
     if (feed == nullptr || feed->selection() == nullptr) {
         return true;
     }
-    FeedSelection& own = *feed->selection();
-    if (frame.kind == FrameKind::keys_applied) {
-        // Before the start, the frame may be for an earlier open. The start has the version too.
-        if (feed->state() == Feed::State::open && own.is_filtered_remotely &&
-            frame.a < protocol::topics::kNumberLimit) {
-            apply_additions(*feed, frame.b, frame.a);
-        }
-        return frame.a < protocol::topics::kNumberLimit;
+    // Before the start, the frame may be for an earlier open. The start has the version too.
+    if (frame.is_valid() && feed->state() == Feed::State::open && feed->selection()->is_filtered_remotely) {
+        apply_additions(*feed, frame.version, frame.first);
     }
-    if (own.token == 0) {
-        return true;
-    }
-    if (frame.kind == FrameKind::value) {
-        return take_value(*feed, frame);
-    }
-    if (frame.a == own.token) {
-        own.token = 0;
-        FeedSelection::ValueJob& job = own.jobs.front();
-        ValueReports::take_end(*feed, frame, job.before, job.due);
-        job.done += own.asked;
-        if (job.done == job.keys->size()) {
-            end_job(*feed, false);
-        }
-    }
-    return true;
+    return frame.is_valid();
 }
 
-bool ValueRequests::take_value(Feed& feed, const Frame& frame) {
+bool ValueRequests::on_value(PeerIndex peer, const ValueFrame& frame) {
+    Feed* const feed = feeds_.feed_of(peer, frame.topic);
+    return feed == nullptr || feed->selection() == nullptr || feed->selection()->token == 0 || take_value(*feed, frame);
+}
+
+void ValueRequests::on_values_end(PeerIndex peer, const ValuesEndFrame& frame) {
+    Feed* const feed = feeds_.feed_of(peer, frame.topic);
+    if (feed == nullptr || values_.on_values_end(*feed, frame) || feed->selection() == nullptr) {
+        return;
+    }
+    FeedSelection& own = *feed->selection();
+    if (own.token == 0 || frame.token != own.token) {
+        return;
+    }
+    own.token = 0;
+    FeedSelection::ValueJob& job = own.jobs.front();
+    ValueReports::take_end(*feed, frame, job.before, job.due);
+    job.done += own.asked;
+    if (job.done == job.keys->size()) {
+        end_job(*feed, false);
+    }
+}
+
+bool ValueRequests::take_value(Feed& feed, const ValueFrame& frame) {
     Feed::Bytes& record = feed.selection()->value;
-    const std::size_t size = frame.b >> 32U;
-    if ((frame.b & UINT32_MAX) == 0) {
+    const std::size_t size = frame.record_size;
+    if (frame.offset == 0) {
         record.clear();
     }
-    if ((frame.b & UINT32_MAX) != record.size()) {
+    if (frame.offset != record.size()) {
         return true;  // the rest of an answer to an earlier request
     }
-    if (size > 2 * std::size_t{dataplane::topics::kKeyedMessageMax} || record.size() + frame.bytes.size() > size) {
+    if (size > 2 * std::size_t{dataplane::topics::kKeyedMessageMax} || !frame.is_valid()) {
         return false;
     }
     record.insert(record.end(), frame.bytes.begin(), frame.bytes.end());
@@ -197,9 +194,9 @@ bool ValueRequests::take_value(Feed& feed, const Frame& frame) {
         !protocol::topics::word_of(record.data()).is_keyed()) {
         return false;
     }
-    if (frame.a != 0 && frame.a < feed.selection()->jobs.front().before) {
+    if (frame.number != 0 && frame.number < feed.selection()->jobs.front().before) {
         node_.items.push_back({.bytes = intake_.keep(std::exchange(record, Feed::Bytes(node_.memory))),
-                               .number = frame.a,
+                               .number = frame.number,
                                .size = static_cast<std::uint32_t>(size),
                                .label = feed.label,
                                .peer = feed.publisher,

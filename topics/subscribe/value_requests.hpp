@@ -27,13 +27,15 @@ public:
     /// The selection's version has just been raised for these keys.
     void on_keys_added(const Selection& selection, const KeyList& added);
     /// The feed has had its `started` event.
-    void on_started(Feed& feed, const Frame& start);
+    void on_started(Feed& feed, const StartFrame& start);
     void apply_additions(Feed& feed, std::uint64_t version, std::uint64_t first);
     void end_remote_filter(Feed& feed);
     /// Nothing more will come: applies the additions that are left, and gives up their values.
     void give_up(Feed& feed);
-    /// `keys_applied`, `value` and `values_end`. False for a frame that no publisher sends.
-    bool on_frame(PeerIndex peer, const Frame& frame);
+    /// These two return false for a frame that no publisher sends.
+    bool on_keys_applied(PeerIndex peer, const KeysAppliedFrame& frame);
+    bool on_value(PeerIndex peer, const ValueFrame& frame);
+    void on_values_end(PeerIndex peer, const ValuesEndFrame& frame);
     /// Asks for initial values.
     void serve();
     [[nodiscard]] bool is_idle() const { return asking_.empty(); }
@@ -49,7 +51,7 @@ private:
     /// Removes the first job. `is_given_up`: its answer is not going to come.
     void end_job(Feed& feed, bool is_given_up);
     void ask(Feed& feed);
-    bool take_value(Feed& feed, const Frame& frame);
+    bool take_value(Feed& feed, const ValueFrame& frame);
 
     TopicContext& node_;
     Subscriptions& subscriptions_;

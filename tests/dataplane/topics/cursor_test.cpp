@@ -47,16 +47,18 @@ struct NumberReader {
         std::vector<std::byte> out(capacity);
         std::span<const std::byte> frames = std::span(out).first(cursor.pack(out, capacity));
         while (const std::optional<Frame> frame = protocol::topics::take_frame(frames)) {
-            ASSERT_GE(frame->a, next);
-            next = frame->a;
+            const std::uint64_t first = protocol::topics::DataPosition::decode(*frame).number;
+            ASSERT_GE(first, next);
+            next = first;
             if (frame->kind == FrameKind::records) {
                 take(frame->bytes);
                 continue;
             }
-            ASSERT_LE(frame->b & UINT32_MAX, pieces.size());
-            pieces.resize(frame->b & UINT32_MAX);
+            const auto part = protocol::topics::PartFrame::decode(*frame);
+            ASSERT_LE(part.offset, pieces.size());
+            pieces.resize(part.offset);
             pieces.insert(pieces.end(), frame->bytes.begin(), frame->bytes.end());
-            if (pieces.size() == frame->b >> 32U) {
+            if (pieces.size() == part.record_size) {
                 take(pieces);
             }
         }

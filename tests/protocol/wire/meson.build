@@ -13,5 +13,4 @@ wire_tests = files(
   'plain_packet_test.cpp',
   'prepared_header_test.cpp',
   'sack_test.cpp',
-  'topic_list_test.cpp',
 )

@@ -16,10 +16,10 @@ class OutboxTest : public PartsTest {
 public:
     void TearDown() override { outbox.check_invariants(); }
 
-    /// Frames whose `a` counts up from 1.
+    /// Frames whose serial counts up from 1.
     void send(std::size_t frames) {
         for (; frames != 0; --frames) {
-            outbox.send(kRemote, {.a = ++last_sent});
+            outbox.send(kRemote, ProgressFrame{.serial = ++last_sent});
         }
     }
     /// The worker carries out so many commands, and the frames among them must be in order.
@@ -28,7 +28,7 @@ public:
             const Outbox::TopicCommand* const command = mailbox.commands.front();
             ASSERT_NE(command, nullptr);
             if (command->kind == Outbox::TopicCommand::Kind::send) {
-                EXPECT_EQ(command->frame.a, ++last_taken);
+                EXPECT_EQ(ProgressFrame::decode(command->frame()).serial, ++last_taken);
             }
         }
     }
@@ -104,12 +104,12 @@ TEST_F(OutboxTest, AStreamIsAbandonedOnceWhenMoreWaitsThanItsPeersStateAllows) {
 
 TEST_F(OutboxTest, OnlyFramesComeBackToTheNodeItself) {
     outbox.halt(kSelf, 0);
-    outbox.mark(kSelf, {.kind = FrameKind::start});
+    outbox.mark(kSelf, {});
     EXPECT_FALSE(outbox.has_own());
-    outbox.send(kSelf, {.kind = FrameKind::offer}, "md");
-    outbox.send(kSelf, {.kind = FrameKind::close});
+    outbox.send(kSelf, OfferFrame{.name = "md"});
+    outbox.send(kSelf, CloseFrame{});
     ASSERT_TRUE(outbox.has_own());
-    EXPECT_EQ(std::string_view(outbox.next_own().name.data(), outbox.next_own().name_bytes), "md");
+    EXPECT_EQ(OfferFrame::decode(outbox.next_own().frame()).name, "md");
     EXPECT_EQ(sent(), (Sent{FrameKind::offer, FrameKind::close}));
     EXPECT_FALSE(outbox.has_backlog() || mailbox.commands.has_any());
 }

@@ -39,13 +39,13 @@ TEST_F(PermissionGuardTest, BlamesThePublisherBeforeTheSubscriber) {
 // Guards R29.
 TEST_F(PermissionGuardTest, NotifiesOnlyAPeerThatKnowsTheFrame) {
     guard.set_known_to(kRemote, true);
-    guard.notify(kSelf, PermissionNotice::withdrawn);
+    guard.notify(kSelf, WithdrawnFrame{});
     EXPECT_EQ(sent(), Sent{});
     guard.set_known_to(kSelf, true);
-    guard.notify(kSelf, PermissionNotice::withdrawn, {.topic = 3});
+    guard.notify(kSelf, WithdrawnFrame{.topic = 3});
     EXPECT_EQ(sent(), Sent{FrameKind::permission});
-    EXPECT_EQ(static_cast<PermissionNotice>(last.flags), PermissionNotice::withdrawn);
-    EXPECT_EQ(last.topic, 3U);
+    EXPECT_EQ(notice_in(last_frame.header), protocol::topics::PermissionNotice::withdrawn);
+    EXPECT_EQ(last<WithdrawnFrame>().topic, 3U);
 }
 
 TEST_F(PermissionGuardTest, TellsAndCountsEachKindEvenWithoutALog) {

@@ -40,7 +40,7 @@ public:
     void acknowledge(std::uint32_t before) {
         node.cum_ack = before;
         node.now = node.now + Duration::us(100);
-        node.receive({.kind = recalled});
+        node.receive(RecalledFrame{});
     }
     /// Writes a message, and has a cursor begin at it.
     void send(TopicId topic, std::size_t bytes = 16) {
@@ -95,7 +95,7 @@ public:
 
 // Guards R42.
 TEST_F(RecallTest, ARetransmissionLacksOnlyTheRecordsOfThatTopic) {
-    outbox.send(0, {.kind = ask, .topic = kOrders});
+    outbox.send(0, AskFrame{.topic = kOrders});
     send(kOrders);
     send(kOther);
     EXPECT_EQ(transmitted(), (Packets{{2, {ask, records, records}}}));
@@ -127,7 +127,7 @@ TEST_F(RecallTest, ItNeedsNeitherAnOpenWindowNorRoomForACommand) {
     send(kOrders);
     EXPECT_EQ(transmitted(), Packets());
     while (outbox.backlog(0) == 0) {
-        outbox.send(0, {.kind = ask});
+        outbox.send(0, AskFrame{});
     }
     outbox.recall(0, kOrders);
     node.window = 1;
@@ -155,9 +155,9 @@ TEST_F(RecallTest, LaterRecordsAreKeptAlsoInTheNextStream) {
 // Guards R42.
 TEST_F(RecallTest, NoRecordOvertakesAFrameThatDidNotFit) {
     send(kOrders);
-    outbox.send(0, {.kind = ask});
+    outbox.send(0, AskFrame{});
     for (int frame = 0; frame < 9; ++frame) {  // eight leave room for the record, and not for the ninth
-        outbox.send(0, {.kind = offer}, std::string(protocol::topics::kNameBytesMax, 'n'));
+        outbox.send(0, OfferFrame{.name = std::string(protocol::topics::kNameBytesMax, 'n')});
     }
     EXPECT_EQ(transmitted()[3], (Frames{offer, records}));
 }

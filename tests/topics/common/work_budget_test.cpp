@@ -47,9 +47,8 @@ std::vector<std::byte> offers(protocol::topics::TopicId count) {
         const std::size_t at = frames.size();
         frames.resize(at + protocol::topics::kFrameHeaderBytes + name.size());
         std::ranges::copy(std::as_bytes(std::span(name)), frames.data() + at + protocol::topics::kFrameHeaderBytes);
-        frames.resize(
-            at + protocol::topics::encode_frame_header(
-                     {.kind = protocol::topics::FrameKind::offer, .topic = topic, .a = 7}, name.size(), &frames[at]));
+        frames.resize(at + protocol::topics::encode_frame_header(OfferFrame{.topic = topic, .epoch = 7}.header(),
+                                                                 name.size(), &frames[at]));
     }
     return frames;
 }
@@ -58,7 +57,7 @@ TEST(WorkBudget, SpreadsTheFramesOfOnePacketOverSeveralPolls) {
     test::LoneManager node;
     node.poll();
     node.manager.subscribe(node.now, {.pattern = ">", .positions = {}});
-    node.receive(offers(8));
+    node.receive_bytes(offers(8));
     for (const std::size_t feeds : {3U, 6U, 8U}) {
         EXPECT_TRUE(node.manager.has_work());
         node.manager.confirm(node.now, node.manager.collect(node.now, SIZE_MAX).size());
@@ -87,7 +86,7 @@ TEST(FiguresLock, NoFrameIsLostWhileAnotherThreadCopiesTheFigures) {
     test::LoneManager node;
     node.poll();
     node.manager.subscribe(node.now, {.pattern = ">", .positions = {}});
-    node.receive(offers(30));
+    node.receive_bytes(offers(30));
     std::atomic<bool> has_seen_all = false;
     const std::jthread observer([&] {
         while (figures_of(node.manager).feeds.size() != 30) {

@@ -11,7 +11,7 @@
 #include <gtest/gtest.h>
 
 #include "../lone_manager.hpp"
-#include "protocol/wire/topic_list.hpp"
+#include "protocol/topics/list_frames.hpp"
 #include "topics/list/list_answering.hpp"
 #include "topics/list/list_asking.hpp"
 #include "topics/poll/figures.hpp"
@@ -19,28 +19,31 @@
 namespace bowline::topics {
 namespace {
 
+using protocol::topics::ListEndFrame;
+using protocol::topics::ListFiguresFrame;
+using protocol::topics::ListFrame;
+using protocol::topics::ListSubscriberFrame;
+using protocol::topics::ListTopicFrame;
+using test::encoded;
+
 class TopicList : public testing::Test {
 protected:
     using Frame = protocol::topics::Frame;
     using Kind = protocol::topics::FrameKind;
     using State = ListAsking::State;
-    struct Sent {
-        Frame header;
-        std::string bytes;
-    };
+    using Sent = test::EncodedFrame;
 
     void SetUp() override { turns(4); }
 
-    void receive(Frame frame, std::string_view bytes = {}) {
-        frame.bytes = std::as_bytes(std::span(bytes));
+    template <typename Typed>
+    void receive(const Typed& frame) {
         node.receive(frame);
         turn();
     }
-    void receive(const protocol::wire::ListFrame& frame) { receive(frame.header, frame.bytes()); }
-    void greet(std::uint8_t flags = protocol::topics::kHelloLists) { receive({.kind = Kind::hello, .flags = flags}); }
+    void greet(std::uint8_t flags = protocol::topics::kHelloLists) { receive(HelloFrame{.features = flags}); }
     void receive_topic(std::uint64_t serial, protocol::topics::TopicId id, std::string_view name) {
-        receive({.kind = Kind::list_topic, .topic = id, .a = serial, .b = 7}, name);
-        receive(protocol::wire::encode_topic_figures(serial, id, {.sent = 5}));
+        receive(ListTopicFrame{.topic = id, .serial = serial, .epoch = 7, .name = name});
+        receive(ListFiguresFrame{.topic = id, .serial = serial, .figures = {.sent = 5}});
     }
     void publish_many(std::size_t count) {
         for (std::size_t i = 0; i < count; ++i) {
@@ -59,7 +62,7 @@ protected:
         while (node.worker.send(node.now, [this](PeerIndex /*peer*/, auto packet) { take(packet); })) {
         }
         if (node.cum_ack != acknowledged) {
-            node.receive({.kind = static_cast<Kind>(99)});
+            node.receive(Frame{{.kind = static_cast<Kind>(99)}});
         }
         node.now = node.now + protocol::Duration::us(100);
         return sent.size() - before;
@@ -77,9 +80,8 @@ protected:
         ++node.cum_ack;
         std::span<const std::byte> frames = segment->content;
         while (const std::optional<Frame> frame = protocol::topics::take_frame(frames)) {
-            const auto* const text = static_cast<const char*>(static_cast<const void*>(frame->bytes.data()));
             if (frame->kind >= Kind::list) {
-                sent.push_back({*frame, std::string(text, frame->bytes.size())});
+                sent.push_back(encoded(*frame));
             }
         }
     }
@@ -100,32 +102,32 @@ TEST_F(TopicList, APollAnswersForAFewTopicsAndThenNothingIsDue) {
     publish_many(protocol::topics::kTopicsMax);
     turns(2);
     EXPECT_TRUE(node.manager.deadline().is_never());
-    receive({.kind = Kind::list, .a = 3}, ">");
+    receive(ListFrame{.serial = 3, .pattern = ">"});
     for (int left = 200; left > 0 && count(Kind::list_end) == 0; --left) {
         EXPECT_LE(turn(), 2 * ListAnswering::kStepsPerPoll);
     }
     EXPECT_EQ(count(Kind::list_topic), protocol::topics::kTopicsMax);
     EXPECT_EQ(count(Kind::list_figures), protocol::topics::kTopicsMax);
     EXPECT_EQ(sent.back().header.kind, Kind::list_end);
-    EXPECT_EQ(sent.back().header.a, 3U);
+    EXPECT_EQ(ListEndFrame::decode(sent.back().frame()).serial, 3U);
     EXPECT_TRUE(node.manager.deadline().is_never());
     EXPECT_TRUE(figures_of(node.manager).published.at(0).subscribers.empty());
 }
 
 TEST_F(TopicList, TopicsThatDoNotMatchCountAsWorkAndAreNotSent) {
     publish_many(10 * ListAnswering::kStepsPerPoll + 1);
-    receive({.kind = Kind::list, .a = 1}, "md.160");
+    receive(ListFrame{.serial = 1, .pattern = "md.160"});
     turns(9);
     EXPECT_TRUE(sent.empty());
     turns(2);
     ASSERT_EQ(sent.size(), 3U);
-    EXPECT_EQ(sent.front().bytes, "md.160");
+    EXPECT_EQ(ListTopicFrame::decode(sent.front().frame()).name, "md.160");
 }
 
 TEST_F(TopicList, APeerThatAsksAndTakesNothingQueuesLittleAndCausesFewPolls) {
     publish_many(protocol::topics::kTopicsMax);
     for (std::uint64_t serial = 1; serial <= 100; ++serial) {
-        node.receive({.kind = Kind::list, .a = serial, .bytes = std::as_bytes(std::span(std::string_view(">")))});
+        node.receive(ListFrame{.serial = serial, .pattern = ">"});
         poll();
     }
     int polls = 0;
@@ -139,7 +141,7 @@ TEST_F(TopicList, APeerThatAsksAndTakesNothingQueuesLittleAndCausesFewPolls) {
     turns(4);
     node.now = std::max(node.now, node.manager.deadline());
     turns(200);
-    const auto is_stale = [](const Sent& it) { return it.header.a != 100; };
+    const auto is_stale = [](const Sent& it) { return ListEndFrame::decode(it.frame()).serial != 100; };
     EXPECT_LE(std::ranges::count_if(sent, is_stale), 4 * ListAnswering::kStepsPerPoll);
     EXPECT_EQ(sent.size() - static_cast<std::size_t>(std::ranges::count_if(sent, is_stale)),
               2 * protocol::topics::kTopicsMax + 1);
@@ -147,19 +149,19 @@ TEST_F(TopicList, APeerThatAsksAndTakesNothingQueuesLittleAndCausesFewPolls) {
 
 TEST_F(TopicList, AnAnswerEndsWithItsStreamAndWithTheStop) {
     publish_many(100);
-    receive({.kind = Kind::list, .a = 1}, ">");
+    receive(ListFrame{.serial = 1, .pattern = ">"});
     node.associate(2);
     turns(20);
-    receive({.kind = Kind::list, .a = 2}, ">");
+    receive(ListFrame{.serial = 2, .pattern = ">"});
     node.manager.begin_stop();
-    receive({.kind = Kind::list, .a = 3}, ">");
+    receive(ListFrame{.serial = 3, .pattern = ">"});
     turns(20);
     EXPECT_EQ(count(Kind::list_end), 0U);
     EXPECT_TRUE(node.manager.deadline().is_never());
 }
 
 TEST_F(TopicList, ARequestWithABadPatternIsCountedAndNotAnswered) {
-    receive({.kind = Kind::list, .a = 1}, "a..b");
+    receive(ListFrame{.serial = 1, .pattern = "a..b"});
     turns(2);
     EXPECT_EQ(node.manager.mailboxes().malformed(), 1U);
     EXPECT_TRUE(sent.empty());
@@ -181,7 +183,7 @@ TEST_F(TopicList, AReleasedPeerIsNeverAsked) {
     turns(2);
     greet();
     ASSERT_EQ(sent.size(), 1U);
-    EXPECT_EQ(sent[0].bytes, "md.*");
+    EXPECT_EQ(ListFrame::decode(sent[0].frame()).pattern, "md.*");
     node.associate(3);
     turns(2);
     list.request(">");
@@ -197,11 +199,11 @@ TEST_F(TopicList, APeerIsAskedAgainOnlyWhenItsAnswerHasEnded) {
     }
     ASSERT_EQ(sent.size(), 1U);
     receive_topic(1, 0, "stale");
-    receive({.kind = Kind::list_end, .a = 1});
+    receive(ListEndFrame{.serial = 1});
     EXPECT_EQ(list.state_of(0), State::pending);
     EXPECT_TRUE(list.topics_of(0).empty());
     ASSERT_EQ(sent.size(), 2U);
-    EXPECT_EQ(sent[1].header.a, 50U);
+    EXPECT_EQ(ListFrame::decode(sent[1].frame()).serial, 50U);
     EXPECT_EQ(node.manager.mailboxes().malformed(), 0U);
 }
 
@@ -214,7 +216,7 @@ TEST_F(TopicList, ANewStreamDiscardsHalfAnAnswer) {
     turns(2);
     greet();
     receive_topic(1, 0, "new");
-    receive({.kind = Kind::list_end, .a = 1});
+    receive(ListEndFrame{.serial = 1});
     EXPECT_EQ(list.state_of(0), State::answered);
     ASSERT_EQ(list.topics_of(0).size(), 1U);
     EXPECT_EQ(list.topics_of(0)[0].name, "new");
@@ -224,36 +226,36 @@ TEST_F(TopicList, ATopicThatWasNotAskedForIsLeftOutWithItsSubscribers) {
     greet();
     list.request("md.*");
     receive_topic(1, 0, "md.x");
-    receive(protocol::wire::encode_subscriber_figures(1, 0, {.name = "reader"}));
+    receive(ListSubscriberFrame{.topic = 0, .serial = 1, .name = "reader"});
     receive_topic(1, 1, "orders");
-    receive(protocol::wire::encode_subscriber_figures(1, 1, {.name = "gateway"}));
-    receive({.kind = Kind::list_end, .a = 1});
+    receive(ListSubscriberFrame{.topic = 1, .serial = 1, .name = "gateway"});
+    receive(ListEndFrame{.serial = 1});
     EXPECT_EQ(list.state_of(0), State::answered);
     ASSERT_EQ(list.topics_of(0).size(), 1U);
-    EXPECT_EQ(list.topics_of(0)[0].subscribers, std::vector{protocol::wire::SubscriberFigures{.name = "reader"}});
+    EXPECT_EQ(list.topics_of(0)[0].subscribers, std::vector{protocol::topics::SubscriberFigures{.name = "reader"}});
 }
 
 TEST_F(TopicList, AMalformedAnswerIsDiscardedAndTheNextRequestWorks) {
-    const std::string reader = std::string(8, '\0') + "reader";
+    Sent cut = encoded(ListFiguresFrame{.topic = 2, .serial = 4});
+    cut.body.resize(1);
     const std::vector<std::vector<Sent>> endings = {
-        {{{.kind = Kind::list_topic, .topic = 1}, "repeated.number"}},
-        {{{.kind = Kind::list_topic, .topic = 2}, "a\x1b[2J"}},
-        {{{.kind = Kind::list_topic, .topic = 2}, "without.figures"}},
-        {{{.kind = Kind::list_topic, .topic = 2}, "short"}, {{.kind = Kind::list_figures, .topic = 2}, "x"}},
-        {{{.kind = Kind::list_figures, .topic = 1}, std::string(33, '\0')}},
-        {{{.kind = Kind::list_subscriber, .topic = 0}, reader}},
-        {{{.kind = Kind::list_subscriber, .topic = 1}, reader + "\n"}}};
+        {encoded(ListTopicFrame{.topic = 1, .serial = 1, .name = "repeated.number"})},
+        {encoded(ListTopicFrame{.topic = 2, .serial = 2, .name = "a\x1b[2J"})},
+        {encoded(ListTopicFrame{.topic = 2, .serial = 3, .name = "without.figures"})},
+        {encoded(ListTopicFrame{.topic = 2, .serial = 4, .name = "short"}), cut},
+        {encoded(ListFiguresFrame{.topic = 1, .serial = 5})},
+        {encoded(ListSubscriberFrame{.topic = 0, .serial = 6, .name = "reader"})},
+        {encoded(ListSubscriberFrame{.topic = 1, .serial = 7, .name = "reader\n"})}};
     greet();
     std::uint64_t serial = 0;
     for (const std::vector<Sent>& ending : endings) {
         list.request(">");
         receive_topic(++serial, 1, "good");
         EXPECT_EQ(list.topics_of(0).size(), 1U) << serial;
-        for (Sent frame : ending) {
-            frame.header.a = serial;
-            receive(frame.header, frame.bytes);
+        for (const Sent& it : ending) {
+            receive(it.frame());
         }
-        receive({.kind = Kind::list_end, .a = serial});
+        receive(ListEndFrame{.serial = serial});
         EXPECT_EQ(list.state_of(0), State::invalid) << serial;
         EXPECT_TRUE(list.topics_of(0).empty()) << serial;
         EXPECT_EQ(node.manager.mailboxes().malformed(), serial);
@@ -271,9 +273,7 @@ TEST_F(TopicList, AnAnswerHasALimitedNumberOfSubscribers) {
     greet();
     list.request("other");
     receive_topic(1, 0, "md");
-    const protocol::wire::ListFrame one = protocol::wire::encode_subscriber_figures(1, 0, {.name = "r"});
-    Frame frame = one.header;
-    frame.bytes = std::as_bytes(std::span(one.bytes()));
+    const ListSubscriberFrame frame{.serial = 1, .name = "r"};
     std::size_t taken = 0;
     for (; taken <= ListAsking::kSubscribersMax && list.on_answer(0, frame); ++taken) {
     }

@@ -25,10 +25,11 @@ TEST_F(FrameRouterTest, GivesEachFrameToTheSideThatItConcerns) {
     const std::array record{protocol::topics::RecordWord::of(0, false).value};
     for (const TopicId number : {TopicId{1}, TopicId{0}}) {
         EXPECT_TRUE(router.on_data(
-            kSelf, {.kind = FrameKind::records, .topic = number, .a = 1, .bytes = std::as_bytes(std::span(record))}));
+            kSelf,
+            encoded(RecordsFrame{.topic = number, .number = 1, .bytes = std::as_bytes(std::span(record))}).frame()));
     }
     EXPECT_EQ(told(), Kinds{Item::Kind::message});
-    EXPECT_TRUE(router.on_control(now, kSelf, {.kind = FrameKind::committed}));
+    EXPECT_TRUE(router.route(now, kSelf, {{.kind = FrameKind::committed}}));
     mailboxes.check_invariants();
 }
 

@@ -18,9 +18,8 @@
 namespace bowline::topics {
 namespace {
 
-using protocol::topics::Frame;
-using protocol::topics::FrameKind;
 using protocol::topics::RecordWord;
+using test::encoded;
 
 std::span<const std::byte> name_bytes(std::string_view text) { return std::as_bytes(std::span(text)); }
 
@@ -32,24 +31,24 @@ protected:
     void SetUp() override {
         node.poll();
         node.manager.subscribe(node.now, {.pattern = "md", .positions = {}});
-        node.receive({.kind = FrameKind::hello});
-        node.receive({.kind = FrameKind::offer, .a = 7, .bytes = name_bytes("md")});
+        node.receive(HelloFrame{});
+        node.receive(OfferFrame{.epoch = 7, .name = "md"});
         node.poll();
-        node.receive(
-            {.kind = FrameKind::start, .a = node.manager.subscribing().feeds.all().at(0).position.serial(), .b = 1});
+        node.receive(StartFrame{.serial = node.manager.subscribing().feeds.all().at(0).position.serial(), .first = 1});
         ASSERT_EQ(node.poll().size(), 1U);
     }
     void receive_message(std::uint64_t number) {
-        node.receive({.kind = FrameKind::records, .a = number, .bytes = std::as_bytes(std::span(kEmptyRecord))});
+        node.receive(RecordsFrame{.number = number, .bytes = std::as_bytes(std::span(kEmptyRecord))});
     }
     /// The process with this epoch takes the peer's name, and starts "md" at 1. Returns the number that was asked for.
     std::uint64_t meet_process(std::uint64_t epoch, std::uint8_t offer_flags = 0) {
         node.associate(epoch);
         node.poll();
-        node.receive({.kind = FrameKind::offer, .flags = offer_flags, .a = epoch, .bytes = name_bytes("md")});
+        node.receive(OfferFrame{
+            .epoch = epoch, .name = "md", .is_journaled = (offer_flags & protocol::topics::kOfferJournaled) != 0});
         node.poll();
         const Feed& feed = node.manager.subscribing().feeds.all().at(0);
-        node.receive({.kind = FrameKind::start, .a = feed.position.serial(), .b = 1});
+        node.receive(StartFrame{.serial = feed.position.serial(), .first = 1});
         return feed.opening.from();
     }
     /// Returns how many messages the topic took.
@@ -67,24 +66,24 @@ protected:
 TEST_F(ManagerTest, CountsBadFramesAndGoesOn) {
     node.publish(false);
     constexpr std::array kCutRecord = {RecordWord::of(8, false).value};
-    const std::vector<Frame> frames = {
-        {.kind = FrameKind::offer, .topic = 1, .bytes = name_bytes("a..b")},
-        {.kind = FrameKind::offer, .topic = 0, .a = 8, .bytes = name_bytes("md")},
-        {.kind = FrameKind::offer, .topic = 1, .a = 7, .bytes = name_bytes("md")},
-        {.kind = FrameKind::records, .a = 1, .bytes = std::as_bytes(std::span(kCutRecord))},
-        {.kind = FrameKind::records, .a = protocol::topics::kNumberLimit},
-        {.kind = FrameKind::part, .a = 1, .b = std::uint64_t{2} << 32U, .bytes = name_bytes("long")},
-        {.kind = FrameKind::part, .a = 1, .b = UINT64_MAX << 32U},
-        {.kind = FrameKind::open, .topic = 1},
-        {.kind = FrameKind::progress, .b = 1},
-        {.kind = FrameKind::close, .topic = 1}};
+    const std::vector<test::EncodedFrame> frames = {
+        encoded(OfferFrame{.topic = 1, .name = "a..b"}),
+        encoded(OfferFrame{.topic = 0, .epoch = 8, .name = "md"}),
+        encoded(OfferFrame{.topic = 1, .epoch = 7, .name = "md"}),
+        encoded(RecordsFrame{.number = 1, .bytes = std::as_bytes(std::span(kCutRecord))}),
+        encoded(RecordsFrame{.number = protocol::topics::kNumberLimit}),
+        encoded(PartFrame{.number = 1, .record_size = 2, .bytes = name_bytes("long")}),
+        encoded(PartFrame{.number = 1, .record_size = UINT32_MAX}),
+        encoded(OpenFrame{.topic = 1}),
+        encoded(ProgressFrame{.handled = 1}),
+        encoded(CloseFrame{.topic = 1})};
     std::uint64_t malformed = 0;
-    for (const Frame& frame : frames) {
-        node.receive(frame);
+    for (const test::EncodedFrame& frame : frames) {
+        node.receive(frame.frame());
         EXPECT_TRUE(node.poll().empty()) << malformed;
         EXPECT_EQ(node.manager.mailboxes().malformed(), ++malformed);
     }
-    node.receive({.kind = static_cast<FrameKind>(99), .bytes = name_bytes("of a later version")});
+    node.receive(Frame{{.kind = static_cast<FrameKind>(99)}, name_bytes("of a later version")});
     receive_message(1);
     EXPECT_EQ(node.poll().size(), 1U);
     EXPECT_EQ(node.manager.mailboxes().malformed(), malformed);
@@ -110,8 +109,8 @@ TEST(TopicPackets, ExceedTheMtuOnlyForANeighbourWhoseWindowShowsThatItTakesThem)
         node.window = is_old ? 128 : 256;
         node.poll();
         Topic& topic = node.publish(false);
-        node.receive({.kind = FrameKind::hello});
-        node.receive({.kind = FrameKind::open, .a = 1, .b = 1});
+        node.receive(HelloFrame{});
+        node.receive(OpenFrame{.serial = 1, .from = 1});
         node.poll();
         ASSERT_EQ(node.manager.publishing().writer.make_room(topic, 1000, {}), Refusal::none);
         node.manager.publishing().writer.commit(topic, 1000, {});
@@ -201,16 +200,10 @@ TEST_F(ManagerTest, DropsAPacketFromBeforeTheSeqnosWrapped) {
 // Guards R23.
 TEST_F(ManagerTest, TellsOfARollbackThatAnOlderPublisherDoesNotFlag) {
     node.manager.subscribe(node.now, {.pattern = "orders", .positions = {{"peer", "orders", 5, 201}}});
-    node.receive({.kind = FrameKind::offer,
-                  .flags = protocol::topics::kOfferJournaled,
-                  .topic = 1,
-                  .a = 9,
-                  .bytes = name_bytes("orders")});
+    node.receive(OfferFrame{.topic = 1, .epoch = 9, .name = "orders", .is_journaled = true});
     node.poll();
-    node.receive({.kind = FrameKind::start,
-                  .topic = 1,
-                  .a = node.manager.subscribing().feeds.all().at(1).position.serial(),
-                  .b = 1});
+    node.receive(
+        StartFrame{.topic = 1, .serial = node.manager.subscribing().feeds.all().at(1).position.serial(), .first = 1});
     const std::vector<Item> items = node.poll();
     ASSERT_EQ(items.size(), 2U);
     EXPECT_EQ(items[0].kind, Item::Kind::rewound);
@@ -224,7 +217,7 @@ TEST_F(ManagerTest, ResumesWithinARunAfterTheLastMessageThatWasHandled) {
     const std::array records = {plain, 1U, plain, 2U, keyed, 30U, 0U, 3U, keyed, 40U, 0U, 4U, plain, 5U};
     receive_message(1);
     node.poll();
-    node.receive({.kind = FrameKind::records, .a = 1, .bytes = std::as_bytes(std::span(records))});
+    node.receive(RecordsFrame{.number = 1, .bytes = std::as_bytes(std::span(records))});
     for (std::uint64_t next = 2; next <= 5; ++next) {
         const std::span<const Item> items = node.manager.collect(node.now, 2);
         ASSERT_EQ(items.size(), next == 5 ? 1U : 2U);
@@ -273,10 +266,8 @@ TEST_F(ManagerTest, KeepsItsPositionUntilARollbackWithinTheEpochIsHandled) {
     node.poll();
     node.associate(2);
     node.poll();
-    node.receive(
-        {.kind = FrameKind::offer, .flags = protocol::topics::kOfferJournaled, .a = 7, .bytes = name_bytes("md")});
-    node.receive(
-        {.kind = FrameKind::start, .flags = protocol::topics::kStartRewound, .a = feed.position.serial(), .b = 3});
+    node.receive(OfferFrame{.epoch = 7, .name = "md", .is_journaled = true});
+    node.receive(StartFrame{.serial = feed.position.serial(), .first = 3, .is_rewound = true});
     ASSERT_EQ(node.manager.collect(node.now, SIZE_MAX).size(), 2U);
     EXPECT_EQ(next(), 6U);
     node.manager.confirm(node.now, 1);
@@ -302,8 +293,8 @@ TEST_F(ManagerTest, UsesAStoredPositionWhenItsPublisherReturns) {
 }
 
 TEST_F(ManagerTest, ReadsANameOnceThatIsOfferedUnderTwoNumbers) {
-    node.receive({.kind = FrameKind::offer, .topic = 1, .a = 8, .bytes = name_bytes("twice")});
-    node.receive({.kind = FrameKind::offer, .topic = 2, .a = 9, .bytes = name_bytes("twice")});
+    node.receive(OfferFrame{.topic = 1, .epoch = 8, .name = "twice"});
+    node.receive(OfferFrame{.topic = 2, .epoch = 9, .name = "twice"});
     node.poll();
     node.manager.subscribe(node.now, {.pattern = "twice", .positions = {}});
     EXPECT_EQ(node.manager.subscribing().feeds.all().at(1).epoch(), 8U);
@@ -315,7 +306,7 @@ TEST_F(ManagerTest, ReadsAYoungTopicWholeThoughThePollsTimeIsOld) {
     const protocol::Time present = node.now + protocol::Duration::s(1);
     node.manager.set_clock(ExactClock([present] { return present; }));
     node.manager.subscribe(present - protocol::Duration::ms(2), {.pattern = "young", .positions = {}});
-    node.receive({.kind = FrameKind::offer, .topic = 1, .a = 8, .b = 1'000'000, .bytes = name_bytes("young")});
+    node.receive(OfferFrame{.topic = 1, .epoch = 8, .age_ns = 1'000'000, .name = "young"});
     node.poll();
     EXPECT_EQ(node.manager.subscribing().feeds.all().at(1).opening.from(), 1U);
 }
@@ -325,7 +316,7 @@ TEST_F(ManagerTest, TimesAHoldFromThePresentThoughThePollsTimeIsOld) {
     Topic& topic = node.publish(true);
     const protocol::Time present = node.now + topic.settings.hold_limit * 2;
     node.manager.set_clock(ExactClock([present] { return present; }));
-    node.receive({.kind = FrameKind::open, .a = 1, .b = 1});
+    node.receive(OpenFrame{.serial = 1, .from = 1});
     node.poll();
     fill(topic);
     node.poll();
@@ -337,7 +328,7 @@ TEST_F(ManagerTest, TimesAHoldFromThePresentThoughThePollsTimeIsOld) {
 
 TEST_F(ManagerTest, ProgressCreatesNoSubscriber) {
     Topic& topic = node.publish(true);
-    node.receive({.kind = FrameKind::progress, .a = 1});
+    node.receive(ProgressFrame{.serial = 1});
     EXPECT_TRUE(node.poll().empty());
     EXPECT_TRUE(topic.subscribers.empty());
 }
@@ -345,13 +336,13 @@ TEST_F(ManagerTest, ProgressCreatesNoSubscriber) {
 // Guards R17.
 TEST_F(ManagerTest, HearsAHolderWhileItemsAreLeftUnread) {
     Topic& topic = node.publish(true);
-    node.receive({.kind = FrameKind::open, .flags = protocol::topics::kOpenShared, .a = 1, .b = 1});
+    node.receive(OpenFrame{.serial = 1, .from = 1, .shares_log = true});
     static_cast<void>(node.manager.collect(node.now, 0));
     node.manager.confirm(node.now, 0);
     ASSERT_TRUE(node.manager.has_items());  // that it has joined
     EXPECT_EQ(fill(topic), 64);
     for (std::uint64_t handled = 1; handled <= std::uint64_t{2} * test::TopicWorker::kWindow; ++handled) {
-        node.receive({.kind = FrameKind::progress, .a = 1, .b = handled});
+        node.receive(ProgressFrame{.serial = 1, .handled = handled});
         static_cast<void>(node.manager.collect(node.now, 0));
         node.manager.confirm(node.now, 0);
         ASSERT_EQ(fill(topic), 1) << handled;
@@ -362,15 +353,11 @@ TEST_F(ManagerTest, TakesAListOfEpochsOnlyInOrderAndWellFormed) {
     node.manager.subscribing().opener.ask_for_epochs();
     node.associate(2);
     node.poll();
-    node.receive(
-        {.kind = FrameKind::offer, .flags = protocol::topics::kOfferJournaled, .a = 8, .bytes = name_bytes("md")});
+    node.receive(OfferFrame{.epoch = 8, .name = "md", .is_journaled = true});
     node.poll();
     const Feed& feed = node.manager.subscribing().feeds.all().at(0);
     const auto receive = [&](std::uint64_t before, const std::vector<std::uint64_t>& words) {
-        node.receive({.kind = FrameKind::epochs,
-                      .a = feed.position.serial(),
-                      .b = before,
-                      .bytes = std::as_bytes(std::span(words))});
+        node.receive(EpochsFrame{.serial = feed.position.serial(), .offset = before, .entries = Words(words)});
         node.poll();
     };
     receive(0, {7, 1});
@@ -394,11 +381,11 @@ TEST_F(ManagerTest, AsksForPacketsWhenASharedLogHoldsRubbish) {
     const Feed& feed = node.manager.subscribing().feeds.all().at(0);
     node.associate(1);
     node.poll();
-    node.receive({.kind = FrameKind::offer, .a = 7, .bytes = name_bytes("md")});
-    node.receive({.kind = FrameKind::start, .a = feed.position.serial(), .b = 1});
+    node.receive(OfferFrame{.epoch = 7, .name = "md"});
+    node.receive(StartFrame{.serial = feed.position.serial(), .first = 1});
     EXPECT_EQ(node.poll().size(), 1U);
     EXPECT_FALSE(feed.log.is_shared());
-    node.receive({.kind = FrameKind::start, .a = feed.position.serial(), .b = 2});
+    node.receive(StartFrame{.serial = feed.position.serial(), .first = 2});
     receive_message(2);
     const std::vector<Item> items = node.poll();
     ASSERT_EQ(items.size(), 1U);
@@ -415,8 +402,8 @@ protected:
         node.shared = SharedLog{writer.view(), &activity_ring, nullptr};
         node.associate(1);
         node.poll();
-        node.receive({.kind = FrameKind::offer, .a = 7, .bytes = name_bytes("md")});
-        node.receive({.kind = FrameKind::start, .a = feed().position.serial(), .b = 1});
+        node.receive(OfferFrame{.epoch = 7, .name = "md"});
+        node.receive(StartFrame{.serial = feed().position.serial(), .first = 1});
         node.poll();
         collect_lone(RecordWord::of(5, false));
     }

@@ -31,17 +31,15 @@ protected:
         node.manager.set_permissions(protocol::topics::Permissions({{"own", {"self"}, std::move(readers)}}));
     }
     /// The frames that the node sends in answer.
-    Kinds answer_to(const protocol::topics::Frame& frame) {
+    template <typename Typed>
+    Kinds answer_to(const Typed& frame) {
         node.sent_kinds.clear();
         node.receive(frame);
         node.poll();
         return node.sent_kinds;
     }
     Kinds state_pattern(std::uint64_t subscription, std::string_view pattern) {
-        return answer_to({.kind = Kind::permission,
-                          .flags = static_cast<std::uint8_t>(protocol::topics::PermissionNotice::pattern),
-                          .a = subscription,
-                          .bytes = std::as_bytes(std::span(pattern))});
+        return answer_to(PatternFrame{.subscription = subscription, .pattern = pattern});
     }
 
     test::LoneManager node;
@@ -49,24 +47,24 @@ protected:
 
 // Guards R29.
 TEST_F(NodeWithRules, AReleasedPeerIsRefusedWithFramesThatItKnows) {
-    EXPECT_EQ(answer_to({.kind = Kind::hello}), Kinds{Kind::offer});
-    EXPECT_EQ(answer_to({.kind = Kind::open, .a = 1}), Kinds{Kind::start});
+    EXPECT_EQ(answer_to(HelloFrame{}), Kinds{Kind::offer});
+    EXPECT_EQ(answer_to(OpenFrame{.serial = 1}), Kinds{Kind::start});
     permit({});
-    EXPECT_EQ(answer_to({.kind = Kind::progress, .a = 1}), Kinds{Kind::offer});
-    EXPECT_EQ(answer_to({.kind = Kind::open, .a = 1, .b = 1}), Kinds{Kind::refuse});
+    EXPECT_EQ(answer_to(ProgressFrame{.serial = 1}), Kinds{Kind::offer});
+    EXPECT_EQ(answer_to(OpenFrame{.serial = 1, .from = 1}), Kinds{Kind::refuse});
     EXPECT_EQ(node.manager.context().guard.denials(Item::Kind::subscriber_denied), 1U);
 }
 
 // Guards R29.
 TEST_F(NodeWithRules, AnOpenWithoutAnOfferIsRefusedAndNeverEarnsTheName) {
     permit({});
-    EXPECT_EQ(answer_to({.kind = Kind::hello}), Kinds{});
-    EXPECT_EQ(answer_to({.kind = Kind::open, .a = 1}), Kinds{Kind::refuse});
-    EXPECT_EQ(answer_to({.kind = Kind::open, .a = 2}), Kinds{Kind::refuse});
+    EXPECT_EQ(answer_to(HelloFrame{}), Kinds{});
+    EXPECT_EQ(answer_to(OpenFrame{.serial = 1}), Kinds{Kind::refuse});
+    EXPECT_EQ(answer_to(OpenFrame{.serial = 2}), Kinds{Kind::refuse});
     EXPECT_EQ(node.manager.context().guard.denials(Item::Kind::subscriber_denied), 1U);
     node.associate(1);
     node.poll();
-    EXPECT_EQ(answer_to({.kind = Kind::hello}), Kinds{});
+    EXPECT_EQ(answer_to(HelloFrame{}), Kinds{});
     auto& publishing = node.manager.publishing();
     EXPECT_FALSE(publishing.offers.may_subscribe(0, *publishing.table.find("own")));
 }
@@ -74,7 +72,7 @@ TEST_F(NodeWithRules, AnOpenWithoutAnOfferIsRefusedAndNeverEarnsTheName) {
 TEST_F(NodeWithRules, TheAnswerToAPatternDoesNotShowWhetherATopicExists) {
     const protocol::topics::PermissionRule only_self{"*", {"self"}, {}};
     node.manager.set_permissions(protocol::topics::Permissions(std::vector{only_self}));
-    EXPECT_EQ(answer_to({.kind = Kind::hello, .flags = protocol::topics::kHelloPermissions}), Kinds{Kind::permission});
+    EXPECT_EQ(answer_to(HelloFrame{.features = protocol::topics::kHelloPermissions}), Kinds{Kind::permission});
     EXPECT_EQ(state_pattern(1, "own"), Kinds{Kind::permission});
     EXPECT_EQ(state_pattern(2, "absent"), Kinds{Kind::permission});
     EXPECT_EQ(node.manager.mailboxes().malformed(), 0U);

@@ -34,21 +34,21 @@ protected:
         node.associate(incarnation);
         node.poll();
         node.sent_kinds.clear();
-        node.receive({.kind = FrameKind::hello, .flags = protocol::topics::kHelloSymbols});
+        node.receive(HelloFrame{.features = protocol::topics::kHelloSymbols});
         node.poll();
     }
     std::vector<Item> offer(std::string_view name, std::uint64_t epoch, TopicId topic = 0) {
-        node.receive({.kind = FrameKind::offer, .topic = topic, .a = epoch, .bytes = std::as_bytes(std::span(name))});
+        node.receive(OfferFrame{.topic = topic, .epoch = epoch, .name = name});
         return node.poll();
     }
     /// Starts topic 0 with that message.
     void start(std::uint64_t number) {
         static constexpr std::array kRecord = {protocol::topics::RecordWord::of(0, false).value};
-        node.receive({.kind = FrameKind::start, .a = feeds.feed_of(0, 0)->position.serial(), .b = number});
-        node.receive({.kind = FrameKind::records, .a = number, .bytes = std::as_bytes(std::span(kRecord))});
+        node.receive(StartFrame{.serial = feeds.feed_of(0, 0)->position.serial(), .first = number});
+        node.receive(RecordsFrame{.number = number, .bytes = std::as_bytes(std::span(kRecord))});
     }
     std::vector<Item> end(std::uint64_t epoch, std::uint64_t next) {
-        node.receive({.kind = FrameKind::end, .flags = protocol::topics::kEndGone, .a = epoch, .b = next});
+        node.receive(EndFrame{.flags = protocol::topics::kEndGone, .epoch = epoch, .end = next});
         std::vector<Item> items = node.poll();
         pass(Duration::ms(200));
         return items;
@@ -77,7 +77,7 @@ protected:
     }
     Topic& lose_subscriber(bool holds) {
         Topic& topic = node.publish(holds);
-        node.receive({.kind = FrameKind::open, .a = 5, .b = 1});
+        node.receive(OpenFrame{.serial = 5, .from = 1});
         node.poll();
         node.worker.toggle_liveness(0);
         node.poll();
@@ -143,7 +143,7 @@ TEST_F(Releasing, AStoppedPublishersPositionIsDroppedSilently) {
     feeds.limits = {.final_positions = 0, .positions = 0};
     offer("md.a", 7);
     start(1);
-    node.receive({.kind = FrameKind::ask, .a = 2});
+    node.receive(AskFrame{.end = 2});
     node.poll();
     node.worker.hear_farewell(0);
     ASSERT_TRUE(is_released());
@@ -161,7 +161,7 @@ TEST_F(Releasing, ASharedLogIsReadToItsEndAfterAStopAndThenFreed) {
     const dataplane::topics::ActivityRing activity_ring{};
     node.shared = SharedLog{writer.view(), &activity_ring, nullptr};
     offer("md.a", 7);
-    node.receive({.kind = FrameKind::start, .a = feeds.feed_of(0, 0)->position.serial(), .b = 1});
+    node.receive(StartFrame{.serial = feeds.feed_of(0, 0)->position.serial(), .first = 1});
     node.poll();
     writer.commit(protocol::topics::RecordWord::of(0, false));
     node.worker.hear_farewell(0);
@@ -182,19 +182,18 @@ TEST_F(Releasing, APeerIsKeptOutUntilItsOpenIsAnswered) {
     ASSERT_EQ(publisher.commit(topic, 0, std::nullopt, 0), 1U);
     pass(Duration::ms(10));
     pass(Duration::ms(10));
-    const auto open_from_now = [&](std::uint8_t flags) {
-        const std::array<std::uint64_t, protocol::topics::kTimedOpenWords> words = {0, topic.epoch};
-        node.receive({.kind = FrameKind::open,
-                      .flags = static_cast<std::uint8_t>(protocol::topics::kOpenExtended | flags),
-                      .a = 5,
-                      .b = protocol::topics::kFromBirth,
-                      .bytes = std::as_bytes(std::span(words))});
+    const auto open_from_now = [&](bool may_repeat) {
+        node.receive(OpenFrame{.serial = 5,
+                               .from = protocol::topics::kFromBirth,
+                               .offer_epoch = topic.epoch,
+                               .timing = protocol::topics::OpenTiming(),
+                               .may_repeat = may_repeat});
         node.poll();
     };
-    open_from_now(protocol::topics::kOpenMayRepeat);
+    open_from_now(true);
     ASSERT_TRUE(has_sent(FrameKind::age));
     EXPECT_TRUE(topic.peers.kept_out.contains(0));
-    open_from_now(0);
+    open_from_now(false);
     EXPECT_TRUE(topic.peers.kept_out.empty());
 }
 
@@ -236,10 +235,7 @@ TEST_F(Releasing, AFreedFeedIsDeniedFromItsPosition) {
     read_and_lose_peer();
     meet("peer", 1);
     const auto withdraw = [this](std::uint64_t epoch) {
-        node.receive({.kind = FrameKind::permission,
-                      .flags = static_cast<std::uint8_t>(PermissionNotice::withdrawn),
-                      .a = epoch,
-                      .b = static_cast<std::uint64_t>(Denial::subscriber)});
+        node.receive(WithdrawnFrame{.epoch = epoch, .denial = Denial::subscriber});
         return node.poll();
     };
     EXPECT_TRUE(withdraw(0).empty()) << "a release up to 0.5.0 names no epoch";
@@ -253,7 +249,7 @@ TEST_F(Releasing, AFreedFeedIsDeniedFromItsPosition) {
 TEST_F(Releasing, AnEndedFeedLeavesTheFiguresAtTheFarewell) {
     offer("md.a", 7);
     start(1);
-    node.receive({.kind = FrameKind::end, .a = 7, .b = 2});
+    node.receive(EndFrame{.epoch = 7, .end = 2});
     EXPECT_EQ(node.poll().back().kind, Kind::ended);
     EXPECT_EQ(figures_of(node.manager).feeds.size(), 1U);
     node.worker.hear_farewell(0);
@@ -328,7 +324,7 @@ TEST_F(Releasing, AReplicatedTopicCountsUntilItsSubscriptionIsCancelled) {
 
 TEST_F(Releasing, APublisherLogsItsSubscribersLimit) {
     node.publish(false);
-    node.receive({.kind = FrameKind::close, .flags = protocol::topics::kCloseNoRoom, .a = 65'536});
+    node.receive(CloseFrame{.feeds_max = 65'536});
     node.poll();
     EXPECT_NE(log.find("'own' is not read by 'peer', because that node reads 65536 topics"), std::string::npos);
 }

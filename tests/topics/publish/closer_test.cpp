@@ -16,10 +16,10 @@ TEST_F(CloserTest, FreesATopicWhenItsSubscriberHasReadTheRest) {
     const Time later = now + Duration::s(2);
     side.closer.serve(later);
     EXPECT_EQ(sent(), Sent{FrameKind::end});
-    EXPECT_TRUE(side.closer.on_end_ack(kSelf, {.kind = FrameKind::end_ack, .a = 7}));
+    EXPECT_TRUE(side.closer.on_end_ack(kSelf, EndAckFrame{.epoch = 7}));
     side.closer.serve(later);
     EXPECT_EQ(topic.phase, Topic::Phase::ending);
-    EXPECT_TRUE(side.subscribers.on_progress(kSelf, {.kind = FrameKind::progress, .a = 5, .b = 1}));
+    EXPECT_TRUE(side.subscribers.on_progress(kSelf, ProgressFrame{.serial = 5, .handled = 1}));
     side.closer.serve(later);
     EXPECT_EQ(topic.phase, Topic::Phase::closed);
     EXPECT_EQ(told(), (Kinds{Item::Kind::left, Item::Kind::closed}));

@@ -18,7 +18,7 @@ TEST_F(OpensTest, RefusesOpensThatNoSubscriberSends) {
 
 TEST_F(OpensTest, ACloseRemovesTheSubscriber) {
     const Topic& topic = read();
-    EXPECT_TRUE(side.opens.on_close(now, kSelf, {.kind = FrameKind::close, .a = 5}));
+    EXPECT_TRUE(side.opens.on_close(now, kSelf, CloseFrame{.serial = 5}));
     EXPECT_EQ(told(), Kinds{Item::Kind::left});
     EXPECT_TRUE(topic.subscribers.empty());
 }

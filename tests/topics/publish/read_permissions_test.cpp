@@ -13,11 +13,9 @@ using ReadPermissionsTest = PublisherPartsTest;
 
 TEST_F(ReadPermissionsTest, ReportsOnceThatASubscribersOwnRulesDecline) {
     const Topic& topic = read();
-    const Frame declined{.kind = FrameKind::permission,
-                         .flags = static_cast<std::uint8_t>(PermissionNotice::declined),
-                         .b = static_cast<std::uint64_t>(Denial::subscriber)};
-    EXPECT_TRUE(side.access.on_permission(now, kSelf, declined));
-    EXPECT_TRUE(side.access.on_permission(now, kSelf, declined));
+    const DeclinedFrame declined{.denial = Denial::subscriber};
+    EXPECT_TRUE(side.access.on_declined(now, kSelf, declined));
+    EXPECT_TRUE(side.access.on_declined(now, kSelf, declined));
     EXPECT_EQ(told(), (Kinds{Item::Kind::left, Item::Kind::subscriber_denied}));
     EXPECT_TRUE(topic.subscribers.empty());
 }

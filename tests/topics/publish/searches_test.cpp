@@ -16,9 +16,9 @@ TEST_F(SearchesTest, KeepsAnOpenUntilTheJournalHasFoundItsTime) {
     JournalLink& journal =
         link.emplace(node.agenda.journal_bells(), std::vector<JournalLink::Epoch>{{7, 1}}, 10, false);
     Topic& topic = publish({}, {.link = &journal});
-    side.searches.find_time(topic, kSelf, {.kind = FrameKind::open, .a = 5}, 0, 1234);
+    side.searches.find_time(topic, kSelf, OpenFrame{.serial = 5}, 1234);
     std::vector<std::uint64_t> found;
-    const auto note = [&found](const Searches::Found& it) { found.push_back(it.open.b); };
+    const auto note = [&found](const Searches::Found& it) { found.push_back(it.open.from); };
     side.searches.take_answered(note);
     EXPECT_TRUE(side.searches.is_being_opened(topic));
     JournalLink::Reader& reader = *journal.newest_reader();

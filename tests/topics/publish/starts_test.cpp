@@ -17,8 +17,8 @@ TEST_F(StartsTest, RewindsASubscriberThatIsAheadOfTheJournal) {
     publish({}, {.link = &journal});
     EXPECT_TRUE(open(25));
     EXPECT_EQ(sent(), (Sent{FrameKind::offer, FrameKind::start}));
-    EXPECT_EQ(last.b, 10U);
-    EXPECT_EQ(last.flags, protocol::topics::kStartRewound);
+    EXPECT_EQ(last<StartFrame>().first, 10U);
+    EXPECT_EQ(last_frame.header.flags, protocol::topics::kStartRewound);
     EXPECT_EQ(told(), Kinds{Item::Kind::joined});
 }
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <array>
-#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -147,22 +146,23 @@ public:
                 .log_end = number + 1};
     }
     void hear(ReplicaSet& set, PeerIndex peer, const Status& status) const { set.on_status(now, peer, status, {}); }
-    /// Its bytes last as long as this.
-    Frame frame(FrameKind kind, Words words, protocol::topics::TopicId log = 0) {
-        return {.kind = kind,
-                .topic = log,
-                .a = self.key(),
-                .b = kEpoch,
-                .bytes = std::as_bytes(std::span(words_.emplace_back(std::move(words))))};
+    /// With the key of "orders" and kEpoch.
+    template <typename Typed>
+    [[nodiscard]] Typed frame(Typed typed) const {
+        typed.key = self.key();
+        typed.epoch = kEpoch;
+        return typed;
+    }
+    /// A piece of which those are the serial, the size and the bytes. They last as long as this.
+    template <typename Piece>
+    Piece piece(Words words) {
+        return frame(Piece::decode({{}, std::as_bytes(std::span(words_.emplace_back(std::move(words))))}));
     }
     /// What Context::send_in_pieces() sends, as one piece.
-    Frame whole(FrameKind kind, std::uint64_t serial, std::vector<std::byte> bytes) {
+    template <typename Piece>
+    Piece whole(std::uint64_t serial, std::vector<std::byte> bytes) {
         bytes.resize((bytes.size() + 7) / 8 * 8);
-        Words words{serial, bytes.size()};
-        for (std::size_t at = 0; at != bytes.size(); at += 8) {
-            words.push_back(protocol::wire::load_le64(&bytes[at]));
-        }
-        return frame(kind, std::move(words));
+        return piece<Piece>(words_of(bytes, {serial, bytes.size()}));
     }
     /// What the node has sent in pieces since the last take_sent(). All must be for that peer, and have that serial.
     std::vector<std::byte> take_whole(PeerIndex peer, FrameKind kind, std::uint64_t serial) {
@@ -170,7 +170,7 @@ public:
         std::optional<std::vector<std::byte>> bytes;
         for (const Sent& sent : take_sent()) {
             BOWLINE_CHECK(!bytes && sent.peer == peer && sent.kind == kind && sent.words.at(0) == serial);
-            bytes = pieces.take(frame(kind, sent.words));
+            bytes = pieces.take(piece<RepairFrame>(sent.words));
         }
         return bytes.value_or(std::vector<std::byte>());
     }
@@ -181,15 +181,10 @@ public:
             for (auto& commands = shared_state_.mailbox(peer)->commands; const auto* const it = commands.front();
                  commands.pop()) {
                 if (it->kind == Outbox::TopicCommand::Kind::send) {
-                    Sent& sent = all.emplace_back(Sent{peer, it->frame.kind, Words(it->name_bytes / 8U)});
-                    std::ranges::copy_n(it->name.begin(), static_cast<std::ptrdiff_t>(8 * sent.words.size()),
-                                        static_cast<char*>(static_cast<void*>(sent.words.data())));
+                    all.push_back({peer, it->header.kind, words_of(it->frame().bytes)});
                 } else if (it->kind == Outbox::TopicCommand::Kind::send_bulk) {
-                    dataplane::topics::Bulk& bulk = *std::bit_cast<dataplane::topics::Bulk*>(it->frame.a);
-                    Sent& sent = all.emplace_back(Sent{peer, bulk.header.kind, {bulk.prefix[0], bulk.prefix[1]}});
-                    for (std::size_t index = 0; index != bulk.bytes.size() / 8; ++index) {
-                        sent.words.push_back(word_in(bulk.bytes, index));
-                    }
+                    dataplane::topics::Bulk& bulk = *it->argument.bulk;
+                    all.push_back({peer, bulk.header.kind, words_of(bulk.bytes, words_of(bulk.prefix))});
                     bulk.is_sent = true;
                 }
             }
@@ -215,6 +210,12 @@ private:
     /// A message begins with this plus its number.
     static constexpr std::uint64_t kMark = 0x4B52'414D'0000'0000;
 
+    static Words words_of(std::span<const std::byte> bytes, Words before = {}) {
+        for (std::size_t at = 0; at + 8 <= bytes.size(); at += 8) {
+            before.push_back(protocol::wire::load_le64(&bytes[at]));
+        }
+        return before;
+    }
     Context& begin_replication() {
         manager_.begin_replication(
             {.allocate =

@@ -7,6 +7,7 @@
 #include <gtest/gtest.h>
 #include <malloc.h>
 
+#include "../encoded_frame.hpp"
 #include "lone_replica.hpp"
 
 namespace bowline::topics::replicas::test {
@@ -22,9 +23,9 @@ TEST(Replication, NeedsOnlyTheSlotsOfReplicasAndForgetsASubmittersSlot) {
         replication.check_invariants();
         return replication.figures().replicas.at(0).submitters;
     };
-    Frame join = it.frame(FrameKind::submitter_join, {77});
-    join.a = hash_of("fills");
-    EXPECT_TRUE(replication.on_frame(it.now, LoneReplica::kGateway, join));
+    const auto join = topics::test::encoded(SubmitterJoinFrame{.key = hash_of("fills"), .run = 77});
+    EXPECT_TRUE(replication.to_replica(it.now, LoneReplica::kGateway, join.frame(),
+                                       &Replica::on_submitter_frame<SubmitterJoinFrame>));
     EXPECT_TRUE(replication.uses_peer(LoneReplica::kB));
     EXPECT_FALSE(replication.uses_peer(LoneReplica::kGateway));
     for (const bool is_up : {false, true, false}) {
@@ -42,7 +43,7 @@ TEST(Replication, ASubmitterGoesOnWithALeaderThatReturnsInAnotherSlot) {
     Topic& log = it.add_submissions();
     Submitter& submitter = it.replication().add_submitter(log);
     const std::uint64_t run = it.take_sent().at(0).words.at(0);
-    EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(FrameKind::resume, {run, 1, 0, 0, 0})));
+    EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(ResumeFrame{.run = run, .serial = 1})));
     for (int sent = 0; sent != 3; ++sent) {
         ASSERT_EQ(it.node.publishing.writer.make_room(log, 8, std::nullopt), Refusal::none);
         it.node.publishing.writer.commit(log, 8, std::nullopt);
@@ -50,7 +51,8 @@ TEST(Replication, ASubmitterGoesOnWithALeaderThatReturnsInAnotherSlot) {
     it.replication().forget_peer(LoneReplica::kB);
     it.replication().on_liveness(LoneReplica::kB, true);
     EXPECT_FALSE(submitter.leader());
-    EXPECT_TRUE(submitter.on_frame(LoneReplica::kC, it.frame(FrameKind::resume, {run, 2, run, 2, 0})));
+    EXPECT_TRUE(submitter.on_frame(
+        LoneReplica::kC, it.frame(ResumeFrame{.run = run, .serial = 2, .latest_run = run, .latest_number = 2})));
     EXPECT_EQ(it.take_sent().back().words, (LoneReplica::Words{2, 3, 0, 0}));
     EXPECT_EQ(submitter.reports().count(), 0U);
 }
@@ -78,7 +80,7 @@ TEST(Replication, AClosedSubmitterKeepsLittleMemory) {
             Topic& log = it.add_submissions();
             Submitter& submitter = it.replication().add_submitter(log, {.expire_after = Duration::s(5)});
             const std::uint64_t run = it.take_sent().at(0).words.at(0);
-            EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(FrameKind::resume, {run, 1, 0, 0, 0})));
+            EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(ResumeFrame{.run = run, .serial = 1})));
             it.node.publishing.table.close(log);
             it.settle();
             it.take_sent();

@@ -12,13 +12,13 @@ using AcceptorTest = SubscriberPartsTest;
 TEST_F(AcceptorTest, AsksForTheGivenPositionInItsEpoch) {
     offered({.pattern = {}, .positions = {{"self", "md", 7, 40}}});
     EXPECT_EQ(sent(), Sent{FrameKind::open});
-    EXPECT_EQ(last.b, 40U);
+    EXPECT_EQ(last<OpenFrame>().from, 40U);
 }
 
 TEST_F(AcceptorTest, AsksForAllOfAnotherEpochWithoutAJournal) {
     offered({.pattern = {}, .positions = {{"self", "md", 5, 40}}});
     EXPECT_EQ(sent(), Sent{FrameKind::open});
-    EXPECT_EQ(last.b, 1U);
+    EXPECT_EQ(last<OpenFrame>().from, 1U);
 }
 
 }  // namespace

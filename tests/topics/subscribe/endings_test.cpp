@@ -11,7 +11,7 @@ using EndingsTest = SubscriberPartsTest;
 
 TEST_F(EndingsTest, TellsOfTheEndAfterTheLastMessage) {
     Feed& feed = started();
-    EXPECT_TRUE(side.endings.on_end(kSelf, {.kind = FrameKind::end, .a = 7, .b = 2}));
+    EXPECT_TRUE(side.endings.on_end(kSelf, EndFrame{.epoch = 7, .end = 2}));
     side.endings.serve();
     EXPECT_EQ(told(), Kinds{});
     EXPECT_EQ(sent(), Sent{FrameKind::end_ack});
@@ -22,8 +22,7 @@ TEST_F(EndingsTest, TellsOfTheEndAfterTheLastMessage) {
 
 TEST_F(EndingsTest, ReportsTheRestOfATopicThatIsGone) {
     const Feed& feed = started();
-    EXPECT_TRUE(
-        side.endings.on_end(kSelf, {.kind = FrameKind::end, .flags = protocol::topics::kEndGone, .a = 7, .b = 4}));
+    EXPECT_TRUE(side.endings.on_end(kSelf, EndFrame{.flags = protocol::topics::kEndGone, .epoch = 7, .end = 4}));
     EXPECT_EQ(told(), (Kinds{Item::Kind::gap, Item::Kind::ended}));
     EXPECT_EQ(feed.counts().missed, 3U);
     EXPECT_TRUE(side.endings.is_idle());

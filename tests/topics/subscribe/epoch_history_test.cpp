@@ -10,7 +10,7 @@ namespace bowline::topics::test {
 namespace {
 
 bool take_list(EpochHistory& history, const std::vector<std::uint64_t>& words) {
-    return history.take({.kind = FrameKind::epochs, .bytes = std::as_bytes(std::span(words))});
+    return history.take(EpochsFrame{.entries = Words(words)});
 }
 
 TEST(EpochHistory, FindsTheLastEpochThatTwoHistoriesShare) {

@@ -19,10 +19,12 @@ TEST_F(IntakeTest, KeepsARecordThatCameInPartsUntilItIsReleased) {
     const protocol::topics::RecordWord word = protocol::topics::RecordWord::of(12, false);
     const std::array<std::uint32_t, 4> record{word.value};
     const std::span<const std::byte> bytes = std::as_bytes(std::span(record));
-    const std::uint64_t size = std::uint64_t{word.size()} << 32U;
-    EXPECT_TRUE(side.intake.take(feed, {.kind = FrameKind::part, .a = 1, .b = size, .bytes = bytes.first(8)}));
+    const auto size = static_cast<std::uint32_t>(bytes.size());
+    EXPECT_TRUE(
+        side.intake.take(feed, encoded(PartFrame{.number = 1, .record_size = size, .bytes = bytes.first(8)}).frame()));
     EXPECT_FALSE(side.intake.needs_release());
-    EXPECT_TRUE(side.intake.take(feed, {.kind = FrameKind::part, .a = 1, .b = size | 8U, .bytes = bytes.subspan(8)}));
+    EXPECT_TRUE(side.intake.take(
+        feed, encoded(PartFrame{.number = 1, .record_size = size, .offset = 8, .bytes = bytes.subspan(8)}).frame()));
     EXPECT_EQ(told(), Kinds{Item::Kind::message});
     EXPECT_EQ(last_item.first_message().size, 12U);
     EXPECT_TRUE(side.intake.needs_release());

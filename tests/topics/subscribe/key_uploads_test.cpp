@@ -15,7 +15,7 @@ TEST_F(KeyUploadsTest, AnOpenWaitsUntilThePublisherHasTheKeys) {
     shared.open_mailbox(kRemote);
     node.outbox.set_hello(kRemote, protocol::topics::kHelloSymbols);
     id = side.subscribe(now, {.pattern = "md", .positions = {}, .keys = {{1, 2}}});
-    side.publishers.on_offer(now, kRemote, {.kind = FrameKind::offer, .a = 7, .bytes = bytes_of("md")});
+    side.publishers.on_offer(now, kRemote, OfferFrame{.epoch = 7, .name = "md"});
     Feed& feed = side.feeds.at(1);
     EXPECT_TRUE(side.uploads.is_waiting(feed));
     EXPECT_EQ(shared.mailbox(kRemote)->commands.pushed(), 0U);

@@ -23,9 +23,9 @@ TEST_F(OpenerTest, SendsNoOpenWhileTheNeighboursHaveNotAnswered) {
 
 TEST_F(OpenerTest, TakesOnlyTheStartThatAnswersItsOpen) {
     const Feed& feed = offered();
-    EXPECT_TRUE(side.opener.on_answer(kSelf, {.kind = FrameKind::start, .a = feed.position.serial() + 1, .b = 3}));
-    EXPECT_FALSE(side.opener.on_answer(kSelf, {.kind = FrameKind::start, .a = feed.position.serial(), .b = 0}));
-    EXPECT_TRUE(side.opener.on_answer(kSelf, {.kind = FrameKind::start, .a = feed.position.serial(), .b = 9}));
+    EXPECT_TRUE(side.opener.on_start(kSelf, StartFrame{.serial = feed.position.serial() + 1, .first = 3}));
+    EXPECT_FALSE(side.opener.on_start(kSelf, StartFrame{.serial = feed.position.serial(), .first = 0}));
+    EXPECT_TRUE(side.opener.on_start(kSelf, StartFrame{.serial = feed.position.serial(), .first = 9}));
     EXPECT_EQ(told(), Kinds{Item::Kind::started});
     EXPECT_EQ(last_item.number, 9U);
 }

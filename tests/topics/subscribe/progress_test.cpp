@@ -16,12 +16,12 @@ TEST_F(ProgressTest, TellsThePublisherAtMostOnceInAPause) {
     side.progress.advance(now, feed, 1);
     side.progress.advance(now, feed, 2);
     EXPECT_EQ(sent(), Sent{FrameKind::progress});
-    EXPECT_EQ(last.b, 1U);
+    EXPECT_EQ(last<ProgressFrame>().handled, 1U);
     EXPECT_EQ(side.progress.positions(id).at(0).next, 3U);
     EXPECT_EQ(node.agenda.deadline(), now + Duration::ms(100));
     side.on_deadline(now + Duration::ms(100));
     EXPECT_EQ(sent(), Sent{FrameKind::progress});
-    EXPECT_EQ(last.b, 2U);
+    EXPECT_EQ(last<ProgressFrame>().handled, 2U);
 }
 
 TEST_F(ProgressTest, ReportsOnlyWhatIsStoredInThePresentEpoch) {

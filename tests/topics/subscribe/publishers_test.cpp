@@ -14,10 +14,10 @@ TEST_F(PublishersTest, StatesItsPositionAgainOnANewStream) {
     receive(feed, 1);
     side.publishers.on_new_stream(kSelf, false);
     EXPECT_EQ(feed.state(), Feed::State::opening);
-    EXPECT_TRUE(side.publishers.on_offer(now, kSelf, {.kind = FrameKind::offer, .a = 7, .bytes = bytes_of("md")}));
+    EXPECT_TRUE(side.publishers.on_offer(now, kSelf, OfferFrame{.epoch = 7, .name = "md"}));
     EXPECT_EQ(sent(), Sent{FrameKind::open});
-    EXPECT_EQ(last.b, 2U);
-    EXPECT_FALSE(side.publishers.on_offer(now, kSelf, {.kind = FrameKind::offer, .a = 9, .bytes = bytes_of("md")}));
+    EXPECT_EQ(last<OpenFrame>().from, 2U);
+    EXPECT_FALSE(side.publishers.on_offer(now, kSelf, OfferFrame{.epoch = 9, .name = "md"}));
 }
 
 }  // namespace

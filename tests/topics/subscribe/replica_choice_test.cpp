@@ -16,7 +16,7 @@ TEST_F(ReplicaChoiceTest, OpensAReplicaAndTellsThatItHasNoLeader) {
     EXPECT_EQ(sent(), Sent{FrameKind::open});
     side.replicas.serve(now + LeaderWatch::kFirstPatience);
     EXPECT_EQ(told(), Kinds{Item::Kind::leader_down});
-    side.replicas.on_lead(kSelf, {.kind = FrameKind::lead, .a = 7, .b = 2});
+    side.replicas.on_lead(kSelf, LeadFrame{.epoch = 7, .leader_epoch = 2});
     side.replicas.serve(now + LeaderWatch::kFirstPatience);
     EXPECT_EQ(told(), Kinds{Item::Kind::leader_up});
     EXPECT_TRUE(side.replicas.leader_of(feed).has_leader());

@@ -13,8 +13,9 @@ TEST_F(ValueReportsTest, TellsOfCompleteValuesOnlyAfterTheLastOfThem) {
     Feed& feed = started({.pattern = {}, .wants_latest = true, .positions = {}, .reports_values = true});
     side.values.serve();
     ASSERT_EQ(sent(), Sent{FrameKind::value_request});
-    EXPECT_FALSE(side.values.on_values_end(feed, {.kind = FrameKind::values_end, .a = last.a + 1, .b = 2}));
-    EXPECT_TRUE(side.values.on_values_end(feed, {.kind = FrameKind::values_end, .a = last.a, .b = 2}));
+    EXPECT_FALSE(
+        side.values.on_values_end(feed, ValuesEndFrame{.token = last<ValueRequestFrame>().token + 1, .end = 2}));
+    EXPECT_TRUE(side.values.on_values_end(feed, ValuesEndFrame{.token = last<ValueRequestFrame>().token, .end = 2}));
     side.values.serve();
     EXPECT_EQ(told(), Kinds{});
     receive(feed, 1);

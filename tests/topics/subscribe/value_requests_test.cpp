@@ -20,11 +20,11 @@ TEST_F(ValueRequestsTest, AsksForTheValuesOfAddedKeysAfterTheEarlierRequest) {
     side.requests.serve();
     side.requests.serve();
     ASSERT_EQ(sent(), Sent{FrameKind::value_request});
-    EXPECT_EQ(last.b, 1U);
-    EXPECT_TRUE(side.requests.on_frame(kSelf, {.kind = FrameKind::values_end, .a = last.a, .b = 1}));
+    EXPECT_EQ(last<ValueRequestFrame>().before, 1U);
+    side.requests.on_values_end(kSelf, ValuesEndFrame{.token = last<ValueRequestFrame>().token, .end = 1});
     side.requests.serve();
     ASSERT_EQ(sent(), Sent{FrameKind::value_request});
-    EXPECT_EQ(last.b, 2U);
+    EXPECT_EQ(last<ValueRequestFrame>().before, 2U);
 }
 
 }  // namespace

@@ -28,7 +28,7 @@ void Follower::ask_leader(std::uint64_t first) {
     following_->patience = std::max(following_->patience, std::min(self_.failover_after() * 2, Duration::s(1)));
     following_->answer_by = self_.now() + following_->patience;
     following_->has_cursor = first != kFollowNothing && first != kFollowState;
-    self_.send(following_->leader, FrameKind::follow, {following_->serial, first});
+    self_.send(following_->leader, FollowFrame{.serial = following_->serial, .first = first});
 }
 
 void Follower::serve() {
@@ -130,32 +130,38 @@ bool Follower::match_leader() {
     return true;
 }
 
-bool Follower::on_frame(const Frame& frame) {
+bool Follower::on_frame(const ReplicaStartFrame& frame) {
     Following& following = *following_;
-    const std::uint64_t word = topics::word_in(frame.bytes, 1);
-    if (frame.bytes.size() < 16 || topics::word_in(frame.bytes, 0) != following.serial) {
-        return frame.bytes.size() >= 16;
+    if (!frame.is_valid() || frame.serial != following.serial) {
+        return frame.is_valid();
     }
-    if (frame.kind == FrameKind::replica_start && word == kFollowNothing) {
+    if (frame.first == kFollowNothing) {
         following_.reset();
-    } else if (frame.kind == FrameKind::replica_start && following.phase == Phase::opening) {
+    } else if (following.phase == Phase::opening) {
         following.phase = Phase::reading;
-        following.log = frame.topic;
+        following.log = frame.log;
         from_leader_.expect(log_.next());
-    } else if (frame.kind == FrameKind::replica_state && following.phase == Phase::asking) {
-        following.answer_by = self_.now() + following.patience;
-        if (const std::optional<std::vector<std::byte>> state = following.state.take(frame)) {
-            WordReader in(*state);
-            following.epochs = in.epochs();
-            following.summary = Summary::read(in);
-            following.summary->read_results(in);
-            if (!in.is_sound() || following.epochs.empty() || following.epochs.back().epoch != self_.epoch() ||
-                !std::ranges::is_sorted(following.epochs, {}, &Epoch::first) ||
-                following.summary->history() != history_of(self_.epoch())) {
-                return false;
-            }
-            following.phase = Phase::matching;
+    }
+    return true;
+}
+
+bool Follower::on_frame(const ReplicaStateFrame& frame) {
+    Following& following = *following_;
+    if (!frame.is_valid() || frame.serial != following.serial || following.phase != Phase::asking) {
+        return frame.is_valid();
+    }
+    following.answer_by = self_.now() + following.patience;
+    if (const std::optional<std::vector<std::byte>> state = following.state.take(frame)) {
+        WordReader in(*state);
+        following.epochs = in.epochs();
+        following.summary = Summary::read(in);
+        following.summary->read_results(in);
+        if (!in.is_sound() || following.epochs.empty() || following.epochs.back().epoch != self_.epoch() ||
+            !std::ranges::is_sorted(following.epochs, {}, &Epoch::first) ||
+            following.summary->history() != history_of(self_.epoch())) {
+            return false;
         }
+        following.phase = Phase::matching;
     }
     return true;
 }

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "topics/replicas/follower/follower_frames.hpp"
 #include "topics/replicas/replica_set.hpp"
 
 namespace bowline::topics::replicas {
@@ -52,7 +53,8 @@ public:
 
     /// These three need a leader. The last two take its frames, and return false for a malformed one.
     void serve();
-    bool on_frame(const Frame& frame);
+    bool on_frame(const ReplicaStartFrame& frame);
+    bool on_frame(const ReplicaStateFrame& frame);
     bool on_records(const Frame& frame);
     /// Whether it only has to append, to acknowledge and to show what is committed.
     [[nodiscard]] bool is_steady() const;

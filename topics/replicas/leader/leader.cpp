@@ -94,22 +94,22 @@ void Leader::step_down() {
     self_.set_leads(false);
 }
 
-bool Leader::on_follow(PeerIndex peer, const Frame& frame) {
+bool Leader::on_follow(PeerIndex peer, const FollowFrame& frame) {
     if (!self_.is_leading_log()) {
         return true;
     }
-    const std::uint64_t serial = topics::word_in(frame.bytes, 0);
-    const std::uint64_t first = topics::word_in(frame.bytes, 1);
+    const std::uint64_t serial = frame.serial;
+    const std::uint64_t first = frame.first;
     stop_serving(peer);
     if (first == kFollowState) {
         WordWriter state;
         state.add(log_.epochs());
         log_.summary().write(state);
         log_.summary().write_results(state);
-        node_.send_in_pieces(peer, FrameKind::replica_state, self_.key(), self_.epoch(), serial,
+        node_.send_in_pieces(peer, ReplicaStateFrame{.key = self_.key(), .epoch = self_.epoch(), .serial = serial},
                              std::move(state.bytes));
     } else if (first != kFollowNothing && first <= log_.next()) {
-        self_.send(peer, FrameKind::replica_start, {serial, first}, log_.stage().id);
+        self_.send(peer, ReplicaStartFrame{.serial = serial, .first = first, .log = log_.stage().id});
         log_.run_cursor(peer, first);
         cursors_[peer] = {log_.stage().id, serial};
     }
@@ -120,7 +120,7 @@ bool Leader::on_follow(PeerIndex peer, const Frame& frame) {
 void Leader::stop_serving(PeerIndex peer) {
     if (const auto cursor = cursors_.extract(peer)) {
         node_.outbox.halt(peer, cursor.mapped().log);
-        self_.send(peer, FrameKind::replica_start, {cursor.mapped().serial, kFollowNothing});
+        self_.send(peer, ReplicaStartFrame{.serial = cursor.mapped().serial, .first = kFollowNothing});
     }
 }
 

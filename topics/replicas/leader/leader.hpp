@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <map>
 
+#include "topics/replicas/follower/follower_frames.hpp"
 #include "topics/replicas/leader/hand_over.hpp"
 #include "topics/replicas/leader/submissions.hpp"
 
@@ -61,7 +62,7 @@ public:
     /// Does nothing unless it leads.
     void step_down();
     /// A follower's request. False if it is malformed.
-    bool on_follow(PeerIndex peer, const Frame& frame);
+    bool on_follow(PeerIndex peer, const FollowFrame& frame);
     /// That replica gets no more messages, and commits do not wait for it to join. With `bars`, that holds at once.
     void drop(const Other& other, bool bars = false);
     /// Call before the replica set hears of it.

@@ -68,60 +68,63 @@ void Submissions::on_rules() {
     review();
 }
 
-bool Submissions::on_join(PeerIndex peer, const Frame& frame) {
-    Terms terms{Duration::ns(static_cast<std::int64_t>(topics::word_in(frame.bytes, 1))),
-                std::string(name_in(frame, 2))};
+bool Submissions::on_frame(PeerIndex peer, const SubmitterJoinFrame& frame) {
     remove(peer);
-    if (terms.expire_after < Duration() ||
-        (terms.is_service() &&
-         (terms.expires() || terms.service.size() > kServiceNameMax || !protocol::is_printable(terms.service)))) {
+    if (!frame.is_valid()) {
         return false;
     }
-    clients_.try_emplace(peer, topics::word_in(frame.bytes, 0), std::move(terms), node_.memory);
+    clients_.try_emplace(peer, frame.run, Terms{Duration::ns(frame.expire_after_ns), std::string(frame.service)},
+                         node_.memory);
     count_up();
     return true;
 }
 
-bool Submissions::on_frame(PeerIndex peer, const Frame& frame) {
-    const std::uint64_t word = topics::word_in(frame.bytes, 0);
-    if (frame.kind == FrameKind::submitter_join) {
-        return on_join(peer, frame);
-    }
+Submissions::Client* Submissions::wake(PeerIndex peer) {
     const auto found = clients_.find(peer);
     if (found == clients_.end()) {
-        return true;
+        return nullptr;
     }
-    Client& client = found->second;
-    if (frame.kind == FrameKind::submitter_leave && word == client.run) {
+    mark_busy(*found);
+    node_.serve_by(Time());
+    return &found->second;
+}
+
+bool Submissions::on_frame(PeerIndex peer, const SubmitterLeaveFrame& frame) {
+    if (const auto found = clients_.find(peer); found != clients_.end() && found->second.run == frame.run) {
         remove(peer);
-        return true;
-    }
-    if (frame.kind != FrameKind::recalled || frame.topic == client.log) {
-        mark_busy(*found);
-        node_.serve_by(Time());
-    }
-    if (client.phase == Client::Phase::resumed && word == client.serial) {
-        return frame.kind == FrameKind::submitter_skip
-                   ? on_skip(client, frame)
-                   : frame.kind != FrameKind::submitter_start || on_start(peer, client, frame);
-    } else if (client.phase != Client::Phase::reading) {
-        return true;
-    } else if (frame.kind == FrameKind::submitter_stop && word == client.serial) {
-        client.end = topics::word_in(frame.bytes, 1);
-        client.phase = client.end <= client.reader.taken_end() ? Client::Phase::joined : client.phase;
-    } else if (frame.kind == FrameKind::recalled && frame.topic == client.log) {
-        client.phase = Client::Phase::joined;
+    } else {
+        wake(peer);
     }
     return true;
 }
 
-bool Submissions::on_skip(Client& client, const Frame& frame) {
-    for (std::size_t index = 1; 8 * (index + 2) <= frame.bytes.size(); index += 2) {
-        if (client.skipped.size() == kSkippedRangesMax) {
-            client.phase = Client::Phase::joined;
+bool Submissions::on_frame(PeerIndex peer, const SubmitterStopFrame& frame) {
+    if (Client* const client = wake(peer); client != nullptr && client->is_in(Client::Phase::reading, frame.serial)) {
+        client->end = frame.end;
+        client->phase = client->end <= client->reader.taken_end() ? Client::Phase::joined : client->phase;
+    }
+    return true;
+}
+
+bool Submissions::on_frame(PeerIndex peer, const RecalledFrame& frame) {
+    if (const auto found = clients_.find(peer); found != clients_.end() && found->second.log == frame.log) {
+        Client& client = *wake(peer);
+        client.phase = client.phase == Client::Phase::reading ? Client::Phase::joined : client.phase;
+    }
+    return true;
+}
+
+bool Submissions::on_frame(PeerIndex peer, const SubmitterSkipFrame& frame) {
+    Client* const client = wake(peer);
+    if (client == nullptr || !client->is_in(Client::Phase::resumed, frame.serial)) {
+        return true;
+    }
+    for (std::size_t index = 0; index != frame.count(); ++index) {
+        if (client->skipped.size() == kSkippedRangesMax) {
+            client->phase = Client::Phase::joined;
             return false;
         }
-        client.skipped.emplace_back(topics::word_in(frame.bytes, index), topics::word_in(frame.bytes, index + 1));
+        client->skipped.push_back(frame.range(index));
     }
     return true;
 }
@@ -144,30 +147,32 @@ Submissions::Origin Submissions::Origin::retiring() const {
     return marked;
 }
 
-bool Submissions::on_start(PeerIndex peer, Client& client, const Frame& frame) const {
-    const std::uint64_t first = topics::word_in(frame.bytes, 1);
-    const std::uint64_t epoch = topics::word_in(frame.bytes, 3);
-    if (first == 0 || std::max(first, epoch) >= protocol::topics::kNumberLimit) {
+bool Submissions::on_frame(PeerIndex peer, const SubmitterStartFrame& frame) {
+    Client* const client = wake(peer);
+    if (client == nullptr || !client->is_in(Client::Phase::resumed, frame.serial)) {
+        return true;
+    }
+    if (!frame.is_valid()) {
         return false;
     }
-    client.phase = Client::Phase::reading;
-    client.log = frame.topic;
-    client.first = first;
-    client.end = topics::word_in(frame.bytes, 2);
-    client.epoch = client.terms.is_service() ? epoch : 0;
-    client.known_epoch = std::max(client.known_epoch, epoch);
-    client.told.number = client.terms.is_service() ? 0 : first - 1;
-    client.told.at = 0;
-    client.origin = origin_of(peer, client);
-    client.reader.expect(first);
-    std::reverse(client.skipped.begin(), client.skipped.end());
+    client->phase = Client::Phase::reading;
+    client->log = frame.log;
+    client->first = frame.first;
+    client->end = frame.end;
+    client->epoch = client->terms.is_service() ? frame.cause_epoch : 0;
+    client->known_epoch = std::max(client->known_epoch, frame.cause_epoch);
+    client->told.number = client->terms.is_service() ? 0 : frame.first - 1;
+    client->told.at = 0;
+    client->origin = origin_of(peer, *client);
+    client->reader.expect(frame.first);
+    std::reverse(client->skipped.begin(), client->skipped.end());
     return true;
 }
 
-std::optional<bool> Submissions::on_records(PeerIndex peer, const Frame& frame) {
+bool Submissions::on_records(PeerIndex peer, const Frame& frame) {
     const auto found = clients_.find(peer);
-    if (found == clients_.end() || found->second.phase != Client::Phase::reading || found->second.log != frame.topic) {
-        return std::nullopt;
+    if (found == clients_.end() || !found->second.reads(frame.topic)) {
+        return true;
     }
     Client& client = found->second;
     mark_busy(*found);
@@ -181,7 +186,7 @@ void Submissions::end_leading() {
         client.results.reset();
         const Client::Phase before = std::exchange(client.phase, Client::Phase::joined);
         if (before != Client::Phase::joined && !protocol::mutated("r39_deposed_untold")) {
-            self_.send(peer, FrameKind::resigned, {client.run});
+            self_.send(peer, ResignedFrame{.run = client.run});
         }
     }
 }
@@ -248,9 +253,8 @@ bool Submissions::serve(PeerIndex peer, Client& client) {
 
 [[gnu::noinline]] void Submissions::deny(PeerIndex peer, Client& client, const Other* old) {
     if (std::exchange(client.phase, Client::Phase::denied) != Client::Phase::denied) {
-        std::vector<std::uint64_t> words{client.run};
-        add_name(words, old != nullptr ? old->name : "");
-        node_.send(peer, FrameKind::submitter_denied, self_.key(), self_.epoch(), words);
+        self_.send(peer, SubmitterDeniedFrame{.run = client.run,
+                                              .old_replica = old != nullptr ? old->name : std::string_view()});
     }
 }
 
@@ -271,17 +275,11 @@ bool Submissions::serve(PeerIndex peer, Client& client) {
     }
 }
 
-[[gnu::noinline]] void Submissions::answer(PeerIndex peer, const Client& client, FrameKind kind,
-                                           std::initializer_list<std::uint64_t> words) const {
-    std::array<std::uint64_t, topics::FrameWords::kMost> all{};
-    auto* end = std::ranges::copy(words, all.data()).out;
-    if (client.terms.is_service()) {
-        end = std::ranges::copy(log_.summary().results_of(client.service).words(), end).out;
-    } else {
-        *end++ = log_.summary().number();
-        *end++ = log_.summary().known_from(name_of(peer, client));
-    }
-    node_.send(peer, kind, self_.key(), self_.epoch(), std::span(all.data(), end));
+template <typename Typed>
+[[gnu::noinline]] void Submissions::send_with_results(PeerIndex peer, const Client& client, Typed frame) const {
+    const auto results = log_.summary().results_of(client.service).words();
+    frame.results = Words(results);
+    self_.send(peer, frame);
 }
 
 [[gnu::noinline]] void Submissions::resume(PeerIndex peer, Client& client) {
@@ -298,9 +296,18 @@ bool Submissions::serve(PeerIndex peer, Client& client) {
     const std::int64_t expired_ns = client.terms.expires() ? node_.host.wall_ns() - life_ns + margin_ns : 0;
     client.phase = Client::Phase::resumed;
     client.serial = self_.next_serial();
-    answer(peer, client, FrameKind::resume,
-           {client.run, client.serial, latest.run, latest.number, log_.summary().has_forgotten() ? 1U : 0U,
-            static_cast<std::uint64_t>(std::max<std::int64_t>(expired_ns, 0))});
+    ResumeFrame frame{.run = client.run,
+                      .serial = client.serial,
+                      .latest_run = latest.run,
+                      .latest_number = latest.number,
+                      .has_forgotten = log_.summary().has_forgotten(),
+                      .expired_ns = static_cast<std::uint64_t>(std::max<std::int64_t>(expired_ns, 0))};
+    if (client.terms.is_service()) {
+        return send_with_results(peer, client, frame);
+    }
+    frame.commit = log_.summary().number();
+    frame.known_from = log_.summary().known_from(name_of(peer, client));
+    self_.send(peer, frame);
 }
 
 /// A submitter is told where to go on only when all that the log had at its arrival is committed, and the followers
@@ -337,10 +344,10 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
         }
         if (client.terms.is_service()) {
             client.told.number = latest.at;
-            answer(peer, client, FrameKind::committed, {client.run, latest.number});
+            send_with_results(peer, client, CommittedFrame{.run = client.run, .number = latest.number});
         } else {
             client.told.number = latest.number;
-            self_.send(peer, FrameKind::committed, {client.run, client.told.number});
+            self_.send(peer, CommittedFrame{.run = client.run, .number = client.told.number});
         }
     }
     client.told.at = summary.number();
@@ -353,7 +360,7 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
 
 /// Only an instance can tell whether a later epoch's results make its own obsolete, so it is resumed to hear of those.
 Submissions::Step Submissions::step_for_result(Client& client, const std::byte* record) {
-    const ResultId id{client.epoch, static_cast<std::uint64_t>(*protocol::topics::stamp_of(record))};
+    const ResultId id{client.epoch, result_number_of(record)};
     if (id.number >= kStampOfOtherEpoch) {
         return id.number < protocol::topics::kNumberLimit ? Step::resume : Step::refuse;
     }
@@ -365,7 +372,7 @@ Submissions::Step Submissions::step_for_result(Client& client, const std::byte* 
         client.results->compare_from = self_.now() + Duration::s(1);
         for (const auto& [peer, instance] : clients_) {
             if (instance.results == client.results && instance.phase != Client::Phase::denied) {
-                self_.send(peer, FrameKind::results_differ, {instance.run, id.number});
+                self_.send(peer, ResultsDifferFrame{.run = instance.run, .number = id.number});
             }
         }
     }
@@ -437,8 +444,7 @@ bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reade
             if (to == nullptr) [[unlikely]] {
                 return false;
             }
-            const std::uint64_t number =
-                is_result ? static_cast<std::uint64_t>(*protocol::topics::stamp_of(record)) : reader.number();
+            const std::uint64_t number = is_result ? result_number_of(record) : reader.number();
             const std::size_t trailer_at = word.message_offset() + message_bytes;
             protocol::wire::store_le32(to + word.size() - 4, 0);  // the padding
             dataplane::copy_message(to + RecordWord::kBytes, record + RecordWord::kBytes,

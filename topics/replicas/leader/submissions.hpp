@@ -35,11 +35,20 @@ public:
 
     /// Whether one of them is neither a service nor on a replica. Those others would reach any leader that can commit.
     [[nodiscard]] bool has_gateways() const;
+    [[nodiscard]] bool reads(PeerIndex peer, TopicId log) const {
+        const auto found = clients_.find(peer);
+        return found != clients_.end() && found->second.reads(log);
+    }
 
-    /// A submitter's `join`, `leave`, `start`, `skip` or `stop`, or `recalled`. False if it is malformed.
-    bool on_frame(PeerIndex peer, const Frame& frame);
-    /// Nothing if they are not a submitter's, and otherwise whether they are well-formed.
-    std::optional<bool> on_records(PeerIndex peer, const Frame& frame);
+    /// These return false for a frame that is malformed.
+    bool on_frame(PeerIndex peer, const SubmitterJoinFrame& frame);
+    bool on_frame(PeerIndex peer, const SubmitterLeaveFrame& frame);
+    bool on_frame(PeerIndex peer, const SubmitterSkipFrame& frame);
+    bool on_frame(PeerIndex peer, const SubmitterStartFrame& frame);
+    bool on_frame(PeerIndex peer, const SubmitterStopFrame& frame);
+    bool on_frame(PeerIndex peer, const RecalledFrame& frame);
+    /// `records` and `part`. It drops those of a log that it no longer reads.
+    bool on_records(PeerIndex peer, const Frame& frame);
     void on_new_stream(PeerIndex peer) { remove(peer); }
     void on_rules();
     /// One that is down keeps its state, since its stream may go on. No commit looks at it meanwhile.
@@ -89,6 +98,11 @@ private:
               reader(memory),
               skipped(memory) {}
 
+        [[nodiscard]] bool is_in(Phase expected, std::uint64_t resume_serial) const {
+            return phase == expected && serial == resume_serial;
+        }
+        [[nodiscard]] bool reads(TopicId its_log) const { return phase == Phase::reading && log == its_log; }
+
         const std::uint64_t run;
         const Terms terms;
         const std::string service;  ///< the name under which it submits, unless that is its node's
@@ -130,12 +144,12 @@ private:
     void mark_instances_busy(const TakenResults& results);
     /// Returns whether it stays busy.
     bool serve(PeerIndex peer, Client& client);
-    bool on_join(PeerIndex peer, const Frame& frame);
-    static bool on_skip(Client& client, const Frame& frame);
-    bool on_start(PeerIndex peer, Client& client, const Frame& frame) const;
+    /// Has this poll serve the peer's submitter, and returns it. nullptr if it has not joined.
+    Client* wake(PeerIndex peer);
     [[nodiscard]] Origin origin_of(PeerIndex peer, const Client& client) const;
-    /// Sends `words`, followed by a service's committed results, or else by the part of the log that they cover.
-    void answer(PeerIndex peer, const Client& client, FrameKind kind, std::initializer_list<std::uint64_t> words) const;
+    /// Sends a `resume` or `committed` with a service's committed results.
+    template <typename Typed>
+    void send_with_results(PeerIndex peer, const Client& client, Typed frame) const;
     /// `old`: the replica that cannot keep the client's terms; nullptr if the rules forbid it.
     void deny(PeerIndex peer, Client& client, const Other* old);
     void serve_client(PeerIndex peer, Client& client);

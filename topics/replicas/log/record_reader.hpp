@@ -43,12 +43,13 @@ public:
     }
     /// A `records` or `part` frame, whose bytes must last until its records have been popped. False if it is malformed.
     bool take(const protocol::topics::Frame& frame) {
-        if (frame.kind != protocol::topics::FrameKind::records || !feed_.expects(frame.a) || rest_.count != 0 ||
+        const auto records = RecordsFrame::decode(frame);
+        if (frame.kind != protocol::topics::FrameKind::records || !feed_.expects(records.number) || rest_.count != 0 ||
             !items_.empty()) [[unlikely]] {
             return queue(frame);
         }
         record_ = frame.bytes.data();
-        number_ = frame.a;
+        number_ = records.number;
         rest_ = protocol::topics::measure_run(frame.bytes);
         feed_.pass(rest_.count);
         return rest_.bytes == frame.bytes.size();
@@ -107,8 +108,9 @@ private:
     static constexpr std::size_t kCopiesBytes = 32'768;
 
     [[gnu::noinline]] bool queue(const protocol::topics::Frame& frame) {
-        return frame.kind == protocol::topics::FrameKind::records ? feed_.take_records(frame.a, frame.bytes, items_)
-                                                                  : feed_.take_part(frame, items_, assembled_);
+        return frame.kind == protocol::topics::FrameKind::records
+                   ? feed_.take_records(RecordsFrame::decode(frame).number, frame.bytes, items_)
+                   : feed_.take_part(PartFrame::decode(frame), items_, assembled_);
     }
     /// False if none is left.
     [[gnu::noinline]] bool take_item() {

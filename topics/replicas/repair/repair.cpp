@@ -146,14 +146,17 @@ void Repair::continue_round(Time now, const std::vector<Source>& sources) {
         round.peer = source.peer;
         round.answer_by = now + settings_.repair_wait / 4;
         round.answer = {};
-        return node_.send(*source.peer, FrameKind::repair_request, hash_of(settings_.topic), round.epoch,
-                          {++serial_, round.first, round.end});
+        return node_.outbox.send(*source.peer, RepairRequestFrame{.key = hash_of(settings_.topic),
+                                                                  .epoch = round.epoch,
+                                                                  .serial = ++serial_,
+                                                                  .first = round.first,
+                                                                  .end = round.end});
     }
     end_round(now);
 }
 
-bool Repair::on_answer(Time now, PeerIndex peer, const Frame& frame) {
-    if (!round_ || round_->peer != peer || topics::word_in(frame.bytes, 0) != serial_) {
+bool Repair::on_answer(Time now, PeerIndex peer, const RepairFrame& frame) {
+    if (!round_ || round_->peer != peer || frame.serial != serial_) {
         return true;
     }
     Round& round = *round_;

@@ -8,6 +8,7 @@
 
 #include "topics/replicas/log/replica_log.hpp"
 #include "topics/replicas/repair/log_check.hpp"
+#include "topics/replicas/repair/repair_frames.hpp"
 #include "topics/replicas/repair/repair_server.hpp"
 
 namespace bowline::topics::replicas {
@@ -32,8 +33,8 @@ public:
     /// Looks for holes in all files. Needs a log that is ready.
     void check();
     void serve(Time now, const std::vector<Source>& sources);
-    /// A `repair` frame. False if it is malformed.
-    bool on_answer(Time now, PeerIndex peer, const Frame& frame);
+    /// False if it is malformed.
+    bool on_answer(Time now, PeerIndex peer, const RepairFrame& frame);
     void on_new_stream(PeerIndex peer);
     /// Another replica can be asked now.
     void try_again();

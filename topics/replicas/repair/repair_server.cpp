@@ -79,16 +79,14 @@ std::optional<RepairAnswer> RepairAnswer::decode(std::span<const std::byte> byte
     return answer;
 }
 
-bool RepairServer::on_request(PeerIndex peer, const Frame& frame) {
-    const std::uint64_t first = topics::word_in(frame.bytes, 1);
-    const std::uint64_t end = topics::word_in(frame.bytes, 2);
-    if (first == 0 || end <= first || end > protocol::topics::kNumberLimit) {
+bool RepairServer::on_request(PeerIndex peer, const RepairRequestFrame& frame) {
+    if (!frame.is_valid()) {
         return false;
     }
     Request& request = requests_[peer];
-    request.serial = topics::word_in(frame.bytes, 0);
-    request.job.start(files_, [wanted = journal::Patch{frame.b, first, end - first, 0}, bytes = bytes_wanted_](
-                                  journal::Disk& disk, journal::Writer& writer) {
+    request.serial = frame.serial;
+    request.job.start(files_, [wanted = journal::Patch{frame.epoch, frame.first, frame.end - frame.first, 0},
+                               bytes = bytes_wanted_](journal::Disk& disk, journal::Writer& writer) {
         return read_for_repair(disk, writer.path(), wanted, bytes);
     });
     return true;
@@ -100,8 +98,9 @@ void RepairServer::answer() {
         auto& [peer, request] = *next;
         const std::optional<journal::Outcome<RepairAnswer>> read = request.job.take();
         if (read && *read) {
-            files_.node.send_in_pieces(peer, FrameKind::repair, key_, (*read)->patch.epoch, request.serial,
-                                       (*read)->encode());
+            files_.node.send_in_pieces(
+                peer, RepairFrame{.key = key_, .epoch = (*read)->patch.epoch, .serial = request.serial},
+                (*read)->encode());
         }
         next = read ? requests_.erase(next) : std::next(next);
     }

@@ -9,6 +9,7 @@
 
 #include "journal/patch.hpp"
 #include "topics/replicas/log/file_job.hpp"
+#include "topics/replicas/repair/repair_frames.hpp"
 
 namespace bowline::topics::replicas {
 
@@ -34,7 +35,7 @@ public:
         : files_(files), key_(key), bytes_wanted_(bytes_wanted) {}
 
     /// It replaces the peer's earlier one. False if it is malformed.
-    bool on_request(PeerIndex peer, const Frame& frame);
+    bool on_request(PeerIndex peer, const RepairRequestFrame& frame);
     void forget(PeerIndex peer) { requests_.erase(peer); }
     void serve() {
         if (!requests_.empty()) [[unlikely]] {

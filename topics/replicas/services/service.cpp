@@ -125,9 +125,10 @@ Verdict Service::decide(std::uint64_t result) {
     return verdict;
 }
 
-void Service::on_results(const Frame& frame, std::uint64_t latest, std::size_t index) {
-    history_ = history_of(frame.b);
-    results_ = LastResults::read([&] { return topics::word_in(frame.bytes, index++); });
+void Service::on_results(std::uint64_t epoch, std::uint64_t latest, Words results) {
+    history_ = history_of(epoch);
+    std::size_t index = 0;
+    results_ = LastResults::read([&] { return results[index++]; });
     is_upper_bound_ = latest == 0 && !results_->all().empty();
     if (results_->all().empty() && latest != 0) {
         results_->add({.number = latest});

@@ -59,9 +59,9 @@ public:
     /// Call for each result in turn, until it is taken or doubtful. The instance then relies on one that is taken.
     [[nodiscard]] Verdict decide(std::uint64_t result);
 
-    /// A leader's `resume` or `committed`. `latest`: the number of the last result. `index`: of the words that only a
-    /// leader after 0.5.0 adds.
-    void on_results(const Frame& frame, std::uint64_t latest, std::size_t index);
+    /// A leader's `resume` or `committed`. `latest`: the number of the last result. `results` is empty from a
+    /// leader up to 0.5.0.
+    void on_results(std::uint64_t epoch, std::uint64_t latest, Words results);
     void on_differing(std::uint64_t result);
     /// Tells the program of the doubtful ones since the last call.
     void report_doubtful();

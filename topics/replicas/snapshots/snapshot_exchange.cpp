@@ -115,15 +115,11 @@ bool SnapshotExchange::is_sending(SnapshotId id) const {
 }
 
 void SnapshotExchange::tell(std::span<const SnapshotId> kept) const {
-    std::array<std::uint64_t, 3 * kSnapshotsKept> words{};
-    for (std::size_t index = 0; index != std::min(kept.size(), kSnapshotsKept); ++index) {
-        words[2 * index] = kept[index].number;
-        words[2 * index + 1] = kept[index].history;
-        words[2 * kSnapshotsKept + index] = kept[index].epoch;
-    }
+    const SnapshotListFrame list{.newer = kept.empty() ? SnapshotId() : kept[0],
+                                 .older = kept.size() < 2 ? SnapshotId() : kept[1]};
     for (const Other& other : set_.others()) {
         if (can_ask(other) && self_.node().outbox.backlog(*other.peer) == 0) {  // each heartbeat repeats it
-            self_.node().send(*other.peer, FrameKind::snapshot_list, self_.key(), self_.epoch(), words);
+            self_.send(*other.peer, list);
         }
     }
 }
@@ -140,8 +136,8 @@ void SnapshotExchange::ask_for_piece() {
     fetch_->stage = Fetch::Stage::asked;
     fetch_->serial = self_.next_serial();
     fetch_->answer_by = self_.now() + answer_wait();
-    self_.send(offer.peer, FrameKind::snapshot_request,
-               {fetch_->serial, offer.id.number, offer.id.history, fetch_->file.size()});
+    self_.send(offer.peer,
+               SnapshotRequestFrame{.serial = fetch_->serial, .id = offer.id, .offset = fetch_->file.size()});
 }
 
 std::optional<SnapshotExchange::Fetched> SnapshotExchange::take_fetched() {
@@ -173,34 +169,31 @@ void SnapshotExchange::give_up_fetch() {
     distrust(offer, false);
 }
 
-bool SnapshotExchange::on_frame(PeerIndex peer, const Frame& frame) {
-    const auto word = [&frame](std::size_t index) { return topics::word_in(frame.bytes, index); };
-    if (frame.kind == FrameKind::snapshot_piece) {
-        return on_piece(peer, frame);
+bool SnapshotExchange::on_frame(PeerIndex peer, const SnapshotListFrame& frame) {
+    if (!frame.is_valid()) {
+        return false;
     }
-    if (frame.kind == FrameKind::snapshot_list) {
-        if (std::max(word(0), word(2)) >= protocol::topics::kNumberLimit - 1) {
-            return false;
-        }
-        holders_[peer].kept = {SnapshotId{word(0), word(1), word(4)}, SnapshotId{word(2), word(3), word(5)}};
-        return true;
-    }
+    holders_[peer].kept = {frame.newer, frame.older};
+    return true;
+}
+
+bool SnapshotExchange::on_frame(PeerIndex peer, const SnapshotRequestFrame& frame) {
     if (const auto holder = holders_.find(peer); holder != holders_.end()) {
-        holder->second.requested = {word(1), word(2)};
+        holder->second.requested = frame.id;
         holder->second.requested_at = self_.now();
     }
     Request& request = requests_[peer];
-    request.serial = word(0);
+    request.serial = frame.serial;
     request.answer.start_bulk(
         self_.log().files(),
-        [id = SnapshotId{word(1), word(2)}, offset = word(3), bytes = snapshot_piece_bytes(self_.settings())](
+        [id = frame.id, offset = frame.offset, bytes = snapshot_piece_bytes(self_.settings())](
             journal::Disk& disk, const std::string& log) { return read_snapshot_piece(disk, log, id, offset, bytes); });
     return true;
 }
 
-bool SnapshotExchange::on_piece(PeerIndex peer, const Frame& frame) {
+bool SnapshotExchange::on_frame(PeerIndex peer, const SnapshotPieceFrame& frame) {
     if (!fetch_ || fetch_->stage != Fetch::Stage::asked || fetch_->snapshot.offer.peer != peer ||
-        topics::word_in(frame.bytes, 0) != fetch_->serial) {
+        frame.serial != fetch_->serial) {
         return true;
     }
     std::optional<std::vector<std::byte>> answer = fetch_->answer.take(frame);
@@ -208,8 +201,9 @@ bool SnapshotExchange::on_piece(PeerIndex peer, const Frame& frame) {
         fetch_->answer_by = self_.now() + answer_wait();
         return true;
     }
-    const std::uint64_t size = topics::word_in(*answer, 0);
-    const std::uint64_t length = topics::word_in(*answer, 1);
+    WordReader header(*answer);
+    const std::uint64_t size = header.word();
+    const std::uint64_t length = header.word();
     const bool is_sound = answer->size() >= kPieceHeaderBytes && length <= answer->size() - kPieceHeaderBytes;
     if (!is_sound || length == 0 || size > kSnapshotHeaderBytes + kSnapshotStateMax) {
         give_up_fetch();
@@ -267,8 +261,8 @@ void SnapshotExchange::forget(PeerIndex peer) {
 void SnapshotExchange::send_answer(PeerIndex peer, std::uint64_t serial, std::vector<std::byte> bytes) {
     bytes.resize((bytes.size() + 7) / 8 * 8);
     auto bulk = std::make_shared<dataplane::topics::Bulk>();
-    bulk->header = {.kind = FrameKind::snapshot_piece, .a = self_.key(), .b = self_.epoch()};
-    bulk->prefix = {serial, bytes.size()};
+    bulk->set_start(
+        SnapshotPieceFrame{.key = self_.key(), .epoch = self_.epoch(), .serial = serial, .size = bytes.size()});
     bulk->bytes = std::move(bytes);
     sending_[peer] = bulk;
     self_.node().outbox.send_bulk(peer, std::move(bulk));

@@ -15,6 +15,7 @@
 #include "topics/replicas/replica_set.hpp"
 #include "topics/replicas/snapshots/fetched_file.hpp"
 #include "topics/replicas/snapshots/snapshot_file.hpp"
+#include "topics/replicas/snapshots/snapshot_frames.hpp"
 
 namespace bowline::topics::replicas {
 
@@ -66,7 +67,9 @@ public:
     /// That replica's file is damaged, or it does not send it. It is not asked for again soon.
     void distrust(Offer offer, bool is_damaged);
     /// False if it is malformed.
-    bool on_frame(PeerIndex peer, const Frame& frame);
+    bool on_frame(PeerIndex peer, const SnapshotListFrame& frame);
+    bool on_frame(PeerIndex peer, const SnapshotRequestFrame& frame);
+    bool on_frame(PeerIndex peer, const SnapshotPieceFrame& frame);
     void forget(PeerIndex peer);
     /// Returns whether a file that another replica wants could not be read.
     bool serve();
@@ -110,7 +113,6 @@ private:
     void give_up_fetch();
     void continue_fetch();
     void send_answer(PeerIndex peer, std::uint64_t serial, std::vector<std::byte> bytes);
-    bool on_piece(PeerIndex peer, const Frame& frame);
 
     LocalReplica& self_;
     const ReplicaSet& set_;

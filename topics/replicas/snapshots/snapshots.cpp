@@ -86,11 +86,6 @@ void Snapshots::check() {
     use();
 }
 
-bool Snapshots::on_frame(PeerIndex peer, const Frame& frame) {
-    use();
-    return exchange_.on_frame(peer, frame);
-}
-
 void Snapshots::on_ended(Task task) {
     if (task.is_damaged) {
         self_.warn(

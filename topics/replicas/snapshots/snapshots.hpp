@@ -45,7 +45,11 @@ public:
 
     void use();
     /// False if it is malformed.
-    bool on_frame(PeerIndex peer, const Frame& frame);
+    template <typename Typed>
+    bool on_frame(PeerIndex peer, const Typed& frame) {
+        use();
+        return exchange_.on_frame(peer, frame);
+    }
     /// Another replica is heard, which should not have to wait for a heartbeat to get the list.
     void on_new_partner() { owes_list_ = has_news_ = true; }
     void forget(PeerIndex peer) { exchange_.forget(peer); }

@@ -4,22 +4,26 @@
 #include <array>
 #include <span>
 #include <utility>
-#include <vector>
 
 #include <fmt/format.h>
 
 #include "protocol/mutant.hpp"
-#include "protocol/printable.hpp"
 
 namespace bowline::topics::replicas {
 
 using topics::Item;
-using topics::word_in;
 
 namespace {
 
 LeaderWatch::Audience audience_of(Context& node, const topics::Topic& log) {
     return {log.name, log.label, node.self(), node.items, node.host.log, node.name_of};
+}
+
+/// Whether it proves the topic to have none of this node's messages behind `resumed_at`, although it lacks this name.
+bool has_nothing_new(const ResumeFrame& resume, std::uint64_t resumed_at) {
+    const std::uint64_t known_from = resume.known_from;  // 0 from a leader up to 0.5.0
+    return (known_from != 0 && known_from - 1 <= resumed_at && !protocol::mutated("r38_newcomer_doubts")) ||
+           protocol::mutated("r38_forgotten_resends");
 }
 
 }  // namespace
@@ -67,7 +71,8 @@ std::string Submitter::withdraw(std::uint64_t first, std::uint64_t last) {
         const bool can_stop = peer != node_.self() && node_.knows_cause_epochs(peer);
         if (can_stop) {  // so the earlier messages go on
             source_->end = first;
-            node_.send(peer, FrameKind::submitter_stop, key_, epoch_, {source_->serial, first});
+            node_.outbox.send(
+                peer, SubmitterStopFrame{.key = key_, .epoch = epoch_, .serial = source_->serial, .end = first});
         }
         if (!can_stop || node_.outbox.backlog(peer) != 0) {
             join_again();
@@ -159,7 +164,7 @@ std::uint64_t Submitter::last_with(Verdict verdict) {
     if (service_ != nullptr) [[unlikely]] {
         serve_service();
     }
-    if (!is_denied_ && !has_given_up_) {  // otherwise it has been told why nothing is committed
+    if (!access_.is_denied() && !has_given_up_) {  // otherwise it has been told why nothing is committed
         watch_.update(now, leader(), audience_of(node_, log_));
         node_.serve_by(watch_.deadline());
     }
@@ -170,13 +175,10 @@ void Submitter::on_hello(PeerIndex peer) const {
     if (!node_.outbox.knows_replicas(peer) || has_given_up_) {
         return;
     }
-    if (!terms_.is_service()) {
-        return node_.send(peer, FrameKind::submitter_join, key_, 0,
-                          {run_, static_cast<std::uint64_t>(terms_.expire_after.ns())});
-    }
-    std::vector<std::uint64_t> words{run_, 0};
-    add_name(words, terms_.service);
-    node_.send(peer, FrameKind::submitter_join, key_, 0, words);
+    node_.outbox.send(peer, SubmitterJoinFrame{.key = key_,
+                                               .run = run_,
+                                               .expire_after_ns = terms_.is_service() ? 0 : terms_.expire_after.ns(),
+                                               .service = terms_.service});
 }
 
 void Submitter::on_new_stream(PeerIndex peer) {
@@ -185,39 +187,23 @@ void Submitter::on_new_stream(PeerIndex peer) {
     }
 }
 
-bool Submitter::may_use(PeerIndex peer) const {
-    const protocol::topics::Permissions& rules = node_.guard.rules();
-    return rules.may_replicate(node_.name_of(peer), log_.name) &&
-           terms_.are_permitted(rules, node_.name_of(node_.self()), log_.name);
-}
-
 void Submitter::warn_if_excluded(PeerIndex leader) {
     if (!node_.guard.rules().may_replicate(node_.name_of(leader), log_.name)) {
         watch_.on_excluded(leader, audience_of(node_, log_));
     }
 }
 
-void Submitter::report_denial(PeerIndex decider) {
-    node_.guard.report({.label = log_.label, .peer = decider, .kind = Item::Kind::publication_denied}, log_.name,
-                       decider, false, "submit");
-    if (terms_.is_service()) {
-        node_.warn(log_.name, fmt::format("if that [[permission]] has a list `services`, that also needs '{}@{}'",
-                                          terms_.service, node_.name_of(node_.self())));
-    }
-}
-
 void Submitter::on_rules() {
-    if (source_ && !may_use(source_->peer)) {
+    if (source_ && !access_.may_use(source_->peer)) {
         warn_if_excluded(source_->peer);
         node_.outbox.set_barred(source_->peer, log_.id, true);
         set_source(std::nullopt);
     }
-    if (!terms_.are_permitted(node_.guard.rules(), node_.name_of(node_.self()), log_.name) && !has_given_up_ &&
-        !std::exchange(is_denied_, true)) {
-        report_denial(node_.self());
+    if (!terms_.are_permitted(node_.guard.rules(), node_.name_of(node_.self()), log_.name) && !has_given_up_) {
+        access_.deny(node_.self());
     }
     for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
-        if (node_.outbox.knows_replicas(peer) && !is_source(peer) && may_use(peer)) {
+        if (node_.outbox.knows_replicas(peer) && !is_source(peer) && access_.may_use(peer)) {
             on_hello(peer);  // it may have ignored that one's answer
         }
     }
@@ -246,80 +232,76 @@ void Submitter::set_source(std::optional<Source> source) {
     node_.serve_by(Time());
 }
 
-bool Submitter::on_frame(PeerIndex peer, const Frame& frame) {
-    if (word_in(frame.bytes, 0) != run_ || frame.b < epoch_ || has_given_up_) {
-        return true;
-    }
-    if (frame.kind != FrameKind::committed && !may_use(peer)) {
-        if (frame.kind == FrameKind::resume || frame.kind == FrameKind::submitter_denied) {
-            warn_if_excluded(peer);
-        }
-        return true;
-    }
-    if (frame.kind == FrameKind::resume) {
-        return on_resume(peer, frame);
-    }
-    if (frame.kind == FrameKind::resigned) {
-        if (is_source(peer)) {
-            set_source(std::nullopt);
-        }
-        return true;
-    }
-    if (frame.kind == FrameKind::submitter_denied) {
-        if (const std::string_view old = name_in(frame, 1); !old.empty()) {
-            refuse_old_replica(old);
-        }
+bool Submitter::on_frame(PeerIndex peer, const ResignedFrame& frame) {
+    if (is_current(frame) && access_.may_use(peer) && is_source(peer)) {
         set_source(std::nullopt);
-        if (!std::exchange(is_denied_, true)) {
-            report_denial(peer);
-        }
+    }
+    return true;
+}
+
+bool Submitter::on_frame(PeerIndex peer, const SubmitterDeniedFrame& frame) {
+    if (!is_current(frame)) {
         return true;
     }
-    const std::uint64_t number = word_in(frame.bytes, 1);
-    if (frame.kind == FrameKind::results_differ) [[unlikely]] {
-        if (service_ != nullptr) {
-            service_->on_differing(number);
-        }
-        return service_ != nullptr;
+    if (!access_.may_use(peer)) {
+        warn_if_excluded(peer);
+        return true;
+    }
+    set_source(std::nullopt);
+    frame.old_replica.empty() ? access_.deny(peer) : access_.deny_for_old_replica(frame.old_replica);
+    return true;
+}
+
+bool Submitter::on_frame(PeerIndex peer, const ResultsDifferFrame& frame) {
+    if (!is_current(frame) || !access_.may_use(peer)) {
+        return true;
+    }
+    if (service_ != nullptr) {
+        service_->on_differing(frame.number);
+    }
+    return service_ != nullptr;
+}
+
+bool Submitter::on_frame(PeerIndex peer, const CommittedFrame& frame) {
+    if (!is_current(frame)) {
+        return true;
     }
     if (service_ != nullptr) [[unlikely]] {
         if (is_source(peer)) {
-            service_->on_results(frame, number, 2);
+            service_->on_results(frame.epoch, frame.number, frame.results);
             serve_service();
         }
         return true;
     }
-    if (is_source(peer) && number < log_.writer.next_number()) {
-        logged_.last = std::max(logged_.last, number);
-        advance(number);
-    }
-    return number < log_.writer.next_number();
-}
-
-void Submitter::refuse_old_replica(std::string_view replica) {
-    set_source(std::nullopt);
-    if (!std::exchange(is_denied_, true)) {
-        node_.tell(Item::Kind::publication_denied, log_.label, 0, 0);
-        node_.host.log(
-            protocol::LogLevel::error,
-            fmt::format("topic '{}': the option {} cannot be used, because replica '{}' runs Bowline 0.4.0; "
-                        "upgrade that node, or leave the option out",
-                        log_.name, terms_.is_service() ? "service" : "expire_after", protocol::printable(replica)));
-    }
-}
-
-bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
-    if (!terms_.is_plain() && !node_.outbox.knows_order_flow(peer)) {
-        refuse_old_replica(node_.name_of(peer));
-        return true;
-    }
-    const std::uint64_t run = word_in(frame.bytes, 2);
-    const std::uint64_t last = word_in(frame.bytes, 3);
-    if (last >= protocol::topics::kNumberLimit / 2 ||
-        (run == run_ && !terms_.is_service() && last >= log_.writer.next_number())) {
+    if (frame.number >= log_.writer.next_number()) {
         return false;
     }
-    const bool may_be_forgotten = run == 0 && word_in(frame.bytes, 4) != 0;
+    if (is_source(peer)) {
+        logged_.last = std::max(logged_.last, frame.number);
+        advance(frame.number);
+    }
+    return true;
+}
+
+bool Submitter::on_frame(PeerIndex peer, const ResumeFrame& frame) {
+    if (!is_current(frame)) {
+        return true;
+    }
+    if (!access_.may_use(peer)) {
+        warn_if_excluded(peer);
+        return true;
+    }
+    if (!terms_.is_plain() && !node_.outbox.knows_order_flow(peer)) {
+        set_source(std::nullopt);
+        access_.deny_for_old_replica(node_.name_of(peer));
+        return true;
+    }
+    const std::uint64_t run = frame.latest_run;
+    const std::uint64_t last = frame.latest_number;
+    if (!frame.is_valid() || (run == run_ && !terms_.is_service() && last >= log_.writer.next_number())) {
+        return false;
+    }
+    const bool may_be_forgotten = run == 0 && frame.has_forgotten;
     if (terms_.is_service()) {
         resume_service(frame, may_be_forgotten);
     } else if (first_ == 0) {
@@ -327,8 +309,8 @@ bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
             return true;
         }
         begin(last, may_be_forgotten && !protocol::mutated("r38_forgets_silently"));
-    } else if (const bool is_forced = history_of(frame.b) != history_of(epoch_);
-               !(may_be_forgotten && !is_forced && has_nothing_new(frame)) &&
+    } else if (const bool is_forced = history_of(frame.epoch) != history_of(epoch_);
+               !(may_be_forgotten && !is_forced && has_nothing_new(frame, logged_.resumed_at)) &&
                !reconcile(run, last, may_be_forgotten, is_forced)) {
         node_.host.log(
             protocol::LogLevel::error,
@@ -340,24 +322,18 @@ bool Submitter::on_resume(PeerIndex peer, const Frame& frame) {
         give_up();
         return true;
     }
-    epoch_ = frame.b;
-    logged_.resumed_at = terms_.is_service() ? 0 : word_in(frame.bytes, 6);
-    is_denied_ = false;
+    epoch_ = frame.epoch;
+    logged_.resumed_at = terms_.is_service() ? 0 : frame.commit;
+    access_.on_resumed();
     watch_.forget_excluded();
-    set_source(Source{.peer = peer, .serial = word_in(frame.bytes, 1)});
-    service_ != nullptr ? serve_service() : start_messages(word_in(frame.bytes, 5));
+    set_source(Source{.peer = peer, .serial = frame.serial});
+    service_ != nullptr ? serve_service() : start_messages(frame.expired_ns);
     return true;
 }
 
-bool Submitter::has_nothing_new(const Frame& resume) const {
-    const std::uint64_t known_from = word_in(resume.bytes, 7);  // 0 from a leader up to 0.5.0
-    return (known_from != 0 && known_from - 1 <= logged_.resumed_at && !protocol::mutated("r38_newcomer_doubts")) ||
-           protocol::mutated("r38_forgotten_resends");
-}
-
-void Submitter::resume_service(const Frame& resume, bool may_be_forgotten) {
-    if (!may_be_forgotten || history_of(resume.b) != history_of(epoch_)) {
-        service_->on_results(resume, word_in(resume.bytes, 3), 6);
+void Submitter::resume_service(const ResumeFrame& resume, bool may_be_forgotten) {
+    if (!may_be_forgotten || history_of(resume.epoch) != history_of(epoch_)) {
+        service_->on_results(resume.epoch, resume.latest_number, resume.results);
     }
     may_be_forgotten = may_be_forgotten && !service_->has_upper_bound();
     if (may_be_forgotten) {
@@ -393,13 +369,16 @@ void Submitter::start_messages(std::uint64_t expired_ns) {
                                from, wanted.first - 1));
     }
     for (auto next = backlog_.skipped().begin(); next != backlog_.skipped().end();) {
-        std::array<std::uint64_t, topics::FrameWords::kMost> words{source_->serial};
-        std::size_t count = 1;
-        for (; count + 2 <= words.size() && next != backlog_.skipped().end(); ++next) {
+        std::array<std::uint64_t, 2 * SubmitterSkipFrame::kRangesMax> words{};
+        std::size_t count = 0;
+        for (; count < words.size() && next != backlog_.skipped().end(); ++next) {
             words[count++] = next->first;
             words[count++] = next->second;
         }
-        node_.send(source_->peer, FrameKind::submitter_skip, key_, epoch_, std::span(words).first(count));
+        node_.outbox.send(
+            source_->peer,
+            SubmitterSkipFrame{
+                .key = key_, .epoch = epoch_, .serial = source_->serial, .ranges = Words(words).first(count)});
     }
     // While these frames wait, withdrawing a new message would have it join again, and it might never get further.
     const bool is_waiting = !backlog_.skipped().empty() && node_.outbox.backlog(source_->peer) != 0;
@@ -411,8 +390,13 @@ void Submitter::start(std::uint64_t end) {
     const dataplane::topics::Reading reading{.first = committed_ + 1};
     source_->has_started = true;
     source_->end = end;
-    node_.send(peer, FrameKind::submitter_start, key_, epoch_, {source_->serial, reading.first, end, source_->epoch},
-               log_.id);
+    node_.outbox.send(peer, SubmitterStartFrame{.key = key_,
+                                                .epoch = epoch_,
+                                                .serial = source_->serial,
+                                                .first = reading.first,
+                                                .end = end,
+                                                .cause_epoch = source_->epoch,
+                                                .log = log_.id});
     if (peer == node_.self()) {
         local_->read(log_.writer.view(), reading);
     } else {
@@ -545,7 +529,7 @@ void Submitter::leave() {
     set_source(std::nullopt);
     for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
         if (node_.outbox.knows_replicas(peer)) {
-            node_.send(peer, FrameKind::submitter_leave, key_, 0, {run_});
+            node_.outbox.send(peer, SubmitterLeaveFrame{.key = key_, .run = run_});
         }
     }
 }

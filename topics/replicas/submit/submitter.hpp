@@ -12,8 +12,10 @@
 #include "topics/replicas/figures.hpp"
 #include "topics/replicas/log/record_reader.hpp"
 #include "topics/replicas/services/service.hpp"
+#include "topics/replicas/submit/access.hpp"
 #include "topics/replicas/submit/backlog.hpp"
 #include "topics/replicas/submit/reports.hpp"
+#include "topics/replicas/submit/submitter_frames.hpp"
 #include "topics/replicas/submit/terms.hpp"
 #include "topics/subscribe/leader_watch.hpp"
 
@@ -66,7 +68,11 @@ public:
     void on_rules();
     void on_liveness(PeerIndex peer, bool is_up);
     /// False for a frame that no leader sends.
-    bool on_frame(PeerIndex peer, const Frame& frame);
+    bool on_frame(PeerIndex peer, const ResumeFrame& frame);
+    bool on_frame(PeerIndex peer, const CommittedFrame& frame);
+    bool on_frame(PeerIndex peer, const SubmitterDeniedFrame& frame);
+    bool on_frame(PeerIndex peer, const ResignedFrame& frame);
+    bool on_frame(PeerIndex peer, const ResultsDifferFrame& frame);
     /// Reports what is not committed, and takes no more messages.
     void give_up();
     /// Tells the replicas that it has ended.
@@ -92,9 +98,13 @@ private:
 
     [[nodiscard]] bool is_closed() const { return local_ == nullptr; }
     [[nodiscard]] bool is_source(PeerIndex peer) const { return source_ && source_->peer == peer; }
-    bool on_resume(PeerIndex peer, const Frame& frame);
-    /// The same for a service.
-    void resume_service(const Frame& resume, bool may_be_forgotten);
+    /// Whether a leader's frame is for this process, and not from before the epoch of its last `resume`.
+    template <typename Typed>
+    [[nodiscard]] bool is_current(const Typed& frame) const {
+        return frame.run == run_ && frame.epoch >= epoch_ && !has_given_up_;
+    }
+    /// What a `resume` means for a service.
+    void resume_service(const ResumeFrame& resume, bool may_be_forgotten);
     /// Counts the results as committed that the topic has from any instance, and has the leader read the rest.
     void serve_service();
     /// The last of the next results that have that verdict.
@@ -105,21 +115,14 @@ private:
     /// No message that the leader has not got yet reaches it before its next `resume`.
     void join_again();
     void warn_if_excluded(PeerIndex leader);
-    void report_denial(PeerIndex decider);
     void report_dropped(std::uint64_t first, std::uint64_t last);
     /// Reports the skipped ranges up to that message and just behind it. Returns the last message that is decided.
     std::uint64_t pass_skipped(std::uint64_t number);
-    /// It cannot submit, because that replica does not know its terms.
-    void refuse_old_replica(std::string_view replica);
     /// Opens the private topic behind the last message of this node's earlier processes.
     void begin(std::uint64_t last, bool may_be_forgotten);
-    /// Whether that proves the topic to have none of the messages since the last `resume`, although it lacks this name.
-    [[nodiscard]] bool has_nothing_new(const Frame& resume) const;
     /// Compares the leader's latest message under this node's name with what this process knows. Returns false if
     /// another process has taken its place.
     bool reconcile(std::uint64_t run, std::uint64_t last, bool may_be_forgotten, bool is_forced);
-    /// Whether this node's rules let it submit to that leader.
-    [[nodiscard]] bool may_use(PeerIndex peer) const;
     /// `why`: for the diagnostic log; nullptr if the service has written that.
     void report(std::uint64_t first, std::uint64_t last, const char* why);
     void advance(std::uint64_t number);
@@ -146,7 +149,7 @@ private:
     std::uint64_t epoch_ = 0;
     std::optional<Source> source_;
     std::atomic<std::int32_t> shown_source_{-1};
-    bool is_denied_ = false;
+    SubmitterAccess access_{node_, log_, terms_};
     bool has_given_up_ = false;
     std::unique_ptr<RecordReader> local_ = std::make_unique<RecordReader>();
     Backlog backlog_{log_};

@@ -7,6 +7,7 @@
 
 #include "protocol/time.hpp"
 #include "protocol/topics/permissions.hpp"
+#include "protocol/topics/records.hpp"
 
 namespace bowline::topics::replicas {
 
@@ -20,6 +21,11 @@ inline constexpr std::uint64_t kCauseMax = 4'000'000'000'000;
 inline constexpr std::uint64_t kStampOfOtherEpoch = std::uint64_t{1} << 62U;
 /// The withdrawn ranges that a leader leaves out after one start.
 inline constexpr std::size_t kSkippedRangesMax = 32'768;
+
+/// A service's own log has each result's number in place of a timestamp, possibly with kStampOfOtherEpoch.
+[[nodiscard]] inline std::uint64_t result_number_of(const std::byte* record) {
+    return static_cast<std::uint64_t>(*protocol::topics::stamp_of(record));
+}
 
 /// What a submitter asks of its leaders. It has at most one of the two. With either, each of its records has a stamp.
 struct Terms {

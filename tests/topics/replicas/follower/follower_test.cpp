@@ -20,7 +20,7 @@ TEST(Follower, AcknowledgesOnlyOnceItsLogHasTheLeadersEpoch) {
 
     // The serial and the size; one epoch; a summary of no messages, one history and no submitters.
     EXPECT_TRUE(follower.on_frame(
-        it.frame(FrameKind::replica_state, {1, 72, 1, LoneReplica::kEpoch, 1, 0, 0, 1, kEpochsPerHistory, 1, 0})));
+        it.piece<ReplicaStateFrame>({1, 72, 1, LoneReplica::kEpoch, 1, 0, 0, 1, kEpochsPerHistory, 1, 0})));
     follower.serve();
     EXPECT_FALSE(follower.is_following_log());
     it.settle();
@@ -28,7 +28,7 @@ TEST(Follower, AcknowledgesOnlyOnceItsLogHasTheLeadersEpoch) {
     EXPECT_TRUE(follower.is_following_log());
     EXPECT_EQ(it.take_sent().at(0).words, (LoneReplica::Words{2, 1}));
 
-    EXPECT_TRUE(follower.on_frame(it.frame(FrameKind::replica_start, {2, 1}, 9)));
+    EXPECT_TRUE(follower.on_frame(it.frame(ReplicaStartFrame{.serial = 2, .first = 1, .log = 9})));
     EXPECT_TRUE(follower.reads(LoneReplica::kB, 9));
     follower.check_invariants();
     follower.stop();

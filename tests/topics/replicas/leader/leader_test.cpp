@@ -20,8 +20,8 @@ TEST(Leader, BeginsItsEpochAndTellsAFollowerWhenItStepsDown) {
     leader.serve(true);
     it.settle();
     ASSERT_TRUE(it.self.is_leading_log());
-    EXPECT_FALSE(leader.on_follow(LoneReplica::kB, it.frame(FrameKind::follow, {3, 2})));
-    EXPECT_TRUE(leader.on_follow(LoneReplica::kB, it.frame(FrameKind::follow, {4, 1})));
+    EXPECT_FALSE(leader.on_follow(LoneReplica::kB, it.frame(FollowFrame{.serial = 3, .first = 2})));
+    EXPECT_TRUE(leader.on_follow(LoneReplica::kB, it.frame(FollowFrame{.serial = 4, .first = 1})));
     EXPECT_EQ(it.take_sent().at(0).words, (LoneReplica::Words{4, 1}));
     leader.step_down();
     EXPECT_EQ(it.take_sent().at(0).words, (LoneReplica::Words{4, kFollowNothing}));

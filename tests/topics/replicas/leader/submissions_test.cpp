@@ -18,7 +18,7 @@ TEST(Submissions, ResumesASubmitterOnlyAfterALaterRoundIsConfirmed) {
     Commit commit(it.self, set, keeper, in_sync);
     Submissions submissions(it.self, set, commit, [] { return nullptr; });
     commit.begin_at(1);
-    EXPECT_TRUE(submissions.on_frame(LoneReplica::kGateway, it.frame(FrameKind::submitter_join, {77})));
+    EXPECT_TRUE(submissions.on_frame(LoneReplica::kGateway, SubmitterJoinFrame{.run = 77}));
     EXPECT_EQ(submissions.submitters_up(), 1U);
     for (Status ack = LoneReplica::ack(0); ack.round < 2; ++ack.round) {
         EXPECT_TRUE(it.take_sent().empty());
@@ -45,8 +45,9 @@ TEST(Submissions, RefusesAnExpiryWhileAReplicaIsOfAnOlderVersion) {
     const InSyncSet in_sync(it.self, set, keeper);
     Commit commit(it.self, set, keeper, in_sync);
     Submissions submissions(it.self, set, commit, [] { return nullptr; });
-    EXPECT_FALSE(submissions.on_frame(LoneReplica::kGateway, it.frame(FrameKind::submitter_join, {77, 1000, 'x'})));
-    EXPECT_TRUE(submissions.on_frame(LoneReplica::kGateway, it.frame(FrameKind::submitter_join, {77, 1000})));
+    EXPECT_FALSE(submissions.on_frame(LoneReplica::kGateway,
+                                      SubmitterJoinFrame{.run = 77, .expire_after_ns = 1000, .service = "x"}));
+    EXPECT_TRUE(submissions.on_frame(LoneReplica::kGateway, SubmitterJoinFrame{.run = 77, .expire_after_ns = 1000}));
     submissions.serve();
     const LoneReplica::Sent refusal = it.take_sent().at(0);
     EXPECT_EQ(refusal.kind, FrameKind::submitter_denied);
@@ -64,7 +65,7 @@ TEST(Submissions, NoCommitWorksForADeadSubmitterAndOnlyALiveOneIsKept) {
     Commit commit(it.self, set, keeper, in_sync);
     Submissions submissions(it.self, set, commit, [] { return nullptr; });
     commit.begin_at(1);
-    EXPECT_TRUE(submissions.on_frame(LoneReplica::kGateway, it.frame(FrameKind::submitter_join, {77, 1000})));
+    EXPECT_TRUE(submissions.on_frame(LoneReplica::kGateway, SubmitterJoinFrame{.run = 77, .expire_after_ns = 1000}));
     for (Status ack = LoneReplica::ack(0); ack.round < 2; ++ack.round) {
         it.hear(set, LoneReplica::kB, ack);
         it.hear(set, LoneReplica::kC, ack);

@@ -24,16 +24,14 @@ public:
         Word::of(4, false).value, 0, Word::of(4, false).value, 0};
 
     bool take(std::uint64_t number, std::size_t bytes) {
-        return reader.take({.kind = protocol::topics::FrameKind::records,
-                            .a = number,
-                            .bytes = std::as_bytes(std::span(kFourRecords)).first(bytes)});
+        return reader.take(
+            {RecordsFrame{.number = number}.header(), std::as_bytes(std::span(kFourRecords)).first(bytes)});
     }
     /// Half a record.
     bool take_part(std::uint64_t number, std::size_t offset) {
-        return reader.take({.kind = protocol::topics::FrameKind::part,
-                            .a = number,
-                            .b = std::uint64_t{8} << 32U | offset,
-                            .bytes = std::as_bytes(std::span(kFourRecords)).subspan(offset, 4)});
+        return reader.take(
+            {PartFrame{.number = number, .record_size = 8, .offset = static_cast<std::uint32_t>(offset)}.header(),
+             std::as_bytes(std::span(kFourRecords)).subspan(offset, 4)});
     }
     void write(std::size_t messages, std::size_t length = 4) {
         for (; messages != 0; --messages) {

@@ -136,7 +136,7 @@ TEST_F(StateKeeperTest, OnlyTheLastCommitPointIsPostedBehindAnother) {
         keeper->store({.number = first}, false);
         keeper->store({.number = first + 1}, is_last);
         it->run_jobs();
-        return word_in(it->disk.content(it->path() + "/replica.commit"), 5);
+        return Words(it->disk.content(it->path() + "/replica.commit"))[5];
     };
     EXPECT_EQ(stored_after_second(10, false), 10U);
     EXPECT_EQ(stored_after_second(20, true), 21U);

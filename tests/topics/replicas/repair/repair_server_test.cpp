@@ -44,9 +44,7 @@ public:
     void SetUp() override { it.write_three_batches(); }
 
     bool request(std::uint64_t first, std::uint64_t end, std::uint64_t epoch = LoneReplica::kEpoch) {
-        Frame frame = it.frame(FrameKind::repair_request, {++serial, first, end});
-        frame.b = epoch;
-        return server.on_request(LoneReplica::kB, frame);
+        return server.on_request(LoneReplica::kB, {.epoch = epoch, .serial = ++serial, .first = first, .end = end});
     }
     /// The kind and the count of the answer to the last request.
     std::string answer() {

@@ -50,7 +50,7 @@ public:
         for (std::size_t at = 0; at != said.patch.records.size(); at += 4) {
             protocol::wire::store_le32(&said.patch.records[at], protocol::topics::RecordWord::of(0, false).value);
         }
-        return repair.on_answer(it.now, peer, it.whole(FrameKind::repair, serial, said.encode()));
+        return repair.on_answer(it.now, peer, it.whole<RepairFrame>(serial, said.encode()));
     }
     std::string asks_after(PeerIndex peer, Kind kind, std::uint64_t count) {
         EXPECT_TRUE(answer(peer, kind, count));

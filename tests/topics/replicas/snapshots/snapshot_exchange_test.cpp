@@ -35,7 +35,7 @@ public:
         exchange.serve();
     }
     bool list(PeerIndex peer, std::uint64_t newer, std::uint64_t older = 0) {
-        return exchange.on_frame(peer, it.frame(FrameKind::snapshot_list, {newer, kHistory, older, kHistory}));
+        return exchange.on_frame(peer, SnapshotListFrame{.newer = {newer, kHistory}, .older = {older, kHistory}});
     }
     /// Begins to fetch kTen from "b", and returns the serial of the request.
     std::uint64_t fetch() {
@@ -46,7 +46,7 @@ public:
     /// `answer`: the file's size, the piece's size, and the piece.
     bool give(std::uint64_t serial, Words answer, PeerIndex peer = LoneReplica::kB) {
         answer.insert(answer.begin(), {serial, 8 * answer.size()});
-        return exchange.on_frame(peer, it.frame(FrameKind::snapshot_piece, std::move(answer)));
+        return exchange.on_frame(peer, it.piece<SnapshotPieceFrame>(std::move(answer)));
     }
     static std::vector<std::byte> file_of(SnapshotId id, std::size_t bytes) {
         return sample_snapshot(id, bytes - kSnapshotHeaderBytes);
@@ -65,8 +65,8 @@ public:
     }
     /// What "b" gets for a request.
     std::vector<std::byte> piece_of(std::uint64_t number, std::uint64_t offset) {
-        EXPECT_TRUE(
-            exchange.on_frame(LoneReplica::kB, it.frame(FrameKind::snapshot_request, {7, number, kHistory, offset})));
+        EXPECT_TRUE(exchange.on_frame(LoneReplica::kB,
+                                      SnapshotRequestFrame{.serial = 7, .id = {number, kHistory}, .offset = offset}));
         EXPECT_TRUE(exchange.is_busy());
         it.run_jobs();
         exchange.serve();
@@ -236,7 +236,8 @@ TEST_F(SnapshotExchangeTest, SendsAFileInBoundedPiecesAndAnEmptyOneForWhatItLack
     file[1024] = std::byte{9};
     it.disk.put(snapshot_path(it.path(), kTen), file);
     const auto words_of = [](const std::vector<std::byte>& piece) {
-        return Words{piece.size(), word_in(piece, 0), word_in(piece, 1), word_in(piece, 2)};
+        const topics::Words words(piece);
+        return Words{piece.size(), words[0], words[1], words[2]};
     };
     EXPECT_TRUE(list(LoneReplica::kB, 0));
     EXPECT_EQ(words_of(piece_of(11, 0)), (Words{16, 0, 0, 0}));

@@ -116,9 +116,9 @@ TEST(Snapshots, OneThatIsBeingFetchedStaysAlthoughNewerOnesAreSaved) {
         return list_snapshots(files.journal.disk(), files.writer.lock()->path())->size();
     };
     EXPECT_EQ(kept_after(10), 1U);
-    EXPECT_TRUE(snapshots.on_frame(LoneReplica::kB, it.frame(FrameKind::snapshot_list, {0, 0, 0, 0})));
-    EXPECT_TRUE(
-        snapshots.on_frame(LoneReplica::kB, it.frame(FrameKind::snapshot_request, {1, 10, kEpochsPerHistory, 0})));
+    EXPECT_TRUE(snapshots.on_frame(LoneReplica::kB, SnapshotListFrame{.newer = {0, 0}, .older = {0, 0}}));
+    EXPECT_TRUE(snapshots.on_frame(LoneReplica::kB,
+                                   SnapshotRequestFrame{.serial = 1, .id = {10, kEpochsPerHistory}, .offset = 0}));
     EXPECT_EQ(kept_after(20), 2U);
     EXPECT_EQ(kept_after(30), 3U);
     EXPECT_EQ(kept_after(40), 3U);

@@ -16,10 +16,11 @@ TEST(Submitter, GoesOnBehindTheLastMessageOfItsName) {
     LoneReplica it;
     Submitter submitter(it.node, it.add_submissions());
     const std::uint64_t run = it.take_sent().at(0).words.at(0);
-    EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(FrameKind::resume, {run, 3, run + 2, 40, 0})));
+    EXPECT_TRUE(submitter.on_frame(
+        LoneReplica::kB, it.frame(ResumeFrame{.run = run, .serial = 3, .latest_run = run + 2, .latest_number = 40})));
     EXPECT_EQ(submitter.first(), 41U);
     EXPECT_EQ(it.take_sent().at(0).words, (LoneReplica::Words{3, 41, 0, 0}));
-    EXPECT_FALSE(submitter.on_frame(LoneReplica::kB, it.frame(FrameKind::committed, {run, 41})));
+    EXPECT_FALSE(submitter.on_frame(LoneReplica::kB, it.frame(CommittedFrame{.run = run, .number = 41})));
     EXPECT_EQ(submitter.committed(), 40U);
     submitter.check_invariants();
 }
@@ -40,7 +41,7 @@ TEST(Submitter, SaysOnceThatItsOwnRulesExcludeTheLeader) {
         submitter.on_rules();
     };
     const auto resume = [&] {
-        EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(FrameKind::resume, {run, 1, 0, 0, 0})));
+        EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(ResumeFrame{.run = run, .serial = 1})));
     };
     const auto logged_after_waiting = [&] {
         submitter.serve(it.now);
@@ -66,7 +67,7 @@ TEST(Submitter, DropsWhatIsWithdrawnOnlyOnceALeaderLacksIt) {
     Topic& log = it.add_submissions();
     Submitter submitter(it.node, log);
     const std::uint64_t run = it.take_sent().at(0).words.at(0);
-    EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(FrameKind::resume, {run, 1, 0, 0, 0})));
+    EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(ResumeFrame{.run = run, .serial = 1})));
     for (int sent = 0; sent != 6; ++sent) {
         ASSERT_EQ(it.node.publishing.writer.make_room(log, 8, std::nullopt), Refusal::none);
         it.node.publishing.writer.commit(log, 8, std::nullopt);
@@ -74,7 +75,8 @@ TEST(Submitter, DropsWhatIsWithdrawnOnlyOnceALeaderLacksIt) {
     EXPECT_EQ(submitter.withdraw(1, 3) + submitter.withdraw(5, 5), "");
     EXPECT_EQ(it.take_sent().back().kind, FrameKind::submitter_join);
     EXPECT_EQ(submitter.reports().count(), 0U);
-    EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(FrameKind::resume, {run, 2, run, 1, 0})));
+    EXPECT_TRUE(submitter.on_frame(
+        LoneReplica::kB, it.frame(ResumeFrame{.run = run, .serial = 2, .latest_run = run, .latest_number = 1})));
     EXPECT_EQ(it.take_sent().at(0).words, (LoneReplica::Words{2, 4, 5, 0}));
     EXPECT_TRUE(submitter.is_committed(1));
     EXPECT_FALSE(submitter.is_committed(2) || submitter.is_committed(3) || submitter.is_committed(4));
@@ -86,7 +88,7 @@ TEST(Submitter, GivesALeaderOfAnOlderVersionNothingThatHasTerms) {
     it.node.outbox.set_hello(LoneReplica::kB, protocol::topics::kHelloReplicas);
     Submitter submitter(it.node, it.add_submissions(), {.service = "matcher"});
     const std::uint64_t run = it.take_sent().at(0).words.at(0);
-    EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(FrameKind::resume, {run, 1, 0, 0, 0})));
+    EXPECT_TRUE(submitter.on_frame(LoneReplica::kB, it.frame(ResumeFrame{.run = run, .serial = 1})));
     EXPECT_TRUE(it.take_sent().empty());
     EXPECT_NE(it.logged.find("replica 'b' runs Bowline 0.4.0"), std::string::npos) << it.logged;
 }
