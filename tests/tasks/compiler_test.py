@@ -72,7 +72,6 @@ class Project(unittest.TestCase):
         said = self.run_in_build("ninja")
         self.assertEqual(" ".join(sorted(re.findall(r"Compiling (\w+)\.o", said))), compiled, said)
         self.assertEqual(self.run_in_build("./program"), printed)
-        return said
 
     def edit(self, name, old, new):
         (self.root / name).write_text((self.root / name).read_text().replace(old, new))
@@ -115,10 +114,17 @@ class WithoutCache(Always):
     def test_no_unit_keeps_an_old_copy_of_an_inline_variable(self):
         self.edit("net/window.hpp", "inline int initial = 4;",
                   "inline int first() { volatile int n = 4; return n; } inline int initial = first();")
-        said = self.expect("main rtt", "10 4")
+        self.expect("main rtt", "10 4")
         self.edit("net/window.hpp", "4", "5")
-        self.expect("main", "10 5")
-        self.assertRegex(said, r"(?s)not using precompiled.hpp.*bowline::initial")
+        self.expect("main rtt", "10 5")
+
+    def test_a_link_to_a_single_header_is_followed(self):
+        (self.root / "build/layer/linked.hpp").symlink_to(self.root / "net/idle.hpp")
+        self.edit("net/rtt.cpp", "net/rtt.hpp", "linked.hpp")
+        self.edit("net/rtt.cpp", "kRto", "kIdle")
+        self.expect("main rtt", "7 4")
+        self.edit("net/idle.hpp", "7", "8")
+        self.expect("rtt", "8 4")
 
     def test_a_header_that_a_macro_names_is_followed(self):
         self.edit("net/rtt.cpp", '#include "net/rtt.hpp"', '#define HEADER "net/rtt.hpp"\n#include HEADER')

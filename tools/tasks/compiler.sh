@@ -38,8 +38,12 @@ if [[ -z ${BOWLINE_INNER_CALL:-} ]]; then
     else
         "$0" "$compiler" "$@"
     fi
-    # Only ninja gets the shorter list. ccache has recorded all that the compiler has read.
-    ! grep -qF "/$large" "$depfile" || python3 -IS "$here/prune_depfile.py" "$@"
+    # Only ninja gets the shorter list: ccache has recorded all that the compiler has read. An inline variable that is
+    # initialized at run time is emitted even where it is unused, and the linker might choose an old copy. So an object
+    # that has the guard of such a variable keeps the whole list.
+    if grep -qF "/$large" "$depfile" && ! LC_ALL=C grep -qF _ZGVN7bowline "$object"; then
+        python3 -IS "$here/prune_depfile.py" "$@"
+    fi
     exec rm "$object.unfinished"
 fi
 
@@ -87,34 +91,20 @@ fi
 
 # By the inode's time, since a package's files keep the time at which the package was made.
 is_current() {
-    [[ -f $result && -f $directory/emitted ]] || return 1
+    [[ -f $result ]] || return 1
     # shellcheck disable=SC2046 # a list of words
     [[ -z $(find $(sed 's/^headers://; s/\\$//' "$directory/headers") -cnewer "$directory/started" -print -quit 2>&1) ]]
 }
 
-# Prints the symbols of ours that the header puts even into an empty unit, such as an inline variable that is
-# initialized at run time. A unit that is not recompiled would keep an old copy, and the linker might choose that one.
-emitted_symbols() {
-    # GCC crashes on -fpch-deps without -MD.
-    "$compiler" "${flags[@]}" "${use[@]}" -MD -x c++ -c /dev/null -o "$directory/empty.o" &&
-        nm --extern-only --demangle "$directory/empty.o" | sed -n '/bowline/p'
-}
-
 precompile() {
-    rm -f "$directory/emitted"
+    rm -f "$result"
     touch "$directory/started"
     "$compiler" "${flags[@]}" "${warnings[@]}" -Werror "-I$root" "-I$root/include" -x c++-header "$header" \
-        -MD -MT headers -MF "$directory/headers" -o "$result.new" && mv "$result.new" "$result" &&
-        emitted_symbols >"$directory/emitted.new" && mv "$directory/emitted.new" "$directory/emitted"
-} 2>"$directory/errors"
+        -MD -MT headers -MF "$directory/headers" -o "$result.new" 2>"$directory/errors" && mv "$result.new" "$result"
+}
 
 mkdir -p "$directory"
 # Precompiling fails if a header has an error or a warning, which the ordinary compile then reports, or if a library is
 # outside the compiler's own search path.
 { flock 9 && { is_current || precompile; }; } 9>"$directory/lock" || use=()
-if [[ -s $directory/emitted ]]; then
-    printf '%s: not using %s, which would put these into every unit. Make them constexpr, or move them to a source:\n%s\n' \
-        "${0##*/}" "$name" "$(<"$directory/emitted")" >&2
-    use=()
-fi
 exec "$compiler" "${use[@]}" "${arguments[@]}"

@@ -25,16 +25,22 @@ def real_folder(folder: str) -> str:
     return os.path.realpath(folder)
 
 
-def real(path: str) -> str:
-    """A layer's headers are also found through a link to its folder."""
+def in_real_folder(path: str) -> str:
+    """The file may still be a link. Compilers look for its includes beside the link."""
     folder, slash, name = path.rpartition("/")
     return f"{real_folder(folder + slash)}/{name}"
 
 
 @functools.cache
+def real(path: str) -> str:
+    """The include paths have links to folders and to single headers. This is a quicker os.path.realpath()."""
+    return os.path.realpath(path) if os.path.islink(path) else in_real_folder(path)
+
+
+@functools.cache
 def find(name: str, *folders: str) -> list[str]:
     paths = [name] if name.startswith("/") else [f"{folder}/{name}" for folder in folders]
-    return [real(path) for path in paths if os.access(path, os.F_OK) and os.path.isfile(path)]
+    return [in_real_folder(path) for path in paths if os.access(path, os.F_OK) and os.path.isfile(path)]
 
 
 @functools.cache
@@ -47,8 +53,8 @@ def names_in(file: str) -> list[str]:
 
 
 def included_by(files: list[str], folders: list[str]) -> set[str]:
-    """Directly or not."""
-    found: set[str] = set()
+    """The real paths of these files, and of all that they include, directly or not."""
+    found = set(files)
     unread = list(files)
     while unread:
         file = unread.pop()
@@ -56,7 +62,7 @@ def included_by(files: list[str], folders: list[str]) -> set[str]:
         new = {header for name in names_in(file) for header in find(name, beside) + find(name, *folders)} - found
         found |= new
         unread += new
-    return found
+    return set(map(real, found))
 
 
 def values(option: str, arguments: list[str]) -> list[str]:
@@ -68,10 +74,10 @@ def unused_headers(arguments: list[str]) -> set[str]:
     # Other projects' headers include none of ours.
     folders = [folder for folder in values("-I", arguments) + values("-iquote", arguments)
                if f"{real_folder(folder)}/".startswith((f"{ROOT}/", f"{os.getcwd()}/"))]
-    sources = [real(arguments[-1])]
+    sources = [in_real_folder(arguments[-1])]
     sources += [file for name in values("-include", arguments) for file in find(name, ".", *folders)]
-    precompiled = included_by([f"{TASKS}/precompiled.hpp"], [ROOT, f"{ROOT}/include"])
-    return precompiled - included_by(sources, folders) - {*sources, f"{TASKS}/precompiled_libraries.hpp"}
+    own = [f"{TASKS}/precompiled.hpp", f"{TASKS}/precompiled_libraries.hpp"]
+    return included_by(own, [ROOT, f"{ROOT}/include"]) - included_by(sources, folders) - set(own)
 
 
 def main(arguments: list[str]) -> None:
