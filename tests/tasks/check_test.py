@@ -12,26 +12,21 @@ THIS = pathlib.Path(__file__).resolve()
 TASKS = THIS.parents[2] / "tools/tasks"
 sys.path.insert(0, str(TASKS))
 
-from check import QUICK, configured, gtest_filter  # noqa: E402
+from check import gtest_filter, quick_tree, tree_with  # noqa: E402
 from choose_tests import CodeChooser, choose_by_scripts  # noqa: E402
 from source_graph import SourceGraph  # noqa: E402
 
 NEVER_BUILT = "#error this test was not chosen\n"
 PROJECT = {
-    "meson_options.txt": """
-option('dchecks', type: 'boolean', value: false)
-option('batched', type: 'boolean', value: true)
-option('mutants', type: 'boolean', value: false)
-option('bench_peers', type: 'feature', value: 'auto')
-""",
     "meson.build": """
-project('tiny', 'cpp')
+project('tiny', 'cpp', default_options: ['unity=on', 'unity_size=3'])
 net = static_library('net', 'net/rtt.cpp', 'net/stream.cpp', 'net/stream_close.cpp', 'net/pacer.cpp', 'net/loose.cpp')
 command = executable('command', 'tools/main.cpp', 'tools/rtt.cpp', link_with: net)
 test('net', executable('net-tests', 'tests/net/rtt_test.cpp', 'tests/net/stream_test.cpp', 'tests/net/main_test.cpp',
   'tests/net/stream_loss_test.cpp', 'tests/net/stream_window_test.cpp', 'tests/net/pair_test.cpp',
   'tests/net/support.cpp', link_with: net, dependencies: dependency('gtest')), env: ['FROM_MESON=yes'])
 executable('tools-tests', 'tests/tools/main_test.cpp', 'tests/tools/output/table_test.cpp')
+test('mutants', executable('mutants-tests', 'tests/net/rtt_mutants_test.cpp', link_with: net), suite: 'mutants')
 test('command', find_program('sh'), args: [files('tests/tools/command.sh'), command])
 helper = executable('helper', 'tests/whole/helper.cpp')
 foreach name : ['net', 'etcd', 'idle']
@@ -42,7 +37,8 @@ foreach name : ['basics', 'frames']
 endforeach
 """,
     "tools/tasks/build.sh": "configure_release() { [[ -d build ]] || meson setup build; }\n"
-                            "configure_for_tests() { [[ -d build-test ]] || meson setup build-test; }\n",
+                            "configure_for_tests() { [[ -d build-test ]] || meson setup build-test; }\n"
+                            'compile() { ninja -C "$@"; }\n',
     "net/rtt.hpp": '#include "net/units.hpp"\nint rto();\n',
     "net/rtt.cpp": '#include "net/rtt.hpp"\nint rto() { return 10; }\n',
     "net/units.hpp": "",
@@ -59,6 +55,7 @@ endforeach
     "tools/main.cpp": "int main() {}\n",
     "tools/rtt.cpp": '#include "net/rtt.hpp"\n',
     "tests/net/rtt_test.cpp": """
+#define TESTED
 #include "net/rtt.hpp"
 #include <gtest/gtest.h>
 int supported();
@@ -71,6 +68,7 @@ TEST(Other, BacksOffAndFails) { FAIL(); }
 int main(int argc, char** argv) { testing::InitGoogleTest(&argc, argv); return RUN_ALL_TESTS(); }
 """,
     "tests/net/support.cpp": "int supported() { return 1; }\n",
+    "tests/net/rtt_mutants_test.cpp": NEVER_BUILT,
     "tests/net/stream_test.cpp": NEVER_BUILT,
     "tests/net/stream_loss_test.cpp": NEVER_BUILT,
     "tests/net/stream_window_test.cpp": NEVER_BUILT,
@@ -98,7 +96,8 @@ def setUpModule():
     for name, text in PROJECT.items():
         (root / name).parent.mkdir(parents=True, exist_ok=True)
         (root / name).write_text(text)
-    for name in ("check.py", "choose_tests.py", "gtest_filter.py", "jobs.sh", "meson_tree.py", "source_graph.py"):
+    for name in ("check.py", "choose_tests.py", "gtest_filter.py", "meson_tree.py", "partial_program.py",
+                 "source_graph.py"):
         shutil.copy(TASKS / name, root / "tools/tasks")
     os.chdir(root)
     os.environ["CCACHE_DISABLE"] = "1"  # its folder is never seen again
@@ -107,7 +106,7 @@ def setUpModule():
 class Choosing(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.tree = configured(*QUICK)
+        cls.tree = quick_tree()
         cls.graph = SourceGraph()
 
     def chosen(self, name):
@@ -120,8 +119,8 @@ class Choosing(unittest.TestCase):
         self.assertEqual(self.chosen("tests/net/pair_test.cpp"), "pair_test")
 
     def test_header_and_source_have_their_mirror(self):
-        self.assertEqual(self.chosen("net/rtt.hpp"), "rtt_test")
-        self.assertEqual(self.chosen("net/rtt.cpp"), "rtt_test")
+        self.assertEqual(self.chosen("net/rtt.hpp"), "rtt_mutants_test rtt_test")
+        self.assertEqual(self.chosen("net/rtt.cpp"), "rtt_mutants_test rtt_test")
 
     def test_further_tests_of_that_name_count_unless_they_mirror_another_file(self):
         self.assertEqual(self.chosen("net/stream.cpp"), "stream_loss_test stream_test")
@@ -134,12 +133,12 @@ class Choosing(unittest.TestCase):
         self.assertEqual(self.chosen("tests/net/pair.hpp"), "pair_test")
 
     def test_else_the_tests_of_what_uses_it(self):
-        self.assertEqual(self.chosen("net/units.hpp"), "rtt_test")
+        self.assertEqual(self.chosen("net/units.hpp"), "rtt_mutants_test rtt_test")
         self.assertEqual(self.chosen("net/pacer.cpp"), "stream_loss_test stream_test")
 
     def test_else_the_tests_of_its_folder(self):
         folder = "main_test pair_test rtt_test stream_loss_test stream_test stream_window_test"
-        self.assertEqual(self.chosen("net/loose.cpp"), folder)
+        self.assertEqual(self.chosen("net/loose.cpp"), folder.replace("rtt_test", "rtt_mutants_test rtt_test"))
         self.assertEqual(sorted(self.chosen("tests/net/support.cpp").split()), folder.split())
 
     def test_never_a_test_that_is_not_built_from_it(self):
@@ -176,6 +175,12 @@ class Running(unittest.TestCase):
         self.assertIn('no test matches "Fails". There are:\n  Rtt.BacksOff\n', self.check(2, "net/rtt.hpp", "Fails"))
         for stale in ("Backs:Fails", "Backs-Fails"):
             self.assertIn('"*Fails*" in the filter selects no test', self.check(2, "net/rtt.hpp", stale))
+        self.assertNotIn("Compiling", self.check(0, "net/rtt.hpp"))
+        self.assertIn("[  FAILED  ] Other.BacksOffAndFails", self.check(1, "tests/net/main_test.cpp"))
+        self.assertIn("[  PASSED  ] 2 tests.", self.check(0, "net/rtt.hpp"))
+        pathlib.Path("net/units.hpp").write_text("#ifdef TESTED\n#error only the test sees this\n#endif\n")
+        self.assertIn("only the test sees this", self.check(1, "net/rtt.hpp"))
+        pathlib.Path("net/units.hpp").write_text("")
         source = pathlib.Path("net/rtt.cpp")
         source.write_text(source.read_text().replace("10", "11"))
         self.assertIn("[  FAILED  ] Rtt.BacksOff", self.check(1, "net/rtt.hpp"))
@@ -186,6 +191,11 @@ class Running(unittest.TestCase):
         self.assertIn("the script ran", self.check(0, "tests/whole/net.sh"))
         self.check(1, "tests/whole/idle.sh")
         self.assertTrue(os.path.exists("build-test/helper"))
+
+    def test_mutants_are_for_a_file_that_has_no_other_tests(self):
+        mutants, other = pathlib.Path("tests/net/rtt_mutants_test.cpp"), pathlib.Path("tests/net/rtt_test.cpp")
+        self.assertEqual(tree_with([mutants, other])[1], [other])
+        self.assertEqual(tree_with([mutants])[1], [mutants])
 
     def test_script_that_needs_nothing_builds_nothing(self):
         self.assertNotIn("Compiling", self.check(0, "tests/guests/cases/frames.sh"))

@@ -4,10 +4,10 @@
 Rebuilds and runs the tests of one mechanism. FILE is a source, a header, a test, a scenario or a script. FILTER is
 GoogleTest's, in which a word without * or ? matches any part of a test's name."""
 
+import functools
 import json
 import os
 import re
-import shutil
 import subprocess
 import sys
 import tempfile
@@ -16,12 +16,9 @@ from pathlib import Path
 from choose_tests import Choice, CodeChooser, choose_by_scripts, in_tests, is_gtest
 from gtest_filter import idle_patterns
 from meson_tree import MesonTree, Test
+from partial_program import link_part
 from source_graph import SOURCES, SourceGraph
 
-UNBATCHED = ["-Ddchecks=true", "-Dbatched=false", "-Dbench_peers=disabled"]
-QUICK = ("build-check", "--buildtype=debug", *UNBATCHED)
-# For the few tests that exist only with mutants. They run so long that optimizing pays.
-MUTANTS = ("build-check-mutants", "--buildtype=release", "-Dmutants=true", *UNBATCHED)
 SHOWN_MAX = 20  # names in a message
 
 
@@ -29,19 +26,18 @@ class Refusal(Exception):
     """Nothing could be tested; the text says why."""
 
 
-def configured(folder: str, *options: str) -> MesonTree:
+@functools.cache
+def task_tree(function: str, folder: str) -> MesonTree:
     if not Path(folder, "build.ninja").exists():
         print(f"Configuring {folder}.")
-        linker = {"CC_LD": "mold", "CXX_LD": "mold"} if shutil.which("mold") else {}  # meson finds ccache itself
-        subprocess.run(["meson", "setup", folder, *options], env=linker | dict(os.environ), stdout=subprocess.PIPE,
-                       text=True, check=True)
-    return MesonTree(Path(folder))
-
-
-def task_tree(function: str, folder: str) -> MesonTree:
     subprocess.run(["bash", "-ec", f"source tools/tasks/build.sh; {function}"], stdout=subprocess.PIPE, text=True,
                    check=True)
     return MesonTree(Path(folder))
+
+
+def quick_tree() -> MesonTree:
+    """That of `./run test`."""
+    return task_tree("configure_for_tests", "build-test")
 
 
 def release_tree() -> MesonTree:
@@ -53,7 +49,7 @@ def tree_for(tests: list[Test]) -> MesonTree:
     """The build in which `./run test` runs these tests, which may be up to date already."""
     suites = [{suite.partition(":")[2] for suite in test.suites} for test in tests]
     is_quick = all(names & {"dpdk", "e2e"} and "slow" not in names for names in suites)
-    return task_tree("configure_for_tests", "build-test") if is_quick else release_tree()
+    return quick_tree() if is_quick else release_tree()
 
 
 def listed(names: list[str]) -> str:
@@ -63,25 +59,6 @@ def listed(names: list[str]) -> str:
 
 def gtest_filter(text: str) -> str:
     return re.sub(r"[^:-]+", lambda word: word[0] if re.search(r"[*?]", word[0]) else f"*{word[0]}*", text)
-
-
-def is_needed_by(other: str, chosen: str) -> bool:
-    """Whether the text of another test source has the program's main(), or the parameters of the chosen tests."""
-    instantiated = re.findall(r"\bINSTANTIATE_TEST_SUITE_P\(\s*\w*,\s*(\w+)", other)
-    return bool(re.search(r"^int main\(", other, re.M) or set(instantiated) & set(re.findall(r"TEST_P\((\w+)", chosen)))
-
-
-def link_part(tree: MesonTree, program: str, sources: list[Path], also: list[str]) -> Path:
-    """Links the program without the other tests' objects, beside the whole one so that it finds the same libraries."""
-    chosen = "".join(source.read_text() for source in sources)
-    inputs = tree.link_inputs(program)
-    left_out = {name for name in inputs if (source := tree.source_of.get(name)) and is_gtest(source)
-                and source not in sources and not is_needed_by(source.read_text(), chosen)}
-    tree.build([name for name in inputs + also if name not in left_out and name != program])
-    part = f"{program}-part"
-    command = [part if word == program else word for word in tree.link_command(program) if word not in left_out]
-    subprocess.run(command, cwd=tree.folder, check=True)
-    return (tree.folder / part).resolve()
 
 
 def tests_in(part: Path, sources: list[Path], pattern: str, tree: MesonTree, test: Test) -> list[str]:
@@ -102,7 +79,7 @@ def environment(test: Test) -> dict[str, str]:
 
 def run_sources(tree: MesonTree, file: Path, sources: list[Path], wanted: str | None) -> bool:
     # The file is compiled even if these tests do not link it.
-    own = [name for name, source in tree.source_of.items() if source == file and not is_gtest(file)][:1]
+    own = [name for name, unit in tree.units.items() if file in unit.sources and not is_gtest(file)][:1]
     runs, known = [], []
     for program, parts in tree.programs.items():
         if not (chosen := [source for source in sources if source in parts]):
@@ -143,12 +120,19 @@ def run_scenario(file: Path) -> bool:
     return subprocess.run([tree.folder / "tools/bowline", "sim", file], check=False).returncode == 0
 
 
+def without_mutants(tree: MesonTree, sources: list[Path]) -> list[Path]:
+    """The tests of that stage run for minutes, so they are only for a file that has no others."""
+    programs = {need for test in tree.tests for need in test.needs if tree.folder / need in test.files
+                and any(suite.endswith(":mutants") for suite in test.suites)}
+    return [source for source in sources if not any(source in tree.programs.get(name, []) for name in programs)]
+
+
 def tree_with(sources: list[Path]) -> tuple[MesonTree, list[Path]]:
     """The first build folder that compiles any of these, and those that it compiles."""
-    for options in (QUICK, MUTANTS):
-        tree = configured(*options)
+    for configured in (quick_tree, release_tree):
+        tree = configured()
         if known := [source for source in sources if source in tree.sources]:
-            return tree, known
+            return tree, without_mutants(tree, known) or known
     raise Refusal(f"add these tests to a meson.build:{listed([str(source) for source in sources])}")
 
 
@@ -156,7 +140,7 @@ def choose(file: Path) -> Choice:
     graph = SourceGraph()
     hint = ""
     if file in graph.text:
-        quick = configured(*QUICK)
+        quick = quick_tree()
         # Else the tests of its header would pass without it. Only optional parts are missing from the quick folder.
         if file.suffix in SOURCES and not in_tests(file) and file not in quick.sources:
             if file not in release_tree().sources:

@@ -34,7 +34,7 @@ def scripts_of(test: Test) -> list[Path]:
 
 
 class CodeChooser:
-    """Chooses for a C or C++ file. The tree is not batched."""
+    """Chooses for a C or C++ file."""
 
     def __init__(self, file: Path, graph: SourceGraph, tree: MesonTree) -> None:
         self.file, self.graph, self.tree = file, graph, tree

@@ -3,6 +3,7 @@
 import dataclasses
 import json
 import os
+import re
 import shlex
 import subprocess
 from pathlib import Path
@@ -19,6 +20,12 @@ class Test:
     suites: list[str]
 
 
+@dataclasses.dataclass(frozen=True)
+class Unit:
+    sources: list[Path]  # several, if it is a batch
+    compiler: str  # its shell command, without the input and the outputs
+
+
 class MesonTree:
     """The current folder is the project's root."""
 
@@ -28,20 +35,23 @@ class MesonTree:
         self.ask_ninja("build.ninja")  # a meson.build may have changed
         targets = json.loads((folder / "meson-info/intro-targets.json").read_text())
         names = {target["id"]: os.path.relpath(target["filename"][0], folder) for target in targets}
-        parts = {target["id"]: [self.from_root(source) for part in target["target_sources"]
-                                for source in part.get("sources", []) + part.get("unity_sources", [])]
-                 for target in targets}
-        self.sources = {source for sources in parts.values() for source in sources}
-        self.programs = {names[target["id"]]: parts[target["id"]]
-                         for target in targets if target["type"] == "executable"}
         self.tests = [Test(test["name"], test["cmd"], test["env"], Path(test["workdir"] or folder),
                            [self.from_root(word) for word in test["cmd"]], [names[need] for need in test["depends"]],
                            test["suite"])
                       for test in json.loads((folder / "meson-info/intro-tests.json").read_text())]
-        # Batched sources have no object of their own.
-        self.source_of: dict[str, Path] = {
-            entry["output"]: self.from_root(entry["file"])
-            for entry in json.loads((folder / "compile_commands.json").read_text())}
+        # By the name of the object.
+        self.units = {entry["output"]: Unit(self.sources_in(entry["file"]), entry["command"].partition(" -MD ")[0])
+                      for entry in json.loads((folder / "compile_commands.json").read_text())}
+        self.sources = {source for unit in self.units.values() for source in unit.sources}
+        programs = [names[target["id"]] for target in targets if target["type"] == "executable"]
+        self.programs = {program: [source for name, unit in self.units.items() if name.startswith(f"{program}.p/")
+                                   for source in unit.sources] for program in programs}
+
+    def sources_in(self, name: str) -> list[Path]:
+        file = self.from_root(name)
+        if not re.search(r"-unity\d+$", file.stem):
+            return [file]
+        return [self.from_root(source) for source in re.findall(r"#include ?<(.*)>", file.read_text())]
 
     def from_root(self, name: str) -> Path:
         return Path(os.path.relpath(self.folder / name))
@@ -50,10 +60,11 @@ class MesonTree:
         return subprocess.run(["ninja", "-C", self.folder, *arguments], stdout=subprocess.PIPE, text=True,
                               check=True).stdout
 
-    def build(self, targets: list[str]) -> None:
+    def build(self, targets: list[str], manifest: str = "build.ninja") -> None:
         if targets:  # none means all to ninja
-            jobs = int(subprocess.check_output([Path(__file__).with_name("jobs.sh"), "gcc"]))
-            subprocess.run(["ninja", "-C", self.folder, f"-j{jobs}", *dict.fromkeys(targets)], check=True)
+            command = ["ninja", str(self.folder), "-f", manifest, *dict.fromkeys(targets)]
+            if status := subprocess.call(["bash", "-c", 'source tools/tasks/build.sh; compile "$@"', *command]):
+                raise subprocess.CalledProcessError(status, command)
 
     def link_command(self, program: str) -> list[str]:
         return shlex.split(self.ask_ninja("-t", "commands", "-s", program).splitlines()[-1])
@@ -67,7 +78,8 @@ class MesonTree:
         """The sources that go into it, through libraries too."""
         if target not in self._compiled_for:
             words = self.ask_ninja("-t", "commands", target).split()
-            self._compiled_for[target] = {self.source_of[word] for word in words if word in self.source_of}
+            self._compiled_for[target] = {source for name in self.units.keys() & words
+                                          for source in self.units[name].sources}
         return self._compiled_for[target]
 
     def tests_naming(self, file: Path) -> list[Test]:
