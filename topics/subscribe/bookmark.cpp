@@ -17,7 +17,7 @@ Bookmark::Stage stage_of(const Feed& feed) {
 
 bool has_had_all_values(const Feed& feed) {
     const FeedSelection* const own = feed.selection();
-    return feed.values.is_complete() && (own == nullptr || (!own->wants_all_values && !own->awaits_values()));
+    return feed.values.is_complete() && (own == nullptr || (!own->filter.wants_all_values() && !own->awaits_values()));
 }
 
 }  // namespace

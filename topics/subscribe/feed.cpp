@@ -101,7 +101,7 @@ void Feed::resume(const Bookmark& bookmark, const FeedTerms& terms) {
     enter_epoch(terms);
     values.begin(!has_ended && !bookmark.has_all_values() && wants_end_of_latest(terms.interest));
     if (has_values && selection_ != nullptr) {
-        selection_->wants_all_values = false;
+        selection_->filter.on_resumed();
     }
     if (has_ended) {
         end.on_ended();

@@ -75,12 +75,12 @@ public:
           values(memory) {}
 
     [[nodiscard]] State state() const { return life.state(); }
-    /// That it reads from. Only that of a replicated topic changes.
+    /// The peer that it reads from, which changes only for a replicated topic.
     [[nodiscard]] PeerIndex peer() const { return life.peer(); }
     [[nodiscard]] TopicId topic() const { return life.topic(); }
     [[nodiscard]] std::uint64_t epoch() const { return epoch_; }
     [[nodiscard]] bool is_journaled() const { return opening.is_journaled(); }
-    /// That it follows; 0: none.
+    /// The subscription that it follows; 0: none.
     [[nodiscard]] std::uint64_t subscription() const { return position.subscription(); }
     /// nullptr unless its subscription leaves messages out.
     [[nodiscard]] FeedSelection* selection() const { return selection_.get(); }

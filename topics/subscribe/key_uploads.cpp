@@ -32,7 +32,7 @@ bool KeyUploads::prepare_open(Feed& feed) {
     FeedSelection& own = *feed.selection();
     if (!own.shared.keys || feed.log.is_direct() || feed.peer() == node_.self() ||
         !node_.outbox.knows_symbols(feed.peer())) {
-        if (own.is_filtered_remotely) {
+        if (own.filter.is_remote()) {
             requests_.end_remote_filter(feed);
         }
         return true;
@@ -44,8 +44,9 @@ bool KeyUploads::prepare_open(Feed& feed) {
             {.set = own.shared.id, .keys = selections_.all_keys_of(own.shared), .version = own.shared.version});
     }
     if (upload.changes.empty()) {
-        own.is_filtered_remotely = true;
-    } else if (!std::exchange(own.awaits_upload, true)) {
+        own.filter.on_named();
+    } else if (!own.filter.awaits_upload()) {
+        own.filter.on_upload_pending();
         has_work_ = true;
         upload.waiting.push_back(&feed);
         feeds_.look_soon();

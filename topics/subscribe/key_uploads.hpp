@@ -52,7 +52,8 @@ public:
             send_changes(peer, upload);
             has_work_ = has_work_ || !upload.changes.empty();
             for (; upload.changes.empty() && !upload.waiting.empty(); upload.waiting.pop_back()) {
-                if (Feed& feed = *upload.waiting.back(); std::exchange(feed.selection()->awaits_upload, false)) {
+                if (Feed& feed = *upload.waiting.back(); feed.selection()->filter.awaits_upload()) {
+                    feed.selection()->filter.on_uploaded();
                     open(feed);
                 }
             }

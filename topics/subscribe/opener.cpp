@@ -50,7 +50,7 @@ void Opener::send_open(Feed& feed) {
     const protocol::topics::OpenTiming timing{
         .topic_age_ns = (feed.opening.subscribed_at() - feed.opening.born()).ns(),
         .subscription_age_ns = (node_.clock.now(polled_at_) - feed.opening.subscribed_at()).ns()};
-    const bool is_filtered = feed.selection() != nullptr && feed.selection()->is_filtered_remotely;
+    const bool is_filtered = feed.selection() != nullptr && feed.selection()->filter.is_remote();
     node_.outbox.send(feed.peer(),
                       OpenFrame{.topic = feed.topic(),
                                 .serial = feed.position.serial(),

@@ -13,6 +13,7 @@
 #include "dataplane/topics/key_set.hpp"
 #include "protocol/time.hpp"
 #include "topics/subscribe/conflator.hpp"
+#include "topics/subscribe/feed/filter.hpp"
 
 namespace bowline::topics {
 
@@ -61,7 +62,12 @@ struct FeedSelection {
     };
 
     FeedSelection(Selection& of, std::pmr::memory_resource* memory)
-        : shared(of), additions(memory), jobs(memory), newest_taken(memory), value(memory) {}
+        : shared(of),
+          filter(of.wants_initial_values),
+          additions(memory),
+          jobs(memory),
+          newest_taken(memory),
+          value(memory) {}
 
     /// Whether an initial value may still come.
     [[nodiscard]] bool awaits_values() const {
@@ -75,11 +81,9 @@ struct FeedSelection {
     bool has_passed = false;  ///< numbers have been left out that no item may cover
     bool has_items = false;   ///< while the waiting items are counted
 
-    bool is_filtered_remotely = false;  ///< its last open has named the key set
-    bool awaits_upload = false;         ///< its open waits until the publisher has that set
+    FeedFilter filter;
     std::pmr::list<Addition> additions;
 
-    bool wants_all_values = false;  ///< from its first start on
     std::pmr::list<ValueJob> jobs;
     std::uint64_t token = 0;  ///< of the unanswered request for the first job; 0: there is none
     std::size_t asked = 0;    ///< keys in that request

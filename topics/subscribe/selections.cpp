@@ -27,7 +27,6 @@ void Selections::attach(Feed& feed, std::uint64_t subscription) {
         Selection& selection = found->second;
         feed.attach_selection(std::allocate_shared<FeedSelection>(std::pmr::polymorphic_allocator<>(node_.memory),
                                                                   selection, node_.memory));
-        feed.selection()->wants_all_values = selection.wants_initial_values;
         if (selection.conflate_after != Duration()) {
             feed.selection()->conflator.emplace(selection.conflate_after, node_.memory);
         }

@@ -21,7 +21,7 @@ void ValueRequests::on_keys_added(const Selection& selection, const KeyList& add
     for (Feed* const feed : selection.feeds) {
         feed->selection()->additions.push_back({selection.version, added});
         begin_asking(*feed);
-        if (!feed->selection()->is_filtered_remotely || protocol::mutated("r30_added_too_early")) {
+        if (!feed->selection()->filter.is_remote() || protocol::mutated("r30_added_too_early")) {
             apply_additions(*feed, selection.version, 0);
         }
     }
@@ -36,7 +36,7 @@ void ValueRequests::on_started(Feed& feed, const StartFrame& start) {
         job.before = start.first;
         job.due = {.version = job.due.version, .missed = feed.counts().missed, .is_uncertain = job.done != 0};
     }
-    if (std::exchange(own.wants_all_values, false)) {
+    if (own.filter.on_started()) {
         add_job(feed, selections_.all_keys_of(own.shared), start.first, 0);
     }
 }
@@ -50,7 +50,7 @@ void ValueRequests::apply_additions(Feed& feed, std::uint64_t version, std::uint
         if (feed.has_started() && !feed.end.is_gone() && !feed.end.is_told() && !subscriptions_.has_left()) {
             node_.items.push_back(feed.event(Item::Kind::keys_added, first, addition.version));
         }
-        if (!own.wants_all_values && !feed.end.is_told()) {
+        if (!own.filter.wants_all_values() && !feed.end.is_told()) {
             add_job(feed, addition.keys, first, addition.version);
         }
     }
@@ -60,7 +60,7 @@ void ValueRequests::apply_additions(Feed& feed, std::uint64_t version, std::uint
 void ValueRequests::end_remote_filter(Feed& feed) {
     feed.values.on_request_void();
     if (feed.selection() != nullptr) {
-        feed.selection()->is_filtered_remotely = feed.selection()->awaits_upload = false;
+        feed.selection()->filter.on_open_void();
         if (!protocol::mutated("r30_request_sent_once")) {
             feed.selection()->token = 0;
         }
@@ -145,7 +145,7 @@ bool ValueRequests::on_keys_applied(PeerIndex peer, const KeysAppliedFrame& fram
         return true;
     }
     // Before the start, the frame may be for an earlier open. The start has the version too.
-    if (frame.is_valid() && feed->state() == Feed::State::open && feed->selection()->is_filtered_remotely) {
+    if (frame.is_valid() && feed->state() == Feed::State::open && feed->selection()->filter.is_remote()) {
         apply_additions(*feed, frame.version, frame.first);
     }
     return frame.is_valid();

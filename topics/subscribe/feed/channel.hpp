@@ -17,7 +17,7 @@ public:
 
     [[nodiscard]] State state() const { return state_; }
     [[nodiscard]] bool has_joined() const { return state_ != State::none; }
-    /// Of the publisher's log.
+    /// The size of the history in the publisher's log.
     [[nodiscard]] std::uint64_t history_bytes() const { return history_bytes_; }
 
     void on_joined(std::uint64_t history_bytes) {

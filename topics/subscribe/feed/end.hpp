@@ -123,7 +123,7 @@ private:
     std::uint64_t closes_at_ = 0;
     Stage stage_ = Stage::running;
     Publisher publisher_ = Publisher::present;
-    bool has_failed_ = false;  ///< with `closes_at_`, like the next
+    bool has_failed_ = false;  ///< valid while `closes_at_` is not 0
     bool owes_ack_ = false;
 };
 

@@ -64,8 +64,10 @@ public:
     }
     /// The publisher has taken back messages that the cursor has passed.
     void on_rewound() {
-        cursor_.reset();
-        move(State::reading, State::mapped);
+        if (state_ == State::reading) {
+            cursor_.reset();
+            state_ = State::mapped;
+        }
     }
     /// Only the publisher's journal has the cursor's next message.
     void on_stranded() {
@@ -84,7 +86,7 @@ public:
     /// The log that it has just unmapped was malformed.
     void on_broken() { move(State::absent, State::shunned); }
     /// The feed has another epoch, subscription or replica.
-    void on_renewed() { move(State::shunned, State::absent); }
+    void on_renewed() { state_ = state_ == State::shunned ? State::absent : state_; }
 
     /// The log may have news. Returns whether the feed was not watched until now.
     [[nodiscard]] bool on_news() {
@@ -100,7 +102,10 @@ public:
     }
 
 private:
-    void move(State from, State to) { state_ = state_ == from ? to : state_; }
+    void move(State from, State to) {
+        BOWLINE_CHECK(state_ == from);
+        state_ = to;
+    }
 
     const std::byte* awaited_ = nullptr;
     std::optional<dataplane::topics::TopicCursor> cursor_;  ///< in `shared_`

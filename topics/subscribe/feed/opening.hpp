@@ -11,7 +11,7 @@
 
 namespace bowline::topics {
 
-/// With what a feed begins an epoch or a subscription.
+/// The terms on which a feed begins an epoch or a subscription.
 struct FeedTerms {
     std::uint64_t subscription;
     const Interest& interest;
@@ -49,7 +49,8 @@ public:
         is_journaled_ = is_journaled;
         repeats_ = 0;
     }
-    /// Chooses the start, and pins `position` to it if its number is certain. That still has its last subscription.
+    /// Chooses the start, and pins `position` to it if its number is certain.
+    /// Call before the position passes to the new subscription.
     void begin(const FeedTerms& terms, FeedPosition& position, EpochHistory& epochs);
     void on_hold_resumed() { origin_ = Origin::held; }
     /// The publisher has answered with an `age`, so the open is repeated.

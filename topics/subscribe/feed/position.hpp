@@ -12,7 +12,7 @@ public:
     FeedPosition() = default;
     FeedPosition(const FeedPosition&) = default;
 
-    /// That the feed follows; 0: none.
+    /// The subscription that the feed follows; 0: none.
     [[nodiscard]] std::uint64_t subscription() const { return subscription_; }
     /// The position is *pinned* to epoch() and next() until the application has had the start of the feed's epoch.
     /// Otherwise it follows what the application handles, and next() is 0.
@@ -21,7 +21,7 @@ public:
     [[nodiscard]] std::uint64_t next() const { return next_; }
     /// Whether the log that it lies in had a journal.
     [[nodiscard]] bool was_journaled() const { return was_journaled_; }
-    /// Of the feed's open. An open with another serial lets the publisher release all earlier messages (R17).
+    /// The serial of the feed's open. An open with another one lets the publisher release all earlier messages (R17).
     [[nodiscard]] std::uint64_t serial() const { return serial_; }
     /// The last message that the application has stored.
     [[nodiscard]] std::uint64_t stored() const { return stored_; }

@@ -25,7 +25,7 @@ public:
     [[nodiscard]] Time told_at() const { return told_at_; }
     /// Feed::released(), when it last had to wait.
     [[nodiscard]] std::uint64_t seen() const { return seen_; }
-    /// Of the records that were read since it was told.
+    /// The size of the records that were read since it was told.
     [[nodiscard]] std::uint64_t untold_bytes() const { return untold_bytes_; }
 
     /// Both ends know that reading begins after that number.

@@ -27,10 +27,10 @@ public:
     [[nodiscard]] State state() const { return state_; }
     [[nodiscard]] bool lacks_end() const { return state_ != State::settled; }
     [[nodiscard]] bool has_asked_with(std::uint64_t token) const { return state_ == State::asked && token == token_; }
-    /// Which the publisher has answered, oldest first.
+    /// The requests that the publisher has answered, oldest first.
     [[nodiscard]] std::span<const ValuesDue> due() const { return due_; }
     [[nodiscard]] bool is_complete() const { return !lacks_end() && due_.empty(); }
-    /// Of its last start; 0: none.
+    /// The end of the snapshot with which it last started; 0: none.
     [[nodiscard]] std::uint64_t snapshot_end() const { return snapshot_end_; }
 
     /// Forgets what was owed to an earlier subscription.

@@ -5,6 +5,7 @@
 #include <functional>
 #include <initializer_list>
 #include <map>
+#include <memory>
 #include <memory_resource>
 #include <optional>
 #include <string_view>
@@ -15,7 +16,7 @@
 
 #include <gtest/gtest.h>
 
-#include "tests/topics/lone_parts.hpp"
+#include "../../lone_parts.hpp"
 #include "topics/subscribe/feed.hpp"
 
 namespace bowline::topics::test {
@@ -273,10 +274,10 @@ TEST(FeedTransitions, OfItsSharedLog) {
                                   {{"mapped", {mapped, mapped, kAborts, kAborts, kAborts}},
                                    {"started", {kAborts, reading, kAborts, kAborts, kAborts}},
                                    {"rewound", {absent, mapped, mapped, replaying, shunned}},
-                                   {"stranded", {absent, mapped, replaying, replaying, shunned}},
-                                   {"caught up", {absent, mapped, reading, mapped, shunned}},
+                                   {"stranded", {kAborts, kAborts, replaying, kAborts, kAborts}},
+                                   {"caught up", {kAborts, kAborts, kAborts, mapped, kAborts}},
                                    {"unmapped", {absent, absent, absent, absent, shunned}},
-                                   {"broken", {shunned, mapped, reading, replaying, shunned}},
+                                   {"broken", {shunned, kAborts, kAborts, kAborts, kAborts}},
                                    {"renewed", {absent, mapped, reading, replaying, absent}}});
 }
 
@@ -314,6 +315,96 @@ TEST(FeedTransitions, OfItsInitialValues) {
                                       {"settled", {settled, settled, settled}},
                                       {"given up", {settled, settled, settled}},
                                       {"skipped", {settled, unasked, settled}}});
+}
+
+TEST(FeedTransitions, OfItsFilter) {
+    using enum FeedFilter::State;
+    Selection keys(1, std::pmr::new_delete_resource());
+    const FeedInputs inputs{
+        {"selected",
+         [&](Feed& it) {
+             it.attach_selection(std::make_shared<FeedSelection>(keys, std::pmr::new_delete_resource()));
+         }},
+        {"pending", [](Feed& it) { it.selection()->filter.on_upload_pending(); }},
+        {"uploaded", [](Feed& it) { it.selection()->filter.on_uploaded(); }},
+        {"named", [](Feed& it) { it.selection()->filter.on_named(); }},
+        {"open void", [](Feed& it) { it.selection()->filter.on_open_void(); }},
+        {"started", [](Feed& it) { std::ignore = it.selection()->filter.on_started(); }},
+        {"resumed", [](Feed& it) { it.selection()->filter.on_resumed(); }}};
+    inputs.expect<FeedFilter::State>([](const Feed& it) { return it.selection()->filter.state(); },
+                                     {{local, {"selected"}},
+                                      {uploading, {"selected", "pending"}},
+                                      {remote, {"selected", "named"}},
+                                      {updating, {"selected", "named", "pending"}}},
+                                     {{"selected", {local, local, local, local}},
+                                      {"pending", {uploading, uploading, updating, updating}},
+                                      {"uploaded", {local, local, remote, remote}},
+                                      {"named", {remote, updating, remote, updating}},
+                                      {"open void", {local, local, local, local}}});
+}
+
+/// A whole feed, with the parts of the subscriber that drive it. Its publisher is another process of this machine.
+class DrivenFeed : public SubscriberPartsTest {
+public:
+    explicit DrivenFeed(Feed::State state) {
+        share_log_of_peer();
+        if (state == Feed::State::sharing) {
+            neighbours_answer = {.shared = {}, .is_pending = true};
+        }
+        feed = state == Feed::State::open || state == Feed::State::away ? &started() : &offered();
+        if (state == Feed::State::closed) {
+            refuse();
+        } else if (state == Feed::State::away) {
+            go_down();
+        }
+    }
+    void TestBody() override {}
+
+    void offer() { side.acceptor.accept(*feed, 0, id); }
+    void start() { side.opener.on_start(publisher, {.serial = feed->position.serial(), .first = 1}); }
+    void refuse() { side.opener.on_refuse(publisher, {.serial = feed->position.serial()}); }
+    void go_down() {
+        std::vector<std::byte> buffer(4096);
+        side.publishers.on_liveness(publisher, false);
+        side.log_reader.read_all(buffer);
+    }
+    void come_up() { side.publishers.on_liveness(publisher, true); }
+    void replace_stream() { side.publishers.on_new_stream(publisher, false); }
+    void restart() { side.publishers.on_new_stream(publisher, true); }
+    void say_farewell() { side.publishers.on_stopped(publisher); }
+    void remove_topic() { side.endings.detach(*feed); }
+    void deny() { side.denials.know_as_replicated("md"); }
+    void cancel() { side.cancel(id); }
+
+    Feed* feed = nullptr;
+};
+
+TEST(FeedTransitions, OfAWholeFeedKeepAllInvariants) {
+    using enum FeedLife::State;
+    const std::vector<Feed::State> columns{closed, sharing, opening, open, away};
+    const std::vector<std::pair<void (DrivenFeed::*)(), std::vector<Feed::State>>> rows{
+        {&DrivenFeed::offer, {opening, sharing, opening, opening, opening}},
+        {&DrivenFeed::start, {closed, sharing, open, open, away}},
+        {&DrivenFeed::refuse, {closed, sharing, closed, open, away}},
+        {&DrivenFeed::go_down, {closed, sharing, opening, away, away}},
+        {&DrivenFeed::come_up, {closed, sharing, opening, open, opening}},
+        {&DrivenFeed::replace_stream, {closed, opening, opening, opening, opening}},
+        {&DrivenFeed::restart, {closed, closed, closed, closed, closed}},
+        {&DrivenFeed::say_farewell, {closed, closed, closed, open, closed}},  // a shared log is read to its end first
+        {&DrivenFeed::remove_topic, {closed, closed, closed, closed, closed}},
+        {&DrivenFeed::deny, {closed, closed, closed, closed, closed}},
+        {&DrivenFeed::cancel, {closed, closed, closed, closed, closed}},
+    };
+    for (std::size_t row = 0; row < rows.size(); ++row) {
+        for (std::size_t column = 0; column < columns.size(); ++column) {
+            SCOPED_TRACE(testing::Message() << "row " << row << ", column " << column);
+            DrivenFeed driven(columns[column]);
+            ASSERT_EQ(driven.feed->state(), columns[column]);
+            std::invoke(rows[row].first, driven);
+            EXPECT_EQ(driven.feed->state(), rows[row].second[column]);
+            driven.side.check_invariants();
+        }
+    }
 }
 
 }  // namespace
