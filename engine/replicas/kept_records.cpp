@@ -37,35 +37,41 @@ RecordStore::Stored& KeptRecords::kept(const std::string& topic) {
 }
 
 void KeptRecords::keep(std::span<const std::string> topics, const RecordStore::Outcomes& records) {
+    bool has_failed = false;
     for (std::size_t at = 0; at != topics.size(); ++at) {
-        const Result<RecordStore::Stored>& record = records[at];
-        if (record && etcd_cluster_in(record->text) != etcd_cluster_in(kept(topics[at]).text) &&
-            is_named_record(record->text)) {
-            return write(topics[at], record->text);
+        const etcd::ClusterId named{records[at] ? etcd_cluster_in(records[at]->text) : ""};
+        const etcd::ClusterId noted{etcd_cluster_in(kept(topics[at]).text)};
+        if (named.text.empty() || named == noted || !read_record(records[at]->text)) {
+            continue;
+        }
+        if (!has_failed && write(topics[at], records[at]->text)) {
+            return;
+        }
+        has_failed = true;
+        // After a restart, the old file would name a former home. To empty it takes no room on the disk.
+        if (!named.continues(noted)) {
+            std::error_code ignored;
+            std::filesystem::resize_file(files_->place_of(topics[at]), 0, ignored);
         }
     }
 }
 
-void KeptRecords::write(const std::string& topic, const std::string& record) {
+bool KeptRecords::write(const std::string& topic, const std::string& record) {
     RecordStore::Stored& file = kept(topic);
     const RecordStore::Swap swap{topic, file.revision, record};
     const Result<RecordStore::Stored> written = files_->swap({&swap, 1}).front();
     if (written && written->text == record) {
         file = *written;
         has_warned_ = false;
-    } else if (written) {  // the file has changed, so the next attempt needs its revision
-        file.revision = written->revision;
-    } else {
-        // The old file would speak for a former home after a restart. To empty it takes no room on the disk.
-        if (!etcd::ClusterId{etcd_cluster_in(record)}.continues({etcd_cluster_in(file.text)})) {
-            std::error_code ignored;
-            std::filesystem::resize_file(files_->place_of(topic), 0, ignored);
-        }
-        if (!std::exchange(has_warned_, true)) {
-            log_(protocol::LogLevel::warning,
-                 "this node cannot note which etcd cluster has its records: " + written.error().message);
-        }
+        return true;
     }
+    if (written) {  // the file has changed, so the next attempt needs its revision
+        file.revision = written->revision;
+    } else if (!std::exchange(has_warned_, true)) {
+        log_(protocol::LogLevel::warning,
+             "this node cannot note which etcd cluster has its records: " + written.error().message);
+    }
+    return false;
 }
 
 Result<void> KeptRecords::check(std::span<const std::string> topics) {

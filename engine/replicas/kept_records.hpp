@@ -28,7 +28,7 @@ public:
     [[nodiscard]] Result<void> check(std::span<const std::string> topics);
 
 private:
-    void write(const std::string& topic, const std::string& record);
+    [[nodiscard]] bool write(const std::string& topic, const std::string& record);
     RecordStore::Stored& kept(const std::string& topic);
 
     std::unique_ptr<RecordStore> files_;

@@ -44,6 +44,12 @@ def remount(folder, option):
     wait_for(option, lambda: subprocess.run(["mount", "-o", f"remount,{option}", folder]).returncode == 0)
 
 
+def fill(folder):
+    """Leaves no free inode. Blocks would become free again when a file is emptied."""
+    room = os.statvfs(folder)
+    remount(folder, f"nr_inodes={room.f_files - room.f_ffree}")
+
+
 class Strays(Cluster):
     """The nodes list three endpoints. Each is a relay, so a test can put any etcd behind it."""
 
@@ -51,14 +57,14 @@ class Strays(Cluster):
         super().setUp()
         self.first, *self.others = self.relays = [self.relay() for _ in range(3)]
         self.keys = {"etcd": ",".join(it.url for it in self.relays), "etcd_lease": "3s"}
-        self.replicas = {}
+        self.replicas, self.topics = {}, "orders=r1,r2"
 
     def member(self, name, host, *command, **keys):
         return self.node(name, host, command or ("node",), device="udp", address=f"127.0.0.1:{7000 + host}",
                          **{**self.keys, **keys})
 
     def start(self, name, **keys):
-        self.replicas[name] = self.member(name, int(name[1]), journal=self.folder / name, replicas="orders=r1,r2",
+        self.replicas[name] = self.member(name, int(name[1]), journal=self.folder / name, replicas=self.topics,
                                           failover_after="2s", **keys)
         return self.replicas[name]
 
@@ -329,9 +335,7 @@ class Strays(Cluster):
 
     def test_a_kept_record_on_a_disk_that_was_full_makes_no_leader_in_a_former_home(self):
         follower, file = self.start_with_small_disks()
-        # Unlike its blocks, the file's inode does not become free when it is emptied.
-        room = os.statvfs(file)
-        remount(file.parent, f"nr_inodes={room.f_files - room.f_ffree}")
+        fill(file.parent)
         former = self.move_home()
         self.replicas[follower].says("make room on that file system")
         self.kill_both()
@@ -339,6 +343,17 @@ class Strays(Cluster):
         remount(file.parent, "nr_inodes=100")
         self.refuses_former_home(follower, former, f"{file} is damaged")
         self.kept_file(follower)
+
+    def test_a_full_disk_leaves_no_topics_kept_record_with_the_former_home(self):
+        def texts():
+            return [it.read_text() for it in file.parent.glob("*.json")]
+
+        self.topics += ",quotes=r1,r2"
+        _, file = self.start_with_small_disks()
+        wait_for("both files", lambda: len(texts()) == 2)
+        fill(file.parent)
+        self.move_home()
+        wait_for("two empty files", lambda: texts() == ["", ""])
 
     def test_a_kept_record_on_a_read_only_disk_makes_no_leader_in_a_former_home(self):
         follower, file = self.start_with_small_disks()
