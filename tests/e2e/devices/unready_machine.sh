@@ -72,7 +72,9 @@ closed_mount() {
     start a on null a node
     await_node a
     stop_node a
-    lacks "$work/a.err" 'without hugepages' || leave_out_part "a closed mount of huge pages" "no huge pages are free"
+    if says a 'without hugepages'; then
+        leave_out_part "a closed mount of huge pages" "no huge pages are free"
+    fi
     umount "$work/closed"
 }
 
