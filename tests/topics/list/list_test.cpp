@@ -141,6 +141,7 @@ TEST_F(TopicList, APeerThatAsksAndTakesNothingQueuesLittleAndCausesFewPolls) {
     turns(4);
     node.now = std::max(node.now, node.manager.deadline());
     turns(200);
+    // Every frame of an answer has its serial where `list_end` has it.
     const auto is_stale = [](const Sent& it) { return ListEndFrame::decode(it.frame()).serial != 100; };
     EXPECT_LE(std::ranges::count_if(sent, is_stale), 4 * ListAnswering::kStepsPerPoll);
     EXPECT_EQ(sent.size() - static_cast<std::size_t>(std::ranges::count_if(sent, is_stale)),

@@ -191,6 +191,7 @@ public:
         }
         return all;
     }
+    [[nodiscard]] TopicManager& manager() { return manager_; }
     [[nodiscard]] Replication& replication() { return *manager_.replication(); }
     /// A whole replica besides `self`, which the node serves.
     void add_replica(const std::string& topic) {

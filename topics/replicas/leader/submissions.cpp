@@ -277,6 +277,7 @@ bool Submissions::serve(PeerIndex peer, Client& client) {
 
 template <typename Typed>
 [[gnu::noinline]] void Submissions::send_with_results(PeerIndex peer, const Client& client, Typed frame) const {
+    static_assert(6 + LastResults::kWords <= protocol::topics::kBodyWordsMax);  // a `resume` has six other words
     const auto results = log_.summary().results_of(client.service).words();
     frame.results = Words(results);
     self_.send(peer, frame);
