@@ -92,7 +92,7 @@ public:
 
 private:
     std::byte* take(std::size_t bytes) {
-        BOWLINE_DCHECK(bytes <= room_.size() - size_);
+        BOWLINE_CHECK(bytes <= room_.size() - size_);
         return room_.data() + std::exchange(size_, size_ + bytes);
     }
 

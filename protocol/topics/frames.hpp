@@ -10,7 +10,7 @@
 /// The content of the stream of topics: frames, and the records inside them. Pure; any thread.
 namespace bowline::protocol::topics {
 
-/// A publisher's number for one of its topics, for the life of its process.
+/// A publisher's number for one of its topics. Another topic may get it once that one is closed and gone.
 using TopicId = std::uint16_t;
 inline constexpr std::size_t kTopicsMax = 1024;
 

@@ -51,7 +51,7 @@ public:
         }
     }
 
-    /// These three need a leader. The last two take its frames, and return false for a malformed one.
+    /// These four need a leader. The last three take its frames, and return false for a malformed one.
     void serve();
     bool on_frame(const ReplicaStartFrame& frame);
     bool on_frame(const ReplicaStateFrame& frame);

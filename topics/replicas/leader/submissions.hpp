@@ -144,7 +144,7 @@ private:
     void mark_instances_busy(const TakenResults& results);
     /// Returns whether it stays busy.
     bool serve(PeerIndex peer, Client& client);
-    /// Has this poll serve the peer's submitter, and returns it. nullptr if it has not joined.
+    /// Makes this poll serve the peer's submitter, and returns it. nullptr if it has not joined.
     Client* wake(PeerIndex peer);
     [[nodiscard]] Origin origin_of(PeerIndex peer, const Client& client) const;
     /// Sends a `resume` or `committed` with a service's committed results.
