@@ -18,6 +18,7 @@
 
 #include "dataplane/device/device_check.hpp"
 #include "dataplane/dpdk/kernel/kernel_copies.hpp"
+#include "os/descriptor.hpp"
 #include "tests/dataplane/dpdk/fake_card.hpp"
 #include "tests/rights.hpp"
 
@@ -185,7 +186,11 @@ TEST(KernelCopies, AdviseRootOnlyIfAPrivilegeIsMissing) {
     ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &no_descriptors), 0);
     const std::string without_descriptors = error_on("lo");
     ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &limit), 0);
-    EXPECT_PRED_FORMAT2(IsSubstring, "(Too many open files): raise the limit (ulimit -n)", without_descriptors);
+    // The kernel checks the privilege before it looks for a free descriptor.
+    const bool is_privileged = static_cast<bool>(os::Descriptor(socket(AF_PACKET, SOCK_RAW | SOCK_CLOEXEC, 0)));
+    EXPECT_PRED_FORMAT2(IsSubstring,
+                        is_privileged ? "(Too many open files): raise the limit (ulimit -n)" : "run as root",
+                        without_descriptors);
 
     std::thread unprivileged([&] {  // each thread has its own capabilities
         __user_cap_header_struct header{.version = _LINUX_CAPABILITY_VERSION_3, .pid = 0};
