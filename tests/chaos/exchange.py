@@ -126,8 +126,10 @@ class Exchange:
         with open(self.folder / "east.out", "rb") as file:
             file.seek(0, os.SEEK_END)
             seen = bytearray()
-            wait_for("more reports",
-                     lambda: self.revive() or seen.extend(file.read()) or seen.count(b"accepted") >= count)
+            # The time limit is for each step, since a busy machine may take long for all.
+            while (before := seen.count(b"accepted")) < count:
+                wait_for(f"report {before + 1} of {count}",
+                         lambda: self.revive() or seen.extend(file.read()) or seen.count(b"accepted") > before)
 
     def end(self, name: str, how: signal.Signals) -> int:
         self.processes[name].send_signal(how)

@@ -103,8 +103,15 @@ class Replicas(Cluster):
         def is_led(topic):
             return bool(topic["leader"]) and sum(it["in_sync"] for it in topic["replicas"]) == len(nodes)
 
+        def more_than(before, node):
+            led = sum(map(is_led, node.ask("replicas").get("topics", ())))
+            return led if led > before else 0
+
+        # The time limit is for each step, since a busy machine may take long for all.
         for node in nodes:
-            wait_for("all topics", lambda: sum(map(is_led, node.ask("replicas").get("topics", ()))) == count, 90)
+            most = 0
+            while most < count:
+                most = wait_for(f"more than {most} of {count} topics", lambda: more_than(most, node), 90)
 
     def test_many_topics_share_their_requests(self):
         relay, bodies = self.relay(), []
