@@ -183,7 +183,7 @@ void SharedLogs::take_turns(const std::span<std::byte>& buffer, Read&& read) {
         }
         set_awaited(feed);
         kept[count] = &feed;
-        count += feed.log.is_watched() ? 1 : 0;
+        count += feed.log.is_watched() ? 1U : 0U;
     }
     // Those that had no turn come first the next time.
     const auto rest_end =
