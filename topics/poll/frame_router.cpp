@@ -31,7 +31,8 @@ FrameRouter::FrameRouter(TopicContext& node, const dataplane::topics::SharedStat
 FrameRouter::~FrameRouter() = default;
 
 bool FrameRouter::on_log_data(replicas::Replica& reader, PeerIndex peer, const Frame& frame) {
-    return reader.on_data(peer, frame);
+    const Frame copy = frame;  // see MailboxReader::dispatch()
+    return reader.on_data(peer, copy);
 }
 
 void FrameRouter::advance_replicas(Time now) { replication_->advance(now); }

@@ -156,7 +156,7 @@ inline bool MailboxReader::read_mailbox(PeerInput& input, std::size_t packets) {
     bool is_sound = true;
     while (!frames.empty()) {
         const std::size_t left = frames.size();
-        const std::optional<Frame> frame = protocol::topics::take_frame(frames);
+        std::optional<Frame> frame = protocol::topics::take_frame(frames);  // g++ would keep a const one in memory
         const Outcome outcome = frame ? dispatch(input, *frame) : Outcome::malformed;
         if (outcome == Outcome::taken) [[likely]] {
             continue;
@@ -259,15 +259,16 @@ inline MailboxReader::Outcome MailboxReader::dispatch(PeerInput& input, const Fr
     if (is_data(frame.kind)) {
         return outcome_of(router_.on_data(input.peer, frame));
     }
+    const Frame copy = frame;  // the calls need an address, and a feed's data should stay in registers
     if (is_of_replication(frame.kind)) {
         // A piece of a snapshot is only copied, like records.
         if (!budget().spend(WorkBudget::kControl) && frame.kind != FrameKind::snapshot_piece) {
             return Outcome::deferred;
         }
-        return outcome_of(frame.kind == FrameKind::replica_status ? router_.on_status(now_, input.peer, frame)
-                                                                  : router_.route(now_, input.peer, frame));
+        return outcome_of(frame.kind == FrameKind::replica_status ? router_.on_status(now_, input.peer, copy)
+                                                                  : router_.route(now_, input.peer, copy));
     }
-    const std::optional<bool> is_sound = try_dispatch_other(input, frame);
+    const std::optional<bool> is_sound = try_dispatch_other(input, copy);
     return is_sound ? outcome_of(*is_sound) : Outcome::deferred;
 }
 

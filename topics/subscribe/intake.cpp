@@ -4,12 +4,13 @@
 
 namespace bowline::topics {
 
+// The decoded frames are not const, since g++ would then keep them in memory.
 bool Intake::take(Feed& feed, const Frame& frame) {
-    if (const auto position = DataPosition::decode(frame); position.number != feed.next()) [[unlikely]] {
+    if (auto position = DataPosition::decode(frame); position.number != feed.next()) [[unlikely]] {
         selector_.pass_over(feed, position.number, position.passed);
     }
     if (frame.kind == FrameKind::records) [[likely]] {
-        const auto records = RecordsFrame::decode(frame);
+        auto records = RecordsFrame::decode(frame);
         return feed.take_records(records.number, records.bytes, node_.items);
     }
     const bool is_sound = feed.take_part(PartFrame::decode(frame), node_.items, assembled_);
