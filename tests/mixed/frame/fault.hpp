@@ -1,0 +1,74 @@
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "tests/mixed/frame/random.hpp"
+
+namespace bowline::mixed {
+
+/// Something that is wrong with one node for a while.
+struct Fault {
+    enum class Kind {
+        crash,           ///< the process is killed, perhaps inside a step, and starts again at the end
+        power_cut,       ///< likewise, and the disk loses what it has not synced
+        stop,            ///< the process stops in order, and starts again at the end
+        pause,           ///< the process is suspended
+        repeated_pause,  ///< it is suspended again and again, each time for longer than `failover_after`
+        slow_program,    ///< each step takes long, and polls for only a few items
+        stuck_program,   ///< the program takes no step, but the engine's threads run
+        stuck_handler,   ///< the program polls with the limit 0
+        isolation,       ///< the node reaches neither other nodes nor etcd
+        data_cut,        ///< it reaches only etcd
+        etcd_cut,        ///< it reaches only other nodes
+        one_way_cut,     ///< its packets do not reach `other`
+        loss,            ///< its links lose and reorder packets
+        narrow_link,     ///< the links to it have a low rate and a small buffer
+        full_disk,
+        slow_disk,
+        clock_skew,
+        // Only features cause the following kinds.
+        operation,  ///< an operator's action that may delay any node, such as a hand-over
+        absence,    ///< the node is away as a matter of routine, which concerns only its own flows
+    };
+
+    Kind kind = Kind::crash;
+    std::string node = {};
+    std::string other = {};  ///< only for `one_way_cut`
+    Time begin = {};
+    Time end = kNever;       ///< in a FaultHistory, kNever while the fault lasts
+    std::uint64_t seed = 0;  ///< decides the details, such as the share of lost packets
+
+    [[nodiscard]] bool is_any_of(std::initializer_list<Kind> kinds) const;
+    /// Whether the node has no process meanwhile.
+    [[nodiscard]] bool ends_process() const;
+    /// Whether the node's program gets its items late or never. That includes ends_process().
+    [[nodiscard]] bool hinders_program() const;
+    /// Whether no packet of `from` reaches `to`, because of a cut or because one of them is down or paused.
+    [[nodiscard]] bool blocks(const std::string& from, const std::string& to) const;
+    [[nodiscard]] std::string describe() const;
+};
+
+/// The faults that have begun so far, with their real times.
+class FaultHistory {
+public:
+    using Filter = std::function<bool(const Fault&)>;
+
+    /// The reference stays valid. Set its `end` when the fault ends.
+    Fault& add(const Fault& fault) { return faults_.emplace_back(fault); }
+
+    [[nodiscard]] const std::deque<Fault>& all() const { return faults_; }
+    /// The faults that last at present, apart from absences.
+    [[nodiscard]] std::vector<Fault> lasting() const;
+    /// When the last such fault ended: kNever if one lasts, and 0 if there was none.
+    [[nodiscard]] Time last_end(const Filter& filter) const;
+    /// When a fault other than an absence last began or ended.
+    [[nodiscard]] Time last_change() const;
+
+private:
+    std::deque<Fault> faults_;
+};
+
+}  // namespace bowline::mixed

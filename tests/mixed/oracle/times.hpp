@@ -1,0 +1,40 @@
+#pragma once
+
+// Every time that the workload sets or demands.
+
+#include "tests/mixed/frame/random.hpp"
+
+namespace bowline::mixed {
+
+// The nodes' timeouts. They are shorter than the defaults, so that a run is short.
+inline constexpr Duration kHeartbeat = 60ms;
+inline constexpr Duration kSuspectAfter = 250ms;
+inline constexpr Duration kFailoverAfter = 150ms;
+inline constexpr Duration kRtoMax = 100ms;
+inline constexpr Duration kHoldLimit = 300ms;
+inline constexpr Duration kLinger = 200ms;
+
+/// Rule 2: healthy nodes go on this soon after a fault has begun or ended.
+inline constexpr Duration kGoOnWithin = 1200ms;
+/// Rule 2: whoever is cut off is told this soon. `leader_down` takes a second after the silence is noticed.
+inline constexpr Duration kToldWithin = 1600ms;
+
+/// Rule 3 applies from this long after the start of the world.
+inline constexpr Duration kStartUp = 600ms;
+/// Rule 3 applies again this long after a fault has ended.
+inline constexpr Duration kRecovery = kGoOnWithin;
+/// What a path takes for each link besides its delay, and for each write or sync (docs/reference/details/WORLD.md).
+inline constexpr Duration kWakeUp = 20us;
+inline constexpr Duration kDiskWork = 500us;
+/// Rule 3: how long a message may wait. A burst can take several round trips while the windows are small.
+constexpr Duration longest_wait(Duration path) { return 5ms + 20 * path; }
+
+// The course of a run.
+inline constexpr Time kFaultsBegin = 700ms;
+inline constexpr Time kFaultsEnd = 3500ms;
+/// Programs send nothing new from now on.
+inline constexpr Time kTrafficEnds = kFaultsEnd + kRecovery + 300ms;
+/// The run ends when all features are done, and at the latest now.
+inline constexpr Time kRunEnds = kTrafficEnds + 2s;
+
+}  // namespace bowline::mixed
