@@ -15,6 +15,7 @@
 #include <span>
 #include <stdexcept>
 #include <string>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 #include <vector>
@@ -42,12 +43,62 @@ struct Link {
     std::chrono::nanoseconds jitter = {};                            ///< the most that is added, which reorders packets
 };
 
+/// One fault, for World::begin_fault(). A field that its kind does not use must keep its default.
+///
+/// A fault of the network may have several `nodes` and `others`, including `*` and `datagrams`:
+///
+/// - `LOSS`: `share` of the packets between `nodes` and `others` is lost, in both directions.
+/// - `DELAY`: those packets take `time`, and up to a quarter more. With a `share`, only so many are late, by up to
+/// `time`.
+/// - `PARTITION`: none of them arrives. Either side may have `etcd`, and `*` includes it.
+/// - `ONE_WAY_CUT`: no packet from `nodes` reaches `others`.
+/// - `DATA_CUT`, `ETCD_CUT`: `nodes` are cut off from everything but etcd, or from etcd alone.
+/// - `SLOW_LINK`: all packets from `nodes` to `others` share one queue, which has `bits_per_second` and `buffer_bytes`.
+///   From a node to `*`, that is its card, and from `*` to a node, its port of the switch. With `burst_bytes` and no
+///   buffer, it is a policer. It loses `share` of the packets, and delays each by up to `time` without reordering them.
+///   A packet passes its queues in the order in which they have begun, and a multicast packet passes each only once.
+///
+/// Any other fault has one node:
+///
+/// - `PAUSE`, `FULL_DISK`: as World::pause() and World::set_disk_full().
+/// - `CLOCK_SKEW`: the time of day is ahead by `time`.
+/// - `SLOW_DISK`: each round of the engine's work on the disk, and each Store::sync(), takes `time` longer.
+/// - `SLOW_PROGRAM`: at least `time` passes between two steps.
+/// - `STUCK_PROGRAM`: the program takes no steps. The engine's threads go on, so the node keeps its entry in etcd.
+/// - `CRASH`, `POWER_CUT`, `RESTART`: the process ends now, and starts again when the fault ends.
+/// - `CRASH_IN_STEP`, `POWER_CUT_IN_STEP`: the same, once the program reaches `point`. See World::crash_point().
+///
+/// Where faults of one kind overlap, the worst applies, and of clock skews the latest. A link is never better than
+/// World::set_link() has made it.
+struct Fault {
+    bowline_fault kind = {};               ///< one kind, such as `BOWLINE_FAULT_SLOW_DISK`
+    std::vector<std::string> nodes = {};   ///< the node that has the fault, or one side of the links that have it
+    std::vector<std::string> others = {};  ///< the other side of the links; by default `*`
+    double share = 0;                      ///< the share of packets that is affected, from 0 to 1
+    std::chrono::nanoseconds time = {};    ///< how late or slow something is
+    std::uint64_t bits_per_second = 0;     ///< the rate of a slow link, including Ethernet's overhead
+    std::uint64_t buffer_bytes = 0;        ///< how much can wait for a slow link
+    std::uint64_t burst_bytes = 0;         ///< how much a slow link passes at once after it has been idle
+    std::string point = {};                ///< the name of a crash point; empty for any
+    std::uint64_t skip = 0;                ///< how often the program passes that point before it crashes there
+};
+
+/// A fault that has begun and not ended.
+struct OpenFault {
+    std::uint64_t id = 0;                 ///< for World::end_fault()
+    Fault fault = {};                     ///< what it is
+    std::string text = {};                ///< the same in words, as in the report
+    std::chrono::nanoseconds began = {};  ///< World::elapsed() at its beginning
+    std::uint64_t dropped = 0;            ///< how many packets have found no room in a slow link's buffer
+};
+
 /// For World::start_random_faults().
 struct RandomFaults {
     std::uint32_t kinds = BOWLINE_FAULT_ALL;                          ///< bits of bowline_fault
     std::chrono::nanoseconds every = std::chrono::milliseconds(500);  ///< the mean time from one fault to the next
     std::chrono::nanoseconds longest = std::chrono::seconds(2);       ///< how long a fault lasts at most
     std::vector<std::string> keep_running = {};                       ///< nodes that get no crash, restart or power cut
+    double staying = 0;  ///< the share of faults that stay until the test ends them, from 0 to 1
 };
 
 /// Returns the seeds that a test should try: 1 to `count`, unless the environment variable `BOWLINE_SEEDS` has one
@@ -96,11 +147,49 @@ private:
     std::shared_ptr<Process> process_ = std::make_shared<Process>();
 };
 
+/// Values by key on a node's disk, which stand in for a program's own files or database. It comes from World::store(),
+/// and must not outlive the world. The test can use it too, also while the node is down.
+///
+/// A crash keeps all that was written before it. After a power cut, each key has any one of the values that it has had
+/// since the last sync(), whatever the other keys have. A value is never torn.
+class Store {
+public:
+    /// Replaces a value. Returns false if the node's disk is full.
+    [[nodiscard]] bool write(const std::string& key, std::string_view value) const {
+        int is_written = 0;
+        check(bowline_world_store_write(world_, node_.c_str(), key.c_str(), value.data(), value.size(), &is_written));
+        return is_written != 0;
+    }
+    /// Makes all values safe from a power cut. On a slow disk, the node's program waits for that.
+    void sync() const { check(bowline_world_store_sync(world_, node_.c_str())); }
+    /// Returns a value, which is empty if there is none.
+    [[nodiscard]] std::string read(const std::string& key) const {
+        const void* data = nullptr;
+        std::size_t size = 0;
+        check(bowline_world_store_read(world_, node_.c_str(), key.c_str(), &data, &size));
+        return {static_cast<const char*>(data), size};
+    }
+
+private:
+    friend class World;
+    Store(bowline_world* world, std::string node) : world_(world), node_(std::move(node)) {}
+
+    static void check(bowline_status status) {
+        if (status != BOWLINE_OK) {
+            throw WorldError(bowline_last_error());
+        }
+    }
+
+    bowline_world* world_;
+    std::string node_;
+};
+
 /// Nodes with a simulated clock, network, etcd and disks. All of them run on the calling thread, and only within the
 /// calls of this class. The same seed and the same calls give the same run.
 ///
 /// A call throws WorldError if it is refused. If a program throws, the world prints its report(), and passes the
 /// exception on to the test. Programs and conditions may call only send_datagram() and the functions after it.
+/// If the process aborts or gets a fatal signal on the world's thread, the seed and the faults go to standard error.
 ///
 /// Thread: the one that has created it. A thread has one world at a time, and no real engine beside it.
 class World {
@@ -117,6 +206,9 @@ public:
     ///
     /// If the program has a member `step()`, that is one round of its main loop: at most one wait, and then a poll.
     /// Otherwise the program is a handler for Engine::poll(). A program ends its process by stopping its engine.
+    ///
+    /// A program may start further engines with Engine::start(), each with a name of its own, and poll all of them in
+    /// its step. They share the node's disk, clock, links and faults, and the process ends when all have stopped.
     template <typename Make, typename Program = std::invoke_result_t<Make&, Engine&>>
     Node<Program> start(const Config& config, Make make) {
         Node<Program> node;
@@ -147,6 +239,9 @@ public:
     auto start(const Config& config) {
         return start(config, [](Engine& /*engine*/) { return [](const Message& /*message*/) {}; });
     }
+    /// Takes a node out of the world, with its disk, its store and its faults. If it is running, it crashes first.
+    /// Nothing starts it again but start(), and it no longer counts towards the limit on nodes.
+    void remove(const std::string& node) { check(bowline_world_remove(world_, node.c_str())); }
 
     /// Lets simulated time pass.
     void run_for(std::chrono::nanoseconds duration) { check(bowline_world_run_for(world_, duration.count())); }
@@ -174,10 +269,8 @@ public:
     }
     /// Cuts all links between the two lists, which may also have `*`, `datagrams` and `etcd`. Other links stay.
     void partition(const std::vector<std::string>& these, const std::vector<std::string>& those) {
-        for (const std::string& one : these) {
-            for (const std::string& other : those) {
-                check(bowline_world_partition(world_, one.c_str(), other.c_str()));
-            }
+        if (!these.empty() && !those.empty()) {
+            begin_fault({.kind = BOWLINE_FAULT_PARTITION, .nodes = these, .others = those});
         }
     }
     /// Suspends a node's process, as SIGSTOP does. Its packets wait, as far as its device has room.
@@ -187,7 +280,7 @@ public:
     /// Stops a node in order, while the others run. Its program takes one more step, in which Engine::stop_requested()
     /// is true. Then the program and the engine are destroyed.
     void stop(const std::string& node) { check(bowline_world_stop(world_, node.c_str())); }
-    /// Kills a node's process. The program's destructor runs, but finds the engine stopped.
+    /// Kills a node's process. The program's destructor runs, but finds the engine stopped and has_crashed() true.
     void crash(const std::string& node) { check(bowline_world_crash(world_, node.c_str())); }
     /// Like crash(), and the node's disk loses some of what it has not synced.
     void cut_power(const std::string& node) { check(bowline_world_cut_power(world_, node.c_str())); }
@@ -201,24 +294,96 @@ public:
     void set_clock_skew(const std::string& node, std::chrono::nanoseconds skew) {
         check(bowline_world_set_clock_skew(world_, node.c_str(), skew.count()));
     }
-    /// Has the seed choose faults from now on, until heal(). Each ends by itself, and they may overlap.
+    /// Begins a fault, which stays until end_fault() or heal(). Returns its id.
+    std::uint64_t begin_fault(const Fault& fault) {
+        const std::vector<const char*> nodes = c_strings(fault.nodes);
+        const std::vector<const char*> others = c_strings(fault.others);
+        const bowline_fault_spec given{sizeof(bowline_fault_spec),
+                                       fault.kind,
+                                       nodes.data(),
+                                       nodes.size(),
+                                       others.data(),
+                                       others.size(),
+                                       fault.share,
+                                       fault.time.count(),
+                                       fault.bits_per_second,
+                                       fault.buffer_bytes,
+                                       fault.burst_bytes,
+                                       fault.point.c_str(),
+                                       fault.skip};
+        std::uint64_t id = 0;
+        check(bowline_world_begin_fault(world_, &given, &id));
+        return id;
+    }
+    /// Ends one of faults(), and leaves all else as it is. A node that it has kept down starts again, unless another
+    /// fault keeps it down too. The call does nothing if that fault has ended already.
+    void end_fault(std::uint64_t id) { check(bowline_world_end_fault(world_, id)); }
+    /// Has the seed choose faults from now on, until heal(). They may overlap, and each ends by itself unless it stays.
     void start_random_faults(const RandomFaults& faults = {}) {
-        std::vector<const char*> names;
-        names.reserve(faults.keep_running.size());
-        for (const std::string& name : faults.keep_running) {
-            names.push_back(name.c_str());
-        }
-        const bowline_random_faults given{sizeof(bowline_random_faults), faults.kinds, faults.every.count(),
-                                          faults.longest.count(),        names.data(), names.size()};
+        const std::vector<const char*> names = c_strings(faults.keep_running);
+        const bowline_random_faults given{sizeof(bowline_random_faults),
+                                          faults.kinds,
+                                          faults.every.count(),
+                                          faults.longest.count(),
+                                          names.data(),
+                                          names.size(),
+                                          faults.staying};
         check(bowline_world_start_random_faults(world_, &given));
     }
-    /// Ends all faults, whether set by hand or at random, and starts the nodes that are down.
+    /// Has the seed choose no more faults. Those that are open end when they would have, or stay.
+    void stop_random_faults() { check(bowline_world_stop_random_faults(world_)); }
+    /// Ends all faults, whether set by hand or at random, resets all links, and starts the nodes that are down.
     void heal() { check(bowline_world_heal(world_)); }
+    /// Gives the engine of that name an operator's command, as `bowline ctl` does, and runs the world until it has
+    /// answered. The request and the answer, which may be a refusal, are the JSON of the control socket, such as
+    /// `{"command":"force-leader","topic":"orders"}`. Throws WorldError if the node is down or paused.
+    std::string ctl(const std::string& engine, const std::string& request) {
+        const char* answer = nullptr;
+        check(bowline_world_ctl(world_, engine.c_str(), request.c_str(), &answer));
+        return answer;
+    }
 
     /// Sends a datagram on an ingest's line, which is written as in the configuration.
     void send_datagram(const std::string& line, std::span<const std::byte> bytes) {
         check(bowline_world_send_datagram(world_, line.c_str(), bytes.data(), bytes.size()));
     }
+    /// The open faults, oldest first: the random ones, and those of begin_fault(), partition(), pause(),
+    /// set_disk_full() and set_clock_skew().
+    [[nodiscard]] std::vector<OpenFault> faults() const {
+        std::vector<OpenFault> all;
+        for (;;) {
+            const bowline_open_fault* open = nullptr;
+            Store::check(bowline_world_next_fault(world_, all.empty() ? 0 : all.back().id, &open));
+            if (open == nullptr) {
+                return all;
+            }
+            const bowline_fault_spec& it = *open->fault;
+            const Fault fault{static_cast<bowline_fault>(it.kind),
+                              {it.nodes, it.nodes + it.nodes_count},
+                              {it.others, it.others + it.others_count},
+                              it.share,
+                              std::chrono::nanoseconds(it.time_ns),
+                              it.bits_per_second,
+                              it.buffer_bytes,
+                              it.burst_bytes,
+                              it.point,
+                              it.skip};
+            all.push_back({open->id, fault, open->text, std::chrono::nanoseconds(open->began_ns), open->dropped});
+        }
+    }
+    /// Marks a point in a program at which `CRASH_IN_STEP` and `POWER_CUT_IN_STEP` can end it. Outside a program, it
+    /// does nothing. The engine has the points `wait`, `send` and `mark_stored` in those calls, `poll` at the end of a
+    /// poll, and `transmit` before each packet. A Store has `write` and `sync`, before those calls take effect.
+    ///
+    /// After such a crash, the program's code runs on to the end of its step, and its calls seem to work. But nothing
+    /// reaches the network, etcd, the disk or a Store, and what it throws is ignored. Its waits take none of the
+    /// world's time. If it goes on waiting they fail, and in the end they and its polls throw.
+    void crash_point(const std::string& name) { check(bowline_world_crash_point(world_, name.c_str())); }
+    /// Whether the caller is a program whose process has crashed. Ask before you note anything in the test's own
+    /// memory.
+    [[nodiscard]] bool has_crashed() const { return bowline_world_has_crashed(world_) != 0; }
+    /// A node's store, which can be used from the node's first start on.
+    [[nodiscard]] Store store(const std::string& node) { return {world_, node}; }
     /// The simulated time since the world was created.
     [[nodiscard]] std::chrono::nanoseconds elapsed() const {
         return std::chrono::nanoseconds(bowline_world_elapsed_ns(world_));
@@ -238,6 +403,14 @@ private:
         std::function<void()> end;
     };
 
+    static std::vector<const char*> c_strings(const std::vector<std::string>& names) {
+        std::vector<const char*> all;
+        all.reserve(names.size());
+        for (const std::string& name : names) {
+            all.push_back(name.c_str());
+        }
+        return all;
+    }
     template <std::function<void()> Calls::*kWhich>
     static void call_program(void* context) {
         const Calls& calls = *static_cast<Calls*>(context);
@@ -254,6 +427,9 @@ private:
         try {
             call();
         } catch (...) {
+            if (has_crashed()) {
+                return;
+            }
             thrown_ = thrown_ ? thrown_ : std::current_exception();
             static_cast<void>(bowline_world_fail(world_, "a program or a condition has thrown an exception"));
         }
