@@ -126,8 +126,12 @@ class Exchange:
         with open(self.folder / "east.out", "rb") as file:
             file.seek(0, os.SEEK_END)
             seen = bytearray()
-            # The time limit is for each step, since a busy machine may take long for all.
+            # The limit for each report finds a stall. The one for all finds a crawl, and allows for a busy machine.
+            seconds = 2 * PATIENCE + count // 2
+            deadline = time.monotonic() + seconds
             while (before := seen.count(b"accepted")) < count:
+                if time.monotonic() > deadline:
+                    sys.exit(f"FAILED: only {before} of {count} reports have come in {seconds} s")
                 wait_for(f"report {before + 1} of {count}",
                          lambda: self.revive() or seen.extend(file.read()) or seen.count(b"accepted") > before)
 

@@ -107,10 +107,13 @@ class Replicas(Cluster):
             led = sum(map(is_led, node.ask("replicas").get("topics", ())))
             return led if led > before else 0
 
-        # The time limit is for each step, since a busy machine may take long for all.
+        # The limit for each step finds a stall. The one for all finds a crawl, and allows for a busy machine.
+        seconds = 180 + 3 * count
+        deadline = time.monotonic() + seconds
         for node in nodes:
             most = 0
             while most < count:
+                self.assertLess(time.monotonic(), deadline, f"only {most} of {count} topics are led after {seconds} s")
                 most = wait_for(f"more than {most} of {count} topics", lambda: more_than(most, node), 90)
 
     def test_many_topics_share_their_requests(self):
