@@ -65,6 +65,8 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r9_widen_per_packet,         ///< the reordering window grows with every spurious retransmission
     r9_timeout_is_final,         ///< what has timed out is repeated, although acks show that it is only late
     r9_timeout_repeats_many,     ///< a timeout repeats all that the congestion window allows, before any ack
+    r9_inbox_awaits_bell,        ///< messages that found no room stay in the inbox until the application sends again
+    r9_channel_awaits_beat,      ///< a multicast channel whose window has opened sends only at its next heartbeat
     r9_never_give_up,            ///< the give-up time is ignored
     r9_any_ack_is_progress,      ///< any ack resets the give-up time, even if no data gets through
     r9_own_pause_counts,         ///< a node gives up after a pause of its own
@@ -141,6 +143,8 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     log_withdrawn_leaves,    ///< a withdrawn message is published with its record
     log_withdrawn_asks_no_ack,  ///< a stream that waits at a withdrawn message does not ask the reader for an ack
     log_withdrawn_awaits_look,  ///< a withdrawn message that may be passed holds its stream until the next timed look
+    log_wish_unanswered,     ///< a reader sends no ack when it has made the room that the writer has wished for
+    log_late_wish_waits,     ///< a writer whose wish comes after the reader has finished waits for its timed look
     log_farewell_overtakes,  ///< a farewell is acted on before its sender's last records
     log_leftovers_count,     ///< what a stop throws away moves the cursor
     // R15: each number of a topic once, or a gap

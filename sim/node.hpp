@@ -162,7 +162,7 @@ public:
 
     // — what is known; only when alive() —
 
-    [[nodiscard]] const SimWorker& worker() const { return process_->worker; }
+    [[nodiscard]] SimWorker& worker() const { return process_->worker; }
     [[nodiscard]] const control::Controller& controller() const { return process_->controller; }
     /// nullptr if it uses none.
     [[nodiscard]] const TopicEnd* topics() const { return topics_.get(); }

@@ -6,57 +6,6 @@
 
 namespace bowline::sim {
 
-namespace {
-
-/// Whether a stream leaves data unsent that both windows have room for, or for which neither an ack nor a timer will
-/// come. `has_unqueued`: it has messages that are in no queued packet yet. This uses only the windows' numbers, and not
-/// the conditions by which the worker decides.
-bool waits_needlessly(const dataplane::StreamHead& stream, bool has_unqueued) {
-    const protocol::SendStream& send = stream.send;
-    if (stream.dirty || !send.is_open()) {
-        return false;  // the next turn serves it, or it needs a handshake
-    }
-    if (send.window().size() == 0) {
-        return has_unqueued;
-    }
-    const bool has_room = send.window().nxt().before(send.limit()) && send.in_flight_pkts() < send.cwnd_pkts();
-    const bool has_lost_all = send.lost_pkts() != 0 && send.in_flight_pkts() == 0;
-    return has_room && (stream.open.has_frames() || send.window().queued_pkts() != 0 || has_lost_all);
-}
-
-/// `ages` is null if messages do not expire.
-bool message_waits_needlessly(const dataplane::Peer& peer, const dataplane::MessageAges* ages) {
-    const bool has_unqueued = peer.open.has_frames() || peer.large.active();
-    const std::uint64_t unsent = peer.send.first_unsent_message();
-    if (ages != nullptr && ages->reported < ages->expired && peer.events.free() <= dataplane::kEventsPerAssociation) {
-        return false;  // expired messages are reported first, and the application has left no room for that
-    }
-    if (peer.send.is_on_log()) {
-        return !peer.dirty && !peer.log->is_full && (has_unqueued || peer.send.window().queued_pkts() != 0);
-    }
-    // A new connection, behind a withdrawn message or on a log, begins only when the old one's packets are
-    // acknowledged. To split a packet at a withdrawn message, the window needs a free entry.
-    const bool is_withdrawn = (ages != nullptr && ages->expired >= unsent) ||
-                              (peer.withdrawn != nullptr && peer.withdrawn->first_from(unsent).first == unsent);
-    const bool needs_ack = is_withdrawn || peer.log != nullptr || (peer.withdrawing && peer.send.window().full());
-    return !(needs_ack && peer.send.window().unacked_pkts() != 0) && waits_needlessly(peer, has_unqueued);
-}
-
-const char* find_needless_wait(const dataplane::Peer& peer, const dataplane::MessageAges* ages,
-                               const TopicEnd* topics) {
-    if (message_waits_needlessly(peer, ages)) {
-        return "a message";
-    }
-    const dataplane::topics::TopicStream* const stream =
-        topics != nullptr ? topics->scheduler().stream_of(peer.index) : nullptr;
-    if (stream != nullptr && stream->is_flowing() && waits_needlessly(*stream, stream->first_waiting != nullptr)) {
-        return "a topic's message";
-    }
-    return nullptr;
-}
-
-}  // namespace
-
 bool Node::settled_with(NodeId node) const {
     const protocol::Handshake& handshake = process_->controller.handshake(peer_of(node));
     const dataplane::Peer& peer = process_->worker.peer(peer_of(node));
@@ -149,8 +98,7 @@ SenderView Node::sender_view(NodeId to) const {
             .given_up_first = peer.send.given_up_first(),
             .given_up_last = peer.send.given_up_last(),
             .peer_incarnation = peer.addressee(),
-            .handled_shown = shown.handled,
-            .needless_wait = find_needless_wait(peer, process_->worker.ages_of(peer.index), topics_.get())};
+            .handled_shown = shown.handled};
 }
 
 std::optional<Unseen> Node::unseen_by(const Node& reader) const {

@@ -258,12 +258,13 @@ void Oracle::acknowledge(Stream& stream, std::uint64_t through, std::uint64_t re
     stream.settled = through;
 }
 
+void Oracle::on_needless_wait(NodeId node, NodeId to, const char* what) {
+    fail(node, to, fmt::format("{} waits without a reason (R9)", what));
+}
+
 void Oracle::on_state(NodeId node, NodeId to, const SenderView& sender, const ReceiverView& receiver,
                       std::uint64_t receiver_incarnation, bool receiver_alive) {
     Stream& stream = *nodes_[node].out[to];
-    if (sender.needless_wait != nullptr) {
-        return fail(node, to, fmt::format("{} waits without a reason (R9)", sender.needless_wait));
-    }
     if (sender.acknowledged_message > stream.messages.size()) {
         return fail(
             node, to,

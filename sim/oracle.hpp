@@ -20,9 +20,8 @@ struct SenderView {
     std::uint64_t acknowledged_message = 0;
     std::uint64_t given_up_first = 1;  ///< the messages most recently given up
     std::uint64_t given_up_last = 0;
-    std::uint64_t peer_incarnation = 0;   ///< the receiver's incarnation; 0: none yet
-    std::uint64_t handled_shown = 0;      ///< the watermark `handled`, as the application would be told
-    const char* needless_wait = nullptr;  ///< what could be sent, although the worker has no plan to send it
+    std::uint64_t peer_incarnation = 0;  ///< the receiver's incarnation; 0: none yet
+    std::uint64_t handled_shown = 0;     ///< the watermark `handled`, as the application would be told
 };
 
 /// A worker's observable receive state.
@@ -74,6 +73,9 @@ public:
     /// `receiver`: the current worker state of `to`. `receiver_alive`: whether that process is running.
     void on_state(NodeId node, NodeId to, const SenderView& sender, const ReceiverView& receiver,
                   std::uint64_t receiver_incarnation, bool receiver_alive);
+
+    /// `what` could be sent, but the worker has no plan to send it.
+    void on_needless_wait(NodeId node, NodeId to, const char* what);
 
     /// `to` has died without having admitted these, and its cursor has told `node` so. Their report must be certain.
     void on_unseen(NodeId node, NodeId to, NumberRange messages);

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "protocol/check.hpp"
+#include "sim/needless_wait.hpp"
 
 namespace bowline::sim {
 
@@ -196,6 +197,11 @@ void Simulation::observe(NodeId id) {
             continue;
         }
         const Node& peer = *nodes_[other];
+        if (const char* const what = find_needless_wait(node(id), peer)) {
+            oracle_.on_needless_wait(id, other, what);
+        } else if (waits_for_finished_reader(peer, node(id))) {
+            oracle_.on_needless_wait(other, id, "a message");
+        }
         oracle_.on_state(id, other, nodes_[id]->sender_view(other),
                          peer.alive() ? peer.receiver_view(id) : ReceiverView(), peer.incarnation(), peer.alive());
     }

@@ -73,7 +73,9 @@ MulticastSender::MulticastSender(MulticastContext& context, const topics::Activi
     const std::uint64_t wanted = channel.seek_to.exchange(0, std::memory_order_relaxed);
     if (sending.has_subscribers) {
         channel.is_paused.store(false, std::memory_order_release);
-        watched_.push(channel);
+        if (!had_subscribers || !protocol::mutated("r9_channel_awaits_beat")) {
+            watched_.push(channel);
+        }
     } else if (wanted != 0 && channel.is_paused.load(std::memory_order_relaxed)) {
         seek(channel, wanted);
         channel.is_paused.store(false, std::memory_order_release);

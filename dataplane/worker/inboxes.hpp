@@ -74,6 +74,9 @@ public:
         }
         const std::uint64_t before = peer.inbox->ring().taken();
         take_inbox(now, peer);
+        if (protocol::mutated("r9_inbox_awaits_bell")) {
+            peer.inbox_waiting = false;
+        }
         core_.recorder.sample_wait(now, *peer.inbox, before);
     }
 

@@ -325,7 +325,7 @@ private:
     [[gnu::noinline]] void grant_wish(Peer& peer) {
         LogChannel& log = *peer.log;
         const std::uint32_t wish = log.their_wish->load(std::memory_order_relaxed);
-        if (static_cast<std::int32_t>(log.consumed - wish) > 0) {
+        if (static_cast<std::int32_t>(log.consumed - wish) > 0 && !protocol::mutated("log_wish_unanswered")) {
             log.wish_granted = wish;
             peer.receive.ask_for_ack();
             core_.pending.mark_dirty(peer);

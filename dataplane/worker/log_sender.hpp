@@ -283,13 +283,15 @@ public:
     void wish_for_room(protocol::Time now, Peer& peer) {
         LogChannel& log = *peer.log;
         log.is_full = true;
+        await_cursor(now, peer);
         const std::uint32_t standing = log.our_wish->load(std::memory_order_relaxed);
         if (!log.out.holds(standing + 1) || standing + 1 == log.out.tail()) {
             const std::uint32_t half = (log.out.backlog_bytes() / 2 + kRecordAlignment - 1) & ~(kRecordAlignment - 1);
-            log.our_wish->store(log.out.tail() + half - 1, std::memory_order_relaxed);
+            if (const std::uint32_t wish = log.out.tail() + half - 1; wish != standing) {
+                publish_wish(now, peer, wish);
+            }
         }
         notify_reader(peer);  // of a jump or an opening
-        await_cursor(now, peer);
     }
 
     /// Nobody signals that a cursor has moved, so the writer looks: soon at first, and then less and less often.
@@ -366,6 +368,19 @@ public:
     }
 
 private:
+    /// The reader tests the wish when it moves its cursor, and may have done that for the last time since our look. So
+    /// the cursor is read again. The reader uses no fence, so the two can still miss each other: a look follows soon.
+    [[gnu::noinline]] void publish_wish(protocol::Time now, Peer& peer, std::uint32_t wish) {
+        LogChannel& log = *peer.log;
+        log.our_wish->store(wish);
+        const LogCursor::View cursor = log.their_cursor->load();
+        const bool is_passed = cursor.conn_id != 0 && static_cast<std::int32_t>(cursor.consumed - wish) > 0;
+        if (!protocol::mutated("log_late_wish_waits")) {
+            log.look_at = is_passed ? protocol::Time() : earlier(log.look_at, now + kBusyLook);
+            core_.timers.bring_forward(peer.index, std::max(log.look_at, now));
+        }
+    }
+
     /// Whether the reader has admitted none of the unacknowledged packets, going by its cursor.
     [[nodiscard]] bool has_exact_cursor(const Peer& peer) const {
         const LogChannel& log = *peer.log;

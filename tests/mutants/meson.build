@@ -3,7 +3,7 @@ if get_option('mutants')
   mutants_tests = executable('mutants-tests',
     files('../control/address_drills.cpp', '../sim/key_drills.cpp', '../sim/log_sequences.cpp', '../sim/members.cpp',
       '../journal/histories.cpp', '../sim/journal_sequences.cpp', '../sim/multicast_sequences.cpp',
-      '../sim/path_drills.cpp', '../sim/replica_sequences.cpp',
+      '../sim/inbox_drill.cpp', '../sim/path_drills.cpp', '../sim/replica_sequences.cpp',
       '../sim/topic_sequences.cpp', '../../engine/etcd/cluster_id.cpp', '../../engine/replicas/record_origin.cpp',
       'mutants_test.cpp'),
     dependencies: [sim_dep, gtest],

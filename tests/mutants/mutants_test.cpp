@@ -19,6 +19,7 @@
 #include "../dataplane/ingest/requesting.hpp"
 #include "../engine/replicas/origin_drill.hpp"
 #include "../journal/histories.hpp"
+#include "../sim/inbox_drill.hpp"
 #include "../sim/journal_sequences.hpp"
 #include "../sim/key_drills.hpp"
 #include "../sim/log_sequences.hpp"
@@ -155,11 +156,15 @@ std::string lying_source_that_notices(Mutant mutant) {
 }
 
 std::string what_notices(Mutant mutant) {
-    const std::map<Mutant, std::string (*)(Arena&)> drills = {
-        {Mutant::r11_sends_after_jump, drill_clock_jump},       {Mutant::members_revoked_stays, drill_revocation},
-        {Mutant::members_withdrawn_listed, drill_withdrawal},   {Mutant::members_share_key, drill_shared_key},
-        {Mutant::swift_spike_is_queue, drill_idle_millisecond}, {Mutant::swift_path_never_grows, drill_longer_path},
-        {Mutant::swift_timeout_lasts, drill_long_pause},        {Mutant::swift_latecomer_stays, drill_latecomer}};
+    const std::map<Mutant, std::string (*)(Arena&)> drills = {{Mutant::r11_sends_after_jump, drill_clock_jump},
+                                                              {Mutant::members_revoked_stays, drill_revocation},
+                                                              {Mutant::members_withdrawn_listed, drill_withdrawal},
+                                                              {Mutant::members_share_key, drill_shared_key},
+                                                              {Mutant::swift_spike_is_queue, drill_idle_millisecond},
+                                                              {Mutant::swift_path_never_grows, drill_longer_path},
+                                                              {Mutant::swift_timeout_lasts, drill_long_pause},
+                                                              {Mutant::swift_latecomer_stays, drill_latecomer},
+                                                              {Mutant::r9_inbox_awaits_bell, drill_inbox}};
     const std::map<Mutant, std::string (*)()> address_drills = {
         {Mutant::source_follows_any_hello, control::test::drill_unproved_hello},
         {Mutant::source_outlives_peer, control::test::drill_source_while_down},

@@ -141,6 +141,29 @@ TEST_F(LogLink, ARecordThatIsPassedOverMovesTheConnectionToPackets) {
     EXPECT_EQ(peer.send.acknowledged_message(), 0U);
 }
 
+TEST_F(LogLink, AWishThatComesAfterTheReaderHasFinishedMakesALookDue) {
+    write("one");
+    EXPECT_TRUE(sender.take_cursor(now, peer));
+    admit();
+    EXPECT_EQ(read(), "one");
+    receiver.tell_consumed(peer);
+    sender.wish_for_room(now, peer);
+    EXPECT_LE(log.look_at, now);
+    EXPECT_LT(core.timers.wheel().next(), now + protocol::Duration::us(10));
+}
+
+TEST_F(LogLink, OnlyANewWishBringsTheNextLookForward) {
+    write("one");
+    for (int look = 0; look < 10; ++look) {
+        sender.look_at_cursor(now, peer);
+    }
+    sender.wish_for_room(now, peer);
+    EXPECT_EQ(log.look_at, now + protocol::Duration::ms(1));
+    sender.look_at_cursor(now, peer);
+    sender.wish_for_room(now, peer);
+    EXPECT_EQ(log.look_at, now + protocol::Duration::ms(64));
+}
+
 TEST_F(LogLink, TheReaderIsNotifiedOnlyIfItAsks) {
     write("one");
     EXPECT_EQ(port.notifications, 0);
