@@ -499,6 +499,8 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     bond_backup_never_answers,  ///< a bond that is cut off leaves another bond's question on its backup unanswered
     bond_asks_other_network,    ///< a member that may be on an exchange's network is tried, and a proxy answers there
     bond_ignores_request,       ///< a request for the node's address does not show that a member is on its network
+    // Those that only whole engines show, in tests/mixed/workload_test.py
+    engine_names_unused_slot,  ///< after a reload, a submitter asks for the name of a slot that has never had one
     // Shortcuts, which stay on for these alone
     short_packet_drops_rest,  ///< the only packet of a poll counts as one message, although it has several
     short_glance_repeats,     ///< a glance does not move past the message that it has delivered

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "protocol/mutant.hpp"
+
 namespace bowline::engine {
 
 using dataplane::PeerIndex;
@@ -11,7 +13,7 @@ SlotTable::SlotTable(std::size_t capacity) : slots_(capacity), index_(2 * capaci
     just_bound_.reserve(capacity);
     PeerName& unused = names_.emplace_back();
     for (Slot& slot : slots_) {
-        slot.name.store(&unused, std::memory_order_relaxed);
+        slot.name.store(protocol::mutated("engine_names_unused_slot") ? nullptr : &unused, std::memory_order_relaxed);
     }
 }
 

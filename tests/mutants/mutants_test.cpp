@@ -334,7 +334,9 @@ TEST_P(RuleBroken, IsNoticed) {
 std::vector<Mutant> all_mutants() {
     std::vector<Mutant> mutants;
     for (auto i = static_cast<int>(Mutant::none) + 1; i < static_cast<int>(Mutant::count); ++i) {
-        mutants.push_back(static_cast<Mutant>(i));
+        if (!std::string_view(name_of(static_cast<Mutant>(i))).starts_with("engine_")) {  // see tests/mixed/
+            mutants.push_back(static_cast<Mutant>(i));
+        }
     }
     return mutants;
 }

@@ -203,7 +203,8 @@ void Submitter::on_rules() {
         access_.deny(node_.self());
     }
     for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
-        if (node_.outbox.knows_replicas(peer) && !is_source(peer) && access_.may_use(peer)) {
+        const bool has_greeted = node_.outbox.knows_replicas(peer) || protocol::mutated("engine_names_unused_slot");
+        if (has_greeted && !is_source(peer) && access_.may_use(peer)) {
             on_hello(peer);  // it may have ignored that one's answer
         }
     }
