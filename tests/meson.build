@@ -31,6 +31,9 @@ subdir('dataplane')
 subdir('engine')
 subdir('sim')
 subdir('testing')
+if curl.found() # most seeds have settings for etcd
+  subdir('mixed')
+endif
 subdir('mutants')
 subdir('tools')
 subdir('bench/command')

@@ -6,11 +6,30 @@ namespace bowline::mixed {
 
 // Each is in the file that has the feature's name.
 using MakeFeature = std::unique_ptr<Feature>(Run& run);
+MakeFeature make_unicast;
 MakeFeature make_requests;
+MakeFeature make_senders;
+MakeFeature make_topics;
+MakeFeature make_keys;
+MakeFeature make_journals;
+MakeFeature make_positions;
+MakeFeature make_names;
+MakeFeature make_multicast;
+MakeFeature make_reloads;
 
 std::span<const FeatureKind> feature_kinds() {
     static const std::vector<FeatureKind> all = {
-        {"requests", make_requests, 25},
+        {"unicast", make_unicast, 30},
+        {"requests", make_requests, 20},
+        {"senders", make_senders, 15},
+        {"topics", make_topics, 20},
+        {"keys", make_keys, 20},
+        {"journals", make_journals, 20},
+        {"positions", make_positions, 20},
+        {"names", make_names, 10},
+        // These change every node that the earlier features use.
+        {"multicast", make_multicast, 20},
+        {"reloads", make_reloads, 20},
     };
     return all;
 }

@@ -48,7 +48,10 @@ struct Fault {
     [[nodiscard]] bool hinders_program() const;
     /// Whether no packet of `from` reaches `to`, because of a cut or because one of them is down or paused.
     [[nodiscard]] bool blocks(const std::string& from, const std::string& to) const;
+    /// Whether it hinders the program of either node, or the links between them.
+    [[nodiscard]] bool hinders(const std::string& one, const std::string& another) const;
     [[nodiscard]] std::string describe() const;
+    static const char* name_of(Kind value);
 };
 
 /// The faults that have begun so far, with their real times.
@@ -60,6 +63,10 @@ public:
     Fault& add(const Fault& fault) { return faults_.emplace_back(fault); }
 
     [[nodiscard]] const std::deque<Fault>& all() const { return faults_; }
+    [[nodiscard]] std::deque<Fault>& all() { return faults_; }
+    [[nodiscard]] bool lasts(Fault::Kind kind, const std::string& node) const;
+    /// Whether such a fault lasted at any time from `first` to `last`.
+    [[nodiscard]] bool any_during(Time first, Time last, const Filter& filter) const;
     /// The faults that last at present, apart from absences.
     [[nodiscard]] std::vector<Fault> lasting() const;
     /// When the last such fault ended: kNever if one lasts, and 0 if there was none.

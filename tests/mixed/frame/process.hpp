@@ -33,6 +33,7 @@ struct Node {
     std::vector<std::function<std::unique_ptr<Role>(Process&)>> roles = {};
     bool starts_with_world = true;  ///< otherwise it is absent until Run::start()
     std::size_t poll_limit = 256;
+    int spare_slots = 2;         ///< `peers_max` minus the number of other names
     Process* process = nullptr;  ///< null while the node is down
     Time started = kNever;       ///< when its latest process began
 
@@ -65,6 +66,11 @@ public:
     void on_event(const Event& event);
 
 private:
+    /// Stops at a crash inside the step.
+    template <typename Call>
+    void for_each_role(const Call& call);
+    [[nodiscard]] std::size_t poll_limit() const;
+
     Run& run_;
     Node& node_;
     Engine& engine_;
@@ -80,12 +86,15 @@ public:
     Pace(Random random, Duration mean, std::uint64_t burst_max = 1);
     /// Call it in each step until it returns false.
     bool is_due(Process& process);
+    /// Instead of is_due(): calls `action` as often as it is due. If that returns false, the next step tries again.
+    void attempt(Process& process, const std::function<bool()>& action);
 
 private:
     Random random_;
     Duration mean_;
     std::uint64_t burst_max_;
     std::uint64_t burst_left_ = 0;
+    std::uint64_t backlog_ = 0;
     Time next_;
 };
 

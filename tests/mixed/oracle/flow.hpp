@@ -49,8 +49,12 @@ public:
     void forget(std::uint64_t first, std::uint64_t last);
     /// The program no longer tries to send what was refused.
     void forget_refusal() { refused_since_ = kNever; }
+    void forget_all() {
+        waiting_.clear();
+        forget_refusal();
+    }
 
-    [[nodiscard]] bool is_idle() const { return waiting_.empty(); }
+    [[nodiscard]] bool is_idle() const { return waiting_.empty() && refused_since_ == kNever; }
     /// The run calls this every few milliseconds.
     void check();
 

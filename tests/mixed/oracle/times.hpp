@@ -11,6 +11,8 @@ inline constexpr Duration kHeartbeat = 60ms;
 inline constexpr Duration kSuspectAfter = 250ms;
 inline constexpr Duration kFailoverAfter = 150ms;
 inline constexpr Duration kRtoMax = 100ms;
+inline constexpr Duration kEtcdLease = 2s;
+inline constexpr Duration kEtcdTimeout = 200ms;
 inline constexpr Duration kHoldLimit = 300ms;
 inline constexpr Duration kLinger = 200ms;
 
@@ -23,6 +25,8 @@ inline constexpr Duration kToldWithin = 1600ms;
 inline constexpr Duration kStartUp = 600ms;
 /// Rule 3 applies again this long after a fault has ended.
 inline constexpr Duration kRecovery = kGoOnWithin;
+/// `last_end` is a result of FaultHistory::last_end().
+constexpr Time recovered_at(Time last_end) { return last_end == Time() ? kStartUp : last_end + kRecovery; }
 /// What a path takes for each link besides its delay, and for each write or sync (docs/reference/details/WORLD.md).
 inline constexpr Duration kWakeUp = 20us;
 inline constexpr Duration kDiskWork = 500us;

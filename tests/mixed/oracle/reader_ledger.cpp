@@ -1,0 +1,295 @@
+#include "tests/mixed/oracle/reader_ledger.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace bowline::mixed {
+namespace {
+
+Path path_of(const TopicLedger& topics, const std::string& reader) {
+    const auto is_disk_in_the_way = [&topics](const Fault& fault) {
+        return topics.is_journaled && fault.node == topics.publisher &&
+               fault.is_any_of({Fault::Kind::full_disk, Fault::Kind::slow_disk});
+    };
+    return {.name = topics.family,
+            .from = topics.publisher,
+            .to = reader,
+            .disk_works = topics.options.deliver == Deliver::synced ? 2 : 0,
+            .is_excused_by = is_disk_in_the_way};
+}
+
+}  // namespace
+
+ReaderLedger::ReaderLedger(TopicLedger& its_topics, std::string node, SubscribeOptions its_options)
+    : topics(its_topics),
+      reader(std::move(node)),
+      options(std::move(its_options)),
+      flow(topics.feature.add_flow(path_of(topics, reader))),
+      delivered_(topics.feature.counter("topic messages")),
+      gaps_(topics.feature.run.counter("rule 1: gaps in topics")),
+      rewinds_(topics.feature.run.counter("rule 1: rewinds of topics")) {
+    topics.readers.push_back(this);
+}
+
+void ReaderLedger::on_subscribed(Readings stored) {
+    subscribed_ = topics.feature.run.now();
+    readings_ = std::move(stored);
+    for (auto& [topic, reading] : readings_) {
+        reading.is_started = false;
+    }
+}
+
+void ReaderLedger::on_process_ended() {
+    subscribed_ = kNever;
+    flow.forget_all();
+}
+
+void ReaderLedger::on_published(const Published& message) {
+    const Opening& opening = topics.openings().back();
+    if (subscribed_ != kNever && is_permitted_ && !may_skip(opening, opening.last())) {
+        flow.on_sent(message.id);
+    }
+    flow.forget_refusal();
+}
+
+void ReaderLedger::on_message(const Message& message) {
+    const std::string topic(message.topic());
+    const std::uint64_t number = message.number();
+    const Opening* const opening = topics.find(topic, message.epoch());
+    if (opening == nullptr || number > opening->last() || message.peer().name() != topics.publisher ||
+        opening->at(number).id != payload_id(topics.family, message.text()) ||
+        opening->at(number).key != message.key() || opening->at(number).retires_key != message.retires_key()) {
+        return fail("a message is not the one that was published", text(topic, " ", number));
+    }
+    Reading& reading = readings_[topic];
+    if (!reading.is_started || reading.epoch != message.epoch()) {
+        return fail("a message comes before topic_started", text(topic, " ", number));
+    }
+    ++delivered_;
+    flow.on_delivered(opening->at(number).id);
+    if (!message.is_initial_value()) {
+        skip_to(reading, *opening, number);
+        reading.next = number + 1;
+        reading.is_deferred = reading.has_ended = false;
+    }
+}
+
+void ReaderLedger::on_event(const Event& event) {
+    using Kind = Event::Kind;
+    const std::string topic(event.topic());
+    if (event.kind == Kind::topic_started) {
+        const Opening* const opening = topics.find(topic, event.last);
+        return opening != nullptr ? on_started(*opening, event.first) : fail("an epoch is unknown", topic);
+    }
+    if (event.kind != Kind::topic_gap && event.kind != Kind::topic_rewound && event.kind != Kind::topic_deferred &&
+        event.kind != Kind::topic_ended) {
+        return;
+    }
+    if (!readings_.contains(topic)) {
+        return fail("an event comes before topic_started", text(event.name(), " of ", topic));
+    }
+    Reading& reading = readings_[topic];
+    const Opening& opening = *topics.find(topic, reading.epoch);
+    if (event.last > opening.last()) {
+        fail("an event names messages that were not published", text(event.name(), " of ", topic));
+    } else if (event.kind == Kind::topic_gap) {
+        on_gap(reading, opening, event);
+    } else if (event.kind == Kind::topic_rewound) {
+        on_rewound(reading, opening, event);
+    } else if (event.kind == Kind::topic_deferred) {
+        reading.is_deferred = true;
+    } else {
+        reading.has_ended = true;
+        if (!reading.is_deferred) {
+            skip_to(reading, opening, event.last + 1);
+        }
+    }
+}
+
+void ReaderLedger::set_permitted(bool is_permitted) {
+    is_permitted_ = is_permitted;
+    if (!is_permitted) {
+        flow.forget_all();
+    }
+}
+
+const Published& ReaderLedger::published(const Message& message) const {
+    const Opening* const opening = topics.find(message.topic(), message.epoch());
+    return opening != nullptr ? opening->at(message.number())
+                              : throw std::out_of_range("a message has an unknown epoch");
+}
+
+Time ReaderLedger::joined(const Opening& opening) const {
+    const Reading* const reading = reading_of(opening);
+    return reading != nullptr ? reading->joined : kNever;
+}
+
+void ReaderLedger::on_started(const Opening& opening, std::uint64_t first) {
+    const Time first_joined = std::min(joined(opening), topics.feature.run.now());
+    const auto known = readings_.find(opening.topic);
+    const Opening* const before = known == readings_.end() ? nullptr : topics.find(opening.topic, known->second.epoch);
+    if (before != nullptr && (topics.is_journaled || before == &opening)) {
+        const std::uint64_t had = known->second.next - 1;
+        if (had > opening.last() || (had > 0 && before->at(had).id != opening.at(had).id)) {
+            fail("a rollback is not reported", text(opening.topic, " ", had));
+        }
+        skip_to(known->second, opening, first);
+    } else {
+        if (before != nullptr) {
+            check_tail(*before);
+        }
+        Reading fresh{.next = std::min(first, latest_start(opening))};
+        skip_to(fresh, opening, first);
+        if (first > 1) {
+            flow.forget(opening.at(1).id, opening.at(first - 1).id);
+        }
+    }
+    readings_[opening.topic] = {.epoch = opening.epoch, .next = first, .is_started = true, .joined = first_joined};
+}
+
+void ReaderLedger::on_gap(Reading& reading, const Opening& opening, const Event& event) {
+    if (replays()) {
+        fail("a gap has messages that are in the journal", text(opening.topic, " ", event.first, " to ", event.last));
+    }
+    skip_to(reading, opening, event.first);
+    for (; reading.next <= event.last; ++reading.next) {
+        flow.on_lost(opening.at(reading.next).id);
+    }
+    ++gaps_;
+}
+
+void ReaderLedger::on_rewound(Reading& reading, const Opening& opening, const Event& event) {
+    const Opening& latest = *topics.find(opening.topic);
+    const bool is_kept = event.first <= latest.last() && latest.at(event.first).id == opening.at(event.first).id;
+    if (is_kept || topics.options.deliver == Deliver::synced) {
+        fail("a message is rewound that was kept or synced", text(opening.topic, " ", event.first));
+    }
+    skip_to(reading, opening, event.last + 1);
+    reading.next = event.first;
+    ++rewinds_;
+}
+
+void ReaderLedger::skip_to(Reading& reading, const Opening& opening, std::uint64_t number) {
+    for (; reading.next < number && may_skip(opening, reading.next); ++reading.next) {
+        flow.forget(opening.at(reading.next).id, opening.at(reading.next).id);
+    }
+    if (reading.next != number) {
+        fail(number < reading.next ? "messages are repeated" : "messages are left out without an event",
+             text(opening.topic, " goes on at ", number, " instead of ", reading.next));
+        reading.next = number;
+    }
+}
+
+bool ReaderLedger::replays() const {
+    return topics.is_journaled && options.when_behind == Behind::replay && options.conflate_after == Duration();
+}
+
+/// The highest number at which the reader may start without a position.
+std::uint64_t ReaderLedger::latest_start(const Opening& opening) const {
+    if (options.from == From::first && replays()) {
+        return 1;
+    }
+    constexpr std::size_t kOverheadMax = 128;
+    std::uint64_t start = opening.last() + 1;
+    for (std::size_t bytes = 0; start > 1; --start) {
+        const Published& message = opening.at(start - 1);
+        bytes += message.size + kOverheadMax;
+        const bool is_in_memory = message.time >= opening.begin && bytes < topics.options.history_bytes / 2;
+        if (options.from == From::first ? !is_in_memory : message.time <= subscribed_) {
+            break;
+        }
+    }
+    return start;
+}
+
+const Reading* ReaderLedger::reading_of(const Opening& opening) const {
+    const auto known = readings_.find(opening.topic);
+    return known != readings_.end() && (topics.is_journaled || known->second.epoch == opening.epoch) ? &known->second
+                                                                                                     : nullptr;
+}
+
+std::uint64_t ReaderLedger::first_owed(const Opening& opening) const {
+    const Reading* const reading = reading_of(opening);
+    std::uint64_t next = reading != nullptr ? reading->next : latest_start(opening);
+    while (next <= opening.last() && may_skip(opening, next)) {
+        ++next;
+    }
+    return next;
+}
+
+bool ReaderLedger::is_done() const {
+    if (subscribed_ == kNever || topics.openings().empty()) {
+        return true;
+    }
+    const Opening& opening = topics.openings().back();
+    return opening.state != Opening::State::open || first_owed(opening) > opening.last();
+}
+
+void ReaderLedger::check_end() {
+    for (const Opening& opening : topics.openings()) {
+        if (subscribed_ != kNever && &opening == topics.find(opening.topic)) {
+            check_tail(opening);
+        }
+    }
+}
+
+void ReaderLedger::check_tail(const Opening& opening) {
+    const Reading* const reading = reading_of(opening);
+    const std::uint64_t first = first_owed(opening);
+    const std::uint64_t last =
+        topics.is_journaled && opening.state != Opening::State::open ? opening.synced : opening.last();
+    if (first <= last) {
+        if (const std::string cause = judge_tail(opening); !cause.empty()) {
+            fail(cause, text(opening.topic, " ", first, " to ", last));
+        }
+    } else if (opening.state == Opening::State::closed && reading != nullptr && reading->is_started &&
+               reading->epoch == opening.epoch && !reading->has_ended &&
+               topics.feature.run.node(topics.publisher).started <= opening.begin) {
+        fail("a closed topic has no topic_ended", opening.topic);
+    }
+}
+
+/// Says why a topic's last messages have not come. Returns an empty string if the manual allows that.
+std::string ReaderLedger::judge_tail(const Opening& opening) const {
+    Run& run = topics.feature.run;
+    const Reading* const reading = reading_of(opening);
+    if (opening.state == Opening::State::open) {
+        return "the last messages of an open topic never come";
+    }
+    const auto separates = [&](const Fault& fault) {
+        return run.separates(fault, topics.publisher, reader) &&
+               !(fault.node == topics.publisher && fault.ends_process());
+    };
+    const bool was_apart = run.faults().any_during(opening.end - kRecovery, opening.end, separates);
+    const bool has_publisher_ended =
+        run.node(topics.publisher).process == nullptr || run.node(topics.publisher).started > opening.begin;
+    // Only the publisher's process tells of a topic's end, and only to a process that it knew of.
+    const bool is_end_unknown = opening.state == Opening::State::crashed || subscribed_ > opening.end ||
+                                (was_apart && (has_publisher_ended || (reading != nullptr && !reading->is_started)));
+    if (reading != nullptr && reading->is_deferred) {
+        return "deferred messages never come, since their topic is not published again";
+    }
+    if (is_end_unknown) {
+        return topics.is_journaled && reading != nullptr
+                   ? "a position gets no answer, since its topic is not published again"
+                   : "";
+    }
+    if (reading == nullptr && was_apart) {
+        const auto is_unreachable = [&](const Fault& fault) {
+            return separates(fault) && (fault.node != reader || fault.ends_process() || !fault.hinders_program());
+        };
+        if (run.faults().any_during(opening.begin - kRecovery, opening.end, is_unreachable)) {
+            return "";
+        }
+        if (topics.is_journaled) {
+            return "a reader that was busy hears nothing of a closed topic with a journal";
+        }
+    }
+    return "the last messages of an ended topic are not reported";
+}
+
+void ReaderLedger::fail(const std::string& cause, const std::string& details) {
+    topics.feature.fail(Rule::delivery, cause, text(reader, " reads from ", topics.publisher, ": ", details));
+}
+
+}  // namespace bowline::mixed

@@ -1,0 +1,90 @@
+#include "tests/mixed/oracle/topic_ledger.hpp"
+
+#include <utility>
+
+#include "tests/mixed/oracle/reader_ledger.hpp"
+
+namespace bowline::mixed {
+
+TopicLedger::TopicLedger(Feature& its_feature, std::string its_family, std::string node, bool has_journal)
+    : feature(its_feature), family(std::move(its_family)), publisher(std::move(node)), is_journaled(has_journal) {
+    if (is_journaled) {
+        feature.run.node(publisher).config.journal_topics.push_back(family + ".*");
+    }
+}
+
+void TopicLedger::on_opened(const Publisher& topic) {
+    Opening opening{.topic = std::string(topic.name()), .epoch = topic.epoch(), .begin = feature.run.now()};
+    const Opening* const before = find(opening.topic);
+    if (before != nullptr && is_journaled) {
+        opening.messages = before->messages;
+        opening.synced = before->synced;
+    }
+    const std::uint64_t kept = topic.status().sent;
+    const std::string details = text(opening.topic, " goes on after ", kept, " of ", opening.last(), " messages");
+    if (kept < opening.synced || kept > opening.last()) {
+        feature.fail(Rule::delivery, "a journal has lost synced messages, or invented some", details);
+    }
+    if (before != nullptr && kept < before->last() && opening.epoch == before->epoch) {
+        feature.fail(Rule::delivery, "numbers are used again in one epoch", details);
+    }
+    opening.messages.resize(kept);
+    feature.run.trace(text(publisher, " opens a topic: ", details));
+    openings_.push_back(std::move(opening));
+}
+
+std::string TopicLedger::next_payload(Published& message) {
+    message.id = ++last_id_;
+    message.time = feature.run.now();
+    return make_payload(family, message.id, message.size);
+}
+
+bool TopicLedger::on_send(const Published& message, SendResult result) {
+    Opening& opening = openings_.back();
+    if (result) {
+        opening.messages.push_back(message);
+        if (result.number != opening.last()) {
+            feature.fail(Rule::delivery, "a send returns the wrong number", text(opening.topic, " ", result.number));
+        }
+    }
+    for (ReaderLedger* const reader : readers) {
+        result ? reader->on_published(message) : reader->flow.on_refused();
+    }
+    return result.accepted();
+}
+
+void TopicLedger::on_synced(std::uint64_t last) {
+    if (!feature.run.has_crashed()) {
+        openings_.back().synced = last;
+    }
+}
+
+void TopicLedger::on_close_called() {
+    openings_.back().close_called = feature.run.now();
+    feature.run.trace(text(publisher, " closes ", openings_.back().topic, " after ", openings_.back().last()));
+    for (ReaderLedger* const reader : readers) {
+        reader->flow.forget_refusal();
+    }
+}
+
+void TopicLedger::on_ended(Opening::State how) {
+    if (openings_.empty() || openings_.back().state != Opening::State::open) {
+        return;
+    }
+    openings_.back().state = how;
+    openings_.back().end = feature.run.now();
+    for (ReaderLedger* const reader : readers) {
+        reader->flow.forget_all();  // ReaderLedger::check_end() judges what has not arrived
+    }
+}
+
+const Opening* TopicLedger::find(std::string_view topic, std::optional<std::uint64_t> epoch) const {
+    for (auto it = openings_.rbegin(); it != openings_.rend(); ++it) {
+        if (it->topic == topic && it->epoch == epoch.value_or(it->epoch)) {
+            return &*it;
+        }
+    }
+    return nullptr;
+}
+
+}  // namespace bowline::mixed

@@ -1,0 +1,73 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tests/mixed/frame/feature.hpp"
+
+namespace bowline::mixed {
+
+class ReaderLedger;
+
+struct Published {
+    std::uint64_t id = 0;  ///< unlike a number, it is never used again
+    Time time = {};
+    std::size_t size = 0;
+    std::optional<std::uint64_t> key = {};
+    bool retires_key = false;
+};
+
+/// A topic from one call of Engine::publish() to its end.
+struct Opening {
+    enum class State { open, closed, stopped, crashed };
+
+    std::string topic = {};
+    std::uint64_t epoch = 0;
+    std::vector<Published> messages = {};  ///< from number 1, including those that the journal had
+    std::uint64_t synced = 0;
+    State state = State::open;
+    Time begin = {};
+    Time close_called = kNever;
+    Time end = kNever;
+
+    [[nodiscard]] std::uint64_t last() const { return messages.size(); }
+    [[nodiscard]] const Published& at(std::uint64_t number) const { return messages.at(number - 1); }
+};
+
+/// What one name has published, across its processes, on the topics `FAMILY.*`. One of them is open at a time.
+class TopicLedger {
+public:
+    TopicLedger(Feature& its_feature, std::string its_family, std::string node, bool has_journal);
+
+    /// Checks what the journal has kept ("Rollbacks and epochs" in docs/learn/JOURNAL.md).
+    void on_opened(const Publisher& topic);
+    /// Sets the message's id and time, and returns its bytes.
+    [[nodiscard]] std::string next_payload(Published& message);
+    /// Returns whether the message was accepted.
+    bool on_send(const Published& message, SendResult result);
+    void on_synced(std::uint64_t last);
+    void on_close_called();
+    /// Does nothing if no topic is open.
+    void on_ended(Opening::State how);
+
+    [[nodiscard]] bool has(std::string_view topic) const { return topic.substr(0, topic.find('.')) == family; }
+    [[nodiscard]] const std::deque<Opening>& openings() const { return openings_; }
+    /// The topic's latest opening, or the latest with that epoch. Null if there is none.
+    [[nodiscard]] const Opening* find(std::string_view topic, std::optional<std::uint64_t> epoch = {}) const;
+
+    Feature& feature;
+    const std::string family;
+    const std::string publisher;
+    const bool is_journaled;
+    PublishOptions options = {.history_bytes = 64U << 10U, .hold_limit = kHoldLimit, .keys_max = 64};
+    std::vector<ReaderLedger*> readers;
+
+private:
+    std::deque<Opening> openings_;
+    std::uint64_t last_id_ = 0;
+};
+
+}  // namespace bowline::mixed
