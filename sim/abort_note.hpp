@@ -1,10 +1,15 @@
 #pragma once
 
+#include <functional>
 #include <string_view>
 
 namespace bowline::sim {
 
-/// While this object exists, a failed assertion prints the AbortNote to standard error. One instance at a time.
+/// While any such object exists, an abort prints the AbortNote of its thread to standard error, and then reaches the
+/// process's own handler. So does a sanitizer's fatal report, and any other fatal signal for which the process has no
+/// handler: a JVM, for example, handles segmentation faults and goes on.
+///
+/// Thread: any.
 class AbortNotes {
 public:
     AbortNotes();
@@ -13,14 +18,20 @@ public:
     AbortNotes& operator=(const AbortNotes&) = delete;
 };
 
-/// Text to print if an assertion fails on this thread while the note exists: which run failed and how to reproduce it.
-/// Built before the run, because it cannot be built during the abort.
+/// What to print if this thread aborts while the note exists: which run failed and how to reproduce it.
 class AbortNote {
 public:
     explicit AbortNote(std::string_view text);
+    /// `print` runs in a signal handler, so it may only pass existing text to write().
+    explicit AbortNote(std::function<void()> print);
     ~AbortNote();
     AbortNote(const AbortNote&) = delete;
     AbortNote& operator=(const AbortNote&) = delete;
+
+    static void write(std::string_view text);
+
+private:
+    std::function<void()> print_;
 };
 
 }  // namespace bowline::sim

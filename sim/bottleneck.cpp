@@ -35,13 +35,17 @@ std::optional<Time> Bottleneck::pass(Time now, std::size_t frame_bytes) {
     figures_.wire_bytes += bytes;
     figures_.wait_sum = figures_.wait_sum + wait;
     figures_.wait_max = std::max(figures_.wait_max, wait);
-    ++figures_.waits_us[static_cast<std::size_t>(wait.ns() / 1000)];
+    if (config_.has_histogram) {
+        ++figures_.waits_us[static_cast<std::size_t>(wait.ns() / 1000)];
+    }
     return free_at_;
 }
 
 void Bottleneck::reset_figures() {
     figures_ = {};
-    figures_.waits_us.assign(static_cast<std::size_t>(time_of(config_.queue_bytes).ns() / 1000) + 1, 0);
+    if (config_.has_histogram) {
+        figures_.waits_us.assign(static_cast<std::size_t>(time_of(config_.queue_bytes).ns() / 1000) + 1, 0);
+    }
 }
 
 Duration Bottleneck::wait_quantile(std::uint32_t per_mille) const {

@@ -17,6 +17,7 @@ public:
     struct Config {
         std::uint64_t rate_bps = 0;     ///< bit/s on the wire
         std::uint32_t queue_bytes = 0;  ///< capacity, including the frame being sent
+        bool has_histogram = true;  ///< for wait_quantile(); it takes memory for each microsecond of the longest wait
     };
     /// Statistics since construction or reset_figures().
     struct Figures {
@@ -32,6 +33,8 @@ public:
 
     /// Returns when the last bit of a frame arriving `now` leaves, or nullopt if the frame is dropped.
     [[nodiscard]] std::optional<Time> pass(Time now, std::size_t frame_bytes);
+    /// How long so many bytes take on the wire.
+    [[nodiscard]] Duration time_of(std::uint64_t bytes) const;
 
     [[nodiscard]] const Figures& figures() const { return figures_; }
     void reset_figures();
@@ -44,8 +47,6 @@ public:
     static constexpr std::size_t kWireOverhead = 8 + 4 + 12;
 
 private:
-    [[nodiscard]] Duration time_of(std::uint64_t bytes) const;
-
     Config config_;
     Time free_at_;  ///< when the queue will be empty
     Figures figures_;

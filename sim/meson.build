@@ -6,6 +6,7 @@ sim_disk_lib = static_library('bowline-sim-disk', 'journal/sim_disk.cpp',
 sim_disk_dep = declare_dependency(link_with: sim_disk_lib, dependencies: journal_dep)
 sim_network_lib = static_library('bowline-sim-network',
   files(
+    'abort_note.cpp',
     'bottleneck.cpp',
     'envelope_audit.cpp',
     'forger.cpp',
@@ -38,7 +39,6 @@ if get_option('b_sanitize').contains('address')
 endif
 sim_cold_lib = static_library('bowline-sim-cold',
   files(
-    'abort_note.cpp',
     'explore_scenario.cpp',
     'isolated.cpp',
     'journal/plan.cpp',

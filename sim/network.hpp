@@ -131,6 +131,8 @@ public:
     void transmit(NodeId from, std::span<const std::byte> frame);
     /// Puts a frame on a link, bypassing the filter and faults. A cut link still drops it.
     void inject(NodeId from, NodeId to, std::span<const std::byte> frame);
+    /// Puts a frame that a filter has held on a link, with the link's faults. Remove that filter first.
+    void send_held(NodeId from, NodeId to, std::span<const std::byte> frame) { send_on(from, to, frame); }
     /// Handles a frame's arrival event.
     void arrive(std::uint32_t subject);
 

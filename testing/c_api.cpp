@@ -1,6 +1,7 @@
 // The functions of bowline/testing.h: they check their arguments and their caller.
 #include <algorithm>
 #include <charconv>
+#include <cstddef>
 #include <cstdlib>
 #include <exception>
 #include <initializer_list>
@@ -10,6 +11,7 @@
 #include <string_view>
 #include <thread>
 #include <utility>
+#include <vector>
 
 #include "bowline/testing.h"
 #include "protocol/printable.hpp"
@@ -21,16 +23,29 @@ struct bowline_world {
     mutable bowline::simulated::World world;
     const std::thread::id thread = std::this_thread::get_id();
     bool is_in_call = false;
+
+    // What the latest calls have returned.
     std::string report;
+    std::string answer;
+    std::string value;
+    struct {
+        bowline::simulated::Faults::Open copy;
+        std::vector<const char*> nodes;
+        std::vector<const char*> others;
+        bowline_fault_spec spec{};
+        bowline_open_fault open{};
+    } fault;
 };
 
 namespace {
 
 using bowline::Result;
 using bowline::protocol::Duration;
+using bowline::simulated::Crash;
+using bowline::simulated::Fault;
 using bowline::simulated::Machine;
+using bowline::simulated::Names;
 using bowline::simulated::World;
-using Crash = bowline::sim::SimDisk::Crash;
 using Arguments = std::initializer_list<std::pair<const void*, const char*>>;
 
 bowline_status refuse(bowline_status status, const std::string& why) {
@@ -103,6 +118,51 @@ bowline_status on_node(bowline_world* world, const char* node, const Body& body)
     });
 }
 
+template <typename Body>
+bowline_status on_store(bowline_world* world, const char* node, Arguments needed, const Body& body) {
+    return on_its_thread(world, {{node, "node"}}, [&] {
+        const Result<Machine*> machine = world->world.find(node);
+        return machine ? guarded(needed,
+                                 [&] {
+                                     body(**machine);
+                                     return BOWLINE_OK;
+                                 })
+                       : status_of(machine.error());
+    });
+}
+
+bowline_status replace_fault(bowline_world* world, const char* node, bowline_fault kind, bool is_wanted,
+                             Duration time = {}) {
+    return change(world, {{node, "node"}}, [&](World& it) {
+        return it.replace_fault({.kind = kind, .nodes = {node}, .time = time}, is_wanted);
+    });
+}
+
+bool has_null(const char* const* names, std::size_t count) {
+    return count != 0 && (names == nullptr || std::count(names, names + count, nullptr) != 0);
+}
+
+std::vector<const char*> c_strings(const Names& names) {
+    std::vector<const char*> all;
+    for (const std::string& name : names) {
+        all.push_back(name.c_str());
+    }
+    return all;
+}
+
+Fault fault_of(const bowline_fault_spec& it) {
+    return {it.kind,
+            Names(it.nodes, it.nodes + it.nodes_count),
+            Names(it.others, it.others + it.others_count),
+            it.share,
+            Duration::ns(it.time_ns),
+            it.bits_per_second,
+            it.buffer_bytes,
+            it.burst_bytes,
+            it.point != nullptr ? it.point : "",
+            it.skip};
+}
+
 bool parse_seed(std::string_view text, std::uint64_t& seed) {
     const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), seed);
     return error == std::errc() && end == text.data() + text.size();
@@ -138,7 +198,10 @@ bowline_status bowline_world_create(uint64_t seed, bowline_world** world) {
         auto made = std::make_unique<bowline_world>(seed);
         const auto status =
             static_cast<bowline_status>(bowline_private_simulate(BOWLINE_VERSION, &made->world.scheduler));
-        *world = status == BOWLINE_OK ? made.release() : nullptr;
+        if (status == BOWLINE_OK) {
+            made->world.note_aborts();
+            *world = made.release();
+        }
         return status;
     });
 }
@@ -161,6 +224,10 @@ bowline_status bowline_world_start(bowline_world* world, const char* node, const
     return change(world, {{node, "node"}, {program, "program"}}, [&](World& it) { return it.start(node, *program); });
 }
 
+bowline_status bowline_world_remove(bowline_world* world, const char* node) {
+    return on_node(world, node, [&](Machine& machine) { world->world.remove(machine); });
+}
+
 bowline_status bowline_world_run_for(bowline_world* world, int64_t duration_ns) {
     return change(world, {}, [&](World& it) -> Result<void> {
         BOWLINE_TRY(it.run_until({}, Duration::ns(duration_ns)));
@@ -181,7 +248,9 @@ bowline_status bowline_world_run_until(bowline_world* world, int (*condition)(vo
 
 bowline_status bowline_world_fail(bowline_world* world, const char* why) {
     return on_its_thread(world, {{why, "why"}}, [&] {
-        world->world.scheduler.fail(why);
+        if (world->world.crashed_caller() == nullptr) {
+            world->world.scheduler.fail(why);
+        }
         return BOWLINE_OK;
     });
 }
@@ -194,15 +263,18 @@ bowline_status bowline_world_set_link(bowline_world* world, const char* from, co
 }
 
 bowline_status bowline_world_partition(bowline_world* world, const char* one, const char* other) {
-    return change(world, {{one, "one"}, {other, "other"}}, [&](World& it) { return it.partition(one, other); });
+    return change(world, {{one, "one"}, {other, "other"}}, [&](World& it) -> Result<void> {
+        BOWLINE_TRY(it.begin_fault({BOWLINE_FAULT_PARTITION, {one}, {other}}));
+        return {};
+    });
 }
 
 bowline_status bowline_world_pause(bowline_world* world, const char* node) {
-    return on_node(world, node, [](Machine& machine) { machine.set_paused(true); });
+    return replace_fault(world, node, BOWLINE_FAULT_PAUSE, true);
 }
 
 bowline_status bowline_world_resume(bowline_world* world, const char* node) {
-    return on_node(world, node, [](Machine& machine) { machine.set_paused(false); });
+    return replace_fault(world, node, BOWLINE_FAULT_PAUSE, false);
 }
 
 bowline_status bowline_world_stop(bowline_world* world, const char* node) {
@@ -225,25 +297,37 @@ bowline_status bowline_world_restart(bowline_world* world, const char* node) {
 }
 
 bowline_status bowline_world_set_disk_full(bowline_world* world, const char* node, int is_full) {
-    return on_node(world, node, [=](Machine& machine) { machine.set_disk_full(is_full != 0); });
+    return replace_fault(world, node, BOWLINE_FAULT_FULL_DISK, is_full != 0);
 }
 
 bowline_status bowline_world_set_clock_skew(bowline_world* world, const char* node, int64_t skew_ns) {
-    return guarded({}, [&] {
-        const Duration skew = Duration::ns(skew_ns);
-        const Result<void> checked =
-            bowline::simulated::check_time("the skew", skew, Duration() - bowline::simulated::kYear);
-        return checked ? on_node(world, node, [&](Machine& machine) { machine.set_clock_skew(skew); })
-                       : status_of(checked);
+    return replace_fault(world, node, BOWLINE_FAULT_CLOCK_SKEW, skew_ns != 0, Duration::ns(skew_ns));
+}
+
+bowline_status bowline_world_begin_fault(bowline_world* world, const bowline_fault_spec* fault, uint64_t* id) {
+    if (fault != nullptr && (fault->size != sizeof *fault || has_null(fault->nodes, fault->nodes_count) ||
+                             has_null(fault->others, fault->others_count))) {
+        bowline_private_set_error("fault: set `size` to sizeof(bowline_fault_spec), and no name to NULL");
+        return BOWLINE_INVALID_ARGUMENT;
+    }
+    return change(world, {{fault, "fault"}}, [&](World& it) -> Result<void> {
+        const Result<std::uint64_t> begun = it.begin_fault(fault_of(*fault));
+        BOWLINE_TRY(begun);
+        if (id != nullptr) {
+            *id = *begun;
+        }
+        return {};
     });
 }
 
+bowline_status bowline_world_end_fault(bowline_world* world, uint64_t id) {
+    return change(world, {}, [&](World& it) { return it.end_fault(id); });
+}
+
 bowline_status bowline_world_start_random_faults(bowline_world* world, const bowline_random_faults* faults) {
-    if (faults != nullptr &&
-        (faults->size != sizeof *faults ||
-         (faults->keep_running_count != 0 &&
-          (faults->keep_running == nullptr ||
-           std::count(faults->keep_running, faults->keep_running + faults->keep_running_count, nullptr) != 0)))) {
+    constexpr std::size_t kReleasedSize = offsetof(bowline_random_faults, staying);
+    if (faults != nullptr && ((faults->size != sizeof *faults && faults->size != kReleasedSize) ||
+                              has_null(faults->keep_running, faults->keep_running_count))) {
         bowline_private_set_error("faults: set `size` to sizeof(bowline_random_faults), and no name to NULL");
         return BOWLINE_INVALID_ARGUMENT;
     }
@@ -254,8 +338,16 @@ bowline_status bowline_world_start_random_faults(bowline_world* world, const bow
             plan.every = faults->every_ns != 0 ? Duration::ns(faults->every_ns) : plan.every;
             plan.longest = faults->longest_ns != 0 ? Duration::ns(faults->longest_ns) : plan.longest;
             plan.keep_running.insert(faults->keep_running, faults->keep_running + faults->keep_running_count);
+            plan.staying = faults->size != kReleasedSize ? faults->staying : 0;
         }
         return it.start_random_faults(std::move(plan));
+    });
+}
+
+bowline_status bowline_world_stop_random_faults(bowline_world* world) {
+    return change(world, {}, [](World& it) {
+        it.stop_random_faults();
+        return Result<void>();
     });
 }
 
@@ -266,14 +358,92 @@ bowline_status bowline_world_heal(bowline_world* world) {
     });
 }
 
+bowline_status bowline_world_ctl(bowline_world* world, const char* engine, const char* request, const char** answer) {
+    return change(world, {{engine, "engine"}, {request, "request"}, {answer, "answer"}},
+                  [&](World& it) -> Result<void> {
+                      const Result<std::string> answered = it.ctl(engine, request);
+                      BOWLINE_TRY(answered);
+                      world->answer = *answered;
+                      *answer = world->answer.c_str();
+                      return {};
+                  });
+}
+
 bowline_status bowline_world_send_datagram(bowline_world* world, const char* line, const void* data, size_t size) {
     return on_its_thread(world, {{line, "line"}, {size != 0 ? data : world, "data"}}, [&] {
+        if (world->world.crashed_caller() != nullptr) {
+            return BOWLINE_OK;
+        }
         return status_of(world->world.links.send_datagram(line, {static_cast<const std::byte*>(data), size}));
     });
 }
 
+bowline_status bowline_world_next_fault(bowline_world* world, uint64_t after, const bowline_open_fault** fault) {
+    return on_its_thread(world, {{fault, "fault"}}, [&] {
+        *fault = nullptr;
+        const auto& open = world->world.faults().open();
+        if (const auto next = open.upper_bound(after); next != open.end()) {
+            auto& kept = world->fault;
+            kept.copy = next->second;
+            const Fault& it = kept.copy.fault;
+            kept.nodes = c_strings(it.nodes);
+            kept.others = c_strings(it.others);
+            kept.spec = {sizeof kept.spec,
+                         it.kind,
+                         kept.nodes.data(),
+                         kept.nodes.size(),
+                         kept.others.data(),
+                         kept.others.size(),
+                         it.share,
+                         it.time.ns(),
+                         it.bits_per_second,
+                         it.buffer_bytes,
+                         it.burst_bytes,
+                         it.point.c_str(),
+                         it.skip};
+            kept.open = {next->first, &kept.spec, kept.copy.text.c_str(), kept.copy.began.ns(),
+                         world->world.links.dropped(next->first)};
+            *fault = &kept.open;
+        }
+        return BOWLINE_OK;
+    });
+}
+
+bowline_status bowline_world_crash_point(bowline_world* world, const char* name) {
+    return on_its_thread(world, {{name, "name"}}, [&] {
+        world->world.crash_point(name);
+        return BOWLINE_OK;
+    });
+}
+
+int bowline_world_has_crashed(const bowline_world* world) {
+    return is_own(world) && world->world.crashed_caller() != nullptr ? 1 : 0;
+}
+
+bowline_status bowline_world_store_write(bowline_world* world, const char* node, const char* key, const void* data,
+                                         size_t size, int* is_written) {
+    return on_store(world, node, {{key, "key"}, {size != 0 ? data : world, "data"}, {is_written, "is_written"}},
+                    [&](Machine& machine) {
+                        const auto* const bytes = static_cast<const char*>(data);
+                        *is_written = world->world.write(machine, key, std::string(bytes, bytes + size)) ? 1 : 0;
+                    });
+}
+
+bowline_status bowline_world_store_sync(bowline_world* world, const char* node) {
+    return on_store(world, node, {}, [&](Machine& machine) { world->world.sync(machine); });
+}
+
+bowline_status bowline_world_store_read(bowline_world* world, const char* node, const char* key, const void** data,
+                                        size_t* size) {
+    return on_store(world, node, {{key, "key"}, {data, "data"}, {size, "size"}}, [&](Machine& machine) {
+        world->value = world->world.read(machine, key);
+        *data = world->value.data();
+        *size = world->value.size();
+    });
+}
+
 int64_t bowline_world_elapsed_ns(const bowline_world* world) {
-    return is_own(world) ? world->world.scheduler.now().ns() : 0;
+    return is_own(world) ? world->world.scheduler.callers_time().ns() : 0;
 }
 
 uint64_t bowline_world_random(bowline_world* world) { return is_own(world) ? world->world.tests_random.next() : 0; }

@@ -12,8 +12,13 @@ namespace bowline::simulated {
 namespace wire = protocol::wire;
 using dataplane::PoolCache;
 
-Device::Device(sim::Network& network, NodeId node, const Config& config, std::unique_ptr<dataplane::PacketPool> pool)
-    : network_(&network), node_(node), received_max_(config.rx_descriptors), pool_(std::move(pool)) {
+Device::Device(sim::Network& network, NodeId node, const Config& config, std::unique_ptr<dataplane::PacketPool> pool,
+               Transmit transmit)
+    : network_(&network),
+      transmit_(std::move(transmit)),
+      node_(node),
+      received_max_(config.rx_descriptors),
+      pool_(std::move(pool)) {
     info_.routing = dataplane::Routing::kernel;
     info_.mac = wire::kOwnMac;
     info_.mtu = config.mtu;
@@ -23,7 +28,10 @@ Device::Device(sim::Network& network, NodeId node, const Config& config, std::un
     network.groups().set(node_, lines_);
 }
 
-void Device::disconnect() { std::exchange(network_, nullptr)->groups().set(node_, {}); }
+void Device::disconnect() {
+    std::exchange(network_, nullptr)->groups().set(node_, {});
+    received_.clear();
+}
 
 void Device::set_groups(std::span<const wire::Group> groups) {
     std::vector<wire::Group> all = lines_;
@@ -68,7 +76,7 @@ std::uint16_t Device::tx_burst(protocol::Packet** packets, std::uint16_t count) 
     for (protocol::Packet* const packet : std::span(packets, count)) {
         const dataplane::RxFrame frame = PoolCache::rx_frame(packet);
         if (network_ != nullptr) {
-            network_->transmit(node_, {frame.data, frame.length});
+            transmit_({frame.data, frame.length});
         }
         ++stats_.tx_packets;
         stats_.tx_bytes += frame.length;

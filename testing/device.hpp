@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <span>
 #include <string>
@@ -17,7 +18,10 @@ namespace bowline::simulated {
 /// Connects an engine's worker to the simulated network, as the kernel's sockets would. The engine owns it.
 class Device final : public dataplane::Transport, public dataplane::SoftwareQueue {
 public:
-    Device(sim::Network& network, NodeId node, const Config& config, std::unique_ptr<dataplane::PacketPool> pool);
+    using Transmit = std::function<void(std::span<const std::byte>)>;
+
+    Device(sim::Network& network, NodeId node, const Config& config, std::unique_ptr<dataplane::PacketPool> pool,
+           Transmit transmit);
 
     [[nodiscard]] dataplane::PacketPool& pool() const { return *pool_; }
     void receive(std::span<const std::byte> frame, std::int64_t unix_time_ns);
@@ -38,7 +42,7 @@ public:
     [[nodiscard]] std::unique_ptr<dataplane::DeviceAlarm> make_alarm(int /*epoll*/) override {
         return std::make_unique<dataplane::NoDeviceAlarm>();
     }
-    Result<void> set_tap(dataplane::FrameTap* /*tap*/) override { return {}; }  // no control socket asks for one
+    Result<void> set_tap(dataplane::FrameTap* /*tap*/) override { return {}; }  // a world refuses captures
     void set_groups(std::span<const protocol::wire::Group> groups) override;
 
 private:
@@ -48,6 +52,7 @@ private:
     };
 
     sim::Network* network_;
+    Transmit transmit_;
     NodeId node_;
     std::size_t received_max_;
     std::unique_ptr<dataplane::PacketPool> pool_;

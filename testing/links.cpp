@@ -1,21 +1,18 @@
 #include "testing/links.hpp"
 
 #include <algorithm>
-#include <utility>
 
 #include <fmt/format.h>
 
 #include "engine/config/ingest.hpp"
-#include "engine/config/keys.hpp"
 #include "engine/errors.hpp"
-#include "protocol/joined.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::simulated {
 
 namespace wire = protocol::wire;
 
-Links::Links(sim::Network& network) : network_(network) {
+Links::Links(Scheduler& scheduler) : network_(scheduler.network()), slow_links_(scheduler, addresses_) {
     for (NodeId node = 0; node != kNodesMax + 2; ++node) {
         network_.attach(node, *this);
         network_.stations().set(node, {.udp = node > kDatagrams ? sim::Station::Udp::on : sim::Station::Udp::off});
@@ -23,79 +20,116 @@ Links::Links(sim::Network& network) : network_(network) {
 }
 
 Result<NodeId> Links::add_node(const std::string& name) {
-    if (name.empty()) {
-        return engine::usage_error(
-            "key 'name' is missing: set it to the node's name, which also selects its [[node]] table");
-    }
-    const auto id = static_cast<NodeId>(std::ranges::find(names_, name) - names_.begin());
-    if (!engine::is_legal_name(name) || id <= kDatagrams || name == "*") {
-        return engine::usage_error(
-            fmt::format("'{}' cannot name a node of a world: use 1 to 63 printable characters without space, other "
-                        "than 'etcd', 'datagrams' and '*'",
-                        protocol::excerpt(name)));
-    }
-    if (id == kNodesMax + 2) {
-        return engine::usage_error(fmt::format(
-            "no room for '{}': a world has at most {} nodes, including peers that are only configured; leave some out",
-            name, kNodesMax));
-    }
-    if (id == names_.size()) {
-        names_.push_back(name);
-        apply_all();
+    const bool is_new = addresses_.find(name) == addresses_.size();
+    Result<NodeId> id = addresses_.add(name);
+    if (id && is_new) {
+        update_links_of(*id);
     }
     return id;
 }
 
-Result<NodeId> Links::find(const std::string& name) const {
-    if (const auto found = std::ranges::find(names_, name); found != names_.end()) {
-        return static_cast<NodeId>(found - names_.begin());
+Result<NodeId> Links::add_engine(const std::string& name, const std::string& node) {
+    Result<NodeId> id = addresses_.add(name);
+    BOWLINE_TRY(id);
+    BOWLINE_TRY(addresses_.place(*id, node));
+    update_links_of(*id);
+    return id;
+}
+
+void Links::remove_engine(NodeId engine) {
+    network_.attach(engine, *this);
+    addresses_.release(engine);
+}
+
+Result<void> Links::check(const Names& names) const {
+    for (const std::string& name : names) {
+        BOWLINE_TRY(addresses_.check(name));
     }
-    if (name == "*") {
-        return kAny;
+    return {};
+}
+
+void Links::set(const Setting& setting) {
+    std::erase_if(settings_, [&](const Setting& old) { return old.from == setting.from && old.to == setting.to; });
+    settings_.push_back(setting);
+    update_links_between(setting.from, setting.to);
+}
+
+void Links::clear_settings() {
+    settings_.clear();
+    update_links_between({}, {});
+}
+
+void Links::add_fault(FaultId id, const Fault& fault) {
+    if (fault.is(BOWLINE_FAULT_SLOW_LINK)) {
+        return slow_links_.add(id, fault);
     }
-    return engine::usage_error(fmt::format("this world has no '{}': start that node first, or use one of *, {}",
-                                           protocol::excerpt(name), protocol::joined(names_, ", ")));
+    faults_.emplace(id, fault);
+    update_links_between(fault.nodes, fault.others);
 }
 
-void Links::add(const Rule& rule) {
-    std::erase_if(rules_, [&](const Rule& old) {
-        return old.from == rule.from && old.to == rule.to && old.cuts == rule.cuts && old.fault == rule.fault;
-    });
-    apply(rules_.emplace_back(rule));
+void Links::remove_fault(FaultId id) {
+    slow_links_.remove(id);
+    if (const auto removed = faults_.extract(id)) {
+        update_links_between(removed.mapped().nodes, removed.mapped().others);
+    }
 }
 
-void Links::add_both_ways(Rule rule) {
-    add(rule);
-    std::swap(rule.from, rule.to);
-    add(rule);
+bool Links::affects(const Fault& fault, NodeId from, NodeId to) const {
+    const bool is_way_to_etcd = from == kEtcd || to == kEtcd;
+    if (!fault.is(BOWLINE_FAULT_PARTITION) && is_way_to_etcd != fault.is(BOWLINE_FAULT_ETCD_CUT)) {
+        return false;
+    }
+    return addresses_.leads(from, to, fault.nodes, fault.others) ||
+           (!fault.is(BOWLINE_FAULT_ONE_WAY_CUT) && addresses_.leads(from, to, fault.others, fault.nodes));
 }
 
-void Links::remove(std::optional<std::uint64_t> fault) {
-    std::erase_if(rules_, [&](const Rule& rule) { return !fault || rule.fault == *fault; });
-    apply_all();
-}
-
-void Links::apply(const Rule& rule) {
-    const auto end_of = [this](NodeId node) { return node == kAny ? names_.size() : node + std::size_t{1}; };
-    for (NodeId from = rule.from == kAny ? 0 : rule.from; from != end_of(rule.from); ++from) {
-        for (NodeId to = rule.to == kAny ? 0 : rule.to; to != end_of(rule.to); ++to) {
-            sim::Link& link = network_.link(from, to);
-            link.cut = link.cut || rule.cuts;
-            link.loss = rule.loss.value_or(link.loss);
-            link.delay = rule.delay.value_or(link.delay);
-            link.jitter = rule.jitter.value_or(link.jitter);
+sim::Link Links::link_between(NodeId from, NodeId to) const {
+    sim::Link link;
+    link.reorder_by = {};
+    for (const Setting& setting : settings_) {
+        if (addresses_.leads(from, to, setting.from, setting.to)) {
+            link.loss = ppm_of(setting.loss);
+            link.delay = setting.delay;
+            link.jitter = setting.jitter;
         }
     }
-}
-
-void Links::apply_all() {
-    for (NodeId from = 0; from != names_.size(); ++from) {
-        for (NodeId to = 0; to != names_.size(); ++to) {
-            network_.link(from, to) = {};
+    for (const auto& [id, fault] : faults_) {
+        if (!affects(fault, from, to)) {
+            continue;
+        }
+        if (fault.is(BOWLINE_FAULT_LOSS)) {
+            link.loss = std::max(link.loss, ppm_of(fault.share));
+        } else if (fault.is(BOWLINE_FAULT_DELAY) && fault.share != 0) {
+            link.reorder = std::max(link.reorder, ppm_of(fault.share));
+            link.reorder_by = std::max(link.reorder_by, fault.time);
+        } else if (fault.is(BOWLINE_FAULT_DELAY)) {
+            link.delay = std::max(link.delay, fault.time);
+            link.jitter = std::max(link.jitter, fault.time / 4);
+        } else {
+            link.cut = true;
         }
     }
-    for (const Rule& rule : rules_) {
-        apply(rule);
+    return link;
+}
+
+void Links::update_both_ways(NodeId one, NodeId other) {
+    network_.link(one, other) = link_between(one, other);
+    network_.link(other, one) = link_between(other, one);
+}
+
+void Links::update_links_of(NodeId node) {
+    for (NodeId other = 0; other != addresses_.size(); ++other) {
+        update_both_ways(node, other);
+    }
+}
+
+void Links::update_links_between(const Names& these, const Names& those) {
+    for (NodeId from = 0; from != addresses_.size(); ++from) {
+        for (NodeId to = 0; to != addresses_.size(); ++to) {
+            if (addresses_.leads(from, to, these, those)) {
+                update_both_ways(from, to);
+            }
+        }
     }
 }
 
@@ -126,9 +160,9 @@ Result<void> Links::send_datagram(const std::string& line, std::span<const std::
             fmt::format("a datagram has at most {} bytes in a world, not {}: divide it", kBytesMax, payload.size()));
     }
     const auto [ip, port] = found->second;
-    network_.transmit(kDatagrams, sim::make_datagram({sim::Network::mac_of(kDatagrams), wire::multicast_mac(ip),
-                                                      sim::Network::ip_of(kDatagrams), ip, port, port},
-                                                     payload, true));
+    transmit(kDatagrams, sim::make_datagram({sim::Network::mac_of(kDatagrams), wire::multicast_mac(ip),
+                                             sim::Network::ip_of(kDatagrams), ip, port, port},
+                                            payload, true));
     return {};
 }
 

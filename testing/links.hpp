@@ -2,47 +2,51 @@
 
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
 #include "bowline/result.hpp"
 #include "protocol/wire/group.hpp"
-#include "testing/scheduler.hpp"
+#include "testing/addresses.hpp"
+#include "testing/slow_links.hpp"
 
 namespace bowline::simulated {
 
-/// The names and addresses in a world's network, and the faults of its links.
+/// A world's network: each link has what the test has set for it, made worse by the open faults.
 class Links final : private sim::FrameSink {
 public:
-    static constexpr NodeId kAny = sim::kNoNode;
     static constexpr std::uint16_t kPort = sim::Station().port;
     static constexpr std::uint32_t kMtuMax = 1500;
 
-    /// Changes one direction. A later rule overrides what it has a value for.
-    struct Rule {
-        NodeId from = kAny;
-        NodeId to = kAny;
-        bool cuts = false;
-        std::optional<sim::Ppm> loss = {};
-        std::optional<Duration> delay = {};
-        std::optional<Duration> jitter = {};
-        std::uint64_t fault = 0;  ///< the random fault that it belongs to; 0: the test has set it
+    /// One direction without faults. A later setting overrides an earlier one.
+    struct Setting {
+        Names from;
+        Names to;
+        double loss = 0;
+        Duration delay;
+        Duration jitter;
     };
 
-    explicit Links(sim::Network& network);
+    explicit Links(Scheduler& scheduler);
     virtual ~Links() = default;
 
     /// Gives a node's name an address, unless it has one. The node need not have started.
     Result<NodeId> add_node(const std::string& name);
-    /// A node, `etcd`, `datagrams` or `*`.
-    [[nodiscard]] Result<NodeId> find(const std::string& name) const;
+    /// The same for an engine that runs on `node`, until remove_engine().
+    Result<NodeId> add_engine(const std::string& name, const std::string& node);
+    void remove_engine(NodeId engine);
+    /// Fails unless each name is a node, `etcd`, `datagrams` or `*`.
+    [[nodiscard]] Result<void> check(const Names& names) const;
 
-    void add(const Rule& rule);
-    void add_both_ways(Rule rule);
-    /// Without a `fault`, it removes all rules.
-    void remove(std::optional<std::uint64_t> fault);
+    void set(const Setting& setting);
+    void clear_settings();
+    void add_fault(FaultId id, const Fault& fault);
+    void remove_fault(FaultId id);
+    /// How many packets that fault's buffer had no room for.
+    [[nodiscard]] std::uint64_t dropped(FaultId id) const { return slow_links_.dropped(id); }
+
+    void transmit(NodeId from, std::span<const std::byte> frame) { slow_links_.transmit(from, frame); }
 
     /// The multicast group that stands in for an ingest's line. `line` is valid.
     protocol::wire::UdpAddress add_line(const std::string& line);
@@ -50,12 +54,17 @@ public:
 
 private:
     void on_frame(std::span<const std::byte> /*frame*/) override {}  // for a node that has never started
-    void apply(const Rule& rule);
-    void apply_all();
+    [[nodiscard]] bool affects(const Fault& fault, NodeId from, NodeId to) const;
+    [[nodiscard]] sim::Link link_between(NodeId from, NodeId to) const;
+    void update_both_ways(NodeId one, NodeId other);
+    void update_links_of(NodeId node);
+    void update_links_between(const Names& these, const Names& those);
 
     sim::Network& network_;
-    std::vector<std::string> names_ = {"etcd", "datagrams"};  ///< by NodeId
-    std::vector<Rule> rules_;
+    Addresses addresses_;
+    std::vector<Setting> settings_;
+    std::map<FaultId, Fault> faults_;  ///< apart from slow links
+    SlowLinks slow_links_;
     std::map<std::string, protocol::wire::UdpAddress> lines_;
 };
 

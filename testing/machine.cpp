@@ -2,16 +2,12 @@
 
 #include <algorithm>
 #include <array>
-#include <cstdio>
 #include <utility>
 
 #include <fmt/format.h>
 
-#include "engine/config/device.hpp"
-#include "engine/errors.hpp"
 #include "protocol/printable.hpp"
-#include "protocol/settings_text.hpp"
-#include "testing/stand_ins.hpp"
+#include "testing/scoped.hpp"
 
 namespace bowline::simulated {
 
@@ -20,38 +16,17 @@ namespace {
 /// The pace of a program that does not wait, or does not poll.
 constexpr Duration kStepEvery = Duration::ms(1);
 constexpr Duration kNotedHoldUp = Duration::ms(10);
-constexpr Duration kLongestCall = Duration::s(120);
-
-/// Gives a variable a value for a while.
-template <typename T>
-class Scoped {
-public:
-    Scoped(T& variable, T value) : variable_(variable), before_(std::exchange(variable, value)) {}
-    ~Scoped() { variable_ = before_; }
-    Scoped(const Scoped&) = delete;
-    Scoped& operator=(const Scoped&) = delete;
-
-private:
-    T& variable_;
-    T before_;
-};
-
-void shut_down(sim::SimDisk& disk, sim::SimDisk::Crash how) {
-    disk.crash_after(0, how);
-    disk.go_down();
-}
 
 }  // namespace
 
-Machine::Machine(Scheduler& scheduler, Links& links, Etcd& etcd, std::string name, NodeId id)
+Machine::Machine(Scheduler& scheduler, Links& links, Etcd& etcd, Observer& observer, std::string name, NodeId id)
     : scheduler_(scheduler),
       links_(links),
       etcd_(etcd),
-      name_(std::move(name)),
-      id_(id),
+      observer_(observer),
       number_(scheduler.add(*this)),
       disk_(std::make_shared<sim::SimDisk>(scheduler.entropy())) {
-    scheduler_.network().attach(id_, *this);
+    engines_.emplace_back(*this, scheduler, links, etcd, std::move(name), id);
     disk_->set_clocks([this] {
         const Scoped current(scheduler_.current, this);
         return journal::ClockReading{static_cast<std::uint64_t>(scheduler_.steady_time_ns()),
@@ -59,24 +34,71 @@ Machine::Machine(Scheduler& scheduler, Links& links, Etcd& etcd, std::string nam
     });
 }
 
-std::string Machine::report() {
-    constexpr std::array kStates = {"running", "paused", "down", "down, since its program has stopped the engine"};
-    return fmt::format("{} is {}{}\n{}{}", name_, kStates[static_cast<std::size_t>(state_)],
-                       is_disk_full_ ? ", and its disk is full" : "", engine_ ? engine_->describe() : "", log_.text());
+Machine::~Machine() {
+    disk_->set_clocks({});
+    scheduler_.remove(number_);
 }
 
-// — what a test does —
+std::string Machine::report() {
+    constexpr std::array kStates = {"running", "paused", "down", "down, since its program has stopped the engine"};
+    std::string text = fmt::format("{} is {}{}\n", name(), kStates[static_cast<std::size_t>(state_)],
+                                   impairments_.is_disk_full ? ", and its disk is full" : "");
+    for (const EngineSlot& engine : engines_) {
+        if (engine.is_running()) {
+            text +=
+                (engine.name() != name() ? "  its engine " + engine.name() + ":\n" : "") + engine.controls().describe();
+        }
+    }
+    return text + log_.text();
+}
+
+// — engines —
+
+bool Machine::has_engine() const { return std::ranges::any_of(engines_, &EngineSlot::is_running); }
+
+EngineSlot* Machine::find_engine(const std::string& name) {
+    const auto found = std::ranges::find(engines_, name, &EngineSlot::name);
+    return found != engines_.end() ? &*found : nullptr;
+}
+
+Result<engine::SimulatedMachine*> Machine::place_engine(const std::string& name) {
+    EngineSlot* slot = has_engine() ? find_engine(name) : &first_engine();
+    if (slot == nullptr) {
+        const Result<NodeId> id = links_.add_engine(name, first_engine().name());
+        BOWLINE_TRY(id);
+        slot = &engines_.emplace_back(*this, scheduler_, links_, etcd_, name, *id);
+    }
+    if (slot->is_running()) {
+        return Error{Error::Kind::misuse, "this thread has a simulated world, in which the engine '" + name +
+                                              "' is running already: give each engine a name of its own"};
+    }
+    return static_cast<engine::SimulatedMachine*>(slot);
+}
+
+void Machine::request_stop() {
+    for (const EngineSlot& engine : engines_) {
+        if (engine.is_running()) {
+            engine.controls().request_stop();
+        }
+    }
+}
+
+// — starts, ends and faults —
 
 void Machine::start() {
     if (is_up() || !scheduler_.failure().empty()) {
         return;
     }
-    scheduler_.note(name_ + " starts");
+    observer_.on_starting(*this);
+    scheduler_.note(name() + " starts");
     state_ = State::running;
     disk_->restart();
     call(program_.start);
+    if (crashed_) {
+        return end_program(State::down);
+    }
     if (!scheduler_.failure().empty()) {
-        return crash(sim::SimDisk::Crash::kill);
+        return crash(Crash::kill);
     }
     step_soon();
     plan();
@@ -86,204 +108,186 @@ void Machine::stop() {
     if (!is_up()) {
         return;
     }
-    set_paused(false);
-    scheduler_.note(name_ + " is stopped in order");
-    if (engine_ && scheduler_.failure().empty()) {
-        engine_->request_stop();
+    observer_.on_ending(*this);
+    scheduler_.note(name() + " is stopped in order");
+    if (has_engine() && scheduler_.failure().empty()) {
+        request_stop();
         call(program_.step, true);
     }
     end_program(State::down);
 }
 
-void Machine::crash(sim::SimDisk::Crash how) {
-    const bool is_power_cut = how == sim::SimDisk::Crash::power_cut;
-    if (!is_up() && !is_power_cut) {
+void Machine::crash(Crash how) {
+    if (!is_up() && how != Crash::power_cut) {
         return;
     }
-    scheduler_.note(name_ + (is_power_cut ? " loses power" : " crashes"));
     const Scoped current(scheduler_.current, this);
-    const State before = std::exchange(state_, State::down);
-    disconnect();
+    const State before = state_;
+    begin_crash(how, "");
     if (before == State::running) {  // the end may come in the middle of the work that was about to finish
         disk_->crash_after(scheduler_.entropy() % 8, how);
         tasks_.run(scheduler_.now() + Duration::ms(1));
     }
-    shut_down(*disk_, how);
-    kill_engine();
-    if (before <= State::paused) {
-        end_program(State::down);
+    finish_crash();
+    before <= State::paused ? end_program(State::down) : crashed_.reset();
+}
+
+void Machine::crash_point(std::string_view point) {
+    constexpr std::size_t kPointsMax = 1000;
+    if (!is_in_program() || crashed_) {
+        return;
+    }
+    if (!points_.contains(point) && points_.size() < kPointsMax) {
+        points_.emplace(point);
+    }
+    if (const std::optional<Crash> how = observer_.on_crash_point(*this, point)) {
+        begin_crash(*how, " at '" + protocol::excerpt(point) + "'");
+        crashed_->disk = disk_->image();
     }
 }
 
-void Machine::set_paused(bool is_paused) {
-    if (state_ == (is_paused ? State::running : State::paused)) {
-        state_ = is_paused ? State::paused : State::running;
-        scheduler_.note(name_ + (is_paused ? " is paused" : " resumes"));
+void Machine::begin_crash(Crash how, const std::string& where) {
+    scheduler_.note(name() + (how == Crash::power_cut ? " loses power" : " crashes") + where);
+    state_ = State::down;
+    crashed_ = std::make_unique<CrashedProcess>(scheduler_, tasks_, how);
+    std::ranges::for_each(engines_, &EngineSlot::disconnect);
+    if (how == Crash::power_cut) {
+        store_.cut_power(scheduler_);
+    }
+}
+
+void Machine::finish_crash() {
+    if (crashed_->disk) {
+        disk_->roll_back(std::exchange(crashed_->disk, nullptr));
+    }
+    shut_down(crashed_->how());
+    observer_.on_ending(*this);
+}
+
+void Machine::end_program(State state) {
+    call(program_.end);
+    state_ = crashed_ ? State::down : state;
+    shut_down(Crash::kill);  // the program may have kept an engine
+    crashed_.reset();
+}
+
+void Machine::shut_down(Crash how) {
+    std::ranges::for_each(engines_, &EngineSlot::disconnect);
+    disk_->crash_after(0, how);
+    disk_->go_down();
+    std::ranges::for_each(engines_, &EngineSlot::kill);
+}
+
+void Machine::impair(const Impairments& impairments) {
+    impairments_ = impairments;
+    impairments.is_disk_full ? disk_->refuse_after(0, journal::Fault::Kind::full) : disk_->stop_refusing();
+    tasks_.set_disk_delay(impairments.disk_delay);
+    for (const EngineSlot& engine : engines_) {
+        if (impairments.awaits_crash_point && engine.is_running()) {
+            engine.controls().watch_sends();
+        }
+    }
+    if (state_ == (impairments.is_paused ? State::running : State::paused)) {
+        state_ = impairments.is_paused ? State::paused : State::running;
         etcd_.refresh();
     }
-}
-
-void Machine::set_disk_full(bool is_full) {
-    if (std::exchange(is_disk_full_, is_full) != is_full) {
-        scheduler_.note(name_ + (is_full ? " has a full disk" : " has room on its disk"));
-        is_full ? disk_->refuse_after(0, journal::Fault::Kind::full) : disk_->stop_refusing();
-    }
-}
-
-void Machine::set_clock_skew(Duration skew) {
-    if (std::exchange(clock_skew_, skew) != skew) {
-        const std::string amount = protocol::format_duration(std::max(skew, Duration() - skew));
-        scheduler_.note(name_ + "'s clock is " +
-                        (skew.ns() == 0 ? "right" : amount + (skew.ns() > 0 ? " ahead" : " behind")));
-    }
+    plan();
 }
 
 // — steps —
 
-bool Machine::has_work() const {
-    return !engine_ || !engine_->alarm->armed() || timer_ <= scheduler_.now() || device_->has_received();
-}
+Time Machine::next_step() const { return std::max(round_.due, round_.began + impairments_.step_time); }
 
 void Machine::plan() {
     if (state_ != State::running) {
         return;
     }
     Time next = tasks_.plan();
-    if (!is_busy_ && scheduler_.failure().empty()) {
-        if (round_.heeds_work && has_work()) {
-            round_.heeds_work = false;
-            step_soon();
+    if (!is_busy() && scheduler_.failure().empty()) {
+        for (EngineSlot& engine : engines_) {
+            if (engine.heeds_work && engine.has_work()) {
+                engine.heeds_work = false;
+                step_soon();
+            }
+            next = std::min({next, engine.next_workers_turn(), engine.heeds_work ? engine.timer() : Time::never()});
         }
-        next = std::min({next, round_.due, round_.heeds_work ? timer_ : Time::never()});
+        next = earlier(next, next_step());
     }
     scheduler_.wake_at(std::max(next, scheduler_.now()), number_);
 }
 
 void Machine::wake() {
-    if (state_ == State::running) {
-        const Scoped current(scheduler_.current, this);
-        tasks_.run(scheduler_.now());
-        if (!is_busy_ && round_.due <= scheduler_.now() && scheduler_.failure().empty()) {
+    if (state_ != State::running) {
+        return;
+    }
+    const Scoped current(scheduler_.current, this);
+    tasks_.run(scheduler_.now());
+    if (!is_busy() && scheduler_.failure().empty()) {
+        for (EngineSlot& engine : engines_) {
+            if (engine.next_workers_turn() <= scheduler_.now()) {
+                engine.turn_worker();
+            }
+        }
+        if (next_step() <= scheduler_.now()) {
             step_program();
         }
-        plan();
     }
+    plan();
 }
 
 void Machine::call(void (*callback)(void*), bool is_step) {
     const Scoped current(scheduler_.current, this);
-    const Scoped busy(is_busy_, true);
+    const Scoped activity(activity_, Activity::computing);
     const Time now = scheduler_.now();
+    const auto has_work = [](const EngineSlot& it) { return it.is_running() && it.has_work(); };
     round_ = {.began = now,
-              .may_skip_wait = is_step,
-              .has_timed_out = is_step && round_.waits_until.value_or(Time::never()) <= now && !has_work()};
-    callback(program_.context);
-    round_.may_skip_wait = false;
+              .has_timed_out = is_step && round_.waits_until.value_or(Time::never()) <= now &&
+                               std::ranges::none_of(engines_, has_work)};
+    for (EngineSlot& engine : engines_) {
+        engine.may_skip_wait = is_step;
+        engine.heeds_work = false;
+    }
+    const bool was_up = is_up();
+    try {
+        callback(program_.context);
+    } catch (const CrashedProcess::Abandoned&) {
+        // It has done its job, which is to end the callback.
+    }
+    for (EngineSlot& engine : engines_) {
+        engine.may_skip_wait = false;
+    }
+    if (was_up && crashed_) {
+        finish_crash();
+    }
     ++scheduler_.program_calls;
 }
 
 void Machine::step_program() {
-    if (engine_) {
+    if (has_engine()) {
         call(program_.step, true);
     }
-    if (!engine_) {
-        scheduler_.note(name_ + " ends, since its program has no running engine");
+    if (crashed_) {
+        return end_program(State::down);
+    }
+    if (!has_engine()) {
+        scheduler_.note(name() + " ends, since its program has no running engine");
         return end_program(State::exited);
     }
     const Time tick = scheduler_.now() + kStepEvery;
     const Time wanted = round_.waits_until.value_or(tick);
+    const bool has_polled =
+        std::ranges::all_of(engines_, [](const EngineSlot& it) { return it.heeds_work || !it.is_running(); });
     // After items, the program may want another timeout than the one that it gave before them.
-    round_.due = round_.had_items ? Time() : round_.heeds_work ? wanted : earlier(wanted, tick);
+    round_.due = round_.had_items ? Time() : has_polled ? wanted : earlier(wanted, tick);
     round_.due = std::max(round_.due, scheduler_.now() + wake_up_time(scheduler_));
-}
-
-void Machine::end_program(State state) {
-    call(program_.end);
-    state_ = state;
-    disconnect();
-    shut_down(*disk_, sim::SimDisk::Crash::kill);
-    kill_engine();  // if the program has kept it
-}
-
-void Machine::kill_engine() {
-    if (const std::optional<Controls> controls = std::exchange(engine_, std::nullopt)) {
-        controls->kill();
-    }
-}
-
-void Machine::disconnect() {
-    if (device_ != nullptr) {
-        std::exchange(device_, nullptr)->disconnect();
-    }
-}
-
-void Machine::on_frame(std::span<const std::byte> frame) {
-    if (device_ != nullptr) {
-        const Scoped current(scheduler_.current, this);
-        device_->receive(frame, scheduler_.unix_time_ns());
-        plan();
-    }
-}
-
-// — for the engine —
-
-Result<Config> Machine::adapt(const Config& config) {
-    if (config.name != name_) {
-        return engine::usage_error(fmt::format(
-            "key 'name': is '{}', but this is the world's node '{}': give both one name", config.name, name_));
-    }
-    Result<Config> adapted = with_stand_ins(config, links_);
-    BOWLINE_TRY(adapted);
-    is_in_host_group_ = engine_ ? is_in_host_group_ : engine::views_of(config) == Config::Views::host;
-    adapted->on_log = [this, programs = config.on_log](Config::LogLevel level, std::string_view line) {
-        if (is_up()) {
-            log_.add(scheduler_.now(), std::string(line));
-            programs ? programs(level, line) : void();
-        }
-    };
-    return adapted;
-}
-
-Result<engine::SimulatedMachine::Device> Machine::open_device(const Config& config, std::uint32_t pool_packets) {
-    constexpr std::uint16_t kCaches = 3;  // of the worker, its dry runs and the device
-    auto pool = dataplane::PacketPool::make(pool_packets, sim::Network::kFrameBytesMax, kCaches);
-    BOWLINE_TRY(pool);
-    auto device = std::make_unique<simulated::Device>(scheduler_.network(), id_, config, *std::move(pool));
-    device_ = device.get();
-    return SimulatedMachine::Device{std::move(device), &device_->pool(), device_};
-}
-
-Result<void> Machine::expect_peer(const std::string& name) {
-    if (is_in_host_group_) {
-        const Result<NodeId> peer = links_.add_node(name);
-        BOWLINE_TRY(peer);
-        etcd_.expect(name_, {.name = name, .ip = sim::Network::ip_of(*peer), .port = Links::kPort});
-    }
-    return {};
-}
-
-bool Machine::reaches_etcd() const { return state_ == State::running && !scheduler_.network().link(id_, kEtcd).cut; }
-
-std::unique_ptr<engine::RecordStore> Machine::open_record_store(const Config& config) {
-    return etcd_.open_records(config, [this] { return reaches_etcd(); });
-}
-
-std::unique_ptr<engine::MemberStore> Machine::open_member_store(const Config& config, control::MemberEntry self,
-                                                                std::function<void()> has_entries) {
-    return etcd_.open_members(config, std::move(self), std::move(has_entries), [this] { return reaches_etcd(); });
-}
-
-void Machine::on_stopped() {
-    engine_.reset();
-    disconnect();
 }
 
 // — a program that waits —
 
 bool Machine::block(Time until, const std::function<bool()>& is_done) {
-    const bool is_tests_call = !is_busy_;
+    const bool is_tests_call = !is_busy();
     const Scoped current(scheduler_.current, this);
-    const Scoped busy(is_busy_, true);
+    const Scoped activity(activity_, Activity::waiting);
     const Time before = scheduler_.now();
     const Machine* const outer = std::exchange(scheduler_.waiting, this);
     const bool is_ready = scheduler_.run(until, [&] { return state_ != State::paused && is_done(); });
@@ -296,45 +300,55 @@ bool Machine::block(Time until, const std::function<bool()>& is_done) {
     };
     if (outer != nullptr && has_taken(kNotedHoldUp)) {
         scheduler_.note(fmt::format("{} is held up until a call of {} returns, since both wait inside a step",
-                                    outer->name(), name_));
+                                    outer->name(), name()));
     }
     if (has_taken(kLongestCall)) {
-        scheduler_.fail(
+        // A loop that only polls may not notice that its engine has stopped, and would hang without a word.
+        scheduler_.fail_aloud(
             "its program has not returned for 120 simulated seconds: in place of a call or a loop that waits, check "
             "once in each step");
-        // A loop that only polls may not notice that its engine has stopped, and would hang without a word.
-        std::fputs((scheduler_.failure() + '\n').c_str(), stderr);
-        engine_ ? engine_->request_stop() : void();
-        kill_engine();
+        request_stop();
+        std::ranges::for_each(engines_, &EngineSlot::kill);
     }
     return is_ready;
 }
 
-WaitResult Machine::wait(std::chrono::nanoseconds timeout) {
-    const Time until = timeout.count() < 0 ? Time::never() : scheduler_.now() + Duration::ns(timeout.count());
-    if (std::exchange(round_.may_skip_wait, false)) {
-        round_.waits_until = until;
+WaitResult Machine::wait(EngineSlot& engine, Duration timeout) {
+    const Time until = scheduler_.now() + timeout;
+    if (std::exchange(engine.may_skip_wait, false)) {
+        round_.waits_until = earlier(until, round_.waits_until.value_or(until));
         return {round_.has_timed_out ? WaitStatus::timed_out : WaitStatus::ready};
     }
     round_.idle_polls = 0;
-    block(std::min({until, timer_, scheduler_.now() + kLongestCall}), [this] { return has_work(); });
+    if (crashed_) {
+        return crashed_->wait(timeout);
+    }
+    block(std::min({until, engine.timer(), scheduler_.now() + kLongestCall}), [&] { return engine.has_work(); });
     if (!sleep(wake_up_time(scheduler_))) {
         return {WaitStatus::failed, {Error::Kind::misuse, scheduler_.failure()}};
     }
-    return {has_work() ? WaitStatus::ready : WaitStatus::timed_out};
+    return {engine.has_work() ? WaitStatus::ready : WaitStatus::timed_out};
 }
 
 bool Machine::sleep(Duration time) {
+    if (crashed_) {
+        return crashed_->sleep(time);
+    }
     block(scheduler_.now() + time, [] { return false; });
     return scheduler_.failure().empty();
 }
 
-void Machine::after_poll(bool had_items) {
-    constexpr std::int64_t kFreePolls = 8;
-    round_.heeds_work = true;
+void Machine::after_poll(EngineSlot& engine, bool had_items) {
+    constexpr std::int64_t kFreePolls = 8;  // for each engine
     round_.had_items = round_.had_items || had_items;
     round_.idle_polls = had_items ? 0 : round_.idle_polls + 1;
-    if (round_.idle_polls > kFreePolls) {  // it waits by polling, as a stop does
+    if (round_.idle_polls <= kFreePolls * std::ssize(engines_)) {
+        return;
+    }
+    // It waits by polling, as a stop does.
+    if (crashed_) {
+        crashed_->after_idle_poll(engine);
+    } else {
         sleep(std::min(Duration::us(round_.idle_polls), kStepEvery));
     }
 }

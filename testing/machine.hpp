@@ -2,22 +2,34 @@
 
 #include <cstdint>
 #include <functional>
+#include <list>
 #include <memory>
 #include <optional>
-#include <span>
+#include <set>
 #include <string>
+#include <string_view>
 
 #include "bowline/testing.h"
 #include "sim/journal/sim_disk.hpp"
-#include "testing/device.hpp"
-#include "testing/etcd.hpp"
-#include "testing/links.hpp"
+#include "testing/crashed_process.hpp"
+#include "testing/engine_slot.hpp"
+#include "testing/store.hpp"
 #include "testing/tasks.hpp"
 
 namespace bowline::simulated {
 
-/// One node of a world: its disk, and the process that runs its engine and its program.
-class Machine final : public engine::SimulatedMachine, private sim::FrameSink {
+/// What the open faults do to one machine.
+struct Impairments {
+    bool is_paused = false;
+    bool is_disk_full = false;
+    bool awaits_crash_point = false;
+    Duration clock_skew;
+    Duration disk_delay;
+    Duration step_time;  ///< the least time between two steps
+};
+
+/// One node of a world: its disk, and the process that runs its engines and its program.
+class Machine {
 public:
     enum class State : std::uint8_t {
         running,
@@ -25,17 +37,36 @@ public:
         down,
         exited,  ///< down, since its program has stopped the engine
     };
+    class Observer {
+    public:
+        virtual void on_starting(Machine& machine) = 0;
+        virtual void on_ending(Machine& machine) = 0;
+        /// Says whether the process crashes there.
+        virtual std::optional<Crash> on_crash_point(Machine& machine, std::string_view point) = 0;
 
-    Machine(Scheduler& scheduler, Links& links, Etcd& etcd, std::string name, NodeId id);
-    virtual ~Machine() { disk_->set_clocks({}); }
+    protected:
+        ~Observer() = default;
+    };
+    using Points = std::set<std::string, std::less<>>;
 
-    [[nodiscard]] const std::string& name() const { return name_; }
-    [[nodiscard]] NodeId id() const { return id_; }
+    Machine(Scheduler& scheduler, Links& links, Etcd& etcd, Observer& observer, std::string name, NodeId id);
+    ~Machine();
+    Machine(const Machine&) = delete;
+    Machine& operator=(const Machine&) = delete;
+
+    [[nodiscard]] const std::string& name() const { return engines_.front().name(); }
     [[nodiscard]] State state() const { return state_; }
     [[nodiscard]] bool is_up() const { return state_ <= State::paused; }
     /// Whether its program is in the middle of a call, and so can neither start nor end.
-    [[nodiscard]] bool is_busy() const { return is_busy_; }
-    [[nodiscard]] Duration clock_skew() const { return clock_skew_; }
+    [[nodiscard]] bool is_busy() const { return activity_ != Activity::none; }
+    [[nodiscard]] const Impairments& impairments() const { return impairments_; }
+    /// nullptr unless the code of a crashed process is running.
+    [[nodiscard]] CrashedProcess* crashed() const { return crashed_.get(); }
+    /// The crash points that its programs have passed.
+    [[nodiscard]] const Points& points() const { return points_; }
+    /// The one that has the node's name.
+    [[nodiscard]] EngineSlot& first_engine() { return engines_.front(); }
+    [[nodiscard]] EngineSlot* find_engine(const std::string& name);
     [[nodiscard]] std::string report();
 
     // — what a test does to it; each does nothing if the state is so already —
@@ -43,10 +74,8 @@ public:
     void set_program(const bowline_program& program) { program_ = program; }
     void start();
     void stop();
-    void crash(sim::SimDisk::Crash how);
-    void set_paused(bool is_paused);
-    void set_disk_full(bool is_full);
-    void set_clock_skew(Duration skew);
+    void crash(Crash how);
+    void impair(const Impairments& impairments);
     /// The test may have given the program work.
     void step_soon() { round_.due = earlier(round_.due, scheduler_.now() + wake_up_time(scheduler_)); }
 
@@ -56,70 +85,63 @@ public:
     void plan();
     void wake();
 
-    // — for the engine —
+    // — for its engines and its program —
 
-    Result<Config> adapt(const Config& config) override;
-    Result<SimulatedMachine::Device> open_device(const Config& config, std::uint32_t pool_packets) override;
-    [[nodiscard]] bool is_in_host_group() const override { return is_in_host_group_; }
-    Result<void> expect_peer(const std::string& name) override;
-    std::shared_ptr<journal::Disk> disk() override { return disk_; }
-    std::unique_ptr<engine::RecordStore> open_record_store(const Config& config) override;
-    std::unique_ptr<engine::MemberStore> open_member_store(const Config& config, control::MemberEntry self,
-                                                           std::function<void()> has_entries) override;
-    void add(engine::Task& task) override { tasks_.add(task); }
-    void remove(engine::Task& task) override { tasks_.remove(task); }
-    [[nodiscard]] bool has_engine() const override { return engine_.has_value(); }
-    void on_started(Controls controls) override { engine_ = std::move(controls); }
-    void on_stopped() override;
-    void clear_timer() override { timer_ = Time::never(); }
-    void set_timer(Duration after) override { timer_ = earlier(timer_, scheduler_.now() + after); }
-    WaitResult wait(std::chrono::nanoseconds timeout) override;
-    bool sleep(Duration time) override;
-    void after_poll(bool had_items) override;
+    Result<engine::SimulatedMachine*> place_engine(const std::string& name);
+    [[nodiscard]] std::shared_ptr<journal::Disk> disk() const { return disk_; }
+    [[nodiscard]] Store& store() { return store_; }
+    [[nodiscard]] Tasks& tasks() { return tasks_; }
+    void log(const std::string& line) { log_.add(scheduler_.now(), line); }
+    /// Whether the caller is its program, and not the test or one of an engine's threads.
+    [[nodiscard]] bool is_in_program() const { return activity_ == Activity::computing; }
+    void crash_point(std::string_view point);
+    /// See SimulatedMachine.
+    WaitResult wait(EngineSlot& engine, Duration timeout);
+    bool sleep(Duration time);
+    void after_poll(EngineSlot& engine, bool had_items);
 
 private:
+    enum class Activity : std::uint8_t { none, computing, waiting };
     /// What the program has done in its latest call, and when its next step comes.
     struct Round {
         Time began = {};
         Time due = Time::never();
-        bool may_skip_wait = false;  ///< the world has waited before this step
-        bool has_timed_out = false;  ///< and found no work
+        bool has_timed_out = false;  ///< the world has waited before this step, and found no work
         std::optional<Time> waits_until = {};
-        bool heeds_work = false;  ///< it has polled, so new work brings its next step forward
         bool had_items = false;
         std::int64_t idle_polls = 0;
     };
 
-    void on_frame(std::span<const std::byte> frame) override;
+    [[nodiscard]] bool has_engine() const;
+    [[nodiscard]] Time next_step() const;
     void call(void (*callback)(void*), bool is_step = false);
     void step_program();
+    void request_stop();
+    /// The two halves of a crash. The rest of a step may come between them.
+    void begin_crash(Crash how, const std::string& where);
+    void finish_crash();
     void end_program(State state);
-    void kill_engine();
-    void disconnect();
-    [[nodiscard]] bool has_work() const;
-    [[nodiscard]] bool reaches_etcd() const;
+    void shut_down(Crash how);
     /// Runs the rest of the world. Returns the last answer of `is_done`.
     bool block(Time until, const std::function<bool()>& is_done);
 
     Scheduler& scheduler_;
     Links& links_;
     Etcd& etcd_;
-    const std::string name_;
-    const NodeId id_;
+    Observer& observer_;
     const std::uint32_t number_;  ///< in the Scheduler
     const std::shared_ptr<sim::SimDisk> disk_;
-    bool is_disk_full_ = false;
-    Duration clock_skew_;
+    Store store_;
+    Impairments impairments_;
     Notes log_{10};
     bowline_program program_{};
     State state_ = State::down;
-    bool is_busy_ = false;
-    bool is_in_host_group_ = false;
-    std::optional<Controls> engine_;
-    simulated::Device* device_ = nullptr;
+    Activity activity_ = Activity::none;
+    std::list<EngineSlot> engines_;
     Tasks tasks_{scheduler_};
     Round round_;
-    Time timer_ = Time::never();  ///< the engine's
+    Points points_;
+    std::unique_ptr<CrashedProcess> crashed_;
 };
 
 }  // namespace bowline::simulated

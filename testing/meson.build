@@ -1,9 +1,10 @@
 # libbowline-testing: the simulated world of bowline/testing.h. The engines in it are those of libbowline. What it takes
-# from the static libraries has no state.
+# from the static libraries shares no state with it.
 testing_map = meson.current_source_dir() / 'testing.map'
 testing_lib = shared_library('bowline-testing',
-  files('c_api.cpp', 'device.cpp', 'etcd.cpp', 'links.cpp', 'machine.cpp', 'random_faults.cpp', 'scheduler.cpp',
-    'stand_ins.cpp', 'world.cpp', '../engine/replicas/record_json.cpp'),
+  files('addresses.cpp', 'c_api.cpp', 'crashed_process.cpp', 'device.cpp', 'engine_slot.cpp', 'etcd.cpp', 'fault.cpp',
+    'faults.cpp', 'links.cpp', 'machine.cpp', 'random_faults.cpp', 'scheduler.cpp', 'slow_links.cpp', 'stand_ins.cpp',
+    'world.cpp', '../engine/replicas/record_json.cpp'),
   include_directories: public_include,
   cpp_args: all_args + layer_paths['testing'] + isa_args + ['-DBOWLINE_VERSION="' + meson.project_version() + '"'],
   implicit_include_directories: false,

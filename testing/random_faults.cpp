@@ -1,11 +1,7 @@
 #include "testing/random_faults.hpp"
 
 #include <iterator>
-
-#include <fmt/format.h>
-
-#include "protocol/joined.hpp"
-#include "protocol/settings_text.hpp"
+#include <utility>
 
 namespace bowline::simulated {
 
@@ -16,12 +12,12 @@ Duration up_to(Duration most, protocol::Random& random) {
     return Duration::us(1 + static_cast<std::int64_t>(random.below(static_cast<std::uint64_t>(most.ns() / 1000))));
 }
 
-/// As a service manager would, once somebody has made room on the disk.
-void start_again(Machine& machine) {
-    if (!machine.is_up() && !machine.is_busy()) {
-        machine.set_disk_full(false);
-        machine.start();
-    }
+/// Short times are as likely as long ones.
+Duration slowness(protocol::Random& random) { return up_to(Duration::ms(std::int64_t{1} << random.below(9)), random); }
+
+template <typename Items>
+auto& one_of(Items& items, protocol::Random& random) {
+    return *std::next(items.begin(), static_cast<std::ptrdiff_t>(random.below(items.size())));
 }
 
 }  // namespace
@@ -30,11 +26,6 @@ void RandomFaults::start(Plan plan) {
     plan_ = std::move(plan);
     ++plans_;
     plan_next();
-}
-
-void RandomFaults::stop() {
-    ++plans_;
-    open_.clear();
 }
 
 void RandomFaults::plan_next() {
@@ -50,7 +41,7 @@ void RandomFaults::begin_fault() {
     protocol::Random random(random_.next());
     for (Machine& machine : machines_) {
         if (machine.state() == Machine::State::exited && !plan_.keep_running.contains(machine.name())) {
-            start_again(machine);
+            faults_.start_with_room(machine);
         }
     }
     if (machines_.empty()) {
@@ -60,87 +51,76 @@ void RandomFaults::begin_fault() {
     while ((kind & plan_.kinds) == 0) {
         kind = 1U << random.below(32);
     }
-    Machine& machine = *std::next(machines_.begin(), static_cast<std::ptrdiff_t>(random.below(machines_.size())));
+    Machine& machine = one_of(machines_, random);
     const Duration length = up_to(random.below(4) == 0 ? plan_.longest / 20 : plan_.longest, random);
-    const std::uint64_t fault = ++faults_;
-    if (const End end = begin(kind, machine, random)) {
-        open_.insert(fault);
-        scheduler_.call_at(scheduler_.now() + length, [this, fault, end] { open_.erase(fault) != 0 ? end() : void(); });
+    const Fault fault = draw(kind, machine, random);
+    if (!can_have(machine, fault)) {
+        return;
+    }
+    // A run does not return while a program waits inside a step, so the test could never end that pause.
+    const bool stays =
+        random.below(sim::kAlways) < ppm_of(plan_.staying) && !(fault.is(BOWLINE_FAULT_PAUSE) && machine.is_busy());
+    const FaultId id = faults_.begin(fault, fault.is(kNetworkFaults) ? nullptr : &machine, true);
+    if (!stays) {
+        scheduler_.call_at(scheduler_.now() + length, [this, id] { faults_.end(id); });
     }
 }
 
-RandomFaults::End RandomFaults::begin(std::uint32_t kind, Machine& machine, protocol::Random random) {
-    switch (kind) {
-        case BOWLINE_FAULT_LOSS: {
-            const auto percent = static_cast<sim::Ppm>(1 + random.below(50));
-            scheduler_.note(fmt::format("{} loses {}% of its packets", machine.name(), percent));
-            links_.add_both_ways({.from = machine.id(), .loss = percent * (sim::kAlways / 100), .fault = faults_});
-            return end_of_rules(fmt::format("{}'s loss of {}% ends", machine.name(), percent));
-        }
-        case BOWLINE_FAULT_DELAY: {
-            const Duration delay = up_to(Duration::ms(50), random);
-            scheduler_.note(machine.name() + "'s packets are delayed by " + protocol::format_duration(delay));
-            links_.add_both_ways({.from = machine.id(), .delay = delay, .jitter = delay / 4, .fault = faults_});
-            return end_of_rules(machine.name() + "'s delay of " + protocol::format_duration(delay) + " ends");
-        }
-        case BOWLINE_FAULT_PARTITION:
-            return partition(machine, random);
-        case BOWLINE_FAULT_PAUSE:
-            if (machine.state() != Machine::State::running) {
-                return {};
-            }
-            machine.set_paused(true);
-            return [&machine] { machine.set_paused(false); };
-        case BOWLINE_FAULT_FULL_DISK:
-            machine.set_disk_full(true);
-            return [&machine] { machine.set_disk_full(false); };
-        case BOWLINE_FAULT_CLOCK_SKEW:
-            machine.set_clock_skew(Duration::ms(static_cast<std::int64_t>(random.below(10'001)) - 5000));
-            return [&machine] { machine.set_clock_skew({}); };
-        default:
-            break;
+bool RandomFaults::can_have(const Machine& machine, const Fault& fault) const {
+    if (fault.is(BOWLINE_FAULT_PAUSE)) {
+        return machine.state() == Machine::State::running;
+    }
+    if (fault.is(kEndingFaults | kInStepFaults) && plan_.keep_running.contains(machine.name())) {
+        return false;
     }
     // Calls that wait end in the reverse order of their beginnings, so a second stop would hold up the first.
-    if (!machine.is_up() || machine.is_busy() || plan_.keep_running.contains(machine.name()) ||
-        (kind == BOWLINE_FAULT_RESTART && scheduler_.current != nullptr)) {
-        return {};
+    if (fault.is(BOWLINE_FAULT_RESTART) && scheduler_.current != nullptr) {
+        return false;
     }
-    using Crash = sim::SimDisk::Crash;
-    kind == BOWLINE_FAULT_RESTART ? machine.stop()
-                                  : machine.crash(kind == BOWLINE_FAULT_CRASH ? Crash::kill : Crash::power_cut);
-    return [&machine] { start_again(machine); };
+    return !fault.is(kEndingFaults) || (machine.is_up() && !machine.is_busy());
 }
 
-RandomFaults::End RandomFaults::partition(Machine& machine, protocol::Random random) {
-    std::vector<std::string> others;
-    const auto cut = [&](NodeId other, const std::string& name) {
-        links_.add_both_ways({.from = machine.id(), .to = other, .cuts = true, .fault = faults_});
-        others.push_back(name);
-    };
-    if (random.below(3) != 0) {
-        for (const Machine& other : machines_) {
-            if (&other != &machine && random.below(2) == 0) {
-                cut(other.id(), other.name());
-            }
-        }
+// Users' seeds depend on the order of the draws for each kind.
+Fault RandomFaults::draw(std::uint32_t kind, const Machine& machine, protocol::Random& random) const {
+    Fault fault{kind, {machine.name()}};
+    if (fault.is(BOWLINE_FAULT_LOSS)) {
+        fault.share = static_cast<double>(1 + random.below(50)) / 100;
+    } else if (fault.is(BOWLINE_FAULT_DELAY)) {
+        fault.time = up_to(Duration::ms(50), random);
+    } else if (fault.is(BOWLINE_FAULT_PARTITION) && random.below(3) != 0) {
+        fault.others = draw_others(machine, random);
         if (random.below(4) == 0) {
-            cut(kEtcd, "etcd");
+            fault.others.emplace_back("etcd");
         }
+    } else if (fault.is(BOWLINE_FAULT_CLOCK_SKEW)) {
+        fault.time = Duration::ms(static_cast<std::int64_t>(random.below(10'001)) - 5000);
+    } else if (fault.is(BOWLINE_FAULT_ONE_WAY_CUT)) {
+        fault.others = draw_others(machine, random);
+    } else if (fault.is(BOWLINE_FAULT_SLOW_LINK)) {
+        fault.bits_per_second = std::uint64_t{1'000'000} << random.below(8);
+        fault.buffer_bytes = std::uint64_t{4096} << random.below(7);
+    } else if (fault.is(BOWLINE_FAULT_SLOW_DISK | BOWLINE_FAULT_SLOW_PROGRAM)) {
+        fault.time = slowness(random);
+    } else if (fault.is(kInStepFaults)) {
+        // By name, or else nearly all crashes would come in idle polls.
+        fault.point = machine.points().empty() || random.below(8) == 0 ? "" : one_of(machine.points(), random);
+        fault.skip = random.below(std::uint64_t{1} << random.below(5));
     }
-    if (others.empty()) {
-        cut(Links::kAny, "everything");
+    if (fault.is(BOWLINE_FAULT_ONE_WAY_CUT | BOWLINE_FAULT_SLOW_LINK) && random.below(2) == 0) {
+        fault.nodes = fault.others.empty() ? Names{"*"} : fault.others;
+        fault.others = {machine.name()};
     }
-    scheduler_.note(machine.name() + " is cut off from " + protocol::joined(others, ", "));
-    etcd_.refresh();
-    return end_of_rules(machine.name() + "'s partition from " + protocol::joined(others, ", ") + " ends");
+    return fault;
 }
 
-RandomFaults::End RandomFaults::end_of_rules(const std::string& note) {
-    return [this, note, fault = faults_] {
-        scheduler_.note(note);
-        links_.remove(fault);
-        etcd_.refresh();
-    };
+Names RandomFaults::draw_others(const Machine& machine, protocol::Random& random) const {
+    Names others;
+    for (const Machine& other : machines_) {
+        if (&other != &machine && random.below(2) == 0) {
+            others.push_back(other.name());
+        }
+    }
+    return others;
 }
 
 }  // namespace bowline::simulated

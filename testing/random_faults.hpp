@@ -1,14 +1,11 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <list>
 #include <set>
 #include <string>
-#include <utility>
-#include <vector>
 
-#include "testing/machine.hpp"
+#include "testing/faults.hpp"
 
 namespace bowline::simulated {
 
@@ -21,35 +18,30 @@ public:
         Duration every = Duration::ms(500);
         Duration longest = Duration::s(2);
         std::set<std::string> keep_running = {};
+        double staying = 0;
     };
 
-    RandomFaults(Scheduler& scheduler, Links& links, Etcd& etcd, std::list<Machine>& machines)
-        : scheduler_(scheduler), links_(links), etcd_(etcd), machines_(machines), random_(scheduler.entropy()) {}
+    RandomFaults(Scheduler& scheduler, Faults& faults, std::list<Machine>& machines)
+        : scheduler_(scheduler), faults_(faults), machines_(machines), random_(scheduler.entropy()) {}
 
     /// Replaces the previous plan, whose faults still end.
     void start(Plan plan);
-    /// Begins and ends no more faults.
-    void stop();
+    /// Begins no more faults.
+    void stop() { ++plans_; }
 
 private:
-    using End = std::function<void()>;
-
     void plan_next();
     void begin_fault();
-    /// Returns what ends it, or nothing if the node cannot have it now.
-    End begin(std::uint32_t kind, Machine& machine, protocol::Random random);
-    End partition(Machine& machine, protocol::Random random);
-    End end_of_rules(const std::string& note);
+    [[nodiscard]] bool can_have(const Machine& machine, const Fault& fault) const;
+    [[nodiscard]] Fault draw(std::uint32_t kind, const Machine& machine, protocol::Random& random) const;
+    [[nodiscard]] Names draw_others(const Machine& machine, protocol::Random& random) const;
 
     Scheduler& scheduler_;
-    Links& links_;
-    Etcd& etcd_;
+    Faults& faults_;
     std::list<Machine>& machines_;
     protocol::Random random_;
     Plan plan_;
-    std::uint64_t plans_ = 0;   ///< what was planned under another count is void
-    std::uint64_t faults_ = 0;  ///< numbers them
-    std::set<std::uint64_t> open_;
+    std::uint64_t plans_ = 0;  ///< what was planned under another count is void
 };
 
 }  // namespace bowline::simulated

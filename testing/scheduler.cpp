@@ -1,6 +1,7 @@
 #include "testing/scheduler.hpp"
 
 #include <algorithm>
+#include <cstdio>
 #include <utility>
 
 #include <fmt/format.h>
@@ -39,9 +40,19 @@ Duration Scheduler::random_time(Duration least, Duration most) {
 }
 
 std::uint32_t Scheduler::add(Machine& machine) {
-    machines_.push_back(&machine);
-    wake_times_.push_back(Time::never());
-    return static_cast<std::uint32_t>(machines_.size() - 1);
+    const auto number =
+        static_cast<std::uint32_t>(std::find(machines_.begin(), machines_.end(), nullptr) - machines_.begin());
+    if (number == machines_.size()) {
+        machines_.emplace_back();
+        wake_times_.push_back(Time::never());
+    }
+    machines_[number] = &machine;
+    return number;
+}
+
+void Scheduler::remove(std::uint32_t machine) {
+    machines_[machine] = nullptr;
+    wake_times_[machine] = Time::never();
 }
 
 void Scheduler::call_at(Time time, std::function<void()> action) {
@@ -51,7 +62,9 @@ void Scheduler::call_at(Time time, std::function<void()> action) {
 
 void Scheduler::plan_all() {
     for (Machine* const machine : machines_) {
-        machine->plan();
+        if (machine != nullptr) {
+            machine->plan();
+        }
     }
 }
 
@@ -76,15 +89,22 @@ bool Scheduler::run(Time end, const std::function<bool()>& is_done) {
     return true;
 }
 
+Time Scheduler::callers_time() const {
+    const CrashedProcess* const crashed = current != nullptr ? current->crashed() : nullptr;
+    return crashed != nullptr ? now() + crashed->waited() : now();
+}
+
 // Not from 0, which often stands for no time.
-std::int64_t Scheduler::steady_time_ns() const { return (now() + Duration::s(1000)).ns(); }
+std::int64_t Scheduler::steady_time_ns() const { return (callers_time() + Duration::s(1000)).ns(); }
 
 std::int64_t Scheduler::unix_time_ns() const {
     constexpr Duration kNewYear2030 = Duration::s(1'893'456'000);
-    return (now() + kNewYear2030 + (current != nullptr ? current->clock_skew() : Duration())).ns();
+    return (callers_time() + kNewYear2030 + (current != nullptr ? current->impairments().clock_skew : Duration())).ns();
 }
 
-engine::SimulatedMachine* Scheduler::current_machine() { return current; }
+engine::SimulatedMachine* Scheduler::current_machine() {
+    return current != nullptr ? &current->first_engine() : nullptr;
+}
 
 void Scheduler::fail(const std::string& why) {
     if (failure_.empty()) {
@@ -92,6 +112,11 @@ void Scheduler::fail(const std::string& why) {
             fmt::format("the world has failed at {}{}: {}", time_text(now()),
                         current != nullptr ? " on the node '" + current->name() + "'" : "", protocol::printable(why));
     }
+}
+
+void Scheduler::fail_aloud(const std::string& why) {
+    fail(why);
+    std::fputs((failure_ + '\n').c_str(), stderr);
 }
 
 }  // namespace bowline::simulated

@@ -23,6 +23,8 @@ class Machine;
 inline constexpr NodeId kEtcd = 0;
 inline constexpr NodeId kDatagrams = 1;
 inline constexpr std::size_t kNodesMax = 100;
+/// How long a program may wait within one step.
+inline constexpr Duration kLongestCall = Duration::s(120);
 
 /// The latest lines of a report, each with its time.
 class Notes {
@@ -31,6 +33,7 @@ public:
 
     void add(Time now, const std::string& text);
     [[nodiscard]] std::string text() const;
+    [[nodiscard]] const std::deque<std::string>& lines() const { return lines_; }
 
 private:
     std::size_t most_;
@@ -49,11 +52,14 @@ public:
     virtual ~Scheduler() = default;
 
     [[nodiscard]] Time now() const { return clock_.now(); }
+    /// The same, unless the caller is a CrashedProcess.
+    [[nodiscard]] Time callers_time() const;
     [[nodiscard]] sim::Network& network() { return network_; }
     [[nodiscard]] Duration random_time(Duration least, Duration most);
 
-    /// It lasts as long as anything runs. Returns its number for wake_at().
+    /// Returns its number for wake_at() and remove().
     std::uint32_t add(Machine& machine);
+    void remove(std::uint32_t machine);
     /// Replaces the time of that machine's next wake(). That happens too often for the clock's queue.
     void wake_at(Time time, std::uint32_t machine) { wake_times_[machine] = time; }
     void call_at(Time time, std::function<void()> action);
@@ -72,6 +78,8 @@ public:
     [[nodiscard]] const Notes& notes() const { return notes_; }
     /// No program takes another step. The first reason counts.
     void fail(const std::string& why);
+    /// Also prints the reason, for a program that may never return to the test.
+    void fail_aloud(const std::string& why);
     [[nodiscard]] const std::string& failure() const { return failure_; }
 
     Machine* current = nullptr;        ///< whose code is running
@@ -82,8 +90,8 @@ private:
     sim::Clock clock_;
     protocol::Random random_;
     sim::Network network_;
-    std::vector<Machine*> machines_;
-    std::vector<Time> wake_times_;  ///< of each
+    std::vector<Machine*> machines_;  ///< nullptr: that number is free
+    std::vector<Time> wake_times_;    ///< of each
     std::map<std::uint32_t, std::function<void()>> actions_;
     std::uint32_t last_action_ = 0;
     Notes notes_{200};

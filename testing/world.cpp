@@ -1,9 +1,7 @@
 #include "testing/world.hpp"
 
 #include <algorithm>
-#include <cmath>
 #include <utility>
-#include <vector>
 
 #include <fmt/format.h>
 
@@ -14,19 +12,11 @@
 
 namespace bowline::simulated {
 
-Result<void> check_time(const char* what, Duration time, Duration least) {
-    if (time < least || time > kYear) {
-        return engine::usage_error(fmt::format("{} is {} ns: give a time from {} to a year", what, time.ns(),
-                                               least.ns() < 0 ? "minus a year" : protocol::format_duration(least)));
-    }
-    return {};
-}
-
 Result<void> World::start(const std::string& name, const bowline_program& program) {
-    const Result<NodeId> id = links.add_node(name);
+    const Result<NodeId> id = links.add_engine(name, name);
     BOWLINE_TRY(id);
     const Result<Machine*> known = find(name);
-    Machine& machine = known ? **known : machines_.emplace_back(scheduler, links, etcd_, name, *id);
+    Machine& machine = known ? **known : machines_.emplace_back(scheduler, links, etcd_, faults_, name, *id);
     if (machine.is_up()) {
         return engine::usage_error("the node '" + name + "' is running already: stop it first, or choose another name");
     }
@@ -35,16 +25,21 @@ Result<void> World::start(const std::string& name, const bowline_program& progra
     return {};
 }
 
+void World::remove(Machine& machine) {
+    machine.crash(Crash::kill);
+    const Names alone = {machine.name()};
+    faults_.end_if([&](const Faults::Open& it) { return it.fault.nodes == alone || it.fault.others == alone; });
+    scheduler.note(machine.name() + " is removed");
+    machines_.remove_if([&](const Machine& it) { return &it == &machine; });
+}
+
 Result<Machine*> World::find(const std::string& name) {
-    std::vector<std::string> names;
-    for (Machine& machine : machines_) {
-        if (machine.name() == name) {
-            return &machine;
-        }
-        names.push_back(machine.name());
+    if (const auto found = std::ranges::find(machines_, name, &Machine::name); found != machines_.end()) {
+        return &*found;
     }
+    const std::string names = protocol::joined(machines_, ", ", &Machine::name);
     return engine::usage_error(fmt::format("this world has no node '{}': start it first{}", protocol::excerpt(name),
-                                           names.empty() ? "" : ", or use one of " + protocol::joined(names, ", ")));
+                                           names.empty() ? "" : ", or use one of " + names));
 }
 
 Result<bool> World::run_until(const std::function<bool()>& condition, Duration timeout) {
@@ -69,72 +64,167 @@ Result<bool> World::run_until(const std::function<bool()>& condition, Duration t
 
 Result<void> World::set_link(const std::string& from, const std::string& to, double loss, Duration delay,
                              Duration jitter) {
-    const Result<NodeId> source = links.find(from);
-    const Result<NodeId> destination = source ? links.find(to) : source;
-    BOWLINE_TRY(destination);
-    if (*source == kEtcd || *destination == kEtcd) {
+    BOWLINE_TRY(links.check({from, to}));
+    if (from == "etcd" || to == "etcd") {
         return engine::usage_error("the way to etcd has no loss or delay: cut it with partition()");
     }
-    if (std::isnan(loss) || loss < 0 || loss > 1) {
-        return engine::usage_error(fmt::format("the loss is {}: give a share from 0 to 1", loss));
-    }
+    BOWLINE_TRY(check_share("the loss", loss));
     BOWLINE_TRY(check_time("the delay", delay));
     BOWLINE_TRY(check_time("the jitter", jitter));
     scheduler.note(fmt::format("from {} to {}: loss {}, delay {}, jitter {}", from, to, loss,
                                protocol::format_duration(delay), protocol::format_duration(jitter)));
-    links.add({*source, *destination, false, static_cast<sim::Ppm>(std::lround(loss * sim::kAlways)), delay, jitter});
+    links.set({{from}, {to}, loss, delay, jitter});
     return {};
 }
 
-Result<void> World::partition(const std::string& one, const std::string& other) {
-    const Result<NodeId> first = links.find(one);
-    const Result<NodeId> second = first ? links.find(other) : first;
-    BOWLINE_TRY(second);
-    scheduler.note(one + " is cut off from " + other);
-    links.add_both_ways({.from = *first, .to = *second, .cuts = true});
-    etcd_.refresh();
+Result<FaultId> World::begin_fault(const Fault& fault) {
+    BOWLINE_TRY(check_fault(fault));
+    if (fault.is(kNetworkFaults)) {
+        BOWLINE_TRY(links.check(fault.nodes));
+        BOWLINE_TRY(links.check(fault.others));
+        return faults_.begin(fault, nullptr);
+    }
+    const Result<Machine*> machine = find(fault.nodes.front());
+    BOWLINE_TRY(machine);
+    return faults_.begin(fault, *machine);
+}
+
+Result<void> World::end_fault(FaultId id) {
+    if (id == 0 || id > faults_.last_id()) {
+        return engine::usage_error(
+            fmt::format("this world has had no fault {}: give an id from begin_fault() or faults()", id));
+    }
+    faults_.end(id);
+    return {};
+}
+
+Result<void> World::replace_fault(const Fault& fault, bool is_wanted) {
+    const Result<Machine*> machine = find(fault.nodes.front());
+    BOWLINE_TRY(machine);
+    BOWLINE_TRY(check_fault(fault));
+    faults_.end_on(**machine, fault.kind);
+    if (is_wanted) {
+        faults_.begin(fault, *machine);
+    }
     return {};
 }
 
 Result<void> World::start_random_faults(RandomFaults::Plan plan) {
-    if (plan.kinds > BOWLINE_FAULT_ALL) {
+    if (plan.kinds > BOWLINE_FAULT_EXTENDED) {
         return engine::usage_error(fmt::format(
-            "'kinds' is {}, which has an unknown fault: combine only the bits of BOWLINE_FAULT_ALL", plan.kinds));
+            "'kinds' is {}, which has an unknown fault: combine only the bits of BOWLINE_FAULT_EXTENDED", plan.kinds));
     }
     BOWLINE_TRY(check_time("'every'", plan.every, Duration::ms(1)));
     BOWLINE_TRY(check_time("'longest'", plan.longest, Duration::ms(1)));
+    BOWLINE_TRY(check_share("'staying'", plan.staying));
     for (const std::string& name : plan.keep_running) {
         BOWLINE_TRY(find(name));
     }
-    faults_.start(std::move(plan));
+    random_faults_.start(std::move(plan));
     return {};
 }
 
 void World::heal() {
     scheduler.note("all faults end");
-    faults_.stop();
-    links.remove(std::nullopt);
-    for (Machine& machine : machines_) {
-        machine.set_paused(false);
-        machine.set_disk_full(false);
-        machine.set_clock_skew({});
-    }
-    etcd_.refresh();
+    random_faults_.stop();
+    links.clear_settings();
+    faults_.end_if([](const Faults::Open& /*fault*/) { return true; });
     for (Machine& machine : machines_) {
         machine.start();
+    }
+}
+
+Result<std::string> World::ctl(const std::string& name, const std::string& request) {
+    for (Machine& machine : machines_) {
+        if (EngineSlot* const slot = machine.find_engine(name)) {
+            if (!slot->is_running() || machine.state() != Machine::State::running) {
+                return engine::usage_error("'" + name +
+                                           "' is down or paused, so it cannot answer: restart or resume it first");
+            }
+            return slot->answer(request);
+        }
+    }
+    return find(name).error();
+}
+
+CrashedProcess* World::crashed_caller() const {
+    return scheduler.current != nullptr ? scheduler.current->crashed() : nullptr;
+}
+
+void World::crash_point(std::string_view point) const {
+    if (scheduler.current != nullptr) {
+        scheduler.current->crash_point(point);
+    }
+}
+
+bool World::write(Machine& machine, const std::string& key, std::string value) const {
+    crash_point("write");
+    if (CrashedProcess* const crashed = crashed_caller()) {
+        crashed->writes[{machine.name(), key}] = std::move(value);
+        return true;
+    }
+    if (machine.impairments().is_disk_full) {
+        return false;
+    }
+    machine.store().write(key, std::move(value));
+    return true;
+}
+
+void World::sync(Machine& machine) const {
+    if (const Duration delay = machine.impairments().disk_delay; delay.ns() != 0 && machine.is_in_program()) {
+        machine.sleep(delay);
+    }
+    crash_point("sync");
+    if (crashed_caller() == nullptr) {
+        machine.store().sync();
+    }
+}
+
+std::string World::read(Machine& machine, const std::string& key) const {
+    if (const CrashedProcess* const crashed = crashed_caller()) {
+        if (const auto own = crashed->writes.find({machine.name(), key}); own != crashed->writes.end()) {
+            return own->second;
+        }
+    }
+    return machine.store().read(key);
+}
+
+void World::note_aborts() {
+    abort_note_.emplace(
+        [this, title = fmt::format(
+                   "the process has failed in a world with seed {0}; to repeat it, set BOWLINE_SEEDS={0}\n", seed_)] {
+            const auto print = sim::AbortNote::write;
+            print(title);
+            std::ranges::for_each(scheduler.notes().lines(), print);
+            print_open_faults(print);
+            if (scheduler.current != nullptr) {
+                print("the failure is on the node ");
+                print(scheduler.current->name());
+                print(crashed_caller() != nullptr ? ", after its crash: ask has_crashed() before such a check\n"
+                                                  : "\n");
+            }
+        });
+}
+
+void World::print_open_faults(const std::function<void(std::string_view)>& print) const {
+    for (const auto& [id, fault] : faults_.open()) {
+        print("open fault: ");
+        print(fault.text);
+        print("\n");
     }
 }
 
 void World::end() {
     scheduler.fail("it is being destroyed");
     for (Machine& machine : machines_) {
-        machine.crash(sim::SimDisk::Crash::kill);
+        machine.crash(Crash::kill);
     }
 }
 
 std::string World::report() {
     std::string text = fmt::format("seed {0} at {1}; to repeat it, set BOWLINE_SEEDS={0}\n{2}", seed_,
                                    time_text(scheduler.now()), scheduler.notes().text());
+    print_open_faults([&](std::string_view piece) { text += piece; });
     for (Machine& machine : machines_) {
         text += machine.report();
     }

@@ -28,6 +28,7 @@ namespace {
     if (engine.stop.has_begun()) {
         return false;
     }
+    engine::crash_point(engine.machine(), "send");
     const protocol::Time now = engine.clock.now();
     detail::stamp(peer, now);
     peer.poller->now = now;  // the last poll may have been long ago

@@ -11,6 +11,7 @@
 #include "bowline/topic.hpp"
 #include "engine/api/use_topics.hpp"
 #include "engine/errors.hpp"
+#include "engine/simulation/simulated_machine.hpp"
 #include "engine/state.hpp"
 #include "os/memory_limit.hpp"
 #include "protocol/topics/names.hpp"
@@ -195,6 +196,7 @@ Result<void> Subscription::mark_stored(const std::vector<TopicPosition>& positio
                                  "as it is handled; use hold_until_stored when you subscribe",
                                  in_quotes(interest.pattern))};
     }
+    engine::crash_point(engine_->machine(), "mark_stored");
     bool has_progress = false;
     for (const TopicPosition& it : positions) {
         has_progress = subscriptions.mark_stored(id_, {it.publisher, it.topic, it.epoch, it.next}) || has_progress;

@@ -13,6 +13,7 @@
 #include "dataplane/copy_message.hpp"
 #include "engine/api/use_topics.hpp"
 #include "engine/errors.hpp"
+#include "engine/simulation/simulated_machine.hpp"
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
 #include "os/memory_limit.hpp"
@@ -158,6 +159,12 @@ std::string fault_of(const PublishOptions& options) {
     return state.topics.publisher_calls().commit_draft(*state.topic, state.topic->claim.draft.data(), size, key, stamp);
 }
 
+/// For the first message since a poll, if the owner waits between its polls, as a simulated one always does.
+[[gnu::noinline]] void wake_for_message(detail::EngineState& engine) {
+    engine::crash_point(engine.machine(), "send");
+    engine.owner.alarm->ring();
+}
+
 /// `message` is from place_for().
 [[gnu::always_inline]] inline SendResult commit_to(PublisherState& state, std::span<const std::byte> message,
                                                    std::optional<std::uint64_t> key, std::int64_t stamp) {
@@ -167,7 +174,9 @@ std::string fault_of(const PublishOptions& options) {
                                      : state.topics.publisher_calls().commit(*state.topic, size, key, stamp);
     state.topic->writer.prefetch_after(size);
     if (!state.topics.poll.on_published()) [[unlikely]] {
-        wake_for_topics(state.engine);
+        if (state.engine.owner.batch.reasons.has(polling::Reason::waiting)) {
+            wake_for_message(state.engine);
+        }
     }
     return {.status = SendStatus::accepted, .number = number};
 }

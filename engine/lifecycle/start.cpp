@@ -34,6 +34,8 @@
 #include "engine/multicast/setup.hpp"
 #include "engine/observe/log.hpp"
 #include "engine/observe/telemetry.hpp"
+#include "engine/operate/ctl_call.hpp"
+#include "engine/operate/ctl_desk.hpp"
 #include "engine/operate/metrics_socket.hpp"
 #include "engine/operate/serving.hpp"
 #include "engine/simulation/simulated_machine.hpp"
@@ -411,14 +413,45 @@ void delete_unless_inherited(const EngineState* state) {
     }
 }
 
+SimulatedMachine::Controls controls_of(EngineState& engine, const StartOptions& options) {
+    const auto answer = [&engine](const std::string& request) {
+        if (const Result<CtlCall> call = parse_call(request); !call) {
+            return write_refusal(call.error());  // also for a capture, which needs a thread and a real file
+        }
+        const std::shared_ptr<EngineState> kept = engine.shared_from_this();  // its program may end meanwhile
+        return answer_call(
+            *kept->admin, [&] { return kept->services->request_stop(); },
+            [&] { return detail::reload_for_operator(*kept); }, request);
+    };
+    const auto turn_worker = [&engine] {
+        if (engine.owner.batch.phase != detail::Batch::Phase::idle) {
+            return engine.runtime->workers->keep_alive(protocol::Duration::ns(engine.config.heartbeat_ns));
+        }
+        engine.owner.waiter->before_poll();
+        engine.runtime->workers->turn_unread();
+        engine.owner.alarm->ring();
+    };
+    return {.alarm = engine.owner.alarm.get(),
+            .request_stop = stop_request_of(engine, options),
+            .kill = [&engine] { detail::end_threads(engine); },
+            .describe = [&engine] { return summarize(engine.roster, engine.control->view(), engine.admin->topics()); },
+            .is_stopping = [&engine] { return engine.stop.has_begun(); },
+            .answer = answer,
+            .turn_worker = turn_worker,
+            .watch_sends = [&engine] { engine.owner.sends.turn_on_for_good(); }};
+}
+
 Result<Engine> build_simulated_engine(const Config& given, const StartOptions& options) {
-    SimulatedMachine* const machine = callers_machine();
-    if (machine == nullptr || machine->has_engine()) {
+    SimulatedMachine* const caller = callers_machine();
+    if (caller == nullptr) {
         return Error{Error::Kind::misuse,
-                     "this thread has a simulated world, in which each node has one engine: start this one as a node "
-                     "of the world, or on another thread"};
+                     "this thread has a simulated world: start this engine as a node of the world, in a node's "
+                     "program, or on another thread"};
     }
     BOWLINE_TRY(given.validate());
+    const Result<SimulatedMachine*> placed = caller->place_engine(given.name);
+    BOWLINE_TRY(placed);
+    SimulatedMachine* const machine = *placed;
     const Result<Config> config = machine->adapt(given);
     BOWLINE_TRY(config);
     BOWLINE_TRY(detail::mark_process());
@@ -430,12 +463,7 @@ Result<Engine> build_simulated_engine(const Config& given, const StartOptions& o
     state->reloading.given = detail::Reloading(given).given;
     BOWLINE_TRY(Start(*state, options, prefaulting).run());
     BOWLINE_TRY(detail::make_waiter(*state));
-    EngineState& engine = *state;
-    machine->on_started(
-        {.alarm = engine.owner.alarm.get(),
-         .request_stop = stop_request_of(engine, options),
-         .kill = [&engine] { detail::end_threads(engine); },
-         .describe = [&engine] { return summarize(engine.roster, engine.control->view(), engine.admin->topics()); }});
+    machine->on_started(controls_of(*state, options));
     return detail::Access::handle(std::move(state));
 }
 

@@ -36,10 +36,11 @@ public:
     /// Starts answering, once the engine runs.
     Result<void> serve(Admin& admin, const Reload& reload);
     [[nodiscard]] std::string socket_path() const { return control_ != nullptr ? control_->path() : ""; }
+    /// Passes on `ctl stop`, or says why not.
+    Result<void> request_stop();
 
 private:
     Result<void> do_without(const char* what, const Error& error) const;
-    Result<void> request_stop();
 
     const Config& config_;
     StartOptions options_;

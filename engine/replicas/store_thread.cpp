@@ -25,7 +25,9 @@ std::vector<std::string> topics_asked(const std::list<StoreRequest>& requests) {
 }  // namespace
 
 StoreThread::StoreThread(std::unique_ptr<RecordStore> store, Answer answer, const TaskPlace& place)
-    : store_(std::move(store)), answer_(std::move(answer)), task_(place, {"bowline-records", true}) {
+    : store_(std::move(store)),
+      answer_(std::move(answer)),
+      task_(place, {.name = "bowline-records", .uses_disk = true, .uses_etcd = true}) {
     task_.start([this] { return step(); });
 }
 

@@ -34,6 +34,10 @@ public:
         std::function<void()> request_stop;
         std::function<void()> kill;  ///< ends the engine without the stages of a stop
         std::function<std::string()> describe;
+        std::function<bool()> is_stopping;
+        std::function<std::string(const std::string&)> answer;  ///< as on the control socket
+        std::function<void()> turn_worker;                      ///< between two polls
+        std::function<void()> watch_sends;                      ///< from now on, each send to a peer is a crash point
     };
     struct Device {
         std::unique_ptr<dataplane::Transport> transport;
@@ -41,6 +45,8 @@ public:
         dataplane::SoftwareQueue* queue = nullptr;
     };
 
+    /// What a new engine of that name uses. All engines of a program share the machine's disk and clock.
+    virtual Result<SimulatedMachine*> place_engine(const std::string& name) = 0;
     /// Turns a valid configuration into the one that runs on this machine.
     virtual Result<Config> adapt(const Config& config) = 0;
     virtual Result<Device> open_device(const Config& config, std::uint32_t pool_packets) = 0;
@@ -54,17 +60,20 @@ public:
     virtual void add(Task& task) = 0;
     virtual void remove(Task& task) = 0;
 
-    [[nodiscard]] virtual bool has_engine() const = 0;
     virtual void on_started(Controls controls) = 0;
     virtual void on_stopped() = 0;
+    /// The process may crash here. The call returns all the same, and changes nothing in the engine.
+    virtual void crash_point(const char* name) = 0;
 
     virtual void clear_timer() = 0;
     /// A poll has work after this time at the latest.
     virtual void set_timer(protocol::Duration after) = 0;
-    // The rest of the simulation may run within these three.
+    // The rest of the simulation may run within these four.
     virtual WaitResult wait(std::chrono::nanoseconds timeout) = 0;
     /// False if the caller should give up.
     virtual bool sleep(protocol::Duration time) = 0;
+    /// For an operator's request, which has a thread of its own, so the program goes on too.
+    virtual void sleep_beside_program(protocol::Duration time) = 0;
     virtual void after_poll(bool had_items) = 0;
 
 protected:
@@ -86,6 +95,13 @@ inline SimulatedMachine* callers_machine() {
     auto* const simulation =
         static_cast<Simulation*>(os::Simulation::of_this_thread());  // NOLINT(*-static-cast-downcast): all are
     return simulation != nullptr ? simulation->current_machine() : nullptr;
+}
+
+/// Does nothing for a real engine, whose `machine` is nullptr.
+inline void crash_point(SimulatedMachine* machine, const char* name) {
+    if (machine != nullptr) [[unlikely]] {
+        machine->crash_point(name);
+    }
 }
 
 /// The disk of a simulated program's machine, and otherwise the real one.

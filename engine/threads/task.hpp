@@ -36,6 +36,7 @@ public:
     struct Kind {
         const char* name = nullptr;  ///< of the thread; nullptr: the process's
         bool uses_disk = false;      ///< it gets exact timers, or in a simulation the delay of a disk
+        bool uses_etcd = false;      ///< in a simulation, that disk is not the machine's own
     };
     /// For a step that has nothing to do until the alarm rings.
     static constexpr protocol::Duration kLongPause = protocol::Duration::s(3600);
@@ -54,6 +55,7 @@ public:
 
     [[nodiscard]] bool is_simulated() const { return place_.machine != nullptr; }
     [[nodiscard]] bool uses_disk() const { return kind_.uses_disk; }
+    [[nodiscard]] bool uses_own_disk() const { return kind_.uses_disk && !kind_.uses_etcd; }
     /// For a simulation. Within a step, it does nothing.
     Pause take_step() {
         if (std::exchange(is_in_step_, true)) {

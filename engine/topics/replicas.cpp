@@ -12,6 +12,7 @@
 
 #include <fmt/format.h>
 
+#include "bowline/clock.hpp"
 #include "engine/config/paths.hpp"
 #include "engine/config/replicas.hpp"
 #include "engine/errors.hpp"
@@ -159,12 +160,16 @@ Result<void> Replicas::carry_out(const std::shared_ptr<replicas::Command>& comma
     }
     topics_.manager.replication()->command(command);
     engine_.owner.alarm->ring();
-    for (const auto latest = std::chrono::steady_clock::now() + std::chrono::seconds(5); !command->is_done;) {
-        if (std::chrono::steady_clock::now() > latest) {
+    for (const auto latest = steady_now() + std::chrono::seconds(5); !command->is_done;) {
+        if (steady_now() > latest) {
             command->is_withdrawn = true;
             return system_error("the node's program does not poll, so its replica does nothing");
         }
-        std::this_thread::sleep_for(std::chrono::milliseconds(1));
+        if (SimulatedMachine* const machine = engine_.machine()) {
+            machine->sleep_beside_program(protocol::Duration::ms(1));
+        } else {
+            std::this_thread::sleep_for(std::chrono::milliseconds(1));
+        }
     }
     return command->refusal.empty() ? Result<void>()
                                     : system_error(fmt::format("topic '{}': {}", command->topic, command->refusal));

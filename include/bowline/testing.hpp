@@ -65,6 +65,7 @@ struct Link {
 /// - `SLOW_DISK`: each round of the engine's work on the disk, and each Store::sync(), takes `time` longer.
 /// - `SLOW_PROGRAM`: at least `time` passes between two steps.
 /// - `STUCK_PROGRAM`: the program takes no steps. The engine's threads go on, so the node keeps its entry in etcd.
+///   With `mode = "dedicated"`, it also sends heartbeats and acknowledgements.
 /// - `CRASH`, `POWER_CUT`, `RESTART`: the process ends now, and starts again when the fault ends.
 /// - `CRASH_IN_STEP`, `POWER_CUT_IN_STEP`: the same, once the program reaches `point`. See World::crash_point().
 ///
@@ -372,8 +373,9 @@ public:
         }
     }
     /// Marks a point in a program at which `CRASH_IN_STEP` and `POWER_CUT_IN_STEP` can end it. Outside a program, it
-    /// does nothing. The engine has the points `wait`, `send` and `mark_stored` in those calls, `poll` at the end of a
-    /// poll, and `transmit` before each packet. A Store has `write` and `sync`, before those calls take effect.
+    /// does nothing. The engine has the points `wait` and `mark_stored` in those calls, `send` in each send to a peer
+    /// and in the first to a topic since a poll, `poll` at the end of a poll, and `transmit` before each packet. A
+    /// Store has `write` and `sync`, before those calls take effect.
     ///
     /// After such a crash, the program's code runs on to the end of its step, and its calls seem to work. But nothing
     /// reaches the network, etcd, the disk or a Store, and what it throws is ignored. Its waits take none of the

@@ -72,6 +72,42 @@ struct SimDisk::Inode {
             std::memcpy(&durable[offset], sector.data(), std::min(sector.size(), durable.size() - offset));
         }
     }
+    /// Of a file. If it `fails`, some sectors never reach the disk.
+    void write_back(bool fails, protocol::Random& random) {
+        durable.resize(cached.size());
+        for (const auto& [offset, contents] : dirty) {
+            if (!fails || random.below(2) == 0) {
+                persist(offset, contents.back());
+            }
+        }
+        dirty.clear();
+    }
+    void write_back_tree(bool fails, protocol::Random& random) {
+        write_back(fails, random);
+        if (!fails && !renamings.empty()) {
+            durable_entries = entries;
+            renamings.clear();
+        }
+        for (const auto& [name, child] : entries) {
+            child->write_back_tree(fails, random);
+        }
+    }
+    /// `copies` keeps a file that has several names one file.
+    std::shared_ptr<Inode> copy_tree(std::map<const Inode*, std::shared_ptr<Inode>>& copies) const {
+        std::shared_ptr<Inode>& copy = copies[this];
+        if (!copy) {
+            copy = std::make_shared<Inode>(*this);
+            const auto copy_children = [&](Entries& children) {
+                for (auto& [name, child] : children) {
+                    child = child ? child->copy_tree(copies) : nullptr;
+                }
+            };
+            copy_children(copy->entries);
+            copy_children(copy->durable_entries);
+            std::ranges::for_each(copy->renamings, copy_children);
+        }
+        return copy;
+    }
     void each_file(const std::string& path, const std::function<void(const std::string&, const Inode&)>& visit) const {
         for (const auto& [name, inode] : entries) {
             if (inode->is_folder) {
@@ -150,7 +186,7 @@ public:
         const bool fails = is_disk_fault_due(disk_.failing_sync_);
         ++disk_.syncs_;
         disk_.failed_file_syncs_ += fails ? 1U : 0U;
-        disk_.write_back(*inode_, fails);
+        inode_->write_back(fails, disk_.random_);
         return fails ? Fault{Fault::Kind::io, "a simulated sync has failed"} : journal::Outcome<void>();
     }
 
@@ -229,7 +265,7 @@ public:
         const bool fails = is_disk_fault_due(disk_.failing_sync_);
         ++disk_.syncs_;
         disk_.failed_file_syncs_ += fails ? 1U : 0U;
-        disk_.write_back_tree(*disk_.root_, fails);
+        disk_.root_->write_back_tree(fails, disk_.random_);
         disk_.repeated_errors_ += !fails && disk_.failed_file_syncs_ != failed_before_ ? 1U : 0U;
         return disk_.failed_file_syncs_ == failed_before_ ? journal::Outcome<void>()
                                                           : Fault{Fault::Kind::io, "a simulated sync has failed"};
@@ -244,27 +280,6 @@ private:
 };
 
 SimDisk::SimDisk(std::uint64_t seed) : random_(seed), root_(std::make_shared<Inode>()) { root_->is_folder = true; }
-
-void SimDisk::write_back(Inode& inode, bool fails) {
-    inode.durable.resize(inode.cached.size());
-    for (const auto& [offset, contents] : inode.dirty) {
-        if (!fails || random_.below(2) == 0) {
-            inode.persist(offset, contents.back());
-        }
-    }
-    inode.dirty.clear();
-}
-
-void SimDisk::write_back_tree(Inode& inode, bool fails) {
-    write_back(inode, fails);
-    if (!fails && !inode.renamings.empty()) {
-        inode.durable_entries = inode.entries;
-        inode.renamings.clear();
-    }
-    for (const auto& [name, child] : inode.entries) {
-        write_back_tree(*child, fails);
-    }
-}
 
 void SimDisk::lose_cache(Inode& inode) {
     // How much survives differs from file to file: none, all, or any mixture.
@@ -443,6 +458,16 @@ void SimDisk::restore(const Backup& files) {
     for (const auto& [path, bytes] : files) {
         put(path, bytes);
     }
+}
+
+SimDisk::Image SimDisk::image() const {
+    std::map<const Inode*, std::shared_ptr<Inode>> copies;
+    return root_->copy_tree(copies);
+}
+
+void SimDisk::roll_back(Image image) {
+    crash(Crash::kill);
+    root_ = std::move(image);
 }
 
 SimDisk::Births SimDisk::births() const {

@@ -21,6 +21,8 @@ namespace bowline::sim {
 /// any one of the contents that it has had since, and each change of a name whose folder is not synced may be lost: so
 /// writes are torn, lost and reordered. Paths begin at "/", which exists. It must outlive its files and locks.
 class SimDisk : public journal::Disk {
+    struct Inode;
+
 public:
     enum class Crash : std::uint8_t {
         kill,       ///< the processes end; the cache stays, and stays unsynced
@@ -84,6 +86,11 @@ public:
     [[nodiscard]] Backup backup() const;
     /// Ends the processes, removes all files, and copies those of `files` in durably.
     void restore(const Backup& files);
+    /// A copy of all files and folders, which also knows what is synced.
+    using Image = std::shared_ptr<Inode>;
+    [[nodiscard]] Image image() const;
+    /// Ends the processes, and undoes all changes since that image, which serves only once.
+    void roll_back(Image image);
     /// What created_ns() says, by path.
     using Births = std::map<std::string, std::uint64_t>;
     [[nodiscard]] Births births() const;
@@ -113,7 +120,6 @@ public:
     void set_clocks(std::function<journal::ClockReading()> clocks) { clocks_ = std::move(clocks); }
 
 private:
-    struct Inode;
     class OpenFile;
     class HeldLock;
 
@@ -124,9 +130,6 @@ private:
     /// Counts a change. True if the crash falls into it: the caller does a part of its work, and returns go_down().
     bool is_last_change();
     void lose_cache(Inode& inode);
-    /// Of a file. If it `fails`, some sectors never reach the disk.
-    void write_back(Inode& inode, bool fails);
-    void write_back_tree(Inode& inode, bool fails);
 
     std::function<journal::ClockReading()> clocks_;
     protocol::Random random_;
