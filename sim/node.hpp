@@ -182,7 +182,6 @@ public:
     [[nodiscard]] ReceiverView receiver_view(NodeId from) const;
     /// Call just before `reader` dies. Nothing unless this node writes it a log whose cursor must tell the truth.
     [[nodiscard]] std::optional<Unseen> unseen_by(const Node& reader) const;
-    [[nodiscard]] std::uint64_t turns() const { return turns_; }
 
     /// The observer runs after every step of this node that may change state the oracle checks.
     void set_observer(std::function<void(NodeId)> observer) { observer_ = std::move(observer); }
@@ -290,7 +289,6 @@ private:
     Time wake_planned_ = Time::never();  ///< time of the valid wake event; others are stale
     std::uint32_t idle_turns_ = 0;       ///< consecutive turns that did nothing though work seemed due
     std::uint32_t glances_left_ = 0;
-    std::uint64_t turns_ = 0;
 };
 
 }  // namespace bowline::sim

@@ -48,7 +48,6 @@ void Node::on_wake(Time at) {
 }
 
 void Node::step() {
-    ++turns_;
     const Time now = local(clock_.now());
     const std::uint64_t sent_before = transmitted();
     const bool received = port_.has_received();

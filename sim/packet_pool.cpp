@@ -34,13 +34,11 @@ void PacketPool::reset(std::uint32_t packets) {
         free_.push_back(i);
     }
     exhausted_ = false;
-    refused_ = 0;
     withheld_ = 0;
 }
 
 Packet* PacketPool::alloc() {
     if (exhausted_ || free_.size() <= withheld_) {
-        ++refused_;
         return nullptr;
     }
     SimPacket& packet = packets_[free_.back()];

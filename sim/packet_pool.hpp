@@ -43,7 +43,6 @@ public:
     void withhold(std::uint32_t packets) { withheld_ = packets; }
     /// While set, the pool behaves as if empty.
     void set_exhausted(bool exhausted) { exhausted_ = exhausted; }
-    [[nodiscard]] bool exhausted() const { return exhausted_; }
 
     /// Returns a packet with one reference, or nullptr if none is free.
     [[nodiscard, gnu::noinline]] Packet* alloc();
@@ -53,7 +52,6 @@ public:
     SimPacket& checked(Packet* packet);
 
     [[nodiscard]] std::uint32_t in_use() const { return static_cast<std::uint32_t>(packets_.size() - free_.size()); }
-    [[nodiscard]] std::uint64_t refused() const { return refused_; }
 
 private:
     void poison(SimPacket& packet);
@@ -65,7 +63,6 @@ private:
     std::vector<std::uint32_t> free_;
     std::uint32_t withheld_ = 0;
     bool exhausted_ = false;
-    std::uint64_t refused_ = 0;
 };
 
 }  // namespace bowline::sim

@@ -57,7 +57,7 @@ public:
     /// Formats a time as in traces.
     [[nodiscard]] std::string when(Time time) const { return format_time(Time() + (time - origin_)); }
 
-    /// The observer runs after each step of a node, twice per turn.
+    /// The observer runs after each step of a node.
     void set_observer(std::function<void(NodeId)> observer) { observer_ = std::move(observer); }
 
     /// Schedules `action` for time `at`.

@@ -24,7 +24,6 @@ public:
         }
         return slot.number;
     }
-    [[nodiscard]] std::uint64_t size() const { return count_; }
 
 private:
     struct Slot {
@@ -102,8 +101,6 @@ public:
     }
 
     [[nodiscard]] std::uint64_t size() const { return states_.size(); }
-    /// Number of states, ignoring packets set aside.
-    [[nodiscard]] std::uint64_t cores() const { return meetings_by_core_.size(); }
 
 private:
     struct State {
