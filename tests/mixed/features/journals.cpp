@@ -12,8 +12,7 @@ public:
 
 private:
     void on_own_message(const Message& message) override {
-        const Opening& opening = *ledger_.topics.find(message.topic());
-        if (message.number() <= opening.last() && opening.at(message.number()).time < opening.begin) {
+        if (message.number() < ledger_.topics.find(message.topic())->first) {
             ++replayed_;
         }
     }

@@ -40,7 +40,7 @@ private:
 /// What the present process of the selecting reader knows of one of its keys.
 struct SelectedKey {
     std::uint64_t call = 0;  ///< of add_keys()
-    Time added = {};
+    bool was_added_while_closed = false;
     bool is_delivered = true;  ///< false until an event says that the key is
     std::uint64_t from = 0;    ///< the number that this event gave
     std::uint64_t value = 0;   ///< the id of its last message
@@ -51,7 +51,7 @@ struct KeysFeature : TopicFeature {
     explicit KeysFeature(Run& its_run);
     void check_end() override;
     void check_value(std::uint64_t key, const Opening& opening, std::uint64_t last);
-    [[nodiscard]] bool was_closed_at(Time time) const;
+    [[nodiscard]] bool is_closed() const;
 
     TopicLedger topics{*this, "quotes", nodes[0], random.percent(60)};
     Timetable timetable{.pace = {random.split(), 120ms, 16},
@@ -87,8 +87,9 @@ public:
                 removed_.insert(key);
                 ledger_.flow.forget_all();
             } else {
-                feature_.selected[key] = {
-                    .call = must(subscription_.add_keys({key})), .added = feature_.run.now(), .is_delivered = false};
+                feature_.selected[key] = {.call = must(subscription_.add_keys({key})),
+                                          .was_added_while_closed = feature_.is_closed(),
+                                          .is_delivered = false};
             }
         }
     }
@@ -173,19 +174,20 @@ void KeysFeature::check_value(std::uint64_t key, const Opening& opening, std::ui
         opening.at(newest_of(opening, key, opening.last())).retires_key || opening.at(newest).retires_key) {
         return;
     }
-    const bool is_addition_lost =
-        !known.is_delivered && opening.at(newest).time < known.added && was_closed_at(known.added);
+    const bool is_addition_lost = !known.is_delivered && newest < opening.first && known.was_added_while_closed;
     selector->fail(is_addition_lost ? "a key that was added while its topic was closed has no value"
                                     : "a key lacks its newest value",
                    text("key ", key, ", message ", newest));
 }
 
-bool KeysFeature::was_closed_at(Time time) const {
-    bool was_closed = false;
-    for (const Opening& opening : topics.openings()) {
-        was_closed = opening.begin <= time ? opening.close_called <= time : was_closed;
+/// Whether the topic is closed, or the selecting reader has not yet heard that it is open again.
+bool KeysFeature::is_closed() const {
+    if (topics.openings().empty()) {
+        return false;
     }
-    return was_closed;
+    const Opening& opening = topics.openings().back();
+    const Reading* const reading = selector->reading_of(opening);
+    return opening.close_called != kNever || (reading != nullptr && reading->has_ended);
 }
 
 }  // namespace

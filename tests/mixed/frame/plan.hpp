@@ -24,6 +24,7 @@ struct Plan {
     static Plan draw(std::uint64_t seed);
 
     [[nodiscard]] bool has(std::string_view feature) const;
+    [[nodiscard]] bool has_etcd() const { return settings.at("views") == "etcd"; }
     /// The names of the features and faults.
     [[nodiscard]] std::vector<std::string> parts() const;
     /// Removes a fault, or a feature with those that need it. Everything else stays as it is.

@@ -110,9 +110,8 @@ bool Run::separates(const Fault& fault, const std::string& one, const std::strin
         return fault.hinders(one, another);
     }
     // Two nodes that have lost each other need etcd to meet again.
-    return plan_.settings.at("views") == "etcd" &&
-           faults().any_during(fault.begin - kRecovery, fault.end,
-                               [&](const Fault& other) { return other.hinders(one, another); });
+    return plan_.has_etcd() && faults().any_during(fault.begin - kRecovery, fault.end,
+                                                   [&](const Fault& other) { return other.hinders(one, another); });
 }
 
 void Run::at(Time time, std::function<void()> action) { actions_.emplace(time, std::move(action)); }

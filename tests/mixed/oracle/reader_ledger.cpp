@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "tests/mixed/oracle/missing_tail.hpp"
+
 namespace bowline::mixed {
 namespace {
 
@@ -34,8 +36,9 @@ ReaderLedger::ReaderLedger(TopicLedger& its_topics, std::string node, SubscribeO
 void ReaderLedger::on_subscribed(Readings stored) {
     subscribed_ = topics.feature.run.now();
     readings_ = std::move(stored);
+    is_denied_ = false;
     for (auto& [topic, reading] : readings_) {
-        reading.is_started = false;
+        reading.started.reset();
     }
 }
 
@@ -62,10 +65,11 @@ void ReaderLedger::on_message(const Message& message) {
         return fail("a message is not the one that was published", text(topic, " ", number));
     }
     Reading& reading = readings_[topic];
-    if (!reading.is_started || reading.epoch != message.epoch()) {
+    if (!reading.started || reading.epoch != message.epoch()) {
         return fail("a message comes before topic_started", text(topic, " ", number));
     }
     ++delivered_;
+    is_denied_ = false;
     flow.on_delivered(opening->at(number).id);
     if (!message.is_initial_value()) {
         skip_to(reading, *opening, number);
@@ -77,6 +81,7 @@ void ReaderLedger::on_message(const Message& message) {
 void ReaderLedger::on_event(const Event& event) {
     using Kind = Event::Kind;
     const std::string topic(event.topic());
+    is_denied_ = is_denied_ || event.kind == Kind::subscription_denied;
     if (event.kind == Kind::topic_started) {
         const Opening* const opening = topics.find(topic, event.last);
         return opening != nullptr ? on_started(*opening, event.first) : fail("an epoch is unknown", topic);
@@ -140,11 +145,12 @@ void ReaderLedger::on_started(const Opening& opening, std::uint64_t first) {
         }
         Reading fresh{.next = std::min(first, latest_start(opening))};
         skip_to(fresh, opening, first);
-        if (first > 1) {
-            flow.forget(opening.at(1).id, opening.at(first - 1).id);
+        for (std::uint64_t number = 1; number < first; ++number) {
+            flow.on_lost(opening.at(number).id);
         }
     }
-    readings_[opening.topic] = {.epoch = opening.epoch, .next = first, .is_started = true, .joined = first_joined};
+    readings_[opening.topic] = {
+        .epoch = opening.epoch, .next = first, .started = topics.feature.run.now(), .joined = first_joined};
 }
 
 void ReaderLedger::on_gap(Reading& reading, const Opening& opening, const Event& event) {
@@ -189,14 +195,14 @@ std::uint64_t ReaderLedger::latest_start(const Opening& opening) const {
     if (options.from == From::first && replays()) {
         return 1;
     }
-    constexpr std::size_t kOverheadMax = 128;
+    if (opening.begin > subscribed_) {
+        return opening.first;
+    }
     std::uint64_t start = opening.last() + 1;
-    for (std::size_t bytes = 0; start > 1; --start) {
-        const Published& message = opening.at(start - 1);
-        bytes += message.size + kOverheadMax;
-        const bool is_in_memory = message.time >= opening.begin && bytes < topics.options.history_bytes / 2;
-        if (options.from == From::first ? !is_in_memory : message.time <= subscribed_) {
-            break;
+    if (options.from == From::first) {  // the newer half of the history is certain to be kept
+        constexpr std::size_t kOverheadMax = 128;
+        for (std::size_t bytes = 0; start > opening.first && bytes < topics.options.history_bytes / 2;) {
+            bytes += opening.at(--start).size + kOverheadMax;
         }
     }
     return start;
@@ -234,58 +240,22 @@ void ReaderLedger::check_end() {
 }
 
 void ReaderLedger::check_tail(const Opening& opening) {
+    if (is_denied_ && opening.state != Opening::State::open) {
+        return;
+    }
     const Reading* const reading = reading_of(opening);
     const std::uint64_t first = first_owed(opening);
     const std::uint64_t last =
         topics.is_journaled && opening.state != Opening::State::open ? opening.synced : opening.last();
     if (first <= last) {
-        if (const std::string cause = judge_tail(opening); !cause.empty()) {
+        if (const std::string cause = judge_missing_tail(*this, opening); !cause.empty()) {
             fail(cause, text(opening.topic, " ", first, " to ", last));
         }
-    } else if (opening.state == Opening::State::closed && reading != nullptr && reading->is_started &&
+    } else if (opening.state == Opening::State::closed && reading != nullptr && reading->started >= opening.begin &&
                reading->epoch == opening.epoch && !reading->has_ended &&
                topics.feature.run.node(topics.publisher).started <= opening.begin) {
         fail("a closed topic has no topic_ended", opening.topic);
     }
-}
-
-/// Says why a topic's last messages have not come. Returns an empty string if the manual allows that.
-std::string ReaderLedger::judge_tail(const Opening& opening) const {
-    Run& run = topics.feature.run;
-    const Reading* const reading = reading_of(opening);
-    if (opening.state == Opening::State::open) {
-        return "the last messages of an open topic never come";
-    }
-    const auto separates = [&](const Fault& fault) {
-        return run.separates(fault, topics.publisher, reader) &&
-               !(fault.node == topics.publisher && fault.ends_process());
-    };
-    const bool was_apart = run.faults().any_during(opening.end - kRecovery, opening.end, separates);
-    const bool has_publisher_ended =
-        run.node(topics.publisher).process == nullptr || run.node(topics.publisher).started > opening.begin;
-    // Only the publisher's process tells of a topic's end, and only to a process that it knew of.
-    const bool is_end_unknown = opening.state == Opening::State::crashed || subscribed_ > opening.end ||
-                                (was_apart && (has_publisher_ended || (reading != nullptr && !reading->is_started)));
-    if (reading != nullptr && reading->is_deferred) {
-        return "deferred messages never come, since their topic is not published again";
-    }
-    if (is_end_unknown) {
-        return topics.is_journaled && reading != nullptr
-                   ? "a position gets no answer, since its topic is not published again"
-                   : "";
-    }
-    if (reading == nullptr && was_apart) {
-        const auto is_unreachable = [&](const Fault& fault) {
-            return separates(fault) && (fault.node != reader || fault.ends_process() || !fault.hinders_program());
-        };
-        if (run.faults().any_during(opening.begin - kRecovery, opening.end, is_unreachable)) {
-            return "";
-        }
-        if (topics.is_journaled) {
-            return "a reader that was busy hears nothing of a closed topic with a journal";
-        }
-    }
-    return "the last messages of an ended topic are not reported";
 }
 
 void ReaderLedger::fail(const std::string& cause, const std::string& details) {

@@ -12,8 +12,8 @@ namespace bowline::mixed {
 /// How far a reader has got in one topic.
 struct Reading {
     std::uint64_t epoch = 0;
-    std::uint64_t next = 1;   ///< it has had a message or an event for each earlier number that it was owed
-    bool is_started = false;  ///< whether its present process has had `topic_started`
+    std::uint64_t next = 1;            ///< it has had a message or an event for each earlier number that it was owed
+    std::optional<Time> started = {};  ///< when its present process last had `topic_started`
     bool is_deferred = false;
     bool has_ended = false;
     Time joined = {};
@@ -37,6 +37,9 @@ public:
     void set_permitted(bool is_permitted);
 
     [[nodiscard]] const Readings& readings() const { return readings_; }
+    /// Null if it has no position in that topic log.
+    [[nodiscard]] const Reading* reading_of(const Opening& opening) const;
+    [[nodiscard]] Time subscribed() const { return subscribed_; }
     /// What the publisher has noted about a message that on_message() has accepted.
     [[nodiscard]] const Published& published(const Message& message) const;
     /// When it began to read that topic log without a position, or kNever.
@@ -64,13 +67,12 @@ private:
     [[nodiscard]] bool replays() const;
     [[nodiscard]] std::uint64_t latest_start(const Opening& opening) const;
     [[nodiscard]] std::uint64_t first_owed(const Opening& opening) const;
-    [[nodiscard]] const Reading* reading_of(const Opening& opening) const;
     void check_tail(const Opening& opening);
-    [[nodiscard]] std::string judge_tail(const Opening& opening) const;
 
     Readings readings_;
     Time subscribed_ = kNever;  ///< kNever while it has no process
     bool is_permitted_ = true;
+    bool is_denied_ = false;  ///< whether it has had `subscription_denied` since its last message
     std::uint64_t& delivered_;
     std::uint64_t& gaps_;
     std::uint64_t& rewinds_;

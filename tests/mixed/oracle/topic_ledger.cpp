@@ -29,6 +29,7 @@ void TopicLedger::on_opened(const Publisher& topic) {
         feature.fail(Rule::delivery, "numbers are used again in one epoch", details);
     }
     opening.messages.resize(kept);
+    opening.first = kept + 1;
     feature.run.trace(text(publisher, " opens a topic: ", details));
     openings_.push_back(std::move(opening));
 }

@@ -27,6 +27,7 @@ struct Opening {
     std::string topic = {};
     std::uint64_t epoch = 0;
     std::vector<Published> messages = {};  ///< from number 1, including those that the journal had
+    std::uint64_t first = 1;               ///< the number of its own first message
     std::uint64_t synced = 0;
     State state = State::open;
     Time begin = {};
