@@ -4,7 +4,7 @@
 
 namespace bowline::mixed {
 
-// Whoever fixes a defect removes its row: the test `mixed` fails if one of them no longer occurs.
+// Whoever fixes a defect removes its row: the test `mixed-finds` fails if one of them no longer occurs.
 std::span<const ExpectedFailure> expected_failures() {
     static const std::vector<ExpectedFailure> all = {
         // A member that is partly broken
