@@ -39,7 +39,12 @@ std::string EngineSlot::answer(const std::string& request) {
     scheduler_.note(name_ + " gets the command " + protocol::printable(request.substr(0, 200)));
     const Scoped current(scheduler_.current, &machine_);
     const Controls kept = *controls_;  // the engine may stop meanwhile
-    return kept.answer(request);
+    const std::uint64_t crashes = machine_.crashes();
+    const std::string text = kept.answer(request);
+    // The answer may have come from the rest of a step.
+    return machine_.crashes() == crashes
+               ? text
+               : R"({"ok":false,"kind":"system","error":"the node has crashed before it has answered"})";
 }
 
 void EngineSlot::disconnect() {

@@ -149,6 +149,7 @@ void Machine::crash_point(std::string_view point) {
 void Machine::begin_crash(Crash how, const std::string& where) {
     scheduler_.note(name() + (how == Crash::power_cut ? " loses power" : " crashes") + where);
     state_ = State::down;
+    ++crashes_;
     crashed_ = std::make_unique<CrashedProcess>(scheduler_, tasks_, how);
     std::ranges::for_each(engines_, &EngineSlot::disconnect);
     if (how == Crash::power_cut) {

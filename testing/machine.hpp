@@ -62,6 +62,7 @@ public:
     [[nodiscard]] const Impairments& impairments() const { return impairments_; }
     /// nullptr unless the code of a crashed process is running.
     [[nodiscard]] CrashedProcess* crashed() const { return crashed_.get(); }
+    [[nodiscard]] std::uint64_t crashes() const { return crashes_; }
     /// The crash points that its programs have passed.
     [[nodiscard]] const Points& points() const { return points_; }
     /// The one that has the node's name.
@@ -141,6 +142,7 @@ private:
     Tasks tasks_{scheduler_};
     Round round_;
     Points points_;
+    std::uint64_t crashes_ = 0;
     std::unique_ptr<CrashedProcess> crashed_;
 };
 

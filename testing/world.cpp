@@ -102,10 +102,10 @@ Result<void> World::replace_fault(const Fault& fault, bool is_wanted) {
     const Result<Machine*> machine = find(fault.nodes.front());
     BOWLINE_TRY(machine);
     BOWLINE_TRY(check_fault(fault));
-    faults_.end_on(**machine, fault.kind);
-    if (is_wanted) {
-        faults_.begin(fault, *machine);
-    }
+    // In this order, so that a paused node does not run in between.
+    const Faults::Open* const kept = is_wanted ? &faults_.open().at(faults_.begin(fault, *machine)) : nullptr;
+    faults_.end_if(
+        [&](const Faults::Open& it) { return &it != kept && it.machine == *machine && it.fault.is(fault.kind); });
     return {};
 }
 

@@ -26,7 +26,7 @@ public:
     Result<void> set_link(const std::string& from, const std::string& to, double loss, Duration delay, Duration jitter);
     Result<FaultId> begin_fault(const Fault& fault);
     Result<void> end_fault(FaultId id);
-    /// Ends that node's faults of that kind, and then begins this one if it `is_wanted`.
+    /// Begins this fault if it `is_wanted`, and ends the node's others of that kind.
     Result<void> replace_fault(const Fault& fault, bool is_wanted);
     [[nodiscard]] const Faults& faults() const { return faults_; }
     Result<void> start_random_faults(RandomFaults::Plan plan);

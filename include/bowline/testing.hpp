@@ -317,7 +317,8 @@ public:
         return id;
     }
     /// Ends one of faults(), and leaves all else as it is. A node that it has kept down starts again, unless another
-    /// fault keeps it down too. The call does nothing if that fault has ended already.
+    /// fault keeps it down too. After a random fault, it starts with room on its disk. The call does nothing if that
+    /// fault has ended already.
     void end_fault(std::uint64_t id) { check(bowline_world_end_fault(world_, id)); }
     /// Has the seed choose faults from now on, until heal(). They may overlap, and each ends by itself unless it stays.
     void start_random_faults(const RandomFaults& faults = {}) {

@@ -1,7 +1,8 @@
-// Three programs, each with a switch for a typical bug. Random faults must find the bug, and only the bug.
+// Programs, each with a switch for a typical bug. Random faults must find the bug, and only the bug.
 #include <deque>
 #include <map>
 #include <set>
+#include <sstream>
 
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -146,6 +147,68 @@ TEST(PlantedBug, IgnoringAGapMissesTrades) {
         world.run_for(10s);
         return risk->trades == 300;
     });
+}
+
+/// Books each trade under its number, and stores where to resume.
+struct StoringClerk {
+    enum class Bug : std::uint8_t { none, position_first, no_sync, books_at_exit };
+
+    StoringClerk(Engine& engine, Store its_store, Bug its_bug) : store(std::move(its_store)), bug(its_bug) {
+        SubscribeOptions options{.from = From::first};
+        if (TopicPosition stored{"feed", "trades"};
+            std::istringstream(store.read("position")) >> stored.epoch >> stored.next) {
+            options.positions = {stored};
+        }
+        EXPECT_TRUE(engine.subscribe("trades", options));
+    }
+    ~StoringClerk() { book(); }
+
+    void on_message(const Message& trade) {
+        unbooked.emplace_back(trade.text());
+        if (bug == Bug::none || bug == Bug::no_sync) {
+            book();
+        }
+        EXPECT_TRUE(store.write("position", std::to_string(trade.epoch()) + ' ' + std::to_string(trade.number() + 1)));
+        if (bug == Bug::position_first) {
+            book();
+        }
+    }
+    void on_event(const Event& /*event*/) {}
+    void book() {
+        for (const std::string& trade : std::exchange(unbooked, {})) {
+            EXPECT_TRUE(store.write(trade, "booked"));
+        }
+        if (bug != Bug::no_sync) {
+            store.sync();
+        }
+    }
+
+    Store store;
+    Bug bug;
+    std::vector<std::string> unbooked;
+};
+
+template <StoringClerk::Bug kBug, bowline_fault kKind>
+bool books_every_trade(World& world, bool has_bug) {
+    const Store store = world.store("clerk");
+    world.start(node("feed"), [](Engine& engine) { return Counting(engine, "trades", {}, 300); });
+    world.start(node("clerk"),
+                [=](Engine& engine) { return StoringClerk(engine, store, has_bug ? kBug : StoringClerk::Bug::none); });
+    suffer(world, {.kinds = kKind, .every = 100ms, .longest = 100ms, .keep_running = {"feed"}});
+    world.stop("clerk");
+    return std::ranges::all_of(numbers(300), [&](const std::string& trade) { return store.read(trade) == "booked"; });
+}
+
+TEST(PlantedBug, StoringThePositionFirstLosesATradeInACrashInsideAStep) {
+    expect_found_and_repeated(books_every_trade<StoringClerk::Bug::position_first, BOWLINE_FAULT_CRASH_IN_STEP>);
+}
+
+TEST(PlantedBug, AMissingSyncLosesATradeInAPowerCut) {
+    expect_found_and_repeated(books_every_trade<StoringClerk::Bug::no_sync, BOWLINE_FAULT_POWER_CUT_IN_STEP>);
+}
+
+TEST(PlantedBug, RelyingOnCleanupLosesTradesInACrash) {
+    expect_found_and_repeated(books_every_trade<StoringClerk::Bug::books_at_exit, BOWLINE_FAULT_CRASH>);
 }
 
 }  // namespace

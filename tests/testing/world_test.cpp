@@ -5,37 +5,10 @@
 #include <gtest/gtest.h>
 
 #include "bowline/request.hpp"
-#include "programs.hpp"
+#include "two_nodes.hpp"
 
 namespace bowline::testing {
 namespace {
-
-using ::testing::ElementsAre;
-using ::testing::HasSubstr;
-
-std::string refusal_of(const std::function<void()>& call) {
-    try {
-        call();
-    } catch (const WorldError& error) {
-        return error.what();
-    }
-    return "none";
-}
-
-struct TwoNodes : ::testing::Test {
-    void SetUp() override {
-        ASSERT_TRUE(world.run_until(
-            [&] { return a->find(Kind::peer_up) != nullptr && b->find(Kind::peer_up) != nullptr; }, 1s));
-    }
-    void send(std::string_view text) const { EXPECT_TRUE(a.engine().peer("b")->send(text).accepted()); }
-    bool arrives(std::size_t count) {
-        return world.run_until([&] { return b->texts.size() == count; }, 20s);
-    }
-
-    World world;
-    Node<Recorded> a = world.start(with_journal(node("a")), record);
-    Node<Recorded> b = world.start(node("b"), record);
-};
 
 TEST_F(TwoNodes, AMessageTakesTheDelayOfItsLink) {
     world.set_link("a", "*", {.delay = 30ms});
