@@ -8,8 +8,7 @@
 
 #include <unistd.h>
 
-// NOLINTNEXTLINE(readability-identifier-naming,readability-redundant-declaration): a sanitizer defines it, if there is
-// one
+// NOLINTNEXTLINE(readability-identifier-naming): a sanitizer defines it, if there is one
 extern "C" [[gnu::weak]] void __sanitizer_set_death_callback(void (*callback)());
 
 namespace bowline::sim {
