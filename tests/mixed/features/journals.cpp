@@ -30,8 +30,8 @@ struct JournalsFeature : TopicFeature {
     }
 
     TopicLedger topics{*this, "trades", nodes[0], true};
-    Timetable timetable{.pace = {random.split(), 120ms, 20},
-                        .size_max = random.pick({200U, 990U}),
+    Timetable timetable{.pace = {random.split(), 120ms, random.pick({8U, 8U, 50U})},
+                        .size_max = random.pick({200U, 990U, 990U}),
                         .day = random.percent(30) ? kNever : random.between(400ms, 2s),
                         .night = random.pick({0ms, 100ms}),
                         .has_daily_names = random.percent(70)};

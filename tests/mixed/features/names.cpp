@@ -44,7 +44,7 @@ struct NamesFeature : TopicFeature {
         run.node(topics.publisher).add_role<UnicastReceiver>(job.messages, *this);
         add_reader(job.topics, topics.publisher, {});
         run.at(begin, [this, job_name] { run.start(job_name); });
-        run.at(begin + random.between(20ms, 400ms), [this, job_name] {
+        run.at(begin + random.pick<Duration>({50us, 5ms, 200ms, 400ms}), [this, job_name] {
             run.begin({.kind = Fault::Kind::absence, .node = job_name});
             ++ended;
         });

@@ -31,8 +31,8 @@ struct DailyTopicsFeature : TopicFeature {
     }
 
     TopicLedger topics{*this, "auctions", nodes[0], false};
-    Timetable timetable{.pace = {random.split(), 120ms, 20},
-                        .size_max = random.pick({200U, 990U}),
+    Timetable timetable{.pace = {random.split(), 120ms, random.pick({8U, 8U, 50U})},
+                        .size_max = random.pick({200U, 990U, 990U}),
                         .day = random.between(300ms, 2500ms),
                         .night = random.pick({0ms, 100ms}),
                         .has_daily_names = random.percent(60)};

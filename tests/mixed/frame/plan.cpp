@@ -49,10 +49,11 @@ void draw_settings(Plan& plan) {
 Fault draw_fault(const Plan& plan, Random& random, Time begin, Duration length) {
     using Kind = Fault::Kind;
     Fault fault{.begin = begin, .end = std::min(begin + length, kFaultsEnd), .seed = random.next()};
-    // These kinds have the most cases: a cut has two nodes, and the others have their moment.
-    const Kind frequent =
-        length > kToldWithin ? Kind::one_way_cut : random.pick({Kind::crash, Kind::power_cut, Kind::stop, Kind::pause});
-    fault.kind = random.percent(length > kToldWithin ? 15 : 40)
+    // These kinds have the most cases: a cut has two nodes, and the others depend on what they hit.
+    const Kind frequent = length > kToldWithin
+                              ? random.pick({Kind::one_way_cut, Kind::one_way_cut, Kind::loss})
+                              : random.pick({Kind::crash, Kind::power_cut, Kind::stop, Kind::pause, Kind::loss});
+    fault.kind = random.percent(length > kToldWithin ? 22 : 50)
                      ? frequent
                      : static_cast<Kind>(random.next() % static_cast<std::uint64_t>(Kind::operation));
     const std::vector<std::string> nodes = random.shuffled(plan.nodes);
@@ -67,6 +68,7 @@ void draw_faults(Plan& plan) {
     const auto add = [&](Time earliest, Time latest, Duration length) {
         const Fault fault = draw_fault(plan, random, random.between(earliest, latest), length);
         plan.faults.emplace(text("fault", plan.faults.size() + 1), fault);
+        plan.busy_moments.insert({fault.begin, fault.end});
     };
     if (random.percent(10)) {
         return;

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -20,6 +21,8 @@ struct Plan {
     std::vector<std::string> nodes = {};
     std::vector<std::string> features = {};
     std::map<std::string, Fault> faults = {};  ///< by their names, `fault1` and so on
+    /// When programs send additional bursts, so that the faults meet messages on their way.
+    std::set<Time> busy_moments = {};
 
     static Plan draw(std::uint64_t seed);
 

@@ -86,11 +86,20 @@ bool Pace::is_due(Process& process) {
     }
     burst_left_ = (burst_left_ == 0 ? random_.between(1, burst_max_) : burst_left_) - 1;
     if (burst_left_ == 0) {
-        next_ = now + random_.between(1us, 2 * mean_);
+        next_ = next_burst(process.run().plan(), now);
     } else if (random_.percent(15)) {
         next_ = now + 2us;
     }
     return true;
+}
+
+Time Pace::next_burst(const Plan& plan, Time now) {
+    const Time usual = now + random_.between(1us, 2 * mean_);
+    const Duration spread = 2 * (plan.link_delay + kWakeUp);
+    const auto busy = plan.busy_moments.upper_bound(now + spread);
+    return busy != plan.busy_moments.end() && *busy < usual && random_.percent(70)
+               ? *busy + random_.between(-spread, spread / 2)
+               : usual;
 }
 
 void Pace::attempt(Process& process, const std::function<bool()>& action) {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "bowline/bowline.hpp"
-#include "tests/mixed/frame/random.hpp"
+#include "tests/mixed/frame/plan.hpp"
 
 namespace bowline::mixed {
 
@@ -79,7 +79,7 @@ private:
     std::vector<std::unique_ptr<Role>> roles_;
 };
 
-/// Tells a role when to act: at random intervals, until the traffic ends.
+/// Tells a role when to act: at random intervals and at the plan's busy moments, until the traffic ends.
 class Pace {
 public:
     /// With `burst_max`, up to that many actions follow each other, in one step or a few microseconds apart.
@@ -90,6 +90,8 @@ public:
     void attempt(Process& process, const std::function<bool()>& action);
 
 private:
+    Time next_burst(const Plan& plan, Time now);
+
     Random random_;
     Duration mean_;
     std::uint64_t burst_max_;
