@@ -22,12 +22,13 @@ from ._keys import Value
 from ._library import Data, c_string, c_strings, check, new_handle
 from ._log import default_logger
 from ._members import Member, View, read_members, read_view
-from ._node import LINGER, Node
+from ._node import LINGER
 from ._outlet import Shared
 from ._peer import Peer
 from ._positions import TopicPosition
 from ._publisher import Publisher, publish_options
 from ._receiver import Peers, Receiver
+from ._simulated import new_node
 from ._snapshots import Loading, Snapshot, save
 from ._status import PeerStatus
 from ._subscription import Subscription
@@ -48,8 +49,6 @@ class Engine(Receiver):
     `async with`, or from the first call that is awaited, the event loop keeps it going.
     """
 
-    _node_type = Node
-
     def __init__(self, file: Config | str | os.PathLike[str] | None = None, /, *,
                  peers: Mapping[str, str] | None = None, public_keys: Mapping[str, str | None] | None = None,
                  logger: logging.Logger | None = None, **keys: Value) -> None:
@@ -60,7 +59,7 @@ class Engine(Receiver):
         """
         self._config = Config()._with(file, peers, public_keys, keys)
         config = self._config._make()
-        self._shared = Shared(self._node_type())
+        self._shared = Shared(new_node())
         self._node = node = self._shared.node
         super().__init__(node, Peers(self._shared))
         self._handler = ctypes.c_void_p(node.library.bowline_batch_handler(node.inbox.batch))

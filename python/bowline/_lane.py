@@ -59,6 +59,7 @@ class Lane:
         self.holds_back = False  # messages have been put back, and the program has not asked for more since
         self.holds_topics = False  # the same, for the items of topics alone
         self.is_listing = False  # the program takes its items as lists, so nobody knows how far it has got
+        self.is_before_main_wait = False  # in a step of a simulated world that has not yet waited for items
         self._unfinished: list[tuple[Parcel, int]] = []  # such lists and their lengths, confirmed before it came back
         self._confirmed: Found | None = None
         self._limit = LOOP_LIMIT

@@ -69,6 +69,9 @@ class Receiver:
         deadline = None if timeout == 0 else Deadline(timeout)
         lane = self._lane
         inbox = lane.inbox
+        if deadline is not None and lane.is_before_main_wait:  # the world waits, between two steps
+            self.wait(timeout)
+            deadline = None
         while True:
             found = lane.come_back()
             lane.is_listing = True
@@ -159,7 +162,10 @@ class Receiver:
                 found, is_last = self._next_parcel(True)
                 if found or is_last:
                     return self._slice_of(found) if found else None
+                ends_step = self._lane.is_before_main_wait
                 self._lane.sleep(math.inf)
+                if ends_step:
+                    return None
         except Closed:
             return None
 

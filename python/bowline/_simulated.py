@@ -2,16 +2,13 @@
 
 from __future__ import annotations
 
-import math
-from collections.abc import Callable, Iterator
-from contextlib import suppress
+import threading
+from collections.abc import Callable
+from contextlib import ExitStack
 from ctypes import c_void_p
 from typing import TYPE_CHECKING
 
 from ._deadline import TICK
-from ._engine import Engine
-from ._errors import Closed
-from ._items import Event, Item, Message
 from ._library import check
 from ._node import Node
 
@@ -22,22 +19,19 @@ if TYPE_CHECKING:
 class SimulatedNode(Node):
     """Only its world ends it, and that also keeps its log."""
 
-    def __init__(self) -> None:
+    def __init__(self, on_start: Callable[[SimulatedNode], None]) -> None:
         super().__init__()
-        self.is_before_main_wait = False  # in a step that has not yet waited for items
+        self._on_start = on_start
         self._has_waited = False  # in this step, for anything
         self._engine = c_void_p()
 
     def start(self, config: c_void_p, user: object, logger: logging.Logger | None) -> None:
         self._start_engine(config)
         self._engine = self.enter()
+        self._on_start(self)
 
-    def step(self, program: Callable[[], object]) -> None:
+    def begin_step(self) -> None:
         self.is_before_main_wait, self._has_waited = True, False
-        try:
-            program()
-        finally:
-            self.is_before_main_wait = False
 
     def sleep(self, timeout: float) -> bool:
         if not self.is_before_main_wait:
@@ -70,23 +64,44 @@ class SimulatedNode(Node):
             super().sleep(timeout)
 
 
-class SimulatedEngine(Engine):
-    """Where the first poll or loop of a step would sleep, it returns."""
+class Process:
+    """The engines that one program of a world has started."""
 
-    _node_type = SimulatedNode
-    _node: SimulatedNode
+    def __init__(self) -> None:
+        self.nodes: list[SimulatedNode] = []
 
-    def poll(self, timeout: float | None = 0, limit: int = 256) -> list[Message | Event]:
-        if timeout != 0 and self._node.is_before_main_wait:
-            self.wait(timeout)
-            timeout = 0
-        return super().poll(timeout, limit)
+    def run(self, program: Callable[[], object]) -> None:
+        """An engine that starts during this call belongs to this process."""
+        outer, _current.process = _current.process, self  # other programs run while one waits
+        try:
+            program()
+        finally:
+            _current.process = outer
 
-    def _next_slice(self) -> Iterator[Item] | None:
-        if not self._node.is_before_main_wait:
-            return super()._next_slice()
-        with suppress(Closed):
-            if found := self._next_parcel(True)[0]:
-                return self._slice_of(found)
-            self._node.sleep(math.inf)
-        return None
+    def step(self, program: Callable[[], object]) -> None:
+        for node in self.nodes:
+            node.begin_step()
+        try:
+            program()
+        finally:
+            for node in self.nodes:
+                node.is_before_main_wait = False
+
+    def end(self) -> None:
+        """Frees all engines, the newest first, even if one raises."""
+        nodes, self.nodes = self.nodes, []
+        with ExitStack() as stack:
+            for node in nodes:
+                stack.callback(node.destroy)
+
+
+class _Current(threading.local):
+    process: Process | None = None
+
+
+_current = _Current()
+
+
+def new_node() -> Node:
+    """A simulated node if the caller is a program of a world."""
+    return SimulatedNode(_current.process.nodes.append) if _current.process else Node()

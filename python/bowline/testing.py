@@ -3,26 +3,28 @@
 from __future__ import annotations
 
 import ctypes
-import enum
+import errno
 import functools
 import inspect
+import json
 import os
 import sys
 import threading
 from collections.abc import Callable, Generator, Iterable
 from contextlib import suppress
-from ctypes import byref, c_char_p, c_double, c_int, c_int64, c_size_t, c_uint32, c_uint64, c_void_p
+from ctypes import byref, c_char_p, c_double, c_int, c_int64, c_size_t, c_uint64, c_void_p
 from typing import Any, Generic, TypeVar, overload
 
 from ._config import Config
 from ._deadline import clock
 from ._engine import Engine
 from ._errors import Closed, Error
+from ._faults import Fault, FaultSpecStruct, OpenFault, OpenFaultStruct, RandomFaultsStruct, random_kinds
 from ._library import (Data, as_bytes, as_duration, as_unsigned, c_string, c_strings, library, library_path, load,
                        steady_time_ns)
-from ._simulated import SimulatedEngine
+from ._simulated import Process
 
-__all__ = ["Fault", "Node", "World", "WorldError", "seeds"]
+__all__ = ["Fault", "Node", "OpenFault", "Store", "World", "WorldError", "seeds"]
 
 _P = TypeVar("_P")
 _NAME = "libbowline-testing.so.1"
@@ -33,11 +35,11 @@ _SIGNATURES: dict[str, list[Any]] = {
     "world_create": [c_int, c_uint64, c_void_p],
     "world_destroy": [c_int, c_void_p],
     "world_start": [c_int, c_void_p, c_char_p, c_void_p],
+    "world_remove": [c_int, c_void_p, c_char_p],
     "world_run_for": [c_int, c_void_p, c_int64],
     "world_run_until": [c_int, c_void_p, _Condition, c_void_p, c_int64, c_void_p],
     "world_fail": [c_int, c_void_p, c_char_p],
     "world_set_link": [c_int, c_void_p, c_char_p, c_char_p, c_double, c_int64, c_int64],
-    "world_partition": [c_int, c_void_p, c_char_p, c_char_p],
     "world_pause": [c_int, c_void_p, c_char_p],
     "world_resume": [c_int, c_void_p, c_char_p],
     "world_stop": [c_int, c_void_p, c_char_p],
@@ -46,9 +48,19 @@ _SIGNATURES: dict[str, list[Any]] = {
     "world_restart": [c_int, c_void_p, c_char_p],
     "world_set_disk_full": [c_int, c_void_p, c_char_p, c_int],
     "world_set_clock_skew": [c_int, c_void_p, c_char_p, c_int64],
+    "world_begin_fault": [c_int, c_void_p, c_void_p, c_void_p],
+    "world_end_fault": [c_int, c_void_p, c_uint64],
     "world_start_random_faults": [c_int, c_void_p, c_void_p],
+    "world_stop_random_faults": [c_int, c_void_p],
     "world_heal": [c_int, c_void_p],
+    "world_ctl": [c_int, c_void_p, c_char_p, c_char_p, c_void_p],
     "world_send_datagram": [c_int, c_void_p, c_char_p, c_char_p, c_size_t],
+    "world_next_fault": [c_int, c_void_p, c_uint64, c_void_p],
+    "world_crash_point": [c_int, c_void_p, c_char_p],
+    "world_has_crashed": [c_int, c_void_p],
+    "world_store_write": [c_int, c_void_p, c_char_p, c_char_p, c_char_p, c_size_t, c_void_p],
+    "world_store_sync": [c_int, c_void_p, c_char_p],
+    "world_store_read": [c_int, c_void_p, c_char_p, c_char_p, c_void_p, c_void_p],
     "world_elapsed_ns": [c_int64, c_void_p],
     "world_random": [c_uint64, c_void_p],
     "world_trace_hash": [c_uint64, c_void_p],
@@ -60,28 +72,8 @@ class _ProgramStruct(ctypes.Structure):
     _fields_ = [("size", c_size_t), ("context", c_void_p), ("start", _Call), ("step", _Call), ("end", _Call)]
 
 
-class _FaultsStruct(ctypes.Structure):
-    _fields_ = [("size", c_size_t), ("kinds", c_uint32), ("every_ns", c_int64), ("longest_ns", c_int64),
-                ("keep_running", ctypes.POINTER(c_char_p)), ("keep_running_count", c_size_t)]
-
-
 class WorldError(Error):
     """A world has refused a call."""
-
-
-class Fault(enum.Flag):
-    """The kinds of random faults, which can be combined with `|`."""
-
-    LOSS = 1
-    DELAY = 2
-    PARTITION = 4
-    PAUSE = 8
-    CRASH = 16
-    RESTART = 32
-    POWER_CUT = 64
-    FULL_DISK = 128
-    CLOCK_SKEW = 256
-    ALL = 511
 
 
 @functools.cache
@@ -117,7 +109,8 @@ class Node(Generic[_P]):
 
     def __init__(self, config: Config, make: Callable[[Engine], _P]) -> None:
         self._config, self._make, self._name = config, make, config["name"]
-        self._engine: SimulatedEngine | None = None
+        self._process = Process()
+        self._engine: Engine | None = None
         self._programs: list[_P] = []  # one while the node is up
 
     def is_up(self) -> bool:
@@ -135,13 +128,13 @@ class Node(Generic[_P]):
         """Raises WorldError if the node is down."""
         return self._running()
 
-    def _running(self) -> SimulatedEngine:
+    def _running(self) -> Engine:
         if self._engine is None or not self._programs:
             raise WorldError(f"the node {self._name!r} is down: restart it, or ask is_up() first")
         return self._engine
 
     def _start(self) -> None:
-        self._engine = SimulatedEngine(self._config)
+        self._engine = Engine(self._config)
         program: Any = self._make(self._engine)
         if not (program is None or hasattr(program, "step") or callable(program)):
             raise TypeError(f"the program of {self._name!r} is a {type(program).__name__}: return an object that has "
@@ -151,7 +144,7 @@ class Node(Generic[_P]):
             raise TypeError("a world does not run asyncio: make the program's step an ordinary function")
 
     def _step(self) -> None:
-        self._running()._node.step(getattr(self.program, "step", self._pass_items))
+        self._process.step(getattr(self.program, "step", self._pass_items))
 
     def _pass_items(self) -> None:
         handler = self.program
@@ -162,11 +155,38 @@ class Node(Generic[_P]):
     def _end(self) -> None:
         """It is called again if it raises."""
         if self._programs and (close := getattr(self._programs.pop(), "close", None)):
-            with suppress(Closed):  # after a crash
+            with suppress(Closed):  # the program has stopped its engine
                 close()
-        engine, self._engine = self._engine, None
-        if engine is not None:
-            engine._node.destroy()
+        self._engine = None
+        self._process.end()
+
+
+class Store:
+    """From World.store(). Values by key on a node's disk, which stand in for a program's own files or database.
+
+    A crash keeps all that was written before it. After a power cut, each key has any one of the values that it has had
+    since the last sync(), whatever the other keys have.
+    """
+
+    def __init__(self, world: World, node: str) -> None:
+        self._world, self._node = world, c_string(node)
+
+    def write(self, key: str, value: Data) -> None:
+        """Replaces a value. Raises OSError if the node's disk is full."""
+        data, is_written = as_bytes(value), c_int()
+        self._world._call_anywhere("store_write", self._node, c_string(key), data, len(data), byref(is_written))
+        if not is_written:
+            raise OSError(errno.ENOSPC, os.strerror(errno.ENOSPC), key)
+
+    def sync(self) -> None:
+        """Makes all values safe from a power cut. On a slow disk, the node's program waits for that."""
+        self._world._call_anywhere("store_sync", self._node)
+
+    def read(self, key: str) -> bytes:
+        """A value, which is empty if there is none."""
+        data, size = c_void_p(), c_size_t()
+        self._world._call_anywhere("store_read", self._node, c_string(key), byref(data), byref(size))
+        return ctypes.string_at(data, size.value)
 
 
 class World:
@@ -218,14 +238,20 @@ class World:
 
         If the program has step(), that is one round of its main loop. Otherwise it is called with each item, and
         without a program the node only polls. If it has close(), that is called when the node's process ends.
+        It may start further engines, each with a name of its own. They end with its process.
 
         For a node that is down, the call replaces the configuration and the program, and keeps the disk.
         """
         node = Node(Config()._with(config, None, None, {}), make)
-        calls = self._guarded(node._start), self._guarded(node._step), self._guarded(node._end, node._end)
+        start, step, end = (functools.partial(node._process.run, it) for it in (node._start, node._step, node._end))
+        calls = self._guarded(start), self._guarded(step), self._guarded(end, end)
         self._callbacks.append(program := _ProgramStruct(ctypes.sizeof(_ProgramStruct), None, *map(_Call, calls)))
         self._call("start", c_string(node._name), byref(program))
         return node
+
+    def remove(self, node: str) -> None:
+        """Takes a node out of the world, with its disk, its store and its faults. A running node crashes first."""
+        self._call("remove", c_string(node))
 
     def run_for(self, duration: float) -> None:
         """Lets simulated time pass."""
@@ -249,10 +275,9 @@ class World:
 
     def partition(self, these: Iterable[str], those: Iterable[str]) -> None:
         """Cuts all links between the two lists, which may also have "*", "datagrams" and "etcd"."""
-        others = c_strings(those)
-        for one in c_strings(these):
-            for other in others:
-                self._call("partition", one, other)
+        nodes, others = ([os.fsdecode(name or b"") for name in c_strings(it)] for it in (these, those))
+        if nodes and others:
+            self.begin_fault(Fault.PARTITION, nodes, others)
 
     def pause(self, node: str) -> None:
         """Suspends a node's process, as SIGSTOP does."""
@@ -267,7 +292,7 @@ class World:
         self._call("stop", c_string(node))
 
     def crash(self, node: str) -> None:
-        """Kills a node's process. The program's close() finds the engine stopped."""
+        """Kills a node's process. The program's close() finds the engine stopped, and has_crashed() true."""
         self._call("crash", c_string(node))
 
     def cut_power(self, node: str) -> None:
@@ -286,27 +311,91 @@ class World:
         """Sets how far a node's time of day is ahead of the world's. A negative value puts it behind."""
         self._call("set_clock_skew", c_string(node), _signed_ns(skew))
 
-    def start_random_faults(self, kinds: Fault = Fault.ALL, *, every: float = 0.5, longest: float = 2,
-                            keep_running: Iterable[str] = ()) -> None:
+    def begin_fault(self, kind: Fault, nodes: str | Iterable[str], others: str | Iterable[str] = (), *,
+                    share: float = 0, time: float = 0, bits_per_second: int = 0, buffer_bytes: int = 0,
+                    burst_bytes: int = 0, point: str = "", skip: int = 0) -> int:
+        """Begins one fault, which stays until end_fault() or heal(). Returns its id.
+
+        `nodes` is the node that has it, or one side of the links that have it. `others` is the other side, by default
+        "*". testing::Fault in bowline/testing.hpp says which of the remaining arguments each kind uses.
+        """
+        these, those = (c_strings([it] if isinstance(it, str) else it) for it in (nodes, others))
+        fault = c_uint64()
+        spec = FaultSpecStruct(
+            ctypes.sizeof(FaultSpecStruct), kind.value, these, len(these), those, len(those), share, _signed_ns(time),
+            as_unsigned("bits_per_second", bits_per_second), as_unsigned("buffer_bytes", buffer_bytes),
+            as_unsigned("burst_bytes", burst_bytes), c_string(point), as_unsigned("skip", skip))
+        self._call("begin_fault", byref(spec), byref(fault))
+        return fault.value
+
+    def end_fault(self, fault: int) -> None:
+        """Ends the fault with this id, unless it has ended already. A node that only it has kept down starts again."""
+        self._call("end_fault", as_unsigned("fault", fault))
+
+    def start_random_faults(self, kinds: Fault = Fault.ALL, *, extended: bool = False, every: float = 0.5,
+                            longest: float = 2, keep_running: Iterable[str] = (), staying: float = 0) -> None:
         """Has the seed choose faults until heal(). The nodes in `keep_running` get no crash, restart or power cut.
 
-        `every` is the mean time from one fault to the next, and `longest` is how long one lasts at most.
+        `extended` adds all kinds from Fault.ONE_WAY_CUT on, unless `kinds` selects among them. Without it, `kinds` can
+        select only some of them, so that `~Fault.PAUSE` stands for basic kinds alone.
+
+        `every` is the mean time from one fault to the next, and `longest` is how long one lasts at most. `staying` is
+        the share of faults that stay until the test ends them.
         """
-        if not kinds:
-            raise ValueError("kinds is empty: name at least one kind of fault")
+        if not (kinds := random_kinds(kinds, extended)):
+            raise ValueError("kinds is empty: name at least one kind of fault, or give extended=True")
         names = c_strings(keep_running)
-        faults = _FaultsStruct(ctypes.sizeof(_FaultsStruct), kinds.value, as_duration("every", every),
-                               as_duration("longest", longest), names, len(names))
+        faults = RandomFaultsStruct(ctypes.sizeof(RandomFaultsStruct), kinds.value, as_duration("every", every),
+                                    as_duration("longest", longest), names, len(names), staying)
         self._call("start_random_faults", byref(faults))
 
+    def stop_random_faults(self) -> None:
+        """Has the seed choose no more faults. Those that are open end when they would have, or stay."""
+        self._call("stop_random_faults")
+
     def heal(self) -> None:
-        """Ends all faults, whether set by hand or at random, and starts the nodes that are down."""
+        """Ends all faults, whether set by hand or at random, resets all links, and starts the nodes that are down."""
         self._call("heal")
+
+    def ctl(self, engine: str, command: str, /, **fields: object) -> dict[str, Any]:
+        """Gives an engine an operator's command, such as ctl("r2", "force-leader", topic="orders").
+
+        Runs the world until the engine answers. The answer is that of the control socket, and may be a refusal.
+        """
+        answer = c_char_p()
+        self._call("ctl", c_string(engine), c_string(json.dumps({"command": command, **fields})), byref(answer))
+        return dict(json.loads(answer.value or b""))
 
     def send_datagram(self, line: str, data: Data) -> None:
         """Sends a datagram on an ingest's line, which is written as in the configuration."""
         payload = as_bytes(data)
-        _check(self._library.bowline_world_send_datagram(self._enter(), c_string(line), payload, len(payload)))
+        self._call_anywhere("send_datagram", c_string(line), payload, len(payload))
+
+    def faults(self) -> list[OpenFault]:
+        """The faults that have begun and not ended, oldest first."""
+        found: list[OpenFault] = []
+        fault = ctypes.POINTER(OpenFaultStruct)()
+        while True:
+            self._call_anywhere("next_fault", found[-1].id if found else 0, byref(fault))
+            if not fault:
+                return found
+            found.append(fault.contents.read())
+
+    def crash_point(self, name: str) -> None:
+        """Marks a point at which Fault.CRASH_IN_STEP and Fault.POWER_CUT_IN_STEP can end the calling program.
+
+        Its code then runs on to the end of its step. But nothing reaches the network, etcd, the disk or a Store, and
+        what it raises is ignored.
+        """
+        self._call_anywhere("crash_point", c_string(name))
+
+    def has_crashed(self) -> bool:
+        """Whether the caller is a program that has crashed. Ask before you note anything in the test's own memory."""
+        return bool(self._library.bowline_world_has_crashed(self._enter()))
+
+    def store(self, node: str) -> Store:
+        """A node's store. Its program and the test can use it from the node's first start on."""
+        return Store(self, node)
 
     def elapsed(self) -> float:
         """The simulated time since the world was created."""
@@ -338,13 +427,21 @@ class World:
             raise self._raised.pop()
         _check(status)
 
+    def _call_anywhere(self, function: str, *arguments: object) -> None:
+        """For the calls that a program may make, which must not get the exception that is kept for the test."""
+        _check(getattr(self._library, "bowline_world_" + function)(self._enter(), *arguments))
+
+    def _fail_if_raised(self) -> None:
+        if self._raised:
+            self._library.bowline_world_fail(self._handle, b"a program or a condition has raised an exception")
+
     def _print_report(self) -> None:
         if (report := self.report()) != self._printed:
             self._printed = report
             sys.stderr.write(report)
 
     def _guarded(self, call: Callable[[], object], after_failure: Callable[[], object] = bool) -> Callable[..., bool]:
-        """A callback that keeps the first exception for the test.
+        """A callback that keeps the first exception for the test. Of a crashed program, it keeps only a Ctrl-C.
 
         It resumes a generator inside its `try`. A function would get a Ctrl-C before that, which ctypes would swallow.
         """
@@ -353,12 +450,14 @@ class World:
                 try:
                     yield False
                     while True:
+                        self._fail_if_raised()  # which the library ignores when a crashed program asks for it
                         yield bool(call())
                 except GeneratorExit:
                     return
                 except BaseException as failure:
-                    self._raised = self._raised or [failure]
-                    self._library.bowline_world_fail(self._handle, b"a program or a condition has raised an exception")
+                    if isinstance(failure, KeyboardInterrupt) or not self.has_crashed():
+                        self._raised = self._raised or [failure]
+                        self._fail_if_raised()
                     with suppress(Exception):
                         after_failure()
 

@@ -8,7 +8,7 @@ environment = [
 if is_complete
   foreach part : ['asyncio', 'bulk', 'engine', 'ingest', 'interrupts', 'journal', 'metrics', 'order', 'programs',
     'replicas', 'requests', 'retiring', 'services', 'spelling', 'starts', 'stops', 'surface', 'symbols',
-    'threads', 'topics', 'world']
+    'threads', 'topics', 'world', 'world_faults']
     test('python-' + part, python, args: files(part + '_test.py'), env: environment,
       depends: [bowline, shared_lib, testing_lib], suite: 'dpdk', timeout: 180)
   endforeach

@@ -9,6 +9,7 @@ import unittest
 import bowline
 from bowline import testing
 from bowline._errors import BY_STATUS
+from bowline._faults import FaultSpecStruct, OpenFaultStruct, RandomFaultsStruct, random_kinds
 from bowline._journal_batch import BatchStruct
 from bowline._journal_items import EntryStruct
 from bowline._journal_logs import LogStruct
@@ -105,10 +106,16 @@ class Surface(unittest.TestCase):
 
     def test_the_simulated_world_agrees_with_its_header(self):
         text = re.sub("//.*", "", header("testing.h"))
-        self.assertEqual({name: len(it) - 1 for name, it in testing._SIGNATURES.items()},
-                         {name: it.count(",") + 1 for name, it in re.findall(r"\bbowline_(\w+)\((.*?)\);", text, re.S)})
-        self.assertEqual([(name, str(it.value)) for name, it in testing.Fault.__members__.items()],
+        declared = {name: it.count(",") + 1 for name, it in re.findall(r"\bbowline_(\w+)\((.*?)\);", text, re.S)}
+        del declared["world_partition"]  # a partition between two lists is one fault
+        self.assertEqual({name: len(it) - 1 for name, it in testing._SIGNATURES.items()}, declared)
+        kinds = {**testing.Fault.__members__, "EXTENDED": random_kinds(testing.Fault.ALL, extended=True)}
+        self.assertEqual([(name, str(it.value)) for name, it in kinds.items()],
                          re.findall(r"BOWLINE_FAULT_(\w+) = (\d+)", text))
+        for name, struct in [("fault_spec", FaultSpecStruct), ("open_fault", OpenFaultStruct),
+                             ("random_faults", RandomFaultsStruct)]:
+            fields = re.search(rf"struct bowline_{name} {{(.*?)}}", text, re.S)[1]
+            self.assertEqual([field for field, _ in struct._fields_], re.findall(r"(\w+);", fields))
 
     def test_the_enumerations_agree(self):
         self.assertEqual({kind.name: kind.value for kind in bowline.EventKind},
