@@ -180,6 +180,10 @@ impl Engine {
     /// gets new ones from [`peer`](Self::peer), [`publisher`](Self::publisher) and [`subscription`](Self::subscription).
     /// Senders and wakers stay valid.
     pub fn detach(self) -> Result<Detached, (Self, Error)> {
+        if self.node.is_simulated {
+            let text = "an engine of a world cannot move to another thread: poll it in its program's step";
+            return Err((self, Error::new(ErrorKind::WrongState, text)));
+        }
         let handles = Rc::strong_count(&self.node) - 1;
         if handles > 0 {
             let text = format!(

@@ -10,6 +10,7 @@ use crate::config::Config;
 use crate::convert::{create, numbered};
 use crate::error::{Error, ErrorKind, Result};
 use crate::log::LogWriter;
+use crate::reader_handle::WORLD;
 use crate::subscription::SubscriptionId;
 use crate::sys;
 
@@ -20,6 +21,7 @@ pub(crate) struct Node {
     pub(crate) publishers: RefCell<HashMap<String, *mut sys::bowline_publisher>>,
     /// The library frees a subscription when it is cancelled, so handles look theirs up.
     pub(crate) subscriptions: RefCell<HashMap<SubscriptionId, *mut sys::bowline_subscription>>,
+    pub(crate) is_simulated: bool,
     has_claim: Cell<bool>,
     _log: Option<Arc<LogWriter>>,
 }
@@ -31,6 +33,7 @@ impl Node {
             raw: create(|out| unsafe { sys::bowline_engine_start(config.raw, out) })?,
             publishers: RefCell::default(),
             subscriptions: RefCell::default(),
+            is_simulated: WORLD.with(Cell::get) != 0,
             has_claim: Cell::new(false),
             _log: config.log.clone(),
         })

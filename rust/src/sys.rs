@@ -686,6 +686,33 @@ pub mod testing {
         pub longest_ns: i64,
         pub keep_running: *const *const c_char,
         pub keep_running_count: usize,
+        pub staying: f64,
+    }
+
+    #[repr(C)]
+    pub struct bowline_fault_spec {
+        pub size: usize,
+        pub kind: u32,
+        pub nodes: *const *const c_char,
+        pub nodes_count: usize,
+        pub others: *const *const c_char,
+        pub others_count: usize,
+        pub share: f64,
+        pub time_ns: i64,
+        pub bits_per_second: u64,
+        pub buffer_bytes: u64,
+        pub burst_bytes: u64,
+        pub point: *const c_char,
+        pub skip: u64,
+    }
+
+    #[repr(C)]
+    pub struct bowline_open_fault {
+        pub id: u64,
+        pub fault: *const bowline_fault_spec,
+        pub text: *const c_char,
+        pub began_ns: i64,
+        pub dropped: u64,
     }
 
     extern "C" {
@@ -697,6 +724,7 @@ pub mod testing {
             node: *const c_char,
             program: *const bowline_program,
         ) -> u32;
+        pub fn bowline_world_remove(world: *mut bowline_world, node: *const c_char) -> u32;
         pub fn bowline_world_run_for(world: *mut bowline_world, duration_ns: i64) -> u32;
         pub fn bowline_world_run_until(
             world: *mut bowline_world,
@@ -714,7 +742,6 @@ pub mod testing {
             delay_ns: i64,
             jitter_ns: i64,
         ) -> u32;
-        pub fn bowline_world_partition(world: *mut bowline_world, one: *const c_char, other: *const c_char) -> u32;
         pub fn bowline_world_pause(world: *mut bowline_world, node: *const c_char) -> u32;
         pub fn bowline_world_resume(world: *mut bowline_world, node: *const c_char) -> u32;
         pub fn bowline_world_stop(world: *mut bowline_world, node: *const c_char) -> u32;
@@ -723,16 +750,52 @@ pub mod testing {
         pub fn bowline_world_restart(world: *mut bowline_world, node: *const c_char) -> u32;
         pub fn bowline_world_set_disk_full(world: *mut bowline_world, node: *const c_char, is_full: c_int) -> u32;
         pub fn bowline_world_set_clock_skew(world: *mut bowline_world, node: *const c_char, skew_ns: i64) -> u32;
+        pub fn bowline_world_begin_fault(
+            world: *mut bowline_world,
+            fault: *const bowline_fault_spec,
+            id: *mut u64,
+        ) -> u32;
+        pub fn bowline_world_end_fault(world: *mut bowline_world, id: u64) -> u32;
         pub fn bowline_world_start_random_faults(
             world: *mut bowline_world,
             faults: *const bowline_random_faults,
         ) -> u32;
+        pub fn bowline_world_stop_random_faults(world: *mut bowline_world) -> u32;
         pub fn bowline_world_heal(world: *mut bowline_world) -> u32;
+        pub fn bowline_world_ctl(
+            world: *mut bowline_world,
+            engine: *const c_char,
+            request: *const c_char,
+            answer: *mut *const c_char,
+        ) -> u32;
         pub fn bowline_world_send_datagram(
             world: *mut bowline_world,
             line: *const c_char,
             data: *const c_void,
             size: usize,
+        ) -> u32;
+        pub fn bowline_world_next_fault(
+            world: *mut bowline_world,
+            after: u64,
+            fault: *mut *const bowline_open_fault,
+        ) -> u32;
+        pub fn bowline_world_crash_point(world: *mut bowline_world, name: *const c_char) -> u32;
+        pub fn bowline_world_has_crashed(world: *const bowline_world) -> c_int;
+        pub fn bowline_world_store_write(
+            world: *mut bowline_world,
+            node: *const c_char,
+            key: *const c_char,
+            data: *const c_void,
+            size: usize,
+            is_written: *mut c_int,
+        ) -> u32;
+        pub fn bowline_world_store_sync(world: *mut bowline_world, node: *const c_char) -> u32;
+        pub fn bowline_world_store_read(
+            world: *mut bowline_world,
+            node: *const c_char,
+            key: *const c_char,
+            data: *mut *const c_void,
+            size: *mut usize,
         ) -> u32;
         pub fn bowline_world_elapsed_ns(world: *const bowline_world) -> i64;
         pub fn bowline_world_random(world: *mut bowline_world) -> u64;

@@ -1,6 +1,9 @@
 //! Runs ordinary engines in a simulated world, for a program's own tests. The manual's page "Testing your program" is
 //! the guide. The module needs the feature `testing`.
 
+mod faults;
+mod store;
+
 use std::any::Any;
 use std::cell::{Cell, RefCell};
 use std::ffi::CString;
@@ -11,110 +14,20 @@ use std::panic::{self, AssertUnwindSafe};
 use std::rc::Rc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::Duration;
-use std::{fmt, mem, process, ptr, thread};
+use std::{fmt, iter, mem, process, ptr, thread};
 
-use crate::convert::{self, c_string, create, nanoseconds, CStrings};
+use crate::convert::{self, c_string, create, nanoseconds};
 use crate::error::{check, Result};
 use crate::reader_handle::WORLD;
 use crate::sys::testing as sys;
 use crate::{Config, Engine};
 
-/// One direction between two nodes.
-#[derive(Clone, Copy, Debug, PartialEq)]
-pub struct Link {
-    loss: f64,
-    delay: Duration,
-    jitter: Duration,
-}
+pub use faults::{Fault, FaultSpec, Link, OpenFault, RandomFaults};
+pub use store::Store;
 
-impl Default for Link {
-    fn default() -> Self {
-        Self { loss: 0.0, delay: Duration::from_micros(10), jitter: Duration::ZERO }
-    }
-}
-
-impl Link {
-    /// A link without faults.
-    pub fn new() -> Self {
-        Self::default()
-    }
-
-    /// The share of packets that is lost, from 0 to 1.
-    pub fn loss(self, loss: f64) -> Self {
-        Self { loss, ..self }
-    }
-
-    /// How long a packet takes. The default is 10 µs.
-    pub fn delay(self, delay: Duration) -> Self {
-        Self { delay, ..self }
-    }
-
-    /// The most that is added to the delay, which reorders packets.
-    pub fn jitter(self, jitter: Duration) -> Self {
-        Self { jitter, ..self }
-    }
-}
-
-/// A kind of random fault.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-#[non_exhaustive]
-pub enum Fault {
-    /// A node loses some of its packets.
-    Loss = 1,
-    /// A node's packets are late, and out of order.
-    Delay = 2,
-    /// A node is cut off from some or all of the others, and perhaps from etcd.
-    Partition = 4,
-    /// A node's process is suspended.
-    Pause = 8,
-    /// A node's process is killed, and later started again.
-    Crash = 16,
-    /// The same with an orderly stop.
-    Restart = 32,
-    /// The same with a power cut.
-    PowerCut = 64,
-    /// A node's disk is full.
-    FullDisk = 128,
-    /// A node's time of day is wrong.
-    ClockSkew = 256,
-}
-
-/// For [`World::start_random_faults`].
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct RandomFaults {
-    kinds: u32,
-    every: Duration,
-    longest: Duration,
-    keep_running: Vec<String>,
-}
-
-impl RandomFaults {
-    /// Faults of all kinds, on all nodes.
-    pub fn new() -> Self {
-        Self::default()
-    }
-
-    /// Allows only these kinds. Panics if there is none.
-    pub fn kinds(self, kinds: impl IntoIterator<Item = Fault>) -> Self {
-        let kinds = kinds.into_iter().fold(0, |bits, kind| bits | kind as u32);
-        assert!(kinds != 0, "kinds is empty: name at least one kind of fault");
-        Self { kinds, ..self }
-    }
-
-    /// The mean time from one fault to the next. The default is 500 ms.
-    pub fn every(self, every: Duration) -> Self {
-        Self { every, ..self }
-    }
-
-    /// How long a fault lasts at most. The default is 2 s.
-    pub fn longest(self, longest: Duration) -> Self {
-        Self { longest, ..self }
-    }
-
-    /// Nodes that get no crash, restart or power cut.
-    pub fn keep_running<T: Into<String>>(self, nodes: impl IntoIterator<Item = T>) -> Self {
-        Self { keep_running: nodes.into_iter().map(Into::into).collect(), ..self }
-    }
+thread_local! {
+    /// This thread's world, or NULL.
+    static CURRENT: Cell<*mut sys::bowline_world> = Cell::new(ptr::null_mut());
 }
 
 /// The seeds that a test should try: 1 to `count`, unless the environment variable `BOWLINE_SEEDS` has one seed, or a
@@ -125,6 +38,28 @@ pub fn seeds(count: u64) -> RangeInclusive<u64> {
     // SAFETY: both pointers are valid.
     require(check(unsafe { sys::bowline_world_seeds(count, &mut first, &mut last) }));
     first..=last
+}
+
+/// Marks a point at which [`Fault::CrashInStep`] and [`Fault::PowerCutInStep`] can end the calling program. Outside a
+/// program of a world, it does nothing.
+///
+/// After such a crash, the program's code runs on to the end of its step. But nothing reaches the network, etcd, the
+/// disk or a [`Store`], and its errors and panics are ignored.
+#[track_caller]
+pub fn crash_point(name: &str) {
+    let world = CURRENT.with(Cell::get);
+    if !world.is_null() {
+        let name = c_name(name);
+        // SAFETY: the world and the name are valid.
+        require(check(unsafe { sys::bowline_world_crash_point(world, name.as_ptr()) }));
+    }
+}
+
+/// Whether the caller is a program whose process has crashed. Ask before you note anything in the test's own memory.
+pub fn has_crashed() -> bool {
+    let world = CURRENT.with(Cell::get);
+    // SAFETY: the world is valid.
+    !world.is_null() && unsafe { sys::bowline_world_has_crashed(world) } != 0
 }
 
 #[track_caller]
@@ -204,9 +139,13 @@ struct Shared {
 }
 
 impl Shared {
-    /// A panic must not unwind through the library, so it fails the world and is resumed afterwards.
+    /// A panic must not unwind through the library, so it fails the world and is resumed afterwards. That of a
+    /// crashed program does not count.
     fn guard(&self, call: impl FnOnce()) {
         if let Err(payload) = panic::catch_unwind(AssertUnwindSafe(call)) {
+            if has_crashed() {
+                return;
+            }
             self.panics.borrow_mut().push(payload);
             // SAFETY: this is a callback of the world, and the string is static.
             unsafe { sys::bowline_world_fail(self.raw, b"a program or a condition has panicked\0".as_ptr().cast()) };
@@ -273,13 +212,14 @@ impl World {
         let raw = require(create(|out| unsafe { sys::bowline_world_create(seed, out) }));
         static NEXT_NUMBER: AtomicU64 = AtomicU64::new(1);
         WORLD.with(|number| number.set(NEXT_NUMBER.fetch_add(1, Ordering::Relaxed)));
+        CURRENT.with(|world| world.set(raw));
         let shared = Rc::new(Shared { raw, panics: RefCell::default() });
         Self { shared, nodes: RefCell::default(), printed: Cell::default() }
     }
 
     /// Adds a node. At each of its starts, the world starts an engine, and `make` returns the program. `step` is one
     /// round of the program's main loop: at most one wait, and then a poll. A program ends its process by stopping its
-    /// engine.
+    /// engine. It may start and keep further engines, each with a name of its own, and must then stop those too.
     ///
     /// For a node that is down, the call replaces the configuration and the program, and keeps the disk.
     #[track_caller]
@@ -324,6 +264,13 @@ impl World {
         self.start(config, |_| Ok(()), |(), engine| engine.wait().and_then(|()| engine.poll(|_| {})).map(drop))
     }
 
+    /// Takes a node out of the world, with its disk, its store and its faults. If it is running, it crashes first.
+    #[track_caller]
+    pub fn remove(&self, node: &str) {
+        // SAFETY: the world and the name are valid.
+        self.call_for(node, |world, node| unsafe { sys::bowline_world_remove(world, node) });
+    }
+
     /// Lets simulated time pass.
     #[track_caller]
     pub fn run_for(&self, duration: Duration) {
@@ -366,11 +313,8 @@ impl World {
     /// Cuts all links between the two lists, which may also have `*`, `datagrams` and `etcd`. Other links stay.
     #[track_caller]
     pub fn partition(&self, these: &[&str], those: &[&str]) {
-        for one in these {
-            for other in those.iter().copied().map(c_name) {
-                // SAFETY: the strings outlive the call.
-                self.call_for(one, |world, one| unsafe { sys::bowline_world_partition(world, one, other.as_ptr()) });
-            }
+        if !these.is_empty() && !those.is_empty() {
+            self.begin_fault(&FaultSpec::new(Fault::Partition, these.iter().copied()).others(those.iter().copied()));
         }
     }
 
@@ -395,7 +339,7 @@ impl World {
         self.call_for(node, |world, node| unsafe { sys::bowline_world_stop(world, node) });
     }
 
-    /// Kills a node's process. The program is dropped, but finds the engine stopped.
+    /// Kills a node's process. The program is dropped, but finds the engine stopped and [`has_crashed`] true.
     #[track_caller]
     pub fn crash(&self, node: &str) {
         // SAFETY: the world and the name are valid.
@@ -430,27 +374,56 @@ impl World {
         self.call_for(node, |world, node| unsafe { sys::bowline_world_set_clock_skew(world, node, skew_ns) });
     }
 
-    /// Has the seed choose faults from now on, until [`heal`](Self::heal). Each ends by itself, and they may overlap.
+    /// Begins a fault, which stays until [`end_fault`](Self::end_fault) or [`heal`](Self::heal). Returns its id.
+    #[track_caller]
+    pub fn begin_fault(&self, fault: &FaultSpec) -> u64 {
+        let ((raw, _strings), mut id) = (require(fault.to_raw()), 0);
+        // SAFETY: the strings outlive the call.
+        self.call(|world| unsafe { sys::bowline_world_begin_fault(world, &raw, &mut id) });
+        id
+    }
+
+    /// Ends one fault, unless it has ended already. A node that only this fault has kept down starts again.
+    #[track_caller]
+    pub fn end_fault(&self, id: u64) {
+        // SAFETY: the world is valid.
+        self.call(|world| unsafe { sys::bowline_world_end_fault(world, id) });
+    }
+
+    /// Has the seed choose faults from now on, until [`heal`](Self::heal). They may overlap, and each ends by itself
+    /// unless it stays.
     #[track_caller]
     pub fn start_random_faults(&self, faults: &RandomFaults) {
-        let names = require(CStrings::new("a name", &faults.keep_running));
-        let raw = sys::bowline_random_faults {
-            size: mem::size_of::<sys::bowline_random_faults>(),
-            kinds: faults.kinds,
-            every_ns: nanoseconds(faults.every),
-            longest_ns: nanoseconds(faults.longest),
-            keep_running: names.pointers.as_ptr(),
-            keep_running_count: names.pointers.len(),
-        };
+        let (raw, _strings) = require(faults.to_raw());
         // SAFETY: the strings outlive the call.
         self.call(|world| unsafe { sys::bowline_world_start_random_faults(world, &raw) });
     }
 
-    /// Ends all faults, whether set by hand or at random, and starts the nodes that are down.
+    /// Has the seed choose no more faults. Those that are open end when they would have, or stay.
+    #[track_caller]
+    pub fn stop_random_faults(&self) {
+        // SAFETY: the world is valid.
+        self.call(|world| unsafe { sys::bowline_world_stop_random_faults(world) });
+    }
+
+    /// Ends all faults, whether set by hand or at random, resets all links, and starts the nodes that are down.
     #[track_caller]
     pub fn heal(&self) {
         // SAFETY: the world is valid.
         self.call(|world| unsafe { sys::bowline_world_heal(world) });
+    }
+
+    /// Gives an engine an operator's command, and runs the world until it has answered. The request and the answer,
+    /// which may be a refusal, are the JSON of the control socket, such as `{"command":"replicas"}`.
+    #[track_caller]
+    pub fn ctl(&self, engine: &str, request: &str) -> String {
+        let (request, mut answer) = (require(c_string("the request", request)), ptr::null());
+        // SAFETY: the strings outlive the call.
+        self.call_for(engine, |world, engine| unsafe {
+            sys::bowline_world_ctl(world, engine, request.as_ptr(), &mut answer)
+        });
+        // SAFETY: the text is copied before the next call.
+        unsafe { convert::text(answer) }
     }
 
     /// Sends a datagram on an ingest's line, which is written as in the configuration.
@@ -461,6 +434,25 @@ impl World {
         require(check(unsafe {
             sys::bowline_world_send_datagram(self.shared.raw, line.as_ptr(), bytes.as_ptr().cast(), bytes.len())
         }));
+    }
+
+    /// The faults that have begun and not ended, oldest first.
+    pub fn faults(&self) -> Vec<OpenFault> {
+        let after = |id| {
+            let mut raw = ptr::null();
+            // SAFETY: the world is valid, and the fault is copied before the next call.
+            unsafe {
+                require(check(sys::bowline_world_next_fault(self.shared.raw, id, &mut raw)));
+                raw.as_ref().map(|raw| OpenFault::from_raw(raw))
+            }
+        };
+        iter::successors(after(0), |fault| after(fault.id)).collect()
+    }
+
+    /// A node's store. Its program and the test can use it from the node's first start on.
+    #[track_caller]
+    pub fn store(&self, node: &str) -> Store {
+        Store::new(self.shared.raw, c_name(node))
     }
 
     /// The simulated time since the world was created.
@@ -524,6 +516,7 @@ impl Drop for World {
         // SAFETY: only callbacks use the world from here on, and there is none after a successful call.
         if !is_in_use && unsafe { sys::bowline_world_destroy(self.shared.raw) } == 0 {
             WORLD.with(|number| number.set(0));
+            CURRENT.with(|world| world.set(ptr::null_mut()));
             drop(mem::ManuallyDrop::into_inner(nodes));
         }
         if !thread::panicking() {
