@@ -15,7 +15,7 @@ LANGUAGES = {"C++", "C", "Python", "Rust", "Java"}
 # C has three ways to poll, and two to get the log. A language needs one of each.
 BATCH_POLL = "batch_* *_collect* *_confirm *_put_back"
 ITEM_POLL = "engine_begin_poll engine_end_poll engine_*overdue*"
-SHORTHANDS = "sender_send sender_send_keyed engine_peer_count certainty_text down_text event_kind_text"
+SHORTHANDS = "sender_send sender_send_keyed engine_peer_count certainty_text down_text event_kind_text world_partition"
 # What a language does with its own types, or with other functions.
 OTHER_FORMS = {
     "Rust": f"{BATCH_POLL} {ITEM_POLL} {SHORTHANDS} config_set_log held_message_peer",
@@ -25,9 +25,9 @@ OTHER_FORMS = {
     "C++": f"{BATCH_POLL} {ITEM_POLL} *_create *_destroy *_free *_abandon *_count *_at *_text *_name log_queue_* "
            "config_set_log* config_get counters_value view_* held_message_* journal_list *_open_log* *_seek_time "
            "message_request message_fragment requests_certainty last_error version snapshot_move_state "
-           "steady_time_ns system_time_ns world_elapsed_ns world_fail",
+           "steady_time_ns system_time_ns world_elapsed_ns world_fail world_next_fault world_store_*",
     "C": "*::explain *::wait_for *::text Peer::send_now PeerGroup::is_over Engine::describe Engine::peers "
-         "Requests::open Node::* World::elapsed",
+         "Requests::open Node::* World::elapsed World::faults World::store Store::*",
 }
 
 

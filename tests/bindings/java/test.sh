@@ -35,8 +35,15 @@ junit=$(printf '/usr/share/java/%s.jar:' junit-jupiter-{api,engine} junit-platfo
 javac -J-XX:TieredStopAtLevel=1 -Xlint:all,-path -Werror -cp "$junit" -d classes "$here"/junit/*.java \
     "$source_root"/examples/tutorial/src/test/java/*.java
 "${java[@]}" -Xcheck:jni -cp "$junit" org.junit.platform.console.ConsoleLauncher --disable-banner --fail-if-no-tests \
-    -c WorldTest -c CountingTest | tee junit.out
+    -c WorldTest -c WorldFaultsTest -c CountingTest | tee junit.out
 lacks junit.out WARNING || fail "the JVM objects to the JNI layer"
+
+step "an abort of the JVM prints the seed and the faults"
+(ulimit -c 0 && "${java[@]}" -cp "$junit" -Xmx32m -XX:+CrashOnOutOfMemoryError -XX:+SuppressFatalErrorMessage WorldFaultsTest) \
+    >abort.txt 2>&1 && fail "it has not aborted"
+for text in BOWLINE_SEEDS=4711 'a is paused'; do
+    grep -q "$text" abort.txt || fail "it has not said: $text"
+done
 
 step "a flood allocates nothing, even without the optimizations that could hide an allocation"
 ./java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmn8m Flood

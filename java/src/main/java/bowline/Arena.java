@@ -40,6 +40,11 @@ final class Arena implements AutoCloseable {
         return bytes(text.getBytes(StandardCharsets.UTF_8));
     }
 
+    /** An array of pointers to copies. */
+    long texts(List<String> texts) {
+        return longs(texts.stream().mapToLong(this::text).toArray());
+    }
+
     long longs(long[] values) {
         final long address = allocate((long) values.length * Long.BYTES);
         for (int i = 0; i < values.length; ++i) {

@@ -68,7 +68,8 @@ public final class Engine implements AutoCloseable {
 
     /** Starts a node. A process can run one engine on DPDK, and any number on {@code host} and {@code udp}. */
     public static Engine start(Config config) {
-        return new Engine(config, false);
+        final SimulatedProcess process = SimulatedProcess.current();
+        return process == null ? new Engine(config, false) : process.startEngine(config);
     }
 
     /** Polls for up to 256 messages and events: see {@link #poll(Handler, int)}. */

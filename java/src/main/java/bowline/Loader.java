@@ -47,7 +47,8 @@ final class Loader {
             why = Native.testingOpen(arena.text(libraries.testKit(name).map(Path::toString).orElse(name)));
         }
         if (why != null) {
-            throw failure(new String(why, StandardCharsets.UTF_8) + ". A World needs " + name + " beside libbowline");
+            throw failure(new String(why, StandardCharsets.UTF_8) + ". A World needs " + name
+                + " beside libbowline, as new as this jar");
         }
     }
 

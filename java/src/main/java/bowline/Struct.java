@@ -36,6 +36,10 @@ final class Struct {
         return Memory.windowOf(at - Integer.BYTES).getInt(Memory.offsetOf(at - Integer.BYTES));
     }
 
+    double nextDouble() {
+        return Double.longBitsToDouble(nextLong());
+    }
+
     boolean nextFlag() {
         return nextInt() != 0;
     }
@@ -64,6 +68,10 @@ final class Struct {
         Memory.windowOf(at).putInt(Memory.offsetOf(at), value);
         at += Integer.BYTES;
         return this;
+    }
+
+    Struct putDouble(double value) {
+        return putLong(Double.doubleToLongBits(value));
     }
 
     Struct putFlag(boolean value) {

@@ -7,8 +7,10 @@ import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongBinaryOperator;
+import java.util.function.ToLongBiFunction;
 import java.util.function.ToLongFunction;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * Nodes with a simulated clock, network, etcd and disks, for a program's own tests. The same seed and the same calls
@@ -17,7 +19,8 @@ import java.util.stream.LongStream;
  * <p>A world belongs to the platform thread that has created it, which has no other world or real engine meanwhile. If
  * a program throws, the world prints its {@link #report()}, and its call throws the same exception. A checked one is
  * wrapped in an {@link UndeclaredThrowableException}. Programs and conditions may call only {@link #sendDatagram},
- * {@link #elapsed()}, {@link #random()}, {@link #traceHash()} and {@link #report()}.
+ * {@link #faults()}, {@link #crashPoint}, {@link #hasCrashed()}, {@link #store}, {@link #elapsed()}, {@link #random()},
+ * {@link #traceHash()} and {@link #report()}.
  */
 public final class World implements AutoCloseable {
     /** Makes a node's program. Usually it is a constructor. */
@@ -34,7 +37,7 @@ public final class World implements AutoCloseable {
         void run(T target) throws Exception;
     }
 
-    /** A kind of random fault. */
+    /** A kind of fault. Those up to {@link #CLOCK_SKEW} are the basic kinds, and the others are the extended ones. */
     public enum Fault {
         /** A node loses some of its packets. */
         LOSS,
@@ -53,20 +56,46 @@ public final class World implements AutoCloseable {
         /** A node's disk is full. */
         FULL_DISK,
         /** A node's time of day is wrong. */
-        CLOCK_SKEW
+        CLOCK_SKEW,
+        /** Packets are lost in one direction. */
+        ONE_WAY_CUT,
+        /** A node sends and gets no packets, but reaches etcd. */
+        DATA_CUT,
+        /** A node is cut off from etcd alone. */
+        ETCD_CUT,
+        /** Packets pass a queue that has a rate and a buffer. */
+        SLOW_LINK,
+        /** Work on a node's disk takes longer. */
+        SLOW_DISK,
+        /** Each step of a program takes time. */
+        SLOW_PROGRAM,
+        /** A program takes no steps, while its engine's threads go on. */
+        STUCK_PROGRAM,
+        /** A node's process is killed at a crash point. */
+        CRASH_IN_STEP,
+        /** The same with a power cut. */
+        POWER_CUT_IN_STEP
     }
 
     /** For {@link World#startRandomFaults(RandomFaults)}. */
     public static final class RandomFaults {
-        private static final int BYTES = 48;
+        private static final int BYTES = 56;
+        private static final int EXTENDED = 262143;
 
         private int kinds;
         private long everyNanos;
         private long longestNanos;
         private List<String> keptRunning = List.of();
+        private double stayingShare;
 
-        /** Begins with faults of all kinds, on all nodes. */
+        /** Begins with faults of the basic kinds, on all nodes. */
         public RandomFaults() {
+        }
+
+        /** Allows the basic and the extended kinds. */
+        public RandomFaults extended() {
+            kinds = EXTENDED;
+            return this;
         }
 
         /** Allows only these kinds. */
@@ -96,11 +125,16 @@ public final class World implements AutoCloseable {
             return this;
         }
 
+        /** Sets the share of faults that stay until the test ends them, from 0 to 1. */
+        public RandomFaults staying(double share) {
+            stayingShare = share;
+            return this;
+        }
+
         private long toStruct(Arena arena) {
             final long struct = arena.struct(BYTES);
-            final long[] names = keptRunning.stream().mapToLong(arena::text).toArray();
             Struct.sized(struct).putInt(kinds).putInt(0).putLong(everyNanos).putLong(longestNanos)
-                .putLong(arena.longs(names)).putLong(names.length);
+                .putLong(arena.texts(keptRunning)).putLong(keptRunning.size()).putDouble(stayingShare);
             return struct;
         }
     }
@@ -109,6 +143,7 @@ public final class World implements AutoCloseable {
     public static final class Node<P> {
         private final Config config;
         private final String name;
+        private final SimulatedProcess process = new SimulatedProcess();
         private Engine engine;
         private P program;
 
@@ -138,7 +173,7 @@ public final class World implements AutoCloseable {
         }
 
         private void start(Factory<P> factory) throws Exception {
-            engine = new Engine(config, true);
+            engine = process.startEngine(config);
             program = Objects.requireNonNull(factory.make(engine), "the factory has returned no program");
         }
 
@@ -148,19 +183,17 @@ public final class World implements AutoCloseable {
                     closeable.close();
                 }
             } catch (BowlineException failure) {
-                if (failure.status() != Status.CLOSED) {  // which is usual after a crash
+                if (failure.status() != Status.CLOSED) {  // which is usual if the program has stopped its engine
                     throw failure;
                 }
             } finally {
                 program = null;
-                if (engine != null) {
-                    engine.free("the process of '" + name + "' has ended: take the engine from its World.Node again");
-                }
+                process.end("the process of '" + name + "' has ended: take the engine from its World.Node again");
             }
         }
     }
 
-    private interface Call {
+    interface Call {
         void run() throws Exception;
     }
 
@@ -205,7 +238,8 @@ public final class World implements AutoCloseable {
     /**
      * Adds a node. At each of its starts, the world starts an engine, and the factory makes the program. The step is
      * one round of the program's main loop: at most one wait, and then a poll. A program ends its process by stopping
-     * its engine. One that is {@link AutoCloseable} is closed when its process ends.
+     * its engine. One that is {@link AutoCloseable} is closed when its process ends. It may start further engines,
+     * each with a name of its own, which end with its process.
      *
      * <p>For a node that is down, the call replaces the configuration and the program, and keeps the disk.
      */
@@ -224,6 +258,11 @@ public final class World implements AutoCloseable {
     /** Adds a node whose program only polls, such as a replica. */
     public Node<Handler> start(Config config) {
         return start(config, engine -> message -> { });
+    }
+
+    /** Takes a node out of the world, with its disk, its store and its faults. If it is running, it crashes first. */
+    public void remove(String node) {
+        callFor(node, Native::worldRemove);
     }
 
     /** Lets simulated time pass. */
@@ -264,10 +303,9 @@ public final class World implements AutoCloseable {
 
     /** Cuts all links between the two lists, which may also have {@code *}, {@code datagrams} and {@code etcd}. */
     public void partition(List<String> these, List<String> those) {
-        for (final String one : these) {
-            for (final String other : those) {
-                call(arena -> Native.worldPartition(handle, arena.text(one), arena.text(other)));
-            }
+        if (!these.isEmpty() && !those.isEmpty()) {
+            final FaultSpec fault = new FaultSpec(Fault.PARTITION, these.toArray(String[]::new));
+            beginFault(fault.others(those.toArray(String[]::new)));
         }
     }
 
@@ -286,7 +324,7 @@ public final class World implements AutoCloseable {
         callFor(node, Native::worldStop);
     }
 
-    /** Kills a node's process. The program is closed, but finds the engine stopped. */
+    /** Kills a node's process. The program is closed, but finds the engine stopped and {@link #hasCrashed()} true. */
     public void crash(String node) {
         callFor(node, Native::worldCrash);
     }
@@ -311,14 +349,38 @@ public final class World implements AutoCloseable {
         call(arena -> Native.worldSetClockSkew(handle, arena.text(node), Times.signedNanos(skew)));
     }
 
-    /** Has the seed choose faults from now on, until {@link #heal()}. Each ends by itself, and they may overlap. */
+    /** Begins a fault, which stays until {@link #endFault(long)} or {@link #heal()}. Returns its id. */
+    public long beginFault(FaultSpec fault) {
+        return callForResult((arena, id) -> Native.worldBeginFault(handle, fault.toStruct(arena), id));
+    }
+
+    /** Ends one fault, unless it has ended already. A node that only this fault has kept down starts again. */
+    public void endFault(long id) {
+        call(arena -> Native.worldEndFault(handle, id));
+    }
+
+    /** Has the seed choose faults until {@link #heal()}. They may overlap, and each ends by itself unless it stays. */
     public void startRandomFaults(RandomFaults faults) {
         call(arena -> Native.worldStartRandomFaults(handle, faults.toStruct(arena)));
     }
 
-    /** Ends all faults, whether set by hand or at random, and starts the nodes that are down. */
+    /** Has the seed choose no more faults. Those that are open end when they would have, or stay. */
+    public void stopRandomFaults() {
+        call(arena -> Native.worldStopRandomFaults(handle));
+    }
+
+    /** Ends all faults, whether set by hand or at random, resets all links, and starts the nodes that are down. */
     public void heal() {
         call(arena -> Native.worldHeal(handle));
+    }
+
+    /**
+     * Gives an engine an operator's command, and runs the world until it has answered. The request and the answer,
+     * which may be a refusal, are the JSON of the control socket, such as {@code {"command":"replicas"}}.
+     */
+    public String ctl(String engine, String request) {
+        return Memory.getText(
+            callForResult((arena, answer) -> Native.worldCtl(handle, arena.text(engine), arena.text(request), answer)));
     }
 
     /** Sends a datagram on an ingest's line, which is written as in the configuration. */
@@ -326,6 +388,32 @@ public final class World implements AutoCloseable {
         try (Arena arena = new Arena()) {
             Native.check(Native.worldSendDatagram(enter(), arena.text(line), arena.bytes(bytes), bytes.length));
         }
+    }
+
+    /** Returns the faults that have begun and not ended, oldest first. */
+    public List<OpenFault> faults() {
+        return Stream.iterate(faultAfter(0), Objects::nonNull, fault -> faultAfter(fault.id())).toList();
+    }
+
+    /**
+     * Marks a point at which {@link Fault#CRASH_IN_STEP} and {@link Fault#POWER_CUT_IN_STEP} can end the calling
+     * program. Its code then runs on to the end of its step. But nothing reaches the network, etcd, the disk or a
+     * store, and what it throws is ignored.
+     */
+    public void crashPoint(String name) {
+        try (Arena arena = new Arena()) {
+            Native.check(Native.worldCrashPoint(enter(), arena.text(name)));
+        }
+    }
+
+    /** Returns whether the caller is a program that has crashed. Ask before you note anything in the test's memory. */
+    public boolean hasCrashed() {
+        return Native.worldHasCrashed(enter()) != 0;
+    }
+
+    /** Returns a node's store. Its program and the test can use it from the node's first start on. */
+    public WorldStore store(String node) {
+        return new WorldStore(this, Objects.requireNonNull(node));
     }
 
     /** Returns the simulated time since the world was created. */
@@ -362,15 +450,28 @@ public final class World implements AutoCloseable {
         enter();
         final Node<P> node = new Node<>(config);
         final int firstCall = calls.size();
-        calls.addAll(List.<Call>of(() -> node.start(factory), () -> step.run(node), node::end));
+        calls.add(node.process.running(() -> node.start(factory)));
+        calls.add(node.process.running(() -> step.run(node)));
+        calls.add(node.process.running(node::end));
         call(arena -> Native.worldStart(handle, arena.text(node.name), firstCall));
         return node;
+    }
+
+    private OpenFault faultAfter(long id) {
+        try (Arena arena = new Arena()) {
+            final long fault = arena.allocate(Long.BYTES);
+            Native.check(Native.worldNextFault(enter(), id, fault));
+            return Memory.getLong(fault) == 0 ? null : OpenFault.read(Memory.getLong(fault));
+        }
     }
 
     private void onCall(long number) {
         try {
             calls.get((int) number).run();
         } catch (Throwable failure) {
+            if (hasCrashed()) {
+                return;
+            }
             thrown = thrown != null ? thrown : failure;
             try (Arena arena = new Arena()) {
                 Native.worldFail(handle, arena.text("a program or a condition has thrown an exception"));
@@ -378,7 +479,7 @@ public final class World implements AutoCloseable {
         }
     }
 
-    private long enter() {
+    long enter() {
         if (Thread.currentThread() != thread) {
             throw new BowlineException(Status.WRONG_THREAD,
                 "the world belongs to the thread '" + thread.getName() + "': give each thread its own");
@@ -395,6 +496,15 @@ public final class World implements AutoCloseable {
             final long status = function.applyAsLong(arena);
             passOnThrown();
             Native.check(status);
+        }
+    }
+
+    /** The function also gets the address for its result. */
+    private long callForResult(ToLongBiFunction<Arena, Long> function) {
+        try (Arena results = new Arena()) {
+            final long result = results.allocate(Long.BYTES);
+            call(arena -> function.applyAsLong(arena, result));
+            return Memory.getLong(result);
         }
     }
 
