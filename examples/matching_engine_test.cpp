@@ -42,7 +42,7 @@ TEST(MatchingEngine, AcceptsOrExpiresEachOrderOnceWhateverFails) {
             return matching::Gateway(engine, printed, seed);
         });
         world.run_for(200ms);
-        world.start_random_faults({.every = 300ms, .keep_running = {"trader"}});
+        world.start_random_faults({.kinds = BOWLINE_FAULT_EXTENDED, .every = 300ms, .keep_running = {"trader"}});
         world.run_for(3s);
         world.heal();
         gateway->stop_trading();

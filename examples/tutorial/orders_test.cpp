@@ -36,11 +36,15 @@ TEST(Desk, EachOrderArrivesOrIsReported) {
         std::set<std::uint64_t> known;  // before the world, since its programs use it
         bowline::testing::World world({.seed = seed});
         world.start({.name = "exchange", .device = "host"}, [&](bowline::Engine& /*engine*/) {
-            return [&](const bowline::Message& order) { known.insert(order.number()); };
+            return [&](const bowline::Message& order) {
+                if (!world.has_crashed()) {
+                    known.insert(order.number());
+                }
+            };
         });
         world.start({.name = "desk", .device = "host"}, [&](bowline::Engine& engine) { return Desk{engine, known}; });
 
-        world.start_random_faults({.keep_running = {"desk"}});
+        world.start_random_faults({.kinds = BOWLINE_FAULT_EXTENDED, .keep_running = {"desk"}});
         world.run_for(3s);
         world.heal();
         ASSERT_TRUE(world.run_until([&] { return known.size() == 300; }, 30s));

@@ -25,6 +25,7 @@ BEFORE = """
 #include <vector>
 #include "bowline/bowline.hpp"
 #include "bowline/request.hpp"
+#include "bowline/testing.hpp"
 struct Source {
     std::optional<std::string> peek();
     void pop();
