@@ -3,7 +3,7 @@ as_users_test = {'override_options': unoptimized, 'implicit_include_directories'
 world_tests = executable('world-tests',
   files('../../examples/tutorial/orders_test.cpp', 'planted_bugs_test.cpp', 'reload_test.cpp', 'world_test.cpp',
     'abort_test.cpp', 'crash_points_test.cpp', 'faults_test.cpp', 'machines_test.cpp', 'operators_test.cpp',
-    'slow_links_test.cpp'),
+    'slow_links_test.cpp', '../../examples/tutorial/tally_test.cpp'),
   dependencies: [testing_dep, gtest, gmock],
   cpp_args: '-DBOWLINE_EXAMPLES="' + meson.project_source_root() / 'examples' + '"',
   kwargs: as_users_test)
@@ -20,7 +20,7 @@ test('world-planted-bugs', world_tests, args: '--gtest_filter=PlantedBug.*', env
   timeout: 300)
 foreach seeds, suites : {'1-5': ['explore'], '1-1000': ['dpdk', 'slow']}
   with_seeds = {'env': unperturbed + ['BOWLINE_SEEDS=' + seeds], 'suite': suites, 'timeout': 900}
-  test('world-seeds-' + seeds, world_tests, args: '--gtest_filter=Seeds.*:Desk.*', kwargs: with_seeds)
+  test('world-seeds-' + seeds, world_tests, args: '--gtest_filter=Seeds.*:Desk.*:Tally.*', kwargs: with_seeds)
   test('matching-engine-seeds-' + seeds, matching_engine_test, kwargs: with_seeds)
 endforeach
 test('world-system-calls', find_program('no_system_calls.sh'), args: quiet_minute, env: unperturbed, suite: 'release')
