@@ -9,8 +9,8 @@
 
 namespace bowline::simulated {
 
-/// The values behind a testing::Store. They are not on the SimDisk, where a journal's sync of the whole file system
-/// would hide a program's missing sync.
+/// The values behind a testing::WorldStore. They are not on the SimDisk, where a journal's sync of the whole file
+/// system would hide a program's missing sync.
 class Store {
 public:
     void write(const std::string& key, std::string value) {

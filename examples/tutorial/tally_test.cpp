@@ -8,7 +8,7 @@ using namespace std::chrono_literals;
 
 // The program under test. It counts trades, and resumes from its store after a restart.
 struct Tally {
-    Tally(bowline::Engine& engine, bowline::testing::Store its_store) : store(std::move(its_store)) {
+    Tally(bowline::Engine& engine, bowline::testing::WorldStore its_store) : store(std::move(its_store)) {
         std::istringstream(store.read("state")) >> position.epoch >> position.next >> count;
         static_cast<void>(engine.subscribe("trades", {.positions = {position}}));
     }
@@ -21,7 +21,7 @@ struct Tally {
         static_cast<void>(store.write("state", state.str()));
     }
 
-    bowline::testing::Store store;
+    bowline::testing::WorldStore store;
     bowline::TopicPosition position = {"feed", "trades"};
     int count = 0;
 };

@@ -66,7 +66,7 @@ typedef enum bowline_fault {
     BOWLINE_FAULT_EXTENDED = 262143           /**< all eighteen kinds above */
 } bowline_fault;
 
-/** One fault. `testing::Fault` says which fields each kind uses. The others must be 0. */
+/** One fault. `testing::FaultSpec` says which fields each kind uses. The others must be 0. */
 typedef struct bowline_fault_spec {
     size_t size;               /**< `sizeof(bowline_fault_spec)` */
     uint32_t kind;             /**< one bit of bowline_fault */

@@ -48,8 +48,8 @@ struct Link {
 /// A fault of the network may have several `nodes` and `others`, including `*` and `datagrams`:
 ///
 /// - `LOSS`: `share` of the packets between `nodes` and `others` is lost, in both directions.
-/// - `DELAY`: those packets take `time`, and up to a quarter more. With a `share`, only so many are late, by up to
-/// `time`.
+/// - `DELAY`: those packets take `time`, and up to a quarter more. With a `share`, only so many are late,
+///   by up to `time`.
 /// - `PARTITION`: none of them arrives. Either side may have `etcd`, and `*` includes it.
 /// - `ONE_WAY_CUT`: no packet from `nodes` reaches `others`.
 /// - `DATA_CUT`, `ETCD_CUT`: `nodes` are cut off from everything but etcd, or from etcd alone.
@@ -62,16 +62,16 @@ struct Link {
 ///
 /// - `PAUSE`, `FULL_DISK`: as World::pause() and World::set_disk_full().
 /// - `CLOCK_SKEW`: the time of day is ahead by `time`.
-/// - `SLOW_DISK`: each round of the engine's work on the disk, and each Store::sync(), takes `time` longer.
+/// - `SLOW_DISK`: each round of the engine's work on the disk, and each sync of the store, takes `time` longer.
 /// - `SLOW_PROGRAM`: at least `time` passes between two steps.
 /// - `STUCK_PROGRAM`: the program takes no steps. The engine's threads go on, so the node keeps its entry in etcd.
 ///   With `mode = "dedicated"`, it also sends heartbeats and acknowledgements.
 /// - `CRASH`, `POWER_CUT`, `RESTART`: the process ends now, and starts again when the fault ends.
 /// - `CRASH_IN_STEP`, `POWER_CUT_IN_STEP`: the same, once the program reaches `point`. See World::crash_point().
 ///
-/// Where faults of one kind overlap, the worst applies, and of clock skews the latest. A link is never better than
-/// World::set_link() has made it.
-struct Fault {
+/// Where such faults of one kind overlap, the worst applies, and of clock skews the latest. None makes a link better
+/// than World::set_link() has made it.
+struct FaultSpec {
     bowline_fault kind = {};               ///< one kind, such as `BOWLINE_FAULT_SLOW_DISK`
     std::vector<std::string> nodes = {};   ///< the node that has the fault, or one side of the links that have it
     std::vector<std::string> others = {};  ///< the other side of the links; by default `*`
@@ -87,7 +87,7 @@ struct Fault {
 /// A fault that has begun and not ended.
 struct OpenFault {
     std::uint64_t id = 0;                 ///< for World::end_fault()
-    Fault fault = {};                     ///< what it is
+    FaultSpec fault = {};                 ///< what it is
     std::string text = {};                ///< the same in words, as in the report
     std::chrono::nanoseconds began = {};  ///< World::elapsed() at its beginning
     std::uint64_t dropped = 0;            ///< how many packets have found no room in a slow link's buffer
@@ -153,7 +153,7 @@ private:
 ///
 /// A crash keeps all that was written before it. After a power cut, each key has any one of the values that it has had
 /// since the last sync(), whatever the other keys have. A value is never torn.
-class Store {
+class WorldStore {
 public:
     /// Replaces a value. Returns false if the node's disk is full.
     [[nodiscard]] bool write(const std::string& key, std::string_view value) const {
@@ -173,7 +173,7 @@ public:
 
 private:
     friend class World;
-    Store(bowline_world* world, std::string node) : world_(world), node_(std::move(node)) {}
+    WorldStore(bowline_world* world, std::string node) : world_(world), node_(std::move(node)) {}
 
     static void check(bowline_status status) {
         if (status != BOWLINE_OK) {
@@ -296,7 +296,7 @@ public:
         check(bowline_world_set_clock_skew(world_, node.c_str(), skew.count()));
     }
     /// Begins a fault, which stays until end_fault() or heal(). Returns its id.
-    std::uint64_t begin_fault(const Fault& fault) {
+    std::uint64_t begin_fault(const FaultSpec& fault) {
         const std::vector<const char*> nodes = c_strings(fault.nodes);
         const std::vector<const char*> others = c_strings(fault.others);
         const bowline_fault_spec given{sizeof(bowline_fault_spec),
@@ -355,38 +355,38 @@ public:
         std::vector<OpenFault> all;
         for (;;) {
             const bowline_open_fault* open = nullptr;
-            Store::check(bowline_world_next_fault(world_, all.empty() ? 0 : all.back().id, &open));
+            WorldStore::check(bowline_world_next_fault(world_, all.empty() ? 0 : all.back().id, &open));
             if (open == nullptr) {
                 return all;
             }
             const bowline_fault_spec& it = *open->fault;
-            const Fault fault{static_cast<bowline_fault>(it.kind),
-                              {it.nodes, it.nodes + it.nodes_count},
-                              {it.others, it.others + it.others_count},
-                              it.share,
-                              std::chrono::nanoseconds(it.time_ns),
-                              it.bits_per_second,
-                              it.buffer_bytes,
-                              it.burst_bytes,
-                              it.point,
-                              it.skip};
+            const FaultSpec fault{static_cast<bowline_fault>(it.kind),
+                                  {it.nodes, it.nodes + it.nodes_count},
+                                  {it.others, it.others + it.others_count},
+                                  it.share,
+                                  std::chrono::nanoseconds(it.time_ns),
+                                  it.bits_per_second,
+                                  it.buffer_bytes,
+                                  it.burst_bytes,
+                                  it.point,
+                                  it.skip};
             all.push_back({open->id, fault, open->text, std::chrono::nanoseconds(open->began_ns), open->dropped});
         }
     }
     /// Marks a point in a program at which `CRASH_IN_STEP` and `POWER_CUT_IN_STEP` can end it. Outside a program, it
     /// does nothing. The engine has the points `wait` and `mark_stored` in those calls, `send` in each send to a peer
     /// and in the first to a topic since a poll, `poll` at the end of a poll, and `transmit` before each packet. A
-    /// Store has `write` and `sync`, before those calls take effect.
+    /// store has `write` and `sync`, before those calls take effect.
     ///
     /// After such a crash, the program's code runs on to the end of its step, and its calls seem to work. But nothing
-    /// reaches the network, etcd, the disk or a Store, and what it throws is ignored. Its waits take none of the
+    /// reaches the network, etcd, the disk or a store, and what it throws is ignored. Its waits take none of the
     /// world's time. If it goes on waiting they fail, and in the end they and its polls throw.
     void crash_point(const std::string& name) { check(bowline_world_crash_point(world_, name.c_str())); }
     /// Whether the caller is a program whose process has crashed. Ask before you note anything in the test's own
     /// memory.
     [[nodiscard]] bool has_crashed() const { return bowline_world_has_crashed(world_) != 0; }
     /// A node's store, which can be used from the node's first start on.
-    [[nodiscard]] Store store(const std::string& node) { return {world_, node}; }
+    [[nodiscard]] WorldStore store(const std::string& node) { return {world_, node}; }
     /// The simulated time since the world was created.
     [[nodiscard]] std::chrono::nanoseconds elapsed() const {
         return std::chrono::nanoseconds(bowline_world_elapsed_ns(world_));

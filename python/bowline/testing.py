@@ -24,7 +24,7 @@ from ._library import (Data, as_bytes, as_duration, as_unsigned, c_string, c_str
                        steady_time_ns)
 from ._simulated import Process
 
-__all__ = ["Fault", "Node", "OpenFault", "Store", "World", "WorldError", "seeds"]
+__all__ = ["Fault", "Node", "OpenFault", "World", "WorldError", "WorldStore", "seeds"]
 
 _P = TypeVar("_P")
 _NAME = "libbowline-testing.so.1"
@@ -161,7 +161,7 @@ class Node(Generic[_P]):
         self._process.end()
 
 
-class Store:
+class WorldStore:
     """From World.store(). Values by key on a node's disk, which stand in for a program's own files or database.
 
     A crash keeps all that was written before it. After a power cut, each key has any one of the values that it has had
@@ -317,7 +317,7 @@ class World:
         """Begins one fault, which stays until end_fault() or heal(). Returns its id.
 
         `nodes` is the node that has it, or one side of the links that have it. `others` is the other side, by default
-        "*". testing::Fault in bowline/testing.hpp says which of the remaining arguments each kind uses.
+        "*". testing::FaultSpec in bowline/testing.hpp says which of the remaining arguments each kind uses.
         """
         these, those = (c_strings([it] if isinstance(it, str) else it) for it in (nodes, others))
         fault = c_uint64()
@@ -384,7 +384,7 @@ class World:
     def crash_point(self, name: str) -> None:
         """Marks a point at which Fault.CRASH_IN_STEP and Fault.POWER_CUT_IN_STEP can end the calling program.
 
-        Its code then runs on to the end of its step. But nothing reaches the network, etcd, the disk or a Store, and
+        Its code then runs on to the end of its step. But nothing reaches the network, etcd, the disk or a store, and
         what it raises is ignored.
         """
         self._call_anywhere("crash_point", c_string(name))
@@ -393,9 +393,9 @@ class World:
         """Whether the caller is a program that has crashed. Ask before you note anything in the test's own memory."""
         return bool(self._library.bowline_world_has_crashed(self._enter()))
 
-    def store(self, node: str) -> Store:
+    def store(self, node: str) -> WorldStore:
         """A node's store. Its program and the test can use it from the node's first start on."""
-        return Store(self, node)
+        return WorldStore(self, node)
 
     def elapsed(self) -> float:
         """The simulated time since the world was created."""

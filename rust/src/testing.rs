@@ -23,7 +23,7 @@ use crate::sys::testing as sys;
 use crate::{Config, Engine};
 
 pub use faults::{Fault, FaultSpec, Link, OpenFault, RandomFaults};
-pub use store::Store;
+pub use store::WorldStore;
 
 thread_local! {
     /// This thread's world, or NULL.
@@ -44,7 +44,7 @@ pub fn seeds(count: u64) -> RangeInclusive<u64> {
 /// program of a world, it does nothing.
 ///
 /// After such a crash, the program's code runs on to the end of its step. But nothing reaches the network, etcd, the
-/// disk or a [`Store`], and its errors and panics are ignored.
+/// disk or a [`WorldStore`], and its errors and panics are ignored.
 #[track_caller]
 pub fn crash_point(name: &str) {
     let world = CURRENT.with(Cell::get);
@@ -451,8 +451,8 @@ impl World {
 
     /// A node's store. Its program and the test can use it from the node's first start on.
     #[track_caller]
-    pub fn store(&self, node: &str) -> Store {
-        Store::new(self.shared.raw, c_name(node))
+    pub fn store(&self, node: &str) -> WorldStore {
+        WorldStore::new(self.shared.raw, c_name(node))
     }
 
     /// The simulated time since the world was created.

@@ -1,16 +1,16 @@
 use std::time::Duration;
 
-use bowline::testing::{seeds, RandomFaults, Store, World};
+use bowline::testing::{seeds, RandomFaults, World, WorldStore};
 use bowline::{Config, Engine, Item, Position, Result, SubscribeOptions};
 
 struct Reader {
-    store: Store,
+    store: WorldStore,
     next: u64,
     count: u64,
 }
 
 impl Reader {
-    fn new(engine: &Engine, store: Store) -> Result<Self> {
+    fn new(engine: &Engine, store: WorldStore) -> Result<Self> {
         let state = String::from_utf8(store.read("state")).unwrap();
         let numbers: Vec<u64> = state.split_whitespace().map(|it| it.parse().unwrap()).collect();
         let [epoch, next, count] = numbers.try_into().unwrap_or([0, 1, 0]);

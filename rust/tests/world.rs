@@ -6,7 +6,9 @@ use std::process::{self, Command};
 use std::time::Duration;
 use std::{env, thread};
 
-use bowline::testing::{crash_point, has_crashed, seeds, Fault, FaultSpec, Link, Node, RandomFaults, Store, World};
+use bowline::testing::{
+    crash_point, has_crashed, seeds, Fault, FaultSpec, Link, Node, RandomFaults, World, WorldStore,
+};
 use bowline::{
     Config, Engine, ErrorKind, HeldMessage, Item, JournalReader, Outcome, PublishOptions, Requests, Result, Start,
     SubscribeOptions,
@@ -272,7 +274,7 @@ fn random_faults_can_stay_and_are_extended_only_on_request() {
 }
 
 /// Stores and echoes each message, and saves its state as it ends.
-struct Clerk(Store);
+struct Clerk(WorldStore);
 
 impl Clerk {
     fn start(world: &World) -> Node<Self> {

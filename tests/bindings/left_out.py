@@ -27,7 +27,7 @@ OTHER_FORMS = {
            "message_request message_fragment requests_certainty last_error version snapshot_move_state "
            "steady_time_ns system_time_ns world_elapsed_ns world_fail world_next_fault world_store_*",
     "C": "*::explain *::wait_for *::text Peer::send_now PeerGroup::is_over Engine::describe Engine::peers "
-         "Requests::open Node::* World::elapsed World::faults World::store Store::*",
+         "Requests::open Node::* World::elapsed World::faults World::store WorldStore::*",
 }
 
 

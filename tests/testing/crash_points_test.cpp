@@ -29,7 +29,7 @@ struct CrashInStep : TwoNodes {
 
     std::function<void(Engine&)> work;
     Node<Steps> c;
-    Store store = world.store("c");
+    WorldStore store = world.store("c");
 };
 
 TEST_F(CrashInStep, AllBeforeItCountsAndNothingAfterItThoughTheCallsWork) {
@@ -132,18 +132,18 @@ TEST_F(CrashInStep, TheTestsOwnCallsAreNoPoints) {
 
 TEST_F(CrashInStep, CleanupCountsOnlyInAStopAndBothItAndAStartCanCrash) {
     struct Logbook {
-        explicit Logbook(Store its_store) : store(std::move(its_store)) { note("start "); }
+        explicit Logbook(WorldStore its_store) : store(std::move(its_store)) { note("start "); }
         ~Logbook() { note("end "); }
         void note(const std::string& text) const { EXPECT_TRUE(store.write("log", store.read("log") + text)); }
         void step() {}
-        Store store;
+        WorldStore store;
     };
     world.stop("c");
     const auto logbook = world.start(node("c"), [&](Engine& /*engine*/) { return Logbook(store); });
     world.restart("c");
     world.crash("c");
     EXPECT_EQ(store.read("log"), "start end start ");
-    const Fault at_write{.kind = BOWLINE_FAULT_CRASH_IN_STEP, .nodes = {"c"}, .point = "write"};
+    const FaultSpec at_write{.kind = BOWLINE_FAULT_CRASH_IN_STEP, .nodes = {"c"}, .point = "write"};
     world.begin_fault(at_write);
     world.restart("c");
     EXPECT_FALSE(logbook.is_up());

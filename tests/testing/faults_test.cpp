@@ -34,9 +34,9 @@ TEST_F(PartialFault, APartitionEndsAloneAndLeavesDelaysOtherCutsAndDeadNodes) {
 }
 
 TEST_F(PartialFault, OfTwoThatOverlapTheOtherStays) {
-    for (const Fault& fault :
-         {Fault{BOWLINE_FAULT_PAUSE, {"b"}}, Fault{BOWLINE_FAULT_STUCK_PROGRAM, {"b"}},
-          Fault{BOWLINE_FAULT_DATA_CUT, {"b"}}, Fault{.kind = BOWLINE_FAULT_LOSS, .nodes = {"b"}, .share = 1}}) {
+    for (const FaultSpec& fault : {FaultSpec{BOWLINE_FAULT_PAUSE, {"b"}}, FaultSpec{BOWLINE_FAULT_STUCK_PROGRAM, {"b"}},
+                                   FaultSpec{BOWLINE_FAULT_DATA_CUT, {"b"}},
+                                   FaultSpec{.kind = BOWLINE_FAULT_LOSS, .nodes = {"b"}, .share = 1}}) {
         b->texts.clear();
         const auto first = world.begin_fault(fault);
         const auto second = world.begin_fault(fault);
@@ -133,7 +133,7 @@ TEST_F(PartialFault, ADedicatedWorkerGoesOnBesideAStuckProgram) {
 }
 
 TEST_F(PartialFault, AWrongOneIsRefused) {
-    const std::vector<std::pair<Fault, std::string>> cases = {
+    const std::vector<std::pair<FaultSpec, std::string>> cases = {
         {{BOWLINE_FAULT_ALL, {"a"}}, "exactly one kind"},
         {{BOWLINE_FAULT_PAUSE}, "PAUSE needs 'nodes'"},
         {{BOWLINE_FAULT_PAUSE, {"a", "b"}}, "has one node"},

@@ -153,7 +153,7 @@ TEST(PlantedBug, IgnoringAGapMissesTrades) {
 struct StoringClerk {
     enum class Bug : std::uint8_t { none, position_first, no_sync, books_at_exit };
 
-    StoringClerk(Engine& engine, Store its_store, Bug its_bug) : store(std::move(its_store)), bug(its_bug) {
+    StoringClerk(Engine& engine, WorldStore its_store, Bug its_bug) : store(std::move(its_store)), bug(its_bug) {
         SubscribeOptions options{.from = From::first};
         if (TopicPosition stored{"feed", "trades"};
             std::istringstream(store.read("position")) >> stored.epoch >> stored.next) {
@@ -183,14 +183,14 @@ struct StoringClerk {
         }
     }
 
-    Store store;
+    WorldStore store;
     Bug bug;
     std::vector<std::string> unbooked;
 };
 
 template <StoringClerk::Bug kBug, bowline_fault kKind>
 bool books_every_trade(World& world, bool has_bug) {
-    const Store store = world.store("clerk");
+    const WorldStore store = world.store("clerk");
     world.start(node("feed"), [](Engine& engine) { return Counting(engine, "trades", {}, 300); });
     world.start(node("clerk"),
                 [=](Engine& engine) { return StoringClerk(engine, store, has_bug ? kBug : StoringClerk::Bug::none); });

@@ -24,8 +24,8 @@ struct SlowLink : ::testing::Test {
             return [&](const Message& /*datagram*/) { times.push_back((world.elapsed() - began) / 1ms); };
         });
     }
-    static Fault from_datagrams_to(const std::string& node, std::uint64_t bits_per_second,
-                                   std::uint64_t buffer_bytes = 1'000'000) {
+    static FaultSpec from_datagrams_to(const std::string& node, std::uint64_t bits_per_second,
+                                       std::uint64_t buffer_bytes = 1'000'000) {
         return {.kind = BOWLINE_FAULT_SLOW_LINK,
                 .nodes = {"datagrams"},
                 .others = {node},
@@ -66,7 +66,7 @@ TEST_F(SlowLink, MulticastPassesTheCardOnceAndThenEachPortAndLink) {
 }
 
 TEST_F(SlowLink, APolicerPassesABurstAtOnceAndDropsTheRest) {
-    Fault policer = from_datagrams_to("x", kPacketEachMs, 0);
+    FaultSpec policer = from_datagrams_to("x", kPacketEachMs, 0);
     policer.burst_bytes = 3000;
     world.begin_fault(policer);
     send_burst(5);
@@ -74,7 +74,7 @@ TEST_F(SlowLink, APolicerPassesABurstAtOnceAndDropsTheRest) {
 }
 
 TEST_F(SlowLink, ItsLossAndJitterAreTheSameForAllReceivers) {
-    Fault fault = from_datagrams_to("*", kPacketEachMs * 1000);
+    FaultSpec fault = from_datagrams_to("*", kPacketEachMs * 1000);
     fault.share = 0.5;
     fault.time = 20ms;
     world.begin_fault(fault);

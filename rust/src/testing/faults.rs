@@ -111,7 +111,7 @@ fn names<T: Into<String>>(nodes: impl IntoIterator<Item = T>) -> Vec<String> {
     nodes.into_iter().map(Into::into).collect()
 }
 
-/// One fault, for [`World::begin_fault`](super::World::begin_fault). `testing::Fault` in `bowline/testing.hpp` says
+/// One fault, for [`World::begin_fault`](super::World::begin_fault). `testing::FaultSpec` in `bowline/testing.hpp` says
 /// which fields each kind uses. The others must keep their defaults.
 #[derive(Clone, Debug, PartialEq)]
 #[non_exhaustive]

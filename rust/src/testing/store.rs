@@ -21,13 +21,13 @@ const ENOSPC: i32 = 28;
 /// # Panics
 /// A call panics if the world has no such node, or has ended.
 #[derive(Clone, Debug)]
-pub struct Store {
+pub struct WorldStore {
     world: *mut sys::bowline_world,
     world_number: u64,
     node: CString,
 }
 
-impl Store {
+impl WorldStore {
     pub(super) fn new(world: *mut sys::bowline_world, node: CString) -> Self {
         Self { world, world_number: WORLD.with(Cell::get), node }
     }

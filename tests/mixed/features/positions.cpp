@@ -47,7 +47,7 @@ private:
     void store() {
         store_at_ = kNever;
         feature_.checkpoints.push_back({subscription_.positions(), ledger_.readings()});
-        const testing::Store disk = feature_.run.world().store(process_.name());
+        const testing::WorldStore disk = feature_.run.world().store(process_.name());
         // The sync of a slow disk would hold up the node's other roles.
         if (!disk.write("checkpoint", text(feature_.checkpoints.size() - 1)) ||
             feature_.run.faults().lasts(Fault::Kind::slow_disk, process_.name())) {

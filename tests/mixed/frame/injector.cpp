@@ -136,7 +136,7 @@ void Injector::pause_again(const Fault& fault, Random random) {
     run_.at(pauses, [this, &fault, random] { pause_again(fault, random); });
 }
 
-void Injector::open(const Fault& fault, const testing::Fault& in_world) {
+void Injector::open(const Fault& fault, const testing::FaultSpec& in_world) {
     open_.emplace(&fault, run_.world().begin_fault(in_world));
 }
 

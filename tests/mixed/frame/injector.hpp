@@ -29,7 +29,7 @@ private:
     void cause(const Fault& fault);
     void kill(const Fault& fault, Random random);
     void pause_again(const Fault& fault, Random random);
-    void open(const Fault& fault, const testing::Fault& in_world);
+    void open(const Fault& fault, const testing::FaultSpec& in_world);
     void close(const Fault& fault);
     void start(Node& node);
 

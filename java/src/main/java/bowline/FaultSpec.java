@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * One fault, for {@link World#beginFault(FaultSpec)}. {@code testing::Fault} in {@code bowline/testing.hpp} says which
+ * One fault, for {@link World#beginFault(FaultSpec)}. {@code FaultSpec} in {@code bowline/testing.hpp} says which
  * values each kind uses. The others must keep their defaults.
  */
 public final class FaultSpec {
