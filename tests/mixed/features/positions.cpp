@@ -62,7 +62,7 @@ private:
 };
 
 PositionsFeature::PositionsFeature(Run& its_run) : TopicFeature(its_run, "positions") {
-    topics.options.deliver = topics.is_journaled && random.percent(50) ? Deliver::synced : Deliver::at_once;
+    topics.options.deliver = topics.is_journaled && random.percent(30) ? Deliver::synced : Deliver::at_once;
     topics.options.hold_for = {nodes[1]};
     run.node(topics.publisher).add_role<TopicWriter>(topics, timetable);
     for (const std::string& reader : {nodes[1], nodes[2]}) {

@@ -19,7 +19,7 @@ private:
 struct DailyTopicsFeature : TopicFeature {
     explicit DailyTopicsFeature(Run& its_run) : TopicFeature(its_run, "topics") {
         topics.options.timestamps = random.percent(50);
-        if (random.percent(50)) {
+        if (random.percent(70)) {
             topics.options.hold_for = {nodes[1]};
         }
         run.node(topics.publisher).add_role<TopicWriter>(topics, timetable);
@@ -33,7 +33,7 @@ struct DailyTopicsFeature : TopicFeature {
     TopicLedger topics{*this, "auctions", nodes[0], false};
     Timetable timetable{.pace = {random.split(), 120ms, random.pick({8U, 8U, 50U})},
                         .size_max = random.pick({200U, 990U, 990U}),
-                        .day = random.between(300ms, 2500ms),
+                        .day = random.percent(30) ? Duration(4s) : random.between(300ms, 2s),
                         .night = random.pick({0ms, 100ms}),
                         .has_daily_names = random.percent(60)};
 };

@@ -41,6 +41,7 @@ void Injector::start_due_nodes() {
         }
         if (entry.second.process == nullptr) {
             end_all(Fault::Kind::full_disk, entry.first);  // a start needs room
+            end_all(Fault::Kind::pause, entry.first);      // it was the old process that was suspended
         }
         for (const Fault& fault : history_.all()) {
             if (ends_it(fault)) {

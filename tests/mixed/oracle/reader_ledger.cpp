@@ -154,8 +154,11 @@ void ReaderLedger::on_started(const Opening& opening, std::uint64_t first) {
 }
 
 void ReaderLedger::on_gap(Reading& reading, const Opening& opening, const Event& event) {
-    if (replays()) {
-        fail("a gap has messages that are in the journal", text(opening.topic, " ", event.first, " to ", event.last));
+    const bool is_served = opening.close_called == kNever && opening.end == kNever && !topics.is_stopping();
+    const bool is_in_memory = is_served && event.first >= topics.kept_from(opening);
+    if (replays() || (is_in_memory && options.when_behind != Behind::latest)) {
+        fail("a gap has messages that the publisher still has",
+             text(opening.topic, " ", event.first, " to ", event.last));
     }
     skip_to(reading, opening, event.first);
     for (; reading.next <= event.last; ++reading.next) {
@@ -198,14 +201,7 @@ std::uint64_t ReaderLedger::latest_start(const Opening& opening) const {
     if (opening.begin > subscribed_) {
         return opening.first;
     }
-    std::uint64_t start = opening.last() + 1;
-    if (options.from == From::first) {  // the newer half of the history is certain to be kept
-        constexpr std::size_t kOverheadMax = 128;
-        for (std::size_t bytes = 0; start > opening.first && bytes < topics.options.history_bytes / 2;) {
-            bytes += opening.at(--start).size + kOverheadMax;
-        }
-    }
-    return start;
+    return options.from == From::first ? topics.kept_from(opening) : opening.last() + 1;
 }
 
 const Reading* ReaderLedger::reading_of(const Opening& opening) const {

@@ -79,6 +79,20 @@ void TopicLedger::on_ended(Opening::State how) {
     }
 }
 
+std::uint64_t TopicLedger::kept_from(const Opening& opening) const {
+    constexpr std::size_t kOverheadMax = 128;
+    std::uint64_t oldest = opening.last() + 1;
+    for (std::size_t bytes = 0; oldest > opening.first && bytes < options.history_bytes / 2;) {
+        bytes += opening.at(--oldest).size + kOverheadMax;
+    }
+    return oldest;
+}
+
+bool TopicLedger::is_stopping() const {
+    const FaultHistory& faults = feature.run.faults();
+    return faults.lasts(Fault::Kind::stop, publisher) || faults.lasts(Fault::Kind::absence, publisher);
+}
+
 const Opening* TopicLedger::find(std::string_view topic, std::optional<std::uint64_t> epoch) const {
     for (auto it = openings_.rbegin(); it != openings_.rend(); ++it) {
         if (it->topic == topic && it->epoch == epoch.value_or(it->epoch)) {

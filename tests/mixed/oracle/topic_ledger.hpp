@@ -58,6 +58,9 @@ public:
     [[nodiscard]] const std::deque<Opening>& openings() const { return openings_; }
     /// The topic's latest opening, or the latest with that epoch. Null if there is none.
     [[nodiscard]] const Opening* find(std::string_view topic, std::optional<std::uint64_t> epoch = {}) const;
+    /// The oldest message that is certain to be in the publisher's memory: it is in the newer half of the history.
+    [[nodiscard]] std::uint64_t kept_from(const Opening& opening) const;
+    [[nodiscard]] bool is_stopping() const;
 
     Feature& feature;
     const std::string family;
