@@ -14,6 +14,15 @@ MakeFeature make_keys;
 MakeFeature make_journals;
 MakeFeature make_positions;
 MakeFeature make_names;
+MakeFeature make_replicas;
+MakeFeature make_services;
+MakeFeature make_snapshots;
+MakeFeature make_next_day;
+MakeFeature make_operators;
+MakeFeature make_forced_leader;
+MakeFeature make_ingests;
+MakeFeature make_recorders;
+MakeFeature make_retention;
 MakeFeature make_multicast;
 MakeFeature make_reloads;
 
@@ -27,6 +36,15 @@ std::span<const FeatureKind> feature_kinds() {
         {"journals", make_journals, 20},
         {"positions", make_positions, 20},
         {"names", make_names, 10},
+        {"replicas", make_replicas, 40},
+        {"services", make_services, 50, "replicas"},
+        {"snapshots", make_snapshots, 60, "services"},
+        {"next_day", make_next_day, 20, "services"},
+        {"operators", make_operators, 25, "replicas"},
+        {"forced_leader", make_forced_leader, 15, "replicas"},
+        {"ingests", make_ingests, 15},
+        {"recorders", make_recorders, 20},
+        {"retention", make_retention, 50, "snapshots"},
         // These change every node that the earlier features use.
         {"multicast", make_multicast, 20},
         {"reloads", make_reloads, 20},

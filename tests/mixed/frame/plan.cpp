@@ -56,7 +56,10 @@ Fault draw_fault(const Plan& plan, Random& random, Time begin, Duration length) 
     fault.kind = random.percent(length > kToldWithin ? 22 : 50)
                      ? frequent
                      : static_cast<Kind>(random.next() % static_cast<std::uint64_t>(Kind::operation));
-    const std::vector<std::string> nodes = random.shuffled(plan.nodes);
+    std::vector<std::string> nodes = random.shuffled(plan.nodes);
+    if (!plan.replicas.empty() && random.percent(60)) {  // replicas have the most cases
+        std::iter_swap(nodes.begin(), std::find(nodes.begin(), nodes.end(), random.pick(plan.replicas)));
+    }
     fault.node = nodes[0];
     fault.other = fault.kind == Kind::one_way_cut ? nodes[1] : "";
     return fault;
@@ -77,6 +80,13 @@ void draw_faults(Plan& plan) {
         add(kFaultsBegin, kFaultsBegin + 400ms, kFaultsEnd);
         if (random.percent(35)) {  // rule 2 applies again after it
             add(kFaultsBegin + 400ms, kFaultsBegin + 700ms, random.between(kFailoverAfter, 400ms));
+            if (Fault& second = plan.faults.at("fault2"); !plan.replicas.empty() && random.percent(50)) {
+                // The first leader's pause lets the member with the lasting fault take over.
+                second = {.kind = Fault::Kind::pause,
+                          .node = plan.replicas.front(),
+                          .begin = second.begin,
+                          .end = second.end};
+            }
         }
         return;
     }

@@ -9,6 +9,18 @@ std::span<const ExpectedFailure> expected_failures() {
     static const std::vector<ExpectedFailure> all = {
         // A member that is partly broken
         {"unheard_subscriber_is_never_told", Rule::progress, "not told: it hears a peer that does not hear it"},
+        {"cut_off_follower_takes_topic_away", Rule::progress,
+         "stalled: a replica that reaches only etcd has made itself the only copy"},
+        {"full_follower_takes_over_and_keeps_topic", Rule::progress,
+         "stalled: a follower with a full disk has taken over"},
+        {"leader_that_gateway_cannot_hear_stays", Rule::progress, "stalled: the only gateway does not hear the leader"},
+        {"stuck_service_stops_all_orders", Rule::progress,
+         "stalled: a replica whose program takes no messages keeps the lead"},
+        {"slow_standby_deposes_leader", Rule::progress, "stalled: a replica whose program is slow stays in sync"},
+        {"slow_follower_delays_every_order", Rule::progress, "stalled: a slow follower stays in sync"},
+        {"slow_leader_keeps_lead", Rule::progress, "stalled: a replica with a bad link or a slow disk keeps the lead"},
+        {"pausing_follower_stalls_commits_again_and_again", Rule::progress,
+         "stalled: a follower that keeps pausing rejoins each time"},
 
         // The beginning and the end of a topic
         {"yesterdays_tail_vanishes", Rule::delivery,
@@ -19,6 +31,13 @@ std::span<const ExpectedFailure> expected_failures() {
          "a reader that was busy hears nothing of a closed topic with a journal"},
         {"key_added_while_closed_has_no_value", Rule::delivery,
          "a key that was added while its topic was closed has no value"},
+        {"next_days_orders_get_no_results", Rule::delivery,
+         "a result is missing whose cause an earlier input has used"},
+        {"recording_forgets_first_gap", Rule::delivery,
+         "a resumed recording has no gap for the beginning of a new topic"},
+
+        // An exchange's feed
+        {"pitch_lines_repeat_messages", Rule::delivery, "a datagram of the other line begins by repeating messages"},
     };
     return all;
 }

@@ -50,7 +50,8 @@ void Flow::check() {
     }
     const std::vector<Fault> lasting = run.faults().lasting();
     const Time oldest = waiting_.empty() ? refused_since_ : waiting_.begin()->second;
-    const Time overdue = run.now() - kGoOnWithin - path_.delay;
+    const Duration pause = path_.further_pause && !lasting.empty() ? path_.further_pause(lasting.front()) : Duration();
+    const Time overdue = run.now() - kGoOnWithin - path_.delay - pause;
     if (lasting.size() <= 1 && oldest < overdue && healthy_since() < overdue) {
         fail(Rule::progress, "stalled",
              text(waiting_.empty() ? "sends are refused" : "a message waits", " since ", oldest));

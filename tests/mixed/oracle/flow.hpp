@@ -24,6 +24,8 @@ struct Path {
     bool is_replicated = false;
     /// A fault excuses a wait if it hinders the program or the links of either end. This function names further ones.
     FaultHistory::Filter is_excused_by = {};
+    /// How much longer than kGoOnWithin the manual lets messages wait after that fault has begun.
+    std::function<Duration(const Fault&)> further_pause = {};
     /// Whether the one lasting fault cuts `to` off, and `to` has no event that says so. By default: it blocks a
     /// direction between the ends of a path that is not replicated, and the last event of `to` about `from` is
     /// `peer_up`.

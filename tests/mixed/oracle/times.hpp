@@ -21,6 +21,15 @@ inline constexpr Duration kGoOnWithin = 1200ms;
 /// Rule 2: whoever is cut off is told this soon. `leader_down` takes a second after the silence is noticed.
 inline constexpr Duration kToldWithin = 1600ms;
 
+/// Rule 2: after kGoOnWithin, a commit takes no longer than this beside a follower that is not needed.
+inline constexpr Duration kCommitBesideFault = kFailoverAfter / 2;
+/// Rule 2: before kGoOnWithin counts, a leader waits for room on its disk.
+inline constexpr Duration kFullLeaderWaits = 1s;
+/// A replica is in sync again this soon after its fault has ended.
+inline constexpr Duration kRejoinWithin = 4 * kFailoverAfter;
+/// Without a fault, every replica has a snapshot this soon after it was saved.
+inline constexpr Duration kSnapshotSpreadsWithin = 3 * kFailoverAfter;
+
 /// Rule 3 applies from this long after the start of the world.
 inline constexpr Duration kStartUp = 600ms;
 /// Rule 3 applies again this long after a fault has ended.

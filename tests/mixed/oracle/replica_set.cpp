@@ -1,0 +1,132 @@
+#include "tests/mixed/oracle/replica_set.hpp"
+
+#include <algorithm>
+
+#include <nlohmann/json.hpp>
+
+namespace bowline::mixed {
+namespace {
+
+std::string with_commas(const std::vector<std::string>& names) {
+    std::string all;
+    for (const std::string& name : names) {
+        all += all.empty() ? name : "," + name;
+    }
+    return all;
+}
+
+/// With `replicas_in_memory`, a topic stops once all its in-sync replicas have crashed.
+bool may_crash_all_in_sync(const Plan& plan) {
+    const auto is_crash = [](const auto& named) {
+        return named.second.is_any_of({Fault::Kind::crash, Fault::Kind::power_cut});
+    };
+    return plan.has("forced_leader") ||
+           (plan.faults.size() > 1 && std::any_of(plan.faults.begin(), plan.faults.end(), is_crash));
+}
+
+}  // namespace
+
+ReplicaSet::ReplicaSet(Feature& feature)
+    : run(feature.run),
+      members(run.plan().replicas.begin(), run.plan().replicas.end()),
+      is_group(feature.random.percent(60)),
+      feature_(feature),
+      in_sync_min_(feature.random.percent(15) ? 2 : 0),
+      is_in_memory_(feature.random.percent(25) && !may_crash_all_in_sync(Plan::draw(run.plan().seed))),
+      takeovers_(feature.counter("takeovers")) {
+    run.at(kFaultsBegin, [this] { survey(); });
+}
+
+void ReplicaSet::add_topic(const std::string& topic) {
+    topics_.push_back(topic);
+    for (const std::string& member : members) {
+        configure(run.node(member).config);
+    }
+}
+
+void ReplicaSet::configure(Config& config, const std::string& spare) const {
+    config.replicas.clear();
+    for (const std::string& topic : topics_) {
+        const bool has_spare = !spare.empty() && (is_group || topic == topics_.front());
+        config.replicas.push_back(text(topic, "=", with_commas(run.plan().replicas), has_spare ? "," + spare : ""));
+    }
+    if (is_group && topics_.size() > 1) {
+        config.replica_groups = {"desk=" + with_commas(topics_)};
+    }
+    if (is_in_memory_) {
+        config.replicas_in_memory = topics_;
+    }
+    config.in_sync_min = in_sync_min_;
+    config.replica_keys_max = 16;
+}
+
+std::size_t ReplicaSet::in_sync_min() const {
+    const std::size_t count = run.plan().replicas.size();
+    const std::size_t automatic = count == 2 ? 1 : count / 2 + 1;
+    return in_sync_min_ != 0 ? in_sync_min_ : automatic;
+}
+
+void ReplicaSet::on_leadership_gained(const std::string& node, const Event& event) {
+    std::map<std::uint64_t, Leadership>& leaders = leaders_[std::string(event.topic())];
+    takeovers_ += leaders.empty() ? 0U : 1U;
+    if (const auto [earlier, is_new] = leaders.insert({event.last, {node, run.now()}}); !is_new) {
+        feature_.fail(Rule::delivery, "an epoch has two leaders",
+                      text(event.topic(), ": ", earlier->second.node, " and ", node));
+    }
+}
+
+std::string ReplicaSet::leader_at(const std::string& topic, Time time) const {
+    std::string leader;
+    if (leaders_.contains(topic)) {
+        for (const auto& [epoch, leadership] : leaders_.at(topic)) {
+            leader = leadership.since <= time ? leadership.node : leader;
+        }
+    }
+    return leader;
+}
+
+ReplicaView ReplicaSet::view(const std::string& topic) const {
+    return views_.contains(topic) ? views_.at(topic) : ReplicaView();
+}
+
+bool ReplicaSet::is_healthy(const std::string& node) const {
+    return run.node(node).process != nullptr && run.faults().last_end([&](const Fault& fault) {
+        return fault.node == node && fault.kind != Fault::Kind::operation;
+    }) != kNever;
+}
+
+CommandAnswer ReplicaSet::ask(const std::string& node, const std::map<std::string, std::string>& request) {
+    const std::string question = nlohmann::json(request).dump();
+    const std::string reply = run.world().ctl(node, question);
+    run.trace(text(node, " answers ", question, " with ", reply));
+    const nlohmann::json answer = nlohmann::json::parse(reply);
+    CommandAnswer parsed{.error = answer.value("error", "")};
+    for (const nlohmann::json& topic : answer.value("topics", nlohmann::json::array())) {
+        ReplicaView& row = parsed.topics[topic.at("name").get<std::string>()];
+        row.leader = topic.at("leader").is_null() ? "" : topic.at("leader").get<std::string>();
+        row.committed = topic.at("committed").get<std::uint64_t>();
+        row.snapshot = topic.at("snapshot").get<std::uint64_t>();
+        for (const nlohmann::json& replica : topic.at("replicas")) {
+            if (replica.at("in_sync").get<bool>()) {
+                row.in_sync.insert(replica.at("name").get<std::string>());
+            }
+        }
+    }
+    return parsed;
+}
+
+void ReplicaSet::survey() {
+    constexpr Duration kEvery = 100ms;
+    const std::vector<std::string>& replicas = run.plan().replicas;
+    const auto healthy =
+        std::find_if(replicas.begin(), replicas.end(), [this](const std::string& node) { return is_healthy(node); });
+    const bool is_needed_soon = run.now() + 2 * kEvery > run.faults().last_change() + kGoOnWithin;
+    if (healthy != replicas.end() && run.faults().lasting().size() == 1 && is_needed_soon) {
+        views_ = ask(*healthy, {{"command", "replicas"}}).topics;
+    }
+    if (run.now() < kFaultsEnd) {
+        run.at(run.now() + kEvery, [this] { survey(); });
+    }
+}
+
+}  // namespace bowline::mixed

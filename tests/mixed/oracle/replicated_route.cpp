@@ -1,0 +1,123 @@
+#include "tests/mixed/oracle/replicated_route.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace bowline::mixed {
+namespace {
+
+using FaultKind = Fault::Kind;
+
+/// The other end of a one-way cut at `node`, or an empty string if the fault is no such cut.
+std::string cut_partner(const Fault& fault, const std::string& node) {
+    if (fault.kind != FaultKind::one_way_cut || (fault.node != node && fault.other != node)) {
+        return "";
+    }
+    return fault.node == node ? fault.other : fault.node;
+}
+
+/// Whether the fault keeps a replica from storing or passing on messages.
+bool hinders_replication(const ReplicaSet& set, const Fault& fault) {
+    return set.has(fault.node) && (fault.other.empty() || set.has(fault.other)) &&
+           !fault.is_any_of({FaultKind::etcd_cut, FaultKind::clock_skew});
+}
+
+/// Whether an earlier fault may have left the replica that has this one as the only copy that is in sync.
+bool may_hit_only_copy(const ReplicaSet& set, const Fault& fault) {
+    return set.in_sync_min() == 1 &&
+           set.run.faults().any_during(fault.begin - kRejoinWithin, fault.begin, [&](const Fault& earlier) {
+               return earlier.begin < fault.begin && hinders_replication(set, earlier);
+           });
+}
+
+std::string diagnose_topic(const ReplicatedRoute& route, const std::string& topic, const Fault& fault) {
+    const ReplicaSet& set = *route.set;
+    const ReplicaView view = set.view(topic);
+    const bool is_only_copy = view.in_sync == std::set{fault.node};
+    const bool leads = view.leader == fault.node || is_only_copy;
+    const bool has_led = set.leader_at(topic, fault.begin) == fault.node;
+    const bool has_taken_over = leads && !has_led && set.in_sync_min() == 1;
+    switch (fault.kind) {
+        case FaultKind::data_cut:
+            return is_only_copy ? "a replica that reaches only etcd has made itself the only copy" : "";
+        case FaultKind::full_disk:
+            return has_taken_over ? "a follower with a full disk has taken over" : "";
+        case FaultKind::one_way_cut:
+            return leads && fault.other == route.submitter ? "the only gateway does not hear the leader" : "";
+        case FaultKind::stuck_handler:
+            return leads ? "a replica whose program takes no messages keeps the lead" : "";
+        case FaultKind::slow_program:
+            return view.in_sync.contains(fault.node) ? "a replica whose program is slow stays in sync" : "";
+        case FaultKind::narrow_link:
+        case FaultKind::slow_disk:
+        case FaultKind::loss:
+            if (leads) {
+                return "a replica with a bad link or a slow disk keeps the lead";
+            }
+            return view.in_sync.contains(fault.node) ? "a slow follower stays in sync" : "";
+        case FaultKind::repeated_pause:
+            return set.has(fault.node) && !leads ? "a follower that keeps pausing rejoins each time" : "";
+        default:
+            return "";
+    }
+}
+
+}  // namespace
+
+Path ReplicatedRoute::path(std::function<bool()> is_told) const {
+    const std::string& end = reader.empty() ? submitter : reader;
+    const auto is_untold = [*this, end, is_told = std::move(is_told)](const Fault& fault) {
+        const std::string leader = set->view(topics.back()).leader;
+        const bool is_alone = fault.node == end && fault.is_any_of({FaultKind::isolation, FaultKind::data_cut});
+        const bool is_deaf = fault.kind == FaultKind::one_way_cut && fault.blocks(leader, end);
+        return (is_alone || is_deaf) && !set->has(end) && !is_told();
+    };
+    const auto further_pause = [*this](const Fault& fault) {
+        const auto has_led = [&](const std::string& topic) { return set->leader_at(topic, fault.begin) == fault.node; };
+        return fault.kind == FaultKind::full_disk && std::any_of(topics.begin(), topics.end(), has_led)
+                   ? kFullLeaderWaits
+                   : Duration();
+    };
+    const int commits = static_cast<int>(topics.size());
+    return {.name = reader.empty() ? "commits of " + topics.back() : topics.back(),
+            .from = submitter,
+            .to = end,
+            .links = 4 * commits,
+            .disk_works = 2 * commits,
+            .is_replicated = true,
+            .is_excused_by = [*this](const Fault& fault) { return is_excused_by(fault); },
+            .further_pause = further_pause,
+            .is_untold = is_untold,
+            .diagnose = [*this](Rule /*rule*/) { return diagnose(); }};
+}
+
+bool ReplicatedRoute::is_excused_by(const Fault& fault) const {
+    if (hinders_replication(*set, fault)) {
+        const bool are_all_needed = set->in_sync_min() == set->run.plan().replicas.size();
+        // A reader on a replica reads that replica's copy.
+        if (are_all_needed || may_hit_only_copy(*set, fault) || fault.node == reader) {
+            return true;
+        }
+    }
+    // A leader hands over for no reader, and for a gateway only if no other reaches it.
+    return set->has(cut_partner(fault, reader)) || (!is_only_gateway && set->has(cut_partner(fault, submitter)));
+}
+
+bool ReplicatedRoute::can_do_without(const Fault& fault) const {
+    return set->run.plan().replicas.size() > 2 && hinders_replication(*set, fault) && fault.other.empty() &&
+           fault.node != submitter && fault.node != set->leader_at(topics.front(), fault.begin) &&
+           fault.begin == set->run.faults().last_change();
+}
+
+std::string ReplicatedRoute::diagnose() const {
+    const std::vector<Fault> lasting = set->run.faults().lasting();
+    std::string why;
+    for (const std::string& topic : topics) {
+        if (why.empty() && lasting.size() == 1) {
+            why = diagnose_topic(*this, topic, lasting.front());
+        }
+    }
+    return why;
+}
+
+}  // namespace bowline::mixed
