@@ -44,8 +44,12 @@ private:
             kept_.insert(orders_.history().begin(), orders_.history().upper_bound(own.committed));
         }
         bool has_forced = false;
-        for (const std::string& topic : set_.topics()) {
-            if (set_.is_healthy(stale_) && (!set_.is_group || topic == orders_.topic)) {
+        // A command applies to a whole group. Any other topic that is not forced waits for the others, and loses
+        // nothing.
+        std::vector<std::string> topics = random.shuffled(set_.topics());
+        topics.resize(set_.is_group || random.percent(70) ? 1 : topics.size());
+        for (const std::string& topic : topics) {
+            if (set_.is_healthy(stale_)) {
                 const CommandAnswer answer = set_.ask(stale_, {{"command", "force-leader"}, {"topic", topic}});
                 has_forced = has_forced || answer.error.empty();
             }

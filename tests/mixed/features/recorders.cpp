@@ -118,17 +118,18 @@ public:
             });
         }
         if (run.plan().has("replicas")) {
-            run.node(ReplicasFeature::of(run).clients[2]).add_role<Recorder>(add_recording("orders"));
+            of_orders_ = &add_recording("orders");
+            run.node(ReplicasFeature::of(run).clients[2]).add_role<Recorder>(*of_orders_);
         }
         if (run.plan().has("ingests")) {
             run.node("c").add_role<Recorder>(add_recording("feed"));
         }
     }
 
-    [[nodiscard]] bool is_done() const override { return TopicFeature::is_done() && are_all_checked(); }
+    [[nodiscard]] bool is_done() const override { return TopicFeature::is_done() && are_all_complete(); }
     void check_end() override {
         TopicFeature::check_end();
-        if (!are_all_checked()) {
+        if (!are_all_complete()) {
             fail(Rule::progress, "a recorder never stores its last messages", "");
         }
     }
@@ -137,7 +138,10 @@ private:
     RecordingLedger& add_recording(const std::string& pattern) {
         return recordings_.emplace_back(*this, pattern, text("/recording", recordings_.size()));
     }
-    [[nodiscard]] bool are_all_checked() const {
+    [[nodiscard]] bool are_all_complete() const {
+        if (of_orders_ != nullptr && of_orders_->last("orders") != ReplicasFeature::of(run).orders.log.last()) {
+            return false;
+        }
         return std::all_of(recordings_.begin(), recordings_.end(), std::mem_fn(&RecordingLedger::is_checked));
     }
 
@@ -147,6 +151,7 @@ private:
                          .day = random.percent(30) ? kNever : random.between(1200ms, 2s),
                          .has_daily_names = random.percent(80)};
     std::deque<RecordingLedger> recordings_;
+    RecordingLedger* of_orders_ = nullptr;
 };
 
 }  // namespace

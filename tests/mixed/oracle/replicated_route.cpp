@@ -43,6 +43,9 @@ std::string diagnose_topic(const ReplicatedRoute& route, const std::string& topi
         case FaultKind::full_disk:
             return has_taken_over ? "a follower with a full disk has taken over" : "";
         case FaultKind::one_way_cut:
+            if (fault.other == view.leader && fault.node == route.end()) {
+                return "it hears a peer that does not hear it";
+            }
             return leads && fault.other == route.submitter ? "the only gateway does not hear the leader" : "";
         case FaultKind::stuck_handler:
             return leads ? "a replica whose program takes no messages keeps the lead" : "";
@@ -65,12 +68,11 @@ std::string diagnose_topic(const ReplicatedRoute& route, const std::string& topi
 }  // namespace
 
 Path ReplicatedRoute::path(std::function<bool()> is_told) const {
-    const std::string& end = reader.empty() ? submitter : reader;
-    const auto is_untold = [*this, end, is_told = std::move(is_told)](const Fault& fault) {
+    const auto is_untold = [*this, is_told = std::move(is_told)](const Fault& fault) {
         const std::string leader = set->view(topics.back()).leader;
-        const bool is_alone = fault.node == end && fault.is_any_of({FaultKind::isolation, FaultKind::data_cut});
-        const bool is_deaf = fault.kind == FaultKind::one_way_cut && fault.blocks(leader, end);
-        return (is_alone || is_deaf) && !set->has(end) && !is_told();
+        const bool is_alone = fault.node == end() && fault.is_any_of({FaultKind::isolation, FaultKind::data_cut});
+        const bool lacks_leader = !leader.empty() && cut_partner(fault, end()) == leader;
+        return (is_alone || lacks_leader) && !set->has(end()) && !is_told();
     };
     const auto further_pause = [*this](const Fault& fault) {
         const auto has_led = [&](const std::string& topic) { return set->leader_at(topic, fault.begin) == fault.node; };
@@ -81,7 +83,7 @@ Path ReplicatedRoute::path(std::function<bool()> is_told) const {
     const int commits = static_cast<int>(topics.size());
     return {.name = reader.empty() ? "commits of " + topics.back() : topics.back(),
             .from = submitter,
-            .to = end,
+            .to = end(),
             .links = 4 * commits,
             .disk_works = 2 * commits,
             .is_replicated = true,

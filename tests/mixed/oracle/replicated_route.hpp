@@ -16,6 +16,7 @@ struct ReplicatedRoute {
     std::string reader = {};  ///< empty if the submitter waits for its own commits
     bool is_only_gateway = false;
 
+    [[nodiscard]] const std::string& end() const { return reader.empty() ? submitter : reader; }
     /// `is_told` says whether the receiving end has had `leader_down`, and no `leader_up` since.
     [[nodiscard]] Path path(std::function<bool()> is_told) const;
     /// Whether the manual lets messages wait while this fault lasts, although both ends are healthy.

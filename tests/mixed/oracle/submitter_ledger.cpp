@@ -29,7 +29,8 @@ bool SubmitterLedger::on_send(std::uint64_t id, SendResult result) {
         flows_.front()->on_refused();
         return false;
     }
-    orders_[id] = {.number = result.number, .sent = log.feature.run.now(), .process = process_};
+    orders_[id] = {
+        .number = result.number, .sent = log.feature.run.now(), .own_time = system_now(), .process = process_};
     open_.insert(id);
     for (Flow* const flow : flows_) {
         flow->on_sent(id);
@@ -146,6 +147,9 @@ void SubmitterLedger::check_end() const {
         }
         if (message.submitter != route.submitter || message.submission != order->second.number) {
             fail("an order has the wrong submitter or submission number", message.order);
+        }
+        if (expire_after != Duration() && message.send_time > order->second.own_time + expire_after) {
+            fail("an order is put in order after its expiry", message.order);
         }
         in_topic.insert(message.order);
     }

@@ -47,6 +47,7 @@ private:
 
         std::uint64_t number = 0;
         Time sent = {};
+        std::chrono::system_clock::time_point own_time = {};  ///< by its submitter's clock
         std::uint64_t process = 0;
         Fate fate = Fate::open;
         bool is_withdrawn = false;
