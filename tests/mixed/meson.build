@@ -51,3 +51,11 @@ mixed_workload = executable('mixed-workload',
   include_directories: '../..',
   dependencies: [testing_dep, json, protocol],
   kwargs: as_users_test)
+
+mixed_test = {'env': unperturbed, 'timeout': 600}
+test('mixed', mixed_workload, args: is_sanitized or meson.is_cross_build() ? '1-25' : ['1-130', '--complete'], kwargs: mixed_test)
+if get_option('mutants')
+  test('mixed-finds', python, args: [files('workload_test.py'), mixed_workload], suite: 'mutants', kwargs: mixed_test)
+endif
+test('mixed-new-seeds', mixed_workload, args: 'new:1000', suite: 'new-seeds', verbose: true, kwargs: mixed_test)
+test('mixed-rate', mixed_workload, args: ['1-200', '--rate', '2'], suite: 'timing', is_parallel: false, kwargs: mixed_test)

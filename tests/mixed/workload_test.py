@@ -1,0 +1,82 @@
+"""The mixed workload finds known bugs, shrinks them, and prints commands that repeat them.
+
+usage: workload_test.py MIXED_WORKLOAD [unittest's arguments]
+"""
+
+import re
+import subprocess
+import sys
+import unittest
+
+WORKLOAD = sys.argv.pop(1)
+
+# A mutant, the arguments that find it, and its failure. Each range begins with a seed that once did.
+MUTANTS = [
+    ("engine_names_unused_slot", "1-3000", "the process aborts"),
+    ("short_ack_leaves_unsent", "1-3000 --only unicast,faults", "rule 3, late"),
+    ("r13_withdraws_sent", "251-3000 --only requests,faults", "rule 1, an undelivered request was served"),
+    ("r8_silent_restart", "1-3000 --only senders,faults", "rule 1, a message is neither delivered nor reported"),
+    ("r15_gap_untold", "1-3000 --only topics,faults", "rule 1, messages are left out without an event"),
+    ("r17_hold_never_ends", "935-5000 --only topics,fault1", "rule 2, "),
+    ("r30_added_too_early", "1-3000 --only keys", "rule 1, "),
+    ("r22_never_replays", "1-3000 --only journals,faults", "rule 1, "),
+    ("r23_rewind_untold", "874-5000 --only positions,faults", "rule 1, a rollback is not reported"),
+    ("r32_stops_before_hello", "1-3000 --only names", "rule 1, the last messages of an ended topic are not reported"),
+    ("r24_hole_passed", "1-3000 --only multicast,faults", "rule 1, a gap has messages that the publisher still has"),
+    ("r29_reader_stays", "1-3000 --only reloads", "rule 1, a refused reader gets a new message"),
+]
+
+
+class Workload(unittest.TestCase):
+    def output(self, arguments, status):
+        done = subprocess.run([WORKLOAD, *arguments.split()], capture_output=True, text=True, check=False)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def find(self, arguments, failure):
+        """Returns the arguments of the shrunk command, after it has repeated the failure."""
+        shrunk = self.output(arguments, 1).partition("shrunk:\n")[2]
+        headline, details = shrunk.splitlines()[:2]
+        self.assertIn(failure, headline)
+        repeat = re.search(f"to repeat: {re.escape(WORKLOAD)} (.*)", shrunk)[1]
+        self.assertIn(f"{headline}\n{details}\n", self.output(repeat + " --keep-going", 1))
+        print(repeat, flush=True)
+        return repeat
+
+    def test_each_expected_failure_still_occurs(self):
+        for row in self.output("--list-expected", 0).splitlines():
+            name, cause, search = row.split("\t")
+            with self.subTest(name):
+                repeat = self.find(f"{search} --unexpected {name}", cause)
+                self.assertIn(f"1  expected: {name},", self.output(repeat.partition(" --unexpected")[0], 0))
+
+    def test_seeds_find_mutants(self):
+        for name, search, failure in MUTANTS:
+            with self.subTest(name):
+                repeat = self.find(f"{search} --mutant {name}", failure)
+                self.output(repeat.partition(" --mutant")[0], 0)
+
+    def test_an_abort_shrinks_to_the_features_that_cause_it(self):
+        name, search, failure = MUTANTS[0]
+        self.assertRegex(self.find(f"{search} --mutant {name}", failure), r"^\d+ --only replicas,(\w+,)?reloads --")
+
+    def test_a_trace_shows_the_same_run(self):
+        hashes = [re.search(r"hash of all packets: (\d+)", self.output(it, 0))[1] for it in ("1", "1 --trace", "2")]
+        self.assertEqual(hashes[0], hashes[1])
+        self.assertNotEqual(hashes[0], hashes[2])
+
+    def test_a_search_fails_if_it_does_less_than_was_asked(self):
+        self.assertIn("no seed has raised the count 'keys: seeds'", self.output("1-20 --only unicast --complete", 1))
+        self.assertIn("that is fewer than 100000", self.output("1 --rate 100000", 1))
+
+    def test_a_wrong_command_line_is_explained(self):
+        for arguments, error in {"": "the seeds are missing", "x": "'x' is not a positive number",
+                                 "5-2": "ends before it begins", "1 --only": "--only needs a value",
+                                 "1 --only key": "'key' is none of: unicast", "1 --only faults": "none of these seeds",
+                                 "1 --mutant x": "no mutant 'x'", "1 --unexpected x": "'x' is none of",
+                                 "1 --fast": "there is no option --fast"}.items():
+            self.assertIn(error, self.output(arguments, 2))
+
+
+if __name__ == "__main__":
+    unittest.main()
