@@ -2,6 +2,7 @@
 // and adds and removes some. The other conflates. In the end, both have the newest value of each of their keys, or
 // have been told that they may not (docs/learn/SYMBOLS.md).
 #include <map>
+#include <set>
 
 #include "tests/mixed/roles/topics.hpp"
 

@@ -28,7 +28,7 @@ struct MulticastFeature : TopicFeature {
         }
     }
 
-    TopicLedger topics{*this, "ticks", nodes[0], false};
+    TopicLedger topics{*this, "broadcasts", nodes[0], false};
     Timetable timetable{.pace = {random.split(), 120ms, 12}, .size_max = random.pick({100U, 990U})};
     std::uint64_t& on_line_a = counter("packets on line A");
     std::uint64_t& on_line_b = counter("packets on line B");

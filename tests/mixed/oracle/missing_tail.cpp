@@ -29,7 +29,7 @@ std::string judge_missing_tail(const ReaderLedger& ledger, const Opening& openin
     const bool has_joined = reading != nullptr && reading->started >= opening.begin;
     const bool was_apart = run.faults().any_during(opening.end - kRecovery, opening.end,
                                                    [&](const Fault& fault) { return keeps_apart(ledger, fault); });
-    if (reading != nullptr && reading->is_deferred && is_journaled && !run.faults().all().empty()) {
+    if (reading != nullptr && reading->deferred >= opening.begin && is_journaled && !run.faults().all().empty()) {
         return "deferred messages never come, since their topic is not published again";
     }
 

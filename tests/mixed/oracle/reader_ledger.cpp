@@ -74,7 +74,8 @@ void ReaderLedger::on_message(const Message& message) {
     if (!message.is_initial_value()) {
         skip_to(reading, *opening, number);
         reading.next = number + 1;
-        reading.is_deferred = reading.has_ended = false;
+        reading.deferred.reset();
+        reading.has_ended = false;
     }
 }
 
@@ -102,10 +103,10 @@ void ReaderLedger::on_event(const Event& event) {
     } else if (event.kind == Kind::topic_rewound) {
         on_rewound(reading, opening, event);
     } else if (event.kind == Kind::topic_deferred) {
-        reading.is_deferred = true;
+        reading.deferred = topics.feature.run.now();
     } else {
         reading.has_ended = true;
-        if (!reading.is_deferred) {
+        if (!reading.deferred) {
             skip_to(reading, opening, event.last + 1);
         }
     }

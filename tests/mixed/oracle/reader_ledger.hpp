@@ -12,9 +12,9 @@ namespace bowline::mixed {
 /// How far a reader has got in one topic.
 struct Reading {
     std::uint64_t epoch = 0;
-    std::uint64_t next = 1;            ///< it has had a message or an event for each earlier number that it was owed
-    std::optional<Time> started = {};  ///< when its present process last had `topic_started`
-    bool is_deferred = false;
+    std::uint64_t next = 1;             ///< it has had a message or an event for each earlier number that it was owed
+    std::optional<Time> started = {};   ///< when its present process last had `topic_started`
+    std::optional<Time> deferred = {};  ///< when it had `topic_deferred`, unless it has gone on since
     bool has_ended = false;
     Time joined = {};
 };

@@ -1,6 +1,7 @@
 #include "tests/mixed/roles/topics.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace bowline::mixed {
 
