@@ -12,18 +12,18 @@ WORKLOAD = sys.argv.pop(1)
 
 # A mutant, the arguments that find it, and its failure. Each range begins with a seed that once did.
 MUTANTS = [
-    ("engine_names_unused_slot", "1-3000", "the process aborts"),
-    ("short_ack_leaves_unsent", "1-3000 --only unicast,faults", "rule 3, late"),
+    ("engine_names_unused_slot", "7-3000", "the process aborts"),
+    ("short_ack_leaves_unsent", "99-3000 --only unicast,faults", "rule 3, late"),
     ("r13_withdraws_sent", "251-3000 --only requests,faults", "rule 1, an undelivered request was served"),
-    ("r8_silent_restart", "1-3000 --only senders,faults", "rule 1, a message is neither delivered nor reported"),
-    ("r15_gap_untold", "1-3000 --only topics,faults", "rule 1, messages are left out without an event"),
+    ("r8_silent_restart", "18-3000 --only senders,faults", "rule 1, a message is neither delivered nor reported"),
+    ("r15_gap_untold", "35-3000 --only topics,faults", "rule 1, messages are left out without an event"),
     ("r17_hold_never_ends", "935-5000 --only topics,fault1", "rule 2, "),
-    ("r30_added_too_early", "1-3000 --only keys", "rule 1, "),
-    ("r22_never_replays", "1-3000 --only journals,faults", "rule 1, "),
+    ("r30_added_too_early", "6-3000 --only keys", "rule 1, "),
+    ("r22_never_replays", "10-3000 --only journals,faults", "rule 1, "),
     ("r23_rewind_untold", "874-5000 --only positions,faults", "rule 1, a rollback is not reported"),
     ("r32_stops_before_hello", "1-3000 --only names", "rule 1, the last messages of an ended topic are not reported"),
-    ("r24_hole_passed", "1-3000 --only multicast,faults", "rule 1, a gap has messages that the publisher still has"),
-    ("r29_reader_stays", "1-3000 --only reloads", "rule 1, a refused reader gets a new message"),
+    ("r24_hole_passed", "8-3000 --only multicast,faults", "rule 1, a gap has messages that the publisher still has"),
+    ("r29_reader_stays", "7-3000 --only reloads", "rule 1, a refused reader gets a new message"),
 ]
 
 

@@ -9,7 +9,7 @@ std::span<const ExpectedFailure> expected_failures() {
     static const std::vector<ExpectedFailure> all = {
         // A member that is partly broken
         {"unheard_subscriber_is_never_told", Rule::progress, "not told: it hears a peer that does not hear it",
-         "41-3000 --only topics,journals,keys,faults"},
+         "113-3000 --only topics,journals,keys,faults"},
         {"cut_off_follower_takes_topic_away", Rule::progress,
          "stalled: a replica that reaches only etcd has made itself the only copy"},
         {"full_follower_takes_over_and_keeps_topic", Rule::progress,
@@ -26,12 +26,12 @@ std::span<const ExpectedFailure> expected_failures() {
         // The beginning and the end of a topic
         {"yesterdays_tail_vanishes", Rule::delivery,
          "a position gets no answer, since its topic is not published again",
-         "37-3000 --only journals,positions,faults"},
+         "192-3000 --only journals,positions,faults"},
         {"close_strands_slow_reader", Rule::delivery,
          "deferred messages never come, since their topic is not published again", "10-3000 --only journals,faults"},
         {"busy_reader_misses_whole_topic", Rule::delivery,
          "a reader that was busy hears nothing of a closed topic with a journal",
-         "86-5000 --only journals,positions,faults"},
+         "193-5000 --only journals,positions,faults"},
         {"key_added_while_closed_has_no_value", Rule::delivery,
          "a key that was added while its topic was closed has no value", "60-3000 --only keys"},
         {"next_days_orders_get_no_results", Rule::delivery,
