@@ -8,9 +8,6 @@
 
 #include <unistd.h>
 
-// NOLINTNEXTLINE(readability-identifier-naming): a sanitizer defines it, if there is one
-extern "C" [[gnu::weak]] void __sanitizer_set_death_callback(void (*callback)());
-
 namespace bowline::sim {
 
 namespace {
@@ -65,9 +62,6 @@ AbortNotes::AbortNotes() {
             own.sa_flags = SA_ONSTACK;
             signal.is_caught = ::sigaction(signal.number, &own, &signal.previous) == 0;
         }
-    }
-    if (__sanitizer_set_death_callback != nullptr) {
-        __sanitizer_set_death_callback(print_note_once);
     }
 }
 

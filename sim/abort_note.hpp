@@ -6,8 +6,8 @@
 namespace bowline::sim {
 
 /// While any such object exists, an abort prints the AbortNote of its thread to standard error, and then reaches the
-/// process's own handler. So does a sanitizer's fatal report, and any other fatal signal for which the process has no
-/// handler: a JVM, for example, handles segmentation faults and goes on.
+/// process's own handler. So does any other fatal signal for which the process has no handler: a JVM, for example,
+/// handles segmentation faults and goes on.
 ///
 /// Thread: any.
 class AbortNotes {

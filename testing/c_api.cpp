@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <charconv>
 #include <cstddef>
+#include <cstdio>
 #include <cstdlib>
 #include <exception>
 #include <initializer_list>
@@ -22,6 +23,7 @@ struct bowline_world {
 
     mutable bowline::simulated::World world;
     const std::thread::id thread = std::this_thread::get_id();
+    const int exceptions_at_start = std::uncaught_exceptions();
     bool is_in_call = false;
 
     // What the latest calls have returned.
@@ -208,6 +210,10 @@ bowline_status bowline_world_create(uint64_t seed, bowline_world** world) {
 
 bowline_status bowline_world_destroy(bowline_world* world) {
     return world == nullptr ? BOWLINE_OK : outside_callbacks(world, {}, [&] {
+        // The test itself has thrown. For a world that has failed, testing.hpp has printed the report already.
+        if (std::uncaught_exceptions() > world->exceptions_at_start && world->world.scheduler.failure().empty()) {
+            std::fputs(world->world.report().c_str(), stderr);
+        }
         world->world.end();
         bowline_private_simulate(BOWLINE_VERSION, nullptr);
         delete world;

@@ -37,8 +37,8 @@ public:
     void after_idle_poll(EngineSlot& engine);
 
     sim::SimDisk::Image disk;  ///< as it was at the crash
-    std::map<std::pair<std::string, std::string>, std::string>
-        writes;  ///< by node and key; only this process reads them
+    /// By node and key. Only this process reads them.
+    std::map<std::pair<std::string, std::string>, std::string> writes;
 
 private:
     void abandon_if_overdue();

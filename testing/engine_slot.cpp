@@ -35,6 +35,12 @@ void EngineSlot::turn_worker() {
     controls_->turn_worker();
 }
 
+void EngineSlot::transmit() {
+    if (is_dedicated_ && controls_) {
+        controls_->transmit();
+    }
+}
+
 std::string EngineSlot::answer(const std::string& request) {
     scheduler_.note(name_ + " gets the command " + protocol::printable(request.substr(0, 200)));
     const Scoped current(scheduler_.current, &machine_);
@@ -138,7 +144,8 @@ void EngineSlot::remove(engine::Task& task) { machine_.tasks().remove(task); }
 
 void EngineSlot::on_started(Controls controls) {
     controls_ = std::move(controls);
-    if (machine_.impairments().awaits_crash_point) {
+    claimed.clear();
+    if (machine_.impairments().watches_sends()) {
         controls_->watch_sends();
     }
 }

@@ -33,6 +33,8 @@ public:
     /// In dedicated mode, the worker goes on beside a slow or stuck program. This is the time of its next such turn.
     [[nodiscard]] Time next_workers_turn() const;
     void turn_worker();
+    /// What such a worker does while the program stands still inside a step.
+    void transmit();
     /// Answers an operator, while the world runs.
     std::string answer(const std::string& request);
     void disconnect();

@@ -13,13 +13,15 @@ Crash crash_of(const Fault& fault) {
 
 }  // namespace
 
-FaultId Faults::begin(const Fault& fault, Machine* machine, bool is_random) {
+FaultId Faults::begin(const Fault& fault, Machine* machine, Origin origin) {
     const FaultId id = ++last_id_;
-    Open& added = open_[id] = {fault, machine, text_of(fault), scheduler_.now(), is_random};
+    Open& added = open_[id] = {fault, machine, text_of(fault), scheduler_.now(), origin};
     if (machine == nullptr) {
         scheduler_.note(added.text);
-        links_.add_fault(id, fault);
-        etcd_.refresh();
+        links_.add_fault(id, fault, origin == Origin::timed);
+        if (fault.is(BOWLINE_FAULT_PARTITION | BOWLINE_FAULT_ETCD_CUT)) {
+            etcd_.refresh();
+        }
     } else if (fault.is(kEndingFaults)) {
         added.keeps_down = machine->is_up() || is_kept_down(*machine);
         fault.is(BOWLINE_FAULT_RESTART) ? machine->stop() : machine->crash(crash_of(fault));
@@ -30,12 +32,41 @@ FaultId Faults::begin(const Fault& fault, Machine* machine, bool is_random) {
     return id;
 }
 
+void Faults::begin_for(Duration length, const Fault& fault, Machine* machine) {
+    const FaultId id = begin(fault, machine, Origin::timed);
+    timed_[id] = machine;
+    scheduler_.call_at(scheduler_.now() + length, [this, id, kind = fault.kind] { expire(id, kind); });
+}
+
+void Faults::expire(FaultId id, std::uint32_t kind) {
+    const auto timed = timed_.extract(id);
+    if (!timed) {
+        return;
+    }
+    Machine* const machine = timed.mapped();
+    const auto end_overridden = [&](std::uint32_t kinds) {
+        end_if([&](const Open& it) { return it.machine == machine && it.fault.is(kinds) && !it.stays(); });
+    };
+    if ((kind & kEndingFaults) != 0) {
+        // A later fault may be stopping the node at this moment, and then stays open.
+        machine->is_up() ? end(id) : end_overridden(kEndingFaults);
+        if (!is_kept_down(*machine)) {
+            start_with_room(*machine);
+        }
+    } else if ((kind & (BOWLINE_FAULT_PAUSE | BOWLINE_FAULT_FULL_DISK | BOWLINE_FAULT_CLOCK_SKEW)) != 0) {
+        end_overridden(kind);
+    } else {
+        end(id);
+    }
+}
+
 void Faults::end(FaultId id) {
     if (!open_.contains(id)) {
         return;
     }
+    timed_.erase(id);
     if (const Open ended = remove(id); ended.keeps_down && !is_kept_down(*ended.machine)) {
-        ended.is_random ? start_with_room(*ended.machine) : ended.machine->start();
+        ended.origin == Origin::test ? ended.machine->start() : start_with_room(*ended.machine);
     }
 }
 
@@ -49,6 +80,22 @@ void Faults::end_if(const std::function<bool(const Open&)>& is_chosen) {
 
 void Faults::end_on(const Machine& machine, std::uint32_t kinds) {
     end_if([&](const Open& it) { return it.machine == &machine && it.fault.is(kinds); });
+}
+
+void Faults::end_all(std::list<Machine>& machines) {
+    open_.clear();
+    timed_.clear();
+    links_.clear();
+    for (Machine& machine : machines) {
+        machine.impair({});
+    }
+    etcd_.refresh();
+}
+
+void Faults::forget(const Machine& machine) {
+    const Names alone = {machine.name()};
+    end_if([&](const Open& it) { return it.fault.nodes == alone || it.fault.others == alone; });
+    std::erase_if(timed_, [&](const auto& it) { return it.second == &machine; });
 }
 
 void Faults::start_with_room(Machine& machine) {
@@ -109,10 +156,15 @@ void Faults::on_starting(Machine& machine) {
     });
 }
 
+bool Faults::is_crash_due(const Machine& machine, std::string_view point) const {
+    return std::ranges::any_of(open_, [&](const auto& it) {
+        return it.second.awaits(machine, point) && it.second.skipped == it.second.fault.skip;
+    });
+}
+
 std::optional<Crash> Faults::on_crash_point(Machine& machine, std::string_view point) {
     for (auto& [id, it] : open_) {
-        if (it.machine == &machine && it.fault.is(kInStepFaults) &&
-            (it.fault.point.empty() || it.fault.point == point) && it.skipped++ == it.fault.skip) {
+        if (it.awaits(machine, point) && it.skipped++ == it.fault.skip) {
             it.keeps_down = true;
             return crash_of(it.fault);
         }

@@ -49,26 +49,40 @@ Result<void> Links::check(const Names& names) const {
 }
 
 void Links::set(const Setting& setting) {
-    std::erase_if(settings_, [&](const Setting& old) { return old.from == setting.from && old.to == setting.to; });
+    std::erase_if(settings_, [&](const Setting& old) {
+        return old.from == setting.from && old.to == setting.to && old.fault == setting.fault;
+    });
     settings_.push_back(setting);
     update_links_between(setting.from, setting.to);
 }
 
-void Links::clear_settings() {
+void Links::clear() {
+    faults_.clear();
+    slow_links_.clear();
     settings_.clear();
     update_links_between({}, {});
 }
 
-void Links::add_fault(FaultId id, const Fault& fault) {
+void Links::add_fault(FaultId id, const Fault& fault, bool is_setting) {
     if (fault.is(BOWLINE_FAULT_SLOW_LINK)) {
-        return slow_links_.add(id, fault);
+        slow_links_.add(id, fault);
+    } else if (is_setting && fault.is(BOWLINE_FAULT_LOSS)) {
+        set({fault.nodes, fault.others, fault.share, {}, {}, id});
+        set({fault.others, fault.nodes, fault.share, {}, {}, id});
+    } else if (is_setting && fault.is(BOWLINE_FAULT_DELAY)) {
+        set({fault.nodes, fault.others, {}, fault.time, fault.time / 4, id});
+        set({fault.others, fault.nodes, {}, fault.time, fault.time / 4, id});
+    } else {
+        faults_.emplace(id, fault);
+        update_links_between(fault.nodes, fault.others);
     }
-    faults_.emplace(id, fault);
-    update_links_between(fault.nodes, fault.others);
 }
 
 void Links::remove_fault(FaultId id) {
     slow_links_.remove(id);
+    if (std::erase_if(settings_, [id](const Setting& it) { return it.fault == id; }) != 0) {
+        update_links_between({}, {});
+    }
     if (const auto removed = faults_.extract(id)) {
         update_links_between(removed.mapped().nodes, removed.mapped().others);
     }
@@ -88,9 +102,9 @@ sim::Link Links::link_between(NodeId from, NodeId to) const {
     link.reorder_by = {};
     for (const Setting& setting : settings_) {
         if (addresses_.leads(from, to, setting.from, setting.to)) {
-            link.loss = ppm_of(setting.loss);
-            link.delay = setting.delay;
-            link.jitter = setting.jitter;
+            link.loss = setting.loss ? ppm_of(*setting.loss) : link.loss;
+            link.delay = setting.delay.value_or(link.delay);
+            link.jitter = setting.jitter.value_or(link.jitter);
         }
     }
     for (const auto& [id, fault] : faults_) {

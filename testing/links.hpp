@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -13,19 +14,20 @@
 
 namespace bowline::simulated {
 
-/// A world's network: each link has what the test has set for it, made worse by the open faults.
+/// A world's network: each link has its latest settings, made worse by the other open faults.
 class Links final : private sim::FrameSink {
 public:
     static constexpr std::uint16_t kPort = sim::Station().port;
     static constexpr std::uint32_t kMtuMax = 1500;
 
-    /// One direction without faults. A later setting overrides an earlier one.
+    /// Changes one direction. A later setting overrides what it has a value for.
     struct Setting {
         Names from;
         Names to;
-        double loss = 0;
-        Duration delay;
-        Duration jitter;
+        std::optional<double> loss = {};
+        std::optional<Duration> delay = {};
+        std::optional<Duration> jitter = {};
+        FaultId fault = 0;  ///< 0: the test has set it
     };
 
     explicit Links(Scheduler& scheduler);
@@ -40,8 +42,10 @@ public:
     [[nodiscard]] Result<void> check(const Names& names) const;
 
     void set(const Setting& setting);
-    void clear_settings();
-    void add_fault(FaultId id, const Fault& fault);
+    /// Removes all settings and faults.
+    void clear();
+    /// `is_setting`: a loss or a delay replaces that of the link, even if that is worse.
+    void add_fault(FaultId id, const Fault& fault, bool is_setting);
     void remove_fault(FaultId id);
     /// How many packets that fault's buffer had no room for.
     [[nodiscard]] std::uint64_t dropped(FaultId id) const { return slow_links_.dropped(id); }
@@ -63,7 +67,7 @@ private:
     sim::Network& network_;
     Addresses addresses_;
     std::vector<Setting> settings_;
-    std::map<FaultId, Fault> faults_;  ///< apart from slow links
+    std::map<FaultId, Fault> faults_;  ///< apart from settings and slow links
     SlowLinks slow_links_;
     std::map<std::string, protocol::wire::UdpAddress> lines_;
 };

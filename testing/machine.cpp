@@ -146,6 +146,14 @@ void Machine::crash_point(std::string_view point) {
     }
 }
 
+void Machine::programs_crash_point(std::string_view point) {
+    constexpr Duration kLongestPreemption = Duration::ms(20);  // twice the default of `journal_write_delay`
+    if (is_in_program() && !crashed_ && observer_.is_crash_due(*this, point) && scheduler_.entropy() % 2 == 0) {
+        stand_still(scheduler_.random_time(Duration::us(1), kLongestPreemption));
+    }
+    crash_point(point);
+}
+
 void Machine::begin_crash(Crash how, const std::string& where) {
     scheduler_.note(name() + (how == Crash::power_cut ? " loses power" : " crashes") + where);
     state_ = State::down;
@@ -180,11 +188,11 @@ void Machine::shut_down(Crash how) {
 }
 
 void Machine::impair(const Impairments& impairments) {
-    impairments_ = impairments;
+    const Impairments before = std::exchange(impairments_, impairments);
     impairments.is_disk_full ? disk_->refuse_after(0, journal::Fault::Kind::full) : disk_->stop_refusing();
     tasks_.set_disk_delay(impairments.disk_delay);
     for (const EngineSlot& engine : engines_) {
-        if (impairments.awaits_crash_point && engine.is_running()) {
+        if (impairments.watches_sends() && engine.is_running()) {
             engine.controls().watch_sends();
         }
     }
@@ -192,7 +200,9 @@ void Machine::impair(const Impairments& impairments) {
         state_ = impairments.is_paused ? State::paused : State::running;
         etcd_.refresh();
     }
-    plan();
+    if (before.step_time != impairments.step_time || before.disk_delay != impairments.disk_delay) {
+        plan();
+    }
 }
 
 // — steps —
@@ -337,6 +347,16 @@ bool Machine::sleep(Duration time) {
     }
     block(scheduler_.now() + time, [] { return false; });
     return scheduler_.failure().empty();
+}
+
+void Machine::stand_still(Duration time) {
+    const Scoped activity(activity_, Activity::waiting);
+    for (const Time end = scheduler_.callers_time() + time; scheduler_.callers_time() < end;) {
+        std::ranges::for_each(engines_, &EngineSlot::transmit);
+        if (!sleep(std::min(end - scheduler_.callers_time(), kStepEvery))) {
+            return;
+        }
+    }
 }
 
 void Machine::after_poll(EngineSlot& engine, bool had_items) {

@@ -26,6 +26,9 @@ struct Impairments {
     Duration clock_skew;
     Duration disk_delay;
     Duration step_time;  ///< the least time between two steps
+
+    /// Whether the program may crash or stand still inside a step.
+    [[nodiscard]] bool watches_sends() const { return awaits_crash_point || disk_delay.ns() != 0; }
 };
 
 /// One node of a world: its disk, and the process that runs its engines and its program.
@@ -41,6 +44,8 @@ public:
     public:
         virtual void on_starting(Machine& machine) = 0;
         virtual void on_ending(Machine& machine) = 0;
+        /// Whether on_crash_point() would end the process now.
+        [[nodiscard]] virtual bool is_crash_due(const Machine& machine, std::string_view point) const = 0;
         /// Says whether the process crashes there.
         virtual std::optional<Crash> on_crash_point(Machine& machine, std::string_view point) = 0;
 
@@ -96,6 +101,10 @@ public:
     /// Whether the caller is its program, and not the test or one of an engine's threads.
     [[nodiscard]] bool is_in_program() const { return activity_ == Activity::computing; }
     void crash_point(std::string_view point);
+    /// The same outside the engine's calls, where its threads may get further before the crash.
+    void programs_crash_point(std::string_view point);
+    /// The program spends this time in its own code.
+    void stand_still(Duration time);
     /// See SimulatedMachine.
     WaitResult wait(EngineSlot& engine, Duration timeout);
     bool sleep(Duration time);

@@ -60,9 +60,11 @@ void RandomFaults::begin_fault() {
     // A run does not return while a program waits inside a step, so the test could never end that pause.
     const bool stays =
         random.below(sim::kAlways) < ppm_of(plan_.staying) && !(fault.is(BOWLINE_FAULT_PAUSE) && machine.is_busy());
-    const FaultId id = faults_.begin(fault, fault.is(kNetworkFaults) ? nullptr : &machine, true);
-    if (!stays) {
-        scheduler_.call_at(scheduler_.now() + length, [this, id] { faults_.end(id); });
+    Machine* const target = fault.is(kNetworkFaults) ? nullptr : &machine;
+    if (stays) {
+        faults_.begin(fault, target, Faults::Origin::staying);
+    } else {
+        faults_.begin_for(length, fault, target);
     }
 }
 

@@ -22,6 +22,7 @@ public:
     void add(FaultId id, const Fault& fault);
     /// The packets in that queue still leave it at their times.
     void remove(FaultId id) { queues_.erase(id); }
+    void clear() { queues_.clear(); }
     [[nodiscard]] std::uint64_t dropped(FaultId id) const;
 
     void transmit(NodeId from, std::span<const std::byte> frame);

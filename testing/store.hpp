@@ -33,8 +33,8 @@ public:
 
 private:
     std::map<std::string, std::string> values_;
-    std::map<std::string, std::vector<std::string>>
-        unsynced_;  ///< the values that each key has lost since the last sync
+    /// The values that each key has lost since the last sync.
+    std::map<std::string, std::vector<std::string>> unsynced_;
 };
 
 }  // namespace bowline::simulated

@@ -27,8 +27,7 @@ Result<void> World::start(const std::string& name, const bowline_program& progra
 
 void World::remove(Machine& machine) {
     machine.crash(Crash::kill);
-    const Names alone = {machine.name()};
-    faults_.end_if([&](const Faults::Open& it) { return it.fault.nodes == alone || it.fault.others == alone; });
+    faults_.forget(machine);
     scheduler.note(machine.name() + " is removed");
     machines_.remove_if([&](const Machine& it) { return &it == &machine; });
 }
@@ -82,11 +81,11 @@ Result<FaultId> World::begin_fault(const Fault& fault) {
     if (fault.is(kNetworkFaults)) {
         BOWLINE_TRY(links.check(fault.nodes));
         BOWLINE_TRY(links.check(fault.others));
-        return faults_.begin(fault, nullptr);
+        return faults_.begin(fault, nullptr, Faults::Origin::test);
     }
     const Result<Machine*> machine = find(fault.nodes.front());
     BOWLINE_TRY(machine);
-    return faults_.begin(fault, *machine);
+    return faults_.begin(fault, *machine, Faults::Origin::test);
 }
 
 Result<void> World::end_fault(FaultId id) {
@@ -103,7 +102,8 @@ Result<void> World::replace_fault(const Fault& fault, bool is_wanted) {
     BOWLINE_TRY(machine);
     BOWLINE_TRY(check_fault(fault));
     // In this order, so that a paused node does not run in between.
-    const Faults::Open* const kept = is_wanted ? &faults_.open().at(faults_.begin(fault, *machine)) : nullptr;
+    const Faults::Open* const kept =
+        is_wanted ? &faults_.open().at(faults_.begin(fault, *machine, Faults::Origin::setting)) : nullptr;
     faults_.end_if(
         [&](const Faults::Open& it) { return &it != kept && it.machine == *machine && it.fault.is(fault.kind); });
     return {};
@@ -127,8 +127,7 @@ Result<void> World::start_random_faults(RandomFaults::Plan plan) {
 void World::heal() {
     scheduler.note("all faults end");
     random_faults_.stop();
-    links.clear_settings();
-    faults_.end_if([](const Faults::Open& /*fault*/) { return true; });
+    faults_.end_all(machines_);
     for (Machine& machine : machines_) {
         machine.start();
     }
@@ -153,7 +152,7 @@ CrashedProcess* World::crashed_caller() const {
 
 void World::crash_point(std::string_view point) const {
     if (scheduler.current != nullptr) {
-        scheduler.current->crash_point(point);
+        scheduler.current->programs_crash_point(point);
     }
 }
 
@@ -171,8 +170,8 @@ bool World::write(Machine& machine, const std::string& key, std::string value) c
 }
 
 void World::sync(Machine& machine) const {
-    if (const Duration delay = machine.impairments().disk_delay; delay.ns() != 0 && machine.is_in_program()) {
-        machine.sleep(delay);
+    if (machine.is_in_program()) {
+        machine.stand_still(machine.impairments().disk_delay);
     }
     crash_point("sync");
     if (crashed_caller() == nullptr) {

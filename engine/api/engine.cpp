@@ -45,6 +45,14 @@ namespace {
                                                                  : dataplane::Offer::excluded;
 }
 
+/// What a claim does first with `on_undelivered = hold`, or in a simulation.
+[[gnu::noinline]] dataplane::Offer prepare_claim(const PeerState& peer) {
+    if (engine::SimulatedMachine* const machine = peer.engine->machine()) [[unlikely]] {
+        machine->claimed[peer.index] = peer.accepted + 1;
+    }
+    return peer.engine->owner.holds_after_report ? check_hold(peer) : dataplane::Offer::accepted;
+}
+
 /// The inline worker has got work between polls.
 void wake_for_work(EngineState& engine) {
     if (engine.owner.sends.wakes()) {
@@ -203,8 +211,8 @@ std::optional<Claim> Peer::try_claim(std::size_t size, SendStatus* why) {
         if (engine.owner.sends.is_on()) [[unlikely]] {
             if (engine.stop.has_begun()) {
                 offer = dataplane::Offer::closed;
-            } else if (engine.owner.holds_after_report) {
-                offer = check_hold(*state_);
+            } else if (engine.owner.holds_after_report || engine.machine() != nullptr) {
+                offer = prepare_claim(*state_);
             }
         }
         if (offer == dataplane::Offer::accepted) [[likely]] {

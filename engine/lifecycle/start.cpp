@@ -29,17 +29,15 @@
 #include "engine/lifecycle/address_check.hpp"
 #include "engine/lifecycle/idle_memory.hpp"
 #include "engine/lifecycle/node_setup.hpp"
+#include "engine/lifecycle/simulated_controls.hpp"
 #include "engine/lifecycle/start_ingests.hpp"
 #include "engine/lifecycle/trial_start.hpp"
 #include "engine/multicast/setup.hpp"
 #include "engine/observe/log.hpp"
 #include "engine/observe/telemetry.hpp"
-#include "engine/operate/ctl_call.hpp"
-#include "engine/operate/ctl_desk.hpp"
 #include "engine/operate/metrics_socket.hpp"
 #include "engine/operate/serving.hpp"
 #include "engine/simulation/simulated_machine.hpp"
-#include "engine/simulation/summary.hpp"
 #include "engine/state.hpp"
 #include "engine/transport/machine_sizing.hpp"
 #include "os/limits.hpp"
@@ -413,34 +411,6 @@ void delete_unless_inherited(const EngineState* state) {
     }
 }
 
-SimulatedMachine::Controls controls_of(EngineState& engine, const StartOptions& options) {
-    const auto answer = [&engine](const std::string& request) {
-        if (const Result<CtlCall> call = parse_call(request); !call) {
-            return write_refusal(call.error());  // also for a capture, which needs a thread and a real file
-        }
-        const std::shared_ptr<EngineState> kept = engine.shared_from_this();  // its program may end meanwhile
-        return answer_call(
-            *kept->admin, [&] { return kept->services->request_stop(); },
-            [&] { return detail::reload_for_operator(*kept); }, request);
-    };
-    const auto turn_worker = [&engine] {
-        if (engine.owner.batch.phase != detail::Batch::Phase::idle) {
-            return engine.runtime->workers->keep_alive(protocol::Duration::ns(engine.config.heartbeat_ns));
-        }
-        engine.owner.waiter->before_poll();
-        engine.runtime->workers->turn_unread();
-        engine.owner.alarm->ring();
-    };
-    return {.alarm = engine.owner.alarm.get(),
-            .request_stop = stop_request_of(engine, options),
-            .kill = [&engine] { detail::end_threads(engine); },
-            .describe = [&engine] { return summarize(engine.roster, engine.control->view(), engine.admin->topics()); },
-            .is_stopping = [&engine] { return engine.stop.has_begun(); },
-            .answer = answer,
-            .turn_worker = turn_worker,
-            .watch_sends = [&engine] { engine.owner.sends.turn_on_for_good(); }};
-}
-
 Result<Engine> build_simulated_engine(const Config& given, const StartOptions& options) {
     SimulatedMachine* const caller = callers_machine();
     if (caller == nullptr) {
@@ -463,7 +433,7 @@ Result<Engine> build_simulated_engine(const Config& given, const StartOptions& o
     state->reloading.given = detail::Reloading(given).given;
     BOWLINE_TRY(Start(*state, options, prefaulting).run());
     BOWLINE_TRY(detail::make_waiter(*state));
-    machine->on_started(controls_of(*state, options));
+    machine->on_started(controls_of(*state, stop_request_of(*state, options)));
     return detail::Access::handle(std::move(state));
 }
 

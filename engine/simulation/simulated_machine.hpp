@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 
@@ -36,8 +37,9 @@ public:
         std::function<std::string()> describe;
         std::function<bool()> is_stopping;
         std::function<std::string(const std::string&)> answer;  ///< as on the control socket
-        std::function<void()> turn_worker;                      ///< between two polls
-        std::function<void()> watch_sends;                      ///< from now on, each send to a peer is a crash point
+        std::function<void()> turn_worker;                      ///< as a dedicated worker would between two steps
+        std::function<void()> transmit;                         ///< the part of that which is possible inside a step
+        std::function<void()> watch_sends;  ///< from now on, sends to peers are crash points, and claims are noted
     };
     struct Device {
         std::unique_ptr<dataplane::Transport> transport;
@@ -75,6 +77,9 @@ public:
     /// For an operator's request, which has a thread of its own, so the program goes on too.
     virtual void sleep_beside_program(protocol::Duration time) = 0;
     virtual void after_poll(bool had_items) = 0;
+
+    /// By peer slot, the message number of the latest claim, which may be open until that number is accepted.
+    std::map<std::size_t, std::uint64_t> claimed;
 
 protected:
     ~SimulatedMachine() = default;

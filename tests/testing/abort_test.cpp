@@ -27,7 +27,17 @@ void exit_with_seven(int /*signal*/) { std::_Exit(7); }
 
 TEST(WorldDeathTest, AFatalSignalPrintsTheSeedAndTheFaults) {
     EXPECT_EXIT(die_in_a_world(SIGABRT), ::testing::KilledBySignal(SIGABRT), kLastWords);
-    EXPECT_DEATH(die_in_a_world(SIGSEGV), kLastWords);  // which a sanitizer reports itself
+    const auto for_fault = std::signal(SIGILL, SIG_DFL);  // a sanitizer may have a handler
+    EXPECT_EXIT(die_in_a_world(SIGILL), ::testing::KilledBySignal(SIGILL), kLastWords);
+    std::signal(SIGILL, for_fault);
+}
+
+TEST(World, AnExceptionThatEndsTheTestPrintsTheSeed) {
+    ::testing::internal::CaptureStderr();
+    { const World quiet({.seed = 5}); }
+    refusal_of([] { World({.seed = 4711}).crash("nobody"); });
+    EXPECT_EQ(::testing::internal::GetCapturedStderr(),
+              "seed 4711 at 0.000000 s; to repeat it, set BOWLINE_SEEDS=4711\n");
 }
 
 TEST(WorldDeathTest, TheProcessKeepsItsOwnHandlers) {

@@ -122,6 +122,38 @@ TEST_F(CrashInStep, AHandlersMessagesDoNotCountAsHandled) {
     EXPECT_EQ(peer.status().handled, 0);
 }
 
+/// Passes on two messages, and crashes after the second. Returns the counts that a reader gets with various seeds.
+std::set<std::size_t> counts_after_a_crash(const Config& config, bool uses_topic) {
+    std::set<std::size_t> counts;
+    for (std::uint64_t seed = 1; seed <= 16; ++seed) {
+        World world({.seed = seed});
+        const auto reader = world.start(node("reader"), reader_of("t"));
+        world.start(config, [&](Engine& engine) {
+            return [&, topic = *engine.publish("t")](const Message& it) mutable {
+                EXPECT_TRUE((uses_topic ? topic.send(it.text()) : engine.peer("reader")->send(it.text())).accepted());
+                world.crash_point("sent");
+            };
+        });
+        world.run_for(100ms);
+        world.begin_fault({.kind = BOWLINE_FAULT_CRASH_IN_STEP, .nodes = {"relay"}, .point = "sent", .skip = 1});
+        for (const std::string& text : numbers(2)) {
+            EXPECT_TRUE(reader.engine().peer("relay")->send(text).accepted());
+            world.run_for(5ms);
+        }
+        world.heal();
+        world.run_for(500ms);
+        counts.insert(reader->texts.size());
+    }
+    return counts;
+}
+
+TEST(World, TheEnginesThreadsMayHavePassedOnWhatWasSentJustBeforeACrash) {
+    EXPECT_THAT(counts_after_a_crash(node("relay"), false), ElementsAre(1));
+    EXPECT_THAT(counts_after_a_crash(with_journal(node("relay")), true), ElementsAre(1, 2));
+    EXPECT_THAT(counts_after_a_crash(dedicated(node("relay")), false), ElementsAre(1, 2));
+    EXPECT_THAT(counts_after_a_crash(dedicated(node("relay")), true), ElementsAre(1, 2));
+}
+
 TEST_F(CrashInStep, TheTestsOwnCallsAreNoPoints) {
     world.begin_fault({BOWLINE_FAULT_CRASH_IN_STEP, {"c"}});
     world.crash_point("test");

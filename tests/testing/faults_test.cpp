@@ -63,6 +63,28 @@ TEST_F(PartialFault, TheWorstDelayApplies) {
     EXPECT_EQ(latency_ms(), 3);
 }
 
+TEST_F(PartialFault, OfARandomDelayAndASettingTheLatestApplies) {
+    latency_ms();
+    world.set_link("*", "*", {.delay = 90ms});
+    world.start_random_faults({.kinds = BOWLINE_FAULT_DELAY, .longest = 100h});
+    ASSERT_TRUE(world.run_until([&] { return !world.faults().empty(); }, 2s));
+    world.stop_random_faults();
+    EXPECT_LE(latency_ms(), world.faults().back().fault.time * 5 / 4 / 1ms + 1);
+    world.set_link("*", "*", {});
+    world.run_for(1s);
+    EXPECT_EQ(latency_ms(), 0);
+}
+
+TEST_F(PartialFault, TheEndOfARandomOneUndoesASettingButNoFaultThatStays) {
+    world.set_disk_full("a");
+    const auto staying = world.begin_fault({BOWLINE_FAULT_FULL_DISK, {"b"}});
+    world.start_random_faults({.kinds = BOWLINE_FAULT_FULL_DISK, .every = 5ms, .longest = 10ms});
+    world.run_for(200ms);
+    world.stop_random_faults();
+    world.run_for(20ms);
+    EXPECT_THAT(world.faults(), ElementsAre(::testing::Field(&OpenFault::id, staying)));
+}
+
 TEST_F(PartialFault, AOneWayCutLeavesTheOtherDirectionAndEtcd) {
     latency_ms();
     world.run_for(100ms);
@@ -116,9 +138,7 @@ TEST_F(PartialFault, AStuckProgramKeepsItsJournalAndItsEntryInEtcd) {
 }
 
 TEST_F(PartialFault, ADedicatedWorkerGoesOnBesideAStuckProgram) {
-    Config config = node("c");
-    config.mode = Config::Mode::dedicated;
-    const auto c = world.start(config, record);
+    const auto c = world.start(dedicated(node("c")), record);
     world.run_for(100ms);
     const auto stuck = world.begin_fault({BOWLINE_FAULT_STUCK_PROGRAM, {"c"}});
     Peer peer = *a.engine().peer("c");
@@ -130,6 +150,46 @@ TEST_F(PartialFault, ADedicatedWorkerGoesOnBesideAStuckProgram) {
     world.end_fault(stuck);
     world.run_for(1ms);
     EXPECT_THAT(c->texts, ElementsAre("one"));
+}
+
+TEST_F(PartialFault, ADedicatedWorkerServesTheTopicsOfAStuckProgram) {
+    const auto c = world.start(dedicated(node("c")), reader_of("in"));
+    Publisher in = *a.engine().publish("in");
+    Publisher out = *c.engine().publish("out");
+    ASSERT_TRUE(b.engine().subscribe("out"));
+    world.run_for(1s);
+    const auto stuck = world.begin_fault({BOWLINE_FAULT_STUCK_PROGRAM, {"c"}});
+    world.set_link("c", "b", {.loss = 0.3});
+    for (const std::string& text : numbers(50)) {
+        ASSERT_TRUE(in.send(text).accepted() && out.send(text).accepted());
+        world.run_for(2ms);
+    }
+    world.run_for(2s);
+    EXPECT_EQ(b->texts, numbers(50));
+    EXPECT_TRUE(c->texts.empty());
+    world.end_fault(stuck);
+    world.run_for(1ms);
+    EXPECT_EQ(c->texts, numbers(50));
+}
+
+TEST_F(PartialFault, ADedicatedWorkerTransmitsDuringASlowSyncAndLeavesAClaimAlone) {
+    world.start(dedicated(node("c")), [&](Engine& engine) {
+        return [&](const Message& /*message*/) {
+            EXPECT_TRUE(engine.peer("a")->send("early").accepted() && engine.peer("b")->send("one").accepted());
+            std::optional<Claim> claim = engine.peer("b")->try_claim(1);
+            ASSERT_TRUE(claim);
+            world.store("c").sync();
+            EXPECT_THAT(a->texts, ElementsAre("early"));
+            EXPECT_EQ(a->find(Kind::peer_down), nullptr);
+            claim->bytes()[0] = std::byte{'2'};
+            EXPECT_TRUE(claim->commit().accepted());
+        };
+    });
+    world.run_for(100ms);
+    world.begin_fault({.kind = BOWLINE_FAULT_SLOW_DISK, .nodes = {"c"}, .time = 5s});
+    ASSERT_TRUE(a.engine().peer("c")->send("go").accepted());
+    EXPECT_TRUE(arrives(2));
+    EXPECT_THAT(b->texts, ElementsAre("one", "2"));
 }
 
 TEST_F(PartialFault, AWrongOneIsRefused) {

@@ -21,6 +21,11 @@ inline Config with_journal(Config config, std::vector<std::string> replicas = {}
     return config;
 }
 
+inline Config dedicated(Config config) {
+    config.mode = Config::Mode::dedicated;
+    return config;
+}
+
 /// A handler that keeps all that it gets.
 struct Recorded {
     void on_message(const Message& message) { texts.emplace_back(message.text()); }
