@@ -74,6 +74,7 @@ public:
             is_connected_() ? void(etcd_.entries_.erase(self_.name)) : keep_entry();
             etcd_.refresh();
         }
+        is_connected_ = [] { return false; };  // a stopped engine may outlive its node
     }
     void publish_key(const protocol::PublicKey& key) override { self_.public_key = key; }
     void set_peers(control::Registration::Peers /*peers*/) override {}  // only rivals need that, and a world has none
@@ -133,7 +134,7 @@ private:
     const Duration lease_;
     control::MemberEntry self_;
     const std::function<void()> has_entries_;
-    const IsConnected is_connected_;
+    IsConnected is_connected_;
     std::vector<control::MemberEntry> seen_;
     std::map<std::string, control::MemberEntry> expected_;
     bool is_news_ = false;

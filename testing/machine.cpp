@@ -274,6 +274,9 @@ void Machine::call(void (*callback)(void*), bool is_step) {
 }
 
 void Machine::step_program() {
+    if (first_engine().is_running() && first_engine().controls().is_stop_requested()) {
+        return stop();  // by an operator
+    }
     if (has_engine()) {
         call(program_.step, true);
     }
@@ -313,7 +316,7 @@ bool Machine::block(Time until, const std::function<bool()>& is_done) {
         scheduler_.note(fmt::format("{} is held up until a call of {} returns, since both wait inside a step",
                                     outer->name(), name()));
     }
-    if (has_taken(kLongestCall)) {
+    if (has_taken(kLongestCall + round_.stood_still)) {
         // A loop that only polls may not notice that its engine has stopped, and would hang without a word.
         scheduler_.fail_aloud(
             "its program has not returned for 120 simulated seconds: in place of a call or a loop that waits, check "
@@ -350,6 +353,7 @@ bool Machine::sleep(Duration time) {
 }
 
 void Machine::stand_still(Duration time) {
+    round_.stood_still = round_.stood_still + time;
     const Scoped activity(activity_, Activity::waiting);
     for (const Time end = scheduler_.callers_time() + time; scheduler_.callers_time() < end;) {
         std::ranges::for_each(engines_, &EngineSlot::transmit);

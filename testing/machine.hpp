@@ -120,6 +120,7 @@ private:
         std::optional<Time> waits_until = {};
         bool had_items = false;
         std::int64_t idle_polls = 0;
+        Duration stood_still = {};  ///< through no fault of its own
     };
 
     [[nodiscard]] bool has_engine() const;

@@ -1,5 +1,6 @@
 #include "testing/random_faults.hpp"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -18,6 +19,27 @@ Duration slowness(protocol::Random& random) { return up_to(Duration::ms(std::int
 template <typename Items>
 auto& one_of(Items& items, protocol::Random& random) {
     return *std::next(items.begin(), static_cast<std::ptrdiff_t>(random.below(items.size())));
+}
+
+/// A crash inside a step is three times as likely as any other kind, since it has to hit the right point.
+std::uint32_t draw_kind(std::uint32_t kinds, protocol::Random& random) {
+    std::uint32_t kind = 0;
+    while ((kind & kinds) == 0) {
+        const std::uint64_t lot = random.below(32);  // users' seeds depend on this bound
+        kind = lot < 28 ? 1U << lot : std::uint32_t{BOWLINE_FAULT_CRASH_IN_STEP} << lot % 2;
+    }
+    return kind;
+}
+
+/// By name, or else nearly all crashes would come in idle polls. It prefers the points in the program's own code.
+std::string draw_point(const Machine::Points& points, protocol::Random& random) {
+    const Names of_engine = {"mark_stored", "poll", "send", "transmit", "wait"};
+    Names own;
+    std::ranges::set_difference(points, of_engine, std::back_inserter(own));
+    if (!own.empty() && random.below(2) == 0) {
+        return one_of(own, random);
+    }
+    return points.empty() || random.below(8) == 0 ? "" : one_of(points, random);
 }
 
 }  // namespace
@@ -47,10 +69,7 @@ void RandomFaults::begin_fault() {
     if (machines_.empty()) {
         return;
     }
-    std::uint32_t kind = 0;
-    while ((kind & plan_.kinds) == 0) {
-        kind = 1U << random.below(32);
-    }
+    const std::uint32_t kind = draw_kind(plan_.kinds, random);
     Machine& machine = one_of(machines_, random);
     const Duration length = up_to(random.below(4) == 0 ? plan_.longest / 20 : plan_.longest, random);
     const Fault fault = draw(kind, machine, random);
@@ -104,8 +123,7 @@ Fault RandomFaults::draw(std::uint32_t kind, const Machine& machine, protocol::R
     } else if (fault.is(BOWLINE_FAULT_SLOW_DISK | BOWLINE_FAULT_SLOW_PROGRAM)) {
         fault.time = slowness(random);
     } else if (fault.is(kInStepFaults)) {
-        // By name, or else nearly all crashes would come in idle polls.
-        fault.point = machine.points().empty() || random.below(8) == 0 ? "" : one_of(machine.points(), random);
+        fault.point = draw_point(machine.points(), random);
         fault.skip = random.below(std::uint64_t{1} << random.below(5));
     }
     if (fault.is(BOWLINE_FAULT_ONE_WAY_CUT | BOWLINE_FAULT_SLOW_LINK) && random.below(2) == 0) {

@@ -209,6 +209,13 @@ void World::print_open_faults(const std::function<void(std::string_view)>& print
     for (const auto& [id, fault] : faults_.open()) {
         print("open fault: ");
         print(fault.text);
+        if (fault.fault.is(kInStepFaults) && !fault.keeps_down) {
+            print(", and has not got there; it has passed:");
+            for (const std::string& point : fault.machine->points()) {
+                print(" ");
+                print(point);
+            }
+        }
         print("\n");
     }
 }

@@ -68,6 +68,7 @@ SimulatedMachine::Controls controls_of(detail::EngineState& engine, std::functio
             .request_stop = std::move(request_stop),
             .kill = [&engine] { detail::end_threads(engine); },
             .describe = [&engine] { return summarize(engine.roster, engine.control->view(), engine.admin->topics()); },
+            .is_stop_requested = [&engine] { return engine.stop_request.is_made.load(); },
             .is_stopping = [&engine] { return engine.stop.has_begun(); },
             .answer = [&engine](const std::string& request) { return answer_operator(engine, request); },
             .turn_worker = [&engine] { turn_beside_program(engine); },

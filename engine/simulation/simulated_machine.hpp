@@ -35,6 +35,7 @@ public:
         std::function<void()> request_stop;
         std::function<void()> kill;  ///< ends the engine without the stages of a stop
         std::function<std::string()> describe;
+        std::function<bool()> is_stop_requested;
         std::function<bool()> is_stopping;
         std::function<std::string(const std::string&)> answer;  ///< as on the control socket
         std::function<void()> turn_worker;                      ///< as a dedicated worker would between two steps

@@ -154,6 +154,21 @@ TEST(World, TheEnginesThreadsMayHavePassedOnWhatWasSentJustBeforeACrash) {
     EXPECT_THAT(counts_after_a_crash(dedicated(node("relay")), true), ElementsAre(1, 2));
 }
 
+TEST_F(CrashInStep, TheReportSaysThatAPointWasNotReached) {
+    world.begin_fault({.kind = BOWLINE_FAULT_CRASH_IN_STEP, .nodes = {"c"}, .point = "pol"});
+    EXPECT_THAT(world.report(), HasSubstr("at 'pol', and has not got there; it has passed: poll transmit\n"));
+}
+
+TEST_F(CrashInStep, AVerySlowSyncIsNotTheProgramsFault) {
+    world.remove("a");
+    world.remove("b");
+    world.begin_fault({.kind = BOWLINE_FAULT_SLOW_DISK, .nodes = {"c"}, .time = 121s});
+    work = [&](Engine& /*engine*/) { store.sync(); };
+    world.run_for(10ms);
+    EXPECT_EQ(world.elapsed() / 1s, 121);
+    EXPECT_TRUE(c.is_up());
+}
+
 TEST_F(CrashInStep, TheTestsOwnCallsAreNoPoints) {
     world.begin_fault({BOWLINE_FAULT_CRASH_IN_STEP, {"c"}});
     world.crash_point("test");

@@ -78,6 +78,19 @@ TEST_F(TwoNodes, ARemovedNodeStaysAwayAndLosesItsDiskAndItsFaults) {
     EXPECT_EQ(world.store("a").read("key"), "");
 }
 
+TEST_F(TwoNodes, AnEngineThatTheTestKeepsOutlivesItsRemovedNode) {
+    std::optional<Engine> kept;
+    world.start(node("c"),
+                [&](Engine& /*engine*/) { return record(kept.emplace(*Engine::start(with_journal(node("d"))))); });
+    Publisher topic = *kept->publish("t");
+    world.remove("c");
+    EXPECT_EQ(topic.send("late").status, SendStatus::closed);
+    EXPECT_EQ(kept->wait_for(1s).status, WaitStatus::closed);
+    EXPECT_EQ(kept->poll(Recorded()), 0);
+    const auto health = kept->health();
+    EXPECT_FALSE(health && health->is_etcd_connected);
+}
+
 TEST(Seeds, MoreNamesComeAndGoThanAWorldHasAddresses) {
     World world;
     const auto server = world.start(node("server"), record);

@@ -45,6 +45,11 @@ TEST_F(TwoNodes, AnOperatorSeesAndChangesANode) {
     EXPECT_FALSE(a.engine().stop_requested());
     world.ctl("a", R"({"command":"stop"})");
     EXPECT_TRUE(a.engine().stop_requested());
+    world.run_for(1ms);
+    EXPECT_FALSE(a.is_up());
+    world.heal();
+    send("two");
+    EXPECT_TRUE(arrives(2));
 }
 
 TEST_F(TwoNodes, AWrongCommandIsRefused) {
