@@ -11,17 +11,21 @@ std::span<const ExpectedFailure> expected_failures() {
         {"unheard_subscriber_is_never_told", Rule::progress, "not told: it hears a peer that does not hear it",
          "113-3000 --only topics,journals,keys,faults"},
         {"cut_off_follower_takes_topic_away", Rule::progress,
-         "stalled: a replica that reaches only etcd has made itself the only copy"},
+         "stalled: a replica that reaches only etcd has made itself the only copy", "828-9999 --only replicas,faults"},
         {"full_follower_takes_over_and_keeps_topic", Rule::progress,
-         "stalled: a follower with a full disk has taken over"},
-        {"leader_that_gateway_cannot_hear_stays", Rule::progress, "stalled: the only gateway does not hear the leader"},
+         "stalled: a follower with a full disk has taken over", "2538-9999 --only replicas,faults"},
+        {"leader_that_gateway_cannot_hear_stays", Rule::progress, "stalled: the only gateway does not hear the leader",
+         "2583-9999 --only replicas,faults"},
         {"stuck_service_stops_all_orders", Rule::progress,
-         "stalled: a replica whose program takes no messages keeps the lead"},
-        {"slow_standby_deposes_leader", Rule::progress, "stalled: a replica whose program is slow stays in sync"},
-        {"slow_follower_delays_every_order", Rule::progress, "stalled: a slow follower stays in sync"},
-        {"slow_leader_keeps_lead", Rule::progress, "stalled: a replica with a bad link or a slow disk keeps the lead"},
+         "stalled: a replica whose program takes no messages keeps the lead", "527-9999 --only replicas,faults"},
+        {"slow_standby_deposes_leader", Rule::progress, "stalled: a replica whose program is slow stays in sync",
+         "70-9999 --only replicas,faults"},
+        {"slow_follower_delays_every_order", Rule::progress, "stalled: a slow follower stays in sync",
+         "23-9999 --only replicas,faults"},
+        {"slow_leader_keeps_lead", Rule::progress, "stalled: a replica with a bad link or a slow disk keeps the lead",
+         "661-9999 --only replicas,services,faults"},
         {"pausing_follower_stalls_commits_again_and_again", Rule::progress,
-         "stalled: a follower that keeps pausing rejoins each time"},
+         "stalled: a follower that keeps pausing rejoins each time", "246-9999 --only replicas,faults"},
 
         // The beginning and the end of a topic
         {"yesterdays_tail_vanishes", Rule::delivery,
@@ -34,13 +38,14 @@ std::span<const ExpectedFailure> expected_failures() {
          "193-5000 --only journals,positions,faults"},
         {"key_added_while_closed_has_no_value", Rule::delivery,
          "a key that was added while its topic was closed has no value", "60-3000 --only keys"},
-        {"next_days_orders_get_no_results", Rule::delivery,
-         "a result is missing whose cause an earlier input has used"},
+        {"next_days_orders_get_no_results", Rule::delivery, "a result is missing whose cause an earlier input has used",
+         "28-9999 --only replicas,services,next_day"},
         {"recording_forgets_first_gap", Rule::delivery,
-         "a resumed recording has no gap for the beginning of a new topic"},
+         "a resumed recording has no gap for the beginning of a new topic", "45-9999 --only recorders"},
 
         // An exchange's feed
-        {"pitch_lines_repeat_messages", Rule::delivery, "a datagram of the other line begins by repeating messages"},
+        {"pitch_lines_repeat_messages", Rule::delivery, "a datagram of the other line begins by repeating messages",
+         "88-9999 --only ingests"},
     };
     return all;
 }
