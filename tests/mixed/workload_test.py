@@ -24,6 +24,15 @@ MUTANTS = [
     ("r32_stops_before_hello", "1-3000 --only names", "rule 1, the last messages of an ended topic are not reported"),
     ("r24_hole_passed", "8-3000 --only multicast,faults", "rule 1, a gap has messages that the publisher still has"),
     ("r29_reader_stays", "7-3000 --only reloads", "rule 1, a refused reader gets a new message"),
+    ("r36_no_truncation", "13-3000 --only replicas,faults", "rule 1, readers get different messages"),
+    ("r34_never_evicts", "104-3000 --only replicas,faults", "rule 2, stalled"),
+    ("r42_drops_at_once", "50-3000 --only replicas,faults", "rule 1, an order is in the topic, although"),
+    ("r43_only_committed_count", "18-3000 --only replicas,services", "rule 1, a result is "),
+    ("r43_cause_without_epoch", "50-3000 --only replicas,services,forced_leader", "rule 2, stalled"),
+    ("r44_only_own", "18-3000 --only replicas,services,snapshots", "rule 2, a replica lacks a snapshot"),
+    ("r44_retention_ignores", "37-3000 --only replicas,services,snapshots,retention", "rule 1, retention removes"),
+    ("r28_rollback_kept", "56-3000 --only recorders,faults", "rule 1, a recording "),
+    ("r46_journal_ignored", "60-3000 --only ingests,faults", "rule 1, the exchange's numbers are left out"),
 ]
 
 
