@@ -8,7 +8,6 @@ namespace {
 class ForcedLeaderFeature : public Feature {
 public:
     explicit ForcedLeaderFeature(Run& its_run) : Feature(its_run, "forced_leader") {
-        counter("rewinds");
         run.at(kFaultsBegin + random.between(0ms, 1s), [this] { lose_one(); });
     }
 
@@ -51,6 +50,9 @@ private:
         for (const std::string& topic : topics) {
             if (set_.is_healthy(stale_)) {
                 const CommandAnswer answer = set_.ask(stale_, {{"command", "force-leader"}, {"topic", topic}});
+                if (!answer.error.empty() && run.plan().faults.empty() && set_.in_sync_min() < set_.members.size()) {
+                    fail(Rule::runs, "a command is refused without a fault", answer.error);
+                }
                 has_forced = has_forced || answer.error.empty();
             }
         }

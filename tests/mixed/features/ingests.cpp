@@ -63,6 +63,13 @@ public:
         if (event.kind == Kind::ingest_gap || event.kind == Kind::ingest_restarted) {
             events_.push_back(event);
         } else if (event.kind == Kind::topic_rewound) {
+            const auto loses_messages = [](const Fault& fault) {
+                return fault.is_any_of(
+                    {Fault::Kind::crash, Fault::Kind::power_cut, Fault::Kind::full_disk, Fault::Kind::slow_disk});
+            };
+            if (feature_.run.faults().last_end(loses_messages) == Time()) {
+                fail("the feed is rewound without a reason", event.first);
+            }
             places_.resize(event.first - 1);
         } else if (event.kind == Kind::topic_started && !feature_.is_journaled) {
             places_.assign(event.first - 1, std::nullopt);

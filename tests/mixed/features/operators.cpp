@@ -20,14 +20,6 @@ public:
         }
     }
 
-    void check_end() override {
-        const ReplicaView view = set_.ask(leader(), {{"command", "replicas"}}).topics[topic_];
-        if (view.in_sync != set_.members) {
-            fail(Rule::progress, "the in-sync set is not the operator's list",
-                 text(view.in_sync.size(), " are in sync"));
-        }
-    }
-
 private:
     void add_spare(const std::string& spare) {
         Node& node = run.node(spare);
@@ -81,10 +73,15 @@ private:
         }
         request["topic"] = topic_;
         Fault& operation = run.begin({.kind = Fault::Kind::operation, .node = node});
-        const std::string refusal = set_.ask(node, request).error;
+        const Time asked = run.now();
+        const auto [refusal, views] = set_.ask(node, request);
         run.end(operation);
-        if (!refusal.empty() && last_fault == Time()) {
+        if (!refusal.empty() && asked >= recovered_at(last_fault)) {
             fail(Rule::runs, "a command is refused without a fault", refusal);
+        }
+        if (refusal.empty() && request.contains("to") && asked >= recovered_at(last_fault) &&
+            views.at(topic_).leader != request["to"]) {
+            fail(Rule::runs, "a hand-over gives another leader", views.at(topic_).leader);
         }
         return refusal.empty();
     }

@@ -13,22 +13,12 @@ namespace {
 class Recorder : public Role {
 public:
     Recorder(Process& process, RecordingLedger& ledger) : process_(process), ledger_(ledger) {}
-    /// `reading` also compares what the recorder gets with what was published.
-    Recorder(Process& process, ReaderLedger& reading, RecordingLedger& ledger)
-        : process_(process), ledger_(ledger), reading_(&reading) {}
-    ~Recorder() override {
-        if (reading_ != nullptr) {
-            reading_->on_process_ended();
-        }
-    }
 
     void on_message(const Message& message) override {
         if (records(message.topic())) {
             recorder_->on_message(message);
             ledger_.on_message(message);
-            if (reading_ != nullptr) {
-                reading_->on_message(message);
-            }
+            check(message);
         }
     }
 
@@ -36,9 +26,7 @@ public:
         if (records(event.topic())) {
             recorder_->on_event(event);
             ledger_.on_event(event);
-            if (reading_ != nullptr) {
-                reading_->on_event(event);
-            }
+            check(event);
         } else if (recorder_ && event.topic().empty()) {
             recorder_->on_event(event);
         }
@@ -70,6 +58,11 @@ public:
     }
 
 private:
+    /// These compare what the recorder gets with what was published.
+    virtual void on_subscribed(const std::vector<TopicPosition>& /*positions*/) {}
+    virtual void check(const Message& message) = 0;
+    virtual void check(const Event& event) = 0;
+
     bool open() {
         Result<JournalRecorder> opened = JournalRecorder::open(ledger_.folder, {.segment_bytes = 64U << 10U});
         if (!opened && is_disk_full()) {
@@ -80,13 +73,7 @@ private:
         must(recorder_->attach(
             must(process_.engine().subscribe(ledger_.pattern, {.from = From::first, .positions = positions}))));
         ledger_.on_opened(positions);
-        if (reading_ != nullptr) {
-            Readings stored;
-            for (const TopicPosition& position : positions) {
-                stored[position.topic] = {.epoch = position.epoch, .next = position.next};
-            }
-            reading_->on_subscribed(stored);
-        }
+        on_subscribed(positions);
         return true;
     }
 
@@ -99,8 +86,61 @@ private:
 
     Process& process_;
     RecordingLedger& ledger_;
-    ReaderLedger* reading_ = nullptr;
     std::optional<JournalRecorder> recorder_;
+};
+
+class TopicRecorder : public Recorder {
+public:
+    TopicRecorder(Process& process, ReaderLedger& reading, RecordingLedger& ledger)
+        : Recorder(process, ledger), reading_(reading) {}
+    ~TopicRecorder() override { reading_.on_process_ended(); }
+
+private:
+    void on_subscribed(const std::vector<TopicPosition>& positions) override {
+        Readings stored;
+        for (const TopicPosition& position : positions) {
+            stored[position.topic] = {.epoch = position.epoch, .next = position.next};
+        }
+        reading_.on_subscribed(stored);
+    }
+    void check(const Message& message) override { reading_.on_message(message); }
+    void check(const Event& event) override { reading_.on_event(event); }
+
+    ReaderLedger& reading_;
+};
+
+class OrdersRecorder : public Recorder {
+public:
+    OrdersRecorder(Process& process, ReplicatedReading& reading, RecordingLedger& ledger)
+        : Recorder(process, ledger), reading_(reading) {}
+
+private:
+    void on_subscribed(const std::vector<TopicPosition>& positions) override {
+        reading_.on_subscribed(positions.empty() ? reading_.beginning() : positions.front());
+    }
+    void check(const Message& message) override { reading_.on_message(message); }
+    void check(const Event& event) override { reading_.on_event(event); }
+
+    ReplicatedReading& reading_;
+};
+
+/// The feature `ingests` checks the feed's contents. This recorder must only keep up with it.
+class FeedRecorder : public Recorder {
+public:
+    FeedRecorder(Process& process, Time& last_datagram, RecordingLedger& ledger)
+        : Recorder(process, ledger), feature_(ledger.feature), last_datagram_(last_datagram) {}
+
+private:
+    void check(const Message& /*message*/) override { last_datagram_ = feature_.run.now(); }
+    void check(const Event& event) override {
+        const bool is_loss = event.kind == Event::Kind::topic_gap || event.kind == Event::Kind::topic_rewound;
+        if (is_loss && feature_.run.plan().faults.empty()) {
+            feature_.fail(Rule::delivery, "a recorder loses a feed's messages without a fault", event.name());
+        }
+    }
+
+    Feature& feature_;
+    Time& last_datagram_;
 };
 
 class RecordersFeature : public TopicFeature {
@@ -110,7 +150,7 @@ public:
         run.node(topics_.publisher).add_role<TopicWriter>(topics_, timetable_);
         const bool takes_break = random.percent(40);
         const std::string recorder = takes_break ? "archive" : nodes[1];
-        add_reader<Recorder>(topics_, recorder, {.from = From::first}, add_recording("ticks.*"));
+        add_reader<TopicRecorder>(topics_, recorder, {.from = From::first}, add_recording("ticks.*"));
         if (takes_break) {
             run.at(kFaultsBegin + random.between(0ms, 500ms), [this, recorder] {
                 run.begin(
@@ -118,11 +158,13 @@ public:
             });
         }
         if (run.plan().has("replicas")) {
-            of_orders_ = &add_recording("orders");
-            run.node(ReplicasFeature::of(run).clients[2]).add_role<Recorder>(*of_orders_);
+            ReplicasFeature& replicas = ReplicasFeature::of(run);
+            ReplicatedReading& reading = replicas.readings.emplace_back(replicas.orders.log, replicas.clients[2]);
+            replicas.orders.add_flows_to(reading);
+            run.node(reading.reader).add_role<OrdersRecorder>(reading, add_recording("orders"));
         }
         if (run.plan().has("ingests")) {
-            run.node("c").add_role<Recorder>(add_recording("feed"));
+            run.node("c").add_role<FeedRecorder>(last_datagram_, add_recording("feed"));
         }
     }
 
@@ -139,7 +181,7 @@ private:
         return recordings_.emplace_back(*this, pattern, text("/recording", recordings_.size()));
     }
     [[nodiscard]] bool are_all_complete() const {
-        if (of_orders_ != nullptr && of_orders_->last("orders") != ReplicasFeature::of(run).orders.log.last()) {
+        if (run.plan().has("ingests") && last_datagram_ < recovered_at(kFaultsEnd)) {
             return false;
         }
         return std::all_of(recordings_.begin(), recordings_.end(), std::mem_fn(&RecordingLedger::is_checked));
@@ -151,7 +193,7 @@ private:
                          .day = random.percent(30) ? kNever : random.between(1200ms, 2s),
                          .has_daily_names = random.percent(80)};
     std::deque<RecordingLedger> recordings_;
-    RecordingLedger* of_orders_ = nullptr;
+    Time last_datagram_ = {};
 };
 
 }  // namespace

@@ -37,6 +37,7 @@ void ReplicasFeature::check_end() {
         reading.check_end();
     }
     orders.check_end();
+    set.check_end();
 }
 
 std::unique_ptr<Feature> make_replicas(Run& run) { return std::make_unique<ReplicasFeature>(run); }

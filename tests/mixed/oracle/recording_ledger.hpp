@@ -27,10 +27,6 @@ public:
     /// Only in the recorder's program, because it reads that machine's disk.
     void check_files();
 
-    /// The number of the last message of a topic that the recorder has, or was told that it has missed.
-    [[nodiscard]] std::uint64_t last(const std::string& topic) const {
-        return next_.contains(topic) ? next_.at(topic) - 1 : 0;
-    }
     /// Whether the files have been checked since the recorder was last given anything.
     [[nodiscard]] bool is_checked() const { return is_checked_; }
 

@@ -16,7 +16,8 @@ std::string with_commas(const std::vector<std::string>& names) {
 }
 
 /// With `replicas_in_memory`, a topic stops once all its in-sync replicas have crashed.
-bool may_crash_all_in_sync(const Plan& plan) {
+bool may_crash_all_in_sync(std::uint64_t seed) {
+    const Plan plan = Plan::draw(seed);  // the whole plan, so that shrinking does not change the setting
     const auto is_crash = [](const auto& named) {
         return named.second.is_any_of({Fault::Kind::crash, Fault::Kind::power_cut});
     };
@@ -32,7 +33,7 @@ ReplicaSet::ReplicaSet(Feature& feature)
       is_group(feature.random.percent(60)),
       feature_(feature),
       in_sync_min_(feature.random.percent(15) ? 2 : 0),
-      is_in_memory_(feature.random.percent(25) && !may_crash_all_in_sync(Plan::draw(run.plan().seed))),
+      is_in_memory_(feature.random.percent(25) && !may_crash_all_in_sync(run.plan().seed)),
       takeovers_(feature.counter("takeovers")) {
     run.at(kFaultsBegin, [this] { survey(); });
 }
@@ -85,6 +86,17 @@ std::string ReplicaSet::leader_at(const std::string& topic, Time time) const {
     return leader;
 }
 
+bool ReplicaSet::has_led_during(const std::string& node, const Fault& fault) const {
+    for (const auto& [topic, leaders] : leaders_) {
+        for (const auto& [epoch, leadership] : leaders) {
+            if (leadership.since <= fault.end && leader_at(topic, std::max(leadership.since, fault.begin)) == node) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 ReplicaView ReplicaSet::view(const std::string& topic) const {
     return views_.contains(topic) ? views_.at(topic) : ReplicaView();
 }
@@ -115,6 +127,17 @@ CommandAnswer ReplicaSet::ask(const std::string& node, const std::map<std::strin
     return parsed;
 }
 
+void ReplicaSet::check_end() {
+    const std::set<std::string> original(run.plan().replicas.begin(), run.plan().replicas.end());
+    for (const std::string& topic : topics_) {
+        const ReplicaView last = ask(leader_at(topic, run.now()), {{"command", "replicas"}}).topics.at(topic);
+        if (last.in_sync != (is_group || topic == topics_.front() ? members : original)) {
+            feature_.fail(Rule::progress, "the in-sync set does not recover",
+                          text(topic, " has ", last.in_sync.size()));
+        }
+    }
+}
+
 void ReplicaSet::survey() {
     constexpr Duration kEvery = 100ms;
     const std::vector<std::string>& replicas = run.plan().replicas;
@@ -123,6 +146,11 @@ void ReplicaSet::survey() {
     const bool is_needed_soon = run.now() + 2 * kEvery > run.faults().last_change() + kGoOnWithin;
     if (healthy != replicas.end() && run.faults().lasting().size() == 1 && is_needed_soon) {
         views_ = ask(*healthy, {{"command", "replicas"}}).topics;
+        for (const auto& [topic, seen] : views_) {
+            if (!seen.in_sync.empty() && seen.in_sync.size() < in_sync_min() && !was_forced()) {
+                feature_.fail(Rule::delivery, "the in-sync set is smaller than in_sync_min", topic);
+            }
+        }
     }
     if (run.now() < kFaultsEnd) {
         run.at(run.now() + kEvery, [this] { survey(); });

@@ -39,6 +39,8 @@ public:
     void on_leadership_gained(const std::string& node, const Event& event);
     /// Who had last gained the leadership by that time. A leader gains it only once it can commit.
     [[nodiscard]] std::string leader_at(const std::string& topic, Time time) const;
+    /// Whether the node has led any topic at some time while the fault lasted.
+    [[nodiscard]] bool has_led_during(const std::string& node, const Fault& fault) const;
     /// What a healthy replica has said lately. It is kept up to date only while a fault lasts.
     [[nodiscard]] ReplicaView view(const std::string& topic) const;
 
@@ -47,6 +49,9 @@ public:
     /// Only in an action: gives a node an operator's command.
     CommandAnswer ask(const std::string& node, const std::map<std::string, std::string>& request);
 
+    /// Fails unless all members are in sync again.
+    void check_end();
+
     /// Whether a forced leader may lack what was committed at that time.
     [[nodiscard]] bool may_have_lost(Time time) const { return time < forced_until; }
     [[nodiscard]] bool was_forced() const { return forced_until != Time(); }
@@ -54,6 +59,7 @@ public:
     Run& run;
     std::set<std::string> members;
     bool is_group;
+    Time last_commit = {};   ///< when a submitter last learned of one
     Time forced_until = {};  ///< kNever while an operator forces a leader
 
 private:

@@ -34,7 +34,10 @@ void ReplicatedLog::fail(const std::string& cause, const std::string& details) c
 }
 
 ReplicatedReading::ReplicatedReading(ReplicatedLog& its_log, std::string node)
-    : log(its_log), reader(std::move(node)), delivered_(log.feature.counter("replicated messages")) {}
+    : log(its_log),
+      reader(std::move(node)),
+      delivered_(log.feature.counter("replicated messages")),
+      rewinds_(log.feature.run.counter("rule 1: rewinds of replicated topics")) {}
 
 void ReplicatedReading::on_subscribed(const TopicPosition& from) {
     position_ = from;
@@ -70,7 +73,7 @@ void ReplicatedReading::on_event(const Event& event) {
     } else if (event.kind == Kind::topic_rewound && log.set.was_forced()) {
         expect_next(event.last + 1);
         position_.next = event.first;
-        ++log.feature.run.counter("forced_leader: rewinds");
+        ++rewinds_;
     } else if (event.kind == Kind::topic_rewound || event.kind == Kind::topic_gap) {
         log.fail("committed messages are lost",
                  text(reader, " gets ", event.name(), " for ", event.first, " to ", event.last));

@@ -74,6 +74,7 @@ private:
     TopicPosition position_ = beginning();
     bool knows_leader_down_ = false;
     std::uint64_t& delivered_;
+    std::uint64_t& rewinds_;
 };
 
 }  // namespace bowline::mixed

@@ -30,6 +30,16 @@ bool may_hit_only_copy(const ReplicaSet& set, const Fault& fault) {
            });
 }
 
+/// Whether commits still advance, or the lasting fault is so severe that one of them may take kGoOnWithin.
+bool is_merely_slow(const ReplicaSet& set) {
+    const std::vector<testing::OpenFault> open = set.run.world().faults();
+    const auto is_severe = [](const testing::OpenFault& it) {
+        return it.fault.share > 0.25 || it.fault.time > 20ms ||
+               (it.fault.kind == BOWLINE_FAULT_SLOW_LINK && it.fault.bits_per_second < 1'000'000);
+    };
+    return set.last_commit + kGoOnWithin / 2 > set.run.now() || std::any_of(open.begin(), open.end(), is_severe);
+}
+
 std::string diagnose_topic(const ReplicatedRoute& route, const std::string& topic, const Fault& fault) {
     const ReplicaSet& set = *route.set;
     const ReplicaView view = set.view(topic);
@@ -50,14 +60,16 @@ std::string diagnose_topic(const ReplicatedRoute& route, const std::string& topi
         case FaultKind::stuck_handler:
             return leads ? "a replica whose program takes no messages keeps the lead" : "";
         case FaultKind::slow_program:
-            return view.in_sync.contains(fault.node) ? "a replica whose program is slow stays in sync" : "";
         case FaultKind::narrow_link:
         case FaultKind::slow_disk:
         case FaultKind::loss:
-            if (leads) {
-                return "a replica with a bad link or a slow disk keeps the lead";
+            if (!view.in_sync.contains(fault.node) || !is_merely_slow(set)) {
+                return "";
             }
-            return view.in_sync.contains(fault.node) ? "a slow follower stays in sync" : "";
+            if (fault.kind == FaultKind::slow_program && !has_led) {
+                return "a standby whose program is slow stays in sync";
+            }
+            return leads ? "a slow replica keeps the lead" : "a slow follower stays in sync";
         case FaultKind::repeated_pause:
             return set.has(fault.node) && !leads ? "a follower that keeps pausing rejoins each time" : "";
         default:
@@ -96,13 +108,20 @@ Path ReplicatedRoute::path(std::function<bool()> is_told) const {
 bool ReplicatedRoute::is_excused_by(const Fault& fault) const {
     if (hinders_replication(*set, fault)) {
         const bool are_all_needed = set->in_sync_min() == set->run.plan().replicas.size();
+        const bool is_slow_second_copy =
+            set->run.plan().replicas.size() == 2 && !set->has_led_during(fault.node, fault) &&
+            fault.is_any_of({FaultKind::narrow_link, FaultKind::slow_disk, FaultKind::loss});
         // A reader on a replica reads that replica's copy.
-        if (are_all_needed || may_hit_only_copy(*set, fault) || fault.node == reader) {
+        if (are_all_needed || is_slow_second_copy || may_hit_only_copy(*set, fault) || fault.node == reader) {
             return true;
         }
     }
     // A leader hands over for no reader, and for a gateway only if no other reaches it.
-    return set->has(cut_partner(fault, reader)) || (!is_only_gateway && set->has(cut_partner(fault, submitter)));
+    const auto is_cut_off = [&](const std::string& node) {
+        const std::string partner = cut_partner(fault, node);
+        return set->has(node) ? set->has(partner) : set->has_led_during(partner, fault);
+    };
+    return is_cut_off(reader) || (!is_only_gateway && is_cut_off(submitter));
 }
 
 bool ReplicatedRoute::can_do_without(const Fault& fault) const {

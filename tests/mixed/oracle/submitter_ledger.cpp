@@ -73,19 +73,22 @@ void SubmitterLedger::on_ready(const Event& event) {
 }
 
 void SubmitterLedger::on_report(const Event& event) {
-    Run& run = log.feature.run;
+    const Run& run = log.feature.run;
+    const auto is_on_route = [this](const Fault& fault) {
+        return fault.node == route.submitter || log.set.has(fault.node) || fault.kind == Fault::Kind::operation;
+    };
     for (const auto& [id, order] : orders_) {
         if (order.process != process_ || order.number < event.first || order.number > event.last) {
             continue;
         }
         if (event.kind == Event::Kind::submissions_dropped) {
             const bool may_have_expired =
-                expire_after != Duration() &&
-                order.sent < recovered_at(run.faults().last_end([](const Fault& /*any*/) { return true; }));
+                expire_after != Duration() && order.sent < recovered_at(run.faults().last_end(is_on_route));
             if (order.fate != Order::Fate::open || !(order.is_withdrawn || may_have_expired)) {
                 fail("an order is dropped without a reason", id);
             }
             give_up(id, Order::Fate::dropped);
+            check_delay(order);
             ++dropped_;
         } else if (log.set.may_have_lost(order.sent)) {
             give_up(id, Order::Fate::uncertain);
@@ -101,6 +104,7 @@ void SubmitterLedger::on_polled(const Publisher& topic) {
     while (!open_.empty() && topic.is_committed(orders_.at(*open_.begin()).number)) {
         const std::uint64_t id = open_.extract(open_.begin()).value();
         orders_.at(id).fate = Order::Fate::committed;
+        log.set.last_commit = log.feature.run.now();
         flows_.front()->on_delivered(id);
         check_delay(orders_.at(id));
     }
@@ -149,7 +153,7 @@ void SubmitterLedger::check_end() const {
             fail("an order has the wrong submitter or submission number", message.order);
         }
         if (expire_after != Duration() && message.send_time > order->second.own_time + expire_after) {
-            fail("an order is put in order after its expiry", message.order);
+            fail("a leader takes an order that has expired", message.order);
         }
         in_topic.insert(message.order);
     }

@@ -23,7 +23,7 @@ inline constexpr Duration kToldWithin = 1600ms;
 
 /// Rule 2: after kGoOnWithin, a commit takes no longer than this beside a follower that is not needed.
 inline constexpr Duration kCommitBesideFault = kFailoverAfter / 2;
-/// Rule 2: before kGoOnWithin counts, a leader waits for room on its disk.
+/// Rule 2: a leader with a full disk waits this long before it hands over, in addition to kGoOnWithin.
 inline constexpr Duration kFullLeaderWaits = 1s;
 /// A replica is in sync again this soon after its fault has ended.
 inline constexpr Duration kRejoinWithin = 4 * kFailoverAfter;
