@@ -29,7 +29,7 @@ MUTANTS = [
     ("r42_drops_at_once", "50-3000 --only replicas,faults", "rule 1, an order is in the topic, although"),
     ("r43_only_committed_count", "18-3000 --only replicas,services", "rule 1, a result is "),
     ("r43_cause_without_epoch", "50-3000 --only replicas,services,forced_leader", "rule 2, stalled"),
-    ("r44_only_own", "18-3000 --only replicas,services,snapshots", "rule 2, a replica lacks a snapshot"),
+    ("r44_only_own", "29-3000 --only replicas,services,snapshots", "rule 2, a replica lacks a snapshot"),
     ("r44_retention_ignores", "37-3000 --only replicas,services,snapshots,retention", "rule 1, retention removes"),
     ("r28_rollback_kept", "56-3000 --only recorders,faults", "rule 1, a recording "),
     ("r46_journal_ignored", "60-3000 --only ingests,faults", "rule 1, the exchange's numbers are left out"),
