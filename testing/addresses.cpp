@@ -24,6 +24,21 @@ Result<void> Addresses::check(const std::string& name) const {
                                            protocol::excerpt(name), protocol::joined(entries_, ", ", &Entry::name)));
 }
 
+bool Addresses::may_carry(const Names& sources, const Names& destinations) const {
+    const auto node_of = [this](const std::string& name) {
+        const NodeId id = find(name);
+        return id == size() || entries_[id].node.empty() ? name : entries_[id].node;
+    };
+    for (const std::string& from : sources) {
+        for (const std::string& to : destinations) {
+            if (find(to) != kDatagrams && (from == "*" || node_of(from) != node_of(to))) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 Result<NodeId> Addresses::add(const std::string& name) {
     if (name.empty()) {
         return engine::usage_error(

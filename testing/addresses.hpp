@@ -19,6 +19,8 @@ public:
     [[nodiscard]] NodeId find(const std::string& name) const;
     /// Fails unless the name is `*` or has an address.
     [[nodiscard]] Result<void> check(const std::string& name) const;
+    /// Whether packets can cross a link from one of `sources` to one of `destinations`, now or with further nodes.
+    [[nodiscard]] bool may_carry(const Names& sources, const Names& destinations) const;
 
     /// Gives a name an address, unless it has one.
     Result<NodeId> add(const std::string& name);

@@ -6,6 +6,7 @@
 
 #include "engine/config/ingest.hpp"
 #include "engine/errors.hpp"
+#include "protocol/joined.hpp"
 #include "protocol/printable.hpp"
 
 namespace bowline::simulated {
@@ -46,6 +47,20 @@ Result<void> Links::check(const Names& names) const {
         BOWLINE_TRY(addresses_.check(name));
     }
     return {};
+}
+
+Result<void> Links::check_effect(const Fault& fault) const {
+    if (fault.is(BOWLINE_FAULT_ETCD_CUT) && std::ranges::count(fault.nodes, "datagrams") != 0) {
+        return engine::usage_error("the fault ETCD_CUT cannot name 'datagrams', which does not use etcd: name a node");
+    }
+    const bool is_one_way = fault.is(BOWLINE_FAULT_ONE_WAY_CUT | BOWLINE_FAULT_SLOW_LINK);
+    if (fault.is(BOWLINE_FAULT_PARTITION) || fault.others.empty() || addresses_.may_carry(fault.nodes, fault.others) ||
+        (!is_one_way && addresses_.may_carry(fault.others, fault.nodes))) {
+        return {};
+    }
+    return engine::usage_error(fmt::format(
+        "no link carries packets from {} to {}, so the fault would do nothing: name another node in 'others'",
+        protocol::joined(fault.nodes, ", "), protocol::joined(fault.others, ", ")));
 }
 
 void Links::set(const Setting& setting) {

@@ -40,6 +40,8 @@ public:
     void remove_engine(NodeId engine);
     /// Fails unless each name is a node, `etcd`, `datagrams` or `*`.
     [[nodiscard]] Result<void> check(const Names& names) const;
+    /// Fails if that fault can affect nothing. A partition always passes, since partition() accepts any two sides.
+    [[nodiscard]] Result<void> check_effect(const Fault& fault) const;
 
     void set(const Setting& setting);
     /// Removes all settings and faults.

@@ -98,6 +98,7 @@ void Machine::start() {
         return end_program(State::down);
     }
     if (!scheduler_.failure().empty()) {
+        scheduler_.note(name() + " has failed to start");
         return crash(Crash::kill);
     }
     step_soon();
@@ -275,7 +276,7 @@ void Machine::call(void (*callback)(void*), bool is_step) {
 
 void Machine::step_program() {
     if (first_engine().is_running() && first_engine().controls().is_stop_requested()) {
-        return stop();  // by an operator
+        return stop();  // an operator has asked for it; a Waker's request is left to the program
     }
     if (has_engine()) {
         call(program_.step, true);

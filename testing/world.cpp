@@ -36,6 +36,12 @@ Result<Machine*> World::find(const std::string& name) {
     if (const auto found = std::ranges::find(machines_, name, &Machine::name); found != machines_.end()) {
         return &*found;
     }
+    for (Machine& machine : machines_) {
+        if (machine.find_engine(name) != nullptr) {
+            return engine::usage_error(
+                fmt::format("'{}' is an engine on the node '{}': give that node's name", name, machine.name()));
+        }
+    }
     const std::string names = protocol::joined(machines_, ", ", &Machine::name);
     return engine::usage_error(fmt::format("this world has no node '{}': start it first{}", protocol::excerpt(name),
                                            names.empty() ? "" : ", or use one of " + names));
@@ -81,6 +87,7 @@ Result<FaultId> World::begin_fault(const Fault& fault) {
     if (fault.is(kNetworkFaults)) {
         BOWLINE_TRY(links.check(fault.nodes));
         BOWLINE_TRY(links.check(fault.others));
+        BOWLINE_TRY(links.check_effect(fault));
         return faults_.begin(fault, nullptr, Faults::Origin::test);
     }
     const Result<Machine*> machine = find(fault.nodes.front());

@@ -19,7 +19,7 @@ using journal::kSectorBytes;
 
 Fault disk_is_down() { return {Fault::Kind::io, "the simulated machine has crashed"}; }
 Fault disk_lacks(const std::string& path) { return {Fault::Kind::absent, "the simulated disk has no " + path}; }
-Fault disk_is_full() { return {Fault::Kind::full, "the simulated disk is full"}; }
+Fault disk_is_full() { return {Fault::Kind::full, "the simulated disk is full: end that fault to make room on it"}; }
 std::string last_name_of(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
 /// Counts down, and says whether the time has come.

@@ -66,6 +66,36 @@ TEST_F(TwoEngines, EachNeedsANameOfItsOwn) {
     });
 }
 
+TEST_F(TwoEngines, TheSecondsNameIsRefusedWhereANodeIsMeant) {
+    const std::string advice = "'out' is an engine on the node 'in': give that node's name";
+    EXPECT_THAT(refusal_of([&] { world.crash("out"); }), HasSubstr(advice));
+    EXPECT_THAT(refusal_of([&] { world.store("out").sync(); }), HasSubstr(advice));
+}
+
+TEST_F(TwoEngines, AFaultThatCanAffectNoPacketIsRefused) {
+    const auto refusal = [&](const FaultSpec& fault) { return refusal_of([&] { world.begin_fault(fault); }); };
+    EXPECT_THAT(refusal({BOWLINE_FAULT_ONE_WAY_CUT, {"a"}, {"a"}}), HasSubstr("no link carries packets from a to a"));
+    EXPECT_THAT(refusal({BOWLINE_FAULT_ONE_WAY_CUT, {"*"}, {"datagrams"}}), HasSubstr("from * to datagrams"));
+    EXPECT_THAT(refusal({BOWLINE_FAULT_LOSS, {"in"}, {"out"}, 0.5}), HasSubstr("from in to out"));
+    EXPECT_THAT(refusal({BOWLINE_FAULT_ETCD_CUT, {"datagrams"}}), HasSubstr("does not use etcd"));
+    EXPECT_TRUE(world.faults().empty());
+    world.begin_fault({BOWLINE_FAULT_ONE_WAY_CUT, {"a"}, {"a", "b"}});
+    world.begin_fault({BOWLINE_FAULT_ONE_WAY_CUT, {"*"}, {"*"}});
+    world.begin_fault({BOWLINE_FAULT_LOSS, {"a"}, {"datagrams"}, 0.5});
+    world.partition({"a"}, {"a"});
+    EXPECT_EQ(world.faults().size(), 4);
+}
+
+TEST(World, TheReportSaysThatAStartHasFailed) {
+    World world;
+    world.start(with_journal(node("a"), {"orders=a,b,c"}));
+    world.crash("a");
+    world.set_disk_full("a");
+    EXPECT_THAT(refusal_of([&] { world.restart("a"); }), HasSubstr("disk is full: end that fault"));
+    EXPECT_THAT(world.report(), HasSubstr("a has failed to start"));
+    EXPECT_THAT(world.report(), HasSubstr("a is down, and its disk is full"));
+}
+
 TEST_F(TwoNodes, ARemovedNodeStaysAwayAndLosesItsDiskAndItsFaults) {
     ASSERT_TRUE(a.engine().publish("t")->send("one").accepted() && world.store("a").write("key", "x"));
     world.run_for(100ms);

@@ -52,6 +52,15 @@ TEST_F(TwoNodes, AnOperatorSeesAndChangesANode) {
     EXPECT_TRUE(arrives(2));
 }
 
+TEST_F(TwoNodes, AProgramThatAsksItselfToStopGoesOnTakingSteps) {
+    a.engine().open_waker()->request_stop();
+    EXPECT_TRUE(a.engine().stop_requested());
+    world.run_for(1s);
+    ASSERT_TRUE(a.is_up());
+    send("still draining");
+    EXPECT_TRUE(arrives(1));
+}
+
 TEST_F(TwoNodes, AWrongCommandIsRefused) {
     EXPECT_THAT(world.ctl("a", "peers"), HasSubstr("a request is a JSON object"));
     EXPECT_THAT(world.ctl("a", R"({"command":"capture"})"), HasSubstr("no command 'capture'"));
