@@ -10,7 +10,7 @@ from ctypes import POINTER, c_char_p, c_double, c_int64, c_size_t, c_uint32, c_u
 
 
 class Fault(enum.Flag):
-    """The kinds of faults. For random faults, they can be combined with `|`."""
+    """The basic kinds of faults. For random faults, they can be combined with `|`."""
 
     LOSS = 1
     DELAY = 2
@@ -21,7 +21,12 @@ class Fault(enum.Flag):
     POWER_CUT = 64
     FULL_DISK = 128
     CLOCK_SKEW = 256
-    ALL = 511  # the basic kinds above, without the extended ones below
+    ALL = 511
+
+
+class ExtendedFault(enum.Flag):
+    """The extended kinds of faults. They can be combined with each other, but not with a Fault."""
+
     ONE_WAY_CUT = 512
     DATA_CUT = 1024
     ETCD_CUT = 2048
@@ -31,14 +36,13 @@ class Fault(enum.Flag):
     STUCK_PROGRAM = 32768
     CRASH_IN_STEP = 65536
     POWER_CUT_IN_STEP = 131072
+    ALL = 261632
 
 
-def random_kinds(kinds: Fault, extended: bool) -> Fault:
-    """A test that was written for 0.6.0 means only basic kinds by `~Fault.PAUSE`, which has all extended ones too."""
-    extended_kinds = ~Fault.ALL
-    if extended:
-        return kinds if kinds & extended_kinds else kinds | extended_kinds
-    return kinds & Fault.ALL if extended_kinds in kinds else kinds
+def bits_of(argument: str, kinds: Fault | ExtendedFault) -> int:
+    if not isinstance(kinds, (Fault, ExtendedFault)):
+        raise TypeError(f"{argument} is {kinds!r}: give a Fault or an ExtendedFault, such as Fault.LOSS")
+    return kinds.value
 
 
 @dataclasses.dataclass(frozen=True)
@@ -49,7 +53,7 @@ class OpenFault:
     text: str  # as in the report
     began: float  # World.elapsed() at its beginning
     dropped: int  # packets that have found no room in a slow link's buffer
-    kind: Fault
+    kind: Fault | ExtendedFault
     nodes: list[str]
     others: list[str]
     share: float
@@ -79,7 +83,8 @@ class OpenFaultStruct(ctypes.Structure):
 
     def read(self) -> OpenFault:
         spec = self.fault.contents
-        return OpenFault(self.id, os.fsdecode(self.text), self.began_ns / 1e9, self.dropped, Fault(spec.kind),
+        kind: Fault | ExtendedFault = Fault(spec.kind) if spec.kind & Fault.ALL.value else ExtendedFault(spec.kind)
+        return OpenFault(self.id, os.fsdecode(self.text), self.began_ns / 1e9, self.dropped, kind,
                          [name.decode() for name in spec.nodes[:spec.nodes_count]],
                          [name.decode() for name in spec.others[:spec.others_count]], spec.share, spec.time_ns / 1e9,
                          spec.bits_per_second, spec.buffer_bytes, spec.burst_bytes, os.fsdecode(spec.point), spec.skip)

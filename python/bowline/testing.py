@@ -19,12 +19,12 @@ from ._config import Config
 from ._deadline import clock
 from ._engine import Engine
 from ._errors import Closed, Error
-from ._faults import Fault, FaultSpecStruct, OpenFault, OpenFaultStruct, RandomFaultsStruct, random_kinds
+from ._faults import ExtendedFault, Fault, FaultSpecStruct, OpenFault, OpenFaultStruct, RandomFaultsStruct, bits_of
 from ._library import (Data, as_bytes, as_duration, as_unsigned, c_string, c_strings, library, library_path, load,
                        steady_time_ns)
 from ._simulated import Process
 
-__all__ = ["Fault", "Node", "OpenFault", "World", "WorldError", "WorldStore", "seeds"]
+__all__ = ["ExtendedFault", "Fault", "Node", "OpenFault", "World", "WorldError", "WorldStore", "seeds"]
 
 _P = TypeVar("_P")
 _NAME = "libbowline-testing.so.1"
@@ -311,7 +311,7 @@ class World:
         """Sets how far a node's time of day is ahead of the world's. A negative value puts it behind."""
         self._call("set_clock_skew", c_string(node), _signed_ns(skew))
 
-    def begin_fault(self, kind: Fault, nodes: str | Iterable[str], others: str | Iterable[str] = (), *,
+    def begin_fault(self, kind: Fault | ExtendedFault, nodes: str | Iterable[str], others: str | Iterable[str] = (), *,
                     share: float = 0, time: float = 0, bits_per_second: int = 0, buffer_bytes: int = 0,
                     burst_bytes: int = 0, point: str = "", skip: int = 0) -> int:
         """Begins one fault, which stays until end_fault() or heal(). Returns its id.
@@ -322,9 +322,10 @@ class World:
         these, those = (c_strings([it] if isinstance(it, str) else it) for it in (nodes, others))
         fault = c_uint64()
         spec = FaultSpecStruct(
-            ctypes.sizeof(FaultSpecStruct), kind.value, these, len(these), those, len(those), share, _signed_ns(time),
-            as_unsigned("bits_per_second", bits_per_second), as_unsigned("buffer_bytes", buffer_bytes),
-            as_unsigned("burst_bytes", burst_bytes), c_string(point), as_unsigned("skip", skip))
+            ctypes.sizeof(FaultSpecStruct), bits_of("kind", kind), these, len(these), those, len(those), share,
+            _signed_ns(time), as_unsigned("bits_per_second", bits_per_second),
+            as_unsigned("buffer_bytes", buffer_bytes), as_unsigned("burst_bytes", burst_bytes), c_string(point),
+            as_unsigned("skip", skip))
         self._call("begin_fault", byref(spec), byref(fault))
         return fault.value
 
@@ -332,20 +333,23 @@ class World:
         """Ends the fault with this id, unless it has ended already. A node that only it has kept down starts again."""
         self._call("end_fault", as_unsigned("fault", fault))
 
-    def start_random_faults(self, kinds: Fault = Fault.ALL, *, extended: bool = False, every: float = 0.5,
-                            longest: float = 2, keep_running: Iterable[str] = (), staying: float = 0) -> None:
+    def start_random_faults(self, kinds: Fault | ExtendedFault = Fault.ALL, *, extended: ExtendedFault | bool = False,
+                            every: float = 0.5, longest: float = 2, keep_running: Iterable[str] = (),
+                            staying: float = 0) -> None:
         """Has the seed choose faults until heal(). The nodes in `keep_running` get no crash, restart or power cut.
 
-        `extended` adds all kinds from Fault.ONE_WAY_CUT on, unless `kinds` selects among them. Without it, `kinds` can
-        select only some of them, so that `~Fault.PAUSE` stands for basic kinds alone.
+        It chooses among `kinds` and `extended` together. True stands for ExtendedFault.ALL.
 
         `every` is the mean time from one fault to the next, and `longest` is how long one lasts at most. `staying` is
         the share of faults that stay until the test ends them.
         """
-        if not (kinds := random_kinds(kinds, extended)):
+        bits = bits_of("kinds", kinds)
+        if extended:
+            bits |= bits_of("extended", ExtendedFault.ALL if extended is True else extended)
+        if not bits:
             raise ValueError("kinds is empty: name at least one kind of fault, or give extended=True")
         names = c_strings(keep_running)
-        faults = RandomFaultsStruct(ctypes.sizeof(RandomFaultsStruct), kinds.value, as_duration("every", every),
+        faults = RandomFaultsStruct(ctypes.sizeof(RandomFaultsStruct), bits, as_duration("every", every),
                                     as_duration("longest", longest), names, len(names), staying)
         self._call("start_random_faults", byref(faults))
 
@@ -382,7 +386,7 @@ class World:
             found.append(fault.contents.read())
 
     def crash_point(self, name: str) -> None:
-        """Marks a point at which Fault.CRASH_IN_STEP and Fault.POWER_CUT_IN_STEP can end the calling program.
+        """Marks a point at which ExtendedFault.CRASH_IN_STEP and POWER_CUT_IN_STEP can end the calling program.
 
         Its code then runs on to the end of its step. But nothing reaches the network, etcd, the disk or a store, and
         what it raises is ignored.

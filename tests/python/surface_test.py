@@ -9,7 +9,7 @@ import unittest
 import bowline
 from bowline import testing
 from bowline._errors import BY_STATUS
-from bowline._faults import FaultSpecStruct, OpenFaultStruct, RandomFaultsStruct, random_kinds
+from bowline._faults import FaultSpecStruct, OpenFaultStruct, RandomFaultsStruct
 from bowline._journal_batch import BatchStruct
 from bowline._journal_items import EntryStruct
 from bowline._journal_logs import LogStruct
@@ -109,9 +109,10 @@ class Surface(unittest.TestCase):
         declared = {name: it.count(",") + 1 for name, it in re.findall(r"\bbowline_(\w+)\((.*?)\);", text, re.S)}
         del declared["world_partition"]  # a partition between two lists is one fault
         self.assertEqual({name: len(it) - 1 for name, it in testing._SIGNATURES.items()}, declared)
-        kinds = {**testing.Fault.__members__, "EXTENDED": random_kinds(testing.Fault.ALL, extended=True)}
-        self.assertEqual([(name, str(it.value)) for name, it in kinds.items()],
-                         re.findall(r"BOWLINE_FAULT_(\w+) = (\d+)", text))
+        kinds = [(name, it.value) for enum in (testing.Fault, testing.ExtendedFault)
+                 for name, it in enum.__members__.items()]
+        kinds[-1] = "EXTENDED", testing.Fault.ALL.value + testing.ExtendedFault.ALL.value
+        self.assertEqual(kinds, [(name, int(it)) for name, it in re.findall(r"BOWLINE_FAULT_(\w+) = (\d+)", text)])
         for name, struct in [("fault_spec", FaultSpecStruct), ("open_fault", OpenFaultStruct),
                              ("random_faults", RandomFaultsStruct)]:
             fields = re.search(rf"struct bowline_{name} {{(.*?)}}", text, re.S)[1]

@@ -12,7 +12,7 @@ import sys
 import unittest
 
 import bowline
-from bowline.testing import Fault, OpenFault, World, WorldError
+from bowline.testing import ExtendedFault, Fault, OpenFault, World, WorldError
 from portable import TestCase
 from world_test import Server, config, stepping
 
@@ -28,7 +28,8 @@ class SingleFaults(TestCase):
     def test_a_cut_in_one_direction_outlasts_the_end_of_another_fault(self):
         with World() as world:
             a, b = connected_pair(world)
-            cut, stuck = world.begin_fault(Fault.ONE_WAY_CUT, "a", "b"), world.begin_fault(Fault.STUCK_PROGRAM, "a")
+            cut = world.begin_fault(ExtendedFault.ONE_WAY_CUT, "a", "b")
+            stuck = world.begin_fault(ExtendedFault.STUCK_PROGRAM, "a")
             a.engine.peer("b").send(b"there")
             b.engine.peer("a").send(b"back")
             for fault, before in (stuck, ([], [])), (cut, ([b"back"], [])):
@@ -41,7 +42,7 @@ class SingleFaults(TestCase):
         with World() as world:
             a, b = connected_pair(world)
             began = world.elapsed()
-            world.begin_fault(Fault.SLOW_LINK, "a", bits_per_second=8_000_000, buffer_bytes=5000)
+            world.begin_fault(ExtendedFault.SLOW_LINK, "a", bits_per_second=8_000_000, buffer_bytes=5000)
             a.engine.peer("b").send(bytes(50_000))
             self.assertTrue(world.run_until(lambda: b.program.messages, 5))
             self.assertGreater(world.elapsed() - began, 0.05)
@@ -51,12 +52,12 @@ class SingleFaults(TestCase):
         with World() as world:
             connected_pair(world)
             values = {"share": 0.25, "time": 0.5, "bits_per_second": 10**6, "buffer_bytes": 3000, "burst_bytes": 2000}
-            fault = world.begin_fault(Fault.SLOW_LINK, "a", "b", **values)
-            world.begin_fault(Fault.CRASH_IN_STEP, "b", point="booked", skip=3)
+            fault = world.begin_fault(ExtendedFault.SLOW_LINK, "a", "b", **values)
+            world.begin_fault(ExtendedFault.CRASH_IN_STEP, "b", point="booked", skip=3)
             world.partition(["a", "b"], ["etcd"])
             link, crash, partition = world.faults()
-            self.assertEqual(link, OpenFault(fault, link.text, world.elapsed(), 0, Fault.SLOW_LINK, ["a"], ["b"],
-                                             point="", skip=0, **values))
+            self.assertEqual(link, OpenFault(fault, link.text, world.elapsed(), 0, ExtendedFault.SLOW_LINK, ["a"],
+                                             ["b"], point="", skip=0, **values))
             self.assertEqual((crash.point, crash.skip, partition.nodes), ("booked", 3, ["a", "b"]))
             self.assertIn("booked", crash.text)
             world.end_fault(crash.id)
@@ -64,26 +65,27 @@ class SingleFaults(TestCase):
 
     def test_extended_kinds_come_only_when_they_are_asked_for(self):
         def drawn(*kinds, **options):
-            found = Fault(0)
+            found = {Fault: Fault(0), ExtendedFault: ExtendedFault(0)}
             with World() as world:
                 connected_pair(world)
                 world.start_random_faults(*kinds, every=0.001, staying=1, **options)
                 for _ in range(200):
                     world.run_for(0.001)
                     for fault in world.faults():
-                        found |= fault.kind
+                        found[type(fault.kind)] |= fault.kind
                         world.end_fault(fault.id)
-            return found
+            return tuple(found.values())
 
-        self.assertEqual(drawn(~Fault.PAUSE), Fault.ALL & ~Fault.PAUSE)
-        self.assertEqual(drawn(Fault.LOSS | Fault.SLOW_DISK), Fault.LOSS | Fault.SLOW_DISK)
-        self.assertEqual(drawn(~Fault.SLOW_DISK, extended=True), ~Fault.SLOW_DISK)
-        self.assertEqual(drawn(extended=True), ~Fault(0))
+        self.assertEqual(~Fault(0), Fault.ALL)
+        self.assertEqual(drawn(~Fault.PAUSE), (~Fault.PAUSE, ExtendedFault(0)))
+        self.assertEqual(drawn(Fault.LOSS, extended=ExtendedFault.SLOW_DISK), (Fault.LOSS, ExtendedFault.SLOW_DISK))
+        self.assertEqual(drawn(~ExtendedFault.SLOW_DISK), (Fault(0), ~ExtendedFault.SLOW_DISK))
+        self.assertEqual(drawn(extended=True), (Fault.ALL, ExtendedFault.ALL))
 
     def test_random_faults_can_stay(self):
         with World() as world:
             connected_pair(world)
-            world.start_random_faults(Fault.SLOW_DISK, staying=1)
+            world.start_random_faults(ExtendedFault.SLOW_DISK, staying=1)
             self.assertTrue(world.run_until(world.faults, 60))
             world.stop_random_faults()
             staying = world.faults()
@@ -94,9 +96,12 @@ class SingleFaults(TestCase):
         with World() as world:
             world.start(config("a"))
             store = world.store("a")
-            self.assertRaisesRegex(WorldError, "nobody", world.begin_fault, Fault.STUCK_PROGRAM, "nobody")
+            self.assertRaisesRegex(WorldError, "nobody", world.begin_fault, ExtendedFault.STUCK_PROGRAM, "nobody")
             self.assertRaisesRegex(WorldError, "kind", world.begin_fault, Fault.ALL, "a")
-            self.assertRaisesRegex(ValueError, "skip", world.begin_fault, Fault.CRASH_IN_STEP, "a", skip=-1)
+            self.assertRaisesRegex(TypeError, "kind is 'LOSS': give a Fault", world.begin_fault, "LOSS", "a")
+            self.assertRaisesRegex(TypeError, "kinds is 3", world.start_random_faults, 3)
+            self.assertRaisesRegex(TypeError, "extended is 'all'", world.start_random_faults, extended="all")
+            self.assertRaisesRegex(ValueError, "skip", world.begin_fault, ExtendedFault.CRASH_IN_STEP, "a", skip=-1)
             self.assertRaisesRegex(WorldError, "nobody", world.store("nobody").read, "key")
             world.run_for(1)
             self.assertEqual(world.faults(), [])
@@ -117,7 +122,7 @@ class Crashes(TestCase):
         with World() as world:
             store, a = world.store("b"), world.start(config("a"), Server)
             b = world.start(config("b"), lambda engine: on_item)
-            fault = world.begin_fault(Fault.CRASH_IN_STEP, "b", point="booked", skip=1)
+            fault = world.begin_fault(ExtendedFault.CRASH_IN_STEP, "b", point="booked", skip=1)
             world.run_for(1)
             for message in b"1", b"2":
                 a.engine.peer("b").send(message)
@@ -139,7 +144,7 @@ class Crashes(TestCase):
                             ("send", lambda it: it.publish("t").send_many([b"x"]))]:
             with self.subTest(step), World() as world:
                 node = world.start(config("a"), stepping(step))
-                world.begin_fault(Fault.CRASH_IN_STEP, "a", point=point)
+                world.begin_fault(ExtendedFault.CRASH_IN_STEP, "a", point=point)
                 world.run_for(0.0005)
                 self.assertFalse(node.is_up())
 
@@ -151,7 +156,7 @@ class Crashes(TestCase):
         with contextlib.redirect_stderr(io.StringIO()), World() as world:
             world.start(config("a"), stepping(step))
             world.start(config("b"))
-            world.begin_fault(Fault.CRASH_IN_STEP, "a")
+            world.begin_fault(ExtendedFault.CRASH_IN_STEP, "a")
             self.assertRaises(KeyboardInterrupt, world.run_for, 100)
             self.assertLess(world.elapsed(), 10)
 
@@ -188,7 +193,7 @@ class Crashes(TestCase):
             with World() as world:
                 trades = world.start(config("feed")).engine.publish("trades")
                 clerk = world.start(config("clerk"), Clerk)
-                world.start_random_faults(Fault.CRASH_IN_STEP, every=0.01, longest=0.004, keep_running=["feed"])
+                world.start_random_faults(ExtendedFault.CRASH_IN_STEP, every=0.01, longest=0.004, keep_running=["feed"])
                 for _ in range(500):
                     trades.send(b"trade")
                     world.run_for(0.002)

@@ -43,7 +43,8 @@ int main(void) {
     say("ListedTopic$Role", "LEADER", BOWLINE_LISTED_ROLE_LEADER);
     say("World$RandomFaults", "BYTES", sizeof(bowline_random_faults));
     say("World$Fault", "CLOCK_SKEW", (size_t)__builtin_ctz(BOWLINE_FAULT_CLOCK_SKEW));
-    say("World$Fault", "POWER_CUT_IN_STEP", (size_t)__builtin_ctz(BOWLINE_FAULT_POWER_CUT_IN_STEP));
+    say("World$ExtendedFault", "POWER_CUT_IN_STEP",
+        (size_t)__builtin_ctz(BOWLINE_FAULT_POWER_CUT_IN_STEP / BOWLINE_FAULT_ONE_WAY_CUT));
     say("World$RandomFaults", "EXTENDED", BOWLINE_FAULT_EXTENDED);
     say("FaultSpec", "BYTES", sizeof(bowline_fault_spec));
 

@@ -1,6 +1,7 @@
 import static org.junit.jupiter.api.Assertions.*;
 
 import bowline.*;
+import bowline.World.ExtendedFault;
 import bowline.World.Fault;
 import java.io.*;
 import java.time.Duration;
@@ -85,8 +86,8 @@ final class WorldFaultsTest {
             world.runFor(SECOND);
             send(b, "a", "1");
             world.runFor(SECOND);
-            final long cut = world.beginFault(new FaultSpec(Fault.ONE_WAY_CUT, "a").others("b"));
-            final long stuck = world.beginFault(new FaultSpec(Fault.STUCK_PROGRAM, "a"));
+            final long cut = world.beginFault(new FaultSpec(ExtendedFault.ONE_WAY_CUT, "a").others("b"));
+            final long stuck = world.beginFault(new FaultSpec(ExtendedFault.STUCK_PROGRAM, "a"));
             send(b, "a", "2");
             send(a, "b", "3");
             world.runFor(TENTH);
@@ -105,24 +106,38 @@ final class WorldFaultsTest {
             world.start(config("a"));
             world.start(config("b"));
             world.runFor(SECOND);
-            final long id = world.beginFault(new FaultSpec(Fault.SLOW_LINK, "a").others("b").share(0.25).time(TENTH)
-                .bitsPerSecond(1_000_000).bufferBytes(3000).burstBytes(2000));
-            world.beginFault(new FaultSpec(Fault.CRASH_IN_STEP, "b").point("booked").skip(3));
+            final long id = world.beginFault(new FaultSpec(ExtendedFault.SLOW_LINK, "a").others("b").share(0.25)
+                .time(TENTH).bitsPerSecond(1_000_000).bufferBytes(3000).burstBytes(2000));
+            world.beginFault(new FaultSpec(ExtendedFault.CRASH_IN_STEP, "b").point("booked").skip(3));
             world.partition(List.of("a", "b"), List.of("etcd"));
             assertThrows(BowlineException.class, () -> world.beginFault(new FaultSpec(Fault.PAUSE, "nobody")));
-            assertThrows(BowlineException.class, () -> new FaultSpec(Fault.CRASH_IN_STEP, "a").skip(-1));
+            assertThrows(BowlineException.class, () -> new FaultSpec(ExtendedFault.CRASH_IN_STEP, "a").skip(-1));
 
             final List<OpenFault> open = world.faults();
             assertEquals(List.of(List.of("a"), List.of("b"), List.of("a", "b")),
                 open.stream().map(it -> it.fault().nodes()).toList());
             final FaultSpec link = open.get(0).fault();
             assertEquals(new OpenFault(id, link, open.get(0).text(), SECOND, 0), open.get(0));
-            assertEquals(List.of(Fault.SLOW_LINK, List.of("b"), 0.25, TENTH, 1_000_000L, 3000L, 2000L),
+            assertEquals(List.of(ExtendedFault.SLOW_LINK, List.of("b"), 0.25, TENTH, 1_000_000L, 3000L, 2000L),
                 List.of(link.kind(), link.others(), link.share(), link.time(), link.bitsPerSecond(),
                     link.bufferBytes(), link.burstBytes()));
             assertEquals(List.of("booked", 3L), List.of(open.get(1).fault().point(), open.get(1).fault().skip()));
             assertTrue(open.get(1).text().contains("booked"));
         });
+    }
+
+    @Test
+    void randomFaultsHaveTheSelectedKinds() {
+        assertEquals(9, Fault.values().length);
+        for (final World.FaultKind first : List.<World.FaultKind>of(Fault.LOSS, ExtendedFault.ETCD_CUT)) {
+            World.test(1, world -> {
+                world.start(config("a"));
+                world.startRandomFaults(new World.RandomFaults().kinds(first, ExtendedFault.SLOW_DISK).staying(1));
+                world.runFor(SECOND.multipliedBy(10));
+                assertEquals(Set.of(first, ExtendedFault.SLOW_DISK),
+                    world.faults().stream().map(it -> it.fault().kind()).collect(Collectors.toSet()));
+            });
+        }
     }
 
     @Test
@@ -135,10 +150,10 @@ final class WorldFaultsTest {
                 world.startRandomFaults(isExtended ? faults.extended() : faults);
                 world.runFor(SECOND.multipliedBy(2));
                 world.stopRandomFaults();
-                final List<Fault> staying = world.faults().stream().map(it -> it.fault().kind()).toList();
+                final var staying = world.faults().stream().map(it -> it.fault().kind()).toList();
                 world.runFor(LONG);
                 assertEquals(staying, world.faults().stream().map(it -> it.fault().kind()).toList());
-                assertEquals(isExtended, Collections.max(staying).compareTo(Fault.CLOCK_SKEW) > 0);
+                assertEquals(isExtended, staying.stream().anyMatch(ExtendedFault.class::isInstance));
             });
         }
     }
@@ -148,7 +163,8 @@ final class WorldFaultsTest {
         World.test(1, world -> {
             final var a = world.start(config("a"), Keeper::new);
             final var clerk = Clerk.start(world);
-            final long fault = world.beginFault(new FaultSpec(Fault.CRASH_IN_STEP, "clerk").point("booked").skip(1));
+            final long fault =
+                world.beginFault(new FaultSpec(ExtendedFault.CRASH_IN_STEP, "clerk").point("booked").skip(1));
             world.runFor(SECOND);
             for (final String text : List.of("1", "2")) {
                 send(a, "clerk", text);
@@ -172,7 +188,7 @@ final class WorldFaultsTest {
                     engine.publish("t").send(new byte[1]);
                     engine.poll(message -> { });
                 });
-                world.beginFault(new FaultSpec(Fault.POWER_CUT_IN_STEP, "a").point(point));
+                world.beginFault(new FaultSpec(ExtendedFault.POWER_CUT_IN_STEP, "a").point(point));
                 world.runFor(SECOND);
                 assertFalse(node.isUp(), point);
             });

@@ -3,6 +3,7 @@ package bowline;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 
 /**
  * One fault, for {@link World#beginFault(FaultSpec)}. {@code FaultSpec} in {@code bowline/testing.hpp} says which
@@ -10,8 +11,11 @@ import java.util.Objects;
  */
 public final class FaultSpec {
     private static final int BYTES = 104;
+    /** In the order of their bits in {@code bowline/testing.h}. */
+    private static final List<World.FaultKind> KINDS = Stream.<World.FaultKind>concat(
+        Stream.of(World.Fault.values()), Stream.of(World.ExtendedFault.values())).toList();
 
-    private final World.Fault kind;
+    private final World.FaultKind kind;
     private final List<String> nodes;
     private List<String> others = List.of();
     private double share;
@@ -23,13 +27,13 @@ public final class FaultSpec {
     private long skip;
 
     /** Takes the node that has the fault, or one side of the links that have it. */
-    public FaultSpec(World.Fault kind, String... nodes) {
+    public FaultSpec(World.FaultKind kind, String... nodes) {
         this.kind = Objects.requireNonNull(kind);
         this.nodes = List.of(nodes);
     }
 
     /** Returns what happens. */
-    public World.Fault kind() {
+    public World.FaultKind kind() {
         return kind;
     }
 
@@ -126,9 +130,13 @@ public final class FaultSpec {
         return skip;
     }
 
+    static int bitOf(World.FaultKind kind) {
+        return 1 << KINDS.indexOf(Objects.requireNonNull(kind));
+    }
+
     long toStruct(Arena arena) {
         final long struct = arena.struct(BYTES);
-        Struct.sized(struct).putInt(1 << kind.ordinal()).putInt(0).putLong(arena.texts(nodes)).putLong(nodes.size())
+        Struct.sized(struct).putInt(bitOf(kind)).putInt(0).putLong(arena.texts(nodes)).putLong(nodes.size())
             .putLong(arena.texts(others)).putLong(others.size()).putDouble(share).putLong(Times.signedNanos(time))
             .putLong(bitsPerSecond).putLong(bufferBytes).putLong(burstBytes).putLong(arena.text(point)).putLong(skip);
         return struct;
@@ -136,7 +144,7 @@ public final class FaultSpec {
 
     static FaultSpec read(long address) {
         final Struct in = Struct.sized(address);
-        final World.Fault kind = World.Fault.values()[Integer.numberOfTrailingZeros(in.nextInt())];
+        final World.FaultKind kind = KINDS.get(Integer.numberOfTrailingZeros(in.nextInt()));
         in.nextInt();  // padding
         return new FaultSpec(kind, in.nextList(Memory::getText).toArray(String[]::new))
             .others(in.nextList(Memory::getText).toArray(String[]::new)).share(in.nextDouble())

@@ -37,8 +37,12 @@ public final class World implements AutoCloseable {
         void run(T target) throws Exception;
     }
 
-    /** A kind of fault. Those up to {@link #CLOCK_SKEW} are the basic kinds, and the others are the extended ones. */
-    public enum Fault {
+    /** A kind of fault. */
+    public sealed interface FaultKind permits Fault, ExtendedFault {
+    }
+
+    /** A basic kind of fault. */
+    public enum Fault implements FaultKind {
         /** A node loses some of its packets. */
         LOSS,
         /** A node's packets are late, and out of order. */
@@ -56,7 +60,11 @@ public final class World implements AutoCloseable {
         /** A node's disk is full. */
         FULL_DISK,
         /** A node's time of day is wrong. */
-        CLOCK_SKEW,
+        CLOCK_SKEW
+    }
+
+    /** An extended kind of fault. */
+    public enum ExtendedFault implements FaultKind {
         /** Packets are lost in one direction. */
         ONE_WAY_CUT,
         /** A node sends and gets no packets, but reaches etcd. */
@@ -98,11 +106,16 @@ public final class World implements AutoCloseable {
             return this;
         }
 
-        /** Allows only these kinds. */
+        /** Allows only these basic kinds. */
         public RandomFaults kinds(Fault first, Fault... others) {
-            kinds = 1 << first.ordinal();
-            for (final Fault other : others) {
-                kinds |= 1 << other.ordinal();
+            return kinds((FaultKind) first, others);
+        }
+
+        /** Allows only these kinds, each of which may be basic or extended. */
+        public RandomFaults kinds(FaultKind first, FaultKind... others) {
+            kinds = FaultSpec.bitOf(first);
+            for (final FaultKind other : others) {
+                kinds |= FaultSpec.bitOf(other);
             }
             return this;
         }
@@ -396,9 +409,9 @@ public final class World implements AutoCloseable {
     }
 
     /**
-     * Marks a point at which {@link Fault#CRASH_IN_STEP} and {@link Fault#POWER_CUT_IN_STEP} can end the calling
-     * program. Its code then runs on to the end of its step. But nothing reaches the network, etcd, the disk or a
-     * store, and what it throws is ignored.
+     * Marks a point at which {@link ExtendedFault#CRASH_IN_STEP} and {@link ExtendedFault#POWER_CUT_IN_STEP} can end
+     * the calling program. Its code then runs on to the end of its step. But nothing reaches the network, etcd, the
+     * disk or a store, and what it throws is ignored.
      */
     public void crashPoint(String name) {
         try (Arena arena = new Arena()) {
