@@ -30,6 +30,19 @@ bool may_hit_only_copy(const ReplicaSet& set, const Fault& fault) {
            });
 }
 
+/// A replica notices its full disk only when it writes, so topics that are no group pause one after the other.
+Duration pause_for_full_disk(const ReplicatedRoute& route, const Fault& fault) {
+    if (fault.kind != FaultKind::full_disk || !route.set->has(fault.node)) {
+        return {};
+    }
+    const auto wait_of_leader = [&](const std::string& topic) {
+        return route.set->leader_at(topic, fault.begin) == fault.node ? kFullLeaderWaits : Duration();
+    };
+    const bool pauses_twice = route.topics.size() > 1 && !route.set->is_group;
+    return wait_of_leader(route.topics.front()) +
+           (pauses_twice ? kGoOnWithin + wait_of_leader(route.topics.back()) : Duration());
+}
+
 /// Whether commits still advance, or the lasting fault is so severe that one of them may take kGoOnWithin.
 bool is_merely_slow(const ReplicaSet& set) {
     const std::vector<testing::OpenFault> open = set.run.world().faults();
@@ -86,12 +99,6 @@ Path ReplicatedRoute::path(std::function<bool()> is_told) const {
         const bool lacks_leader = !leader.empty() && cut_partner(fault, end()) == leader;
         return (is_alone || lacks_leader) && !set->has(end()) && !is_told();
     };
-    const auto further_pause = [*this](const Fault& fault) {
-        const auto has_led = [&](const std::string& topic) { return set->leader_at(topic, fault.begin) == fault.node; };
-        return fault.kind == FaultKind::full_disk && std::any_of(topics.begin(), topics.end(), has_led)
-                   ? kFullLeaderWaits
-                   : Duration();
-    };
     const int commits = static_cast<int>(topics.size());
     return {.name = reader.empty() ? "commits of " + topics.back() : topics.back(),
             .from = submitter,
@@ -100,7 +107,7 @@ Path ReplicatedRoute::path(std::function<bool()> is_told) const {
             .disk_works = 2 * commits,
             .is_replicated = true,
             .is_excused_by = [*this](const Fault& fault) { return is_excused_by(fault); },
-            .further_pause = further_pause,
+            .further_pause = [*this](const Fault& fault) { return pause_for_full_disk(*this, fault); },
             .is_untold = is_untold,
             .diagnose = [*this](Rule /*rule*/) { return diagnose(); }};
 }
