@@ -143,10 +143,11 @@ void ReplicaSet::survey() {
     const std::vector<std::string>& replicas = run.plan().replicas;
     const auto healthy =
         std::find_if(replicas.begin(), replicas.end(), [this](const std::string& node) { return is_healthy(node); });
-    const bool is_needed_soon = run.now() + 2 * kEvery > run.faults().last_change() + kGoOnWithin;
+    const bool is_needed_soon = run.now() > run.faults().last_change() + kGoOnWithin / 3;
     if (healthy != replicas.end() && run.faults().lasting().size() == 1 && is_needed_soon) {
         views_ = ask(*healthy, {{"command", "replicas"}}).topics;
         for (const auto& [topic, seen] : views_) {
+            seen_leaders_.emplace(topic, seen.leader);
             if (!seen.in_sync.empty() && seen.in_sync.size() < in_sync_min() && !was_forced()) {
                 feature_.fail(Rule::delivery, "the in-sync set is smaller than in_sync_min", topic);
             }

@@ -44,6 +44,11 @@ public:
     /// What a healthy replica has said lately. It is kept up to date only while a fault lasts.
     [[nodiscard]] ReplicaView view(const std::string& topic) const;
 
+    /// Whether any view has had the node as the leader. That includes a leader that could never commit.
+    [[nodiscard]] bool was_seen_leading(const std::string& topic, const std::string& node) const {
+        return seen_leaders_.contains({topic, node});
+    }
+
     /// Whether the node runs, and has no lasting fault.
     [[nodiscard]] bool is_healthy(const std::string& node) const;
     /// Only in an action: gives a node an operator's command.
@@ -76,6 +81,7 @@ private:
     std::vector<std::string> topics_;
     std::map<std::string, std::map<std::uint64_t, Leadership>> leaders_;  ///< by topic and epoch
     std::map<std::string, ReplicaView> views_;
+    std::set<std::pair<std::string, std::string>> seen_leaders_;
     std::uint64_t& takeovers_;
 };
 

@@ -59,7 +59,8 @@ std::string diagnose_topic(const ReplicatedRoute& route, const std::string& topi
     const bool is_only_copy = view.in_sync == std::set{fault.node};
     const bool leads = view.leader == fault.node || is_only_copy;
     const bool has_led = set.leader_at(topic, fault.begin) == fault.node;
-    const bool has_taken_over = leads && !has_led && set.in_sync_min() == 1;
+    const bool has_taken_over =
+        !has_led && set.was_seen_leading(topic, fault.node) && view.in_sync.contains(fault.node);
     switch (fault.kind) {
         case FaultKind::data_cut:
             return is_only_copy ? "a replica that reaches only etcd has made itself the only copy" : "";
