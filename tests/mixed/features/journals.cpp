@@ -12,7 +12,8 @@ public:
 
 private:
     void on_own_message(const Message& message) override {
-        if (message.number() < ledger_.topics.find(message.topic())->first) {
+        const Opening* const opening = ledger_.topics.find(message.topic());
+        if (opening != nullptr && message.number() < opening->first) {
             ++replayed_;
         }
     }

@@ -86,7 +86,7 @@ public:
             if (was_selected) {
                 must(subscription_.remove_keys({key}));
                 removed_.insert(key);
-                ledger_.flow.forget_all();
+                forget_waits_of(key);
             } else {
                 feature_.selected[key] = {.call = must(subscription_.add_keys({key})),
                                           .was_added_while_closed = feature_.is_closed(),
@@ -96,12 +96,23 @@ public:
     }
 
 private:
+    void forget_waits_of(std::uint64_t key) {
+        for (const Opening& opening : feature_.topics.openings()) {
+            for (const Published& message : opening.messages) {
+                if (message.key == key) {
+                    ledger_.flow.forget(message.id, message.id);
+                }
+            }
+        }
+    }
+
     void on_own_message(const Message& message) override {
         if (!message.key()) {
             return;
         }
         const std::uint64_t id = ledger_.published(message).id;
         if (const auto it = feature_.selected.find(*message.key()); it != feature_.selected.end()) {
+            it->second.is_uncertain = it->second.is_uncertain && message.is_initial_value();
             if (id < std::exchange(it->second.value, id)) {
                 ledger_.fail("a key's value is older than its last", text("message ", message.number()));
             }

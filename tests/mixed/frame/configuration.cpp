@@ -15,7 +15,7 @@ Config initial_config(const Plan& plan, const std::string& name) {
     config.rx_descriptors = 256;
     config.replica_keys_max = 64;
     config.journal = "journal";
-    config.journal_topics = {"stored.>"};
+    config.journal_topics = {"none"};  // an empty list would store all topics
     config.journal_segment_bytes = 64U << 10U;
     for (const auto& [key, value] : plan.settings) {
         must(config.set(key, value));

@@ -18,7 +18,7 @@ struct Fault {
         pause,           ///< the process is suspended
         repeated_pause,  ///< it is suspended again and again, each time for longer than `failover_after`
         slow_program,    ///< each step takes long, and polls for only a few items
-        stuck_program,   ///< the program takes no step, but the engine's threads run
+        stuck_program,   ///< the program and its inline worker take no step, but the other threads run
         stuck_handler,   ///< the program polls with the limit 0
         isolation,       ///< the node reaches neither other nodes nor etcd
         data_cut,        ///< it reaches only etcd

@@ -44,10 +44,11 @@ void Process::step() {
 
 std::size_t Process::poll_limit() const {
     constexpr std::size_t kSlowLimit = 2;
+    constexpr std::size_t kUsualLimit = 256;
     if (run_.faults().lasts(Fault::Kind::stuck_handler, name())) {
         return 0;
     }
-    return std::min(node_.poll_limit, run_.faults().lasts(Fault::Kind::slow_program, name()) ? kSlowLimit : SIZE_MAX);
+    return run_.faults().lasts(Fault::Kind::slow_program, name()) ? kSlowLimit : kUsualLimit;
 }
 
 void Process::on_message(const Message& message) {

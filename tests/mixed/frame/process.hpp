@@ -32,10 +32,9 @@ struct Node {
     Config config = {};  ///< for the next start
     std::vector<std::function<std::unique_ptr<Role>(Process&)>> roles = {};
     bool starts_with_world = true;  ///< otherwise it is absent until Run::start()
-    std::size_t poll_limit = 256;
-    int spare_slots = 2;         ///< `peers_max` minus the number of other names
-    Process* process = nullptr;  ///< null while the node is down
-    Time started = kNever;       ///< when its latest process began
+    int spare_slots = 2;            ///< `peers_max` minus the number of other names
+    Process* process = nullptr;     ///< null while the node is down
+    Time started = kNever;          ///< when its latest process began
 
     /// Each process of the node gets the role `R(process, arguments...)`. The arguments are kept by reference.
     template <typename R, typename... Arguments>

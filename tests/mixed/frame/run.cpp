@@ -28,7 +28,7 @@ Outcome Run::execute() {
             }
         }
     } catch (const std::exception& error) {
-        fail({Rule::runs, "", "a call has failed", error.what()});
+        fail({Rule::runs, "", "a call fails, or a message is damaged", error.what()});
     }
     outcome_.trace_hash = world.trace_hash();
     return outcome_;

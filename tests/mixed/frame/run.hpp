@@ -49,7 +49,7 @@ public:
     [[nodiscard]] Feature* feature(std::string_view name) const;
 
     /// Returns a node. In a feature's constructor, it adds the node if that is new. Every node has the journal
-    /// directory `journal`, which stores the topics that match `journal_topics`: at first only `stored.>`.
+    /// directory `journal`, which stores the topics that features add to `journal_topics`.
     Node& node(const std::string& name);
     [[nodiscard]] std::map<std::string, Node>& nodes() { return nodes_; }
 

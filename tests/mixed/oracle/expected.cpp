@@ -34,7 +34,7 @@ std::span<const ExpectedFailure> expected_failures() {
         {"close_strands_slow_reader", Rule::delivery,
          "deferred messages never come, since their topic is not published again", "10-3000 --only journals,faults"},
         {"busy_reader_misses_whole_topic", Rule::delivery,
-         "a reader that was busy hears nothing of a closed topic with a journal",
+         "a delayed reader hears nothing of a closed topic that has a journal or a new publisher",
          "193-5000 --only journals,positions,faults"},
         {"key_added_while_closed_has_no_value", Rule::delivery,
          "a key that was added while its topic was closed has no value", "60-3000 --only keys"},

@@ -15,7 +15,7 @@ struct ExpectedFailure {
     /// The whole Failure::cause. The oracle gives it only after it has checked the defect's own circumstances.
     std::string_view cause;
     /// Arguments of `mixed-workload` that find it. The range begins with a seed that once did.
-    std::string_view search = {};
+    std::string_view search;
 };
 
 std::span<const ExpectedFailure> expected_failures();

@@ -11,7 +11,8 @@ Flow::Flow(Feature& feature, Path path)
     : feature_(feature),
       path_(std::move(path)),
       timed_(feature.run.counter("rule 3: messages that were timed")),
-      beside_fault_(feature.run.counter("rule 2: messages between healthy nodes during a fault")) {}
+      beside_fault_(feature.run.counter("rule 2: messages between healthy nodes during a fault")),
+      told_(feature.run.counter("rule 2: checks of a node that was cut off and told")) {}
 
 void Flow::on_refused() { refused_since_ = std::min(refused_since_, feature_.run.now()); }
 
@@ -75,36 +76,50 @@ Time Flow::healthy_since() const {
 
 void Flow::check_latency(Time since) {
     const Run& run = feature_.run;
+    const Duration path = path_.links * (run.plan().link_delay + kWakeUp) + path_.disk_works * kDiskWork;
+    const auto check_from = [&](Time settled, Rule rule) {
+        if (run.now() - std::max(since, settled) > longest_wait(path) + path_.delay) {
+            fail(rule, "late", text("a message has taken ", run.now() - since, " on a path of ", path));
+        }
+    };
     const Time calm = recovered_at(run.faults().last_end(
         [this](const Fault& fault) { return fault.kind != Fault::Kind::absence || is_excused_by(fault); }));
-    if (run.now() < calm) {
-        return;
-    }
-    ++timed_;
-    const Duration path = path_.links * (run.plan().link_delay + kWakeUp) + path_.disk_works * kDiskWork;
-    if (run.now() - std::max(since, calm) > longest_wait(path) + path_.delay) {
-        fail(Rule::latency, "late", text("a message has taken ", run.now() - since, " on a path of ", path));
+    if (run.now() >= calm) {
+        ++timed_;
+        check_from(calm, Rule::latency);
+    } else if (!path_.is_replicated && !path_.waits_for_others && run.faults().lasting().size() == 1) {
+        check_from(std::max(healthy_since(), run.faults().last_change()) + kGoOnWithin, Rule::progress);
     }
 }
 
 void Flow::check_told(const Fault& fault) {
-    const Node& reader = feature_.run.node(path_.to);
-    if (reader.process == nullptr || feature_.run.now() - reader.started <= kToldWithin ||
-        (fault.node == path_.to && fault.hinders_program())) {
+    if (path_.is_untold) {
+        if (can_be_told(fault, path_.to) && path_.is_untold(fault)) {
+            fail(Rule::progress, "not told", text(path_.to, " has no event about the ", fault.describe()));
+        }
+    } else if (!path_.is_replicated && path_.from != path_.to) {
+        check_peer_down(fault, path_.to, path_.from);
+        check_peer_down(fault, path_.from, path_.to);
+    }
+}
+
+void Flow::check_peer_down(const Fault& fault, const std::string& node, const std::string& peer) {
+    const bool hears = !fault.blocks(peer, node);
+    if ((hears && !fault.blocks(node, peer)) || !can_be_told(fault, node)) {
         return;
     }
-    const std::string details = "it has no event about the " + fault.describe();
-    if (path_.is_untold) {
-        if (path_.is_untold(fault)) {
-            fail(Rule::progress, "not told", details);
-        }
-    } else if (!path_.is_replicated && path_.from != path_.to && reader.process->sees_up(path_.from)) {
-        if (fault.blocks(path_.from, path_.to)) {
-            fail(Rule::progress, "not told", details);
-        } else if (fault.blocks(path_.to, path_.from)) {
-            fail(Rule::progress, "not told: it hears a peer that does not hear it", details);
-        }
+    if (!feature_.run.node(node).process->sees_up(peer)) {
+        ++told_;
+        return;
     }
+    fail(Rule::progress, hears ? "not told: it hears a peer that does not hear it" : "not told",
+         text(node, " has no event about the ", fault.describe()));
+}
+
+bool Flow::can_be_told(const Fault& fault, const std::string& node) const {
+    const Node& known = feature_.run.node(node);
+    return known.process != nullptr && feature_.run.now() - known.started > kToldWithin &&
+           !(fault.node == node && fault.hinders_program());
 }
 
 void Flow::fail(Rule rule, const std::string& symptom, const std::string& details) {

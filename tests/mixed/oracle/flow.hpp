@@ -22,12 +22,14 @@ struct Path {
     Duration delay = {};  ///< a wait that the manual states, such as a setting's
     /// Whether messages pass through replicas. A one-way cut between the two ends then does not excuse a wait.
     bool is_replicated = false;
+    /// Whether the sender waits for other nodes too, so that their faults may delay each message.
+    bool waits_for_others = false;
     /// A fault excuses a wait if it hinders the program or the links of either end. This function names further ones.
     FaultHistory::Filter is_excused_by = {};
     /// How much longer than kGoOnWithin the manual lets messages wait after that fault has begun.
     std::function<Duration(const Fault&)> further_pause = {};
     /// Whether the one lasting fault cuts `to` off, and `to` has no event that says so. By default: it blocks a
-    /// direction between the ends of a path that is not replicated, and the last event of `to` about `from` is
+    /// direction between the ends of a path that is not replicated, and the last event of either about the other is
     /// `peer_up`.
     FaultHistory::Filter is_untold = {};
     /// Explains a failure, or returns an empty string. The cause is `stalled`, `not told`, `lost` or `late`, followed
@@ -57,14 +59,16 @@ public:
     }
 
     [[nodiscard]] bool is_idle() const { return waiting_.empty() && refused_since_ == kNever; }
+    [[nodiscard]] bool is_excused_by(const Fault& fault) const;
     /// The run calls this every few milliseconds.
     void check();
 
 private:
-    [[nodiscard]] bool is_excused_by(const Fault& fault) const;
     [[nodiscard]] Time healthy_since() const;
     void check_latency(Time since);
     void check_told(const Fault& fault);
+    void check_peer_down(const Fault& fault, const std::string& node, const std::string& peer);
+    [[nodiscard]] bool can_be_told(const Fault& fault, const std::string& node) const;
     void fail(Rule rule, const std::string& symptom, const std::string& details);
 
     Feature& feature_;
@@ -73,6 +77,7 @@ private:
     Time refused_since_ = kNever;
     std::uint64_t& timed_;
     std::uint64_t& beside_fault_;
+    std::uint64_t& told_;
 };
 
 }  // namespace bowline::mixed

@@ -17,6 +17,7 @@ Path path_of(const TopicLedger& topics, const std::string& reader) {
             .from = topics.publisher,
             .to = reader,
             .disk_works = topics.options.deliver == Deliver::synced ? 2 : 0,
+            .waits_for_others = topics.options.hold_for_all || !topics.options.hold_for.empty(),
             .is_excused_by = is_disk_in_the_way};
 }
 
@@ -64,14 +65,14 @@ void ReaderLedger::on_message(const Message& message) {
         opening->at(number).key != message.key() || opening->at(number).retires_key != message.retires_key()) {
         return fail("a message is not the one that was published", text(topic, " ", number));
     }
-    Reading& reading = readings_[topic];
-    if (!reading.started || reading.epoch != message.epoch()) {
+    if (!readings_.contains(topic) || !readings_[topic].started || readings_[topic].epoch != message.epoch()) {
         return fail("a message comes before topic_started", text(topic, " ", number));
     }
     ++delivered_;
     is_denied_ = false;
     flow.on_delivered(opening->at(number).id);
     if (!message.is_initial_value()) {
+        Reading& reading = readings_[topic];
         skip_to(reading, *opening, number);
         reading.next = number + 1;
         reading.deferred.reset();
@@ -160,6 +161,12 @@ void ReaderLedger::on_gap(Reading& reading, const Opening& opening, const Event&
     if (replays() || (is_in_memory && options.when_behind != Behind::latest)) {
         fail("a gap has messages that the publisher still has",
              text(opening.topic, " ", event.first, " to ", event.last));
+    }
+    const Run& run = topics.feature.run;
+    if (options.when_behind != Behind::latest &&
+        !run.faults().any_during(opening.at(event.first).time - kRecovery, run.now(),
+                                 [this](const Fault& fault) { return flow.is_excused_by(fault); })) {
+        fail("a healthy reader has a gap", text(opening.topic, " ", event.first, " to ", event.last));
     }
     skip_to(reading, opening, event.first);
     for (; reading.next <= event.last; ++reading.next) {

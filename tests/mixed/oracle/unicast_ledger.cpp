@@ -15,7 +15,7 @@ UnicastLedger::UnicastLedger(Feature& feature, const std::string& stream, const 
       reported_(feature.run.counter("rule 1: unicast messages that were reported")) {}
 
 std::string UnicastLedger::next_payload(std::size_t size) {
-    fates_.emplace_back();
+    fates_.push_back({.sent = feature_.run.now()});
     return make_payload(stream_, fates_.size() - 1, size);
 }
 
@@ -57,6 +57,12 @@ void UnicastLedger::on_handled(std::uint64_t last) {
             fail("a message is neither delivered nor reported", it->second);
         }
         handled_ = it->first;
+    }
+    const Time overdue = feature_.run.now() - kGoOnWithin;
+    if (const auto next = ids_.upper_bound(handled_);
+        next != ids_.end() && fates_[next->second].sent < overdue &&
+        feature_.run.faults().last_end([this](const Fault& fault) { return flow_.is_excused_by(fault); }) < overdue) {
+        fail("a message never counts as handled", next->second);
     }
 }
 

@@ -35,6 +35,7 @@ public:
 
 private:
     struct Fate {
+        Time sent = {};
         bool is_delivered = false;
         bool is_reported = false;
         bool must_not_arrive = false;

@@ -22,6 +22,9 @@ void TopicWriter::step() {
     }
     if (topic_ && ledger_.openings().back().close_called == kNever) {
         timetable_.pace.attempt(process_, [this] {
+            if (is_too_fast()) {
+                return true;
+            }
             Published message = compose();
             const std::string payload = ledger_.next_payload(message);
             return ledger_.on_send(message, send(message, payload));
@@ -43,6 +46,15 @@ SendResult TopicWriter::send(const Published& message, const std::string& payloa
         return topic_.send(payload);
     }
     return message.retires_key ? topic_.retire_key(*message.key, payload) : topic_.send_keyed(*message.key, payload);
+}
+
+/// Whether another message could overwrite one that is still on its way to a healthy reader. It is then left out.
+bool TopicWriter::is_too_fast() const {
+    const Opening& opening = ledger_.openings().back();
+    const std::uint64_t oldest = ledger_.kept_from(opening);
+    const Run& run = process_.run();
+    return oldest > opening.first &&
+           run.now() - opening.at(oldest).time < longest_wait(run.plan().link_delay + kWakeUp);
 }
 
 void TopicWriter::open() {

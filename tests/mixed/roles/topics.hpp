@@ -39,6 +39,7 @@ protected:
     Publisher topic_;
 
 private:
+    [[nodiscard]] bool is_too_fast() const;
     void open();
     void end(Opening::State how);
 

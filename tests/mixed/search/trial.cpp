@@ -46,6 +46,13 @@ Outcome decode(const std::string& encoded) {
     return outcome;
 }
 
+/// Aborts and exceptions share their causes, so the first line of their text counts too, without its numbers.
+std::string kind_of(const Failure& failure) {
+    std::string line = failure.rule == Rule::runs ? failure.details.substr(0, failure.details.find('\n')) : "";
+    std::erase_if(line, [](char letter) { return letter >= '0' && letter <= '9'; });
+    return std::to_string(static_cast<int>(failure.rule)) + failure.cause + line;
+}
+
 }  // namespace
 
 Outcome try_plan(const Plan& plan, const RunOptions& options) {
@@ -71,7 +78,7 @@ FailingPlan shrink(FailingPlan failing, const RunOptions& options) {
                 continue;  // it has gone with a feature that it needs
             }
             const std::optional<Failure> failure = try_plan(smaller, options).failure;
-            if (failure && failure->rule == failing.failure.rule && failure->cause == failing.failure.cause) {
+            if (failure && kind_of(*failure) == kind_of(failing.failure)) {
                 failing = {smaller, *failure};
             }
         }
