@@ -75,7 +75,8 @@ Time FaultHistory::last_end(const Filter& filter) const {
 }
 
 bool FaultHistory::any_during(Time first, Time last, const Filter& filter) const {
-    return last_end([&](const Fault& fault) { return fault.begin <= last && filter(fault); }) > std::max(first, Time());
+    return last_end([&](const Fault& fault) { return fault.begin <= last && filter(fault); }) >=
+           std::max(first, Time(1));
 }
 
 Time FaultHistory::last_change() const {

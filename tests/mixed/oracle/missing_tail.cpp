@@ -30,6 +30,13 @@ public:
             return ends_publisher(fault) && was_apart_at(std::max(fault.begin, opening_.end));
         });
     }
+    /// Whether the reader went on polling and had good links at the end, so that a farewell must have reached it.
+    [[nodiscard]] bool was_only_slow() const {
+        return !run_.faults().any_during(
+            opening_.end - kRecovery, opening_.end + kHeartbeat, [this](const Fault& fault) {
+                return keeps_apart(fault) && !fault.is_any_of({Fault::Kind::slow_program, Fault::Kind::stuck_handler});
+            });
+    }
     /// Whether either process began while the two were apart, so that they may not have met.
     [[nodiscard]] bool were_strangers() const {
         return run_.faults().any_during({}, opening_.end, [this](const Fault& fault) {
@@ -76,9 +83,10 @@ std::string judge_missing_tail(const ReaderLedger& ledger, const Opening& openin
         return "deferred messages never come, since their topic is not published again";
     }
 
+    const bool has_farewell = opening.state == Opening::State::stopped && has_joined && around.was_only_slow();
     // Only the publisher's process tells of a topic's end, and only to a process that was running by then.
     if (opening.state == Opening::State::crashed || ledger.subscribed() > opening.end ||
-        (was_apart && (around.was_notice_lost() || (reading != nullptr && !has_joined)))) {
+        (was_apart && !has_farewell && (around.was_notice_lost() || (reading != nullptr && !has_joined)))) {
         return is_journaled && reading != nullptr ? "a position gets no answer, since its topic is not published again"
                                                   : "";
     }
