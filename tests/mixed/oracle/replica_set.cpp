@@ -140,12 +140,15 @@ void ReplicaSet::check_end() {
 
 void ReplicaSet::survey() {
     constexpr Duration kEvery = 100ms;
-    const std::vector<std::string>& replicas = run.plan().replicas;
-    const auto healthy =
-        std::find_if(replicas.begin(), replicas.end(), [this](const std::string& node) { return is_healthy(node); });
-    const bool is_needed_soon = run.now() > run.faults().last_change() + kGoOnWithin / 3;
-    if (healthy != replicas.end() && run.faults().lasting().size() == 1 && is_needed_soon) {
-        views_ = ask(*healthy, {{"command", "replicas"}}).topics;
+    if (run.faults().lasting().size() == 1 && run.now() > run.faults().last_change() + kGoOnWithin / 3) {
+        // A replica that has just started may not have met the leader, so the next one is asked.
+        const auto lacks_leader = [this](const std::string& topic) { return view(topic).leader.empty(); };
+        views_.clear();
+        for (const std::string& replica : run.plan().replicas) {
+            if (is_healthy(replica) && std::any_of(topics_.begin(), topics_.end(), lacks_leader)) {
+                views_ = ask(replica, {{"command", "replicas"}}).topics;
+            }
+        }
         for (const auto& [topic, seen] : views_) {
             seen_leaders_.emplace(topic, seen.leader);
             if (!seen.in_sync.empty() && seen.in_sync.size() < in_sync_min() && !was_forced()) {
