@@ -17,7 +17,7 @@ MUTANTS = [
     ("r13_withdraws_sent", "251-3000 --only requests,faults", "rule 1, an undelivered request was served"),
     ("r8_silent_restart", "18-3000 --only senders,faults", "rule 1, a message is neither delivered nor reported"),
     ("r15_gap_untold", "35-3000 --only topics,faults", "rule 1, messages are left out without an event"),
-    ("r17_hold_never_ends", "935-5000 --only topics,fault1", "rule 2, "),
+    ("r17_hold_never_ends", "1642-9000 --only topics,fault1", "rule 2, "),
     ("r30_added_too_early", "6-3000 --only keys", "rule 1, "),
     ("r22_never_replays", "10-3000 --only journals,faults", "rule 1, "),
     ("r23_rewind_untold", "874-5000 --only positions,faults", "rule 1, a rollback is not reported"),
