@@ -31,7 +31,10 @@ Error failed(const std::string& what) {
 constexpr int kNotStarted = 127;
 
 /// Becomes readable when the process ends. glibc 2.36 declares its own pidfd_open() for C only.
-int open_pidfd(pid_t pid) { return static_cast<int>(syscall(SYS_pidfd_open, pid, 0)); }
+int open_pidfd(pid_t pid) {
+    constexpr long kPidfdOpen = 434;  // on x86-64 and arm64; conda-forge's kernel headers are too old to have it
+    return static_cast<int>(syscall(kPidfdOpen, pid, 0));
+}
 
 /// In the child, after fork(): never returns.
 [[noreturn]] void become(const std::vector<std::string>& command, int out, int err,
