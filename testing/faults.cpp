@@ -100,8 +100,14 @@ void Faults::forget(const Machine& machine) {
 
 void Faults::start_with_room(Machine& machine) {
     if (!machine.is_up() && !machine.is_busy()) {
-        end_on(machine, BOWLINE_FAULT_FULL_DISK);
+        end_if([&](const Open& it) {
+            return it.machine == &machine && it.fault.is(BOWLINE_FAULT_FULL_DISK) && !it.stays();
+        });
+        const Machine* const outer = std::exchange(starting_with_room_, &machine);
+        impair(machine);
         machine.start();
+        starting_with_room_ = outer;
+        impair(machine);
     }
 }
 
@@ -129,7 +135,7 @@ void Faults::impair(Machine& machine) const {
         if (fault.is(BOWLINE_FAULT_PAUSE)) {
             all.is_paused = true;
         } else if (fault.is(BOWLINE_FAULT_FULL_DISK)) {
-            all.is_disk_full = true;
+            all.is_disk_full = &machine != starting_with_room_;
         } else if (fault.is(BOWLINE_FAULT_CLOCK_SKEW)) {
             all.clock_skew = fault.time;
         } else if (fault.is(BOWLINE_FAULT_SLOW_DISK)) {

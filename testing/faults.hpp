@@ -55,7 +55,8 @@ public:
     void end_all(std::list<Machine>& machines);
     /// Ends the faults of a node that is about to be removed.
     void forget(const Machine& machine);
-    /// Starts a node as a service manager would, once somebody has made room on its disk.
+    /// Starts a node as a service manager would, once somebody has made room on its disk. If that fault stays, the
+    /// room lasts only for the start.
     void start_with_room(Machine& machine);
 
     [[nodiscard]] const std::map<FaultId, Open>& open() const { return open_; }
@@ -78,6 +79,7 @@ private:
     std::map<FaultId, Open> open_;
     std::map<FaultId, Machine*> timed_;  ///< those whose end is still to come, even if they are overridden
     FaultId last_id_ = 0;
+    const Machine* starting_with_room_ = nullptr;
 };
 
 }  // namespace bowline::simulated

@@ -130,7 +130,7 @@ void Machine::crash(Crash how) {
         tasks_.run(scheduler_.now() + Duration::ms(1));
     }
     finish_crash();
-    before <= State::paused ? end_program(State::down) : crashed_.reset();
+    before <= State::paused ? end_program(State::down) : drop_crashed();
 }
 
 void Machine::crash_point(std::string_view point) {
@@ -161,9 +161,6 @@ void Machine::begin_crash(Crash how, const std::string& where) {
     ++crashes_;
     crashed_ = std::make_unique<CrashedProcess>(scheduler_, tasks_, how);
     std::ranges::for_each(engines_, &EngineSlot::disconnect);
-    if (how == Crash::power_cut) {
-        store_.cut_power(scheduler_);
-    }
 }
 
 void Machine::finish_crash() {
@@ -178,6 +175,14 @@ void Machine::end_program(State state) {
     call(program_.end);
     state_ = crashed_ ? State::down : state;
     shut_down(Crash::kill);  // the program may have kept an engine
+    drop_crashed();
+}
+
+/// The store is cut only now, so that the rest of the crashed code still reads what it has written.
+void Machine::drop_crashed() {
+    if (crashed_ && crashed_->how() == Crash::power_cut) {
+        store_.cut_power(scheduler_);
+    }
     crashed_.reset();
 }
 

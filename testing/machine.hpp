@@ -131,6 +131,7 @@ private:
     /// The two halves of a crash. The rest of a step may come between them.
     void begin_crash(Crash how, const std::string& where);
     void finish_crash();
+    void drop_crashed();
     void end_program(State state);
     void shut_down(Crash how);
     /// Runs the rest of the world. Returns the last answer of `is_done`.
