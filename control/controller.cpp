@@ -161,14 +161,24 @@ void Controller::on_deadline(Time now) {
 }
 
 void Controller::on_liveness(Time now, const Liveness::Due& due) {
-    switch (due.verdict) {
-        case Liveness::Verdict::heartbeat:
-            return say(Command::Kind::heartbeat, due.peer);
-        case Liveness::Verdict::probe:
-            return say(Command::Kind::probe, due.peer);
-        case Liveness::Verdict::silent:
-            return leave(now, due.peer, DownReason::silent);
+    if (due.verdict != Liveness::Verdict::silent) {
+        Command command;
+        command.kind = due.verdict == Liveness::Verdict::probe ? Command::Kind::probe : Command::Kind::heartbeat;
+        command.peer = due.peer;
+        const Handshake& handshake = peers_[due.peer].handshake;
+        command.is_deaf =
+            due.is_deaf && handshake.in_use() && (handshake.agreement().peer.features & wire::kFeatureDeaf) != 0;
+        return push(command);
     }
+    const dataplane::PeerActivity& activity = activity_[due.peer];
+    if (is_static() && peers_[due.peer].in_view && !due.is_deaf &&
+        activity.last_deaf_ns.load(std::memory_order_relaxed) >
+            activity.last_heard_ns.load(std::memory_order_relaxed)) {
+        log(LogLevel::warning, fmt::format("{} is heard, but does not hear this node; check the firewalls and routes "
+                                           "from here to there",
+                                           who(due.peer)));
+    }
+    leave(now, due.peer, DownReason::silent);
 }
 
 // — notices —

@@ -77,6 +77,8 @@ bool Liveness::look(Time now, PeerIndex peer, Due& due) {
     ++looks_;
     due.peer = peer;
     Watch& watch = watches_[peer];
+    const Time last_packet = activity_[peer].last_packet();
+    due.is_deaf = (watch.suspected ? std::max(watch.since, last_packet) : last_packet) + suspect_after_ <= now;
     if (watch.probes > 0 && heard(peer) > watch.heard_at_suspicion) {
         watch.probes = 0;
         counters_->add(Counter::suspicions_refuted);
@@ -104,7 +106,8 @@ bool Liveness::suspect(Time now, PeerIndex peer, Due& due) {
     const Time heard_at = heard(peer);
     const std::int64_t sent_ns = activity_[peer].last_sent_ns.load(std::memory_order_relaxed);
     if (watch.probes == 0) {
-        if (heard_at + suspect_after_ > now) return false;
+        const bool says_deaf = activity_[peer].last_deaf_ns.load(std::memory_order_relaxed) > heard_at.ns();
+        if (heard_at + suspect_after_ > now && !says_deaf) return false;
         watch.heard_at_suspicion = heard_at;
         counters_->add(Counter::suspicions);
     } else {

@@ -13,7 +13,8 @@
 namespace bowline::control {
 
 /// Decides when a peer needs a heartbeat, is suspect, or is silent. Silent means not heard from for `suspect_after`,
-/// followed by several unanswered probes.
+/// followed by several unanswered probes. A peer which says that it does not hear this node is not heard either, and is
+/// suspect at once (R51).
 ///
 /// Owner: the control thread. Sans-IO: reads the worker's receive and send times from PeerActivity. A peer costs
 /// nothing until one of its deadlines is due.
@@ -49,6 +50,7 @@ public:
     struct Due {
         dataplane::PeerIndex peer = dataplane::kNoPeer;
         Verdict verdict = Verdict::heartbeat;
+        bool is_deaf = false;  ///< no packet at all has come from the peer for `suspect_after`
     };
     /// Pops the next due verdict; returns false if there is none. A silent peer is no longer watched.
     [[nodiscard]] bool poll(protocol::Time now, Due& due);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstddef>
@@ -86,8 +87,8 @@ struct Command {
         transmit,           ///< frame: send it
         transmit_packet,    ///< packet, packet_bytes: send a received packet that was rewritten in place
         release_packet,     ///< packet: control has read it
-        heartbeat,          ///< peer: advertise our liveness and stream position
-        probe,              ///< peer: request an immediate ack
+        heartbeat,          ///< peer, is_deaf: advertise our liveness and stream position
+        probe,              ///< peer, is_deaf: request an immediate ack
         send_close,         ///< peer: announce that we are stopping (CLOSE)
         snapshot,           ///< snapshot: copy the statistics of the requested range of peers
         put_keys,           ///< peer, number (place), keys: see KeyTable::put()
@@ -97,6 +98,7 @@ struct Command {
     Kind kind = Kind::release_packet;
     PeerIndex peer = kNoPeer;
     DownReason down_reason = DownReason::none;
+    bool is_deaf = false;  ///< this node does not hear the peer
     std::uint32_t packet_bytes = 0;
     std::uint64_t number = 0;
     protocol::Packet* packet = nullptr;
@@ -139,7 +141,13 @@ inline constexpr std::size_t kNoticesPerPeer = 6;
 
 /// Per-peer state that control reads directly. The worker writes it with relaxed stores, at most once per burst.
 struct alignas(processor::kLineBytesMax) PeerActivity {
-    std::atomic<std::int64_t> last_heard_ns{INT64_MIN};  ///< a packet with a valid tag
+    /// Of any packet with a valid tag.
+    [[nodiscard]] protocol::Time last_packet() const {
+        return protocol::Time::at_ns(
+            std::max(last_heard_ns.load(std::memory_order_relaxed), last_deaf_ns.load(std::memory_order_relaxed)));
+    }
+
+    std::atomic<std::int64_t> last_heard_ns{INT64_MIN};  ///< a packet with a valid tag, and without kFlagDeaf
     std::atomic<std::int64_t> last_sent_ns{INT64_MIN};   ///< any packet of its association
     std::atomic<std::uint64_t> data_packets{0};          ///< sent plus admitted
     std::atomic<std::uint64_t> acknowledged{0};          ///< messages
@@ -148,6 +156,7 @@ struct alignas(processor::kLineBytesMax) PeerActivity {
     std::atomic<std::uint64_t> oldest_topic_packet{0};   ///< unacknowledged in its stream of topics; 0: none
     /// Set by the thread that gives the slot to a peer that returns. The worker clears it when it has restored them.
     std::atomic<const SavedStreams*> saved_streams{nullptr};
+    std::atomic<std::int64_t> last_deaf_ns{INT64_MIN};  ///< a packet with a valid tag, and with kFlagDeaf
 };
 
 }  // namespace bowline::dataplane

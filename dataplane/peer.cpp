@@ -29,6 +29,7 @@ void Peer::forget_exchanges() {
     withdrawn.reset();
     static_cast<void>(try_end_hold());  // the application has had all reports
     activity->last_heard_ns.store(INT64_MIN, std::memory_order_relaxed);
+    activity->last_deaf_ns.store(INT64_MIN, std::memory_order_relaxed);
     activity->last_sent_ns.store(INT64_MIN, std::memory_order_relaxed);
 }
 

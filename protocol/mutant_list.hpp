@@ -501,6 +501,23 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     bond_ignores_request,       ///< a request for the node's address does not show that a member is on its network
     // Those that only whole engines show, in tests/mixed/workload_test.py
     engine_names_unused_slot,  ///< after a reload, a submitter asks for the name of a slot that has never had one
+    // Those that only whole engines show, in tests/sick/mutants_test.py
+    r44_fetch_begins_again,       ///< a fetch is dropped whenever its source pauses
+    r51_deaf_peer_is_up,          ///< a peer that does not hear this node counts as alive
+    r52_waits_behind_items,       ///< no frame is read while the application leaves items unread
+    r52_kept_frame_lost,          ///< the frames that replication overtakes are dropped
+    r53_alone_is_fit,             ///< a replica that reaches only the store claims the lead, or evicts the other
+    r53_disk_untried,             ///< a follower with a full disk takes over
+    r53_no_store_is_fit,          ///< a leader keeps the lead although only it lacks the store
+    r53_slow_is_fit,              ///< a leader keeps the lead although commits wait for it alone
+    r53_slow_leaders_take_turns,  ///< replicas that are all too slow pass the lead round
+    r53_unfit_succeeds,           ///< an unfit leader hands over to a replica that is no better
+    r53_unread_is_fit,            ///< a replica that cannot read the others' frames takes them for silent
+    r54_lag_ignored,              ///< a follower stays in sync for as long as it advances at all
+    r54_needed_stays_out,         ///< a follower that has failed before is kept out although commits need it
+    r54_returns_at_once,          ///< a follower that keeps failing rejoins each time
+    r54_swaps_at_each_lag,        ///< followers that lag by turns replace each other each time
+    r55_observer_gets_no_list,    ///< an observer is not told of the replicas' snapshots
     // Shortcuts, which stay on for these alone
     short_packet_drops_rest,  ///< the only packet of a poll counts as one message, although it has several
     short_glance_repeats,     ///< a glance does not move past the message that it has delivered
@@ -523,5 +540,18 @@ inline void activate(Mutant mutant) {
                                                           .is_general = !name.starts_with(kShortcutMutants)};
 }
 #endif
+
+/// The same by its name. False if this build has no such mutant.
+inline bool activate([[maybe_unused]] std::string_view name) {
+#ifdef BOWLINE_MUTANTS
+    for (int number = 0; number < static_cast<int>(Mutant::count); ++number) {
+        if (name == name_of(static_cast<Mutant>(number))) {
+            activate(static_cast<Mutant>(number));
+            return true;
+        }
+    }
+#endif
+    return false;
+}
 
 }  // namespace bowline::protocol

@@ -30,7 +30,7 @@ local topic_kinds = {
     [19] = "busy",
     [20] = "list", [21] = "list_topic", [22] = "list_figures", [23] = "list_subscriber", [24] = "list_end",
     [25] = "keys", [26] = "value_request", [27] = "keys_applied", [28] = "value", [29] = "values_end",
-    [30] = "lead", [32] = "replica_status", [33] = "follow", [34] = "replica_state", [35] = "replica_start",
+    [30] = "lead", [31] = "ping", [32] = "replica_status", [33] = "follow", [34] = "replica_state", [35] = "replica_start",
     [36] = "submitter_join", [37] = "submitter_leave", [38] = "resume", [39] = "submitter_start", [40] = "committed",
     [41] = "submitter_denied", [42] = "resigned", [43] = "repair_request", [44] = "repair",
     [45] = "snapshot_list", [46] = "snapshot_request", [47] = "snapshot_piece",
@@ -40,6 +40,7 @@ local T_OFFER, T_START, T_OPEN, T_CLOSE = 2, 3, 8, 10 -- a subscriber sends the 
 
 local F_ACK, F_FIRST, F_SACK, F_ECHO, F_DRAINED, F_BOUNDARY = 0x01, 0x02, 0x04, 0x08, 0x10, 0x20
 local F_UNHANDLED, F_HANDLED = 0x40, 0x80
+local F_DEAF = F_BOUNDARY -- in PROBE and HEARTBEAT
 
 -- Which flags each type may carry (§2).
 local flags_of = {
@@ -50,8 +51,8 @@ local flags_of = {
     [ACK] = F_ACK + F_ECHO + F_DRAINED + F_FIRST + F_SACK + F_UNHANDLED + F_HANDLED,
     [NEED_FIRST] = F_ACK + F_ECHO + F_DRAINED + F_UNHANDLED,
     [CLOSE] = F_ACK + F_ECHO + F_DRAINED + F_UNHANDLED + F_HANDLED,
-    [PROBE] = F_ACK + F_ECHO + F_DRAINED + F_FIRST + F_UNHANDLED,
-    [HEARTBEAT] = F_ACK + F_ECHO + F_DRAINED + F_FIRST + F_UNHANDLED + F_HANDLED,
+    [PROBE] = F_ACK + F_ECHO + F_DRAINED + F_FIRST + F_DEAF + F_UNHANDLED,
+    [HEARTBEAT] = F_ACK + F_ECHO + F_DRAINED + F_FIRST + F_DEAF + F_UNHANDLED + F_HANDLED,
     [RESET] = F_ECHO,
     [TOPIC_DATA] = F_ACK + F_ECHO,
     [TOPIC_ACK] = F_ACK + F_ECHO + F_SACK,
@@ -95,6 +96,7 @@ local f = {
     flag_echo = ProtoField.bool("bowline.flags.echo", "ECHO", 8, nil, F_ECHO),
     flag_drained = ProtoField.bool("bowline.flags.drained", "DRAINED", 8, nil, F_DRAINED),
     flag_boundary = ProtoField.bool("bowline.flags.boundary", "BOUNDARY", 8, nil, F_BOUNDARY),
+    flag_deaf = ProtoField.bool("bowline.flags.deaf", "DEAF", 8, nil, F_DEAF),
     flag_unhandled = ProtoField.bool("bowline.flags.unhandled", "UNHANDLED", 8, nil, F_UNHANDLED),
     flag_handled = ProtoField.bool("bowline.flags.handled", "HANDLED", 8, nil, F_HANDLED),
     handled = ProtoField.uint64("bowline.handled", "Last message that the application has had", base.DEC),
@@ -206,6 +208,7 @@ local f = {
     feature_handled = ProtoField.bool("bowline.hello.features.handled", "Tells what is handled", 32, nil, 2),
     feature_topics = ProtoField.bool("bowline.hello.features.topics", "Accepts topics", 32, nil, 4),
     feature_all_drops = ProtoField.bool("bowline.hello.features.all_drops", "States every dirty drop", 32, nil, 8),
+    feature_deaf = ProtoField.bool("bowline.hello.features.deaf", "Accepts DEAF", 32, nil, 16),
     feature_advertises = ProtoField.bool("bowline.hello.features.advertises", "Advertises an address", 32, nil, 0x40000000),
     feature_returned = ProtoField.bool("bowline.hello.features.returned", "Greets a returned process", 32, nil, 0x80000000),
     hello_reserved = ProtoField.uint32("bowline.hello.reserved", "Reserved", base.HEX),
@@ -572,11 +575,13 @@ local function add_header(tvb, tree, packet)
     tree:add_le(f.window, tvb(32, 2))
     local flags = tree:add(f.flags, tvb(34, 1))
     local names = {}
-    for _, known in ipairs({ "ack", "first", "sack", "echo", "drained", "boundary", "unhandled", "handled" }) do
+    local kind = tvb(1, 1):uint()
+    local sixth = (kind == PROBE or kind == HEARTBEAT) and "deaf" or "boundary"
+    for _, known in ipairs({ "ack", "first", "sack", "echo", "drained", sixth, "unhandled", "handled" }) do
         flags:add(f["flag_" .. known], tvb(34, 1))
     end
     for _, known in ipairs({ { F_ACK, "ACK" }, { F_FIRST, "FIRST" }, { F_SACK, "SACK" }, { F_ECHO, "ECHO" },
-                             { F_DRAINED, "DRAINED" }, { F_BOUNDARY, "BOUNDARY" }, { F_UNHANDLED, "UNHANDLED" },
+                             { F_DRAINED, "DRAINED" }, { F_BOUNDARY, sixth:upper() }, { F_UNHANDLED, "UNHANDLED" },
         { F_HANDLED, "HANDLED" } }) do
         if flag(packet.flags, known[1]) then
             names[#names + 1] = known[2]
@@ -725,6 +730,7 @@ local function add_hello(tvb, tree, at, packet)
     features:add_le(f.feature_handled, tvb(at, 4))
     features:add_le(f.feature_topics, tvb(at, 4))
     features:add_le(f.feature_all_drops, tvb(at, 4))
+    features:add_le(f.feature_deaf, tvb(at, 4))
     features:add_le(f.feature_advertises, tvb(at, 4))
     features:add_le(f.feature_returned, tvb(at, 4))
     tree:add_le(f.hello_reserved, tvb(at + 4, 4))

@@ -120,6 +120,10 @@ public:
     void release(std::uint64_t position) { ring.consume(position); }
     /// Whether the peer has acknowledged the frames of all commands, or never will.
     [[nodiscard]] bool is_settled() const { return settled_.load(std::memory_order_acquire) == commands.pushed(); }
+    /// Whether it has acknowledged at least those of so many commands, or never will.
+    [[nodiscard]] bool has_settled(std::uint64_t count) const {
+        return settled_.load(std::memory_order_acquire) >= count;
+    }
 
     /// The number after a topic's last, if that process of the peer has said so in its farewell; otherwise 0.
     [[nodiscard]] std::uint64_t end_of(std::uint64_t incarnation, TopicId topic) const {
@@ -183,6 +187,8 @@ public:
     const bool* is_being_served = &std::false_type::value;
     /// When the peer's last `busy` arrived. The worker writes it.
     std::atomic<std::int64_t> busy_at_ns{0};
+    /// The peer's packets go through shared memory. The worker writes it.
+    std::atomic<bool> is_on_host{false};
 
 private:
     static constexpr std::size_t kEndsBytes = protocol::topics::kTopicsMax * sizeof(std::uint64_t);

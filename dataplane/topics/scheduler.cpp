@@ -179,6 +179,8 @@ void TopicScheduler::follow(Time now, const Peer& peer) {
     TopicStream& stream = *entries_[peer.index].stream;
     stream.activity = peer.activity;
     stream.headers = peer.headers;
+    stream.mailbox.is_on_host.store(peer.headers.size() != 0 && peer.headers.stays_on_host(),
+                                    std::memory_order_relaxed);
     const bool is_same = stream.has_association_of(peer);
     const bool is_up =
         is_associated && !stream.needs_new_association(peer) && peer.up && !peer.stopping && peer.headers.size() != 0;

@@ -107,12 +107,12 @@ void Worker<P>::apply(protocol::Time now, Command& command) {
             break;
         case Command::Kind::heartbeat:
             if (peer->associated) {
-                connections_.send_heartbeat(now, *peer);
+                connections_.send_heartbeat(now, *peer, command.is_deaf);
             }
             break;
         case Command::Kind::probe:
             if (peer->associated) {
-                connections_.send_control(now, *peer, wire::Type::probe);
+                connections_.send_probe(now, *peer, command.is_deaf);
             }
             break;
         case Command::Kind::send_close:

@@ -149,10 +149,14 @@ public:
     }
 
     /// Also repeats how far the application has got, in case the last word of that was lost.
-    bool send_heartbeat(protocol::Time now, Peer& peer) {
+    bool send_heartbeat(protocol::Time now, Peer& peer, bool is_deaf = false) {
         const bool with_handled =
             core_.delivery.handled_of(peer) != 0 && !protocol::mutated("r12_heartbeat_tells_nothing");
-        return send_control(now, peer, wire::Type::heartbeat, {}, 0, with_handled);
+        return send_control(now, peer, wire::Type::heartbeat, {}, 0, with_handled, is_deaf);
+    }
+
+    void send_probe(protocol::Time now, Peer& peer, bool is_deaf) {
+        send_control(now, peer, wire::Type::probe, {}, 0, false, is_deaf);
     }
 
     /// Without note_sent(): control would conclude that its probes have left, and blame the peers for the unread
@@ -176,7 +180,7 @@ public:
     template <typename S>
     [[gnu::noinline]] bool send_control(protocol::Time now, S& stream, wire::Type type,
                                         std::span<const std::byte> body = {}, std::uint32_t about_conn_id = 0,
-                                        bool with_handled = false) {
+                                        bool with_handled = false, bool is_deaf = false) {
         Packet* packet = stream.headers.size() != 0 ? core_.port.alloc() : nullptr;
         if (packet == nullptr) {
             ++core_.counters.no_packet;
@@ -186,6 +190,9 @@ public:
         if constexpr (!S::kIsTopics) {
             if (!has_something_to_send(stream)) {
                 header.flags |= wire::kFlagDrained;
+            }
+            if (is_deaf) {
+                header.flags |= wire::kFlagDeaf;
             }
         }
         if (about_conn_id != 0) {

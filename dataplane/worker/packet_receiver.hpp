@@ -174,9 +174,14 @@ private:
             core_.port.free(packet);  // the peer retries
             return;
         }
-        peer.activity->last_heard_ns.store(now.ns(), std::memory_order_relaxed);
-        if (peer.membership == Membership::out) [[unlikely]] {
-            note_heard_out_of_view(peer);
+        if (header.type != wire::Type::data && header.has(wire::kFlagDeaf) && !protocol::mutated("r51_deaf_peer_is_up"))
+            [[unlikely]] {
+            on_deaf(now, peer, header.type);
+        } else {
+            peer.activity->last_heard_ns.store(now.ns(), std::memory_order_relaxed);
+            if (peer.membership == Membership::out) [[unlikely]] {
+                note_heard_out_of_view(peer);
+            }
         }
         if (header.type >= wire::Type::topic_data) {
             return topic_streams_.on_topic_packet(now, peer, packet, segment) ? void() : core_.port.free(packet);
@@ -318,6 +323,15 @@ private:
                 return false;
         }
         return false;
+    }
+
+    /// Such a packet is no sign of life (R51). If the path works again, the answer to a PROBE is one, and the PROBE
+    /// itself is one for the peer.
+    [[gnu::noinline]] void on_deaf(protocol::Time now, Peer& peer, wire::Type type) {
+        peer.activity->last_deaf_ns.store(now.ns(), std::memory_order_relaxed);
+        if (type == wire::Type::heartbeat) {
+            connections_.send_probe(now, peer, false);
+        }
     }
 
     /// Tells control, once, that a peer out of view is alive.

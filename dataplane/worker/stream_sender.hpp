@@ -430,7 +430,7 @@ private:
         }
         const protocol::Duration patience = std::min(most, core_.config.settings.give_up / 4);
         const protocol::Time since = stream.last_progress();
-        const auto heard = protocol::Time::at_ns(peer.activity->last_heard_ns.load(std::memory_order_relaxed));
+        const protocol::Time heard = peer.activity->last_packet();
         if (now - since < patience || heard < since + patience / 2 || !core_.has_spare_notices()) {
             return;
         }

@@ -100,6 +100,12 @@ struct BusyFrame {
     [[nodiscard]] static FrameHeader header() { return {.kind = FrameKind::busy}; }
 };
 
+/// It means nothing. Its acknowledgement shows the sender that packets pass in both directions.
+struct PingFrame {
+    [[nodiscard]] static PingFrame decode(const Frame& /*frame*/) { return {}; }
+    [[nodiscard]] static FrameHeader header() { return {.kind = FrameKind::ping}; }
+};
+
 /// The topic's channel goes on from here.
 struct CastFrame {
     TopicId topic = 0;

@@ -58,6 +58,7 @@ enum class FrameKind : std::uint8_t {
     values_end = 29,
     // These go only to a peer whose hello has kHelloReplicas.
     lead = 30,
+    ping = 31,
     // Between replicas and submitters. See topics/replicas/frames.hpp.
     replica_status = 32,
     follow = 33,

@@ -46,7 +46,9 @@ inline constexpr std::uint32_t kFeatureAckDelay = 1;  ///< accepts ACKs with an 
 inline constexpr std::uint32_t kFeatureHandled = 2;   ///< accepts kFlagUnhandled and kFlagHandled
 inline constexpr std::uint32_t kFeatureTopics = 4;    ///< accepts the stream of topics
 inline constexpr std::uint32_t kFeatureAllDrops = 8;  ///< sets kMemoryDroppedDirty after every such drop
-inline constexpr std::uint32_t kFeatures = kFeatureAckDelay | kFeatureHandled | kFeatureTopics | kFeatureAllDrops;
+inline constexpr std::uint32_t kFeatureDeaf = 16;     ///< accepts kFlagDeaf
+inline constexpr std::uint32_t kFeatures =
+    kFeatureAckDelay | kFeatureHandled | kFeatureTopics | kFeatureAllDrops | kFeatureDeaf;
 /// The sender has dropped the recipient's stream because another process had taken the recipient's name (R8). This bit
 /// is in `features` because older releases ignore unknown bits only there.
 inline constexpr std::uint32_t kGreetsReturned = 0x8000'0000;

@@ -46,6 +46,8 @@ inline constexpr std::uint8_t kFlagSack = 0x04;      ///< the SACK extension fol
 inline constexpr std::uint8_t kFlagEcho = 0x08;      ///< echo is valid
 inline constexpr std::uint8_t kFlagDrained = 0x10;   ///< the sender has nothing unacknowledged: snd_una == seqno
 inline constexpr std::uint8_t kFlagBoundary = 0x20;  ///< the first frame of this DATA packet begins a message
+/// The same bit in a PROBE or HEARTBEAT, to a peer that has announced kFeatureDeaf: the sender does not hear it (R51).
+inline constexpr std::uint8_t kFlagDeaf = kFlagBoundary;
 // These two go only to a peer that has announced kFeatureHandled.
 inline constexpr std::uint8_t kFlagUnhandled = 0x40;  ///< with kFlagAck: the application lags behind cum_ack
 inline constexpr std::uint8_t kFlagHandled = 0x80;    ///< the HANDLED extension follows
@@ -182,8 +184,8 @@ inline constexpr std::array<std::uint8_t, kTypes> kFlagsAllowed = [] {
     allowed[static_cast<std::size_t>(Type::hello_done)] = state;
     allowed[static_cast<std::size_t>(Type::need_first)] = state;
     allowed[static_cast<std::size_t>(Type::close)] = state | kFlagHandled;
-    allowed[static_cast<std::size_t>(Type::probe)] = state | kFlagFirst;
-    allowed[static_cast<std::size_t>(Type::heartbeat)] = state | kFlagFirst | kFlagHandled;
+    allowed[static_cast<std::size_t>(Type::probe)] = state | kFlagFirst | kFlagDeaf;
+    allowed[static_cast<std::size_t>(Type::heartbeat)] = state | kFlagFirst | kFlagHandled | kFlagDeaf;
     allowed[static_cast<std::size_t>(Type::ack)] = state | kFlagFirst | kFlagSack | kFlagHandled;
     // A DATA packet is itself unacknowledged, so it cannot carry DRAINED.
     allowed[static_cast<std::size_t>(Type::data)] = kFlagAck | kFlagEcho | kFlagFirst | kFlagBoundary | kFlagUnhandled;

@@ -334,8 +334,10 @@ TEST_P(RuleBroken, IsNoticed) {
 std::vector<Mutant> all_mutants() {
     std::vector<Mutant> mutants;
     for (auto i = static_cast<int>(Mutant::none) + 1; i < static_cast<int>(Mutant::count); ++i) {
-        if (!std::string_view(name_of(static_cast<Mutant>(i))).starts_with("engine_")) {  // see tests/mixed/
-            mutants.push_back(static_cast<Mutant>(i));
+        // Only whole engines show those in between.
+        const auto mutant = static_cast<Mutant>(i);
+        if (mutant < Mutant::engine_names_unused_slot || mutant >= Mutant::short_packet_drops_rest) {
+            mutants.push_back(mutant);
         }
     }
     return mutants;

@@ -93,6 +93,8 @@ template <typename Typed>
             return recode_as<UncastFrame>(frame);
         case FrameKind::busy:
             return recode_as<protocol::topics::BusyFrame>(frame);
+        case FrameKind::ping:
+            return recode_as<protocol::topics::PingFrame>(frame);
         case FrameKind::list:
             return recode_as<protocol::topics::ListFrame>(frame);
         case FrameKind::list_topic:

@@ -228,7 +228,7 @@ TEST(Decode, RefusesFlagsThatATypeCannotCarry) {
     EXPECT_EQ(error(Type::reset, kFlagAck, {}), DecodeError::bad_flags);
     EXPECT_EQ(error(Type::need_first, kFlagFirst, Bytes(8)), DecodeError::bad_flags);
     EXPECT_EQ(error(Type::close, kFlagSack, Bytes(20)), DecodeError::bad_flags);
-    EXPECT_EQ(error(Type::heartbeat, kFlagBoundary, {}), DecodeError::bad_flags);
+    EXPECT_EQ(error(Type::need_first, kFlagDeaf, {}), DecodeError::bad_flags);
     EXPECT_EQ(error(Type::ack, kFlagBoundary, {}), DecodeError::bad_flags);
     EXPECT_EQ(error(Type::probe, kFlagSack, {}), DecodeError::bad_flags);
     EXPECT_EQ(error(Type::data, kFlagSack | kFlagBoundary, kOneFrame), DecodeError::bad_flags);

@@ -78,6 +78,7 @@ struct FrameSamples {
             layout_of(CastFrame{.topic = topic, .packet = x}, {17, 0, topic, x}),
             layout_of(UncastFrame{.topic = topic}, {18, 0, topic}),
             layout_of(protocol::topics::BusyFrame{}, {19}),
+            layout_of(protocol::topics::PingFrame{}, {31}),
             layout_of(KeysFrame{.set = x, .keys_left = y, .keys = two_words()}, {25, 0, 0, x, y, {w[0], w[1]}}),
             layout_of(KeysFrame{.set = x, .action = KeyAction::remove, .is_last = true, .version = y},
                       {25, 5, 0, x, y}),
