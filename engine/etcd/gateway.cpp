@@ -281,8 +281,8 @@ Result<Gateway::Reply> Gateway::send(const char* path, const std::string& body, 
     BOWLINE_TRY(response);
     endpoint_ = response->url.substr(0, response->url.rfind(path));
     server_time_ = response->date_s;
-    if (response->certificate_ends_s) {
-        certificate_end_ = response->certificate_ends_s;
+    if (response->certificate) {
+        certificate_ = response->certificate;
     }
     return Reply(response->status, std::string_view(response->body).substr(0, response->body.find('\n')));
 }

@@ -109,9 +109,9 @@ public:
     /// Waits up to `patience` for changes. Error: the watch is over, and changes may have been missed.
     Result<std::vector<control::EntryChange>> changes(protocol::Duration patience);
 
-    /// As last seen, in seconds since the Unix epoch.
+    /// As last seen. The time is in seconds since the Unix epoch.
     [[nodiscard]] std::optional<std::int64_t> server_time() const { return server_time_; }
-    [[nodiscard]] std::optional<std::int64_t> certificate_end() const { return certificate_end_; }
+    [[nodiscard]] std::optional<Validity> certificate() const { return certificate_; }
 
 private:
     struct Reply;
@@ -165,7 +165,7 @@ private:
     bool doubts_token_ = false;
     std::map<std::string, Refusal> refusals_;  ///< by endpoint
     std::optional<std::int64_t> server_time_;
-    std::optional<std::int64_t> certificate_end_;
+    std::optional<Validity> certificate_;
 };
 
 }  // namespace bowline::engine::etcd

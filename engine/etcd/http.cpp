@@ -96,8 +96,7 @@ std::size_t note_date(const char* line, std::size_t /*one*/, std::size_t count, 
     return count;
 }
 
-std::optional<std::int64_t> end_of_certificate(CURL* easy) {
-    constexpr std::string_view label = "Expire date:";
+std::optional<std::int64_t> date_in_certificate(CURL* easy, std::string_view label) {
     curl_certinfo* chain = nullptr;
     if (curl_easy_getinfo(easy, CURLINFO_CERTINFO, &chain) != CURLE_OK || chain->num_of_certs == 0) {
         return std::nullopt;
@@ -371,7 +370,9 @@ Result<Http::Response> Http::finish(std::unique_ptr<Transfer> awaited) {
     response.url = transfer.url;
     response.body = std::move(transfer.body);
     response.date_s = transfer.date_s;
-    response.certificate_ends_s = end_of_certificate(transfer.easy);
+    if (const std::optional<std::int64_t> end = date_in_certificate(transfer.easy, "Expire date:")) {
+        response.certificate = {date_in_certificate(transfer.easy, "Start date:").value_or(0), *end};
+    }
     return response;
 }
 

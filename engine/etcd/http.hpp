@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "bowline/config.hpp"
+#include "engine/etcd/certificates.hpp"
 #include "protocol/time.hpp"
 
 namespace bowline::engine::etcd {
@@ -36,9 +37,9 @@ public:
     struct Response {
         std::int64_t status = 0;
         std::string body;
-        std::optional<std::int64_t> date_s;              ///< the server's clock, since the Unix epoch
-        std::optional<std::int64_t> certificate_ends_s;  ///< only on a new TLS connection
-        std::string url;                                 ///< that has answered
+        std::optional<std::int64_t> date_s;   ///< the server's clock, since the Unix epoch
+        std::optional<Validity> certificate;  ///< only on a new TLS connection
+        std::string url;                      ///< that has answered
     };
 
     /// Fails in a build without etcd, as every request then does.

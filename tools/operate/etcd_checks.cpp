@@ -32,10 +32,22 @@ Finding judged(const char* check, bool is_good, Verdict verdict, const std::stri
     return {check, is_good ? Verdict::good : verdict, reason, is_good ? "" : mend};
 }
 
+void check_own_certificates(const Config& config, Findings& findings) {
+    const std::int64_t now = std::time(nullptr);
+    for (const engine::etcd::CertificateFile& file : engine::etcd::read_certificates(config)) {
+        const std::int64_t left_s = file.validity.ends_s - now;
+        findings.push_back(judged("etcd certificate", now < file.validity.renewal_due_s(),
+                                  left_s < 0 ? Verdict::unreachable : Verdict::slows,
+                                  left_s < 0 ? fmt::format("`{}` has expired", file.key)
+                                             : fmt::format("`{}` is valid; days left: {}", file.key, left_s / 86'400),
+                                  "renew " + file.path));
+    }
+}
+
 void check_server(const Config& config, const std::string& endpoint, const Gateway& gateway, Findings& findings) {
     const std::int64_t now = std::time(nullptr);
-    if (gateway.certificate_end()) {
-        const std::int64_t days = (*gateway.certificate_end() - now) / 86'400;
+    if (gateway.certificate()) {
+        const std::int64_t days = (gateway.certificate()->ends_s - now) / 86'400;
         findings.push_back(judged("etcd certificate", days >= kRenewDaysAhead, Verdict::slows,
                                   fmt::format("{} is trusted; days left: {}", endpoint, days),
                                   "renew etcd's certificate"));
@@ -177,6 +189,7 @@ Findings check_etcd(const Config& config, bool runs) {
         return {{"etcd credentials", runs ? Verdict::unreachable : Verdict::stops, readable.error().message, ""}};
     }
     Findings findings;
+    check_own_certificates(config, findings);
     control::MemberList list;
     bool is_refused = false;
     bool lacks_gateway = false;
