@@ -34,7 +34,7 @@ constexpr std::array kModes = {"inline"sv, "dedicated"sv};
 constexpr std::array kIntegrities = {"auto"sv, "always"sv, "never"sv};
 constexpr std::array kAutoOnOff = {"auto"sv, "on"sv, "off"sv};
 constexpr std::array kOffOn = {"off"sv, "on"sv};
-constexpr std::array kReplicaPriorities = {"normal"sv, "low"sv};
+constexpr std::array kReplicaPriorities = {"normal"sv, "low"sv, "observer"sv};
 constexpr std::array kViews = {"static"sv, "external"sv, "etcd"sv, "host"sv, "auto"sv};
 constexpr std::array kSecurities = {"auto"sv, "none"sv, "authenticated"sv, "sealed"sv};
 constexpr std::array kCongestions = {"fixed"sv, "swift"sv, "auto"sv};
@@ -423,7 +423,8 @@ const std::array kKeys = {
          "The [groups of replicated topics](../operate/REPLICAS.md#one-leader-for-several-topics) that have one "
          "leader and fail over together. All replicas must use the same value."),
     choice("replica_priority", &Config::replica_priority, kReplicaPriorities,
-           "`low`: this node's replicas lead only while no replica of normal priority can."),
+           "`low`: this node's replicas lead only while no replica of normal priority can. `observer`: the "
+           "same, and this node [copies the topics](../operate/SECOND_SITE.md) in `replicas` that do not list it."),
     text("journal_retain_since_snapshot", &Config::journal_retain_since_snapshot, is_topic_pattern,
          "a list of up to 16 patterns such as 'orders.>'",
          "The replicated topics whose retention keeps every message since the older of their two newest "

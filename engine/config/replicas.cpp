@@ -141,7 +141,9 @@ std::string group_of(const Config& config, const std::string& topic) {
 std::vector<ReplicaList> own_replica_lists(const Config& config) {
     std::vector<ReplicaList> lists;
     for (const std::string& entry : config.replicas) {
-        if (ReplicaList list = parse_replica_list(entry); std::ranges::count(list.replicas, config.name) != 0) {
+        if (ReplicaList list = parse_replica_list(entry);
+            std::ranges::count(list.replicas, config.name) != 0 ||
+            config.replica_priority == Config::ReplicaPriority::observer) {
             lists.push_back(std::move(list));
         }
     }

@@ -320,7 +320,13 @@ Json replicas_answer(const TopicsReport& report) {
                                {"in_sync", member.is_in_sync},
                                {"last", member.last},
                                {"lag", member.lag},
-                               {"best", member.is_best}});
+                               {"best", member.is_best},
+                               {"slow", member.is_slow}});
+        }
+        Json observers = Json::array();
+        for (const topics::replicas::ReplicaFigures::Member& observer : it.observers) {
+            observers.push_back(
+                {{"name", observer.name}, {"up", observer.is_up}, {"last", observer.last}, {"lag", observer.lag}});
         }
         replicas.push_back({{"name", it.topic},
                             {"leader", text_or_null(it.leader)},
@@ -333,20 +339,29 @@ Json replicas_answer(const TopicsReport& report) {
                             {"snapshot", it.snapshot},
                             {"leader_changes", it.leader_changes},
                             {"error", text_or_null(it.trouble)},
-                            {"replicas", std::move(members)}});
+                            {"unfit", text_or_null(std::string(it.unfit_because))},
+                            {"replicas", std::move(members)},
+                            {"observers", std::move(observers)}});
     }
     Json submitting = Json::array();
     for (const topics::replicas::SubmitterFigures& it : report.replication.submitters) {
+        dataplane::Histogram<0> times;
+        it.commit_times.add_to(times);
         submitting.push_back({{"name", it.topic},
                               {"leader", text_or_null(it.leader)},
                               {"submitted", it.submitted},
                               {"committed", it.committed},
                               {"dropped", it.dropped},
                               {"results_missing", it.results_missing},
-                              {"results_differ", it.results_differ}});
+                              {"results_differ", it.results_differ},
+                              {"timed", times.count()},
+                              {"timed_ns", times.sum()}});
     }
-    return {
-        {"ok", true}, {"node", report.node}, {"topics", std::move(replicas)}, {"submitting", std::move(submitting)}};
+    return {{"ok", true},
+            {"node", report.node},
+            {"topics", std::move(replicas)},
+            {"submitting", std::move(submitting)},
+            {"risks", report.replication.risks}};
 }
 
 Json topics_answer(const TopicsReport& report) {

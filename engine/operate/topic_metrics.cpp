@@ -220,8 +220,21 @@ constexpr std::array kReplicaMetrics = {
 constexpr std::array kMemberMetrics = {
     MemberMetric{"bowline_replica_in_sync", "Whether that replica is up and in the in-sync set.", MetricType::Gauge,
                  [](const ReplicaFigures::Member& m) { return m.is_up && m.is_in_sync ? 1.0 : 0.0; }},
+    MemberMetric{"bowline_replica_slow", "Whether this leader's commits have lately waited for that replica alone.",
+                 MetricType::Gauge, [](const ReplicaFigures::Member& m) { return m.is_slow ? 1.0 : 0.0; }},
     MemberMetric{"bowline_replica_lag_messages", "Messages that the leader has, and that replica lacks.",
                  MetricType::Gauge, [](const ReplicaFigures::Member& m) { return number(m.lag); }},
+};
+
+constexpr std::array kObserverMetrics = {
+    MemberMetric{"bowline_observer_lag_messages", "Messages that the leader has, and that observer lacks.",
+                 MetricType::Gauge, [](const ReplicaFigures::Member& m) { return number(m.lag); }},
+};
+
+constexpr std::array kFailoverMetrics = {
+    KnownMetric<topics::replicas::Figures>{
+        "bowline_failover_risks", "Etcd members that take no new connection, and certificates that are due.",
+        MetricType::Gauge, [](const topics::replicas::Figures& f) { return number(f.risks.size()); }},
 };
 
 constexpr std::array kSubmitterMetrics = {
@@ -298,10 +311,14 @@ void add_replication(std::vector<MetricFamily>& families, const TopicsReport& re
     const topics::replicas::Figures& figures = report.replication;
     std::vector<MetricRow<ReplicaFigures>> replicas;
     std::vector<MetricRow<ReplicaFigures::Member>> members;
+    std::vector<MetricRow<ReplicaFigures::Member>> observers;
     for (const ReplicaFigures& replica : figures.replicas) {
         replicas.push_back({&replica, {{"topic", replica.topic}}});
         for (const ReplicaFigures::Member& member : replica.members) {
             members.push_back({&member, {{"topic", replica.topic}, {"replica", member.name}}});
+        }
+        for (const ReplicaFigures::Member& observer : replica.observers) {
+            observers.push_back({&observer, {{"topic", replica.topic}, {"replica", observer.name}}});
         }
     }
     std::vector<MetricRow<SubmitterFigures>> submitters;
@@ -319,6 +336,10 @@ void add_replication(std::vector<MetricFamily>& families, const TopicsReport& re
     add_rows(families, kReplicatedFeedMetrics, feeds);
     add_rows(families, kReplicaMetrics, replicas);
     add_rows(families, kMemberMetrics, members);
+    add_rows(families, kObserverMetrics, observers);
+    if (!replicas.empty()) {
+        add_rows(families, kFailoverMetrics, {{&figures, {}}});
+    }
     add_rows(families, kSubmitterMetrics, submitters);
     add_commit_times(families, submitters);
 }

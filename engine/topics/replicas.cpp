@@ -17,6 +17,7 @@
 #include "engine/config/replicas.hpp"
 #include "engine/errors.hpp"
 #include "engine/observe/log.hpp"
+#include "engine/replicas/etcd_probe.hpp"
 #include "engine/replicas/etcd_store.hpp"
 #include "engine/replicas/store_thread.hpp"
 #include "engine/simulation/simulated_machine.hpp"
@@ -36,6 +37,7 @@ namespace replicas = topics::replicas;
 struct Replicas::Threads {
     std::atomic<bool> has_history = false;  ///< see make_etcd_store()
     std::optional<StoreThread> store;
+    std::optional<EtcdProbe> probe;
     /// With `prefault`, for the replicas' DeferredWork. The owner may not wake it, so it looks regularly. It is not the
     /// StoreThread, which can wait for seconds. It asks the store, so it ends first.
     std::optional<Task> deferred;
@@ -81,6 +83,12 @@ Result<void> Replicas::start() {
             engine_.owner.alarm->ring();
         },
         engine_.background);
+    if (engine_.machine() == nullptr && config.views == Config::Views::etcd) {
+        threads_->probe.emplace(
+            with_files_in(starting_directory(), config), make_log_sink(engine_.logger),
+            [&replication](std::vector<std::string> risks) { replication.set_risks(std::move(risks)); },
+            engine_.background);
+    }
     std::map<std::string, std::vector<std::pair<replicas::ReplicaSettings, replicas::OpenedCopy>>> groups;
     for (ReplicaList& list : own_replica_lists(config)) {
         if (!topics_.publisher_calls().permissions().may_replicate(config.name, list.topic)) {
@@ -106,15 +114,17 @@ Result<void> Replicas::start() {
         if (opened->state.in_sync_among != 0 || opened->committed != 0 || !opened->loss.empty()) {
             threads_->has_history = true;
         }
-        replicas::ReplicaSettings settings{.topic = list.topic,
-                                           .replicas = std::move(list.replicas),
-                                           .failover_after = protocol::Duration::ns(config.failover_after_ns),
-                                           .in_sync_min = config.in_sync_min,
-                                           .is_synced = is_synced,
-                                           .keys_max = config.replica_keys_max,
-                                           .keyed_message_max = config.replica_keyed_message_max,
-                                           .is_low_priority = config.replica_priority == Config::ReplicaPriority::low,
-                                           .retains_since_snapshot = is_in(config.journal_retain_since_snapshot)};
+        replicas::ReplicaSettings settings{
+            .topic = list.topic,
+            .replicas = std::move(list.replicas),
+            .failover_after = protocol::Duration::ns(config.failover_after_ns),
+            .in_sync_min = config.in_sync_min,
+            .is_synced = is_synced,
+            .keys_max = config.replica_keys_max,
+            .keyed_message_max = config.replica_keyed_message_max,
+            .is_low_priority = config.replica_priority != Config::ReplicaPriority::normal,
+            .observes = config.replica_priority == Config::ReplicaPriority::observer,
+            .retains_since_snapshot = is_in(config.journal_retain_since_snapshot)};
         if (const std::string group = group_of(config, list.topic); !group.empty()) {
             groups[group].emplace_back(std::move(settings), *std::move(opened));
         } else {

@@ -211,8 +211,9 @@ struct [[gnu::abi_tag("v6")]] Config {
     };
     /// How readily this node's replicas lead.
     enum class ReplicaPriority {
-        normal,  ///< like any other replica
-        low,     ///< only while no replica of normal priority can
+        normal,    ///< like any other replica
+        low,       ///< only while no replica of normal priority can
+        observer,  ///< never, in the topics that do not list it: it copies those, and no commit waits for it
     };
 
     std::string name = {};    ///< the name by which peers know this node

@@ -36,6 +36,7 @@ struct ReplicaDeed {
     std::vector<NodeId> nodes = {};  ///< keep: the replicas. For an operator's order, those that it names
     bool is_in_memory = false;
     bool is_low_priority = false;
+    bool observes = false;
     bool retains_since_snapshot = false;
     std::string other_topic = {};  ///< keep: that is in its group. serve: that takes the results
     bool is_insisting = false;     ///< force: even if another replica has a better copy

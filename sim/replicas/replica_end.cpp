@@ -127,6 +127,7 @@ void ReplicaEnd::keep(Time local, const std::string& topic, const ReplicaDeed& d
                                            .store_state_every = deed.failover_after * 2,
                                            .repair_wait = kSimulatedRepairWait,
                                            .is_low_priority = deed.is_low_priority,
+                                           .observes = deed.observes,
                                            .retains_since_snapshot = deed.retains_since_snapshot && name == topic};
         for (const NodeId node : deed.nodes) {
             settings.replicas.push_back(parts_.world.names[node]);

@@ -38,7 +38,8 @@ void parse_replica_option(ReplicaDeed& deed, LineReader& in) {
     } else if (key == "delay") {
         deed.delay = std::clamp(in.duration(key), Duration::us(1), Duration::s(60));
     } else if (key == "priority") {
-        deed.is_low_priority = in.take("low");
+        deed.observes = in.take("observer");
+        deed.is_low_priority = deed.observes || in.take("low");
         deed.is_low_priority ? void() : in.keyword("normal");
     } else if (key == "retain") {
         in.keyword("snapshot");
@@ -108,7 +109,7 @@ std::string format(const ReplicaDeed& deed, const std::vector<std::string>& node
     add(deed.keys != 0, fmt::format("keys={}", deed.keys));
     add(deed.every != usual.every, "every=" + protocol::format_duration(deed.every));
     add(deed.delay != usual.delay, "delay=" + protocol::format_duration(deed.delay));
-    add(deed.is_low_priority, "priority=low");
+    add(deed.is_low_priority, deed.observes ? "priority=observer" : "priority=low");
     add(deed.retains_since_snapshot, "retain=snapshot");
     add(!deed.other_topic.empty(), (deed.kind == ReplicaDeed::Kind::serve ? "results=" : "with=") + deed.other_topic);
     add(deed.expire_after != usual.expire_after, "expire_after=" + protocol::format_duration(deed.expire_after));

@@ -250,13 +250,26 @@ std::string replicas_text(const Json& answer) {
         for (const Json& it : list(topic, "replicas")) {
             replicas.add({cell(topic, "name"), cell(it, "name"), cell(it, "up"), cell(it, "in_sync"), cell(it, "last"),
                           cell(it, "lag"), cell(it, "best") == "yes" ? "best" : "-"});
+            if (cell(it, "slow") == "yes") {
+                errors += '\n' + cell(topic, "name") + ": commits have lately waited for '" + cell(it, "name") + "'\n";
+            }
+        }
+        for (const Json& it : list(topic, "observers")) {
+            replicas.add({cell(topic, "name"), cell(it, "name"), cell(it, "up"), "observer", cell(it, "last"),
+                          cell(it, "lag"), "-"});
         }
         if (!topic.value("group", Json()).is_null() || topic.value("snapshot", Json(0)) != 0) {
             order_flow.add({cell(topic, "name"), cell(topic, "group"), cell(topic, "snapshot")});
         }
         if (topic.contains("error") && !topic["error"].is_null()) {
             errors += '\n' + cell(topic, "name") + ": " + cell(topic, "error") + '\n';
+        } else if (!topic.value("unfit", Json()).is_null()) {
+            errors += '\n' + cell(topic, "name") + ": this replica is not fit to lead, because " +
+                      cell(topic, "unfit") + '\n';
         }
+    }
+    for (const Json& risk : list(answer, "risks")) {
+        errors += '\n' + cell(Json{{"text", risk}}, "text") + '\n';
     }
     for (const Json& it : list(answer, "submitting")) {
         submitting.add({cell(it, "name"), cell(it, "leader"), cell(it, "submitted"), cell(it, "committed")});

@@ -21,7 +21,7 @@ inline constexpr Label kOwnLabel = 1U << 31U;  ///< plus a count of its topics f
 
 /// A message or an event for the application. In the TopicManager's queue, one item of kind `message` is a *run*:
 /// `count` well-formed records of one feed, which `bytes` and `size` cover. TopicManager::collect() divides it into
-/// messages. If a Conflator has kept a run, its `second` says for how many nanoseconds, and is not 0.
+/// messages. If a Conflator or KeptPackets has kept a run, its `second` says for how many nanoseconds, and is not 0.
 ///
 /// In an event, `number` and `second` are the `first` and `last` of the public `Event`, with these additions:
 /// - `refused`: if the limit is this node's, `second` is 1, and `size` is the NameId in place of a label.

@@ -62,6 +62,10 @@ public:
     /// Not to the node itself. It is kept until it has been sent and free_sent_bulk() is called.
     void send_bulk(PeerIndex peer, std::shared_ptr<dataplane::topics::Bulk> bulk);
     void free_sent_bulk();
+    /// Needs the peer's `hello`, and is not for the node itself.
+    [[nodiscard]] const dataplane::topics::Mailbox& mailbox(PeerIndex peer) const {
+        return *shared_state_.mailbox(peer);
+    }
     /// When the peer last said that it is busy. Needs its `hello`.
     [[nodiscard]] protocol::Time busy_at(PeerIndex peer) const {
         return protocol::Time::at_ns(shared_state_.mailbox(peer)->busy_at_ns.load(std::memory_order_relaxed));

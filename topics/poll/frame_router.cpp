@@ -37,6 +37,10 @@ bool FrameRouter::on_log_data(replicas::Replica& reader, PeerIndex peer, const F
 
 void FrameRouter::advance_replicas(Time now) { replication_->advance(now); }
 
+void FrameRouter::on_blocked(Time now, PeerIndex peer) {
+    replication_->context().common->contacts.on_blocked(now, peer);
+}
+
 bool FrameRouter::on_status(Time now, PeerIndex peer, const Frame& frame) {
     return replication_ == nullptr || replication_->on_status(now, peer, frame);
 }
@@ -76,6 +80,8 @@ bool FrameRouter::to_submitter(PeerIndex peer, const Frame& frame) {
             return on_data(peer, frame);
         case FrameKind::busy:
             return true;  // only the worker reads it
+        case FrameKind::ping:
+            return true;  // the worker has acknowledged it
         case FrameKind::hello:
             return on_hello(peer, HelloFrame::decode(frame));
         case FrameKind::offer:
@@ -248,6 +254,9 @@ void FrameRouter::on_liveness(Time now, PeerIndex peer, bool is_up) {
     publishing_.on_liveness(now, peer, is_up);
     subscribing_.publishers.on_liveness(peer, is_up);
     if (replication_ != nullptr) {
+        if (!is_up) {
+            replication_->context().common->contacts.on_down(now, peer);
+        }
         replication_->on_liveness(peer, is_up);
     }
 }

@@ -79,6 +79,11 @@ public:
     /// The guard has new rules in place of `before`.
     void on_rules(Time now, const Permissions& before);
 
+    [[nodiscard]] bool has_replication() const { return replication_ != nullptr; }
+    /// Whether the records of that topic are for a replica.
+    [[nodiscard]] bool is_of_log(PeerIndex peer, TopicId topic) const { return log_reader(peer, topic) != nullptr; }
+    /// The peer's frames of replication cannot be read until the application has read its items.
+    void on_blocked(Time now, PeerIndex peer);
     void set_replication(replicas::Replication& replication) {
         replication_ = &replication;
         log_readers_.resize(node_.self() + 1U);

@@ -11,9 +11,6 @@ namespace bowline::topics {
 
 namespace {
 
-/// A peer that asks and takes no answers is not listened to. One that is only slow never has this many waiting.
-constexpr std::size_t kBacklogMax = 16 * protocol::topics::kTopicsMax;
-
 /// Of a frame for FrameRouter::route(), in the units of a WorkBudget.
 std::int64_t cost_of(FrameKind kind) {
     const bool opens_feed = kind == FrameKind::offer || kind == FrameKind::start;
@@ -53,12 +50,20 @@ MailboxReader::MailboxReader(TopicContext& node, dataplane::topics::SharedState&
     if (count > 1 && !callers.empty()) {
         callers.push(callers.pop());
     }
+    // A program that polls this seldom would never catch up by so few packets.
+    constexpr Duration kSeldom = Duration::ms(1);
+    if (router_.has_replication() && has_left_packets_ && refilled_at_ + kSeldom <= now_ && !callers.empty()) {
+        read_ahead();
+    }
+    refilled_at_ = now_;
+    has_left_packets_ = !callers.empty();
 }
 
 std::uint64_t MailboxReader::sum_of_borrowed() const {
     std::uint64_t sum = 0;
     for (const PeerInput* input = borrowed_; input != nullptr; input = input->next_borrowed) {
-        sum += input->read + input->multicast_read;
+        const bool has_kept = input->kept != nullptr && input->kept->has_unread();
+        sum += (has_kept ? input->kept->next().position : input->read) + input->multicast_read;
     }
     return sum;
 }
@@ -118,11 +123,15 @@ inline bool MailboxReader::read_mailbox(PeerInput& input, std::size_t packets) {
     if (node_.outbox.has_backlog()) {
         node_.outbox.retry(peer);
     }
+    if (input.kept != nullptr && input.kept->has_unread()) [[unlikely]] {
+        read_kept(input, packets);
+        return true;
+    }
     const dataplane::topics::Mailbox::State state = input.mailbox->state();
     const std::uint64_t begin = input.read;
     std::uint64_t end = input.mailbox->published();
     const bool has_multicast = shared_state_.multicast_context != nullptr;
-    if (has_multicast && read_multicast(peer, packets, end)) {
+    if (has_multicast && read_multicast(peer, packets, begin, end)) {
         borrow(input);
         return true;
     }
@@ -164,7 +173,7 @@ inline bool MailboxReader::read_mailbox(PeerInput& input, std::size_t packets) {
         if (outcome == Outcome::deferred) {
             const std::size_t unread = protocol::mutated("r16_deferred_frame_lost") ? frames.size() : left;
             input.read_bytes = static_cast<std::uint32_t>(input.mailbox->content(input.read).size() - unread);
-            input.needs_care = true;
+            input.needs_care = input.is_lent = true;
             return false;
         }
         malformed_ += std::exchange(is_sound, false) ? 1 : 0;
@@ -175,16 +184,52 @@ inline bool MailboxReader::read_mailbox(PeerInput& input, std::size_t packets) {
     return true;
 }
 
+[[gnu::noinline]] void MailboxReader::read_kept(PeerInput& input, std::size_t packets) {
+    KeptPackets& kept = *input.kept;
+    borrow(input);
+    std::uint64_t end = input.read + 1;
+    if (shared_state_.multicast_context != nullptr && read_multicast(input.peer, packets, kept.next().position, end)) {
+        return;
+    }
+    for (; packets != 0 && kept.has_unread() && kept.next().position < end; --packets, kept.pop()) {
+        KeptPackets::Packet& packet = kept.next();
+        for (std::span<const std::byte> rest = packet.unread(); !rest.empty();) {
+            const std::size_t first_new = node_.items.size();
+            const Outcome outcome = dispatch(input, *protocol::topics::take_frame(rest));
+            if (outcome == Outcome::deferred) {
+                return;
+            }
+            malformed_ += outcome == Outcome::malformed ? 1 : 0;
+            packet.read_bytes = packet.frames.size() - rest.size();
+            for (Item& item : std::span(node_.items).subspan(first_new)) {
+                item.second =
+                    item.is_message() ? static_cast<std::uint64_t>((now_ - packet.kept_at).ns()) : item.second;
+            }
+        }
+    }
+}
+
+[[gnu::noinline]] void MailboxReader::release_kept(PeerInput& input) {
+    kept_bytes_ -= input.kept->bytes();
+    input.kept->release();
+    kept_bytes_ += input.kept->bytes();
+    if (!input.kept->has_unread()) {
+        input.kept = nullptr;
+        kept_.erase(input.peer);
+    }
+}
+
 /// Reads those packets of the peer's channels whose turn it is, and returns whether there were any. Lowers `end`, a
 /// position that its mailbox had reached before the call, to where the next of them lies in the stream (R24).
-inline bool MailboxReader::read_multicast(PeerIndex peer, std::size_t packets, std::uint64_t& end) {
+inline bool MailboxReader::read_multicast(PeerIndex peer, std::size_t packets, std::uint64_t stream_read,
+                                          std::uint64_t& end) {
     const dataplane::multicast::DeliveryQueue& queue = shared_state_.multicast_context->peer_state(peer)->queue;
     PeerInput& input = inputs_[peer];
     const std::uint64_t begin = input.multicast_read;
     for (const std::uint64_t last = std::min(queue.published(), begin + packets); input.multicast_read != last;
          ++input.multicast_read) {
         const dataplane::multicast::DeliveryQueue::Entry entry = queue.entry(input.multicast_read);
-        if (entry.after > input.read && !protocol::mutated("r24_inbox_unordered")) {
+        if (entry.after > stream_read && !protocol::mutated("r24_inbox_unordered")) {
             end = std::min(end, entry.after);
             break;
         }
@@ -254,13 +299,14 @@ inline bool MailboxReader::read_multicast(PeerIndex peer, std::size_t packets, s
     }
 }
 
-inline MailboxReader::Outcome MailboxReader::dispatch(PeerInput& input, const Frame& frame) {
+MailboxReader::Outcome MailboxReader::dispatch(PeerInput& input, const Frame& frame) {
     const auto outcome_of = [](bool is_sound) { return is_sound ? Outcome::taken : Outcome::malformed; };
     if (is_data(frame.kind)) {
         return outcome_of(router_.on_data(input.peer, frame));
     }
     const Frame copy = frame;  // the calls need an address, and a feed's data should stay in registers
     if (is_of_replication(frame.kind)) {
+        input.replicates = true;
         // A piece of a snapshot is only copied, like records.
         if (!budget().spend(WorkBudget::kControl) && frame.kind != FrameKind::snapshot_piece) {
             return Outcome::deferred;
@@ -290,7 +336,10 @@ inline MailboxReader::Outcome MailboxReader::dispatch(PeerInput& input, const Fr
 void MailboxReader::release() {
     for (; borrowed_ != nullptr; borrowed_ = borrowed_->next_borrowed) {
         PeerInput& input = *borrowed_;
-        input.is_borrowed = false;
+        input.is_borrowed = input.is_lent = false;
+        if (input.kept != nullptr) [[unlikely]] {
+            release_kept(input);
+        }
         input.mailbox->release(input.read);
         if (shared_state_.multicast_context != nullptr) [[unlikely]] {
             shared_state_.multicast_context->peer_state(input.peer)->queue.release(input.multicast_read);
@@ -305,7 +354,7 @@ void MailboxReader::release() {
     if (dataplane::topics::Mailbox* const mailbox = shared_state_.mailbox(peer)) {
         dataplane::multicast::MulticastContext* const context = shared_state_.multicast_context.get();
         const dataplane::topics::Mailbox::State state = mailbox->state();
-        if (state.word() != input.state || mailbox->published() != input.read ||
+        if (state.word() != input.state || mailbox->published() != input.read || input.kept != nullptr ||
             (context != nullptr && context->peer_state(peer)->queue.published() != input.multicast_read)) {
             shared_state_.add_caller(peer);
             return false;
@@ -321,6 +370,7 @@ void MailboxReader::release() {
         }
     }
     input.incarnation = 0;
+    input.replicates = false;
     shared_state_.set_uses_no_topics(peer, false);
     return true;
 }

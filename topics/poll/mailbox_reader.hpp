@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <span>
 #include <vector>
@@ -10,11 +11,14 @@
 #include "topics/common/context.hpp"
 #include "topics/common/work_budget.hpp"
 #include "topics/poll/frame_router.hpp"
+#include "topics/poll/kept_packets.hpp"
 
 namespace bowline::topics {
 
 /// What one refill reads: enough to amortize it, and little enough to stay in the cache.
 inline constexpr std::size_t kRefillItems = 256;
+/// A peer that asks and takes no answers is not listened to. One that is only slow never has this many waiting.
+inline constexpr std::size_t kBacklogMax = 16 * protocol::topics::kTopicsMax;
 
 /// Reads what the workers have received, and what the node has sent to itself, and hands the frames to the router. A
 /// frame that needs the figures' lock, or exceeds the poll's budget, waits for a later poll.
@@ -31,6 +35,8 @@ public:
     /// Returns whether it has read a packet. For a poll that reads more than once.
     bool read_again(Time now);
     void skim();
+    /// For a node with replicas or submitters, while items wait: reads what replication needs (R52).
+    void read_past_items(Time now);
     void read_own(Time now);
     /// See TopicManager::release_peer(), which also waits for the items. It needs the figures' lock.
     bool release_peer(PeerIndex peer);
@@ -48,13 +54,20 @@ public:
     void check_invariants() const;
 
 private:
-    enum class Outcome : std::uint8_t { taken, malformed, deferred };
+    enum class Outcome : std::uint8_t {
+        taken,
+        malformed,
+        deferred,  ///< to a later poll
+        blocked,   ///< until the application has read its items
+    };
     struct PeerInput {
         dataplane::topics::Mailbox* mailbox = nullptr;
         const Source* source = nullptr;
         PeerInput* next_borrowed = nullptr;
+        KeptPackets* kept = nullptr;       ///< its unread packets come before `read`
         std::uint64_t read = 0;            ///< a position in its mailbox's ring
         std::uint64_t skimmed = 0;         ///< another, before which progress has been taken
+        std::uint64_t searched = 0;        ///< another, before which no frame is of replication
         std::uint64_t multicast_read = 0;  ///< a position in its multicast queue
         std::uint64_t incarnation = 0;
         std::uint32_t read_bytes = 0;  ///< of the packet at `read`, if a poll has stopped inside it
@@ -64,7 +77,9 @@ private:
         bool is_up = false;
         bool has_short_cuts = false;  ///< see WorkerConfig
         bool is_borrowed = false;
-        bool needs_care = true;  ///< there may be more to do for it than to read its stream
+        bool is_lent = false;     ///< items may point into its mailbox
+        bool replicates = false;  ///< it has sent a frame of replication
+        bool needs_care = true;   ///< there may be more to do for it than to read its stream
     };
 
     /// For frames from peers. Most polls do not need it.
@@ -75,6 +90,10 @@ private:
         return budget_;
     }
     void borrow(PeerInput& input) {
+        input.is_lent = true;
+        list_for_release(input);
+    }
+    void list_for_release(PeerInput& input) {
         if (!input.is_borrowed) {
             input.is_borrowed = true;
             input.next_borrowed = std::exchange(borrowed_, &input);
@@ -87,11 +106,27 @@ private:
     /// The sum of the positions of all peers that are borrowed.
     [[nodiscard]] std::uint64_t sum_of_borrowed() const;
     bool route_frames(PeerInput& input, std::span<const std::byte> frames);
-    bool read_multicast(PeerIndex peer, std::size_t packets, std::uint64_t& end);
+    bool read_multicast(PeerIndex peer, std::size_t packets, std::uint64_t stream_read, std::uint64_t& end);
+    void read_kept(PeerInput& input, std::size_t packets);
+    void release_kept(PeerInput& input);
     void follow_state(Time now, PeerIndex peer, dataplane::topics::Mailbox::State state);
     Outcome dispatch(PeerInput& input, const Frame& frame);
     /// Nothing if the frame has to wait for a later poll. Otherwise whether it was well-formed.
     std::optional<bool> try_dispatch_other(PeerInput& input, const Frame& frame);
+
+    // In mailbox_reader_ahead.cpp.
+    void read_ahead();
+    /// Returns whether anything is left.
+    bool read_ahead(PeerInput& input);
+    /// `frames`: the rest of the packet at `input.read`.
+    Outcome take_ahead(PeerInput& input, std::span<const std::byte> frames);
+    [[nodiscard]] bool may_overtake(const PeerInput& input, const Frame& frame) const;
+    /// Whether all that has come from the peer before its next packet has been read, and there is room for events.
+    [[nodiscard]] bool is_in_turn(const PeerInput& input) const;
+    KeptPackets& kept_of(PeerInput& input);
+    /// Gives the packets before `input.read` back to the worker.
+    void release_ahead(PeerInput& input);
+    static void search_for_replication(PeerInput& input);
 
     PeerInput* borrowed_ = nullptr;  ///< a list of those into whose rings items point
     Time now_;                       ///< of the last read()
@@ -102,6 +137,10 @@ private:
     Subscribing& subscribing_;
     FrameRouter& router_;
     std::vector<PeerInput> inputs_;
+    std::pmr::map<PeerIndex, KeptPackets> kept_{node_.memory};
+    std::size_t kept_bytes_ = 0;     ///< of all
+    Time refilled_at_;               ///< by read_backlogs()
+    bool has_left_packets_ = false;  ///< at that time
     std::atomic<std::uint64_t> malformed_{0};
     WorkBudget budget_;
     WorkBudget own_budget_;  ///< for frames from the node itself

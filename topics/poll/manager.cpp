@@ -142,13 +142,21 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
 }
 
 /// Returns whether items of an earlier poll are waiting. If not, it releases their memory.
-[[gnu::noinline]] bool TopicManager::keep_items() {
+[[gnu::noinline]] bool TopicManager::keep_items(Time now) {
     if (!node_.has_items()) {
         release();
-    } else if (publishing_.subscribers.may_be_held()) {
+        return false;
+    }
+    if (replication_ != nullptr) {
+        mailboxes_.read_past_items(now);
+        if (node_.agenda.advancing != 0) {
+            router_.advance_replicas(now);
+        }
+    }
+    if (publishing_.subscribers.may_be_held()) {
         mailboxes_.skim();
     }
-    return node_.has_items();
+    return true;
 }
 
 [[gnu::noinline]] void TopicManager::take_news(Time now) {

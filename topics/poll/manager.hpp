@@ -166,7 +166,7 @@ public:
 private:
     static constexpr std::size_t kCopiesBytes = 16'384;
 
-    bool keep_items();
+    bool keep_items(Time now);
     void pass_items(Time now, std::size_t count);
     void serve_deadlines(Time now);
     void serve_selections(Time now);
@@ -198,7 +198,7 @@ private:
     if (node_.agenda.has_news()) [[unlikely]] {
         take_news(now);
     }
-    const bool is_reading = node_.items.empty() || !keep_items();
+    const bool is_reading = node_.items.empty() || !keep_items(now);
     if (is_reading && shared_state_.application.may_have_rung()) {
         mailboxes_.answer_bells();
     }

@@ -12,6 +12,7 @@
 
 #include "protocol/log_sink.hpp"
 #include "topics/publish/publishing.hpp"
+#include "topics/replicas/fitness/contacts.hpp"
 #include "topics/replicas/frames.hpp"
 #include "topics/replicas/record.hpp"
 #include "topics/subscribe/feed_table.hpp"
@@ -21,6 +22,10 @@ namespace bowline::topics::replicas {
 using protocol::Duration;
 using protocol::Time;
 using topics::PeerIndex;
+
+/// The diagnostic log names a message that waits this long for its commit, at most once in that time.
+inline constexpr Duration kSlowCommit = Duration::ms(100);
+inline constexpr Duration kSlowCommitWarningsEvery = Duration::s(10);
 
 /// What the topics of a group have in common on one node (R45).
 struct Group {
@@ -44,6 +49,7 @@ struct ReplicaSettings {
     Duration store_state_every = Duration::s(60);
     Duration repair_wait = Duration::s(30);  ///< for a replica that may have messages which this one lacks
     bool is_low_priority = false;
+    bool observes = false;  ///< while the list of replicas does not have this node
     bool retains_since_snapshot = false;
     Group group = {};
 };
@@ -72,6 +78,7 @@ class LocalReplica;
 /// What all copies of a Context share.
 struct CommonState {
     std::vector<bool> is_up;  ///< by peer
+    Contacts contacts{is_up.size()};
     std::vector<const LocalReplica*> replicas = {};
     std::vector<std::size_t> ready = {};  ///< the units that are due at once
     Time next_timer = Time::never();      ///< no other unit is due before this

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstdint>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -18,6 +19,7 @@ struct ReplicaFigures {
         bool is_up = false;
         bool is_in_sync = false;
         bool is_best = false;    ///< there is no leader, and this is the one to force
+        bool is_slow = false;    ///< only a leader knows: see InSyncSet::is_slow()
         std::uint64_t last = 0;  ///< its last message, as it has last told
         std::uint64_t lag = 0;   ///< behind the leader's last message, or this node's if it hears no leader
     };
@@ -35,7 +37,9 @@ struct ReplicaFigures {
     std::uint64_t leader_changes = 0;  ///< that this process has seen
     bool has_store = false;            ///< the record store has answered the last request
     std::string trouble;               ///< what an operator should know, and do
+    std::string_view unfit_because;    ///< static; empty if it is fit to lead
     std::vector<Member> members;
+    std::vector<Member> observers;  ///< an observer knows only itself
 };
 
 /// From a send until its submitter learns of the commit. One submission at a time is timed.
@@ -55,6 +59,7 @@ struct SubmitterFigures {
 struct Figures {
     std::vector<ReplicaFigures> replicas;
     std::vector<SubmitterFigures> submitters;
+    std::vector<std::string> risks;  ///< what may keep the next failover from reaching the record store
 };
 
 /// What an operator asks of a replica. The asking thread waits for `is_done`.

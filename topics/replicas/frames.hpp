@@ -53,6 +53,8 @@ struct Status {
     static constexpr std::uint64_t kUsesSnapshots = 16'384;
     static constexpr std::uint64_t kRetainsSinceSnapshot = 32'768;
     static constexpr std::uint64_t kLacksSnapshot = 65'536;  ///< see StartingPoints::is_lacking()
+    static constexpr std::uint64_t kIsUnfit = 131'072;       ///< see Fitness
+    static constexpr std::uint64_t kIsObserver = 262'144;    ///< it is not on the list, and acknowledges nothing
 
     std::uint64_t epoch = 0;  ///< the latest that the sender knows
     std::uint64_t flags = 0;

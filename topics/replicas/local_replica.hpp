@@ -100,6 +100,8 @@ public:
     [[nodiscard]] Duration interval() const { return failover_after() / 4; }
     /// What a replica that answers may need for its disk, or for the record store.
     [[nodiscard]] Duration patience() const { return failover_after() * 4; }
+    /// By which a follower may be behind the others (R54).
+    [[nodiscard]] Duration lag_max() const { return std::max(failover_after() / 25, Duration::ms(10)); }
     /// For which work that no message waits for may be put off.
     [[nodiscard]] Duration slack() const { return std::min(interval(), Duration::ms(1)); }
     /// Returns how much more time has passed than a heartbeat allows.

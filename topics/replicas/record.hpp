@@ -13,6 +13,7 @@ namespace bowline::topics::replicas {
 
 inline constexpr std::size_t kReplicasMin = 2;
 inline constexpr std::size_t kReplicasMax = 5;
+inline constexpr std::size_t kObserversMax = 16;
 /// Of which one node can be a replica.
 inline constexpr std::size_t kReplicatedTopicsMax = 256;
 /// Of the node's topics: the stage and the shown topic.

@@ -11,6 +11,7 @@ namespace bowline::topics::replicas {
 void Replica::join(Replica& other) {
     set_.join(other.set_);
     keeper_.join(other.keeper_);
+    fitness_.join(other.fitness_);
     candidate_.join(other.candidate_);
     leader_.join(other.leader_);
     commands_.join(other.commands_);
@@ -34,7 +35,7 @@ void Replica::on_rules() {
     self_.on_rules();
     set_.on_rules();
     leader_.submissions().on_rules();
-    for (const Other& other : set_.others()) {
+    const auto shut_out = [this](const Other& other) {
         if (other.peer && (!self_.is_permitted() || !other.is_permitted)) {
             leader_.drop(other, true);
             repair_server_.forget(*other.peer);
@@ -43,7 +44,9 @@ void Replica::on_rules() {
                 follower_.stop();
             }
         }
-    }
+    };
+    std::ranges::for_each(set_.others(), shut_out);
+    std::ranges::for_each(set_.observers().all(), shut_out);
     if (!self_.is_permitted()) {
         leader_.step_down();
     } else if (self_.is_leading_log()) {
@@ -54,8 +57,9 @@ void Replica::on_rules() {
 
 bool Replica::admit(PeerIndex peer) {
     shared_figures_.mark_stale();
-    const Other* const other = set_.at(peer);
-    return other != nullptr && set_.is_listed() && self_.is_permitted() && other->is_permitted;
+    const Other* const replica = set_.at(peer);
+    const Other* const other = replica != nullptr ? replica : set_.observers().at(peer);
+    return other != nullptr && keeps_copy(set_) && self_.is_permitted() && other->is_permitted;
 }
 
 [[gnu::flatten]] bool Replica::on_data(PeerIndex peer, const Frame& frame) {
@@ -65,11 +69,16 @@ bool Replica::admit(PeerIndex peer) {
 
 bool Replica::on_status(Time now, PeerIndex peer, const ReplicaStatusFrame& frame) {
     const Other* const sender = set_.at(peer);
-    if (sender == nullptr || !set_.is_listed()) {
+    const bool is_of_observer = sender == nullptr && set_.is_listed() && frame.status.has(Status::kIsObserver);
+    if ((sender == nullptr && !is_of_observer) || !keeps_copy(set_)) {
         return true;
     }
     if (!frame.is_valid()) {
         return false;
+    }
+    if (is_of_observer) [[unlikely]] {
+        set_.observers().on_status(now, peer, frame.status);
+        return true;
     }
     const Other& other = *sender;
     const Status& status = frame.status;
@@ -122,7 +131,7 @@ void Replica::on_answer(Time now, const StoreAnswer& answer) {
     const Record& record = *keeper_.record();
     for (const Other& removed : record.replicas != set_.names() ? set_.list(record.replicas) : std::vector<Other>()) {
         leader_.drop(removed);
-        leader_.in_sync().on_removed(removed.name);
+        leader_.in_sync().forget(removed.name);
         follower_.forget(removed.peer);
     }
     leader_.submissions().review();
@@ -135,7 +144,7 @@ void Replica::on_answer(Time now, const StoreAnswer& answer) {
     if (record.is_in_sync(self_.member())) {
         log_.set_in_sync_among(set_.hash());
     }
-    if (!set_.is_listed()) {
+    if (!keeps_copy(set_)) {
         follower_.forget(follower_.leader());
         log_.shown().close();
     }
@@ -157,8 +166,8 @@ void Replica::serve(Time now) {
     if (const Duration pause = self_.advance_time(now); pause > self_.interval()) {
         set_.excuse(pause);
         follower_.excuse(pause);
-        leader_.in_sync().excuse(pause);
-        leader_.hand_over().excuse(pause);
+        fitness_.excuse(pause);
+        leader_.excuse(pause);
     }
     const bool is_heartbeat = heartbeat_at_ <= now;
     if (is_heartbeat) {
@@ -170,6 +179,7 @@ void Replica::serve(Time now) {
         serve_repair();
     }
     repair_server_.serve();
+    fitness_.serve(follower_.leader_heard_at(), is_heartbeat);
     if (leads()) {
         leader_.serve(is_heartbeat);
     } else if (follower_.leader()) {
@@ -272,7 +282,7 @@ bool Replica::advance(Time polled) {
     }
     leader_.submissions().on_heartbeat();
     slow_flags_ = Status::kRepairs | snapshots_.flags() | (leader_.has_gateways() ? Status::kHasGateways : 0);
-    LocalReplica::Standing standing{.takes_part = set_.is_listed() && self_.is_permitted() && !log_.has_failed() &&
+    LocalReplica::Standing standing{.takes_part = keeps_copy(set_) && self_.is_permitted() && !log_.has_failed() &&
                                                   !log_.cannot_store()};
     if (const Other* const leader = set_.heard_leader(); leader != nullptr || leader_.is_at_work()) {
         standing.leaders_last = std::max(log_.next(), leader != nullptr ? leader->status->log_end : 0) - 1;
@@ -290,7 +300,7 @@ bool Replica::advance(Time polled) {
 void Replica::serve_repair() {
     std::vector<Repair::Source> sources;
     for (const Other& other : set_.others()) {
-        const bool answers = set_.is_listed() && set_.is_partner(other) && other.status->has(Status::kRepairs);
+        const bool answers = keeps_copy(set_) && set_.is_partner(other) && other.status->has(Status::kRepairs);
         sources.push_back(
             {other.name, answers ? other.peer : std::nullopt, std::max(other.heard_at, self_.started_at())});
     }
@@ -299,11 +309,13 @@ void Replica::serve_repair() {
 }
 
 void Replica::send_statuses() {
-    if (!set_.is_listed()) {
+    if (!keeps_copy(set_)) {
         return;
     }
     const auto flag = [](std::uint64_t value, bool is_set) { return is_set ? value : 0; };
-    const bool acknowledges = follower_.is_following_log() && !(snapshots_.is_used() && awaits_snapshot());
+    const bool is_observer = set_.is_observer();
+    const bool acknowledges =
+        !is_observer && follower_.is_following_log() && !(snapshots_.is_used() && awaits_snapshot());
     const Status status{
         .epoch = epoch(),
         .flags = slow_flags_ | flag(Status::kCannotStore, log_.cannot_store()) | flag(Status::kLeads, leads()) |
@@ -311,12 +323,13 @@ void Replica::send_statuses() {
                  flag(Status::kHearsLeader, follower_.hears_leader()) |
                  flag(Status::kLacksRecord, keeper_.lacks_record()) | flag(Status::kWasInSync, set_.was_in_sync()) |
                  flag(Status::kIsStopping, self_.is_stopping() || log_.has_failed() || !self_.is_permitted()) |
-                 flag(Status::kHasNoSubscribers, acknowledges && !log_.shown().has_subscribers()) |
+                 flag(Status::kHasNoSubscribers, (acknowledges || is_observer) && !log_.shown().has_subscribers()) |
+                 flag(Status::kIsUnfit, fitness_.defect() != Defect::none) | flag(Status::kIsObserver, is_observer) |
                  flag(Status::kIsLowPriority, set_.is_low_priority()) |
                  flag(Status::kHasSubmitters, leader_.submissions().has_submitters()),
         .copy = self_.member().copy,
         .version = keeper_.version(),
-        .number = leads() ? commit() : (log_.is_ready() ? log_.stored() : 0),
+        .number = leads() ? commit() : (log_.is_ready() && !is_observer ? log_.stored() : 0),
         .round = leads() ? leader_.round() : (acknowledges ? set_.at(*follower_.leader())->status->round : 0),
         .settings = set_.settings_hash(),
         .log_epoch = log_.epoch(),
@@ -343,7 +356,7 @@ bool Replica::is_drained() const {
     const bool is_copying = log_.shown().is_open() && log_.shown().last() < commit() && !has_heir() &&
                             (self_.is_leading_log() || follower_.is_following_log());
     return course_ == Course::has_told_of_stop && !is_copying && snapshots_.is_drained() &&
-           (!leads() || leader_.hand_over().best_successor() == nullptr);
+           (!leads() || !leader_.has_successor());
 }
 
 void Replica::end() {
@@ -382,6 +395,7 @@ void Replica::describe(ReplicaFigures& figures) const {
     figures.leader_changes = leader_changes_;
     figures.has_store = keeper_.error().empty();
     figures.trouble = trouble_.reported();
+    figures.unfit_because = reason_of(fitness_.defect());
     const std::uint64_t furthest = leader != nullptr ? last_of(*leader) : log_.last();
     figures.members.resize(set_.names().size());
     for (std::size_t index = 0; index < figures.members.size(); ++index) {
@@ -398,7 +412,9 @@ void Replica::describe(ReplicaFigures& figures) const {
                          (!set_.is_empty(other) || set_.count_heard() > set_.others().size());
         member.last = other == nullptr ? log_.last() : last_of(*other);
         member.lag = furthest - std::min(furthest, member.last);
+        member.is_slow = leads() && leader_.in_sync().is_slow(member.name);
     }
+    set_.observers().describe(figures.observers, set_.is_observer(), furthest);
 }
 
 void Replica::check_invariants() const {

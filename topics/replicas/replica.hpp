@@ -24,7 +24,7 @@ public:
     Replica(Context& node, ReplicaSettings settings, journaling::Journal& journal, OpenedCopy opened,
             Submissions::FindSubmitter own, Time now)
         : self_(node, std::move(settings), journal, std::move(opened), now),
-          leader_(self_, set_, keeper_, repair_, std::move(own)) {
+          leader_(self_, set_, keeper_, repair_, fitness_, std::move(own)) {
         shared_figures_.update([this](ReplicaFigures& figures) { describe(figures); });
         shared_figures_.set_numbers(log_.last(), commit());
     }
@@ -118,7 +118,7 @@ private:
     /// As of the last serve(). Whatever changes more than numbers makes the unit due.
     enum class Course : std::uint8_t { changing, steady, has_told_of_stop };
 
-    /// For a frame between replicas, other than a status. Returns whether both are replicas that the rules permit.
+    /// For a frame between replicas, other than a status. Returns whether the rules permit both to keep a copy.
     bool admit(PeerIndex peer);
     void enter_epoch(Time now, std::uint64_t epoch);
     void serve_repair();
@@ -139,13 +139,14 @@ private:
     RepairServer repair_server_{log_.files(), key(), std::min(self_.settings().history_bytes / 64U, 32'768U)};
     ReplicaSet set_{self_};
     RecordKeeper keeper_{self_, set_};
-    Candidate candidate_{self_, set_, keeper_};
+    Fitness fitness_{self_, set_, keeper_};
+    Candidate candidate_{self_, set_, keeper_, fitness_};
     Snapshots snapshots_{self_, set_};
     Follower follower_{self_, set_, [this](const Other& leader, std::uint64_t agreed) {
                            return snapshots_.starting_points().needs_whole_log(leader, agreed, keeper_);
                        }};
     Leader leader_;
-    Trouble trouble_{self_, set_, keeper_, follower_, repair_, snapshots_};
+    Trouble trouble_{self_, set_, keeper_, follower_, repair_, snapshots_, fitness_};
     Commands commands_{self_, set_, keeper_, repair_, leader_, trouble_};
     SharedFigures shared_figures_;
     Time heartbeat_at_;

@@ -78,6 +78,9 @@ std::vector<Other> ReplicaSet::list(const std::vector<std::string>& names) {
     for (Other& other : std::exchange(others_, {})) {
         (has(other.name) ? others_ : removed).push_back(std::move(other));
     }
+    for (Other& observer : std::exchange(observers_.all(), {})) {
+        (is_listed_ && !has(observer.name) ? observers_.all() : removed).push_back(std::move(observer));
+    }
     for (PeerIndex peer = 0; peer < self_.node().self(); ++peer) {
         on_hello(peer);
     }
@@ -94,6 +97,7 @@ void ReplicaSet::on_hello(PeerIndex peer) {
 }
 
 void ReplicaSet::on_new_stream(PeerIndex peer) {
+    std::erase_if(observers_.all(), [peer](const Other& it) { return it.peer == peer; });
     for (Other& other : others_) {
         if (other.peer == peer) {
             other.peer.reset();
@@ -104,7 +108,9 @@ void ReplicaSet::on_new_stream(PeerIndex peer) {
 }
 
 void ReplicaSet::on_rules() {
-    std::ranges::for_each(others_, [this](Other& other) { other.is_permitted = self_.may_be_replica(other.name); });
+    const auto judge = [this](Other& other) { other.is_permitted = self_.may_be_replica(other.name); };
+    std::ranges::for_each(others_, judge);
+    std::ranges::for_each(observers_.all(), judge);
 }
 
 bool ReplicaSet::on_status(Time now, PeerIndex peer, const Status& status,
@@ -153,13 +159,29 @@ void ReplicaSet::send(const Status& common, const std::string& successor, std::o
         other.extra_flags =
             (successor == other.name ? Status::kTakeOver : 0) | (other.is_permitted ? 0 : Status::kExcludes);
         followed_ = leader == other.peer ? &other : followed_;
-        Status status = common;
-        status.flags |= other.extra_flags;
-        const bool is_concerned = self_.leads() || leader == other.peer || status.flags != other.sent.flags;
-        const bool has_news = is_concerned && (!status.has_state_of(other.sent) ||
-                                               (status.number != other.sent.number && !puts_off_mark(other)));
-        if (other.owes_status || has_news) {
-            tell(other);
+        tell_if_due(other, common, self_.leads() || leader == other.peer);
+    }
+    if (!observers_.all().empty()) [[unlikely]] {
+        tell_observers();
+    }
+}
+
+inline void ReplicaSet::tell_if_due(Other& other, const Status& common, bool is_concerned) {
+    Status status = common;
+    status.flags |= other.extra_flags;
+    const bool has_news =
+        (is_concerned || status.flags != other.sent.flags) &&
+        (!status.has_state_of(other.sent) || (status.number != other.sent.number && !puts_off_mark(other)));
+    if (other.owes_status || has_news) {
+        tell(other);
+    }
+}
+
+[[gnu::noinline]] void ReplicaSet::tell_observers() {
+    for (Other& observer : observers_.all()) {
+        observer.extra_flags = observer.is_permitted ? 0 : Status::kExcludes;
+        if (self_.node().common->is_up[*observer.peer]) {
+            tell_if_due(observer, own_, self_.leads() && observer.is_permitted);
         }
     }
 }
@@ -170,6 +192,9 @@ void ReplicaSet::send_mark() {
         if ((other.mark_due.is_never() || other.mark_due <= self_.now()) && !puts_off_mark(other)) {
             tell(other);
         }
+    }
+    if (!observers_.all().empty()) [[unlikely]] {
+        tell_observers();
     }
 }
 
@@ -203,6 +228,9 @@ void ReplicaSet::check_invariants() const {
     for (const Other& other : others_) {
         BOWLINE_CHECK(has(other.name) && other.name != self_.name());
         BOWLINE_CHECK(other.peer ? at(*other.peer) == &other : !other.status);
+    }
+    for (const Other& observer : observers_.all()) {
+        BOWLINE_CHECK(is_listed_ && !has(observer.name) && observer.peer && observer.status);
     }
 }
 

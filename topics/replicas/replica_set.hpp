@@ -9,29 +9,10 @@
 
 #include "topics/replicas/group_parts.hpp"
 #include "topics/replicas/local_replica.hpp"
+#include "topics/replicas/observers.hpp"
+#include "topics/replicas/other.hpp"
 
 namespace bowline::topics::replicas {
-
-/// Another replica.
-struct Other {
-    [[nodiscard]] Member member() const { return {name, status ? status->copy : 0}; }
-    [[nodiscard, gnu::always_inline]] bool is_in_sync(const Record& record) const {
-        return status && record.is_in_sync(name, status->copy);
-    }
-
-    std::string name;
-    std::optional<PeerIndex> peer = {};  ///< once it has said hello
-    std::optional<Status> status = {};   ///< the last, on the present stream
-    CommitPoint committed = {};          ///< likewise
-    Time heard_at = {};
-    Time advanced_at = {};          ///< when it last had everything, or acknowledged more
-    bool is_permitted = true;       ///< by this node's rules
-    std::uint64_t extra_flags = 0;  ///< in the statuses to this one
-    Status sent = {};
-    Time mark_due = Time::never();  ///< a commit mark that has been put off
-    Time blocked_since = Time::never();
-    bool owes_status = true;
-};
 
 /// The list of a topic's replicas, and the statuses that this one exchanges with the others.
 class ReplicaSet {
@@ -44,6 +25,7 @@ public:
     [[nodiscard]] const std::vector<std::string>& names() const { return names_; }
     [[nodiscard]] bool has(const std::string& name) const { return std::ranges::count(names_, name) != 0; }
     [[nodiscard]] bool is_listed() const { return is_listed_; }
+    [[nodiscard]] bool is_observer() const { return !is_listed_ && self_.settings().observes; }
     [[nodiscard]] std::uint64_t hash() const { return hash_; }
     [[nodiscard]] std::size_t in_sync_min(std::size_t replicas) const;
     [[nodiscard]] std::size_t in_sync_min() const { return in_sync_min(names_.size()); }
@@ -59,6 +41,8 @@ public:
     }
 
     [[nodiscard]] const std::vector<Other>& others() const { return others_; }
+    [[nodiscard]] const Observers& observers() const { return observers_; }
+    [[nodiscard]] Observers& observers() { return observers_; }
     [[nodiscard]] bool is_heard(const Other& other) const {
         return other.status && self_.now() < other.heard_at + self_.failover_after();
     }
@@ -106,7 +90,7 @@ public:
     /// copies differ decides, so that one is the best of all.
     [[nodiscard]] const Other* better_copy() const;
 
-    /// Takes another list, and returns those that are not on it.
+    /// Takes another list. Returns the replicas that are not on it, and the observers that cease to be such.
     std::vector<Other> list(const std::vector<std::string>& names);
     void on_hello(PeerIndex peer);
     void on_new_stream(PeerIndex peer);
@@ -134,6 +118,7 @@ public:
     }
     void on_heartbeat() {
         std::ranges::for_each(others_, [](Other& other) { other.owes_status = true; });
+        std::ranges::for_each(observers_.all(), [](Other& other) { other.owes_status = true; });
     }
     /// To those for whom it is news, or due. `successor`: who is asked to take over. `leader`: whom this one follows.
     void send(const Status& common, const std::string& successor, std::optional<PeerIndex> leader);
@@ -153,17 +138,23 @@ private:
     bool puts_off_mark(Other& other) const;
     /// Sends own(), unless that has to wait.
     void tell(Other& other);
+    void tell_if_due(Other& other, const Status& common, bool is_concerned);
+    void tell_observers();
     void tell_with_commit_point(const Other& other) const;
 
     const LocalReplica& self_;
     GroupParts<ReplicaSet> group_{*this};
     std::vector<std::string> names_;
     std::vector<Other> others_;
+    Observers observers_{self_};
     Status own_;
     Other* followed_ = nullptr;
     std::uint64_t hash_ = 0;
     const std::uint64_t group_hash_ = self_.is_in_group() ? hash_of(self_.record_name()) : 0;
     bool is_listed_ = false;
 };
+
+/// Whether this node is a replica or an observer.
+[[nodiscard]] inline bool keeps_copy(const ReplicaSet& set) { return set.is_listed() || set.is_observer(); }
 
 }  // namespace bowline::topics::replicas

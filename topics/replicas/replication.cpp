@@ -131,6 +131,8 @@ Figures Replication::figures() const {
             figures.submitters.back().results_differ = service->times_differing();
         }
     }
+    const std::lock_guard lock(risks_mutex_);
+    figures.risks = risks_;
     return figures;
 }
 
@@ -149,6 +151,11 @@ void Replication::command(std::shared_ptr<Command> command) {
     commands_.push_back(std::move(command));
     has_mail_ = true;
     node_.agenda.raise(News::replication);
+}
+
+void Replication::set_risks(std::vector<std::string> risks) {
+    const std::lock_guard lock(risks_mutex_);
+    risks_ = std::move(risks);
 }
 
 void Replication::finish_deferred_work() const { std::ranges::for_each(replicas_, &Replica::finish_deferred_work); }

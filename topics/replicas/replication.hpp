@@ -53,6 +53,8 @@ public:
     /// Any thread. The caller then wakes the application's.
     void answer(StoreAnswer answer);
     void command(std::shared_ptr<Command> command);
+    /// Any thread. See Figures::risks.
+    void set_risks(std::vector<std::string> risks);
     /// Any thread, once all replicas have been added. See Host::defers_work.
     void finish_deferred_work() const;
 
@@ -134,6 +136,8 @@ private:
     std::vector<std::unique_ptr<Replica>> replicas_;
     std::deque<Submitter> all_submitters_;
     std::vector<Submitter*> submitters_;  ///< whose topics are not closed
+    mutable std::mutex risks_mutex_;
+    std::vector<std::string> risks_;
     std::mutex mail_mutex_;
     std::vector<StoreAnswer> answers_;
     std::ptrdiff_t answers_taken_ = 0;  ///< the first ones, which the next answer() frees

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "topics/replicas/leader/in_sync_set.hpp"
@@ -56,6 +57,7 @@ public:
     /// Needs LocalReplica::is_leading_log().
     void serve() {
         if (!find_awaited(others_)) {
+            others_.clear();
             is_steady_ = false;
             return;
         }
@@ -73,6 +75,9 @@ public:
         has_committed_inherited_ = self_.commit() + 1 >= first_;
         is_steady_ = has_committed_inherited_ && in_sync_.is_settled();
     }
+
+    /// The followers for which commits wait. Empty unless there are enough, and each acknowledges this leader.
+    [[nodiscard]] std::span<const Other* const> all_awaited() const { return others_; }
 
     // — until the record, or the state of another replica, changes —
 

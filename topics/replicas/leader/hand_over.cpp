@@ -1,6 +1,7 @@
 #include "topics/replicas/leader/hand_over.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include <fmt/format.h>
@@ -9,12 +10,19 @@ namespace bowline::topics::replicas {
 
 const Other* HandOver::best_successor(std::uint64_t flags) const {
     const auto merit_of = [](const Other& it) {
-        return std::pair(!it.status->has(Status::kIsLowPriority), it.status->log_end);
+        return std::tuple(!it.status->has(Status::kIsUnfit), !it.status->has(Status::kIsLowPriority),
+                          it.status->log_end);
+    };
+    // A leader that cannot read a follower's frames goes by its last status.
+    const auto is_there = [this](const Other& it) {
+        return set_.is_available(it) ||
+               (it.status && it.is_permitted && self_.node().common->contacts.is_blocked(self_.now(), *it.peer));
     };
     const Other* best = nullptr;
     for (const Member& member : keeper_.record()->in_sync) {
-        const Other* const other = set_.present(member);
-        if (other != nullptr && set_.is_available(*other) && other->status->log_end > self_.commit() &&
+        const Other* const other = set_.named(member.name);
+        if (other != nullptr && other->member() == member && is_there(*other) &&
+            other->status->log_end > self_.commit() && !other->status->has(Status::kCannotStore) &&
             (flags == 0 || other->status->has(flags)) && (best == nullptr || merit_of(*other) > merit_of(*best))) {
             best = other;
         }
@@ -23,8 +31,7 @@ const Other* HandOver::best_successor(std::uint64_t flags) const {
 }
 
 void HandOver::begin_leading(Time now) {
-    reached_at_ = advanced_at_ = now;
-    stored_ = 0;
+    reached_at_ = fittest_at_ = now;
     damages_ = repair_.damages();
 }
 
@@ -34,18 +41,33 @@ void HandOver::ask(const Other& successor, const char* why) {
     self_.inform(fmt::format("this node asks '{}' to take over, because {}", successor.name, why));
 }
 
-void HandOver::serve(std::uint64_t reached_by) {
-    const Time now = self_.now();
-    const ReplicaLog& log = self_.log();
-    if (self_.is_leading_log() && (std::exchange(stored_, log.stored()) != stored_ || stored_ + 1 == log.next())) {
-        advanced_at_ = now;
+/// Replicas learn of the store's failure and of its return at different times, so a difference must last for long.
+Duration HandOver::patience_with_defect(bool needs_swap) const {
+    switch (fitness_.defect()) {
+        case Defect::no_store:
+            return needs_swap ? self_.failover_after() : std::max(self_.patience(), Duration::s(5));
+        case Defect::slow_reader:
+            return self_.patience();
+        case Defect::slow:
+        case Defect::dead_disk:
+            return {};  // these have lasted already
+        default:
+            return self_.failover_after();
     }
+}
+
+void HandOver::serve(std::uint64_t reached_by, bool needs_swap) {
+    const Time now = self_.now();
     const std::uint64_t lacking = (Status::kHasSubmitters | Status::kHasGateways) & ~reached_by;
     const Other* const reachable = lacking != 0 ? best_successor(lacking) : nullptr;
     if (reachable == nullptr || protocol::mutated("r40_unreachable_stays")) {
         reached_at_ = now;
     }
     const Other* const best = best_successor();
+    const bool is_best_fit = best != nullptr && !best->status->has(Status::kIsUnfit);
+    const bool has_fitter =
+        fitness_.defect() != Defect::none && (is_best_fit || protocol::mutated("r53_unfit_succeeds"));
+    fittest_at_ = has_fitter ? fittest_at_ : now;
     if (asked_until_ <= now) {
         successor_.clear();
     }
@@ -66,11 +88,11 @@ void HandOver::serve(std::uint64_t reached_by) {
     } else if (std::exchange(damages_, repair_.damages()) != repair_.damages() ||
                (!best->status->has(Status::kRepairs) && repair_.is_waiting())) {  // 0.4.0 can only take over
         ask(*best, "its journal is damaged");
-    } else if (log.has_failed() || now >= advanced_at_ + std::max(self_.patience(), Duration::s(1))) {
-        ask(*best, "its disk takes no messages");
+    } else if (self_.log().has_failed() || (has_fitter && now >= fittest_at_ + patience_with_defect(needs_swap))) {
+        ask(*best, reason_of(self_.log().has_failed() ? Defect::dead_disk : fitness_.defect()));
     } else if (now >= reached_at_ + self_.patience()) {
         ask(*reachable, "no submitter reaches this node");
-    } else if (set_.is_low_priority() && !best->status->has(Status::kIsLowPriority) &&
+    } else if (set_.is_low_priority() && is_best_fit && !best->status->has(Status::kIsLowPriority) &&
                best->status->epoch == self_.epoch() && best->status->has(Status::kIsInEpoch) && is_reached_too(*best) &&
                !protocol::mutated("r45_low_stays")) {
         ask(*best, "its own priority is low");

@@ -34,6 +34,8 @@ void Leader::serve(bool is_heartbeat) {
     }
     if (self_.is_leading_log()) {
         commit_.serve();
+        timer_.advance(commit_.all_awaited());
+        timer_.serve();
         log_.show(self_.now(), self_.commit());
         ShownTopic& shown = log_.shown();
         if (commit_.has_committed_inherited() && shown.is_open() && shown.last() + 1 >= commit_.first()) {
@@ -44,11 +46,13 @@ void Leader::serve(bool is_heartbeat) {
         }
         submissions_.serve();
     }
-    const bool reviews = is_heartbeat || review_at_ <= self_.now() || !self_.is_leading_log() || self_.is_stopping();
+    const bool reviews = is_heartbeat || review_at_ <= self_.now() || !self_.is_leading_log() || self_.is_stopping() ||
+                         in_sync_.has_lag();
     if (reviews) {
         in_sync_.serve(commit_.round(), is_heartbeat);
         const bool has_submitters = group_.any([](const Leader& it) { return it.submissions_.has_submitters(); });
-        hand_over_.serve((has_submitters ? Status::kHasSubmitters : 0) | (has_gateways() ? Status::kHasGateways : 0));
+        hand_over_.serve((has_submitters ? Status::kHasSubmitters : 0) | (has_gateways() ? Status::kHasGateways : 0),
+                         in_sync_.has_lag() || commit_.is_stalled(self_.failover_after()));
     }
     plan_review(reviews || self_.commit() != committed);
 }
@@ -56,6 +60,7 @@ void Leader::serve(bool is_heartbeat) {
 bool Leader::advance() {
     const std::uint64_t committed = self_.commit();
     commit_.advance();
+    timer_.advance(commit_.all_awaited());
     const bool has_committed = self_.commit() != committed;
     plan_review(has_committed);
     if (has_committed) {
@@ -80,6 +85,7 @@ void Leader::step_down() {
         return;
     }
     std::ranges::for_each(set_.others(), [this](const Other& other) { drop(other); });
+    std::ranges::for_each(set_.observers().all(), [this](const Other& other) { drop(other); });
     submissions_.end_leading();
     if (!protocol::mutated("r39_deposed_untold")) {
         log_.shown().resign(self_.now());
@@ -88,6 +94,7 @@ void Leader::step_down() {
         node_.tell(topics::Item::Kind::deposed, log_.label(), 0, self_.epoch());
     }
     self_.inform("this node does not lead any more");
+    timer_.end_leading();
     in_sync_.end_leading();
     hand_over_.end_leading();
     commit_.begin_at(0);
@@ -140,6 +147,7 @@ void Leader::on_new_stream(PeerIndex peer) {
     cursors_.erase(peer);
     if (const Other* const other = set_.at(peer)) {
         drop(*other);
+        in_sync_.forget(other->name);
     }
 }
 

@@ -13,14 +13,16 @@ namespace bowline::topics::replicas {
 /// it.
 class Leader {
 public:
-    Leader(LocalReplica& self, ReplicaSet& set, RecordKeeper& keeper, const Repair& repair,
+    Leader(LocalReplica& self, ReplicaSet& set, RecordKeeper& keeper, const Repair& repair, Fitness& fitness,
            Submissions::FindSubmitter own)
         : self_(self),
           set_(set),
-          in_sync_(self, set, keeper),
+          keeper_(keeper),
+          timer_(self, set, keeper, fitness),
+          in_sync_(self, set, keeper, fitness, timer_),
           commit_(self, set, keeper, in_sync_),
           submissions_(self, set, commit_, std::move(own)),
-          hand_over_(self, set, keeper, repair) {}
+          hand_over_(self, set, keeper, repair, fitness) {}
     void join(Leader& other) {
         group_.add(other);
         in_sync_.join(other.in_sync_);
@@ -36,6 +38,7 @@ public:
         return group_.any([](const Leader& it) { return it.submissions_.has_gateways(); });
     }
     [[nodiscard]] InSyncSet& in_sync() { return in_sync_; }
+    [[nodiscard]] const InSyncSet& in_sync() const { return in_sync_; }
     [[nodiscard]] Submissions& submissions() { return submissions_; }
     [[nodiscard]] const Submissions& submissions() const { return submissions_; }
     [[nodiscard]] HandOver& hand_over() { return hand_over_; }
@@ -59,6 +62,16 @@ public:
     [[nodiscard]] bool awaits_in_sync_set() const { return commit_.is_up_to_date(); }
     /// Something has happened besides submissions and their acknowledgements.
     void review_soon() { review_at_ = Time(); }
+    /// Whether a follower can take over, or is joining so that it can.
+    [[nodiscard]] bool has_successor() const {
+        return hand_over_.best_successor() != nullptr || (!in_sync_.is_settled() && keeper_.error().empty());
+    }
+    /// This process has stood still for so long.
+    void excuse(Duration pause) {
+        timer_.excuse(pause);
+        in_sync_.excuse(pause);
+        hand_over_.excuse(pause);
+    }
     /// Does nothing unless it leads.
     void step_down();
     /// A follower's request. False if it is malformed.
@@ -84,8 +97,10 @@ private:
 
     LocalReplica& self_;
     const ReplicaSet& set_;
+    const RecordKeeper& keeper_;
     Context& node_ = self_.node();
     ReplicaLog& log_ = self_.log();
+    CommitTimer timer_;
     InSyncSet in_sync_;
     Commit commit_;
     Submissions submissions_;

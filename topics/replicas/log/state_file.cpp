@@ -233,6 +233,17 @@ Outcome<std::uint64_t> store_state(journal::Disk& disk, journal::Writer& writer,
     return state.anchor;
 }
 
+Outcome<void> try_write(journal::Disk& disk, journal::Writer& writer) {
+    const std::vector<std::byte> content(std::size_t{64} << 10U, std::byte{1});  // as much as a first segment
+    const journal::Bytes bytes = content;
+    const std::string path = state_path(writer.path()) + ".new";
+    const auto file = disk.open(path, journal::Disk::Mode::create);
+    BOWLINE_TRY(file);
+    Outcome<void> written = (*file)->write(0, {&bytes, 1});
+    static_cast<void>(disk.remove(path));  // otherwise the next store_state() replaces it
+    return written;
+}
+
 Outcome<void> store_commit_point(journal::Disk& disk, const journal::Writer& writer, CommitPoint point) {
     auto file = disk.open(commit_path(writer.path()), journal::Disk::Mode::write);
     if (file.is(Fault::Kind::absent)) {

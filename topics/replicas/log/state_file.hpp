@@ -57,6 +57,8 @@ journal::Outcome<OpenedCopy> open_copy(journaling::Journal& journal, const std::
 /// Atomically and durably. It first makes the log and the anchor, if they are yet to be made. Returns the anchor.
 journal::Outcome<std::uint64_t> store_state(journal::Disk& disk, journal::Writer& writer, CopyState state,
                                             const SummaryBytes& summary);
+/// Fails if the disk has no room to begin an epoch. It leaves nothing behind, and does not sync.
+journal::Outcome<void> try_write(journal::Disk& disk, journal::Writer& writer);
 /// Without a sync, so a power cut may leave an earlier one.
 journal::Outcome<void> store_commit_point(journal::Disk& disk, const journal::Writer& writer, CommitPoint point);
 /// Durably notes that the log may lack messages before that one.

@@ -14,6 +14,7 @@ void Commands::take(Time now, std::shared_ptr<Command> command) {
     command_ = std::move(command);
     command_until_ = now + Duration::s(4);
     begun_in_epoch_ = 0;
+    awaits_join_ = false;
 }
 
 void Commands::serve(bool follows) {
@@ -73,9 +74,20 @@ std::optional<std::string> Commands::hand_over(const Command& command, bool foll
         return command.new_name.empty() ? "no other replica is up and in sync"
                                         : fmt::format("'{}' is not one of its replicas", command.new_name);
     }
+    if (leader_.in_sync().is_kept_out(*successor)) {
+        leader_.in_sync().forget(successor->name);
+        awaits_join_ = true;
+    }
+    if (awaits_join_ && !successor->is_in_sync(*keeper_.record())) {
+        return std::nullopt;
+    }
     if (!set_.is_heard(*successor) || !successor->is_permitted || successor->status->log_end <= self_.commit() ||
         !keeper_.record()->is_in_sync(successor->member())) {
         return fmt::format("'{}' is down or not in sync; try again when it has caught up", successor->name);
+    }
+    if (successor->status->has(Status::kIsUnfit)) {
+        return fmt::format("'{}' is not fit to lead at present; `bowline ctl replicas` there says why",
+                           successor->name);
     }
     if (const Other* const best = leader_.hand_over().best_successor();
         successor->status->has(Status::kIsLowPriority) &&
@@ -143,6 +155,11 @@ std::optional<std::string> Commands::change_replicas(const Command& command) {
 std::optional<std::string> Commands::force(bool discards_better_copy) {
     if (begun_in_epoch_ != 0 && self_.leads() && self_.epoch() >= begun_in_epoch_) {
         return std::string();
+    }
+    if (set_.is_observer()) {
+        return "this node is only an observer; to make it lead, restart it with its own name in the setting "
+               "'replicas', "
+               "as docs/operate/SECOND_SITE.md describes";
     }
     std::optional<std::string> unfit;
     std::uint64_t known = begun_in_epoch_;

@@ -45,6 +45,7 @@ private:
     std::shared_ptr<Command> command_;
     std::optional<std::string> outcome_;
     Time command_until_;
+    bool awaits_join_ = false;          ///< of the follower that is to take over
     std::uint64_t begun_in_epoch_ = 0;  ///< not 0: the command is under way, and began in this epoch
 };
 

@@ -107,7 +107,7 @@ std::string Trouble::present() const {
     if (std::string own = self_.log().trouble(); !own.empty()) {
         return "this replica stores no messages: " + own;
     }
-    if (!set_.is_listed()) {
+    if (!set_.is_listed() && !set_.is_observer()) {
         return fmt::format(
             "its record does not list this node as a replica; run `bowline ctl add-replica {0} {1}` or `bowline ctl "
             "replace-replica {0} OLD {1}` on the leader, or take the topic out of this node's setting 'replicas'",
@@ -119,9 +119,16 @@ std::string Trouble::present() const {
             "[[permission]] and reload, or remove this replica",
             self_.name());
     }
+    if (set_.is_observer()) {
+        return as_observer();
+    }
     if (!keeper_.error().empty()) {
         return "its record cannot be read or changed, so no replica can take over, join or be evicted: " +
                keeper_.error();
+    }
+    if (fitness_.defect() == Defect::unread) {
+        return "this replica cannot read the others' frames, because its program leaves too many messages unread; make "
+               "the program poll, or subscribe on another node";
     }
     if (std::string others = with_others(); !others.empty()) {
         return others;
@@ -134,6 +141,28 @@ std::string Trouble::present() const {
     }
     if (std::string retention = with_retention(); !retention.empty()) {
         return retention;
+    }
+    const std::string damage = repair_.trouble();
+    return damage.empty() ? snapshots_.trouble() : damage;
+}
+
+std::string Trouble::as_observer() const {
+    if (const Other* const other = set_.find([this](const Other& it) { return set_.says(it, Status::kExcludes); })) {
+        return fmt::format(
+            "the rules of '{}' do not let this observer copy it; add '{}' to `replicate` in its [[permission]] there, "
+            "and reload",
+            other->name, self_.name());
+    }
+    if (follower_.refuses_leader()) {
+        return "the leader lacks committed messages that this observer has; keep a copy of its journal, and start it "
+               "with an empty one";
+    }
+    if (!follower_.hears_leader()) {
+        return fmt::format(
+            "this observer hears no leader; run `bowline ctl replicas` on the replicas, which must be later than "
+            "version "
+            "0.6.0, and serve at most {} observers",
+            kObserversMax);
     }
     const std::string damage = repair_.trouble();
     return damage.empty() ? snapshots_.trouble() : damage;
@@ -222,6 +251,9 @@ std::string Trouble::with_leading() const {
 }
 
 std::string Trouble::without_leader() const {
+    if (fitness_.defect() > Defect::alone) {
+        return fmt::format("this replica does not take over, because {}", reason_of(fitness_.defect()));
+    }
     const Record& record = *keeper_.record();
     const auto goes_first = [&](const Other& it) {
         return set_.is_available(it) && it.is_in_sync(record) && !it.status->has(Status::kIsLowPriority);

@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 
+#include "topics/replicas/fitness/fitness.hpp"
 #include "topics/replicas/follower/follower.hpp"
 #include "topics/replicas/record/record_keeper.hpp"
 #include "topics/replicas/repair/repair.hpp"
@@ -16,8 +17,14 @@ namespace bowline::topics::replicas {
 class Trouble {
 public:
     Trouble(const LocalReplica& self, const ReplicaSet& set, const RecordKeeper& keeper, const Follower& follower,
-            const Repair& repair, const Snapshots& snapshots)
-        : self_(self), set_(set), keeper_(keeper), follower_(follower), repair_(repair), snapshots_(snapshots) {}
+            const Repair& repair, const Snapshots& snapshots, const Fitness& fitness)
+        : self_(self),
+          set_(set),
+          keeper_(keeper),
+          follower_(follower),
+          repair_(repair),
+          snapshots_(snapshots),
+          fitness_(fitness) {}
 
     /// Empty if there is none.
     [[nodiscard]] std::string present() const;
@@ -39,6 +46,7 @@ public:
 private:
     [[nodiscard]] std::string without_record() const;
     [[nodiscard]] std::string with_others() const;
+    [[nodiscard]] std::string as_observer() const;
     [[nodiscard]] std::string with_retention() const;
     [[nodiscard]] std::string with_leading() const;
     /// For a replica that neither leads nor hears a leader.
@@ -53,6 +61,7 @@ private:
     const Follower& follower_;
     const Repair& repair_;
     const Snapshots& snapshots_;
+    const Fitness& fitness_;
     /// The trouble at the last heartbeat, and when it began to be exactly that.
     struct {
         std::string text;

@@ -12,11 +12,11 @@ void Candidate::serve(Time leader_heard_at) {
     if (self_.leads() && !self_.is_in_group() && !keeper_.lacks_record()) {
         return;
     }
-    const auto is_unfit = [](const Candidate& it) {
+    const auto is_barred = [](const Candidate& it) {
         return !it.set_.is_listed() || it.self_.is_stopping() || it.self_.log().has_failed() ||
                !it.self_.is_permitted();
     };
-    if (!keeper_.may_ask() || group_.any(is_unfit)) {
+    if (!keeper_.may_ask() || group_.any(is_barred)) {
         return;
     }
     if (keeper_.lacks_record()) {
@@ -79,7 +79,7 @@ void Candidate::try_claim(const Record& record) {
         group_.each([](Candidate& it) { it.outranked_since_ = Time::never(); });
         return self_.node().serve_by(due);
     }
-    if (!group_.all([&](const Candidate& it) { return it.is_eligible(record); })) {
+    if (!group_.all([&](const Candidate& it) { return it.is_eligible(record); }) || !fitness_.may_act()) {
         return;
     }
     if (!is_asked) {

@@ -2,7 +2,7 @@
 
 #include <string>
 
-#include "topics/replicas/record/record_keeper.hpp"
+#include "topics/replicas/fitness/fitness.hpp"
 
 namespace bowline::topics::replicas {
 
@@ -10,8 +10,8 @@ namespace bowline::topics::replicas {
 /// group, every topic has to allow that (R45).
 class Candidate {
 public:
-    Candidate(const LocalReplica& self, const ReplicaSet& set, RecordKeeper& keeper)
-        : self_(self), set_(set), keeper_(keeper) {}
+    Candidate(const LocalReplica& self, const ReplicaSet& set, RecordKeeper& keeper, const Fitness& fitness)
+        : self_(self), set_(set), keeper_(keeper), fitness_(fitness) {}
     void join(Candidate& other) { group_.add(other); }
 
     void serve(Time leader_heard_at);
@@ -44,6 +44,7 @@ private:
     const LocalReplica& self_;
     const ReplicaSet& set_;
     RecordKeeper& keeper_;
+    const Fitness& fitness_;
     GroupParts<Candidate> group_{*this};
     Time leader_heard_at_;
     Time outranked_since_ = Time::never();  ///< by an in-sync replica, while it would otherwise take over

@@ -50,7 +50,7 @@ journal::Outcome<std::vector<std::byte>> read_snapshot_piece(journal::Disk& disk
 }  // namespace
 
 bool SnapshotExchange::can_ask(const Other& other) const {
-    return set_.is_listed() && set_.is_partner(other) && self_.node().outbox.knows_order_flow(*other.peer);
+    return keeps_copy(set_) && set_.is_partner(other) && self_.node().outbox.knows_order_flow(*other.peer);
 }
 
 bool SnapshotExchange::has_heard_all() const {
@@ -117,17 +117,24 @@ bool SnapshotExchange::is_sending(SnapshotId id) const {
 void SnapshotExchange::tell(std::span<const SnapshotId> kept) const {
     const SnapshotListFrame list{.newer = kept.empty() ? SnapshotId() : kept[0],
                                  .older = kept.size() < 2 ? SnapshotId() : kept[1]};
-    for (const Other& other : set_.others()) {
+    const auto send = [&](const Other& other) {
         if (can_ask(other) && self_.node().outbox.backlog(*other.peer) == 0) {  // each heartbeat repeats it
             self_.send(*other.peer, list);
         }
+    };
+    std::ranges::for_each(set_.others(), send);
+    if (!protocol::mutated("r55_observer_gets_no_list")) {
+        std::ranges::for_each(set_.observers().all(), send);
     }
 }
 
 void SnapshotExchange::fetch(Offer offer) {
     self_.inform(fmt::format("this replica fetches the snapshot after message {} from '{}'", offer.id.number,
                              self_.node().name_of(offer.peer)));
-    fetch_.emplace(Fetch{.snapshot = {offer}, .file = FetchedFile(self_.log().files())});
+    fetch_.emplace(Fetch{.snapshot = {offer},
+                         .file = FetchedFile(self_.log().files()),
+                         .source = set_.at(offer.peer)->name,
+                         .begun_at = self_.now()});
     ask_for_piece();
 }
 
@@ -221,6 +228,22 @@ bool SnapshotExchange::on_frame(PeerIndex peer, const SnapshotPieceFrame& frame)
     return true;
 }
 
+/// Another replica's file of the same snapshot may have other bytes, so only the source can go on. Beginning again
+/// elsewhere is better once the wait has cost as much time as the fetch so far.
+void SnapshotExchange::await_source() {
+    Fetch& fetch = *fetch_;
+    fetch.silent_since = earlier(fetch.silent_since, self_.now());
+    fetch.answer_by = self_.now() + answer_wait();
+    const bool has_other =
+        newest([&](SnapshotId id) { return id.number >= fetch.snapshot.offer.id.number; }).id.number != 0;
+    const Duration patience =
+        has_other ? std::min(fetch.silent_since - fetch.begun_at, answer_wait()) : self_.settings().repair_wait * 10;
+    if (self_.now() >= fetch.silent_since + patience || !set_.has(fetch.source) || !self_.is_permitted() ||
+        protocol::mutated("r44_fetch_begins_again")) {
+        drop_fetch();
+    }
+}
+
 void SnapshotExchange::continue_fetch() {
     const Offer offer = fetch_->snapshot.offer;
     FetchedFile& file = fetch_->file;
@@ -229,11 +252,14 @@ void SnapshotExchange::continue_fetch() {
         fault_ = file.fault()->message;
         drop_fetch();
     } else if (fetch_->stage < Fetch::Stage::received) {
-        const Other* const other = set_.at(offer.peer);
+        const Other* const other = set_.named(fetch_->source);
+        if (other == nullptr || !can_ask(*other)) {
+            await_source();
+            return;
+        }
+        fetch_->silent_since = Time::never();
         if (fetch_->stage == Fetch::Stage::asked && fetch_->answer_by <= self_.now()) {
             give_up_fetch();
-        } else if (other == nullptr || !can_ask(*other)) {
-            drop_fetch();
         } else if (fetch_->stage == Fetch::Stage::paused &&
                    file.waiting_bytes() < kWaitingPiecesMax * snapshot_piece_bytes(self_.settings())) {
             ask_for_piece();
@@ -252,8 +278,9 @@ void SnapshotExchange::forget(PeerIndex peer) {
     holders_.erase(peer);
     requests_.erase(peer);
     sending_.erase(peer);
-    if (fetch_ && fetch_->snapshot.offer.peer == peer) {
-        drop_fetch();
+    if (fetch_ && fetch_->snapshot.offer.peer == peer && fetch_->stage == Fetch::Stage::asked) {
+        fetch_->stage = Fetch::Stage::paused;
+        fetch_->answer = {};
     }
 }
 

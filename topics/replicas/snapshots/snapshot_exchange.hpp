@@ -89,13 +89,16 @@ private:
     struct Fetch {
         enum class Stage : std::uint8_t {
             asked,     ///< for a piece
-            paused,    ///< until the disk has taken the earlier pieces
+            paused,    ///< until the disk has taken the earlier pieces, or the source has a new stream
             received,  ///< all pieces
             stored,
         };
 
         Fetched snapshot;
         FetchedFile file;
+        std::string source;
+        Time begun_at;
+        Time silent_since = Time::never();
         Stage stage = Stage::asked;
         std::uint64_t serial = 0;
         Time answer_by = {};
@@ -111,6 +114,7 @@ private:
     [[nodiscard]] Duration answer_wait() const { return self_.settings().repair_wait / 4; }
     void ask_for_piece();
     void give_up_fetch();
+    void await_source();
     void continue_fetch();
     void send_answer(PeerIndex peer, std::uint64_t serial, std::vector<std::byte> bytes);
 

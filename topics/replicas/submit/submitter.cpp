@@ -486,8 +486,7 @@ void Submitter::advance(std::uint64_t number) {
     if (number > committed_) {
         committed_ = number;
         if (log_.gate.timed_number() != 0 && log_.gate.timed_number() <= number) {
-            const Duration taken = node_.clock.now() - log_.gate.timed_at();
-            commit_times_->record(static_cast<std::uint64_t>(std::max<std::int64_t>(taken.ns(), 0)));
+            timer_->on_commit(node_, log_, source_ ? std::optional(source_->peer) : std::nullopt);
             log_.gate.time_next_send();
         }
         node_.publishing.subscribers.note_room();
@@ -519,7 +518,7 @@ void Submitter::give_up() {
 void Submitter::on_closed() {
     leave();
     local_.reset();
-    commit_times_.reset();
+    timer_.reset();
     backlog_.release();
 }
 

@@ -15,6 +15,7 @@
 #include "topics/replicas/submit/access.hpp"
 #include "topics/replicas/submit/backlog.hpp"
 #include "topics/replicas/submit/reports.hpp"
+#include "topics/replicas/submit/submit_timer.hpp"
 #include "topics/replicas/submit/submitter_frames.hpp"
 #include "topics/replicas/submit/terms.hpp"
 #include "topics/subscribe/leader_watch.hpp"
@@ -42,7 +43,7 @@ public:
     [[nodiscard]] const Reports& reports() const { return reports_; }
     /// Whether it is of this run, committed and not reported.
     [[nodiscard]] bool is_committed(std::uint64_t number) const;
-    [[nodiscard]] const CommitTimes& commit_times() const { return *commit_times_; }
+    [[nodiscard]] const CommitTimes& commit_times() const { return timer_->times(); }
     /// The one that it submits to, if that is up. Any thread.
     [[nodiscard]] std::optional<PeerIndex> leader() const;
     [[nodiscard]] bool is_drained() const { return committed_ + 1 == log_.writer.next_number(); }
@@ -154,7 +155,7 @@ private:
     std::unique_ptr<RecordReader> local_ = std::make_unique<RecordReader>();
     Backlog backlog_{log_};
     Reports reports_;
-    std::unique_ptr<CommitTimes> commit_times_ = std::make_unique<CommitTimes>();
+    std::unique_ptr<SubmitTimer> timer_ = std::make_unique<SubmitTimer>();
     topics::LeaderWatch watch_;
 };
 

@@ -14,7 +14,9 @@ TEST(Commit, IsTheLeastAcknowledgementOfTheInSyncCopies) {
     it.store(keeper, LoneReplica::record_of(keeper));
     it.begin_epoch();
     it.self.set_leads(true);
-    const InSyncSet in_sync(it.self, set, keeper);
+    Fitness fitness(it.self, set, keeper);
+    const CommitTimer timer(it.self, set, keeper, fitness);
+    const InSyncSet in_sync(it.self, set, keeper, fitness, timer);
     Commit commit(it.self, set, keeper, in_sync);
     commit.begin_at(1);
     it.append(5);
@@ -40,7 +42,9 @@ TEST(Commit, IsStalledByAFullDiskAndByAMessageThatHasWaitedForTheExpiry) {
     RecordKeeper keeper(it.self, set);
     it.store(keeper, LoneReplica::record_of(keeper));
     it.begin_epoch();
-    const InSyncSet in_sync(it.self, set, keeper);
+    Fitness fitness(it.self, set, keeper);
+    const CommitTimer timer(it.self, set, keeper, fitness);
+    const InSyncSet in_sync(it.self, set, keeper, fitness, timer);
     Commit commit(it.self, set, keeper, in_sync);
     it.hear(set, LoneReplica::kB, LoneReplica::ack(0));
     it.hear(set, LoneReplica::kC, LoneReplica::ack(0, Status::kIsInEpoch | Status::kCannotStore));

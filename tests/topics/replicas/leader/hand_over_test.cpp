@@ -15,14 +15,15 @@ TEST(HandOver, AStoppingLeaderAsksTheFollowerWhoseLogIsFurthest) {
     it.begin_epoch();
     it.self.set_leads(true);
     const Repair repair(it.node, it.self.settings(), it.self.log());
-    HandOver hand_over(it.self, set, keeper, repair);
+    const Fitness fitness(it.self, set, keeper);
+    HandOver hand_over(it.self, set, keeper, repair, fitness);
     hand_over.begin_leading(it.now);
     it.hear(set, LoneReplica::kB, LoneReplica::ack(1));
     it.hear(set, LoneReplica::kC, LoneReplica::ack(2));
-    hand_over.serve(Status::kHasSubmitters);
+    hand_over.serve(Status::kHasSubmitters, false);
     EXPECT_EQ(hand_over.successor(), "");
     it.self.begin_stop();
-    hand_over.serve(Status::kHasSubmitters);
+    hand_over.serve(Status::kHasSubmitters, false);
     EXPECT_EQ(hand_over.successor(), "c");
     hand_over.check_invariants();
 }

@@ -16,7 +16,9 @@ TEST(InSyncSet, EvictsSilentFollowersDownToTheMinimum) {
     it.store(keeper, LoneReplica::record_of(keeper));
     it.begin_epoch();
     it.self.set_leads(true);
-    InSyncSet in_sync(it.self, set, keeper);
+    Fitness fitness(it.self, set, keeper);
+    const CommitTimer timer(it.self, set, keeper, fitness);
+    InSyncSet in_sync(it.self, set, keeper, fitness, timer);
     in_sync.begin_leading(it.now);
     in_sync.serve(0, true);
     EXPECT_TRUE(it.requests.empty());
@@ -36,8 +38,11 @@ TEST(InSyncSet, AFollowerJoinsInTwoSteps) {
     Record record = LoneReplica::record_of(keeper);
     record.in_sync.pop_back();
     it.store(keeper, record);
-    InSyncSet in_sync(it.self, set, keeper);
+    Fitness fitness(it.self, set, keeper);
+    const CommitTimer timer(it.self, set, keeper, fitness);
+    InSyncSet in_sync(it.self, set, keeper, fitness, timer);
     in_sync.begin_leading(it.now);
+    it.hear(set, LoneReplica::kB, LoneReplica::ack(5));
     it.append(5);
     it.self.raise_commit(3);
     in_sync.serve(0, true);

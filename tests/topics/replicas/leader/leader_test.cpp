@@ -12,7 +12,8 @@ TEST(Leader, BeginsItsEpochAndTellsAFollowerWhenItStepsDown) {
     ReplicaSet set(it.self);
     RecordKeeper keeper(it.self, set);
     const Repair repair(it.node, it.self.settings(), it.self.log());
-    Leader leader(it.self, set, keeper, repair, [] { return nullptr; });
+    Fitness fitness(it.self, set, keeper);
+    Leader leader(it.self, set, keeper, repair, fitness, [] { return nullptr; });
     it.store(keeper, LoneReplica::record_of(keeper));
     it.settle();
     it.self.enter_epoch(LoneReplica::kEpoch);

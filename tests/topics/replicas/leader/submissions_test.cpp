@@ -14,7 +14,9 @@ TEST(Submissions, ResumesASubmitterOnlyAfterALaterRoundIsConfirmed) {
     it.store(keeper, LoneReplica::record_of(keeper));
     it.begin_epoch();
     it.self.set_leads(true);
-    const InSyncSet in_sync(it.self, set, keeper);
+    Fitness fitness(it.self, set, keeper);
+    const CommitTimer timer(it.self, set, keeper, fitness);
+    const InSyncSet in_sync(it.self, set, keeper, fitness, timer);
     Commit commit(it.self, set, keeper, in_sync);
     Submissions submissions(it.self, set, commit, [] { return nullptr; });
     commit.begin_at(1);
@@ -42,7 +44,9 @@ TEST(Submissions, RefusesAnExpiryWhileAReplicaIsOfAnOlderVersion) {
     it.store(keeper, LoneReplica::record_of(keeper));
     it.begin_epoch();
     it.self.set_leads(true);
-    const InSyncSet in_sync(it.self, set, keeper);
+    Fitness fitness(it.self, set, keeper);
+    const CommitTimer timer(it.self, set, keeper, fitness);
+    const InSyncSet in_sync(it.self, set, keeper, fitness, timer);
     Commit commit(it.self, set, keeper, in_sync);
     Submissions submissions(it.self, set, commit, [] { return nullptr; });
     EXPECT_FALSE(submissions.on_frame(LoneReplica::kGateway,
@@ -61,7 +65,9 @@ TEST(Submissions, NoCommitWorksForADeadSubmitterAndOnlyALiveOneIsKept) {
     it.store(keeper, LoneReplica::record_of(keeper));
     it.begin_epoch();
     it.self.set_leads(true);
-    const InSyncSet in_sync(it.self, set, keeper);
+    Fitness fitness(it.self, set, keeper);
+    const CommitTimer timer(it.self, set, keeper, fitness);
+    const InSyncSet in_sync(it.self, set, keeper, fitness, timer);
     Commit commit(it.self, set, keeper, in_sync);
     Submissions submissions(it.self, set, commit, [] { return nullptr; });
     commit.begin_at(1);

@@ -18,9 +18,10 @@ TEST(Commands, AHandOverIsDoneOnceTheReplicaFollows) {
     it.self.set_leads(true);
     Repair repair(it.node, it.self.settings(), it.self.log());
     const Follower follower(it.self, set);
-    Leader leader(it.self, set, keeper, repair, [] { return nullptr; });
+    Fitness fitness(it.self, set, keeper);
+    Leader leader(it.self, set, keeper, repair, fitness, [] { return nullptr; });
     const Snapshots snapshots(it.self, set);
-    Trouble trouble(it.self, set, keeper, follower, repair, snapshots);
+    Trouble trouble(it.self, set, keeper, follower, repair, snapshots, fitness);
     Commands commands(it.self, set, keeper, repair, leader, trouble);
     const auto hand_over = [&](const char* successor) {
         auto command = std::make_shared<Command>(Command::Kind::hand_over, "orders", "", successor);

@@ -16,7 +16,8 @@ TEST(Trouble, IsReportedOnlyOnceItHasLasted) {
     const Repair repair(it.node, it.self.settings(), it.self.log());
     const Follower follower(it.self, set);
     const Snapshots snapshots(it.self, set);
-    Trouble trouble(it.self, set, keeper, follower, repair, snapshots);
+    const Fitness fitness(it.self, set, keeper);
+    Trouble trouble(it.self, set, keeper, follower, repair, snapshots, fitness);
     keeper.on_answer(it.now, {.topic = "orders", .error = "unreachable"});
     trouble.report();
     EXPECT_EQ(trouble.reported(), "");
@@ -41,7 +42,8 @@ struct TroubleAdvice : testing::Test {
     const Repair repair{it.node, it.self.settings(), it.self.log()};
     const Follower follower{it.self, set};
     const Snapshots snapshots{it.self, set};
-    Trouble trouble{it.self, set, keeper, follower, repair, snapshots};
+    const Fitness fitness{it.self, set, keeper};
+    Trouble trouble{it.self, set, keeper, follower, repair, snapshots, fitness};
 };
 
 TEST_F(TroubleAdvice, WithoutARecordIsToForceTheLeaderOnceAllAreHeard) {

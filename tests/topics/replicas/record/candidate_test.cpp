@@ -11,7 +11,8 @@ TEST(Candidate, CreatesTheRecordOnlyWhenAllReplicasLackOne) {
     LoneReplica it;
     ReplicaSet set(it.self);
     RecordKeeper keeper(it.self, set);
-    Candidate candidate(it.self, set, keeper);
+    const Fitness fitness(it.self, set, keeper);
+    Candidate candidate(it.self, set, keeper, fitness);
     it.settle();
     keeper.on_answer(it.now, {.topic = "orders"});
     for (const PeerIndex peer : {LoneReplica::kB, LoneReplica::kC}) {
@@ -27,7 +28,8 @@ TEST(Candidate, ClaimsAfterTheLeadersSilenceIfItHearsEnoughReplicas) {
     LoneReplica it;
     ReplicaSet set(it.self);
     RecordKeeper keeper(it.self, set);
-    Candidate candidate(it.self, set, keeper);
+    const Fitness fitness(it.self, set, keeper);
+    Candidate candidate(it.self, set, keeper, fitness);
     it.store(keeper, LoneReplica::record_of(keeper));
     it.begin_epoch();
     const Time heard_at = it.now;
@@ -50,8 +52,10 @@ TEST(Candidate, ClaimsOnlyIfEveryTopicOfItsGroupAllowsIt) {
     ReplicaSet second_set(second.self);
     RecordKeeper keeper(it.self, set);
     RecordKeeper second_keeper(second.self, second_set);
-    Candidate candidate(it.self, set, keeper);
-    Candidate second_candidate(second.self, second_set, second_keeper);
+    const Fitness fitness(it.self, set, keeper);
+    Candidate candidate(it.self, set, keeper, fitness);
+    const Fitness second_fitness(second.self, second_set, second_keeper);
+    Candidate second_candidate(second.self, second_set, second_keeper, second_fitness);
     candidate.join(second_candidate);
     it.store(keeper, LoneReplica::record_of(keeper));
     it.begin_epoch();

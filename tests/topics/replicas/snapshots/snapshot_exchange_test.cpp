@@ -216,19 +216,37 @@ TEST_F(SnapshotExchangeTest, ASnapshotThatIsNotSentIsAwaitedAndADamagedOneIsShun
     EXPECT_EQ(newest(), 10U);
 }
 
-TEST_F(SnapshotExchangeTest, AFetchEndsWithoutBlameIfItsReplicaGoesAway) {
-    fetch();
-    it.pass(it.self.failover_after());
+TEST_F(SnapshotExchangeTest, AFetchWaitsForItsSourceAndAsksForTheRestOnANewStream) {
+    const std::vector<std::byte> file = file_of(kTen, 200);
+    give_part(fetch(), file, 0, 80);
+    it.take_sent();
+    it.pass(wait);
     exchange.serve();
-    EXPECT_FALSE(exchange.is_fetching());
-    pass({});
-    EXPECT_EQ(newest(), 10U);
-    fetch();
-    exchange.forget(LoneReplica::kC);
-    EXPECT_TRUE(exchange.is_fetching());
     exchange.forget(LoneReplica::kB);
-    EXPECT_FALSE(exchange.is_fetching());
-    EXPECT_EQ(newest(), 0U);
+    exchange.serve();
+    EXPECT_TRUE(it.take_sent().empty());
+    pass({});
+    const Words request = it.take_sent().at(0).words;
+    EXPECT_EQ(request.at(3), 80U);
+    give_part(request.at(0), file, 80, 120);
+    finish_jobs();
+    EXPECT_EQ(exchange.fetched(), kTen);
+}
+
+TEST_F(SnapshotExchangeTest, AFetchEndsWithoutBlameOnceItWouldHaveBeenQuickerFromAnotherReplica) {
+    fetch();
+    EXPECT_TRUE(list(LoneReplica::kC, 10));
+    pass(Duration::s(1));
+    const auto hear_only_c_after = [this](Duration time) {
+        it.pass(time);
+        it.hear(set, LoneReplica::kC, LoneReplica::ack(0));
+        exchange.serve();
+        return exchange.is_fetching();
+    };
+    EXPECT_TRUE(hear_only_c_after(it.self.failover_after()));
+    EXPECT_TRUE(hear_only_c_after(Duration::s(1)));
+    EXPECT_FALSE(hear_only_c_after(it.self.failover_after()));
+    EXPECT_EQ(it.logged.find("has not sent"), std::string::npos);
 }
 
 TEST_F(SnapshotExchangeTest, SendsAFileInBoundedPiecesAndAnEmptyOneForWhatItLacks) {
