@@ -286,6 +286,33 @@ groups:
           summary: "The replica {{ $labels.replica }} of {{ $labels.topic }} is down or not in sync."
           runbook: docs/operate/MONITORING.md#bowlinereplicaoutofsync
 
+      - alert: BowlineReplicaSlow
+        expr: bowline_replica_slow == 1
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Commits of {{ $labels.topic }} keep waiting for the replica {{ $labels.replica }}."
+          runbook: docs/operate/MONITORING.md#bowlinereplicaslow
+
+      - alert: BowlineCommitsSlow
+        expr: rate(bowline_submitter_commit_seconds_sum[2m]) / rate(bowline_submitter_commit_seconds_count[2m]) > 0.05
+        for: 3m
+        labels:
+          severity: warning
+        annotations:
+          summary: "Submissions of {{ $labels.instance }} to {{ $labels.topic }} wait long for their commits."
+          runbook: docs/operate/MONITORING.md#bowlinecommitsslow
+
+      - alert: BowlineFailoverAtRisk
+        expr: bowline_failover_risks > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The next failover may not reach etcd from {{ $labels.instance }}."
+          runbook: docs/operate/MONITORING.md#bowlinefailoveratrisk
+
       - alert: BowlineReplicaError
         expr: bowline_replica_error == 1
         for: 30s

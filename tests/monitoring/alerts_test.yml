@@ -519,6 +519,53 @@ tests:
               summary: "The replica r2 of orders is down or not in sync."
               runbook: docs/operate/MONITORING.md#bowlinereplicaoutofsync
 
+  - name: BowlineReplicaSlow
+    interval: 15s
+    input_series:
+      - series: 'bowline_replica_slow{job="bowline",instance="r1",topic="orders",replica="r2"}'
+        values: 0x3 1x12
+    alert_rule_test:
+      - {eval_time: 2m, alertname: BowlineReplicaSlow, exp_alerts: []}
+      - eval_time: 3m30s
+        alertname: BowlineReplicaSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bowline, instance: r1, topic: orders, replica: r2}
+            exp_annotations:
+              summary: "Commits of orders keep waiting for the replica r2."
+              runbook: docs/operate/MONITORING.md#bowlinereplicaslow
+
+  - name: BowlineCommitsSlow
+    interval: 15s
+    input_series:
+      - series: 'bowline_submitter_commit_seconds_sum{job="bowline",instance="gateway",topic="orders"}'
+        values: 0+1x20 30+10x24
+      - series: 'bowline_submitter_commit_seconds_count{job="bowline",instance="gateway",topic="orders"}'
+        values: 0+100x45
+    alert_rule_test:
+      - {eval_time: 5m, alertname: BowlineCommitsSlow, exp_alerts: []}
+      - eval_time: 11m
+        alertname: BowlineCommitsSlow
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bowline, instance: gateway, topic: orders}
+            exp_annotations:
+              summary: "Submissions of gateway to orders wait long for their commits."
+              runbook: docs/operate/MONITORING.md#bowlinecommitsslow
+
+  - name: BowlineFailoverAtRisk
+    interval: 15s
+    input_series:
+      - series: 'bowline_failover_risks{job="bowline",instance="r1"}'
+        values: 0x3 1x30
+    alert_rule_test:
+      - {eval_time: 5m, alertname: BowlineFailoverAtRisk, exp_alerts: []}
+      - eval_time: 7m
+        alertname: BowlineFailoverAtRisk
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bowline, instance: r1}
+            exp_annotations:
+              summary: "The next failover may not reach etcd from r1."
+              runbook: docs/operate/MONITORING.md#bowlinefailoveratrisk
+
   - name: BowlineReplicaError
     interval: 15s
     input_series:

@@ -51,9 +51,11 @@ def answers(turn, ill):
                                  "read_errors": rising}]},
         "replicas": {"topics": [{"name": "orders", "leader": either(None, "b"), "error": either("its advice", None),
                                  "leader_changes": 5 + rising,
-                                 "replicas": [{"name": "b", "up": True, "in_sync": not ill}]}],
+                                 "replicas": [{"name": "b", "up": True, "in_sync": not ill, "slow": ill}]}],
+                     "risks": either(["a certificate expires"], []),
                      "submitting": [{"name": "orders", "leader": either(None, "b"), "submitted": 5400 * turn,
-                                     "dropped": rising, "results_missing": rising, "results_differ": rising}]},
+                                     "dropped": rising, "results_missing": rising, "results_differ": rising,
+                                     "timed": turn, "timed_ns": either(51, 50) * 10**6 * turn}]},
         "ingests": {"ingests": [{"topic": "itch", "capture": "", "gaps": rising, "lines": [heard, silent]},
                                 {"topic": "deaf", "capture": either("", "-"), "lines": [{"line": "c"}]}]},
     }

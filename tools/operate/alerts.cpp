@@ -175,11 +175,19 @@ private:
                                     cell(it, "up") == "no" ? "not heard" : "not in sync"),
                         "");
                 }
+                if (cell(it, "slow") == "yes") {
+                    add("BowlineReplicaSlow", check,
+                        fmt::format("commits have lately waited for '{}'", cell(it, "name")),
+                        "look at the disk, the network and the program of that replica");
+                }
             }
             if (topic.total("leader_changes") > 5) {
                 add_if_counted("BowlineLeaderUnstable", check, topic, "leader_changes", "changes of leader",
                                "unless they were planned, look for pauses that are longer than 'failover_after'");
             }
+        }
+        for (const Json& risk : list(answer("replicas"), "risks")) {
+            add("BowlineFailoverAtRisk", "etcd", cell(Json{{"text", risk}}, "text"), "");
         }
     }
 
@@ -193,6 +201,11 @@ private:
             const std::string check = "submitter " + it["name"];
             if (it["leader"] == "-") {
                 add_no_leader(check);
+            }
+            constexpr std::uint64_t kSlowCommitNs = 50'000'000;
+            if (it.growth("timed_ns") > kSlowCommitNs * it.growth("timed")) {
+                add("BowlineCommitsSlow", check, "commits take more than 50 ms on average",
+                    "the leader's diagnostic log says for whom they wait");
             }
             add_if_counted("BowlineSubmissionsDropped", check, it, "dropped", "submissions expired or withdrawn",
                            "compare this node's clock with the leader's, and the time of a commit with expire_after");
