@@ -33,6 +33,7 @@ subdir('sim')
 subdir('testing')
 if curl.found() # most seeds have settings for etcd
   subdir('mixed')
+  subdir('sick')
 endif
 subdir('mutants')
 subdir('tools')

@@ -20,13 +20,15 @@ class GrpcOnly(socketserver.BaseRequestHandler):
 
 
 class Setups(Cluster):
-    def issue(self, name, authority=None, usage="serverAuth,clientAuth"):
+    def issue(self, name, authority=None, usage="serverAuth,clientAuth", age_days=0):
+        """It is valid for 30 days."""
         files = self.folder / f"{name}.crt", self.folder / f"{name}.key"
         signed = ["-CA", authority[0], "-CAkey", authority[1], "-addext", "basicConstraints=CA:FALSE",
                   "-addext", "subjectAltName=IP:127.0.0.1", "-addext", f"extendedKeyUsage={usage}"] if authority else [
                       "-addext", "keyUsage=keyCertSign"]  # Python 3.13 insists on it
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
-                        "-subj", f"/O={name}", *signed, "-out", files[0], "-keyout", files[1]],
+        earlier = ["faketime", "-f", f"-{age_days}d"] if age_days else []
+        subprocess.run([*earlier, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
+                        "-nodes", "-subj", f"/O={name}", *signed, "-out", files[0], "-keyout", files[1]],
                        check=True, capture_output=True)
         return files
 
@@ -52,6 +54,30 @@ class Setups(Cluster):
         node = self.node("a", 1, **{"log_level": "warning", **keys})
         node.says(words)
         return node
+
+    def replica(self, name, host, **keys):
+        return self.node(name, host, device="udp", address=f"127.0.0.1:{7000 + host}", journal=self.folder / name,
+                         replicas="orders=r1,r2", **keys)
+
+    def test_a_replica_warns_of_a_certificate_that_is_due(self):
+        keys = self.certify("authority")
+        authority = self.folder / "authority.crt", self.folder / "authority.key"
+        old = self.issue("old", authority, age_days=27)
+        due = {**keys, "etcd_cert_file": old[0], "etcd_key_file": old[1]}
+        r1, r2 = self.replica("r1", 1, **due), self.replica("r2", 2, **keys)
+        r1.says(f"the certificate in {old[0]} (`etcd_cert_file`) expires in 2 days")
+        wait_for("the line of ctl", lambda: "expires in 2 days" in r1.ctl("replicas"))
+        self.assertEqual(r2.ask("replicas")["risks"], [])
+        self.assertRegex(self.doctor(**due)[1], "slows +etcd certificate +`etcd_cert_file` is valid; days left: 2")
+
+    def test_a_replica_notices_that_only_its_open_connections_work(self):
+        keys = self.certify("authority")
+        r1, _ = self.replica("r1", 1, **keys), self.replica("r2", 2, **keys)
+        wait_for("a leader", lambda: any(it["leader"] for it in r1.ask("replicas").get("topics", ())))
+        self.issue("client", (self.folder / "authority.crt", self.folder / "authority.key"), age_days=31)
+        wait_for("both risks", lambda: len(r1.ask("replicas")["risks"]) == 2, 90)
+        r1.says("(`etcd_cert_file`) has expired")
+        r1.says(f"a failover could not use the etcd member {self.etcd.url}")
 
     def test_a_new_authority_and_a_new_client_certificate_are_read(self):
         a = self.node("a", 1, **self.certify("old"))

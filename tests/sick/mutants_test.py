@@ -1,0 +1,50 @@
+"""Each mutant that only whole engines show fails a test of this folder.
+
+usage: mutants_test.py SICK_MEMBER_TESTS
+"""
+
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import unittest
+
+TESTS = sys.argv.pop(1)
+LIST = pathlib.Path(__file__).parents[2] / "protocol" / "mutant_list.hpp"
+
+NOTICED_BY = {
+    "r44_fetch_begins_again": "Fetch.*",
+    "r51_deaf_peer_is_up": "Liveness.ASubscriber*",
+    "r52_waits_behind_items": "Unread.AStuckLeader*",
+    "r52_kept_frame_lost": "Unread.OrdersOvertake*",
+    "r53_alone_is_fit": "Fitness.OfTwoReplicas*",
+    "r53_disk_untried": "Fitness.AFollowerWhoseDisk*",
+    "r53_no_store_is_fit": "Fitness.ALeaderThatAloneLacksEtcd*",
+    "r53_slow_is_fit": "Fitness.ALeaderWithASlowDisk*",
+    "r53_slow_leaders_take_turns": "Fitness.IfAllLinks*",
+    "r53_unfit_succeeds": "Fitness.TheLeadStays*",
+    "r53_unread_is_fit": "Unread.BeyondTheLimitALeader*",
+    "r54_lag_ignored": "Lag.AFollowerThatPausesOnce*",
+    "r54_needed_stays_out": "Lag.SuchAFollower*",
+    "r54_returns_at_once": "Lag.AFollowerThatKeepsFailing*",
+    "r54_swaps_at_each_lag": "Lag.ABusyMachine*",
+    "r55_observer_gets_no_list": "Observer.Copies*",
+}
+
+
+class Mutants(unittest.TestCase):
+    def test_the_table_has_them_all(self):
+        section = LIST.read_text().partition("tests/sick/mutants_test.py\n")[2].partition("\n    // ")[0]
+        self.assertEqual(re.findall(r"(?m)^ +(\w+),", section), list(NOTICED_BY))
+
+    def test_each_is_noticed(self):
+        for mutant, tests in NOTICED_BY.items():
+            with self.subTest(mutant):
+                done = subprocess.run([TESTS, "--gtest_filter=" + tests], env=os.environ | {"BOWLINE_MUTANT": mutant},
+                                      capture_output=True, text=True, check=False)
+                self.assertEqual(done.returncode, 1, done.stdout[-2000:] + done.stderr[-2000:])
+
+
+if __name__ == "__main__":
+    unittest.main()
