@@ -42,22 +42,24 @@ private:
             const ReplicaView own = set_.ask(stale_, {{"command", "replicas"}}).topics.at(orders_.topic);
             kept_.insert(orders_.history().begin(), orders_.history().upper_bound(own.committed));
         }
-        bool has_forced = false;
         // A command applies to a whole group. Any other topic that is not forced waits for the others, and loses
         // nothing.
         std::vector<std::string> topics = random.shuffled(set_.topics());
         topics.resize(set_.is_group || random.percent(70) ? 1 : topics.size());
         for (const std::string& topic : topics) {
             if (set_.is_healthy(stale_)) {
+                set_.forced_topics.insert(topic);
                 const CommandAnswer answer = set_.ask(stale_, {{"command", "force-leader"}, {"topic", topic}});
                 if (!answer.error.empty() && run.plan().faults.empty() && set_.in_sync_min() < set_.members.size()) {
                     fail(Rule::runs, "a command is refused without a fault", answer.error);
                 }
-                has_forced = has_forced || answer.error.empty();
+                if (!answer.error.empty()) {
+                    set_.forced_topics.erase(topic);
+                }
             }
         }
-        set_.forced_until = has_forced ? run.now() : Time();
-        forced_ += has_forced ? 1U : 0U;
+        set_.forced_until = set_.was_forced() ? run.now() : Time();
+        forced_ += set_.was_forced() ? 1U : 0U;
         for (Fault* const outage : outages_) {
             run.at(run.now() + random.between(0ms, 300ms), [this, outage] { run.end(*outage); });
         }

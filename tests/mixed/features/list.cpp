@@ -23,6 +23,7 @@ MakeFeature make_forced_leader;
 MakeFeature make_ingests;
 MakeFeature make_recorders;
 MakeFeature make_retention;
+MakeFeature make_observers;
 MakeFeature make_multicast;
 MakeFeature make_reloads;
 
@@ -45,6 +46,7 @@ std::span<const FeatureKind> feature_kinds() {
         {"ingests", make_ingests, 15},
         {"recorders", make_recorders, 20},
         {"retention", make_retention, 50, "snapshots"},
+        {"observers", make_observers, 20, "replicas"},
         // These change every node that the earlier features use.
         {"multicast", make_multicast, 20},
         {"reloads", make_reloads, 20},

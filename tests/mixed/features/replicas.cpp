@@ -29,7 +29,7 @@ ReplicasFeature::ReplicasFeature(Run& its_run) : Feature(its_run, "replicas") {
 }
 
 bool ReplicasFeature::is_done() const {
-    return std::all_of(readings.begin(), readings.end(), std::mem_fn(&ReplicatedReading::is_done));
+    return set.is_done() && std::all_of(readings.begin(), readings.end(), std::mem_fn(&ReplicatedReading::is_done));
 }
 
 void ReplicasFeature::check_end() {

@@ -74,7 +74,7 @@ private:
         std::uint64_t next = 1;
         for (const Saved& saved : saved_) {
             const Time spread = saved.time + kSnapshotSpreadsWithin;
-            if (saved.book.position.topic == topic && spread < run.now() && !set_.may_have_lost(saved.time) &&
+            if (saved.book.position.topic == topic && spread < run.now() && !set_.may_have_lost(topic, saved.time) &&
                 !run.faults().any_during(saved.time - kRejoinWithin, spread, hits_replica)) {
                 next = std::max(next, saved.book.position.next);
             }

@@ -51,8 +51,7 @@ void Flow::check() {
     }
     const std::vector<Fault> lasting = run.faults().lasting();
     const Time oldest = waiting_.empty() ? refused_since_ : waiting_.begin()->second;
-    const Duration pause = path_.further_pause && !lasting.empty() ? path_.further_pause(lasting.front()) : Duration();
-    const Time overdue = run.now() - kGoOnWithin - path_.delay - pause;
+    const Time overdue = run.now() - kGoOnWithin - path_.delay;
     if (lasting.size() <= 1 && oldest < overdue && healthy_since() < overdue) {
         fail(Rule::progress, "stalled",
              text(waiting_.empty() ? "sends are refused" : "a message waits", " since ", oldest));
@@ -104,16 +103,14 @@ void Flow::check_told(const Fault& fault) {
 }
 
 void Flow::check_peer_down(const Fault& fault, const std::string& node, const std::string& peer) {
-    const bool hears = !fault.blocks(peer, node);
-    if ((hears && !fault.blocks(node, peer)) || !can_be_told(fault, node)) {
+    if ((!fault.blocks(peer, node) && !fault.blocks(node, peer)) || !can_be_told(fault, node)) {
         return;
     }
     if (!feature_.run.node(node).process->sees_up(peer)) {
         ++told_;
         return;
     }
-    fail(Rule::progress, hears ? "not told: it hears a peer that does not hear it" : "not told",
-         text(node, " has no event about the ", fault.describe()));
+    fail(Rule::progress, "not told", text(node, " has no event about the ", fault.describe()));
 }
 
 bool Flow::can_be_told(const Fault& fault, const std::string& node) const {
@@ -123,9 +120,7 @@ bool Flow::can_be_told(const Fault& fault, const std::string& node) const {
 }
 
 void Flow::fail(Rule rule, const std::string& symptom, const std::string& details) {
-    const std::string why = path_.diagnose ? path_.diagnose(rule) : "";
-    feature_.fail(rule, why.empty() ? symptom : text(symptom, ": ", why),
-                  text(path_.name, " from ", path_.from, " to ", path_.to, ": ", details));
+    feature_.fail(rule, symptom, text(path_.name, " from ", path_.from, " to ", path_.to, ": ", details));
 }
 
 }  // namespace bowline::mixed

@@ -26,15 +26,10 @@ struct Path {
     bool waits_for_others = false;
     /// A fault excuses a wait if it hinders the program or the links of either end. This function names further ones.
     FaultHistory::Filter is_excused_by = {};
-    /// How much longer than kGoOnWithin the manual lets messages wait after that fault has begun.
-    std::function<Duration(const Fault&)> further_pause = {};
     /// Whether the one lasting fault cuts `to` off, and `to` has no event that says so. By default: it blocks a
     /// direction between the ends of a path that is not replicated, and the last event of either about the other is
     /// `peer_up`.
     FaultHistory::Filter is_untold = {};
-    /// Explains a failure, or returns an empty string. The cause is `stalled`, `not told`, `lost` or `late`, followed
-    /// by a colon, a space and the explanation if there is one.
-    std::function<std::string(Rule)> diagnose = {};
 };
 
 /// Checks rules 2 and 3 for one path. The ids of messages are the caller's, and rise with time. Ids that are not

@@ -127,6 +127,29 @@ CommandAnswer ReplicaSet::ask(const std::string& node, const std::map<std::strin
     return parsed;
 }
 
+/// A follower stays out for at most as long as it has kept failing. The others' faults may have made it fail too.
+Time ReplicaSet::back_in_sync_at(const Fault& fault) const {
+    Time first = fault.begin;
+    std::size_t count = 0;
+    for (const Fault& other : run.faults().all()) {
+        if (has(other.node) && other.begin <= fault.begin) {
+            first = std::min(first, other.begin);
+            ++count;
+        }
+    }
+    const bool fails_once =
+        count == 1 &&
+        (fault.ends_process() || fault.is_any_of({Fault::Kind::pause, Fault::Kind::isolation, Fault::Kind::data_cut}));
+    return fault.end + kRejoinWithin + (fails_once ? Duration() : fault.end - first);
+}
+
+bool ReplicaSet::is_done() const {
+    const std::deque<Fault>& all = run.faults().all();
+    return std::all_of(all.begin(), all.end(), [this](const Fault& fault) {
+        return !has(fault.node) || fault.end == kNever || back_in_sync_at(fault) <= run.now();
+    });
+}
+
 void ReplicaSet::check_end() {
     const std::set<std::string> original(run.plan().replicas.begin(), run.plan().replicas.end());
     for (const std::string& topic : topics_) {
@@ -150,8 +173,7 @@ void ReplicaSet::survey() {
             }
         }
         for (const auto& [topic, seen] : views_) {
-            seen_leaders_.emplace(topic, seen.leader);
-            if (!seen.in_sync.empty() && seen.in_sync.size() < in_sync_min() && !was_forced()) {
+            if (!seen.in_sync.empty() && seen.in_sync.size() < in_sync_min() && !was_forced(topic)) {
                 feature_.fail(Rule::delivery, "the in-sync set is smaller than in_sync_min", topic);
             }
         }

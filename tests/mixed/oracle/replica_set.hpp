@@ -44,27 +44,33 @@ public:
     /// What a healthy replica has said lately. It is kept up to date only while a fault lasts.
     [[nodiscard]] ReplicaView view(const std::string& topic) const;
 
-    /// Whether any view has had the node as the leader. That includes a leader that could never commit.
-    [[nodiscard]] bool was_seen_leading(const std::string& topic, const std::string& node) const {
-        return seen_leaders_.contains({topic, node});
-    }
+    /// By when the replica of a fault that has ended is in sync again, if nothing else goes wrong.
+    [[nodiscard]] Time back_in_sync_at(const Fault& fault) const;
 
     /// Whether the node runs, and has no lasting fault.
     [[nodiscard]] bool is_healthy(const std::string& node) const;
     /// Only in an action: gives a node an operator's command.
     CommandAnswer ask(const std::string& node, const std::map<std::string, std::string>& request);
 
+    /// Whether no member may still be kept out for its earlier failures.
+    [[nodiscard]] bool is_done() const;
     /// Fails unless all members are in sync again.
     void check_end();
 
-    /// Whether a forced leader may lack what was committed at that time.
-    [[nodiscard]] bool may_have_lost(Time time) const { return time < forced_until; }
-    [[nodiscard]] bool was_forced() const { return forced_until != Time(); }
+    /// Whether a forced leader of that topic may lack what was committed at that time.
+    [[nodiscard]] bool may_have_lost(const std::string& topic, Time time) const {
+        return was_forced(topic) && time < forced_until;
+    }
+    [[nodiscard]] bool was_forced(const std::string& topic) const {
+        return forced_topics.contains(topic) || (is_group && was_forced());
+    }
+    /// In any topic.
+    [[nodiscard]] bool was_forced() const { return !forced_topics.empty(); }
 
     Run& run;
     std::set<std::string> members;
     bool is_group;
-    Time last_commit = {};   ///< when a submitter last learned of one
+    std::set<std::string> forced_topics;
     Time forced_until = {};  ///< kNever while an operator forces a leader
 
 private:
@@ -81,7 +87,6 @@ private:
     std::vector<std::string> topics_;
     std::map<std::string, std::map<std::uint64_t, Leadership>> leaders_;  ///< by topic and epoch
     std::map<std::string, ReplicaView> views_;
-    std::set<std::pair<std::string, std::string>> seen_leaders_;
     std::uint64_t& takeovers_;
 };
 

@@ -10,7 +10,7 @@ ReplicatedLog::ReplicatedLog(Feature& its_feature, ReplicaSet& its_set, std::str
 }
 
 void ReplicatedLog::on_started(const TopicPosition& position, std::uint64_t new_epoch) {
-    if (new_epoch != epoch() && epoch() != 0 && !set.was_forced()) {
+    if (new_epoch != epoch() && epoch() != 0 && !set.was_forced(topic)) {
         fail("the epoch changes without a forced leader", position.publisher);
     }
     histories_.try_emplace(new_epoch);
@@ -70,7 +70,7 @@ void ReplicatedReading::on_event(const Event& event) {
     } else if (event.kind == Kind::topic_gap && log.has_retention && event.last < log.newest_snapshot) {
         expect_next(event.first);
         skip_to(event.last + 1);
-    } else if (event.kind == Kind::topic_rewound && log.set.was_forced()) {
+    } else if (event.kind == Kind::topic_rewound && log.set.was_forced(log.topic)) {
         expect_next(event.last + 1);
         position_.next = event.first;
         ++rewinds_;

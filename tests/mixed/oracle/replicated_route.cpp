@@ -1,6 +1,7 @@
 #include "tests/mixed/oracle/replicated_route.hpp"
 
 #include <algorithm>
+#include <deque>
 #include <utility>
 
 namespace bowline::mixed {
@@ -22,73 +23,15 @@ bool hinders_replication(const ReplicaSet& set, const Fault& fault) {
            !fault.is_any_of({FaultKind::etcd_cut, FaultKind::clock_skew});
 }
 
-/// Whether an earlier fault may have left the replica that has this one as the only copy that is in sync.
+/// Whether an earlier fault of another replica may have left this one as the only copy that is in sync. A replica that
+/// has failed again and again stays out for up to as long as that has gone on.
 bool may_hit_only_copy(const ReplicaSet& set, const Fault& fault) {
-    return set.in_sync_min() == 1 &&
-           set.run.faults().any_during(fault.begin - kRejoinWithin, fault.begin, [&](const Fault& earlier) {
-               return earlier.begin < fault.begin && hinders_replication(set, earlier);
+    const std::deque<Fault>& all = set.run.faults().all();
+    return set.in_sync_min() == 1 && std::any_of(all.begin(), all.end(), [&](const Fault& earlier) {
+               return earlier.begin < fault.begin && (earlier.node != fault.node || !earlier.other.empty()) &&
+                      hinders_replication(set, earlier) &&
+                      (earlier.end == kNever || set.back_in_sync_at(earlier) >= fault.begin);
            });
-}
-
-/// A replica notices its full disk only when it writes, so topics that are no group pause one after the other.
-Duration pause_for_full_disk(const ReplicatedRoute& route, const Fault& fault) {
-    if (fault.kind != FaultKind::full_disk || !route.set->has(fault.node)) {
-        return {};
-    }
-    const auto wait_of_leader = [&](const std::string& topic) {
-        return route.set->leader_at(topic, fault.begin) == fault.node ? kFullLeaderWaits : Duration();
-    };
-    const bool pauses_twice = route.topics.size() > 1 && !route.set->is_group;
-    return wait_of_leader(route.topics.front()) +
-           (pauses_twice ? kGoOnWithin + wait_of_leader(route.topics.back()) : Duration());
-}
-
-/// Whether commits still advance, or the lasting fault is so severe that one of them may take kGoOnWithin.
-bool is_merely_slow(const ReplicaSet& set) {
-    const std::vector<testing::OpenFault> open = set.run.world().faults();
-    const auto is_severe = [](const testing::OpenFault& it) {
-        return it.fault.share > 0.25 || it.fault.time > 20ms ||
-               (it.fault.kind == BOWLINE_FAULT_SLOW_LINK && it.fault.bits_per_second < 1'000'000);
-    };
-    return set.last_commit + kGoOnWithin / 2 > set.run.now() || std::any_of(open.begin(), open.end(), is_severe);
-}
-
-std::string diagnose_topic(const ReplicatedRoute& route, const std::string& topic, const Fault& fault) {
-    const ReplicaSet& set = *route.set;
-    const ReplicaView view = set.view(topic);
-    const bool is_only_copy = view.in_sync == std::set{fault.node};
-    const bool leads = view.leader == fault.node || is_only_copy;
-    const bool has_led = set.leader_at(topic, fault.begin) == fault.node;
-    const bool has_taken_over =
-        !has_led && set.was_seen_leading(topic, fault.node) && view.in_sync.contains(fault.node);
-    switch (fault.kind) {
-        case FaultKind::data_cut:
-            return is_only_copy ? "a replica that reaches only etcd has made itself the only copy" : "";
-        case FaultKind::full_disk:
-            return has_taken_over ? "a follower with a full disk has taken over" : "";
-        case FaultKind::one_way_cut:
-            if (fault.other == view.leader && fault.node == route.end()) {
-                return "it hears a peer that does not hear it";
-            }
-            return leads && fault.other == route.submitter ? "the only gateway does not hear the leader" : "";
-        case FaultKind::stuck_handler:
-            return leads ? "a replica whose program takes no messages keeps the lead" : "";
-        case FaultKind::slow_program:
-        case FaultKind::narrow_link:
-        case FaultKind::slow_disk:
-        case FaultKind::loss:
-            if (!view.in_sync.contains(fault.node) || !is_merely_slow(set)) {
-                return "";
-            }
-            if (fault.kind == FaultKind::slow_program && !has_led) {
-                return "a standby whose program is slow stays in sync";
-            }
-            return leads ? "a slow replica keeps the lead" : "a slow follower stays in sync";
-        case FaultKind::repeated_pause:
-            return set.has(fault.node) && !leads ? "a follower that keeps pausing rejoins each time" : "";
-        default:
-            return "";
-    }
 }
 
 }  // namespace
@@ -108,16 +51,15 @@ Path ReplicatedRoute::path(std::function<bool()> is_told) const {
             .disk_works = 2 * commits,
             .is_replicated = true,
             .is_excused_by = [*this](const Fault& fault) { return is_excused_by(fault); },
-            .further_pause = [*this](const Fault& fault) { return pause_for_full_disk(*this, fault); },
-            .is_untold = is_untold,
-            .diagnose = [*this](Rule /*rule*/) { return diagnose(); }};
+            .is_untold = is_untold};
 }
 
 bool ReplicatedRoute::is_excused_by(const Fault& fault) const {
     if (hinders_replication(*set, fault)) {
         const bool are_all_needed = set->in_sync_min() == set->run.plan().replicas.size();
+        // Lag alone does not leave one copy, so commits wait for it even after it has handed over.
         const bool is_slow_second_copy =
-            set->run.plan().replicas.size() == 2 && !set->has_led_during(fault.node, fault) &&
+            set->run.plan().replicas.size() == 2 &&
             fault.is_any_of({FaultKind::narrow_link, FaultKind::slow_disk, FaultKind::loss});
         // A reader on a replica reads that replica's copy.
         if (are_all_needed || is_slow_second_copy || may_hit_only_copy(*set, fault) || fault.node == reader) {
@@ -136,17 +78,6 @@ bool ReplicatedRoute::can_do_without(const Fault& fault) const {
     return set->run.plan().replicas.size() > 2 && hinders_replication(*set, fault) && fault.other.empty() &&
            fault.node != submitter && fault.node != set->leader_at(topics.front(), fault.begin) &&
            fault.begin == set->run.faults().last_change();
-}
-
-std::string ReplicatedRoute::diagnose() const {
-    const std::vector<Fault> lasting = set->run.faults().lasting();
-    std::string why;
-    for (const std::string& topic : topics) {
-        if (why.empty() && lasting.size() == 1) {
-            why = diagnose_topic(*this, topic, lasting.front());
-        }
-    }
-    return why;
 }
 
 }  // namespace bowline::mixed

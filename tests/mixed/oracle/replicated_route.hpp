@@ -23,8 +23,6 @@ struct ReplicatedRoute {
     [[nodiscard]] bool is_excused_by(const Fault& fault) const;
     /// Whether the fault has hit a follower without which enough copies are left.
     [[nodiscard]] bool can_do_without(const Fault& fault) const;
-    /// Names the known defect whose circumstances hold at present, or returns an empty string.
-    [[nodiscard]] std::string diagnose() const;
 };
 
 }  // namespace bowline::mixed

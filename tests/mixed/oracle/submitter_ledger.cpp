@@ -59,7 +59,7 @@ void SubmitterLedger::on_ready(const Event& event) {
             break;
         }
         if (order.number >= event.first) {
-            if (order.fate == Order::Fate::committed && !log.set.may_have_lost(order.sent)) {
+            if (order.fate == Order::Fate::committed && !log.set.may_have_lost(log.topic, order.sent)) {
                 fail("the number of a committed order is used again", id);
             }
             inherited_ += order.fate == Order::Fate::inherited ? 1U : 0U;
@@ -90,7 +90,7 @@ void SubmitterLedger::on_report(const Event& event) {
             give_up(id, Order::Fate::dropped);
             check_delay(order);
             ++dropped_;
-        } else if (log.set.may_have_lost(order.sent)) {
+        } else if (log.set.may_have_lost(log.topic, order.sent)) {
             give_up(id, Order::Fate::uncertain);
         } else if (run.faults().lasts(Fault::Kind::stop, route.submitter) && order.fate == Order::Fate::open) {
             give_up(id, Order::Fate::inherited);
@@ -104,7 +104,6 @@ void SubmitterLedger::on_polled(const Publisher& topic) {
     while (!open_.empty() && topic.is_committed(orders_.at(*open_.begin()).number)) {
         const std::uint64_t id = open_.extract(open_.begin()).value();
         orders_.at(id).fate = Order::Fate::committed;
-        log.set.last_commit = log.feature.run.now();
         flows_.front()->on_delivered(id);
         check_delay(orders_.at(id));
     }
@@ -118,8 +117,7 @@ void SubmitterLedger::check_delay(const Order& order) const {
     }
     const std::vector<Fault> lasting = run.faults().lasting();
     if (lasting.size() == 1 && route.can_do_without(lasting.front())) {
-        const std::string why = route.diagnose();
-        log.feature.fail(Rule::progress, why.empty() ? "stalled" : "stalled: " + why,
+        log.feature.fail(Rule::progress, "stalled",
                          text("a commit of ", log.topic, " has taken ", run.now() - order.sent));
     }
 }
@@ -164,7 +162,7 @@ void SubmitterLedger::check_end() const {
 
 void SubmitterLedger::check_fate(std::uint64_t id, const Order& order, bool is_in_topic) const {
     // A forced leader may have a dropped order, and only a process that still runs is told what it lacks.
-    const bool is_before_force = log.set.may_have_lost(order.sent);
+    const bool is_before_force = log.set.may_have_lost(log.topic, order.sent);
     if (order.fate == Order::Fate::open) {
         fail("an order is neither committed nor reported", id);
     } else if (order.fate == Order::Fate::dropped && is_in_topic && !is_before_force) {

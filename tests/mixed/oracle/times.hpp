@@ -22,9 +22,7 @@ inline constexpr Duration kGoOnWithin = 1200ms;
 inline constexpr Duration kToldWithin = 1600ms;
 
 /// Rule 2: after kGoOnWithin, a commit takes no longer than this beside a follower that is not needed.
-inline constexpr Duration kCommitBesideFault = kFailoverAfter / 2;
-/// Rule 2: a leader with a full disk waits this long before it hands over, in addition to kGoOnWithin.
-inline constexpr Duration kFullLeaderWaits = 1s;
+inline constexpr Duration kCommitBesideFault = 30ms;
 /// A replica is in sync again this soon after its fault has ended.
 inline constexpr Duration kRejoinWithin = 4 * kFailoverAfter;
 /// Without a fault, every replica has a snapshot this soon after it was saved.
@@ -48,6 +46,6 @@ inline constexpr Time kFaultsEnd = 3500ms;
 /// Programs send nothing new from now on.
 inline constexpr Time kTrafficEnds = kFaultsEnd + kRecovery + 300ms;
 /// The run ends when all features are done, and at the latest now.
-inline constexpr Time kRunEnds = kTrafficEnds + 2s;
+inline constexpr Time kRunEnds = kTrafficEnds + 2100ms;
 
 }  // namespace bowline::mixed

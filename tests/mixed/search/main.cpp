@@ -13,14 +13,9 @@ namespace bowline::mixed {
 namespace {
 
 void activate_mutant(const std::string& name) {
-#ifdef BOWLINE_MUTANTS
-    for (int index = 0; index < static_cast<int>(protocol::Mutant::count); ++index) {
-        if (const auto mutant = static_cast<protocol::Mutant>(index); name == protocol::name_of(mutant)) {
-            return protocol::activate(mutant);
-        }
+    if (!protocol::activate(name)) {
+        throw std::invalid_argument("this build has no mutant '" + name + "'; build-test has those of the list");
     }
-#endif
-    throw std::invalid_argument("this build has no mutant '" + name + "'; build-test has those of the list");
 }
 
 void print_failure(const CommandLine& line, const FailingPlan& failing) {
