@@ -212,7 +212,7 @@ void TopicScheduler::restart(Time now, TopicStream& stream, const Peer& peer) {
     stream.send = protocol::SendStream(settings_, 0, stream.storage);
     stream.association = stream.association_with(peer);
     stream.has_heard = stream.is_unwanted = stream.has_timestamp = false;
-    stream.recalled_before = stream.last_command = stream.newest_timestamp = 0;
+    stream.recalled_before = stream.last_command = stream.settling.packet = stream.newest_timestamp = 0;
     if (stream.association.local_tag == 0) {
         return;
     }

@@ -135,9 +135,8 @@ public:
     }
     /// Enlists the stream again if it `has_more` to send or can pack more, and returns whether it has done so.
     bool end_turn(TopicStream& stream, bool has_more) {
-        if (stream.has_unsettled_commands && stream.is_acknowledged(stream.last_command)) [[unlikely]] {
-            stream.has_unsettled_commands = false;
-            stream.mailbox.settle(stream.mailbox.commands.popped());
+        if (stream.has_unsettled_commands && stream.is_acknowledged(stream.settling.packet)) [[unlikely]] {
+            stream.settle_commands();
         }
         stream.dirty = false;
         // A stream that has used up its share of the pool waits for an ack.

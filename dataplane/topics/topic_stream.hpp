@@ -136,6 +136,13 @@ struct alignas(kCacheLine) TopicStream : Stream<TopicKind> {
         has_unsettled_commands = true;
         mailbox.settle(mailbox.commands.pushed());
     }
+    /// Needs `settling` to be acknowledged. So commands are settled even if later ones are always on their way.
+    void settle_commands() {
+        has_unsettled_commands = !is_acknowledged(last_command);
+        const std::uint64_t popped = mailbox.commands.popped();
+        mailbox.settle(has_unsettled_commands ? settling.commands : popped);
+        settling = {last_command, popped};
+    }
 
     Mailbox& mailbox;
     ReceiveRing& ring;
@@ -148,7 +155,12 @@ struct alignas(kCacheLine) TopicStream : Stream<TopicKind> {
     SharedState::Caller* caller = nullptr;
     protocol::wire::PlainAck deferred_ack;  ///< present only while the stream is enlisted
     protocol::Time deferred_at;
-    std::uint64_t last_command = 0;     ///< the packet with the latest command's frame
+    std::uint64_t last_command = 0;  ///< the packet with the latest command's frame
+    /// The first so many commands are settled once that packet is acknowledged.
+    struct {
+        std::uint64_t packet = 0;
+        std::uint64_t commands = 0;
+    } settling;
     std::uint64_t waited_in_turn = 0;   ///< the worker's turn in which its timer last waited for a backlog
     std::uint64_t recalled_before = 0;  ///< the highest of its readers'
     std::bitset<protocol::topics::kTopicsMax> is_made;  ///< its reader, whose page is left alone until then

@@ -95,6 +95,19 @@ TEST(Fitness, ALeaderWithASlowDiskHandsOverAndIsNotAskedBack) {
     EXPECT_EQ(epochs_seen_by(desk, "r2"), 2U);
 }
 
+TEST(Fitness, ALeaderThatCannotStoreHandsOverToOneThatWasSlow) {
+    Desk desk(2);
+    const std::uint64_t slow = desk.begin(BOWLINE_FAULT_SLOW_DISK, "r1", 30ms);
+    ASSERT_TRUE(desk.world.run_until([&] { return desk.count_logged("r1", "does not lead any more") != 0; }, 3s));
+    desk.world.end_fault(slow);
+    desk.world.run_for(1s);
+    ASSERT_EQ(desk.in_sync("r2").size(), 2U);
+    desk.begin(BOWLINE_FAULT_FULL_DISK, "r2");
+    desk.world.run_for(1s);
+    EXPECT_EQ(desk.leader("r1"), "r1");
+    EXPECT_LE(desk.longest_wait_in(1s), 15);
+}
+
 TEST(Fitness, IfAllLinksAreTooNarrowEachReplicaLeadsAtMostOnce) {
     Desk desk(3);
     desk["gateway"].order_bytes = 1000;

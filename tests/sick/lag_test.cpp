@@ -59,6 +59,23 @@ TEST(Lag, ALeaderThatStopsLetsItsOnlyFollowerBack) {
     EXPECT_EQ(desk.leader("r2"), "r2");
 }
 
+TEST(Lag, NoCommitWaitsWhileTheOnlyFollowerCatchesUpAfterARestart) {
+    Desk desk(2);
+    desk.world.crash("r2");
+    desk["gateway"].order_bytes = 1000;
+    desk["gateway"].order_every = 1ms;
+    desk.world.run_for(2s);
+    desk["gateway"].order_every = 10ms;
+    desk.world.begin_fault({.kind = BOWLINE_FAULT_SLOW_LINK,
+                            .nodes = {"r1"},
+                            .others = {"r2"},
+                            .bits_per_second = 20'000'000,
+                            .buffer_bytes = 20'000});
+    desk.world.restart("r2");
+    EXPECT_LE(desk.longest_wait_in(3s), 100);
+    EXPECT_EQ(desk.in_sync("r1").size(), 2U);
+}
+
 TEST(Lag, NeverLeavesTheLeaderAsTheOnlyCopyAndBothLogsExplainTheWait) {
     Desk desk(2);
     desk.begin(BOWLINE_FAULT_SLOW_DISK, "r2", 150ms);

@@ -213,6 +213,23 @@ TEST_F(CrashInStep, APowerCutLeavesEachKeyAnyOfItsValuesSinceTheSync) {
     EXPECT_THAT(outcomes, ElementsAre("00", "01", "10", "11", "20", "21"));
 }
 
+TEST_F(CrashInStep, TheRestOfAStepReadsWhatItWroteBeforeAPowerCut) {
+    for (int attempt = 0; attempt < 10; ++attempt) {
+        std::string seen;
+        work = [&](Engine& /*engine*/) {
+            EXPECT_TRUE(store.write("x", std::to_string(attempt)));
+            world.crash_point("written");
+            seen = store.read("x");
+        };
+        const auto fault =
+            world.begin_fault({.kind = BOWLINE_FAULT_POWER_CUT_IN_STEP, .nodes = {"c"}, .point = "written"});
+        world.run_for(100ms);
+        EXPECT_FALSE(c.is_up());
+        EXPECT_EQ(seen, std::to_string(attempt));
+        world.end_fault(fault);
+    }
+}
+
 TEST_F(CrashInStep, TheStoreIsAsFullAndSlowAsTheDisk) {
     world.set_disk_full("c");
     EXPECT_FALSE(store.write("key", "x"));

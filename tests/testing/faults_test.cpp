@@ -85,6 +85,21 @@ TEST_F(PartialFault, TheEndOfARandomOneUndoesASettingButNoFaultThatStays) {
     EXPECT_THAT(world.faults(), ElementsAre(::testing::Field(&OpenFault::id, staying)));
 }
 
+TEST_F(PartialFault, AFullDiskThatStaysOutlastsTheRestartOfAProgramThatHasEnded) {
+    int starts = 0;
+    const auto c = world.start(with_journal(node("c")), [&](Engine& engine) {
+        return Steps{
+            [&engine, is_first = ++starts == 1] { is_first ? void(engine.stop()) : void(engine.poll(Recorded())); }};
+    });
+    const auto staying = world.begin_fault({BOWLINE_FAULT_FULL_DISK, {"c"}});
+    world.start_random_faults({.kinds = BOWLINE_FAULT_CLOCK_SKEW, .every = 20ms, .longest = 1ms});
+    ASSERT_TRUE(world.run_until([&] { return starts == 2; }, 10s));
+    world.run_for(100ms);
+    EXPECT_TRUE(c.is_up());
+    EXPECT_THAT(world.faults(), ::testing::Contains(::testing::Field(&OpenFault::id, staying)));
+    EXPECT_FALSE(world.store("c").write("key", "x"));
+}
+
 TEST_F(PartialFault, AOneWayCutLeavesTheOtherDirectionAndEtcd) {
     latency_ms();
     world.run_for(100ms);

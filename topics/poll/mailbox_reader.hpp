@@ -139,6 +139,7 @@ private:
     std::vector<PeerInput> inputs_;
     std::pmr::map<PeerIndex, KeptPackets> kept_{node_.memory};
     std::size_t kept_bytes_ = 0;     ///< of all
+    Time read_past_at_;              ///< by read_past_items()
     Time refilled_at_;               ///< by read_backlogs()
     bool has_left_packets_ = false;  ///< at that time
     std::atomic<std::uint64_t> malformed_{0};

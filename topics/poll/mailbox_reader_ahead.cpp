@@ -21,10 +21,11 @@ constexpr Duration kQuickRefill = Duration::us(200);
 }  // namespace
 
 void MailboxReader::read_past_items(Time now) {
-    if (now < refilled_at_ + kQuickRefill || protocol::mutated("r52_waits_behind_items")) {
+    const bool has_just_refilled = now_ != read_past_at_ && now < now_ + kQuickRefill;
+    if (has_just_refilled || protocol::mutated("r52_waits_behind_items")) {
         return;
     }
-    now_ = now;
+    now_ = read_past_at_ = now;
     has_budget_ = false;
     answer_bells();
     read_ahead();

@@ -65,8 +65,10 @@ void HandOver::serve(std::uint64_t reached_by, bool needs_swap) {
     }
     const Other* const best = best_successor();
     const bool is_best_fit = best != nullptr && !best->status->has(Status::kIsUnfit);
+    const bool cannot_store = fitness_.defect() >= Defect::no_room;  // any successor is better
     const bool has_fitter =
-        fitness_.defect() != Defect::none && (is_best_fit || protocol::mutated("r53_unfit_succeeds"));
+        (best != nullptr && cannot_store) ||
+        (fitness_.defect() != Defect::none && (is_best_fit || protocol::mutated("r53_unfit_succeeds")));
     fittest_at_ = has_fitter ? fittest_at_ : now;
     if (asked_until_ <= now) {
         successor_.clear();

@@ -111,7 +111,7 @@ bool InSyncSet::may_join(const Other& other, bool is_spare, bool is_heartbeat) {
         history.join_mark = std::max(history.join_mark, self_.commit());
         history.marked_at = self_.now();
     };
-    if (is_spare && self_.now() > history.marked_at + self_.lag_max()) {
+    if (history.marked_at == Time() || (is_spare && self_.now() > history.marked_at + self_.lag_max())) {
         mark();
     }
     const std::uint64_t join_mark = history.join_mark;

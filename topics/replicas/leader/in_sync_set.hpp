@@ -66,9 +66,9 @@ public:
 private:
     struct History {
         std::uint64_t join_mark = 0;  ///< a recent commit mark, which it has to reach before commits wait for it
-        Time marked_at;
-        Backoff absence;  ///< after an eviction
-        Time slow_until;
+        Time marked_at = {};
+        Backoff absence = {};  ///< after an eviction
+        Time slow_until = {};
     };
 
     [[nodiscard]] const Status* ack_of(const Other& other) const {
