@@ -24,13 +24,13 @@ TEST(Fitness, OfTwoReplicasTheOneThatReachesOtherMachinesGoesOn) {
     }
 }
 
-TEST(Fitness, TheLastNodeTakesOverASecondLater) {
+TEST(Fitness, TheLastNodeTakesOverALittleLater) {
     Desk desk(2);
     desk.world.crash("r1");
     desk.world.crash("gateway");
-    desk.world.run_for(1s);
+    desk.world.run_for(350ms);
     EXPECT_EQ(desk.leader("r2"), "");
-    desk.world.run_for(400ms);
+    desk.world.run_for(150ms);
     EXPECT_EQ(desk.leader("r2"), "r2");
 }
 

@@ -107,8 +107,9 @@ bool Fitness::is_alone(bool is_heartbeat) const {
         heard_at = std::max(heard_at, other.heard_at);
     }
     const Time overdue_at = heard_at + self_.interval() * 2;
-    if (self_.now() < overdue_at || self_.now() >= heard_at + self_.failover_after() + self_.patience() ||
-        !set_.is_listed() || protocol::mutated("r53_alone_is_fit")) {
+    const Time until = heard_at + self_.failover_after() + self_.interval() * 3;
+    if (self_.now() < overdue_at || self_.now() >= until || !set_.is_listed() ||
+        protocol::mutated("r53_alone_is_fit")) {
         return false;
     }
     Contacts& contacts = self_.node().common->contacts;
@@ -121,6 +122,7 @@ bool Fitness::is_alone(bool is_heartbeat) const {
             if (is_heartbeat) {
                 contacts.ping(self_.now(), outbox);
             }
+            self_.node().serve_by(until);
             return true;
         }
     }

@@ -45,7 +45,7 @@ void HandOver::ask(const Other& successor, const char* why) {
 Duration HandOver::patience_with_defect(bool needs_swap) const {
     switch (fitness_.defect()) {
         case Defect::no_store:
-            return needs_swap ? self_.failover_after() : std::max(self_.patience(), Duration::s(5));
+            return needs_swap ? self_.patience() : std::max(self_.patience(), Duration::s(5));
         case Defect::slow_reader:
             return self_.patience();
         case Defect::slow:
