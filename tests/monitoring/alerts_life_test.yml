@@ -59,6 +59,13 @@ tests:
       - series: 'bowline_replica_in_sync{job="bowline",instance="r1",topic="orders",replica="r2"}'
         values: 0 0 1x17 stale _ 0 1x97
       - {series: 'bowline_replica_leads{job="bowline",instance="r2",topic="orders"}', values: 0x19 1x100}
+      - series: 'bowline_replica_slow{job="bowline",instance="r2",topic="orders",replica="r1"}'
+        values: 0x19 1 0x99
+      - {series: 'bowline_failover_risks{job="bowline",instance="r2"}', values: 0x119}
+      - series: 'bowline_submitter_commit_seconds_count{job="bowline",instance="gateway",topic="orders"}'
+        values: 0+100x30 3000x9 stale
+      - series: 'bowline_submitter_commit_seconds_sum{job="bowline",instance="gateway",topic="orders"}'
+        values: 0+0.1x19 2.3+0.1x10 3.3x9 stale
       - series: 'bowline_replica_in_sync{job="bowline",instance="r2",topic="orders",replica="r1"}'
         values: 0 1x18 0x2 1x97
       - {series: 'bowline_feed_has_leader{job="bowline",instance="risk",topic="orders"}', values: 0 1x18 0 1x40 stale}

@@ -54,7 +54,8 @@ class SecondSite(Cluster):
             self.order(s1, "add-replica", replica=name)
             wait_for(f"{name} in sync", lambda: name in in_sync(s1))
         discarded, = (self.folder / "r1" / "discarded").iterdir()
-        self.assertEqual(subprocess.check_output([BOWLINE, "journal", "cat", discarded, "orders", "--lines"], text=True),
+        self.assertEqual(subprocess.check_output([BOWLINE, "journal", "cat", discarded, "orders", "--lines"],
+                                                 text=True),
                          lines(101, 110))
         self.order(s1, "hand-over", to="r1")
         for name in "s1", "s2":
