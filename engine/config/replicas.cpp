@@ -181,8 +181,9 @@ std::optional<std::string> check_replica_keys(const Config& config) {
     }
     for (const ReplicaList& list : own) {
         if (config.journal.empty()) {
-            return fmt::format(
-                "key 'replicas': this node is a replica of '{}', and needs a folder for it: set 'journal'", list.topic);
+            return fmt::format("key 'replicas': this node {} '{}', and needs a folder for it: set 'journal'",
+                               std::ranges::count(list.replicas, config.name) != 0 ? "is a replica of" : "observes",
+                               list.topic);
         }
         if (config.views != Config::Views::etcd && !has_host_device(config)) {
             return fmt::format(

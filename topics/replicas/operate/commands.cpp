@@ -70,6 +70,9 @@ std::optional<std::string> Commands::hand_over(const Command& command, bool foll
     }
     const Other* const successor =
         command.new_name.empty() ? leader_.hand_over().best_successor() : set_.named(command.new_name);
+    if (successor == nullptr && std::ranges::count(set_.observers().all(), command.new_name, &Other::name) != 0) {
+        return fmt::format("'{}' is an observer, which does not lead; use add-replica first", command.new_name);
+    }
     if (successor == nullptr) {
         return command.new_name.empty() ? "no other replica is up and in sync"
                                         : fmt::format("'{}' is not one of its replicas", command.new_name);

@@ -160,8 +160,7 @@ std::string Trouble::as_observer() const {
     if (!follower_.hears_leader()) {
         return fmt::format(
             "this observer hears no leader; run `bowline ctl replicas` on the replicas, which must be later than "
-            "version "
-            "0.6.0, and serve at most {} observers",
+            "version 0.6.0, and serve at most {} observers; if they are lost, see docs/operate/SECOND_SITE.md",
             kObserversMax);
     }
     const std::string damage = repair_.trouble();
