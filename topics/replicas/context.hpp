@@ -77,8 +77,10 @@ class LocalReplica;
 
 /// What all copies of a Context share.
 struct CommonState {
+    explicit CommonState(std::size_t peers) : is_up(peers, true), contacts(peers) {}
+
     std::vector<bool> is_up;  ///< by peer
-    Contacts contacts{is_up.size()};
+    Contacts contacts;
     std::vector<const LocalReplica*> replicas = {};
     std::vector<std::size_t> ready = {};  ///< the units that are due at once
     Time next_timer = Time::never();      ///< no other unit is due before this
@@ -134,7 +136,7 @@ struct Context {
     topics::FiguresLock& lock;
     std::pmr::memory_resource* memory;  ///< see TopicContext
     topics::FeedTable& feeds;
-    std::shared_ptr<CommonState> common = std::make_shared<CommonState>(CommonState{std::vector(self() + 1U, true)});
+    std::shared_ptr<CommonState> common = std::make_shared<CommonState>(self() + 1U);
     std::size_t unit = 0;
     ReplicaMask mask = 0;  ///< by which others call a replica's unit
     Time due = {};
