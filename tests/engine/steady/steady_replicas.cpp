@@ -50,7 +50,8 @@ Result<Engine> start(const std::string& folder, const std::string& name, bool is
     return Engine::start(config);
 }
 
-bool meets_no_stall(const std::string& folder, bool is_in_memory) {
+/// `was_late`: a commit has taken so long that a node may have warned of it, or evicted a follower.
+bool meets_no_stall(const std::string& folder, bool is_in_memory, bool& was_late) {
     std::vector<Engine> nodes;
     for (const char* const name : {"submitter", "1", "2", "3"}) {
         Result<Engine> node = start(folder, name, is_in_memory);
@@ -83,13 +84,20 @@ bool meets_no_stall(const std::string& folder, bool is_in_memory) {
          std::chrono::steady_clock::now() < end;) {
         turn();
     }
-    const std::uint64_t end = processor::read_counter() + 2 * (processor::read_counter() - begin);
+    const std::uint64_t warm_up = processor::read_counter() - begin;
+    const std::uint64_t end = processor::read_counter() + 2 * warm_up;
     const std::uint64_t received_before = received;
     const long moved_before = pages_moved();
     StallCounter::begin(true);
-    while (processor::read_counter() < end) {
+    for (std::uint64_t now = processor::read_counter(), since = now, awaited = sent; now < end;) {
         StallCounter::count_system_calls();
         turn();
+        now = processor::read_counter();
+        was_late = was_late || now - since > warm_up / 40;
+        if (received >= 2 * awaited) {
+            since = now;
+            awaited = sent;
+        }
     }
     const Stalls stalls = StallCounter::end();
     const long moved = pages_moved() - moved_before;
@@ -105,15 +113,20 @@ bool meets_no_stall(const std::string& folder, bool is_in_memory) {
 
 int main(int argc, char** argv) {
     constexpr int kSkipped = 77;
+    constexpr int kAttempts = 10;  // for a busy machine
     if (!bowline::tests::StallCounter::prepare()) {
         std::puts("counting system calls needs syscall user dispatch, which Linux has on x86 since 5.11");
         return kSkipped;
     }
-    std::string folder = std::filesystem::temp_directory_path() / "bowline-steady.XXXXXX";
-    if (argc != 2 || mkdtemp(folder.data()) == nullptr) {
-        return 2;
+    bool is_steady = false;
+    bool was_late = true;
+    for (int attempt = 0; attempt < kAttempts && !is_steady && std::exchange(was_late, false); ++attempt) {
+        std::string folder = std::filesystem::temp_directory_path() / "bowline-steady.XXXXXX";
+        if (argc != 2 || mkdtemp(folder.data()) == nullptr) {
+            return 2;
+        }
+        is_steady = bowline::tests::meets_no_stall(folder, std::string_view(argv[1]) == "memory", was_late);
+        std::filesystem::remove_all(folder);
     }
-    const bool is_steady = bowline::tests::meets_no_stall(folder, std::string_view(argv[1]) == "memory");
-    std::filesystem::remove_all(folder);
     return is_steady ? 0 : 1;
 }

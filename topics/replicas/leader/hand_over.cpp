@@ -21,7 +21,7 @@ const Other* HandOver::best_successor(std::uint64_t flags) const {
     const Other* best = nullptr;
     for (const Member& member : keeper_.record()->in_sync) {
         const Other* const other = set_.named(member.name);
-        if (other != nullptr && other->member() == member && is_there(*other) &&
+        if (other != nullptr && is_there(*other) && other->status->copy == member.copy &&
             other->status->log_end > self_.commit() && !other->status->has(Status::kCannotStore) &&
             (flags == 0 || other->status->has(flags)) && (best == nullptr || merit_of(*other) > merit_of(*best))) {
             best = other;
