@@ -79,9 +79,8 @@ bool FrameRouter::to_submitter(PeerIndex peer, const Frame& frame) {
         case FrameKind::part:
             return on_data(peer, frame);
         case FrameKind::busy:
-            return true;  // only the worker reads it
         case FrameKind::ping:
-            return true;  // the worker has acknowledged it
+            return true;  // these concern only the worker
         case FrameKind::hello:
             return on_hello(peer, HelloFrame::decode(frame));
         case FrameKind::offer:

@@ -6,6 +6,7 @@ namespace bowline::mixed {
 
 // Each is in the file that has the feature's name.
 using MakeFeature = std::unique_ptr<Feature>(Run& run);
+// NOLINTBEGIN(readability-redundant-declaration): a batch of sources may have some of those files before this one
 MakeFeature make_unicast;
 MakeFeature make_requests;
 MakeFeature make_senders;
@@ -26,6 +27,7 @@ MakeFeature make_retention;
 MakeFeature make_observers;
 MakeFeature make_multicast;
 MakeFeature make_reloads;
+// NOLINTEND(readability-redundant-declaration)
 
 std::span<const FeatureKind> feature_kinds() {
     static const std::vector<FeatureKind> all = {
