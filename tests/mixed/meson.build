@@ -57,6 +57,8 @@ mixed_test = {'env': unperturbed, 'timeout': 600}
 # A few counts are rare. If a change to the plans leaves one at 0, move the range to where it is raised.
 mixed_seeds = is_sanitized or meson.is_cross_build() ? ['1-25'] : ['51-190', '--complete']
 test('mixed', mixed_workload, args: mixed_seeds, kwargs: mixed_test)
+# A leader must not take its only follower back at the moment when that pauses again.
+test('mixed-pausing-follower', mixed_workload, args: ['701191', '--only', 'replicas,fault1'], kwargs: mixed_test)
 if get_option('mutants')
   test('mixed-finds', python, args: [files('workload_test.py'), mixed_workload], suite: 'mutants', kwargs: mixed_test)
 endif

@@ -72,7 +72,9 @@ bool InSyncSet::needs(const Other& other) const {
     const std::vector<Member>& members = keeper_.record()->in_sync;
     const auto working =
         static_cast<std::size_t>(std::ranges::count_if(members, [this](const Member& it) { return !is_failing(it); }));
-    const bool would_hand_over = self_.is_stopping() || fitness_.defect() != Defect::none;
+    // A leader is alone for a moment whenever its only follower falls silent, which is no reason to take that back.
+    const bool would_hand_over =
+        self_.is_stopping() || (fitness_.defect() != Defect::none && fitness_.defect() != Defect::alone);
     const auto holds_up_commits = [&](const Member& member) {
         const std::int64_t failures = std::min<std::int64_t>(absence_of(member.name).failures(self_.now()), 5);
         const Duration patience =
