@@ -1,5 +1,7 @@
 #include "tests/mixed/oracle/submitter_ledger.hpp"
 
+#include <utility>
+
 namespace bowline::mixed {
 
 SubmitterLedger::SubmitterLedger(ReplicatedLog& its_log, const std::string& node, bool is_only_gateway)
@@ -101,6 +103,14 @@ void SubmitterLedger::on_report(const Event& event) {
 }
 
 void SubmitterLedger::on_polled(const Publisher& topic) {
+    // Nobody is told that a forced leader lacks the orders of a process that has ended.
+    if (log.set.was_forced(log.topic) && std::exchange(forgotten_before_, process_) != process_) {
+        for (const auto& [id, order] : orders_) {
+            if (order.process != process_ && log.set.may_have_lost(log.topic, order.sent)) {
+                give_up(id, order.fate);
+            }
+        }
+    }
     while (!open_.empty() && topic.is_committed(orders_.at(*open_.begin()).number)) {
         const std::uint64_t id = open_.extract(open_.begin()).value();
         orders_.at(id).fate = Order::Fate::committed;
@@ -117,7 +127,9 @@ void SubmitterLedger::check_delay(const Order& order) const {
     }
     const std::vector<Fault> lasting = run.faults().lasting();
     if (lasting.size() == 1 && route.can_do_without(lasting.front())) {
-        log.feature.fail(Rule::progress, "stalled",
+        const bool adds_up =
+            lasting.front().kind == Fault::Kind::loss && run.now() - order.sent < 2 * kCommitBesideFault;
+        log.feature.fail(Rule::progress, adds_up ? "short waits for a follower with loss add up" : "stalled",
                          text("a commit of ", log.topic, " has taken ", run.now() - order.sent));
     }
 }

@@ -64,6 +64,7 @@ private:
     std::set<std::uint64_t> open_;
     std::vector<Flow*> flows_;  ///< the first is that of the commits
     std::uint64_t process_ = 0;
+    std::uint64_t forgotten_before_ = 0;  ///< after a forced leader, no flow waits for the orders of earlier processes
     bool is_ready_ = false;
     bool knows_leader_down_ = false;
     std::uint64_t& dropped_;
