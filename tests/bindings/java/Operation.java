@@ -89,9 +89,25 @@ final class Operation {
         try (Node a = new Node(config("segment")); Sender sender = Tests.fullSender(a.engine.peer("segment"))) {
             final var sent = Tests.parked(() -> Tests.thrown(IllegalStateException.class,
                 () -> sender.send(buffer, Duration.ofMinutes(1))));
-            ((AutoCloseable) scope).close();
+            closeBetweenAccesses((AutoCloseable) scope);
             sent.result().join();
             Tests.thrown(IllegalStateException.class, () -> a.engine.peer("segment").send(buffer));
+        }
+    }
+
+    /** The JDK refuses to close a scope while another thread reads it, as a waiting send does now and then. */
+    static void closeBetweenAccesses(final AutoCloseable scope) throws Exception {
+        final long deadline = System.nanoTime() + Duration.ofMinutes(1).toNanos();
+        while (true) {
+            try {
+                scope.close();
+                return;
+            } catch (final IllegalStateException refusal) {
+                if (System.nanoTime() - deadline > 0) {
+                    throw refusal;
+                }
+                Thread.yield();
+            }
         }
     }
 
