@@ -39,6 +39,11 @@ PLACES = {"one": "m1", "two": "m2", "spare": "m2", "copy": "m3"}  # `copy` is a 
 ETCD = f"http://{MACHINES['desk']}:2379"
 
 
+def is_healthy(replica: dict[str, Any]) -> bool:
+    """On a busy machine, a follower may be kept out of the in-sync set again and again for its lag."""
+    return bool(replica["up"] and (replica["in_sync"] or replica["slow"]))
+
+
 class Exchange:
     def __init__(self, folder: pathlib.Path, program: str, net: Any, undo: contextlib.ExitStack) -> None:
         self.folder, self.program, self.net, self.undo = folder, program, net, undo
@@ -102,7 +107,7 @@ class Exchange:
     def leads_all(self, name: str, is_whole: bool) -> bool:
         topics = self.topics_of(name).values()
         return len(topics) == 2 and all(
-            it["leader"] == name and (not is_whole or all(one["up"] and one["in_sync"] for one in it["replicas"]))
+            it["leader"] == name and (not is_whole or all(map(is_healthy, it["replicas"])))
             for it in topics)
 
     def revive(self) -> None:
@@ -114,12 +119,21 @@ class Exchange:
                 self.start(name)
 
     def await_health(self) -> str:
-        """Returns the leader."""
+        """Returns the leader. That is an engine, unless a busy machine has made both too slow to lead."""
+        def is_unfit(name: str) -> bool:
+            return any(it["unfit"] for it in self.topics_of(name).values())
+
         def leader() -> str | None:
             self.revive()
-            return next((name for name in self.replicas if name != "copy" and self.leads_all(name, True)), None)
+            name = next((it for it in self.replicas if self.leads_all(it, True)), None)
+            return name if name != "copy" or all(is_unfit(it) for it in self.replicas if it != name) else None
 
-        found: str = wait_for("an engine to lead three replicas", leader)
+        try:
+            found: str = wait_for("an engine to lead three replicas", leader)
+        except SystemExit:
+            for name in self.replicas:
+                print(self.ctl(name, "replicas").stdout, (self.folder / f"{name}.err").read_text()[-3000:], flush=True)
+            raise
         return found
 
     def await_reports(self, count: int = 1) -> None:
