@@ -67,6 +67,8 @@ class SecondSite(Cluster):
         audit = self.start("audit", "sub", "orders", "--lines", "--from", "first", "--count", "120")
         self.assertEqual(audit.finish(), (0, lines(1, 100) + lines(111, 130) + audit.log()))
         self.assertEqual(in_sync(r2), {"r1", "r2"})
+        for node in r1, r2, s1, s2, observer:
+            self.assertNotIn("differs from the topic's record", node.log())
 
 
 def lines(first, last):

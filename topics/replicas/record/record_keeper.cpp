@@ -69,7 +69,12 @@ RecordKeeper::News RecordKeeper::on_answer(Time now, const StoreAnswer& answer) 
     if (lacks_record_) {
         return News::no_record;
     }
-    if (!record_ && !std::ranges::is_permutation(answer.record->replicas, self_.settings().replicas)) {
+    // A node that only the setting lists is advised to have itself added, which would end the difference.
+    const auto lists_self = [this](const std::vector<std::string>& names) {
+        return std::ranges::count(names, self_.name()) != 0;
+    };
+    if (!record_ && !std::ranges::is_permutation(answer.record->replicas, self_.settings().replicas) &&
+        (lists_self(answer.record->replicas) || !lists_self(self_.settings().replicas))) {
         self_.warn(
             "the setting 'replicas' differs from the topic's record, which counts; `bowline ctl replicas` "
             "shows that list, so copy it into the setting");
