@@ -45,6 +45,29 @@ TEST(Observer, CopiesLogAndSnapshotsAndServesItsProgramWhileNoCommitWaits) {
     EXPECT_TRUE(are_consecutive(far.numbers["orders"]));
 }
 
+TEST(Observer, DelaysNoCommitWhileItIsSickAndThenCatchesUp) {
+    using testing::FaultSpec;
+    for (const FaultSpec& fault : {FaultSpec{.kind = BOWLINE_FAULT_FULL_DISK, .nodes = {"far"}},
+                                   FaultSpec{.kind = BOWLINE_FAULT_SLOW_DISK, .nodes = {"far"}, .time = 200ms},
+                                   FaultSpec{.kind = BOWLINE_FAULT_ETCD_CUT, .nodes = {"far"}},
+                                   FaultSpec{.kind = BOWLINE_FAULT_ONE_WAY_CUT, .nodes = {"*"}, .others = {"far"}},
+                                   FaultSpec{.kind = BOWLINE_FAULT_ONE_WAY_CUT, .nodes = {"far"}, .others = {"*"}},
+                                   FaultSpec{.kind = BOWLINE_FAULT_CRASH, .nodes = {"far"}}}) {
+        Desk desk(2);
+        start_observer(desk, "far");
+        desk.world.run_for(300ms);
+        const std::uint64_t begun = desk.world.begin_fault(fault);
+        EXPECT_LE(desk.longest_wait_in(3s), 2) << fault.kind;
+        if (fault.kind == BOWLINE_FAULT_FULL_DISK || fault.kind == BOWLINE_FAULT_ONE_WAY_CUT) {
+            EXPECT_NE(desk.view("far").at("error"), nullptr) << fault.kind;
+        }
+        desk.world.end_fault(begun);
+        EXPECT_LE(desk.longest_wait_in(2s), 2) << fault.kind;
+        EXPECT_GE(desk.view("far").at("committed").get<int>() + 5, desk.view("r1").at("committed").get<int>())
+            << fault.kind;
+    }
+}
+
 TEST(Observer, NeverLeadsAndServesOtherNodesWhenTheReplicasAreGone) {
     Desk desk(2);
     start_observer(desk, "far");
