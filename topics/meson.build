@@ -47,6 +47,7 @@ replicas_lib = static_library('bowline-replicas',
   files(
     'replicas/epochs.cpp',
     'replicas/fitness/fitness.cpp',
+    'replicas/fitness/link_watch.cpp',
     'replicas/follower/follower.cpp',
     'replicas/leader/commit_timer.cpp',
     'replicas/leader/hand_over.cpp',

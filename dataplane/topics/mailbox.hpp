@@ -67,6 +67,11 @@ struct TopicCommand {
 /// anew what they offer and where they read.
 class Mailbox {
 public:
+    /// Of the present stream, as of the last time that commands were settled. Both counts wrap.
+    struct alignas(8) Losses {
+        std::uint32_t sent;
+        std::uint32_t lost;  ///< without those that may only have met a peer that was not running
+    };
     struct State {
         [[nodiscard]] std::uint32_t word() const {
             return generation << 2U | (has_stopped ? 2U : 0U) | (is_up ? 1U : 0U);
@@ -125,6 +130,8 @@ public:
         return settled_.load(std::memory_order_acquire) >= count;
     }
 
+    [[nodiscard]] Losses losses() const { return losses_.load(std::memory_order_relaxed); }
+
     /// The number after a topic's last, if that process of the peer has said so in its farewell; otherwise 0.
     [[nodiscard]] std::uint64_t end_of(std::uint64_t incarnation, TopicId topic) const {
         const std::uint64_t number = ends_of_ == incarnation ? end(topic).load() : 0;
@@ -178,6 +185,7 @@ public:
     [[nodiscard]] std::byte* worker_memory() const { return memory_.bytes().data() + kEndsBytes; }
     [[nodiscard]] std::uint64_t consumed() const { return ring.consumed(); }
     void settle(std::uint64_t commands_done) { settled_.store(commands_done, std::memory_order_release); }
+    void set_losses(Losses losses) { losses_.store(losses, std::memory_order_relaxed); }
 
     ReceiveRing ring;  ///< the `each` of a slot is the generation of its packet
     SpscRing<TopicCommand> commands{32};
@@ -199,6 +207,7 @@ private:
 
     const LargeBuffer memory_;
     std::atomic<std::uint64_t> settled_{0};
+    std::atomic<Losses> losses_{Losses{}};
     std::atomic<std::uint64_t> incarnation_{0};
     std::atomic<std::uint64_t> ends_of_{0};  ///< an incarnation
     std::atomic<std::uint32_t> state_{0};

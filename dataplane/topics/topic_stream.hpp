@@ -140,7 +140,12 @@ struct alignas(kCacheLine) TopicStream : Stream<TopicKind> {
     void settle_commands() {
         has_unsettled_commands = !is_acknowledged(last_command);
         const std::uint64_t popped = mailbox.commands.popped();
-        mailbox.settle(has_unsettled_commands ? settling.commands : popped);
+        const protocol::SendCounters& sent = send.counters();
+        mailbox.set_losses({static_cast<std::uint32_t>(sent.packets),
+                            static_cast<std::uint32_t>(sent.retransmits - sent.spurious - sent.timeouts)});
+        if (!has_unsettled_commands || !protocol::mutated("r53_busy_stream_is_late")) {
+            mailbox.settle(has_unsettled_commands ? settling.commands : popped);
+        }
         settling = {last_command, popped};
     }
 

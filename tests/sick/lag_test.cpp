@@ -23,6 +23,17 @@ TEST(Lag, AFollowerThatPausesOnceCostsLittleAndRejoinsAtOnce) {
     EXPECT_EQ(desk.in_sync("r1").size(), 3U);
 }
 
+TEST(Lag, ANewSubmitterDoesNotWaitForAPausedFollowerOfAQuietTopic) {
+    Desk desk(3);
+    desk["gateway"].order_every = {};
+    Program& second = desk.start("second");
+    desk.world.run_for(500ms);
+    desk.begin(BOWLINE_FAULT_PAUSE, "r3");
+    second.orders = *second.engine.publish("orders", {.submit = true});
+    second.step();
+    EXPECT_TRUE(desk.world.run_until([&] { return second.count(Kind::submitter_ready) != 0; }, 15ms));
+}
+
 TEST(Lag, AFollowerThatKeepsFailingStaysOutForAGrowingTimeAndIsNamed) {
     Desk desk(3);
     fail_again_and_again(desk, "r3");

@@ -1,7 +1,7 @@
 # One member has a lasting fault, in worlds with the default settings. Only main.cpp uses anything but the two shared
 # libraries.
 sick_member_tests = executable('sick-member-tests',
-  files('desk.cpp', 'fitness_test.cpp', 'lag_test.cpp', 'liveness_test.cpp', 'main.cpp', 'observer_test.cpp',
+  files('desk.cpp', 'fitness_test.cpp', 'lag_test.cpp', 'link_test.cpp', 'liveness_test.cpp', 'main.cpp', 'observer_test.cpp',
     'pauses_test.cpp', 'unread_test.cpp'),
   include_directories: '../..',
   dependencies: [testing_dep, gtest, gmock, json, protocol],

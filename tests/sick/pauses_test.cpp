@@ -65,6 +65,11 @@ std::vector<LastingFault> lasting_faults() {
         {"cut_to_gateway", "Its packets to the only gateway are lost", on_links(cut, "", "gateway")},
         {"cut_from_gateway", "The only gateway's packets to it are lost", on_links(cut, "gateway", "")},
         {"loss_out", "A tenth of its packets is lost", on_links({.kind = BOWLINE_FAULT_LOSS, .share = 0.1}, "", "*")},
+        {"heavy_loss", "Four tenths of the packets from and to it are lost",
+         [](Desk& desk, const std::string& node) {
+             on_links({.kind = BOWLINE_FAULT_LOSS, .share = 0.4}, "", "*")(desk, node);
+             on_links({.kind = BOWLINE_FAULT_LOSS, .share = 0.4}, "*", "")(desk, node);
+         }},
         {"narrow_out", "Its link sends at half the orders' rate", on_links(narrow, "", "*")},
         {"narrow_in", "Its link receives at half the orders' rate", on_links(narrow, "*", "")},
     };

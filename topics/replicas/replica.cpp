@@ -199,6 +199,7 @@ void Replica::serve(Time now) {
             }
         }
         log_.store_commit_point();
+        fitness_.watch_link();
         trouble_.report();
     }
     course_ = self_.is_stopping() ? Course::has_told_of_stop : may_be_steady() ? Course::steady : Course::changing;

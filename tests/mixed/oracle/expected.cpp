@@ -7,12 +7,6 @@ namespace bowline::mixed {
 // Whoever fixes a defect removes its row: the test `mixed-finds` fails if one of them no longer occurs.
 std::span<const ExpectedFailure> expected_failures() {
     static const std::vector<ExpectedFailure> all = {
-        // A member that is partly broken
-        {"lossy_leader_keeps_lead", Rule::progress, "stalled: a leader with heavy loss keeps the lead",
-         "701215-709999 --only replicas,fault1"},
-        {"lossy_follower_delays_commits", Rule::progress, "short waits for a follower with loss add up",
-         "704789-709999 --only unicast,replicas,fault1"},
-
         // The beginning and the end of a topic
         {"yesterdays_tail_vanishes", Rule::delivery,
          "a position gets no answer, since its topic is not published again",

@@ -53,8 +53,7 @@ void Flow::check() {
     const Time oldest = waiting_.empty() ? refused_since_ : waiting_.begin()->second;
     const Time overdue = run.now() - kGoOnWithin - path_.delay;
     if (lasting.size() <= 1 && oldest < overdue && healthy_since() < overdue) {
-        const std::string cause = path_.name_stall && !lasting.empty() ? path_.name_stall(lasting.front()) : "";
-        fail(Rule::progress, cause.empty() ? "stalled" : cause,
+        fail(Rule::progress, "stalled",
              text(waiting_.empty() ? "sends are refused" : "a message waits", " since ", oldest));
     }
     if (lasting.size() == 1 && unchanged > kToldWithin) {

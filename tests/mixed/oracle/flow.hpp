@@ -30,8 +30,6 @@ struct Path {
     /// direction between the ends of a path that is not replicated, and the last event of either about the other is
     /// `peer_up`.
     FaultHistory::Filter is_untold = {};
-    /// The cause of a stall beside that one lasting fault, if it has a name of its own. Otherwise an empty string.
-    std::function<std::string(const Fault&)> name_stall = {};
 };
 
 /// Checks rules 2 and 3 for one path. The ids of messages are the caller's, and rise with time. Ids that are not

@@ -127,12 +127,14 @@ CommandAnswer ReplicaSet::ask(const std::string& node, const std::map<std::strin
     return parsed;
 }
 
-/// A follower stays out for at most as long as it has kept failing. The others' faults may have made it fail too.
+/// A follower stays out for at most as long as it has kept failing. A leader's faults may have made it fail too.
 Time ReplicaSet::back_in_sync_at(const Fault& fault) const {
     Time first = fault.begin;
     std::size_t count = 0;
     for (const Fault& other : run.faults().all()) {
-        if (has(other.node) && other.begin <= fault.begin) {
+        const bool concerns_it = other.node == fault.node || other.other == fault.node || other.node == fault.other ||
+                                 has_led_during(other.node, other) || has_led_during(fault.node, fault);
+        if (has(other.node) && other.begin <= fault.begin && concerns_it) {
             first = std::min(first, other.begin);
             ++count;
         }

@@ -34,14 +34,6 @@ bool may_hit_only_copy(const ReplicaSet& set, const Fault& fault) {
            });
 }
 
-std::string name_stall(const ReplicaSet& set, const Fault& fault) {
-    const std::vector<testing::OpenFault> open = set.run.world().faults();
-    const bool is_heavy = std::any_of(open.begin(), open.end(), [](const auto& it) { return it.fault.share > 0.25; });
-    return fault.kind == FaultKind::loss && is_heavy && set.has_led_during(fault.node, fault)
-               ? "stalled: a leader with heavy loss keeps the lead"
-               : "";
-}
-
 }  // namespace
 
 Path ReplicatedRoute::path(std::function<bool()> is_told) const {
@@ -59,8 +51,7 @@ Path ReplicatedRoute::path(std::function<bool()> is_told) const {
             .disk_works = 2 * commits,
             .is_replicated = true,
             .is_excused_by = [*this](const Fault& fault) { return is_excused_by(fault); },
-            .is_untold = is_untold,
-            .name_stall = [*this](const Fault& fault) { return name_stall(*set, fault); }};
+            .is_untold = is_untold};
 }
 
 bool ReplicatedRoute::is_excused_by(const Fault& fault) const {

@@ -127,9 +127,7 @@ void SubmitterLedger::check_delay(const Order& order) const {
     }
     const std::vector<Fault> lasting = run.faults().lasting();
     if (lasting.size() == 1 && route.can_do_without(lasting.front())) {
-        const bool adds_up =
-            lasting.front().kind == Fault::Kind::loss && run.now() - order.sent < 2 * kCommitBesideFault;
-        log.feature.fail(Rule::progress, adds_up ? "short waits for a follower with loss add up" : "stalled",
+        log.feature.fail(Rule::progress, "stalled",
                          text("a commit of ", log.topic, " has taken ", run.now() - order.sent));
     }
 }

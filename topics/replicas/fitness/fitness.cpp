@@ -63,13 +63,21 @@ Defect Fitness::find_defect() const {
     if (is_alone_) {
         return Defect::alone;
     }
-    if (slowness_.is_waiting(now) && (!self_.leads() || now < slow_at_ + self_.patience())) {
+    if (link_.is_bad() || (slowness_.is_waiting(now) && (!self_.leads() || now < slow_at_ + self_.patience()))) {
         return Defect::slow;
     }
     if (is_any_blocked) {
         return Defect::slow_reader;
     }
     return keeper_.error().empty() || protocol::mutated("r53_no_store_is_fit") ? Defect::none : Defect::no_store;
+}
+
+void Fitness::watch_link() {
+    link_.look();
+    if (link_.is_bad() && self_.leads()) {
+        on_slow_commit();
+        self_.node().serve_by(Time());
+    }
 }
 
 void Fitness::on_slow_commit() {

@@ -3,6 +3,7 @@
 #include <cstdint>
 
 #include "topics/replicas/fitness/backoff.hpp"
+#include "topics/replicas/fitness/link_watch.hpp"
 #include "topics/replicas/record/record_keeper.hpp"
 
 namespace bowline::topics::replicas {
@@ -13,7 +14,7 @@ enum class Defect : std::uint8_t {
     // With these, it may still claim and evict, since all replicas may have them at once.
     no_store,     ///< the record store does not answer it
     slow_reader,  ///< a submitter's frames wait behind its application's unread messages
-    slow,         ///< commits have lately waited long for it as the leader
+    slow,         ///< its link is bad, or commits have lately waited long for it as the leader
     // With these, it does neither.
     alone,     ///< it exchanges packets with no other machine
     unread,    ///< another replica's frames wait behind its application's unread messages
@@ -38,6 +39,8 @@ public:
 
     /// `leader_heard_at`: see Follower.
     void serve(Time leader_heard_at, bool is_heartbeat);
+    /// Call after the statuses of a heartbeat have been sent.
+    void watch_link();
     /// For a leader: a commit has waited too long, and no follower is to blame.
     void on_slow_commit();
     void excuse(Duration pause) {
@@ -56,6 +59,7 @@ private:
     const ReplicaSet& set_;
     const RecordKeeper& keeper_;
     GroupParts<Fitness> group_{*this};
+    LinkWatch link_{self_, set_};
     Defect defect_ = Defect::none;
     bool is_alone_ = false;
     std::uint64_t stored_ = 0;

@@ -6,12 +6,13 @@
 
 namespace bowline::topics::replicas {
 
-void CommitTimer::serve() {
+void CommitTimer::serve(std::span<const Other* const> awaited, std::uint64_t round) {
     followers_min_ = std::max<std::size_t>(set_.in_sync_min(), 2) - 1;
+    time_round(awaited, round);
     if (number_ <= self_.commit()) {
         return;
     }
-    judge_followers();
+    message_lag_.serve(self_);
     judge_leader();
     const Time slow_at = logged_at_ + std::max(kSlowCommit, lag_max_ * 2);
     if (self_.now() < slow_at) {
@@ -19,22 +20,21 @@ void CommitTimer::serve() {
     } else if (next_warning_at_ <= self_.now()) {
         next_warning_at_ = self_.now() + kSlowCommitWarningsEvery;
         self_.warn(fmt::format("message {} has waited {} ms for its commit, and still waits for {}", number_,
-                               (self_.now() - logged_at_).ns() / 1'000'000, awaited()));
+                               (self_.now() - logged_at_).ns() / 1'000'000, who_lacks_message()));
     }
 }
 
-void CommitTimer::judge_followers() {
-    if (ready_at_.is_never() || is_overdue_) {
-        return;
+void CommitTimer::time_round(std::span<const Other* const> awaited, std::uint64_t round) {
+    if (count_with(awaited, &Status::round, round_) == awaited.size()) {
+        round_ = round;
+        round_lag_ = {};
     }
-    // If this look is late, the leader has stood still, and the acknowledgement may be waiting in its device.
-    if (self_.now() > ready_at_ + lag_max_ + self_.slack() * 2 && !std::exchange(has_waited_again_, true)) {
-        ready_at_ = self_.now() + self_.slack() - lag_max_;
+    const std::size_t ahead = count_with(awaited, &Status::round, round_);
+    if (ahead != awaited.size() && !round_lag_.is_running() && is_ready(ahead, awaited.size()) &&
+        !protocol::mutated("r54_rounds_untimed")) {
+        round_lag_.start(self_.now());
     }
-    is_overdue_ = self_.now() >= ready_at_ + lag_max_;
-    if (!is_overdue_) {
-        self_.node().serve_by(ready_at_ + lag_max_);
-    }
+    round_lag_.serve(self_);
 }
 
 /// A single follower that is slow looks like a slow network of the leader's, so only two prove that.
@@ -62,7 +62,7 @@ void CommitTimer::judge_leader() {
     }
 }
 
-std::string CommitTimer::awaited() const {
+std::string CommitTimer::who_lacks_message() const {
     std::string names = self_.log().stored() < number_ ? "this node's disk" : "";
     for (const Member& member : keeper_.record()->in_sync) {
         if (const Other* const other = set_.named(member.name); other != nullptr && !has_message(*other)) {

@@ -42,7 +42,7 @@ bool InSyncSet::is_lagging_here(const Member& member) const {
         return false;
     }
     return ack_of(*other) == nullptr ? self_.now() >= leading_since_ + std::max(self_.failover_after(), self_.lag_max())
-                                     : timer_.is_overdue() && !timer_.has_message(*other);
+                                     : timer_.lags(*other);
 }
 
 std::size_t InSyncSet::count_keeping_up(const std::vector<Member>& members) const {
@@ -145,7 +145,7 @@ void InSyncSet::serve(std::uint64_t round, bool is_heartbeat) {
     const bool is_spare = count_keeping_up(record.in_sync) >= timer_.followers_min();
     std::vector<Member> added;
     for (const Other& other : set_.others()) {
-        if (timer_.is_overdue() && other.is_in_sync(record) && !timer_.has_message(other)) {
+        if (timer_.lags(other) && other.is_in_sync(record)) {
             followers_[other.name].slow_until = self_.now() + kSlowFor;
         }
         const bool joins = may_join(other, is_spare, is_heartbeat);

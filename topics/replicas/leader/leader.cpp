@@ -35,7 +35,7 @@ void Leader::serve(bool is_heartbeat) {
     if (self_.is_leading_log()) {
         commit_.serve();
         timer_.advance(commit_.all_awaited());
-        timer_.serve();
+        timer_.serve(commit_.all_awaited(), commit_.round());
         log_.show(self_.now(), self_.commit());
         ShownTopic& shown = log_.shown();
         if (commit_.has_committed_inherited() && shown.is_open() && shown.last() + 1 >= commit_.first()) {

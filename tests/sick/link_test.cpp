@@ -1,0 +1,104 @@
+// A leader whose own link is bad hands over, and one whose followers are only distant or busy does not.
+#include "tests/sick/desk.hpp"
+
+namespace bowline::sick {
+namespace {
+
+std::size_t hand_overs(const Desk& desk) {
+    std::size_t count = 0;
+    for (const auto& [node, log] : desk.logs) {
+        count += desk.count_logged(node, "to take over, because");
+    }
+    return count;
+}
+
+void set_delay_of_leader(Desk& desk, Duration delay) {
+    desk.world.set_link("r1", "*", {.delay = delay});
+    desk.world.set_link("*", "r1", {.delay = delay});
+}
+
+// Guards R53.
+TEST(Link, ALeaderThatLosesManyPacketsHandsOverWithinASecond) {
+    for (std::uint64_t seed = 1; seed <= 4; ++seed) {
+        Desk desk(seed % 2 == 0 ? 3 : 5, {}, seed);
+        desk.world.begin_fault({.kind = BOWLINE_FAULT_LOSS, .nodes = {"r1"}, .share = 0.4});
+        desk.world.run_for(1s);
+        EXPECT_NE(desk.leader("r2"), "r1") << seed;
+        EXPECT_THAT(desk.view("r1").at("unfit").dump(), HasSubstr("its network")) << seed;
+    }
+}
+
+TEST(Link, ALeaderWhoseLinkIsNarrowHandsOverOnce) {
+    Desk desk(3);
+    desk["gateway"].order_bytes = 1000;
+    desk.world.begin_fault({.kind = BOWLINE_FAULT_SLOW_LINK,
+                            .nodes = {"*"},
+                            .others = {"r1"},
+                            .bits_per_second = 500'000,
+                            .buffer_bytes = 20'000});
+    desk.world.run_for(2s);
+    EXPECT_LE(desk.longest_wait_in(2s), 15);
+    EXPECT_EQ(hand_overs(desk), 1U);
+}
+
+TEST(Link, AnOperatorCanMoveTheLeadOfAPairOffANarrowLink) {
+    Desk desk(2);
+    desk["gateway"].order_bytes = 1000;
+    desk.world.begin_fault({.kind = BOWLINE_FAULT_SLOW_LINK,
+                            .nodes = {"gateway"},
+                            .others = {"r1"},
+                            .bits_per_second = 500'000,
+                            .buffer_bytes = 8000});
+    EXPECT_GT(desk.longest_wait_in(2s), 500);
+    EXPECT_EQ(desk.ctl("r1", {{"command", "hand-over"}, {"topic", "orders"}, {"to", "r2"}}).value("error", ""), "");
+    desk.world.run_for(500ms);
+    EXPECT_LE(desk.longest_wait_in(1s), 15);
+}
+
+TEST(Link, DistantFollowersAreNoFault) {
+    Desk desk(3);
+    for (const char* const follower : {"r2", "r3"}) {
+        desk.world.crash(follower);
+        desk.world.set_link("r1", follower, {.delay = 40ms});
+        desk.world.set_link(follower, "r1", {.delay = 40ms});
+        desk.world.restart(follower);
+    }
+    desk.world.run_for(3s);
+    EXPECT_LE(desk.longest_wait_in(2s), 100);
+    EXPECT_EQ(desk.leader("r2"), "r1");
+    EXPECT_EQ(desk.view("r1").at("unfit"), nullptr);
+}
+
+TEST(Link, AStreamThatIsNeverIdleIsNotLate) {
+    Desk desk(3);
+    desk.world.run_for(200ms);
+    set_delay_of_leader(desk, 3ms);
+    desk["gateway"].order_every = 1ms;
+    ASSERT_TRUE(desk["r2"].engine.subscribe("orders"));
+    ASSERT_TRUE(desk["r3"].engine.subscribe("orders"));
+    desk.world.run_for(1500ms);
+    EXPECT_EQ(hand_overs(desk), 0U);
+}
+
+TEST(Link, FollowersThatOftenStandStillTogetherAreNoFault) {
+    Desk desk(3);
+    while (desk.world.elapsed() < 10s) {
+        const std::uint64_t fault = desk.begin(BOWLINE_FAULT_PAUSE, "r2");
+        desk.pause("r3", 5ms + desk.world.random() % 40 * 1ms);
+        desk.world.end_fault(fault);
+        desk.world.run_for(1ms + desk.world.random() % 20 * 1ms);
+    }
+    EXPECT_EQ(hand_overs(desk), 0U);
+}
+
+TEST(Link, IfAllLoseManyPacketsEachReplicaHandsOverAtMostOnce) {
+    Desk desk(3);
+    for (const char* const node : {"r1", "r2", "r3"}) {
+        desk.world.begin_fault({.kind = BOWLINE_FAULT_LOSS, .nodes = {node}, .share = 0.2});
+    }
+    desk.world.run_for(20s);
+    EXPECT_LE(hand_overs(desk), 3U);
+}
+
+}  // namespace
+}  // namespace bowline::sick
