@@ -5,6 +5,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdio>
+#include <cstdlib>
 #include <optional>
 #include <span>
 #include <string_view>
@@ -28,8 +29,12 @@ namespace bowline::engine {
 
 namespace {
 
-/// A file is replaced as a whole, so only a swap takes the lock. Whoever may join the host group must be able to do
-/// both, so the folder and its files get the rights of the group's folder, whatever the umask is.
+/// A file is replaced as a whole. Whoever may join the host group must be able to do that, so the folders and their
+/// files get the rights of the group's folder, whatever the umask is.
+///
+/// No swap waits for another, whose process may be suspended. It writes its *draft*, removes all other drafts of that
+/// record, compares the record, and renames its draft. Of two swaps that overlap, at least one therefore finds the
+/// other's draft and removes it, or finds the record that it has become.
 class FolderRecordStore final : public RecordStore {
 public:
     explicit FolderRecordStore(std::string group_folder)
@@ -67,21 +72,22 @@ public:
     }
 
 private:
-    /// It does not take the lock, which a process that is then suspended would keep. It also mends the rights of this
-    /// user's files, which Bowline 0.4.0 has left to the umask.
+    /// It also mends the rights of this user's files, which Bowline 0.4.0 has left to the umask.
     [[nodiscard]] Result<void> try_file(const std::string& topic) const {
         BOWLINE_TRY(make_folder());
         const std::string lock = place_of(topic) + ".lock";
         share(place_of(topic), S_IFREG);
         share(lock, S_IFREG);
-        if (::faccessat(AT_FDCWD, lock.c_str(), R_OK | W_OK, AT_EACCESS) != 0 && errno != ENOENT) {
-            return cannot_write(lock, errno);
+        for (const std::string& path : {folder_, lock}) {
+            if (::faccessat(AT_FDCWD, path.c_str(), R_OK | W_OK, AT_EACCESS) != 0 && errno != ENOENT) {
+                return cannot_write(path, errno);
+            }
         }
-        const os::Descriptor trial(::open(folder_.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, S_IRUSR | S_IWUSR));
+        const os::Descriptor trial(::open(drafts_.c_str(), O_TMPFILE | O_WRONLY | O_CLOEXEC, S_IRUSR | S_IWUSR));
         if (!trial && (errno == EOPNOTSUPP || errno == EISDIR)) {
             return {};  // the file system has no such files, which it says only to a user who may write there
         }
-        return trial && write_all(trial, "trial") ? Result<void>() : cannot_write(folder_, errno);
+        return trial && write_all(trial, "trial") ? Result<void>() : cannot_write(drafts_, errno);
     }
     /// False, with errno, on failure.
     static bool write_all(const os::Descriptor& file, std::string_view text) {
@@ -115,12 +121,15 @@ private:
         }
     }
     [[nodiscard]] Result<void> make_folder() const {
-        if (::mkdir(folder_.c_str(), ACCESSPERMS) != 0 && errno != EEXIST) {
-            return cannot_write(folder_, errno);
+        for (const std::string& folder : {folder_, drafts_}) {
+            if (::mkdir(folder.c_str(), ACCESSPERMS) != 0 && errno != EEXIST) {
+                return cannot_write(folder, errno);
+            }
+            share(folder, S_IFDIR);
         }
-        share(folder_, S_IFDIR);
         return {};
     }
+    static Stored stored(const std::string& text) { return {text, topics::replicas::hash_of(text) | 1U}; }
     Result<Stored> read_file(const std::string& path) {
         constexpr std::size_t kBytesMax = 8192;
         const auto file = disk_.open(path, journal::Disk::Mode::read);
@@ -134,43 +143,96 @@ private:
             return system_error(size.fault().message);
         }
         text.resize(*size);
-        return Stored{text, topics::replicas::hash_of(text) | 1U};
+        return stored(text);
     }
-    /// The new file has its rights before it has its name, so a process that is killed here shuts nobody out.
-    [[nodiscard]] Result<void> replace(const std::string& path, std::string_view text) const {
-        const std::string draft = path + ".new";
-        ::unlink(draft.c_str());  // another user may have left one
-        const os::Descriptor file(::open(draft.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, DEFFILEMODE));
+    /// Versions up to 0.6.0 swap under an exclusive lock instead. This shared one keeps only those out.
+    [[nodiscard]] Result<os::Descriptor> exclude_old_versions(const std::string& path) const {
+        const std::string lock = path + ".lock";
+        os::Descriptor file(::open(lock.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NONBLOCK, DEFFILEMODE));
         if (!file) {
-            return cannot_write(draft, errno);
+            return cannot_write(lock, errno);
         }
-        share(draft, S_IFREG);
-        if (!write_all(file, text) || ::fsync(file.get()) != 0 || ::rename(draft.c_str(), path.c_str()) != 0) {
-            return cannot_write(path, errno);
+        share(lock, S_IFREG);
+        struct flock whole {};
+        whole.l_type = F_RDLCK;
+        const auto is_held = [](int error) { return error == EAGAIN || error == EACCES; };
+        const int error = journal::repeat_while(
+            is_held, kPatience, [&] { return ::fcntl(file.get(), F_OFD_SETLK, &whole) == 0 ? 0 : errno; });
+        if (error != 0) {
+            return system_error(protocol::printable(fmt::format(
+                "cannot lock {}: {}", lock,
+                is_held(error)
+                    ? "a replica of version 0.6.0 or earlier holds it; if that is suspended, resume or end it"
+                    : os::explain_errno(error))));
+        }
+        return file;
+    }
+    [[nodiscard]] Result<void> remove_other_drafts(const std::string& prefix, const std::string& own) {
+        const journal::Outcome<std::vector<std::string>> names = disk_.list(drafts_);
+        if (!names) {
+            return system_error(names.fault().message);
+        }
+        for (const std::string& name : *names) {
+            const std::string draft = drafts_ + "/" + name;
+            if (draft.starts_with(prefix) && draft != own && ::unlink(draft.c_str()) != 0 && errno != ENOENT) {
+                return cannot_write(draft, errno);
+            }
         }
         return {};
     }
+    /// False if the record has another revision, or if another swap has removed the draft. The new file has its
+    /// rights before it has its name, so a process that is killed here shuts nobody out.
+    [[nodiscard]] Result<bool> try_to_replace(const std::string& path, std::string_view text, std::uint64_t revision) {
+        const std::string prefix = drafts_ + path.substr(folder_.size()) + ".";
+        std::string draft = prefix + "XXXXXX";
+        const os::Descriptor file(::mkostemp(draft.data(), O_CLOEXEC));
+        if (!file) {
+            return cannot_write(drafts_, errno);
+        }
+        share(draft, S_IFREG);
+        const auto replace = [&]() -> Result<bool> {
+            if (!write_all(file, text) || ::fsync(file.get()) != 0) {
+                return cannot_write(path, errno);
+            }
+            BOWLINE_TRY(remove_other_drafts(prefix, draft));
+            const Result<Stored> present = read_file(path);
+            BOWLINE_TRY(present);
+            if (present->revision != revision) {
+                return false;
+            }
+            const bool is_done = ::rename(draft.c_str(), path.c_str()) == 0;
+            return is_done || errno == ENOENT ? Result<bool>(is_done) : cannot_write(path, errno);
+        };
+        Result<bool> outcome = replace();
+        ::unlink(draft.c_str());
+        return outcome;
+    }
     /// The caller syncs the folder.
     Result<Stored> swap_file(const std::string& path, const std::string& wanted, std::uint64_t revision) {
+        constexpr int kTriesMax = 8;
         BOWLINE_TRY(make_folder());
-        const std::string lock_file = path + ".lock";
-        const auto lock = journal::repeat_while([](const auto& it) { return it.is(journal::Fault::Kind::locked); },
-                                                kPatience, [&] { return disk_.lock(lock_file); });
-        if (!lock) {
-            return system_error(lock.fault().message);
+        const Result<os::Descriptor> lock = exclude_old_versions(path);
+        BOWLINE_TRY(lock);
+        for (int tries = 0;; ++tries) {
+            if (Result<Stored> present = read_file(path); !present || present->revision != revision) {
+                return present;
+            }
+            if (tries == kTriesMax) {
+                return system_error(protocol::printable(
+                    fmt::format("cannot write {}: other replicas keep trying to change it too", path)));
+            }
+            const Result<bool> is_done = try_to_replace(path, wanted, revision);
+            BOWLINE_TRY(is_done);
+            if (*is_done) {
+                return stored(wanted);
+            }
         }
-        share(lock_file, S_IFREG);
-        Result<Stored> before = read_file(path);
-        if (!before || before->revision != revision) {
-            return before;
-        }
-        BOWLINE_TRY(replace(path, wanted));
-        return read_file(path);
     }
 
     static constexpr std::chrono::milliseconds kPatience{500};
     const std::string group_folder_;
     const std::string folder_;
+    const std::string drafts_ = folder_ + "/drafts";
     journal::PosixDisk disk_{kPatience};
 };
 

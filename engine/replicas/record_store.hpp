@@ -42,7 +42,7 @@ public:
     virtual void interrupt() {}
 };
 
-/// In locked files within a host group's folder.
+/// In files within a host group's folder.
 std::unique_ptr<RecordStore> make_folder_store(const std::string& group_folder);
 
 }  // namespace bowline::engine
