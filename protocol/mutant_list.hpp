@@ -507,11 +507,11 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r52_waits_behind_items,       ///< no frame is read while the application leaves items unread
     r52_kept_frame_lost,          ///< the frames that replication overtakes are dropped
     r53_alone_is_fit,             ///< a replica that reaches only the store claims the lead, or evicts the other
-    r53_busy_stream_is_late,  ///< commands are settled only when the stream is idle
+    r53_busy_stream_is_late,      ///< commands are settled only when the stream is idle
     r53_disk_untried,             ///< a follower with a full disk takes over
-    r53_distant_is_late,  ///< a leader takes distant followers for a fault of its link
-    r53_late_link_is_fit,  ///< a leader keeps the lead although its link delays packets
-    r53_lossy_link_is_fit,  ///< a leader keeps the lead although its link loses many packets
+    r53_distant_is_late,          ///< a leader takes distant followers for a fault of its link
+    r53_late_link_is_fit,         ///< a leader keeps the lead although its link delays packets
+    r53_lossy_link_is_fit,        ///< a leader keeps the lead although its link loses many packets
     r53_no_store_is_fit,          ///< a leader keeps the lead although only it lacks the store
     r53_slow_is_fit,              ///< a leader keeps the lead although commits wait for it alone
     r53_slow_leaders_take_turns,  ///< replicas that are all too slow pass the lead round
@@ -520,7 +520,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r54_lag_ignored,              ///< a follower stays in sync for as long as it advances at all
     r54_needed_stays_out,         ///< a follower that has failed before is kept out although commits need it
     r54_returns_at_once,          ///< a follower that keeps failing rejoins each time
-    r54_rounds_untimed,  ///< a submitter's resume waits for a follower that lags
+    r54_rounds_untimed,           ///< a submitter's resume waits for a follower that lags
     r54_swaps_at_each_lag,        ///< followers that lag by turns replace each other each time
     r55_observer_gets_no_list,    ///< an observer is not told of the replicas' snapshots
     // Shortcuts, which stay on for these alone

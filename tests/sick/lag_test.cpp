@@ -32,6 +32,8 @@ TEST(Lag, ANewSubmitterDoesNotWaitForAPausedFollowerOfAQuietTopic) {
     second.orders = *second.engine.publish("orders", {.submit = true});
     second.step();
     EXPECT_TRUE(desk.world.run_until([&] { return second.count(Kind::submitter_ready) != 0; }, 15ms));
+    desk.world.run_for(100ms);
+    EXPECT_EQ(desk.in_sync("r1"), (Names{"r1", "r2"}));
 }
 
 TEST(Lag, AFollowerThatKeepsFailingStaysOutForAGrowingTimeAndIsNamed) {

@@ -24,7 +24,6 @@ TEST(Link, ALeaderThatLosesManyPacketsHandsOverWithinASecond) {
         desk.world.begin_fault({.kind = BOWLINE_FAULT_LOSS, .nodes = {"r1"}, .share = 0.4});
         desk.world.run_for(1s);
         EXPECT_NE(desk.leader("r2"), "r1") << seed;
-        EXPECT_THAT(desk.view("r1").at("unfit").dump(), HasSubstr("its network")) << seed;
     }
 }
 
@@ -39,6 +38,7 @@ TEST(Link, ALeaderWhoseLinkIsNarrowHandsOverOnce) {
     desk.world.run_for(2s);
     EXPECT_LE(desk.longest_wait_in(2s), 15);
     EXPECT_EQ(hand_overs(desk), 1U);
+    EXPECT_THAT(desk.view("r1").at("unfit").dump(), HasSubstr("its network"));
 }
 
 TEST(Link, AnOperatorCanMoveTheLeadOfAPairOffANarrowLink) {
@@ -59,24 +59,48 @@ TEST(Link, DistantFollowersAreNoFault) {
     Desk desk(3);
     for (const char* const follower : {"r2", "r3"}) {
         desk.world.crash(follower);
-        desk.world.set_link("r1", follower, {.delay = 40ms});
-        desk.world.set_link(follower, "r1", {.delay = 40ms});
+        desk.world.set_link("r1", follower, {.delay = 70ms});
+        desk.world.set_link(follower, "r1", {.delay = 70ms});
         desk.world.restart(follower);
     }
     desk.world.run_for(3s);
-    EXPECT_LE(desk.longest_wait_in(2s), 100);
+    EXPECT_LE(desk.longest_wait_in(2s), 150);
     EXPECT_EQ(desk.leader("r2"), "r1");
     EXPECT_EQ(desk.view("r1").at("unfit"), nullptr);
 }
 
 TEST(Link, AStreamThatIsNeverIdleIsNotLate) {
+    for (const Duration delay : {3ms, 28ms}) {
+        Desk desk(3);
+        ASSERT_TRUE(desk["r2"].engine.subscribe("orders"));
+        ASSERT_TRUE(desk["r3"].engine.subscribe("orders"));
+        desk.world.run_for(200ms);
+        set_delay_of_leader(desk, delay);
+        desk["gateway"].order_every = 1ms;
+        desk.world.run_for(1500ms);
+        EXPECT_EQ(hand_overs(desk), 0U) << delay.count();
+    }
+}
+
+TEST(Link, ARouteThatHasBecomeLongerIsNoFaultForEver) {
     Desk desk(3);
+    desk["gateway"].order_every = {};
     desk.world.run_for(200ms);
-    set_delay_of_leader(desk, 3ms);
-    desk["gateway"].order_every = 1ms;
-    ASSERT_TRUE(desk["r2"].engine.subscribe("orders"));
-    ASSERT_TRUE(desk["r3"].engine.subscribe("orders"));
-    desk.world.run_for(1500ms);
+    set_delay_of_leader(desk, 80ms);
+    desk.world.run_for(2s);
+    EXPECT_NE(desk.view("r1").at("unfit"), nullptr);
+    desk.world.run_for(30s);
+    EXPECT_EQ(desk.view("r1").at("unfit"), nullptr);
+}
+
+TEST(Link, LongStepsOfAllFollowersProgramsAreNoFault) {
+    Desk desk(3);
+    for (int step = 0; step < 5; ++step) {
+        desk.world.run_for(300ms);
+        const std::uint64_t fault = desk.begin(BOWLINE_FAULT_STUCK_PROGRAM, "r2");
+        desk.pause("r3", step % 2 == 0 ? 220ms : 500ms);
+        desk.world.end_fault(fault);
+    }
     EXPECT_EQ(hand_overs(desk), 0U);
 }
 

@@ -11,7 +11,7 @@ namespace bowline::sick {
 namespace {
 
 constexpr Duration kFaultLasts = 4s;
-constexpr double kUsualWaitMs = 15;
+constexpr double kUsualWaitMs = 25;
 constexpr std::array kSteps = {2, 15, 30, 60, 150, 300, 400, 600, 1000, 1500, 2000, 3000};
 
 struct LastingFault {

@@ -76,7 +76,6 @@ void Fitness::watch_link() {
     link_.look();
     if (link_.is_bad() && self_.leads()) {
         on_slow_commit();
-        self_.node().serve_by(Time());
     }
 }
 

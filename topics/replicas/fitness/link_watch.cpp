@@ -10,56 +10,69 @@ using dataplane::topics::Mailbox;
 
 /// On a busy machine, a process often waits for a part of this.
 constexpr Duration kBetweenLooksMin = Duration::ms(50);
-constexpr std::uint8_t kOnTimeLooksMin = 3;
-/// Of the last 16. A replica that falls silent is late at no more than four before it counts as not heard.
+constexpr std::uint16_t kFastLooksMin = 3;
+/// After so many, the route is taken to have become longer.
+constexpr std::uint16_t kSlowLooksMax = 256;
+/// Of the last 16.
 constexpr int kBadLooksMin = 5;
 
-/// A quarter. Retransmission hides a smaller share well enough.
+/// A fifth. Retransmission hides a smaller share well enough, and a single loss says nothing about the share.
 bool has_lost_many(Mailbox::Losses before, Mailbox::Losses now) {
     const std::int64_t lost = static_cast<std::int32_t>(now.lost - before.lost);
-    return lost > 0 && lost * 4 >= std::int64_t{now.sent - before.sent} && !protocol::mutated("r53_lossy_link_is_fit");
+    return lost >= 2 && lost * 5 >= std::int64_t{now.sent - before.sent} && !protocol::mutated("r53_lossy_link_is_fit");
 }
 
 }  // namespace
 
+bool LinkWatch::Stream::is_late(const Mailbox& mailbox) {
+    const bool is_fast = mailbox.has_settled(looks[0].commands);
+    slow_looks = static_cast<std::uint16_t>(is_fast ? 0 : std::min<int>(slow_looks + 1, kSlowLooksMax));
+    if (fast_looks < kFastLooksMin || slow_looks == kSlowLooksMax) {
+        fast_looks = static_cast<std::uint16_t>(is_fast ? fast_looks + 1 : 0);
+    }
+    return (fast_looks == kFastLooksMin || protocol::mutated("r53_distant_is_late")) &&
+           !mailbox.has_settled(looks[1].commands) && !protocol::mutated("r53_late_link_is_fit");
+}
+
 void LinkWatch::look() {
-    if (self_.now() < next_look_at_) {
+    if (self_.now() < looked_at_ + kBetweenLooksMin) {
         return;
     }
-    next_look_at_ = self_.now() + kBetweenLooksMin;
     std::size_t heard = 0;
     std::size_t bad = 0;
     for (const Other& other : set_.others()) {
         if (other.peer) {
             heard += set_.is_heard(other) ? 1U : 0U;
-            bad += look_at(*other.peer, set_.is_heard(other)) ? 1U : 0U;
+            bad += look_at(other) ? 1U : 0U;
         }
     }
-    is_bad_ = bad >= 2 && bad * 2 > heard;
+    is_bad_ = bad >= 2 && bad * 2 > heard && !set_.is_observer();
+    looked_at_ = self_.now();
 }
 
-bool LinkWatch::look_at(PeerIndex peer, bool is_heard) {
+bool LinkWatch::look_at(const Other& other) {
+    const PeerIndex peer = *other.peer;
     const Outbox& outbox = self_.node().outbox;
     const Mailbox& mailbox = outbox.mailbox(peer);
-    const Mailbox::Losses losses = mailbox.losses();
+    const Look look{mailbox.commands.pushed(), mailbox.losses()};
     auto stream = std::ranges::find(streams_, peer, &Stream::peer);
     if (stream == streams_.end()) {
         stream = streams_.insert(stream, {.peer = peer});
     }
     if (stream->generation != outbox.generation(peer) || mailbox.is_on_host.load(std::memory_order_relaxed)) {
         *stream = {.peer = peer, .generation = outbox.generation(peer)};
-    } else if (is_heard) {
-        const bool is_late = !mailbox.has_settled(stream->commands) && !protocol::mutated("r53_late_link_is_fit");
-        const bool is_near = stream->on_time == kOnTimeLooksMin || protocol::mutated("r53_distant_is_late");
-        if (!is_near) {
-            stream->on_time = static_cast<std::uint8_t>(is_late ? 0 : stream->on_time + 1);
-        }
-        const bool is_bad = (is_late && is_near) || has_lost_many(stream->losses, losses);
+    } else if (set_.is_heard(other)) {
+        // One whose program does not poll acknowledges late over any link.
+        const bool is_running =
+            other.heard_at > looked_at_ && outbox.busy_at(peer) + self_.failover_after() < self_.now();
+        const bool is_bad =
+            (stream->is_late(mailbox) && is_running) || has_lost_many(stream->looks[1].losses, look.losses);
         stream->bad = static_cast<std::uint16_t>(stream->bad * 2 + (is_bad ? 1 : 0));
+    } else {
+        stream->bad = 0;
     }
-    stream->commands = mailbox.commands.pushed();
-    stream->losses = losses;
-    return is_heard && std::popcount(stream->bad) >= kBadLooksMin;
+    stream->looks = {look, stream->looks[0]};
+    return std::popcount(stream->bad) >= kBadLooksMin;
 }
 
 }  // namespace bowline::topics::replicas

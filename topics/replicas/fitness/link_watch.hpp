@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <vector>
 
@@ -8,8 +9,8 @@
 namespace bowline::topics::replicas {
 
 /// Finds out whether this replica's own link loses or delays packets (R53). At each *look*, a stream to another replica
-/// is *bad* if the frames up to the previous look are not yet acknowledged, or if it has lost many packets since. The
-/// other's disk plays no part in that. If most streams are often bad, the fault is taken to be at their common end.
+/// is *bad* if it is late or has lost many packets. The other's disk plays no part in that. If most streams are often
+/// bad, the fault is taken to be at their common end.
 class LinkWatch {
 public:
     LinkWatch(const LocalReplica& self, const ReplicaSet& set) : self_(self), set_(set) {}
@@ -19,22 +20,30 @@ public:
     void look();
 
 private:
+    struct Look {
+        std::uint64_t commands = 0;  ///< that the peer's mailbox had taken
+        dataplane::topics::Mailbox::Losses losses = {};
+    };
     struct Stream {
+        /// Whether it has been fast, and the frames from two looks ago are still not acknowledged. A busy stream takes
+        /// up to two round trips for that.
+        bool is_late(const dataplane::topics::Mailbox& mailbox);
+
         PeerIndex peer = 0;
         std::uint32_t generation = 0;
-        std::uint64_t commands = 0;                      ///< that the peer's mailbox had taken at the previous look
-        dataplane::topics::Mailbox::Losses losses = {};  ///< likewise
-        std::uint16_t bad = 0;                           ///< a bit for each of the last looks
-        std::uint8_t on_time = 0;  ///< looks in a row, until that proves that the other is not simply far away
+        std::array<Look, 2> looks = {};  ///< the last two, the later first
+        std::uint16_t bad = 0;           ///< a bit for each of the last looks
+        std::uint16_t fast_looks = 0;    ///< in a row, until that proves that the other is not simply far away
+        std::uint16_t slow_looks = 0;    ///< in a row
     };
 
     /// Looks at the stream, and returns whether it is often bad.
-    bool look_at(PeerIndex peer, bool is_heard);
+    bool look_at(const Other& other);
 
     const LocalReplica& self_;
     const ReplicaSet& set_;
     std::vector<Stream> streams_;
-    Time next_look_at_;
+    Time looked_at_;
     bool is_bad_ = false;
 };
 

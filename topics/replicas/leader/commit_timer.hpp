@@ -24,6 +24,8 @@ public:
     /// How many followers must keep up before one may be left out for its lag. Never 0, so that lag alone does not
     /// leave the leader as the only copy.
     [[nodiscard]] std::size_t followers_min() const { return followers_min_; }
+    /// The one that is being timed, or was last.
+    [[nodiscard]] std::uint64_t round() const { return round_; }
     /// Whether any follower lags.
     [[nodiscard]] bool is_overdue() const { return is_message_overdue() || round_lag_.is_overdue(); }
     [[nodiscard]] bool lags(const Other& other) const {

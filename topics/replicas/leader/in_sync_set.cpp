@@ -95,7 +95,9 @@ void InSyncSet::note_failure(const std::string& name) {
         if (!protocol::mutated("r54_returns_at_once")) {
             it.followers_[name].absence.on_failure(self_.now(), self_.failover_after(), 0);
         }
-        it.followers_[name].join_mark = it.self_.log().last();  // or its last status would let it join again
+        // Without these, its last status would let it join again.
+        it.followers_[name].join_mark = it.self_.log().last();
+        it.followers_[name].join_round = it.timer_.round();
         it.stop_joining(name);
     });
 }
@@ -125,7 +127,8 @@ bool InSyncSet::may_join(const Other& other, bool is_spare, bool is_heartbeat) {
         return false;
     }
     if (std::ranges::count(joining_, other.member()) == 0) {
-        return ack->number >= join_mark && (!history.absence.is_waiting(self_.now()) || needs(other));
+        return ack->number >= join_mark && ack->round >= history.join_round &&
+               (!history.absence.is_waiting(self_.now()) || needs(other));
     }
     if (is_spare && is_lagging(other.member()) && std::ranges::count(asked_, other.member()) == 0) {
         note_failure(other.name);

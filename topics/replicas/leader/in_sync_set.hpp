@@ -67,7 +67,8 @@ private:
     struct History {
         std::uint64_t join_mark = 0;  ///< a recent commit mark, which it has to reach before commits wait for it
         Time marked_at = {};
-        Backoff absence = {};  ///< after an eviction
+        std::uint64_t join_round = 0;  ///< which it has to repeat too
+        Backoff absence = {};          ///< after an eviction
         Time slow_until = {};
     };
 
