@@ -9,6 +9,7 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -121,12 +122,21 @@ private:
         }
     }
     [[nodiscard]] Result<void> make_folder() const {
-        for (const std::string& folder : {folder_, drafts_}) {
-            if (::mkdir(folder.c_str(), ACCESSPERMS) != 0 && errno != EEXIST) {
-                return cannot_write(folder, errno);
-            }
-            share(folder, S_IFDIR);
+        if (::mkdir(folder_.c_str(), ACCESSPERMS) != 0 && errno != EEXIST) {
+            return cannot_write(folder_, errno);
         }
+        share(folder_, S_IFDIR);
+        if (::access(drafts_.c_str(), F_OK) != 0) {  // it gets its rights before its name
+            std::string made = drafts_ + ".XXXXXX";
+            if (::mkdtemp(made.data()) == nullptr) {
+                return cannot_write(folder_, errno);
+            }
+            share(made, S_IFDIR);
+            if (::rename(made.c_str(), drafts_.c_str()) != 0) {
+                ::rmdir(made.c_str());
+            }
+        }
+        share(drafts_, S_IFDIR);
         return {};
     }
     static Stored stored(const std::string& text) { return {text, topics::replicas::hash_of(text) | 1U}; }
@@ -180,19 +190,23 @@ private:
         }
         return {};
     }
-    /// False if the record has another revision, or if another swap has removed the draft. The new file has its
-    /// rights before it has its name, so a process that is killed here shuts nobody out.
+    /// False if the record has another revision, or if another swap has removed the draft. It then pauses for a random
+    /// time, so that two do not meet again. The new file has its rights before it has its name, so a process that is
+    /// killed here shuts nobody out.
     [[nodiscard]] Result<bool> try_to_replace(const std::string& path, std::string_view text, std::uint64_t revision) {
         const std::string prefix = drafts_ + path.substr(folder_.size()) + ".";
         std::string draft = prefix + "XXXXXX";
         const os::Descriptor file(::mkostemp(draft.data(), O_CLOEXEC));
-        if (!file) {
-            return cannot_write(drafts_, errno);
-        }
-        share(draft, S_IFREG);
         const auto replace = [&]() -> Result<bool> {
+            if (!file) {
+                return cannot_write(drafts_, errno);
+            }
+            share(draft, S_IFREG);
             if (!write_all(file, text) || ::fsync(file.get()) != 0) {
                 return cannot_write(path, errno);
+            }
+            if (::access(draft.c_str(), F_OK) != 0) {  // otherwise two swaps could keep removing each other's drafts
+                return false;
             }
             BOWLINE_TRY(remove_other_drafts(prefix, draft));
             const Result<Stored> present = read_file(path);
@@ -204,7 +218,14 @@ private:
             return is_done || errno == ENOENT ? Result<bool>(is_done) : cannot_write(path, errno);
         };
         Result<bool> outcome = replace();
-        ::unlink(draft.c_str());
+        if (file) {
+            ::unlink(draft.c_str());
+        }
+        if (!outcome) {
+            static_cast<void>(remove_other_drafts(prefix, ""));  // one that was left behind may take the last room
+        } else if (!*outcome) {
+            std::this_thread::sleep_for(std::chrono::microseconds(topics::replicas::hash_of(draft) % 1000));
+        }
         return outcome;
     }
     /// The caller syncs the folder.

@@ -1,9 +1,9 @@
-#include <algorithm>
+#include <array>
 #include <filesystem>
 #include <fstream>
+#include <latch>
 #include <string>
 #include <thread>
-#include <utility>
 #include <vector>
 
 #include <fcntl.h>
@@ -58,23 +58,26 @@ TEST_F(FolderStore, WaitsForTheLockOfAReleasedVersion) {
     EXPECT_EQ(swap(*store, revision, "second")->text, "second");
 }
 
-TEST_F(FolderStore, OfSwapsThatOverlapNoneIsLost) {
-    constexpr std::size_t kThreads = 4;
-    constexpr std::size_t kSwapsOfEach = 50;
-    std::vector<std::jthread> threads;
-    for (std::size_t thread = 0; thread != kThreads; ++thread) {
-        threads.emplace_back([this, letter = static_cast<char>('a' + thread)] {
-            const auto store = make_folder_store(folder);
-            for (RecordStore::Stored seen;
-                 static_cast<std::size_t>(std::ranges::count(seen.text, letter)) != kSwapsOfEach;) {
-                const Result<RecordStore::Stored> after = swap(*store, seen.revision, seen.text + letter);
-                const std::string before = std::exchange(seen, after ? *after : read(*store)).text;
-                ASSERT_TRUE(seen.text.starts_with(before)) << before << " became " << seen.text;
-            }
-        });
+TEST_F(FolderStore, OfSwapsThatOverlapExactlyOneSucceeds) {
+    const auto store = make_folder_store(folder);
+    for (int round = 0; round != 100; ++round) {
+        const std::uint64_t revision = read(*store).revision;
+        std::array<std::string, 4> answers;
+        std::latch start(answers.size());
+        std::vector<std::jthread> threads;
+        for (std::size_t index = 0; index != answers.size(); ++index) {
+            threads.emplace_back([&, index] {
+                const auto own = make_folder_store(folder);
+                start.arrive_and_wait();
+                const Result<RecordStore::Stored> after =
+                    swap(*own, revision, std::to_string(round) + " by " + std::to_string(index));
+                answers[index] = after ? after->text : after.error().message;
+            });
+        }
+        threads.clear();
+        ASSERT_THAT(read(*store).text, ::testing::StartsWith(std::to_string(round) + " by "));
+        ASSERT_THAT(answers, ::testing::Each(read(*store).text));
     }
-    threads.clear();
-    EXPECT_EQ(read(*make_folder_store(folder)).text.size(), kThreads * kSwapsOfEach);
 }
 
 }  // namespace
