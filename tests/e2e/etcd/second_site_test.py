@@ -50,6 +50,8 @@ class SecondSite(Cluster):
         wait_for("two copies", lambda: in_sync(s1) == {"s1", "s2"})
 
         r1, r2 = (self.replica(name, "s1,s2,r1,r2") for name in ("r1", "r2"))
+        for node in r1, r2:
+            wait_for("the advice", lambda: "ctl add-replica orders" in (view(node).get("error") or ""))
         for name in "r1", "r2":
             self.order(s1, "add-replica", replica=name)
             wait_for(f"{name} in sync", lambda: name in in_sync(s1))
