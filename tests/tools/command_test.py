@@ -31,7 +31,7 @@ class CommandTest(unittest.TestCase):
         for command in ([], ["cat"], ["pub"], ["sub"], ["echo"], ["ping"], ["sink"], ["flood"], ["node"], ["devices"], ["keys"], ["version"]):
             done = bowline(*command, "--help")
             self.assertEqual(done.returncode, 0, command)
-            self.assertIn("Usage", done.stdout, command)
+            self.assertIn(" ".join(["bowline", *command, "[OPTIONS]"]), done.stdout)
             self.assertEqual(done.stderr, "", command)
 
     def test_a_helper_program_is_found_beside_the_command_or_in_libexec(self):
