@@ -1,4 +1,6 @@
 // A leader whose own link is bad hands over, and one whose followers are only distant or busy does not.
+#include <utility>
+
 #include "tests/sick/desk.hpp"
 
 namespace bowline::sick {
@@ -27,18 +29,26 @@ TEST(Link, ALeaderThatLosesManyPacketsHandsOverWithinASecond) {
     }
 }
 
-TEST(Link, ALeaderWhoseLinkIsNarrowHandsOverOnce) {
-    Desk desk(3);
-    desk["gateway"].order_bytes = 1000;
-    desk.world.begin_fault({.kind = BOWLINE_FAULT_SLOW_LINK,
-                            .nodes = {"*"},
-                            .others = {"r1"},
-                            .bits_per_second = 500'000,
-                            .buffer_bytes = 20'000});
-    desk.world.run_for(2s);
-    EXPECT_LE(desk.longest_wait_in(2s), 15);
-    EXPECT_EQ(hand_overs(desk), 1U);
-    EXPECT_THAT(desk.view("r1").at("unfit").dump(), HasSubstr("its network"));
+TEST(Link, ALeaderWhoseLinkIsNarrowIsReplacedOnceWhateverItsFailoverAfter) {
+    for (const Duration failover_after : {250ms, 1000ms}) {
+        for (const auto& [from, to] : {std::pair("*", "r1"), {"r1", "*"}}) {
+            Desk desk(3, [&](Config& config) {
+                EXPECT_TRUE(config.set("failover_after", std::to_string(failover_after / 1ms) + "ms"));
+            });
+            desk["gateway"].order_bytes = 1000;
+            desk.world.run_for(300ms);
+            desk.world.begin_fault({.kind = BOWLINE_FAULT_SLOW_LINK,
+                                    .nodes = {from},
+                                    .others = {to},
+                                    .bits_per_second = 500'000,
+                                    .buffer_bytes = 20'000});
+            desk.world.run_for(failover_after * 2 + 1500ms);
+            EXPECT_LE(desk.longest_wait_in(1s), 25) << from << failover_after.count();
+            // If its statuses are lost too, a follower takes over unasked.
+            EXPECT_EQ(desk.view("r2").at("leader_changes"), 2) << from << failover_after.count();
+            EXPECT_EQ(desk.count_logged("r1", "because its network loses or delays many packets"), hand_overs(desk));
+        }
+    }
 }
 
 TEST(Link, AnOperatorCanMoveTheLeadOfAPairOffANarrowLink) {

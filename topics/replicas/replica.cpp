@@ -192,6 +192,7 @@ void Replica::serve(Time now) {
     candidate_.serve(follower_.leader_heard_at());
     keeper_.read_if_due();
     send_statuses();
+    fitness_.watch_link(is_heartbeat);
     if (is_heartbeat) {
         for (const Other& other : set_.others()) {
             if (other.is_permitted && log_.is_ready()) {
@@ -199,7 +200,6 @@ void Replica::serve(Time now) {
             }
         }
         log_.store_commit_point();
-        fitness_.watch_link();
         trouble_.report();
     }
     course_ = self_.is_stopping() ? Course::has_told_of_stop : may_be_steady() ? Course::steady : Course::changing;

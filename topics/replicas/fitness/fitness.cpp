@@ -16,6 +16,8 @@ const char* reason_of(Defect defect) {
             return "its program leaves too many messages unread";
         case Defect::slow:
             return "commits wait too long for its disk, its network or its program";
+        case Defect::bad_link:
+            return "its network loses or delays many packets";
         case Defect::alone:
             return "it exchanges packets with no other machine";
         case Defect::no_room:
@@ -63,7 +65,10 @@ Defect Fitness::find_defect() const {
     if (is_alone_) {
         return Defect::alone;
     }
-    if (link_.is_bad() || (slowness_.is_waiting(now) && (!self_.leads() || now < slow_at_ + self_.patience()))) {
+    if (link_.is_bad()) {
+        return Defect::bad_link;
+    }
+    if (slowness_.is_waiting(now) && (!self_.leads() || now < slow_at_ + self_.patience())) {
         return Defect::slow;
     }
     if (is_any_blocked) {
@@ -72,9 +77,8 @@ Defect Fitness::find_defect() const {
     return keeper_.error().empty() || protocol::mutated("r53_no_store_is_fit") ? Defect::none : Defect::no_store;
 }
 
-void Fitness::watch_link() {
-    link_.look();
-    if (link_.is_bad() && self_.leads()) {
+void Fitness::watch_link(bool is_heartbeat) {
+    if (link_.serve(is_heartbeat) && link_.is_bad() && self_.leads()) {
         on_slow_commit();
     }
 }

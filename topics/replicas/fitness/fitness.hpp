@@ -14,7 +14,8 @@ enum class Defect : std::uint8_t {
     // With these, it may still claim and evict, since all replicas may have them at once.
     no_store,     ///< the record store does not answer it
     slow_reader,  ///< a submitter's frames wait behind its application's unread messages
-    slow,         ///< its link is bad, or commits have lately waited long for it as the leader
+    slow,         ///< commits have lately waited long for it as the leader
+    bad_link,     ///< see LinkWatch
     // With these, it does neither.
     alone,     ///< it exchanges packets with no other machine
     unread,    ///< another replica's frames wait behind its application's unread messages
@@ -39,8 +40,8 @@ public:
 
     /// `leader_heard_at`: see Follower.
     void serve(Time leader_heard_at, bool is_heartbeat);
-    /// Call after the statuses of a heartbeat have been sent.
-    void watch_link();
+    /// Call after the statuses have been sent.
+    void watch_link(bool is_heartbeat);
     /// For a leader: a commit has waited too long, and no follower is to blame.
     void on_slow_commit();
     void excuse(Duration pause) {

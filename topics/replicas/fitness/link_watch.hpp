@@ -16,8 +16,8 @@ public:
     LinkWatch(const LocalReplica& self, const ReplicaSet& set) : self_(self), set_(set) {}
 
     [[nodiscard]] bool is_bad() const { return is_bad_; }
-    /// Call after the statuses of a heartbeat have been sent.
-    void look();
+    /// Call after the statuses have been sent. Returns whether it has looked.
+    bool serve(bool is_heartbeat);
 
 private:
     struct Look {
@@ -27,7 +27,8 @@ private:
     struct Stream {
         /// Whether it has been fast, and the frames from two looks ago are still not acknowledged. A busy stream takes
         /// up to two round trips for that.
-        bool is_late(const dataplane::topics::Mailbox& mailbox);
+        /// `is_soon`: the last look was recent enough to tell whether it is fast.
+        bool is_late(const dataplane::topics::Mailbox& mailbox, bool is_soon);
 
         PeerIndex peer = 0;
         std::uint32_t generation = 0;
@@ -44,6 +45,7 @@ private:
     const ReplicaSet& set_;
     std::vector<Stream> streams_;
     Time looked_at_;
+    std::uint64_t last_message_ = 0;  ///< of the log, at that look
     bool is_bad_ = false;
 };
 

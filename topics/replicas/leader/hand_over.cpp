@@ -49,6 +49,7 @@ Duration HandOver::patience_with_defect(bool needs_swap) const {
         case Defect::slow_reader:
             return self_.patience();
         case Defect::slow:
+        case Defect::bad_link:
         case Defect::dead_disk:
             return {};  // these have lasted already
         default:
