@@ -59,6 +59,8 @@ mixed_seeds = is_sanitized or meson.is_cross_build() ? ['1-25'] : ['51-190', '--
 test('mixed', mixed_workload, args: mixed_seeds, kwargs: mixed_test)
 # A leader must not take its only follower back at the moment when that pauses again.
 test('mixed-pausing-follower', mixed_workload, args: ['701191', '--only', 'replicas,fault1'], kwargs: mixed_test)
+test('mixed-opening-on-full-disk', mixed_workload,
+  args: ['900198', '--only', 'unicast,journals,names,replicas,services,multicast,fault1,fault2'], kwargs: mixed_test)
 if get_option('mutants')
   test('mixed-finds', python, args: [files('workload_test.py'), mixed_workload], suite: 'mutants', kwargs: mixed_test)
 endif

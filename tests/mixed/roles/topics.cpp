@@ -61,7 +61,12 @@ void TopicWriter::open() {
     const Run& run = process_.run();
     const std::int64_t day = run.now() / timetable_.day;
     const std::string name = ledger_.family + "." + (timetable_.has_daily_names ? std::to_string(day) : "all");
-    topic_ = must(process_.engine().publish(name, ledger_.options));
+    Result<Publisher> published = process_.engine().publish(name, ledger_.options);
+    if (!published && ledger_.is_journaled && run.faults().lasts(Fault::Kind::full_disk, process_.name())) {
+        opens_ = run.now() + 50ms;
+        return;
+    }
+    topic_ = must(std::move(published));
     ledger_.on_opened(topic_);
     opens_ = kNever;
     const Time evening = (day + 1) * timetable_.day;
