@@ -35,7 +35,8 @@ public:
             on_event_of_results(event);
         } else if (state_ == State::running && event.topic() == input_->orders.log.topic) {
             reading().on_event(event);
-            state_ = event.kind == Event::Kind::topic_rewound ? State::rewound : state_;
+            const bool is_broken = event.kind == Event::Kind::topic_rewound || event.kind == Event::Kind::topic_gap;
+            state_ = is_broken ? State::needs_snapshot : state_;
         }
     }
 
@@ -50,7 +51,7 @@ public:
         if (state_ == State::running && !unsent_.empty()) {
             send_results();
         }
-        if (state_ == State::rewound || (state_ == State::running && input_ != service_.input)) {
+        if (state_ == State::needs_snapshot || (state_ == State::running && input_ != service_.input)) {
             must(orders_.cancel());
             must(results_.close());
             state_ = State::closing;
@@ -58,7 +59,7 @@ public:
     }
 
 private:
-    enum class State { closed, loading, running, rewound, closing };
+    enum class State { closed, loading, running, needs_snapshot, closing };
     struct Unsent {
         std::uint64_t cause;
         std::uint64_t order;
