@@ -279,6 +279,9 @@ private:
         log.in_conn_id = opening.conn_id;
         log.in_rcv_nxt = protocol::Seqno(opening.first_seqno).wire();
         log.reading = LogChannel::Reading::following;
+        if (has_consumed(log, log.wish_granted) && !protocol::mutated("log_wish_answered_once")) {
+            log.wish_granted = 0;  // the answer may have ended with the last connection
+        }
         core_.peers.set_latest(&peer);
         return is_following(peer);
     }
@@ -321,11 +324,15 @@ private:
         return true;
     }
 
+    [[nodiscard]] static bool has_consumed(const LogChannel& log, std::uint32_t wish) {
+        return static_cast<std::int32_t>(log.consumed - wish) > 0;
+    }
+
     /// See wish_for_room().
     [[gnu::noinline]] void grant_wish(Peer& peer) {
         LogChannel& log = *peer.log;
         const std::uint32_t wish = log.their_wish->load(std::memory_order_relaxed);
-        if (static_cast<std::int32_t>(log.consumed - wish) > 0 && !protocol::mutated("log_wish_unanswered")) {
+        if (has_consumed(log, wish) && !protocol::mutated("log_wish_unanswered")) {
             log.wish_granted = wish;
             peer.receive.ask_for_ack();
             core_.pending.mark_dirty(peer);
