@@ -507,6 +507,9 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r51_deaf_peer_is_up,          ///< a peer that does not hear this node counts as alive
     r52_waits_behind_items,       ///< no frame is read while the application leaves items unread
     r52_kept_frame_lost,          ///< the frames that replication overtakes are dropped
+    r52_ended_stream_waits,       ///< a peer's new stream is read only after the application's messages of its old one
+    r52_ended_stream_dropped,     ///< the kept frames of a stream are left when the next one is read
+    r52_items_close_window,       ///< packets that unread items point into are given back only when another comes
     r53_alone_is_fit,             ///< a replica that reaches only the store claims the lead, or evicts the other
     r53_busy_stream_is_late,      ///< commands are settled only when the stream is idle
     r53_disk_untried,             ///< a follower with a full disk takes over

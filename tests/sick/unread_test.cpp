@@ -50,6 +50,30 @@ TEST(Unread, OrdersOvertakeThePricesThatFillSeveralWindows) {
     }
 }
 
+// Guards R52.
+TEST(Unread, ItemsThatFillAWholeWindowDoNotCloseIt) {
+    for (const auto& [publisher, reader] :
+         {std::pair("gateway", "r1"), {"r1", "r2"}, {"r2", "r1"}, {"r1", "gateway"}}) {
+        SCOPED_TRACE(std::string(publisher) + " to " + reader);
+        Desk desk(2, [](Config& config) {
+            EXPECT_TRUE(config.set("window", "16"));
+            EXPECT_TRUE(config.set("congestion", "fixed"));
+        });
+        Publisher prices = stick_behind_prices(desk, publisher, reader);
+        const std::uint64_t pause = desk.begin(BOWLINE_FAULT_PAUSE, reader);  // so that one poll reads them all
+        for (int each = 0; each < 100; ++each) {
+            EXPECT_TRUE(prices.send(std::string(1000, 'p')).accepted());
+        }
+        desk.world.run_for(2ms);
+        desk.world.end_fault(pause);
+        desk.world.run_for(100ms);
+        EXPECT_LE(desk.longest_wait_in(1s), 15);
+        EXPECT_EQ(desk.leader("r2"), "r1");
+        EXPECT_EQ(desk.in_sync("r1"), (Names{"r1", "r2"}));
+        expect_all_prices(desk, reader, 100);
+    }
+}
+
 TEST(Unread, AStuckLeaderServesAFollowerThatRestartsAndANewSubmitter) {
     Desk desk(2);
     Publisher prices = stick_behind_prices(desk, "gateway", "r1");
@@ -62,6 +86,50 @@ TEST(Unread, AStuckLeaderServesAFollowerThatRestartsAndANewSubmitter) {
     EXPECT_EQ(second.count(Kind::submitter_ready), 1U);
     EXPECT_EQ(desk.in_sync("r1"), (Names{"r1", "r2"}));
     EXPECT_EQ(desk.leader("r2"), "r1");
+}
+
+// Guards R52.
+TEST(Unread, AStuckReplicaGoesOnWithOneThatRestartsBehindItsUnreadPrices) {
+    for (const auto& [publisher, reader] : {std::pair("r2", "r1"), {"r1", "r2"}}) {
+        SCOPED_TRACE(std::string(publisher) + " to " + reader);
+        Desk desk(2);
+        Publisher prices = stick_behind_prices(desk, publisher, reader);
+        send_prices(desk, prices, 2000);
+        desk.world.run_for(100ms);
+        for (int restart = 0; restart < 3; ++restart) {
+            desk.world.crash(publisher);
+            desk.world.restart(publisher);
+            prices = *desk[publisher].engine.publish("prices");
+            desk.world.run_for(3s);
+            EXPECT_LE(desk.longest_wait_in(1s), 15);
+            EXPECT_EQ(desk.in_sync(reader), (Names{"r1", "r2"}));
+            EXPECT_THAT(desk.view(reader).at("error").dump(), Not(HasSubstr("unread")));
+        }
+        expect_all_prices(desk, reader, 2000);
+
+        EXPECT_TRUE(prices.send("of the last process").accepted());
+        EXPECT_TRUE(
+            desk.world.run_until([&, name = reader] { return desk[name].numbers["prices"].size() == 2001; }, 1s));
+        EXPECT_EQ(desk[reader].numbers["prices"].back(), 1U);
+        EXPECT_EQ(desk[reader].count(Kind::gap), 0U);
+    }
+}
+
+TEST(Unread, ASubscriberWhoseOpenWasKeptLeavesWhenItDies) {
+    Desk desk(2);
+    Publisher fills = *desk["r1"].engine.publish("fills");
+    Publisher prices = stick_behind_prices(desk, "gateway", "r1");
+    send_prices(desk, prices, 100);
+    ASSERT_TRUE(desk["gateway"].engine.subscribe("fills"));
+    desk.world.run_for(100ms);
+    const std::size_t left = desk["r1"].count(Kind::subscriber_left);
+    desk.world.crash("gateway");
+    desk.world.run_for(5s);
+    desk["r1"].poll_limit = 256;
+    desk.world.run_for(1s);
+    EXPECT_EQ(desk["r1"].numbers["prices"].size(), 100U);
+    EXPECT_EQ(desk["r1"].count(Kind::subscriber_left), left + 1);
+    EXPECT_EQ(fills.subscribers().size(), 0U);
 }
 
 // Guards R52, R53.

@@ -184,20 +184,23 @@ inline bool MailboxReader::read_mailbox(PeerInput& input, std::size_t packets) {
     return true;
 }
 
-[[gnu::noinline]] void MailboxReader::read_kept(PeerInput& input, std::size_t packets) {
+[[gnu::noinline]] bool MailboxReader::read_kept(PeerInput& input, std::size_t packets, bool has_ended) {
     KeptPackets& kept = *input.kept;
     borrow(input);
     std::uint64_t end = input.read + 1;
     if (shared_state_.multicast_context != nullptr && read_multicast(input.peer, packets, kept.next().position, end)) {
-        return;
+        return true;
     }
     for (; packets != 0 && kept.has_unread() && kept.next().position < end; --packets, kept.pop()) {
         KeptPackets::Packet& packet = kept.next();
         for (std::span<const std::byte> rest = packet.unread(); !rest.empty();) {
             const std::size_t first_new = node_.items.size();
-            const Outcome outcome = dispatch(input, *protocol::topics::take_frame(rest));
+            const Frame frame = *protocol::topics::take_frame(rest);
+            const bool is_skipped = has_ended && frame.kind == FrameKind::offer && !kept.may_have_end(frame.topic) &&
+                                    subscribing_.publishers.must_postpone(input.peer, OfferFrame::decode(frame));
+            const Outcome outcome = is_skipped ? Outcome::taken : dispatch(input, frame);
             if (outcome == Outcome::deferred) {
-                return;
+                return false;
             }
             malformed_ += outcome == Outcome::malformed ? 1 : 0;
             packet.read_bytes = packet.frames.size() - rest.size();
@@ -207,9 +210,11 @@ inline bool MailboxReader::read_mailbox(PeerInput& input, std::size_t packets) {
             }
         }
     }
+    return true;
 }
 
 [[gnu::noinline]] void MailboxReader::release_kept(PeerInput& input) {
+    items_of_ended_ = 0;
     kept_bytes_ -= input.kept->bytes();
     input.kept->release();
     kept_bytes_ += input.kept->bytes();
@@ -221,8 +226,7 @@ inline bool MailboxReader::read_mailbox(PeerInput& input, std::size_t packets) {
 
 /// Reads those packets of the peer's channels whose turn it is, and returns whether there were any. Lowers `end`, a
 /// position that its mailbox had reached before the call, to where the next of them lies in the stream (R24).
-inline bool MailboxReader::read_multicast(PeerIndex peer, std::size_t packets, std::uint64_t stream_read,
-                                          std::uint64_t& end) {
+bool MailboxReader::read_multicast(PeerIndex peer, std::size_t packets, std::uint64_t stream_read, std::uint64_t& end) {
     const dataplane::multicast::DeliveryQueue& queue = shared_state_.multicast_context->peer_state(peer)->queue;
     PeerInput& input = inputs_[peer];
     const std::uint64_t begin = input.multicast_read;

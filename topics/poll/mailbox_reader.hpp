@@ -107,7 +107,9 @@ private:
     [[nodiscard]] std::uint64_t sum_of_borrowed() const;
     bool route_frames(PeerInput& input, std::span<const std::byte> frames);
     bool read_multicast(PeerIndex peer, std::size_t packets, std::uint64_t stream_read, std::uint64_t& end);
-    void read_kept(PeerInput& input, std::size_t packets);
+    /// Returns false if a frame has to wait for a later poll. If the stream `has_ended`, an offer that would have
+    /// to is dropped, unless it is needed to report the end of its topic.
+    bool read_kept(PeerInput& input, std::size_t packets, bool has_ended = false);
     void release_kept(PeerInput& input);
     void follow_state(Time now, PeerIndex peer, dataplane::topics::Mailbox::State state);
     Outcome dispatch(PeerInput& input, const Frame& frame);
@@ -118,11 +120,13 @@ private:
     void read_ahead();
     /// Returns whether anything is left.
     bool read_ahead(PeerInput& input);
+    bool may_follow(PeerInput& input, dataplane::topics::Mailbox::State state);
     /// `frames`: the rest of the packet at `input.read`.
     Outcome take_ahead(PeerInput& input, std::span<const std::byte> frames);
     [[nodiscard]] bool may_overtake(const PeerInput& input, const Frame& frame) const;
     /// Whether all that has come from the peer before its next packet has been read, and there is room for events.
     [[nodiscard]] bool is_in_turn(const PeerInput& input) const;
+    [[nodiscard]] bool has_room_for_events() const;
     KeptPackets& kept_of(PeerInput& input);
     /// Gives the packets before `input.read` back to the worker.
     void release_ahead(PeerInput& input);
@@ -138,10 +142,11 @@ private:
     FrameRouter& router_;
     std::vector<PeerInput> inputs_;
     std::pmr::map<PeerIndex, KeptPackets> kept_{node_.memory};
-    std::size_t kept_bytes_ = 0;     ///< of all
-    Time read_past_at_;              ///< by read_past_items()
-    Time refilled_at_;               ///< by read_backlogs()
-    bool has_left_packets_ = false;  ///< at that time
+    std::size_t kept_bytes_ = 0;      ///< of all
+    std::size_t items_of_ended_ = 0;  ///< made by may_follow(), and still waiting
+    Time read_past_at_;               ///< by read_past_items()
+    Time refilled_at_;                ///< by read_backlogs()
+    bool has_left_packets_ = false;   ///< at that time
     std::atomic<std::uint64_t> malformed_{0};
     WorkBudget budget_;
     WorkBudget own_budget_;  ///< for frames from the node itself

@@ -2,6 +2,7 @@
 // application's, which are copied so that the peer's window stays open.
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "protocol/mutant.hpp"
@@ -15,6 +16,7 @@ constexpr std::size_t kKeptBytesOfPeerMax = std::size_t{4} << 20U;
 constexpr std::size_t kKeptBytesMax = 4 * kKeptBytesOfPeerMax;
 /// Beyond this, no frame is read that might add an event.
 constexpr std::size_t kItemsAheadMax = 16 * kRefillItems;
+constexpr std::size_t kAllPackets = std::numeric_limits<std::uint32_t>::max();
 /// An application that takes a refill within this time is not worth the copies.
 constexpr Duration kQuickRefill = Duration::us(200);
 
@@ -29,7 +31,14 @@ void MailboxReader::read_past_items(Time now) {
     has_budget_ = false;
     answer_bells();
     read_ahead();
-    if (node_.outbox.has_own() && node_.items.size() < kItemsAheadMax) {
+    // The packets of the waiting items may fill a window, so that the peer can send nothing to read ahead.
+    for (PeerInput* input = borrowed_; input != nullptr; input = input->next_borrowed) {
+        if (input->replicates && input->mailbox->consumed() != input->read &&
+            !protocol::mutated("r52_items_close_window")) {
+            release_ahead(*input);
+        }
+    }
+    if (node_.outbox.has_own() && has_room_for_events()) {
         read_own(now);
     }
 }
@@ -70,8 +79,7 @@ bool MailboxReader::read_ahead(PeerInput& input) {
         release_ahead(input);
     }
     if (outcome == Outcome::taken && state.word() != input.state) {
-        const auto is_its = [peer](const Item& item) { return item.peer == peer && item.has_records(); };
-        if (is_in_turn(input) && std::ranges::none_of(std::span(node_.items).subspan(node_.first_item), is_its)) {
+        if (may_follow(input, state)) {
             follow_state(now_, peer, state);
             return true;
         }
@@ -84,6 +92,29 @@ bool MailboxReader::read_ahead(PeerInput& input) {
     }
     const bool has_offers = publishing_.offers.continue_offers(now_, peer, budget());
     return has_offers || outcome != Outcome::taken || input.read != end || !is_in_turn(input);
+}
+
+/// The application's frames come before the news that their sender is down or has a new stream. So that replication
+/// need not wait for the application, they become items at once. A later call follows the state, when the selections
+/// have had those items.
+bool MailboxReader::may_follow(PeerInput& input, dataplane::topics::Mailbox::State state) {
+    if (!input.replicates || protocol::mutated("r52_ended_stream_waits")) {
+        const auto is_its = [&](const Item& item) { return item.peer == input.peer && item.has_records(); };
+        return is_in_turn(input) && std::ranges::none_of(std::span(node_.items).subspan(node_.first_item), is_its);
+    }
+    const bool has_ended = state.generation != input.generation || state.has_stopped;
+    if ((state.is_up && !has_ended) || protocol::mutated("r52_ended_stream_dropped")) {
+        return has_room_for_events();
+    }
+    const std::size_t items = node_.items.size();
+    KeptPackets& kept = kept_of(input);
+    std::uint64_t end = input.read + 1;
+    while (kept.has_unread() ? read_kept(input, kAllPackets, has_ended)
+                             : shared_state_.multicast_context != nullptr &&
+                                   read_multicast(input.peer, kAllPackets, input.read, end)) {
+    }
+    items_of_ended_ += node_.items.size() - items;
+    return !kept.has_unread() && node_.items.size() == items && has_room_for_events();
 }
 
 MailboxReader::Outcome MailboxReader::take_ahead(PeerInput& input, std::span<const std::byte> frames) {
@@ -106,7 +137,7 @@ MailboxReader::Outcome MailboxReader::take_ahead(PeerInput& input, std::span<con
             return Outcome::blocked;
         } else if (!protocol::mutated("r52_kept_frame_lost")) {
             kept_bytes_ -= input.kept->bytes();
-            input.kept->add(now_, input.read, whole, frame->topic);
+            input.kept->add(now_, input.read, whole, *frame);
             kept_bytes_ += input.kept->bytes();
         }
         input.read_bytes += static_cast<std::uint32_t>(whole.size());
@@ -128,8 +159,8 @@ bool MailboxReader::may_overtake(const PeerInput& input, const Frame& frame) con
             return true;
         case FrameKind::value:
             return false;
-        case FrameKind::offer:
-            return is_in_turn(input) && !subscribing_.publishers.must_postpone(input.peer, OfferFrame::decode(frame));
+        case FrameKind::offer:  // a publisher takes the number in an `open` for progress
+            return is_in_turn(input) && !subscribing_.publishers.has_items_of(input.peer, OfferFrame::decode(frame));
         default:
             return is_of_replication(frame.kind) || is_in_turn(input);
     }
@@ -137,9 +168,11 @@ bool MailboxReader::may_overtake(const PeerInput& input, const Frame& frame) con
 
 bool MailboxReader::is_in_turn(const PeerInput& input) const {
     dataplane::multicast::MulticastContext* const multicast = shared_state_.multicast_context.get();
-    return (input.kept == nullptr || !input.kept->has_unread()) && node_.items.size() < kItemsAheadMax &&
+    return (input.kept == nullptr || !input.kept->has_unread()) && has_room_for_events() &&
            (multicast == nullptr || multicast->peer_state(input.peer)->queue.published() == input.multicast_read);
 }
+
+bool MailboxReader::has_room_for_events() const { return node_.items.size() < kItemsAheadMax + items_of_ended_; }
 
 KeptPackets& MailboxReader::kept_of(PeerInput& input) {
     if (input.kept == nullptr) {
@@ -151,8 +184,9 @@ KeptPackets& MailboxReader::kept_of(PeerInput& input) {
 
 void MailboxReader::release_ahead(PeerInput& input) {
     if (std::exchange(input.is_lent, false)) {
+        const std::uint64_t end = input.read + (input.read_bytes != 0 ? 1 : 0);
         for (Item& item : std::span(node_.items).subspan(node_.first_item)) {
-            if (item.has_records() && input.mailbox->contains(item.bytes, input.read)) {
+            if (item.has_records() && input.mailbox->contains(item.bytes, end)) {
                 kept_of(input).copy_records_of(item);
             }
         }

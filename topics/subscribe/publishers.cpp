@@ -62,6 +62,11 @@ bool Publishers::must_postpone(PeerIndex peer, const OfferFrame& offer) const {
            feed->has_started() && feeds_.has_items_of(*feed, node_.first_item);
 }
 
+bool Publishers::has_items_of(PeerIndex peer, const OfferFrame& offer) const {
+    const Feed* const feed = feeds_.source(peer).named(offer.name);
+    return feed != nullptr && feeds_.has_items_of(*feed, node_.first_item);
+}
+
 /// Answers an offer.
 void Publishers::consider(PeerIndex peer, TopicId topic) {
     const Offer& offer = feeds_.source(peer).offers[topic];

@@ -48,6 +48,8 @@ public:
     bool consider_refused();
     /// Whether an offer has to wait for a later poll.
     [[nodiscard]] bool must_postpone(PeerIndex peer, const OfferFrame& offer) const;
+    /// Whether the application has yet to take items of the offer's feed.
+    [[nodiscard]] bool has_items_of(PeerIndex peer, const OfferFrame& offer) const;
     /// Answers the offers that a new subscription matches.
     void consider_matching(std::string_view pattern);
     /// Opens a feed that has been closed again, if a subscription wants it. Call this once its items have been removed.
