@@ -46,6 +46,7 @@ std::size_t OutputStream::write_some(std::span<const std::byte> bytes) {
             error_ = std::strerror(errno);
         }
     }
+    written_ += done;
     return done;
 }
 

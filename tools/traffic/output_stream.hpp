@@ -33,6 +33,8 @@ public:
     /// much.
     [[nodiscard]] std::size_t bytes_worth_collecting() const { return is_on_disk_ ? std::size_t{1} << 20U : 0; }
     [[nodiscard]] std::size_t pending() const { return buffer_.size() - first_; }
+    /// The bytes that the descriptor has taken.
+    [[nodiscard]] std::uint64_t written() const { return written_; }
     /// The fatal write error, or empty.
     [[nodiscard]] const std::string& error() const { return error_; }
 
@@ -43,6 +45,7 @@ private:
     bool is_on_disk_;
     std::vector<std::byte> buffer_;
     std::size_t first_ = 0;
+    std::uint64_t written_ = 0;
     std::string error_;
 };
 

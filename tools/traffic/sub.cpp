@@ -25,6 +25,7 @@
 #include "tools/support/system.hpp"
 #include "tools/traffic/fresh_batches.hpp"
 #include "tools/traffic/output_stream.hpp"
+#include "tools/traffic/pipe_positions.hpp"
 #include "tools/traffic/position_file.hpp"
 #include "tools/traffic/sub_options.hpp"
 #include "tools/traffic/sub_record.hpp"
@@ -80,9 +81,15 @@ public:
         while (well && (is_batch_open_ || !feed_.is_done())) {
             well = is_batch_open_ ? await_output() : fresh_ ? take_fresh_batch() : take_batch();
         }
+        const std::optional<std::vector<TopicPosition>> earlier = in_pipe_.before_lost_output(output_.written());
+        if (earlier) {
+            const Result<void> saved = file_->save(*earlier);
+            well = saved ? well : saved;
+        }
         // After a failure the positions may be ahead of the output.
-        well = feed_.finish(well, is_batch_open_ ? std::vector<TopicPosition>() : feed_.positions());
-        if (file_ != nullptr && !is_batch_open_) {
+        const bool is_ahead = is_batch_open_ || earlier;
+        well = feed_.finish(well, is_ahead ? std::vector<TopicPosition>() : feed_.positions());
+        if (file_ != nullptr && !is_ahead) {
             feed_.leave();
         }
         return well;
@@ -163,6 +170,7 @@ private:
 
     Result<void> announce_batch() {
         const Result<void> added = starts_.empty() ? Result<void>() : file_->add(std::exchange(starts_, {}));
+        in_pipe_.note(output_.written(), file_->positions());
         return added ? file_->announce(batch_.size()) : added;
     }
 
@@ -228,6 +236,7 @@ private:
     TopicFeed feed_;
     PositionFile* file_;
     OutputStream output_;
+    PipePositions in_pipe_{STDOUT_FILENO};
     std::size_t batch_max_;
     std::optional<FreshBatches> fresh_;  // sets batch_max_
     std::string batch_;

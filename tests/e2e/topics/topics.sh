@@ -85,6 +85,11 @@ fails late 1 "cannot write standard output: No space"
 ! has_passed full $((total - 1000)) || fail "the position is ahead of the output"
 stop_publisher feed
 input=$work/ticks start feed by_name feed pub md.xnas --lines --stay --json
+# The shell reads byte by byte, so all but two lines stay in the pipe.
+to_two_lines() { (by_name "$@") | { read -r _ && read -r _; }; }
+start late to_two_lines late sub md.xnas --lines --from first --position-file "$work/pipe.place"
+fails late 1 "cannot write standard output"
+! has_passed pipe 3 || fail "the position is ahead of what has left the pipe"
 subscribe_slowly stuck by_name stuck sub md.xnas --from first
 await_number stuck 1
 kill -TERM "${pids[stuck]}"
