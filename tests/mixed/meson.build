@@ -59,6 +59,10 @@ mixed_seeds = is_sanitized or meson.is_cross_build() ? ['1-25'] : ['51-190', '--
 test('mixed', mixed_workload, args: mixed_seeds, kwargs: mixed_test)
 # A leader must not take its only follower back at the moment when that pauses again.
 test('mixed-pausing-follower', mixed_workload, args: ['701191', '--only', 'replicas,fault1'], kwargs: mixed_test)
+test('mixed-restart-without-etcd', mixed_workload, args: ['1002901', '--only', 'replicas,forced_leader,fault1'],
+  kwargs: mixed_test)
+test('mixed-recorder-rewound-to-one', mixed_workload,
+  args: ['1006611', '--only', 'replicas,forced_leader,recorders,fault2'], kwargs: mixed_test)
 test('mixed-opening-on-full-disk', mixed_workload,
   args: ['900198', '--only', 'unicast,journals,names,replicas,services,multicast,fault1,fault2'], kwargs: mixed_test)
 if get_option('mutants')

@@ -74,6 +74,9 @@ void RecordingLedger::on_rewound(const std::string& topic, std::uint64_t first) 
         const bool is_in_this_log = it->second == Presence::required || unstored_.contains(it->first);
         expect(it->first, first > 1 && is_in_this_log ? Presence::forbidden : Presence::optional);
         it->second = Presence::optional;
+        if (first == 1) {
+            in_older_log_.insert(it->first);
+        }
     }
     next_[topic] = first;
 }
@@ -126,11 +129,13 @@ std::set<RecordingLedger::Item> RecordingLedger::read_files() const {
         JournalReader reader = must(JournalReader::open(log));
         must(reader.report_ingest_events());
         std::string events;
+        std::set<Item> in_this_log;
         for (JournalEntry entry = must(reader.next()); entry.kind != Kind::end; entry = must(reader.next())) {
             if (entry.kind == Kind::message) {
                 const Item item{log.topic, entry.number,
                                 std::exchange(events, "") + contents_of(entry, entry.send_time)};
-                if (!found.insert(item).second) {
+                const bool is_new = found.insert(item).second;
+                if (!in_this_log.insert(item).second || (!is_new && !in_older_log_.contains(item))) {
                     fail("a recording has a message twice", item);
                 }
             } else if (entry.kind == Kind::gap) {

@@ -17,10 +17,20 @@ std::string cut_partner(const Fault& fault, const std::string& node) {
     return fault.node == node ? fault.other : fault.node;
 }
 
+/// Whether the node has started during the fault. If that keeps it from etcd, it does not become a member.
+bool has_started_during(const Run& run, const Fault& fault) {
+    const std::deque<Fault>& all = run.faults().all();
+    return std::any_of(all.begin(), all.end(), [&](const Fault& other) {
+        return other.node == fault.node && other.ends_process() && other.end != kNever && fault.begin <= other.end &&
+               other.end < fault.end;
+    });
+}
+
 /// Whether the fault keeps a replica from storing or passing on messages.
 bool hinders_replication(const ReplicaSet& set, const Fault& fault) {
     return set.has(fault.node) && (fault.other.empty() || set.has(fault.other)) &&
-           !fault.is_any_of({FaultKind::etcd_cut, FaultKind::clock_skew});
+           fault.kind != FaultKind::clock_skew &&
+           (fault.kind != FaultKind::etcd_cut || has_started_during(set.run, fault));
 }
 
 /// Whether an earlier fault of another replica may have left this one as the only copy that is in sync. A replica that
