@@ -83,11 +83,10 @@ bool LinkWatch::look_at(const Other& other) {
         const bool is_bad =
             (stream->is_late(mailbox, is_soon) && is_running) || has_lost_many(stream->looks[1].losses, look.losses);
         stream->bad = static_cast<std::uint16_t>(stream->bad * 2 + (is_bad ? 1 : 0));
-    } else {
-        stream->bad = 0;
     }
     stream->looks = {look, stream->looks[0]};
-    return std::popcount(stream->bad) >= kBadLooksMin;
+    // The losses themselves often silence the other for a while, so that only interrupts the count.
+    return set_.is_heard(other) && std::popcount(stream->bad) >= kBadLooksMin;
 }
 
 }  // namespace bowline::topics::replicas
