@@ -59,12 +59,20 @@ mixed_seeds = is_sanitized or meson.is_cross_build() ? ['1-25'] : ['51-190', '--
 test('mixed', mixed_workload, args: mixed_seeds, kwargs: mixed_test)
 # A leader must not take its only follower back at the moment when that pauses again.
 test('mixed-pausing-follower', mixed_workload, args: ['701191', '--only', 'replicas,fault1'], kwargs: mixed_test)
-test('mixed-restart-without-etcd', mixed_workload, args: ['1002901', '--only', 'replicas,forced_leader,fault1'],
-  kwargs: mixed_test)
-test('mixed-recorder-rewound-to-one', mixed_workload,
-  args: ['1006611', '--only', 'replicas,forced_leader,recorders,fault2'], kwargs: mixed_test)
-test('mixed-opening-on-full-disk', mixed_workload,
-  args: ['900198', '--only', 'unicast,journals,names,replicas,services,multicast,fault1,fault2'], kwargs: mixed_test)
+# A leader with a lossy link hands over, although the losses silence its followers again and again.
+test('mixed-lossy-leader', mixed_workload,
+  args: ['1009394', '--only', 'replicas,services,snapshots,retention,observers,fault1'], kwargs: mixed_test)
+# Rare outcomes that the manual allows.
+foreach name, arguments : {
+  'opening-on-full-disk': ['900198', 'unicast,journals,names,replicas,services,multicast,fault1,fault2'],
+  'restart-without-etcd': ['1002901', 'replicas,forced_leader,fault1'],
+  'return-without-etcd': ['1009197', 'replicas,forced_leader,fault1'],
+  'start-while-cut-off': ['1008565', 'replicas,fault1,fault2'],
+  'recorder-rewound-to-one': ['1006611', 'replicas,forced_leader,recorders,fault2'],
+  'key-retired-for-a-while': ['1007814', 'unicast,keys,fault3'],
+}
+  test('mixed-' + name, mixed_workload, args: [arguments[0], '--only', arguments[1]], kwargs: mixed_test)
+endforeach
 if get_option('mutants')
   test('mixed-finds', python, args: [files('workload_test.py'), mixed_workload], suite: 'mutants', kwargs: mixed_test)
 endif

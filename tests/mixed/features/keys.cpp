@@ -21,6 +21,16 @@ std::uint64_t newest_of(const Opening& opening, std::uint64_t key, std::uint64_t
     return last;
 }
 
+/// Whether that message or a later one retires the key.
+bool is_retired_from(const Opening& opening, std::uint64_t key, std::uint64_t number) {
+    for (; number <= opening.last(); ++number) {
+        if (opening.at(number).key == key && opening.at(number).retires_key) {
+            return true;
+        }
+    }
+    return false;
+}
+
 class QuoteWriter : public TopicWriter {
 public:
     using TopicWriter::TopicWriter;
@@ -183,7 +193,7 @@ void KeysFeature::check_value(std::uint64_t key, const Opening& opening, std::ui
     const SelectedKey& known = selected.at(key);
     const std::uint64_t newest = newest_of(opening, key, last);
     if (newest == 0 || known.is_uncertain || known.value >= opening.at(newest).id ||
-        opening.at(newest_of(opening, key, opening.last())).retires_key || opening.at(newest).retires_key) {
+        is_retired_from(opening, key, newest)) {
         return;
     }
     const bool is_addition_lost = !known.is_delivered && newest < opening.first && known.was_added_while_closed;

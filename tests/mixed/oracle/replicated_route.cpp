@@ -17,20 +17,22 @@ std::string cut_partner(const Fault& fault, const std::string& node) {
     return fault.node == node ? fault.other : fault.node;
 }
 
-/// Whether the node has started during the fault. If that keeps it from etcd, it does not become a member.
-bool has_started_during(const Run& run, const Fault& fault) {
-    const std::deque<Fault>& all = run.faults().all();
-    return std::any_of(all.begin(), all.end(), [&](const Fault& other) {
-        return other.node == fault.node && other.ends_process() && other.end != kNever && fault.begin <= other.end &&
-               other.end < fault.end;
-    });
+/// Whether the fault is a cut from etcd, during which its node starts, or a replica that was gone before returns. The
+/// two need etcd to meet.
+bool prevents_meeting(const ReplicaSet& set, const Fault& fault) {
+    const auto ends_within = [&](const Fault& other) {
+        return other.ends_process() && fault.begin <= other.end && other.end < fault.end &&
+               (other.node == fault.node || (set.has(other.node) && other.begin <= fault.begin));
+    };
+    const std::deque<Fault>& all = set.run.faults().all();
+    return fault.kind == FaultKind::etcd_cut && set.run.plan().has_etcd() &&
+           std::any_of(all.begin(), all.end(), ends_within);
 }
 
 /// Whether the fault keeps a replica from storing or passing on messages.
 bool hinders_replication(const ReplicaSet& set, const Fault& fault) {
     return set.has(fault.node) && (fault.other.empty() || set.has(fault.other)) &&
-           fault.kind != FaultKind::clock_skew &&
-           (fault.kind != FaultKind::etcd_cut || has_started_during(set.run, fault));
+           fault.kind != FaultKind::clock_skew && (fault.kind != FaultKind::etcd_cut || prevents_meeting(set, fault));
 }
 
 /// Whether an earlier fault of another replica may have left this one as the only copy that is in sync. A replica that
@@ -51,7 +53,9 @@ Path ReplicatedRoute::path(std::function<bool()> is_told) const {
         const std::string leader = set->view(topics.back()).leader;
         const bool is_alone = fault.node == end() && fault.is_any_of({FaultKind::isolation, FaultKind::data_cut});
         const bool lacks_leader = !leader.empty() && cut_partner(fault, end()) == leader;
-        return (is_alone || lacks_leader) && !set->has(end()) && !is_told();
+        const Time started = set->run.node(end()).started;
+        const bool awaits_first_leader = started >= fault.begin && set->run.now() < started + kFirstLeaderWithin;
+        return (is_alone || lacks_leader) && !set->has(end()) && !awaits_first_leader && !is_told();
     };
     const int commits = static_cast<int>(topics.size());
     return {.name = reader.empty() ? "commits of " + topics.back() : topics.back(),
@@ -75,6 +79,9 @@ bool ReplicatedRoute::is_excused_by(const Fault& fault) const {
         if (are_all_needed || is_slow_second_copy || may_hit_only_copy(*set, fault) || fault.node == reader) {
             return true;
         }
+    }
+    if ((fault.node == submitter || fault.node == reader) && prevents_meeting(*set, fault)) {
+        return true;
     }
     // A leader hands over for no reader, and for a gateway only if no other reaches it.
     const auto is_cut_off = [&](const std::string& node) {

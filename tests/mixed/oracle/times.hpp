@@ -20,6 +20,8 @@ inline constexpr Duration kLinger = 200ms;
 inline constexpr Duration kGoOnWithin = 1200ms;
 /// Rule 2: whoever is cut off is told this soon. `leader_down` takes a second after the silence is noticed.
 inline constexpr Duration kToldWithin = 1600ms;
+/// A node that has not reached a leader yet waits five seconds before it says so.
+inline constexpr Duration kFirstLeaderWithin = 5s + kToldWithin;
 
 /// Rule 2: after kGoOnWithin, a commit takes no longer than this beside a follower that is not needed.
 inline constexpr Duration kCommitBesideFault = 30ms;
