@@ -70,6 +70,7 @@ foreach name, arguments : {
   'start-while-cut-off': ['1008565', 'replicas,fault1,fault2'],
   'recorder-rewound-to-one': ['1006611', 'replicas,forced_leader,recorders,fault2'],
   'key-retired-for-a-while': ['1007814', 'unicast,keys,fault3'],
+  'snapshot-before-lost-results': ['2000453', 'replicas,services,snapshots,forced_leader'],
 }
   test('mixed-' + name, mixed_workload, args: [arguments[0], '--only', arguments[1]], kwargs: mixed_test)
 endforeach

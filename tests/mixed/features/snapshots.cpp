@@ -20,7 +20,7 @@ public:
     void check_end() override {
         for (const std::string& replica : set_.members) {
             for (const auto& [topic, view] : set_.ask(replica, {{"command", "replicas"}}).topics) {
-                if (view.snapshot + 1 < safe_position(topic)) {
+                if (view.snapshot + 1 < safe_position(topic, topic)) {
                     fail(Rule::progress, "a replica lacks a snapshot", text(replica, " has only ", view.snapshot));
                 }
             }
@@ -61,20 +61,23 @@ private:
         if (!was_saved && (book.position.next != 1 || !snapshot->state.empty())) {
             fail(Rule::delivery, "a loaded snapshot was never saved", details);
         }
-        if (book.position.next < safe_position(topic)) {
+        // A program starts from before the results that a forced leader may lack, so that it computes them again.
+        if (book.position.next < safe_position(topic, ServicesFeature::of(run).reports.topic)) {
             fail(Rule::delivery, "a loaded snapshot is stale", details);
         }
         loaded_ += was_saved ? 1U : 0U;
         return book;
     }
 
-    /// The position of the newest snapshot that has had the time to reach every replica.
-    [[nodiscard]] std::uint64_t safe_position(const std::string& topic) const {
+    /// The position of the newest snapshot that has had the time to reach every replica, and that no forced leader of
+    /// either topic can have outdated.
+    [[nodiscard]] std::uint64_t safe_position(const std::string& topic, const std::string& other_topic) const {
         const auto hits_replica = [this](const Fault& fault) { return set_.has(fault.node); };
         std::uint64_t next = 1;
         for (const Saved& saved : saved_) {
             const Time spread = saved.time + kSnapshotSpreadsWithin;
             if (saved.book.position.topic == topic && spread < run.now() && !set_.may_have_lost(topic, saved.time) &&
+                !set_.may_have_lost(other_topic, saved.time) &&
                 !run.faults().any_during(saved.time - kRejoinWithin, spread, hits_replica)) {
                 next = std::max(next, saved.book.position.next);
             }
