@@ -19,6 +19,7 @@ MUTANTS = [
     ("r15_gap_untold", "35-3000 --only topics,faults", "rule 1, messages are left out without an event"),
     ("r17_hold_never_ends", "1642-9000 --only topics,fault1", "rule 2, "),
     ("r30_added_too_early", "6-3000 --only keys", "rule 1, "),
+    ("engine_added_key_dropped", "60-3000 --only keys", "rule 1, a key lacks its newest value"),
     ("r22_never_replays", "10-3000 --only journals,faults", "rule 1, "),
     ("r23_rewind_untold", "874-5000 --only positions,faults", "rule 1, a rollback is not reported"),
     ("r32_stops_before_hello", "1-3000 --only names", "rule 1, the last messages of an ended topic are not reported"),

@@ -15,6 +15,13 @@ namespace {
 /// The frames of one request for initial values. A feed has one request under way.
 constexpr std::size_t kFramesPerRequest = 16;
 
+/// An ended topic gives no values. If it returns, its start asks for those of all keys.
+void owe_values(FeedSelection& own, const KeyList& keys) {
+    if (own.shared.wants_initial_values && !keys->empty() && !protocol::mutated("engine_added_key_dropped")) {
+        own.filter.on_values_missed();
+    }
+}
+
 }  // namespace
 
 void ValueRequests::on_keys_added(const Selection& selection, const KeyList& added) {
@@ -50,7 +57,9 @@ void ValueRequests::apply_additions(Feed& feed, std::uint64_t version, std::uint
         if (feed.has_started() && !feed.end.is_gone() && !feed.end.is_told() && !subscriptions_.has_left()) {
             node_.items.push_back(feed.event(Item::Kind::keys_added, first, addition.version));
         }
-        if (!own.filter.wants_all_values() && !feed.end.is_told()) {
+        if (feed.end.is_told()) {
+            owe_values(own, addition.keys);
+        } else if (!own.filter.wants_all_values()) {
             add_job(feed, addition.keys, first, addition.version);
         }
     }
@@ -71,6 +80,7 @@ void ValueRequests::end_remote_filter(Feed& feed) {
 void ValueRequests::give_up(Feed& feed) {
     apply_additions(feed, UINT64_MAX, 0);
     while (!feed.selection()->jobs.empty()) {
+        owe_values(*feed.selection(), feed.selection()->jobs.front().keys);
         end_job(feed, true);
     }
     feed.selection()->token = 0;

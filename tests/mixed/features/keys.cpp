@@ -51,7 +51,6 @@ private:
 /// What the present process of the selecting reader knows of one of its keys.
 struct SelectedKey {
     std::uint64_t call = 0;  ///< of add_keys()
-    bool was_added_while_closed = false;
     bool is_delivered = true;  ///< false until an event says that the key is
     std::uint64_t from = 0;    ///< the number that this event gave
     std::uint64_t value = 0;   ///< the id of its last message
@@ -62,7 +61,6 @@ struct KeysFeature : TopicFeature {
     explicit KeysFeature(Run& its_run);
     void check_end() override;
     void check_value(std::uint64_t key, const Opening& opening, std::uint64_t last);
-    [[nodiscard]] bool is_closed() const;
 
     TopicLedger topics{*this, "quotes", nodes[0], random.percent(60)};
     Timetable timetable{.pace = {random.split(), 120ms, 16},
@@ -98,9 +96,7 @@ public:
                 removed_.insert(key);
                 forget_waits_of(key);
             } else {
-                feature_.selected[key] = {.call = must(subscription_.add_keys({key})),
-                                          .was_added_while_closed = feature_.is_closed(),
-                                          .is_delivered = false};
+                feature_.selected[key] = {.call = must(subscription_.add_keys({key})), .is_delivered = false};
             }
         }
     }
@@ -196,20 +192,7 @@ void KeysFeature::check_value(std::uint64_t key, const Opening& opening, std::ui
         is_retired_from(opening, key, newest)) {
         return;
     }
-    const bool is_addition_lost = !known.is_delivered && newest < opening.first && known.was_added_while_closed;
-    selector->fail(is_addition_lost ? "a key that was added while its topic was closed has no value"
-                                    : "a key lacks its newest value",
-                   text("key ", key, ", message ", newest));
-}
-
-/// Whether the topic is closed, or the selecting reader has not yet heard that it is open again.
-bool KeysFeature::is_closed() const {
-    if (topics.openings().empty()) {
-        return false;
-    }
-    const Opening& opening = topics.openings().back();
-    const Reading* const reading = selector->reading_of(opening);
-    return opening.close_called != kNever || (reading != nullptr && reading->has_ended);
+    selector->fail("a key lacks its newest value", text("key ", key, ", message ", newest));
 }
 
 }  // namespace

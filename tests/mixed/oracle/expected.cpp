@@ -16,8 +16,6 @@ std::span<const ExpectedFailure> expected_failures() {
         {"busy_reader_misses_whole_topic", Rule::delivery,
          "a delayed reader hears nothing of a closed topic that has a journal or a new publisher",
          "193-5000 --only journals,positions,faults"},
-        {"key_added_while_closed_has_no_value", Rule::delivery,
-         "a key that was added while its topic was closed has no value", "60-3000 --only keys"},
         {"next_days_orders_get_no_results", Rule::delivery, "a result is missing whose cause an earlier input has used",
          "28-9999 --only replicas,services,next_day"},
         {"recording_forgets_first_gap", Rule::delivery,

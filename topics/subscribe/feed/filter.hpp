@@ -35,6 +35,8 @@ public:
     [[nodiscard]] bool on_started() { return std::exchange(wants_all_values_, false); }
     /// The application has had those values from a feed that was freed.
     void on_resumed() { wants_all_values_ = false; }
+    /// The topic has ended before some keys got their values.
+    void on_values_missed() { wants_all_values_ = true; }
 
 private:
     State state_ = State::local;
