@@ -503,6 +503,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     // Those that only whole engines show, in tests/mixed/workload_test.py
     engine_names_unused_slot,  ///< after a reload, a submitter asks for the name of a slot that has never had one
     engine_added_key_dropped,  ///< a key that is added while its topic is closed never gets its initial value
+    engine_first_gap_unstored,  ///< a resumed recording has no gap for the lost beginning of a new topic
     // Those that only whole engines show, in tests/sick/mutants_test.py
     r44_fetch_begins_again,       ///< a fetch is dropped whenever its source pauses
     r51_deaf_peer_is_up,          ///< a peer that does not hear this node counts as alive

@@ -20,6 +20,7 @@
 #include "os/entropy.hpp"
 #include "os/memory_limit.hpp"
 #include "os/wall_clock.hpp"
+#include "protocol/mutant.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/topics/notices.hpp"
 #include "protocol/topics/records.hpp"
@@ -33,6 +34,8 @@ struct detail::RecorderState {
     journal::Disk& disk = *kept_disk;
     journal::Recorder recorder;
     std::vector<Subscription> subscriptions;
+    bool is_resumed = false;                  ///< the directory had a recording
+    std::vector<std::string> whole_patterns;  ///< a topic that matches one, and has no log, is wanted from message 1
 };
 
 namespace {
@@ -103,6 +106,18 @@ Result<void> check_continues(journal::Recorder& recorder, topics::SubscriberCall
     return {};
 }
 
+/// The number at which the recording of a topic begins. It is below that of the `topic_started` event if the topic has
+/// lost its first messages before the recorder met it.
+std::uint64_t first_to_record(const detail::RecorderState& state, const Event& started, std::uint64_t first_wanted) {
+    const auto matches = [&](const std::string& pattern) { return topic_matches(pattern, started.topic()); };
+    if (state.recorder.knows({started.peer.name(), started.topic()}) ||
+        (first_wanted == 0 && std::ranges::none_of(state.whole_patterns, matches)) ||
+        protocol::mutated("engine_first_gap_unstored")) {
+        return started.first;
+    }
+    return std::min(std::max<std::uint64_t>(first_wanted, 1), started.first);
+}
+
 /// Runs `call`, which returns a Result. A lack of memory ends the recording, because an item may be queued in part.
 template <typename Call>
 std::invoke_result_t<Call> with_recorder(const std::unique_ptr<detail::RecorderState>& state, Call call) try {
@@ -131,8 +146,9 @@ Result<JournalRecorder> JournalRecorder::open(const std::string& folder, const R
         return engine::usage_error("a recorder needs a segment_bytes of 64 KiB to 1 GiB, and a retain_age from 0");
     }
     auto state = std::make_unique<detail::RecorderState>(recorder_options(options));
-    const Result<void> opened = recorder_result(state->recorder.open(state->disk, folder));
-    return opened ? Result<JournalRecorder>(JournalRecorder(std::move(state))) : opened.error();
+    BOWLINE_TRY(recorder_result(state->recorder.open(state->disk, folder)));
+    state->is_resumed = !state->recorder.positions().empty();
+    return JournalRecorder(std::move(state));
 } catch (const std::bad_alloc&) {
     return os::no_memory();
 }
@@ -152,6 +168,9 @@ Result<void> JournalRecorder::attach(Subscription subscription) {
         BOWLINE_TRY(check_continues(state_->recorder, subscriptions, *found));
         subscriptions.ask_for_epochs();
         state_->subscriptions.push_back(subscription);
+        if (state_->is_resumed && (found->from_first || found->since)) {
+            state_->whole_patterns.push_back(found->pattern);
+        }
         return {};
     });
 }
@@ -191,8 +210,12 @@ void JournalRecorder::on_event(const Event& event, std::uint64_t first_wanted) {
                  subscriptions.epochs_of(detail::Access::state(event.peer).index, topic, event.last)) {
                 epochs.push_back({.id = epoch, .first = first});
             }
-            state_->recorder.on_started({event.peer.name(), topic}, {.id = event.last, .first = event.first},
-                                        first_wanted, std::move(epochs));
+            const std::uint64_t first = first_to_record(*state_, event, first_wanted);
+            state_->recorder.on_started({event.peer.name(), topic}, {.id = event.last, .first = first}, first_wanted,
+                                        std::move(epochs));
+            if (first < event.first) {
+                state_->recorder.on_gap({event.peer.name(), topic}, event.first);
+            }
         }
         return Result<void>();
     }));

@@ -66,6 +66,8 @@ public:
     Outcome<void> open(Disk& disk, const std::string& path);
     /// Where each log ends.
     [[nodiscard]] std::vector<Position> positions() const;
+    /// Whether the topic has a log, or has started.
+    [[nodiscard]] bool knows(Source source) const { return topics_.contains(source); }
 
     /// See LogCopy::start(). Messages below `floor` are skipped.
     void on_started(Source source, Epoch start, std::uint64_t floor, std::vector<Epoch> epochs);

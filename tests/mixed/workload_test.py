@@ -33,6 +33,7 @@ MUTANTS = [
     ("r44_only_own", "29-3000 --only replicas,services,snapshots", "rule 2, a replica lacks a snapshot"),
     ("r44_retention_ignores", "37-3000 --only replicas,services,snapshots,retention", "rule 1, retention removes"),
     ("r28_rollback_kept", "56-3000 --only recorders,faults", "rule 1, a recording "),
+    ("engine_first_gap_unstored", "45-9999 --only recorders", "rule 1, a recording lacks what it has stored"),
     ("r46_journal_ignored", "60-3000 --only ingests,faults", "rule 1, the exchange's numbers are left out"),
 ]
 

@@ -55,6 +55,22 @@ TEST_P(RecordedTopics, ASecondRecorderContinuesTheRecording) {
     EXPECT_EQ(reader.next()->kind, JournalEntry::Kind::end);
 }
 
+TEST_P(RecordedTopics, OnlyAResumedRecordingHasAGapForTheLostBeginningOfATopic) {
+    b->limit = 0;
+    for (const char* const name : {"md.mon", "md.tue"}) {
+        topic = *a->engine.publish(name, {.history_bytes = 64U << 10U});
+        ASSERT_TRUE(publish(200, 1000));
+        ASSERT_NO_FATAL_FAILURE(record_all());
+    }
+    const JournalEntry kept = *JournalReader::open(disk.path(), "md.mon")->next();
+    ASSERT_EQ(kept.kind, JournalEntry::Kind::message);
+    ASSERT_GT(kept.number, 1U);
+    JournalReader reader = *JournalReader::open(disk.path(), "md.tue");
+    const JournalEntry gap = *reader.next();
+    EXPECT_EQ(std::tuple(gap.kind, gap.number, gap.last), std::tuple(JournalEntry::Kind::gap, 1U, kept.number - 1));
+    EXPECT_EQ(reader.next()->text(), numbered(kept.number, 1000));
+}
+
 TEST_P(RecordedTopics, IngestEventsThatAProgramRelaysAreRecordedAtTheirPlace) {
     b->limit = 0;
     const Event gap{.kind = Event::Kind::ingest_gap, .first = 7, .last = 9};

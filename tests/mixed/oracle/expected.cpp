@@ -18,8 +18,6 @@ std::span<const ExpectedFailure> expected_failures() {
          "193-5000 --only journals,positions,faults"},
         {"next_days_orders_get_no_results", Rule::delivery, "a result is missing whose cause an earlier input has used",
          "28-9999 --only replicas,services,next_day"},
-        {"recording_forgets_first_gap", Rule::delivery,
-         "a resumed recording has no gap for the beginning of a new topic", "45-9999 --only recorders"},
 
         // An exchange's feed
         {"pitch_lines_repeat_messages", Rule::delivery, "a datagram of the other line begins by repeating messages",

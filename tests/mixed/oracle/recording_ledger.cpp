@@ -59,7 +59,6 @@ void RecordingLedger::on_started(const std::string& topic, std::uint64_t first) 
     if (!next_.contains(topic) && has_resumed_) {  // the topic has begun while the recorder was down
         for (std::uint64_t number = 1; number < first; ++number) {
             expect({topic, number, kGapItem}, Presence::required);
-            before_start_.insert({topic, number, kGapItem});
         }
     } else if (next_.contains(topic) && first != next_[topic] && first != 1) {
         fail("a recorder does not go on where its recording ends", {topic, first, ""});
@@ -113,9 +112,7 @@ void RecordingLedger::check_files() {
     }
     for (const auto& [item, presence] : items_) {
         if (presence == Presence::required && !found.contains(item)) {
-            fail(before_start_.contains(item) ? "a resumed recording has no gap for the beginning of a new topic"
-                                              : "a recording lacks what it has stored",
-                 item);
+            fail("a recording lacks what it has stored", item);
         }
     }
     compared_ += found.size();

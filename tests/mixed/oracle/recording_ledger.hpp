@@ -48,7 +48,6 @@ private:
 
     std::map<Item, Presence> items_;
     std::map<Item, Presence> unstored_;  ///< what on_stored() will make of them
-    std::set<Item> before_start_;        ///< the gaps that no event has named, since their topic started after them
     std::set<Item> in_older_log_;        ///< what a rewind to 1 has left there
     std::map<std::string, std::uint64_t> next_;
     std::string ingest_events_;  ///< those that belong to the next message
