@@ -1,6 +1,9 @@
 #include "tools/traffic/pipe_positions.hpp"
 
 #include <algorithm>
+#include <set>
+#include <string>
+#include <utility>
 
 #include <poll.h>
 #include <sys/ioctl.h>
@@ -24,6 +27,20 @@ void PipePositions::note(std::uint64_t written, const std::vector<TopicPosition>
     if (is_pipe_ && (marks_.empty() || written >= marks_.back().written + kBytesBetweenMarks)) {
         marks_.push_back({written, positions});
         drop_read(written);
+    }
+}
+
+void PipePositions::add(const std::vector<TopicPosition>& starts) {
+    for (Mark& mark : marks_) {
+        std::set<std::pair<std::string, std::string>> logs;
+        for (const TopicPosition& position : mark.positions) {
+            logs.emplace(position.publisher, position.topic);
+        }
+        for (const TopicPosition& start : starts) {
+            if (logs.emplace(start.publisher, start.topic).second) {
+                mark.positions.push_back(start);
+            }
+        }
     }
 }
 

@@ -21,6 +21,8 @@ public:
 
     /// Call before each write. `written`: the bytes so far, which `positions` cover.
     void note(std::uint64_t written, const std::vector<TopicPosition>& positions);
+    /// Adds where these topic logs have started to all earlier positions that lack them.
+    void add(const std::vector<TopicPosition>& starts);
     /// Nothing unless the reader has gone and has left output unread.
     [[nodiscard]] std::optional<std::vector<TopicPosition>> before_lost_output(std::uint64_t written);
 

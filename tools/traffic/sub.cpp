@@ -169,7 +169,11 @@ private:
     }
 
     Result<void> announce_batch() {
-        const Result<void> added = starts_.empty() ? Result<void>() : file_->add(std::exchange(starts_, {}));
+        Result<void> added;
+        if (!starts_.empty()) {
+            in_pipe_.add(starts_);
+            added = file_->add(std::exchange(starts_, {}));
+        }
         in_pipe_.note(output_.written(), file_->positions());
         return added ? file_->announce(batch_.size()) : added;
     }

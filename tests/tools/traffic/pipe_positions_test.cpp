@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
@@ -50,6 +51,15 @@ TEST_F(PipePositionsTest, AReaderThatTookLittleLeadsBackToTheStart) { EXPECT_EQ(
 TEST_F(PipePositionsTest, AMessageThatWasTakenInPartComesAgain) { EXPECT_EQ(next_after_reading(19'999), 16U); }
 
 TEST_F(PipePositionsTest, WhatWasTakenUpToAMarkDoesNotComeAgain) { EXPECT_EQ(next_after_reading(20'000), 21U); }
+
+TEST_F(PipePositionsTest, ATopicThatStartedLaterKeepsItsStart) {
+    positions.add({{"feed", "md", 9, 30}, {"feed", "news", 7, 500}});
+    reader = os::Descriptor();
+    const auto earlier = positions.before_lost_output(written).value_or(std::vector<TopicPosition>());
+    ASSERT_EQ(earlier.size(), 2U);
+    EXPECT_EQ(earlier[0].next, 1U);
+    EXPECT_EQ(earlier[1].next, 500U);
+}
 
 TEST_F(PipePositionsTest, AReaderThatTookAllChangesNothing) { EXPECT_EQ(next_after_reading(40'000), 0U); }
 
