@@ -36,6 +36,7 @@ struct detail::RecorderState {
     std::vector<Subscription> subscriptions;
     bool is_resumed = false;                  ///< the directory had a recording
     std::vector<std::string> whole_patterns;  ///< a topic that matches one, and has no log, is wanted from message 1
+    std::set<std::pair<std::string, std::string>> positioned;  ///< those that begin where the program has said
 };
 
 namespace {
@@ -111,6 +112,7 @@ Result<void> check_continues(journal::Recorder& recorder, topics::SubscriberCall
 std::uint64_t first_to_record(const detail::RecorderState& state, const Event& started, std::uint64_t first_wanted) {
     const auto matches = [&](const std::string& pattern) { return topic_matches(pattern, started.topic()); };
     if (state.recorder.knows({started.peer.name(), started.topic()}) ||
+        state.positioned.contains({std::string(started.peer.name()), std::string(started.topic())}) ||
         (first_wanted == 0 && std::ranges::none_of(state.whole_patterns, matches)) ||
         protocol::mutated("engine_first_gap_unstored")) {
         return started.first;
@@ -168,8 +170,11 @@ Result<void> JournalRecorder::attach(Subscription subscription) {
         BOWLINE_TRY(check_continues(state_->recorder, subscriptions, *found));
         subscriptions.ask_for_epochs();
         state_->subscriptions.push_back(subscription);
-        if (state_->is_resumed && (found->from_first || found->since)) {
+        if (state_->is_resumed && found->from_first) {
             state_->whole_patterns.push_back(found->pattern);
+        }
+        for (const topics::Position& position : found->positions) {
+            state_->positioned.emplace(position.publisher, position.topic);
         }
         return {};
     });

@@ -16,18 +16,20 @@ namespace {
 class RecordedTopics : public Topics {
 protected:
     /// Records until the publisher knows that all its messages are stored.
-    void record_all() {
+    void record_all(std::vector<TopicPosition> positions = {}) {
         Result<JournalRecorder> recorder = JournalRecorder::open(disk.path());
         ASSERT_TRUE(recorder) << recorder.error().message;
         EXPECT_FALSE(JournalRecorder::open(disk.path())) << "the directory is locked";
-        subscription = *b->engine.subscribe(">", {.from = From::first, .positions = *recorder->positions()});
+        const std::vector<TopicPosition> recorded = *recorder->positions();
+        positions.insert(positions.end(), recorded.begin(), recorded.end());
+        subscription = *b->engine.subscribe(">", {.from = From::first, .positions = positions});
         ASSERT_TRUE(recorder->attach(subscription));
         ASSERT_TRUE(until([&] {
             b->engine.poll(*recorder);
             EXPECT_TRUE(recorder->write() && recorder->mark_stored());
             return !topic.subscribers().empty() && topic.subscribers().front().handled == topic.status().sent;
         }));
-        EXPECT_EQ(list_journal(disk.path())->at(0).synced, topic.status().sent);
+        EXPECT_EQ(list_journal(disk.path())->back().synced, topic.status().sent);
         EXPECT_TRUE(recorder->has_stored_all() && recorder->close() && subscription.cancel());
         EXPECT_FALSE(recorder->write());
     }
@@ -69,6 +71,18 @@ TEST_P(RecordedTopics, OnlyAResumedRecordingHasAGapForTheLostBeginningOfATopic) 
     const JournalEntry gap = *reader.next();
     EXPECT_EQ(std::tuple(gap.kind, gap.number, gap.last), std::tuple(JournalEntry::Kind::gap, 1U, kept.number - 1));
     EXPECT_EQ(reader.next()->text(), numbered(kept.number, 1000));
+}
+
+TEST_P(RecordedTopics, WhatLiesBeforeAGivenPositionIsNoGap) {
+    b->limit = 0;
+    topic = *a->engine.publish("md.mon");
+    ASSERT_TRUE(publish(20, 1000));
+    ASSERT_NO_FATAL_FAILURE(record_all());
+    topic = *a->engine.publish("md.tue");
+    ASSERT_TRUE(publish(20, 1000));
+    ASSERT_NO_FATAL_FAILURE(record_all({{"a", "md.tue", topic.epoch(), 11}}));
+    const JournalEntry first = *JournalReader::open(disk.path(), "md.tue")->next();
+    EXPECT_EQ(std::tuple(first.kind, first.number), std::tuple(JournalEntry::Kind::message, 11U));
 }
 
 TEST_P(RecordedTopics, IngestEventsThatAProgramRelaysAreRecordedAtTheirPlace) {

@@ -50,7 +50,7 @@ private:
 
 /// What the present process of the selecting reader knows of one of its keys.
 struct SelectedKey {
-    std::uint64_t call = 0;  ///< of add_keys()
+    std::uint64_t call = 0;    ///< of add_keys()
     bool is_delivered = true;  ///< false until an event says that the key is
     std::uint64_t from = 0;    ///< the number that this event gave
     std::uint64_t value = 0;   ///< the id of its last message
