@@ -71,6 +71,7 @@ foreach name, arguments : {
   'recorder-rewound-to-one': ['1006611', 'replicas,forced_leader,recorders,fault2'],
   'key-retired-for-a-while': ['1007814', 'unicast,keys,fault3'],
   'snapshot-before-lost-results': ['2000453', 'replicas,services,snapshots,forced_leader'],
+  'reader-after-close-on-full-disk': ['2004066', 'journals,fault1,fault2'],
 }
   test('mixed-' + name, mixed_workload, args: [arguments[0], '--only', arguments[1]], kwargs: mixed_test)
 endforeach

@@ -37,6 +37,16 @@ public:
                 return keeps_apart(fault) && !fault.is_any_of({Fault::Kind::slow_program, Fault::Kind::stuck_handler});
             });
     }
+    /// Whether the reader subscribed once the topic was gone. Its `topic_closed` may still have waited for the disk.
+    [[nodiscard]] bool came_too_late() const {
+        const Time subscribed = ledger_.subscribed();
+        const auto delays_sync = [this](const Fault& fault) {
+            return fault.node == ledger_.topics.publisher &&
+                   fault.is_any_of({Fault::Kind::full_disk, Fault::Kind::slow_disk});
+        };
+        return subscribed > opening_.end ||
+               (subscribed > opening_.close_called && run_.faults().any_during(subscribed, subscribed, delays_sync));
+    }
     /// Whether either process began while the two were apart, so that they may not have met.
     [[nodiscard]] bool were_strangers() const {
         return run_.faults().any_during({}, opening_.end, [this](const Fault& fault) {
@@ -85,7 +95,7 @@ std::string judge_missing_tail(const ReaderLedger& ledger, const Opening& openin
 
     const bool has_farewell = opening.state == Opening::State::stopped && has_joined && around.was_only_slow();
     // Only the publisher's process tells of a topic's end, and only to a process that was running by then.
-    if (opening.state == Opening::State::crashed || ledger.subscribed() > opening.end ||
+    if (opening.state == Opening::State::crashed || around.came_too_late() ||
         (was_apart && !has_farewell && (around.was_notice_lost() || (reading != nullptr && !has_joined)))) {
         return is_journaled && reading != nullptr ? "a position gets no answer, since its topic is not published again"
                                                   : "";
