@@ -120,11 +120,16 @@ std::string ReplicaOracle::on_forgotten(const std::string& submitter) {
 
 void ReplicaOracle::on_histories(const topics::replicas::Epochs& histories) {
     const auto [log, is_new] = logs_.try_emplace(histories.back().epoch);
-    if (const auto before = histories.size() > 1 ? logs_.find(histories[histories.size() - 2].epoch) : logs_.end();
-        is_new && before != logs_.end()) {
-        log->second.entries = before->second.entries;
-        log->second.entries.resize(std::min<std::size_t>(log->second.entries.size(), histories.back().first - 1));
-        static_cast<void>(check_order(log->second));  // they have been checked in the history before
+    // A forced leader may have ended before it showed anything, so the history just before this one can be unknown.
+    std::uint64_t first = histories.back().first;
+    for (auto earlier = histories.rbegin() + 1; is_new && earlier != histories.rend(); ++earlier) {
+        if (const auto before = logs_.find(earlier->epoch); before != logs_.end()) {
+            log->second.entries = before->second.entries;
+            log->second.entries.resize(std::min<std::size_t>(log->second.entries.size(), first - 1));
+            static_cast<void>(check_order(log->second));  // they have been checked in that history
+            return;
+        }
+        first = std::min(first, earlier->first);
     }
 }
 

@@ -64,6 +64,9 @@ test('explore-more-operators', bowline, args: ['sim', '--seeds', '2000021..20003
   kwargs: explored + {'suite': ['explore', 'slow']})
 test('explore-order-flow', bowline, args: ['sim', '--seeds', '2900001..2900020'], env: 'MALLOC_PERTURB_=0',
   kwargs: explored)
+# A forced leader ends before it has shown a message, and the next one keeps the messages from before both.
+test('explore-unseen-forced-leader', bowline, args: ['sim', '--seeds', '2956623..2956623'], env: 'MALLOC_PERTURB_=0',
+  kwargs: explored)
 test('explore-more-order-flow', bowline, args: ['sim', '--seeds', '2900021..2900300'], env: 'MALLOC_PERTURB_=0',
   kwargs: explored + {'suite': ['explore', 'slow']})
 test('explore-operated-groups', bowline, args: ['sim', '--seeds', '2950001..2950010'], env: 'MALLOC_PERTURB_=0',
