@@ -29,7 +29,7 @@ protected:
             EXPECT_TRUE(recorder->write() && recorder->mark_stored());
             return !topic.subscribers().empty() && topic.subscribers().front().handled == topic.status().sent;
         }));
-        EXPECT_EQ(list_journal(disk.path())->back().synced, topic.status().sent);
+        EXPECT_EQ(JournalReader::open(disk.path(), topic.name())->log().synced, topic.status().sent);
         EXPECT_TRUE(recorder->has_stored_all() && recorder->close() && subscription.cancel());
         EXPECT_FALSE(recorder->write());
     }
