@@ -326,9 +326,11 @@ class Cluster:
         goals = {topic: goal for topic, goal in self.feed.reached.items() if topic != TICKS or ticks_flow}
         for member in self.subscribers:
             for topic, goal in goals.items():
-                if member.process and reads(member.name, topic):
+                # Each step has its own time limit, since a reader on a busy machine may be far behind.
+                while member.process and reads(member.name, topic) and \
+                        (place := member.progress().get(topic, (0, 0))) < goal:
                     self.wait(member, f"reach message {goal[1]} of {topic} from {PUBLISHER}.{goal[0]}",
-                              lambda: member.progress().get(topic, (0, 0)) >= goal)
+                              lambda: member.progress().get(topic, (0, 0)) > place)
 
     def close(self) -> None:
         for member in self.members:
