@@ -1,5 +1,6 @@
 // The service of docs/learn/ORDER_FLOW.md#back-pressure runs on b. The node a submits the orders and reads the results,
 // which are committed only while d polls.
+#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -72,6 +73,8 @@ protected:
             config.journal = disk.path() + "/" + name;
             config.replicas = {"orders=" + of_orders, "reports=" + of_reports};
             config.set_failover_after(std::chrono::minutes(1));
+            // Otherwise commits would go on without d once it is far enough behind another follower.
+            config.in_sync_min = static_cast<std::uint32_t>(std::ranges::count(of_reports, ',')) + 1;
             return config;
         };
         a.emplace(node("a"));
@@ -114,7 +117,7 @@ INSTANTIATE_TEST_SUITE_P(Ways, ServiceUnderBackPressure,
                          name_of_way);
 
 TEST_P(ServiceUnderBackPressure, OnTheLeader) { run("b,a", "b,d"); }
-TEST_P(ServiceUnderBackPressure, OnAFollower) { run("a,b", "a,b,d"); }
+TEST_P(ServiceUnderBackPressure, OnAFollower) { run("a,b,c", "a,b,d"); }
 TEST_P(ServiceUnderBackPressure, OnANodeThatReadsAnothersCopy) { run("a,c", "a,d"); }
 
 }  // namespace
