@@ -37,12 +37,11 @@ public:
                 return keeps_apart(fault) && !fault.is_any_of({Fault::Kind::slow_program, Fault::Kind::stuck_handler});
             });
     }
-    /// Whether the reader subscribed once the topic was gone. Its `topic_closed` may still have waited for the disk.
+    /// Whether the reader subscribed once the topic was gone. Its `topic_closed` may have waited for a full disk.
     [[nodiscard]] bool came_too_late() const {
         const Time subscribed = ledger_.subscribed();
         const auto delays_sync = [this](const Fault& fault) {
-            return fault.node == ledger_.topics.publisher &&
-                   fault.is_any_of({Fault::Kind::full_disk, Fault::Kind::slow_disk});
+            return fault.node == ledger_.topics.publisher && fault.kind == Fault::Kind::full_disk;
         };
         return subscribed > opening_.end ||
                (subscribed > opening_.close_called && run_.faults().any_during(subscribed, subscribed, delays_sync));
