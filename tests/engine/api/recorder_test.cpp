@@ -73,6 +73,30 @@ TEST_P(RecordedTopics, OnlyAResumedRecordingHasAGapForTheLostBeginningOfATopic) 
     EXPECT_EQ(reader.next()->text(), numbered(kept.number, 1000));
 }
 
+TEST_P(RecordedTopics, ALostFirstWantedMessageIsAGap) {
+    struct FromFifth {
+        void on_message(const Message& message) const { recorder->on_message(message); }
+        void on_event(const Event& event) const { recorder->on_event(event, 5); }
+        JournalRecorder* recorder;
+    };
+    b->limit = 0;
+    topic = *a->engine.publish("md.x", {.history_bytes = 64U << 10U});
+    ASSERT_TRUE(publish(200, 1000));
+    JournalRecorder recorder = *JournalRecorder::open(disk.path());
+    subscription = *b->engine.subscribe(">", {.from = From::first});
+    ASSERT_TRUE(recorder.attach(subscription));
+    FromFifth handler{&recorder};
+    ASSERT_TRUE(until([&] {
+        b->engine.poll(handler);
+        return recorder.write() && !recorder.positions()->empty() && recorder.positions()->front().next == 201;
+    }));
+    ASSERT_TRUE(recorder.close());
+    JournalReader reader = *JournalReader::open(disk.path(), "md.x");
+    const JournalEntry gap = *reader.next();
+    EXPECT_EQ(std::tuple(gap.kind, gap.number, gap.last),
+              std::tuple(JournalEntry::Kind::gap, 5U, topic.status().oldest - 1));
+}
+
 TEST_P(RecordedTopics, WhatLiesBeforeAGivenPositionIsNoGap) {
     b->limit = 0;
     topic = *a->engine.publish("md.mon");
