@@ -146,6 +146,8 @@ dataplane::SendProgress progress_of(const PeerState& peer);
 /// A poll whose items count as handled only at confirm(), or at the next poll. nullptr as for begin_turn().
 const Batch* collect(EngineState& engine, std::size_t limit);
 void confirm(EngineState& engine);
+/// See Poll::poll_for_send().
+bool poll_for_send(EngineState& engine);
 /// Has what was collected and not confirmed read again, but for the first `had` items. Returns how many that is.
 std::size_t put_back_collected(EngineState& engine, std::size_t had = 0);
 void pace_after_batch(EngineState& engine);

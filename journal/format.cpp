@@ -35,6 +35,7 @@ constexpr std::uint32_t kFlagSealed = 2;
 constexpr std::uint32_t kFlagRecorded = 4;
 constexpr std::uint32_t kFlagDeliversSynced = 8;
 constexpr std::uint32_t kFlagStepped = 16;
+constexpr std::uint32_t kFlagEnded = 32;
 constexpr unsigned kStampShift = 8;
 constexpr std::size_t kHeadFixedBytes = 160;
 constexpr std::size_t kEpochBytes = 32;
@@ -215,8 +216,9 @@ std::vector<std::byte> encode(const Head& head) {
     epochs.insert(epochs.end(), head.epochs.begin(), head.epochs.end());
     std::vector<std::byte> bytes(kHeadFixedBytes + epochs.size() * kEpochBytes + names.size());
     store_le32(&bytes[kFlagsAt], (head.is_open ? kFlagOpen : 0) | (head.is_sealed ? kFlagSealed : 0) |
-                                     (head.delivers_synced ? kFlagDeliversSynced : 0) |
+                                     (head.publishing.delivers_synced ? kFlagDeliversSynced : 0) |
                                      (head.is_recorded ? kFlagRecorded : 0) |
+                                     (head.publishing.has_ended ? kFlagEnded : 0) |
                                      (head.clock_steps.empty() ? 0 : kFlagStepped) | head.stamp << kStampShift);
     std::byte* at =
         put_words(&bytes[kWordsAt],
@@ -241,9 +243,10 @@ Outcome<Head> decode_head(Bytes bytes) {
     Head head;
     const std::uint32_t flags = load_le32(&bytes[kFlagsAt]);
     head.is_open = (flags & kFlagOpen) != 0;
-    head.delivers_synced = (flags & kFlagDeliversSynced) != 0;
+    head.publishing.delivers_synced = (flags & kFlagDeliversSynced) != 0;
     head.is_sealed = (flags & kFlagSealed) != 0;
     head.is_recorded = (flags & kFlagRecorded) != 0;
+    head.publishing.has_ended = (flags & kFlagEnded) != 0;
     head.stamp = flags >> kStampShift;
     head.has_send_times = load_le32(&bytes[kVersionAt]) > kFirstFormatVersion;
     std::uint64_t epochs = 0;

@@ -75,7 +75,11 @@ struct Head {
     std::vector<Epoch> epochs;
     /// In a recording: the publisher's epochs that the log has not reached yet. Their `segment` and `serial` are 0.
     std::vector<Epoch> announced;
-    bool delivers_synced = false;        ///< the last writer was a publisher that delivers only synced messages
+    /// Of the last writer, if that was a publisher.
+    struct {
+        bool delivers_synced = false;  ///< it delivers only synced messages
+        bool has_ended = false;        ///< it has closed the topic. Only without `is_open`
+    } publishing;
     std::vector<ClockStep> clock_steps;  ///< oldest first
     bool has_send_times = false;         ///< records may have a timestamp, so the head has format version 2
 

@@ -16,7 +16,7 @@ namespace {
 Outcome<void> restore_mark(Disk& disk, const std::string& log) {
     const auto head = HeadFile(disk, log).load();
     BOWLINE_TRY(head);
-    if (!head->delivers_synced || !head->is_growing()) {
+    if (!head->publishing.delivers_synced || !head->is_growing()) {
         return {};
     }
     BOWLINE_TRY(make_durable(disk, log, head->newest));
@@ -34,14 +34,17 @@ Outcome<void> restore_mark(Disk& disk, const std::string& log) {
 
 }  // namespace
 
-void restore_marks(Folder& folder) {
+bool restore_marks(Folder& folder) {
+    bool has_logs = false;
     if (const auto names = folder.disk().list(folder.path())) {
         for (const std::string& name : *names) {
             if (id_in_name(name)) {
                 static_cast<void>(restore_mark(folder.disk(), folder.path() + '/' + name));
+                has_logs = true;
             }
         }
     }
+    return has_logs;
 }
 
 }  // namespace bowline::journal

@@ -86,7 +86,7 @@ private:
     Outcome<Step> gap_to(std::uint64_t end, GapCause cause, std::uint64_t segment);
     Outcome<void> refresh();
     [[nodiscard]] Item item_here(Item::Kind kind) const;
-    [[nodiscard]] bool stops_at_synced() const { return respects_delivery_ && head().delivers_synced; }
+    [[nodiscard]] bool stops_at_synced() const { return respects_delivery_ && head().publishing.delivers_synced; }
 
     LogView view_;
     bool respects_delivery_ = false;

@@ -530,15 +530,17 @@ Outcome<void> Writer::begin_closing(Syncing syncing) {
     return {};
 }
 
-Outcome<void> Writer::close() {
+Outcome<void> Writer::close(bool has_ended) {
     if (!head_.is_open && !fault_) {
         return {};
     }
     BOWLINE_TRY(write());
     BOWLINE_TRY(sync());
     BOWLINE_TRY(note(begin_closing(Syncing::alone)));
+    head_.publishing.has_ended = has_ended;
     if (const auto stored = note(store_head()); !stored) {
         head_.is_open = true;
+        head_.publishing.has_ended = false;
         head_.stamp = 0;
         return stored;
     }

@@ -78,7 +78,7 @@ Head new_head(const WriterOptions& options, std::uint64_t created_ns) {
     Head head;
     head.is_open = true;
     head.is_recorded = options.is_recorder;
-    head.delivers_synced = options.delivers_synced;
+    head.publishing.delivers_synced = options.delivers_synced;
     head.id = options.id != 0 ? options.id : std::max<std::uint64_t>(random.next(), 1);
     head.serial = 1;
     // Not the generator's next value, which the id would betray.
@@ -227,8 +227,9 @@ Outcome<void> Writer::recover() {
         add_epoch(unused_epoch(head_, options_.epoch, random), end_);
     }
     head_.is_open = true;
+    head_.publishing.has_ended = false;
     head_.is_recorded = options_.is_recorder;
-    head_.delivers_synced = options_.delivers_synced;
+    head_.publishing.delivers_synced = options_.delivers_synced;
     // A segment is never written again after an unclean end: whatever lies behind the cut stays, and stays dead.
     const bool must_seal = !head_.is_sealed && (!goes_on || recovery_.has_new_epoch);
     BOWLINE_TRY(must_seal ? seal(used_bytes) : store_head());

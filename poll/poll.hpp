@@ -21,6 +21,8 @@ struct Hooks {
     static void follow_senders() {}
     /// Reason::slots, while no batch is open.
     static void free_slots() {}
+    /// Reason::unpolled.
+    static void on_polled_again() {}
     /// Reason::expiry: before the peers send.
     static void check_ages() {}
     /// Reason::arrival_times. `are_new`: the items of topics have not been waiting since an earlier poll.
@@ -97,6 +99,28 @@ public:
         }
         return true;
     }
+    /// The work of a poll that delivers nothing, for a send to a topic. No batch is open. Returns false if items keep
+    /// the topics from reading.
+    static bool poll_for_send(Thread thread) {
+        const Reasons& reasons = thread.batch().reasons;
+        if (reasons.has(Reason::waiting)) {
+            thread.after_waiting();
+        }
+        if (reasons.has(Reason::expiry)) {
+            thread.check_ages();
+        }
+        bool has_read = false;
+        note_arrivals(thread, [&] {
+            thread.begin_peers(0);
+            has_read = thread.topics().read_for_send();
+        });
+        thread.end_peers();
+        thread.topics().end_poll(0);
+        if (reasons.has(Reason::waiting)) {
+            thread.before_waiting();
+        }
+        return has_read;
+    }
     static void confirm(Thread thread) {
         if (thread.batch().phase == Phase::collected) {
             thread.on_confirmed();
@@ -138,6 +162,10 @@ private:
         Reasons& reasons = thread.batch().reasons;
         if (reasons.has(Reason::waiting)) {
             thread.after_waiting();
+        }
+        if (reasons.has(Reason::unpolled)) [[unlikely]] {
+            reasons.clear(Reason::unpolled);
+            thread.on_polled_again();
         }
         if (reasons.has(Reason::slots)) [[unlikely]] {
             reasons.clear(Reason::slots);

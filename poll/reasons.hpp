@@ -14,8 +14,9 @@ enum class Reason : std::uint32_t {
     expiry = 16,
     arrival_times = 32,
     stop = 64,
-    unread = 128,  ///< the stop has no handler, so nothing is read
-    slots = 256,   ///< the slots of departed peers are to be freed
+    unread = 128,    ///< the stop has no handler, so nothing is read
+    slots = 256,     ///< the slots of departed peers are to be freed
+    unpolled = 512,  ///< the thread has not polled yet, or not for a while, so its sends do the work of polls
 };
 
 /// All reasons of one polling thread in one word. Any thread may set one.

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
@@ -28,13 +29,13 @@ class TopicsPoll {
 public:
     /// `scheduler`: nullptr unless the worker runs on this thread.
     TopicsPoll(topics::TopicManager& manager, dataplane::topics::TopicScheduler* scheduler)
-        : manager_(manager), scheduler_(scheduler) {}
+        : manager_(manager), scheduler_(scheduler), sends_plainly_(scheduler != nullptr) {}
 
     // — sending —
 
-    /// Call after each message. False if it is the first that needs a flush.
-    bool on_published() {
-        if (!is_inline()) [[unlikely]] {
+    /// Call after each message. False if it is the first that needs a flush. `is_plain`: sends_plainly() has held.
+    bool on_published(bool is_plain = false) {
+        if (!is_plain && !is_inline()) [[unlikely]] {
             host().wake_readers();
         }
         return std::exchange(has_published_, true);
@@ -43,6 +44,14 @@ public:
     void note_published() { has_published_ = true; }
     [[nodiscard]] bool has_published() const { return has_published_; }
     [[nodiscard]] bool is_inline() const { return scheduler_ != nullptr; }
+    /// Whether polls follow the sends. Otherwise each send has to call Poll::poll_for_send(). Any thread may clear it.
+    [[nodiscard]] bool is_polled() const { return is_polled_.load(std::memory_order_relaxed); }
+    void set_polled(bool polled) {
+        sends_plainly_ = polled && is_inline();
+        is_polled_ = polled;
+    }
+    /// is_inline() and is_polled(), in one test.
+    [[nodiscard]] bool sends_plainly() const { return sends_plainly_.load(std::memory_order_relaxed); }
     /// Sends all that the topics have: messages, frames of control and acknowledgements.
     void flush() {
         const bool needs_worker = is_inline() && !scheduler_->is_idle(host().worker_time());
@@ -63,7 +72,7 @@ public:
 
     /// Returns whether the poll has only to read what is new. Otherwise it needs add_items().
     [[nodiscard]] bool before_peers(std::size_t limit) {
-        manager_.prefetch_awaited();
+        manager_.subscribing().shared_logs.prefetch_awaited();
         send_early();
         return manager_.is_up_to_date() && limit != 0 && !was_starved_;
     }
@@ -90,7 +99,7 @@ public:
         if (!manager_.has_only_logs(now_ = host().poll_time())) {
             return false;
         }
-        manager_.prefetch_awaited();
+        manager_.subscribing().shared_logs.prefetch_awaited();
         flush_if_published();
         return manager_.collect_lone([&](const topics::Item& message) { add_one(batch, message); });
     }
@@ -103,6 +112,12 @@ public:
         was_starved_ = false;
         add_prepared(batch, limit, batch.items().empty() && limit != 0 ? manager_.context().lone_run() : nullptr);
         return &batch;
+    }
+    /// Replaces add_items() in Poll::poll_for_send().
+    [[nodiscard]] bool read_for_send() {
+        flush_if_published();
+        now_ = host().poll_time();
+        return manager_.read_past_events(now_, has_published_);
     }
     void after_handler() {
         if (added_ != 0) {
@@ -126,7 +141,7 @@ public:
     }
     /// Replaces after_handler(), take_back() and end_poll() if add_lone_message() has found nothing.
     void end_idle_poll() {
-        manager_.prefetch_awaited();
+        manager_.subscribing().shared_logs.prefetch_awaited();
         flush();
     }
 
@@ -190,6 +205,8 @@ private:
 
     topics::TopicManager& manager_;
     dataplane::topics::TopicScheduler* const scheduler_;
+    std::atomic<bool> sends_plainly_;
+    std::atomic<bool> is_polled_{true};
     bool has_published_ = false;  ///< since the last flush()
     bool sends_packets_ = false;  ///< the latest message was work for an inline worker
     bool was_starved_ = false;    ///< the peers filled the last poll while items waited here

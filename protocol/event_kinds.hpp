@@ -47,7 +47,10 @@ namespace bowline::protocol {
     TOPIC_EVENT(submissions_dropped, "SubmissionsDropped", dropped)                \
     TOPIC_EVENT(results_missing, "ResultsMissing", results_missing)                \
     TOPIC_EVENT(results_differ, "ResultsDiffer", results_differ)                   \
-    TOPIC_EVENT(ingest_failed, "IngestFailed", ingest_failed)
+    TOPIC_EVENT(ingest_failed, "IngestFailed", ingest_failed)                      \
+    TOPIC_EVENT(topic_incomplete, "TopicIncomplete", incomplete)                   \
+    TOPIC_EVENT(snapshot_stored, "SnapshotStored", snapshot_stored)                \
+    TOPIC_EVENT(snapshot_discarded, "SnapshotDiscarded", snapshot_discarded)
 
 /// The public `Event::Kind`, for the layers that cannot include it.
 #define BOWLINE_ENUMERATOR(name, ...) name,

@@ -6,6 +6,11 @@ topics_options = {
 topics_cold_lib = static_library('bowline-topics-cold',
   files(
     'calls/replica_calls.cpp',
+    'closed/answers.cpp',
+    'closed/inquiries.cpp',
+    'closed/log_search.cpp',
+    'closed/serving.cpp',
+    'closed/tails.cpp',
     'common/permission_guard.cpp',
     'journal/job_queues.cpp',
     'journal/journal.cpp',

@@ -6,6 +6,7 @@
 #include "bowline/config.hpp"
 #include "engine/api/batch.hpp"
 #include "engine/api/batch_pace.hpp"
+#include "engine/api/discarded_events.hpp"
 #include "engine/api/ownership.hpp"
 #include "engine/api/send_detour.hpp"
 #include "engine/api/sender.hpp"
@@ -20,6 +21,7 @@ struct Owner {
     explicit Owner(const Config& config)
         : expires(config.expire_after_ns > 0),
           holds_after_report(config.on_undelivered == Config::OnUndelivered::hold) {
+        batch.reasons.set(polling::Reason::unpolled);
         if (expires) {
             batch.reasons.set(polling::Reason::expiry);
         }
@@ -43,6 +45,7 @@ struct Owner {
     const std::shared_ptr<engine::Alarm> alarm = std::make_shared<engine::Alarm>();  ///< any thread may ring
     std::unique_ptr<engine::Waiter> waiter;                                          ///< once the thread has waited
     Senders senders;
+    DiscardedEvents discarded;
 };
 
 }  // namespace bowline::detail

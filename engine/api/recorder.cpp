@@ -2,7 +2,6 @@
 #include "bowline/recorder.hpp"
 
 #include <algorithm>
-#include <map>
 #include <new>
 #include <optional>
 #include <set>
@@ -84,18 +83,12 @@ std::vector<TopicPosition> topic_positions(const std::vector<journal::Recorder::
 /// The earliest subscription that matches a topic decides where it starts.
 Result<void> check_continues(journal::Recorder& recorder, topics::SubscriberCalls subscriptions,
                              const topics::Interest& attached) {
-    using Log = std::pair<std::string_view, std::string_view>;
-    std::map<const topics::Interest*, std::set<Log>> given;
     for (const journal::Recorder::Position& end : recorder.positions()) {
         if (!topic_matches(attached.pattern, end.name.topic)) {
             continue;
         }
         const topics::Interest& earliest = subscriptions.earliest_for(end.name.topic);
-        const auto [logs, is_new] = given.try_emplace(&earliest);
-        for (std::size_t index = 0; is_new && index != earliest.positions.size(); ++index) {
-            logs->second.emplace(earliest.positions[index].publisher, earliest.positions[index].topic);
-        }
-        if (!logs->second.contains({end.name.publisher, end.name.topic})) {
+        if (!earliest.given.contains(topics::TopicOfPublisher(end.name.publisher, end.name.topic))) {
             const std::string message = fmt::format(
                 "the {} does not continue the recording of '{}' from '{}': subscribe with its positions()",
                 &earliest == &attached ? "subscription" : "earlier subscription to '" + earliest.pattern + "'",
@@ -173,8 +166,8 @@ Result<void> JournalRecorder::attach(Subscription subscription) {
         if (state_->is_resumed && found->from_first) {
             state_->whole_patterns.push_back(found->pattern);
         }
-        for (const topics::Position& position : found->positions) {
-            state_->positioned.emplace(position.publisher, position.topic);
+        for (const auto& [log, position] : found->given) {
+            state_->positioned.insert(log);
         }
         return {};
     });
@@ -203,6 +196,8 @@ void JournalRecorder::on_event(const Event& event, std::uint64_t first_wanted) {
         const std::string_view topic = event.topic();
         if (!topic.empty() && event.kind == Event::Kind::topic_gap) {
             state_->recorder.on_gap({event.peer.name(), topic}, event.last + 1);
+        } else if (event.kind == Event::Kind::topic_incomplete && event.last != 0) {
+            state_->recorder.on_lost_end({event.peer.name(), topic}, event.first, event.last + 1);
         } else if (!topic.empty() && event.kind == Event::Kind::topic_ended) {
             state_->recorder.on_ended({event.peer.name(), topic});
         } else if (event.kind == Event::Kind::peer_down) {

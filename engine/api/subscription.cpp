@@ -248,6 +248,27 @@ Result<void> Subscription::report_initial_values() try {
     return os::no_memory();
 }
 
+Result<void> Subscription::include_closed_topics() try {
+    BOWLINE_TRY(engine_ != nullptr ? engine_->check_running() : no_subscription_error());
+    const topics::SubscriberCalls subscriptions = engine_->topics.get()->subscriber_calls();
+    if (const topics::Interest* const found = subscriptions.find(id_); found != nullptr && !found->from_first) {
+        return Error{Error::Kind::misuse,
+                     fmt::format("cannot include the closed topics of {}: the subscription starts now; start it at the "
+                                 "first message or at a time",
+                                 in_quotes(found->pattern))};
+    }
+    subscriptions.include_closed(id_);
+    wake_for_topics(*engine_);
+    return {};
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
+bool Subscription::awaits_closed_topics() const {
+    return engine_ != nullptr && engine_->owner.is_caller() &&
+           engine_->topics.get()->subscriber_calls().awaits_closed(id_);
+}
+
 SubscriptionStatus Subscription::status() const {
     const topics::Selection* const selection = engine_ != nullptr && engine_->owner.is_caller()
                                                    ? engine_->topics.get()->subscriber_calls().selection_of(id_)

@@ -114,6 +114,21 @@ std::string fault_of(const PublishOptions& options) {
     return SendStatus::back_pressured;
 }
 
+/// Call last in a send of the owner, whether or not it was accepted.
+[[gnu::always_inline]] inline void serve_if_unpolled(PublisherState& state) {
+    if (!state.topics.poll.is_polled()) [[unlikely]] {
+        state.topics.unpolled.serve(*state.shown);
+    }
+}
+
+[[gnu::noinline]] SendStatus refuse_owners_send(PublisherState& state, topics::Refusal refusal) {
+    const SendStatus status = status_of_refusal(state, refusal);
+    if (status == SendStatus::back_pressured) {
+        serve_if_unpolled(state);
+    }
+    return status;
+}
+
 [[gnu::always_inline]] inline SendStatus admission_to(const PublisherState* state) {
     if (state != nullptr && !state->engine.owner.is_caller()) [[unlikely]] {
         return detail::not_owner_status();
@@ -129,7 +144,7 @@ std::string fault_of(const PublishOptions& options) {
         return status;
     }
     const topics::Refusal refusal = state->topics.publisher_calls().make_room(*state->topic, size, key);
-    return refusal == topics::Refusal::none ? SendStatus::accepted : status_of_refusal(*state, refusal);
+    return refusal == topics::Refusal::none ? SendStatus::accepted : refuse_owners_send(*state, refusal);
 }
 
 [[gnu::noinline]] std::int64_t submission_stamp(topics::replicas::Submitter& submitter) {
@@ -165,27 +180,33 @@ std::string fault_of(const PublishOptions& options) {
     engine.owner.alarm->ring();
 }
 
-/// `message` is from place_for().
+/// `message` is from place_for(). `is_in_poll`: a Sender has queued it.
 [[gnu::always_inline]] inline SendResult commit_to(PublisherState& state, std::span<const std::byte> message,
-                                                   std::optional<std::uint64_t> key, std::int64_t stamp) {
+                                                   std::optional<std::uint64_t> key, std::int64_t stamp,
+                                                   bool is_in_poll = false) {
     const std::size_t size = message.size();
     const std::uint64_t number = message.data() == in_draft(state, key.has_value())
                                      ? commit_draft(state, size, key, stamp)
                                      : state.topics.publisher_calls().commit(*state.topic, size, key, stamp);
     state.topic->writer.prefetch_after(size);
-    if (!state.topics.poll.on_published()) [[unlikely]] {
+    const bool is_plain = state.topics.poll.sends_plainly();
+    if (!state.topics.poll.on_published(is_plain)) [[unlikely]] {
         if (state.engine.owner.batch.reasons.has(polling::Reason::waiting)) {
             wake_for_message(state.engine);
         }
+    }
+    if (!is_plain && !is_in_poll) [[unlikely]] {
+        serve_if_unpolled(state);
     }
     return {.status = SendStatus::accepted, .number = number};
 }
 
 [[gnu::always_inline]] inline SendResult copy_to(PublisherState& state, std::span<const std::byte> bytes,
-                                                 std::optional<std::uint64_t> key, std::int64_t stamp) {
+                                                 std::optional<std::uint64_t> key, std::int64_t stamp,
+                                                 bool is_in_poll = false) {
     std::byte* const to = place_for(state, bytes.size(), key.has_value());
     dataplane::copy_message(to, bytes.data(), bytes.size());
-    return commit_to(state, {to, bytes.size()}, key, stamp);
+    return commit_to(state, {to, bytes.size()}, key, stamp, is_in_poll);
 }
 
 [[gnu::always_inline]] inline SendResult send_to(PublisherState* state, std::span<const std::byte> bytes,
@@ -262,7 +283,7 @@ SendResult detail::publish_queued(PublisherState& state, std::span<const std::by
     if (refusal != topics::Refusal::none) {
         return {.status = status_of_refusal(state, refusal), .number = 0};
     }
-    return copy_to(state, bytes, key, stamp);
+    return copy_to(state, bytes, key, stamp, true);
 }
 
 detail::PublisherState::Reading::Reading(PublisherState& state) {
@@ -424,6 +445,7 @@ Result<SendResult> Publisher::send_with_ingest_events(std::span<const std::byte>
         if (!state_->topics.poll.on_published()) {
             wake_for_topics(state_->engine);
         }
+        serve_if_unpolled(*state_);
     }
     return sent;
 } catch (const std::bad_alloc&) {
@@ -459,7 +481,9 @@ SendResult Publisher::retire_key(std::uint64_t key, std::span<const std::byte> l
     if (const SendStatus status = admission_to(state_); status != SendStatus::accepted) {
         return {.status = status, .number = 0};
     }
-    return detail::publish_last(*state_, last_message, key, os::unix_time_ns());
+    const SendResult sent = detail::publish_last(*state_, last_message, key, os::unix_time_ns());
+    serve_if_unpolled(*state_);
+    return sent;
 }
 
 std::optional<TopicClaim> Publisher::try_claim(std::size_t size, SendStatus* why) {

@@ -40,6 +40,11 @@ struct OwnerThread {
     }
     void follow_senders() const { state->owner.senders.follow(batch().handed_out()); }
     void free_slots() const { detail::free_slots(*state); }
+    void on_polled_again() const {
+        if (engine::Topics* const all = state->topics.get()) {
+            all->unpolled.end();
+        }
+    }
     void check_ages() const {
         peers().choose([&](auto path) { decltype(path)::check_ages(peers()); });
     }
@@ -86,6 +91,8 @@ const Batch* collect(EngineState& engine, std::size_t limit) {
     confirm(engine);  // which may change the pace
     return OwnersPoll::collect({&engine}, engine.owner.pace.limit(limit)) ? &engine.owner.batch : nullptr;
 }
+
+[[gnu::cold]] bool poll_for_send(EngineState& engine) { return OwnersPoll::poll_for_send({&engine}); }
 
 void confirm(EngineState& engine) { OwnersPoll::confirm({&engine}); }
 

@@ -67,7 +67,7 @@ public:
 
     void on_event(const Event& event) {
         if (handler_.on_event == nullptr) {
-            return;
+            return detail::log_discarded(event);
         }
         const bowline_event out = struct_of(event);
         call([&] { handler_.on_event(handler_.context, &out); });

@@ -223,6 +223,20 @@ bowline_status bowline_subscription_report_initial_values(bowline_subscription* 
     });
 }
 
+bowline_status bowline_subscription_include_closed_topics(bowline_subscription* subscription) {
+    BOWLINE_RETURN_IF_NULL(subscription);
+    return guarded([&] {
+        BOWLINE_RETURN_UNLESS_OK(check_running(*subscription->engine));
+        return status_of(subscription->subscription.include_closed_topics());
+    });
+}
+
+int bowline_subscription_awaits_closed_topics(const bowline_subscription* subscription) {
+    const bool may_ask =
+        subscription != nullptr && guarded([&] { return check_owner(*subscription->engine); }) == BOWLINE_OK;
+    return may_ask && subscription->subscription.awaits_closed_topics() ? 1 : 0;
+}
+
 bowline_status bowline_subscription_mark_stored(bowline_subscription* subscription,
                                                 const bowline_topic_position* positions, size_t count) {
     BOWLINE_RETURN_IF_NULL(subscription);
@@ -427,3 +441,14 @@ bowline_status bowline_snapshot_move_state(const bowline_snapshot* snapshot, voi
 }
 
 }  // extern "C"
+
+void bowline_event_discard(const bowline_event* event) {
+    if (event != nullptr && event->peer != nullptr) {
+        bowline::detail::log_discarded({.kind = static_cast<bowline::Event::Kind>(event->kind),
+                                        .peer = event->peer->peer,
+                                        .first = event->first,
+                                        .last = event->last,
+                                        .certainty = static_cast<bowline::Certainty>(event->certainty),
+                                        .topic_id = event->reserved});
+    }
+}

@@ -43,6 +43,7 @@ bool ControlStep::step(Time now) {
     if (link_.deadline() <= now) {
         link_.on_deadline(now, stopping_);
         shared_.watchdog.look(now);
+        parts_.watch_polls(now);
     }
     if (shared_.groups.has_changed()) {
         const std::vector<protocol::wire::Group> groups = shared_.groups.take();

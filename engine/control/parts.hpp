@@ -32,6 +32,7 @@ struct ControlParts {
     std::function<Report()> peek;    ///< makes a report without the help of an inline worker
     std::function<void()> trim;      ///< called every few seconds, to give back memory that has been idle meanwhile
     std::function<void()> prefault;  ///< called before a new peer's commands reach a worker
+    std::function<void(protocol::Time)> watch_polls;  ///< see UnpolledSends::watch()
 };
 
 }  // namespace bowline::engine

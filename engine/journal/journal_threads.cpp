@@ -133,7 +133,7 @@ Result<std::unique_ptr<JournalThreads>> JournalThreads::open(const Config& confi
     if (!folder) {
         return error_of(folder.fault());
     }
-    journal::restore_marks(**folder);
+    made->had_logs_ = journal::restore_marks(**folder);
     (*folder)->keep_inventory();
     made->journal_ = std::make_unique<topics::journaling::Journal>(
         *std::move(folder),

@@ -31,6 +31,8 @@ public:
     JournalThreads& operator=(const JournalThreads&) = delete;
 
     [[nodiscard]] topics::journaling::Journal& journal() { return *journal_; }
+    /// Whether its folder had any when it was opened.
+    [[nodiscard]] bool had_logs() const { return had_logs_; }
     /// Call before each topic is published. Both last until close().
     Result<void> start(dataplane::topics::SharedState& shared_state, topics::JournalBells& bells);
     /// A system call only after a pause in the traffic, or for a message whose sync is awaited.
@@ -71,6 +73,7 @@ private:
     topics::JournalBells* bells_ = nullptr;
     const bool is_never_woken_;
     bool is_closed_ = false;
+    bool had_logs_ = false;
     Task writer_;
     Task reader_;
     BulkThread bulk_;

@@ -1,19 +1,23 @@
 #pragma once
 
+#include <cinttypes>
 #include <cstddef>
+#include <cstdio>
+#include <utility>
 
 #include "bowline/journal.hpp"
 #include "protocol/topics/notices.hpp"
 
 namespace bowline::engine::journal_reader {
 
-/// Makes entries of the Notices in a reader's next record, if the program has asked for them.
+/// Makes entries of the Notices in a reader's next record, if the program has asked for them. Otherwise it names the
+/// first gap on standard error, since a reader has no diagnostic log.
 class IngestEvents {
 public:
     void report() { is_wanted_ = true; }
     /// Whether an entry comes before the record's message.
-    [[nodiscard]] bool is_due(const std::byte* record) const {
-        return is_wanted_ && Notices::are_in(record) && taken_ < Notices::of(record).size();
+    [[nodiscard]] bool is_due(const std::byte* record) {
+        return Notices::are_in(record) && (is_wanted_ ? taken_ < Notices::of(record).size() : warn_of_gap(record));
     }
     /// Needs is_due(). The entry has the epoch, the times and the log of the record's `message`.
     [[nodiscard]] JournalEntry take(const std::byte* record, JournalEntry message) {
@@ -31,7 +35,22 @@ public:
 private:
     using Notices = protocol::topics::Notices;
 
+    /// Returns false.
+    [[gnu::cold, gnu::noinline]] bool warn_of_gap(const std::byte* record) {
+        for (const protocol::topics::Notice& notice : Notices::of(record)) {
+            if (notice.kind == protocol::topics::Notice::Kind::gap && !std::exchange(has_warned_, true)) {
+                static_cast<void>(
+                    std::fprintf(stderr,
+                                 "bowline: warning: a journal lacks the exchange's numbers %" PRIu64 " to %" PRIu64
+                                 ", and its reader passes over that and any later gap; call report_ingest_events\n",
+                                 notice.first, notice.last));
+            }
+        }
+        return false;
+    }
+
     bool is_wanted_ = false;
+    bool has_warned_ = false;
     std::size_t taken_ = 0;
 };
 

@@ -92,7 +92,8 @@ public:
 
     Result<void> run() {
         const Result<void> acquired = acquire();
-        return acquired ? take({&Start::start_threads, &Start::start_replicas, &Start::ingest, &Start::serve})
+        return acquired ? take({&Start::start_threads, &Start::start_replicas, &Start::answer_for_journal,
+                                &Start::ingest, &Start::serve})
                         : acquired;
     }
 
@@ -126,6 +127,7 @@ private:
     Result<void> start_threads();
     Result<void> serve();
     Result<void> start_replicas();
+    Result<void> answer_for_journal();
     Result<void> ingest() { return start_ingests(state_, log_); }
     [[nodiscard]] std::string describe() const;
 
@@ -375,7 +377,13 @@ Result<void> Start::start_threads() {
                            .make_report = std::bind_front(&Reporter::report, &reporter),
                            .peek = std::bind_front(&Reporter::peek, &reporter),
                            .trim = trim_,
-                           .prefault = prefault_},
+                           .prefault = prefault_,
+                           .watch_polls =
+                               [&slot = state_.topics](protocol::Time now) {
+                                   if (Topics* const topics = slot.get()) {
+                                       topics->unpolled.watch(now);
+                                   }
+                               }},
                           stop_request_of(state_, options_));
     return await_address_probe(config_, *runtime_.controller, runtime_.transport(), *runtime_.workers, *probe);
 }
@@ -402,6 +410,14 @@ Result<void> Start::start_replicas() {
     const Result<Topics*> topics = detail::use_topics(state_);
     BOWLINE_TRY(topics);
     return (*topics)->replicas.start();
+}
+
+/// Its closed topics are served even if the program publishes nothing.
+Result<void> Start::answer_for_journal() {
+    if (state_.journal != nullptr && state_.journal->had_logs()) {
+        BOWLINE_TRY(detail::use_topics(state_));
+    }
+    return {};
 }
 
 /// A forked child leaves its copy alone: the threads do not exist there, and device and packets are the parent's.

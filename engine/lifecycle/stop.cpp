@@ -66,6 +66,9 @@ struct StoppingEngine {
     /// Returns whether nothing is left outside the workers.
     [[nodiscard]] bool drain(bool is_late) const {
         engine::Topics* const topics = engine.topics.get();
+        if (topics != nullptr) {
+            topics->unpolled.end();
+        }
         return (topics == nullptr ||
                 ((is_late || engine.owner.senders.has_fed_topics()) && topics->poll.drain(engine.stop.is_unread))) &&
                engine.answers.drained() && engine.owner.senders.drained();

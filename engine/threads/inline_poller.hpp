@@ -80,9 +80,12 @@ public:
         return seated_.worker.offer(peer, now, bytes, size, number);
     }
     dataplane::Offer try_claim(dataplane::PeerIndex peer, std::size_t size, std::byte*& at) {
-        return seated_.worker.try_claim(peer, now, size, at);
+        const dataplane::Offer offer = seated_.worker.try_claim(peer, now, size, at);
+        open_claims += offer == dataplane::Offer::accepted ? 1 : 0;
+        return offer;
     }
     std::uint64_t commit_claim(dataplane::PeerIndex peer, std::size_t size) {
+        --open_claims;
         return seated_.worker.commit_claim(peer, size);
     }
     [[nodiscard]] std::size_t claim_max(dataplane::PeerIndex peer) const { return seated_.worker.claim_max(peer); }

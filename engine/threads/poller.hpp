@@ -67,6 +67,7 @@ public:
     Waiter* waiter = nullptr;                   ///< once the thread has waited
     std::vector<dataplane::MessageAges*> ages;  ///< with `expire_after`: Worker::ages_of(), by peer
     bool had_topic_messages = false;            ///< sent or delivered, since an inline worker has last looked
+    unsigned open_claims = 0;                   ///< of an inline worker; too high after a claim that was not committed
 
 private:
     const Kind kind_;

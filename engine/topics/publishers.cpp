@@ -44,12 +44,14 @@ Result<detail::PublisherState*> Publishers::publish(Wanted wanted) {
 }
 
 detail::PublisherState* Publishers::adopt(topics::Topic& topic, const Memories& memories) {
-    topics_.page_thread.follow(topic.writer.view(), memories.log.keep);
+    if (!topic.is_served()) {  // whose log stays empty
+        topics_.page_thread.follow(topic.writer.view(), memories.log.keep);
+    }
     if (topic.stage != nullptr) {
         topics_.page_thread.follow(topic.front().writer.view(), memories.stage.keep);
     }
     dataplane::multicast::MulticastContext* const context =
-        topic.is_private() ? nullptr : topics_.shared_state.multicast_context.get();
+        topic.is_private() || topic.is_served() ? nullptr : topics_.shared_state.multicast_context.get();
     if (context != nullptr && context->channel(topic.id) != nullptr) {
         engine_.runtime->workers->between_turns(
             0, [&] { topics_.schedulers.front()->reuse_channel(topic.id, topic.name, topic.writer.view()); });
@@ -58,7 +60,7 @@ detail::PublisherState* Publishers::adopt(topics::Topic& topic, const Memories& 
     }
     std::erase_if(closed_, [this](const auto& entry) { return discard(entry.second); });
     Adopted& adopted = open_[topic.label] = {&topic, nullptr, memories};
-    if (topic.settings.role == topics::Role::replicated || topic.settings.role == topics::Role::replica_log) {
+    if (!topic.is_of_program() || topic.is_served()) {
         return nullptr;
     }
     // NOLINTNEXTLINE(modernize-make-unique): clang 14 cannot initialize an aggregate from parentheses

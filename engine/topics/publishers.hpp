@@ -110,7 +110,7 @@ public:
                                     bool is_replicated = false);
     /// For a log that no other process may map.
     static Result<OwnLogs::Memory> private_log(const dataplane::topics::LogShape& shape);
-    /// Takes care of a new topic's memory. A replica's topics get no PublisherState.
+    /// Takes care of a new topic's memory. A replica's topics get no PublisherState, and nor do served ones.
     detail::PublisherState* adopt(topics::Topic& topic, const Memories& memories);
     void release(const topics::Topic& topic);
     [[nodiscard]] std::optional<topics::SharedLog> own_log(protocol::topics::TopicId id, std::uint64_t epoch);

@@ -10,6 +10,7 @@
 #include "engine/multicast/setup.hpp"
 #include "engine/observe/log.hpp"
 #include "engine/state.hpp"
+#include "engine/topics/closed_logs.hpp"
 #include "os/prefault.hpp"
 #include "topics/poll/figures.hpp"
 
@@ -102,7 +103,13 @@ Topics::Topics(detail::EngineState& engine, std::unique_ptr<OwnLogs> own, Topics
             .logs = *logs,
             .alarm = *engine.owner.alarm,
             .clock = engine.clock}),
-      replicas(engine, *this) {
+      replicas(engine, *this),
+      unpolled({.owner = engine.owner,
+                .clock = engine.clock,
+                .logger = *engine.logger,
+                .may_wait = engine.machine() == nullptr,
+                .poll = [&engine] { return detail::poll_for_send(engine); }},
+               *this) {
     shared_state.has_polling_readers = mesh != nullptr || !poll.is_inline();
     manager.set_clock(topics::ExactClock([&clock = engine.clock] { return clock.now(); }));
     publisher_calls().set_host(
@@ -111,6 +118,7 @@ Topics::Topics(detail::EngineState& engine, std::unique_ptr<OwnLogs> own, Topics
          .restrict_log = [this](const topics::Topic& topic) { publishers.follow_permissions(topic); },
          .log = make_log_sink(engine.logger),
          .may_appear = [&engine](dataplane::PeerIndex peer) { return may_be_running(engine, peer); }});
+    publisher_calls().begin_inquiries(closed_topics_host(engine.journal.get(), *this));
 }
 
 TopicCounters Topics::counters() const {

@@ -14,6 +14,7 @@
 #include "engine/topics/topics_poller.hpp"
 #include "engine/topics/topics_slot.hpp"
 #include "engine/topics/topics_waiter.hpp"
+#include "engine/topics/unpolled_sends.hpp"
 #include "topics/calls/publisher_calls.hpp"
 #include "topics/calls/replica_calls.hpp"
 #include "topics/calls/subscriber_calls.hpp"
@@ -53,6 +54,7 @@ struct Topics {
     topics::TopicManager manager;
     TopicsPoller poll;
     Replicas replicas;
+    UnpolledSends unpolled;
 };
 
 }  // namespace bowline::engine

@@ -37,7 +37,7 @@ public:
     /// Replaces on_published() if nobody has to be woken, before the message is written to `writer`. Otherwise it does
     /// nothing, and returns false.
     [[nodiscard]] bool try_note_published(const dataplane::topics::TopicWriter& writer) {
-        if (!is_inline()) [[unlikely]] {
+        if (!sends_plainly()) [[unlikely]] {
             return false;
         }
         if (!has_published()) [[unlikely]] {

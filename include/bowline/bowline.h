@@ -283,7 +283,16 @@ typedef enum bowline_event_kind {
      */
     BOWLINE_EVENT_RESULTS_DIFFER = 34,
     /** The capture that the ingest for the topic has played is incomplete. The publisher's diagnostic log says why. */
-    BOWLINE_EVENT_INGEST_FAILED = 35
+    BOWLINE_EVENT_INGEST_FAILED = 35,
+    /**
+     * This node will not get the end of a topic: messages `first` to `last`, or with BOWLINE_UNCERTAIN any from `first`
+     * on. If `first` is 0, the topic is a subscription's pattern, and whole topics may be missing.
+     */
+    BOWLINE_EVENT_TOPIC_INCOMPLETE = 36,
+    /** This node's replica has stored the program's snapshot at the number `first` in the epoch `last`. */
+    BOWLINE_EVENT_SNAPSHOT_STORED = 37,
+    /** Such a snapshot is not going to be stored. With BOWLINE_UNCERTAIN, the engine is stopping while it writes it. */
+    BOWLINE_EVENT_SNAPSHOT_DISCARDED = 38
 } bowline_event_kind;
 
 /** What the sender knows about a message that was reported to it as possibly lost. */
@@ -345,7 +354,7 @@ typedef struct bowline_handler {
     void* context; /**< passed unchanged to the callbacks */
     /** Called for each message. */
     void (*on_message)(void* context, const bowline_message* message);
-    /** Called for each event. If it is NULL, all events are discarded, including reports of lost messages. */
+    /** Called for each event. If it is NULL, events are discarded, and only the diagnostic log names losses. */
     void (*on_event)(void* context, const bowline_event* event);
 } bowline_handler;
 

@@ -229,8 +229,9 @@ public:
     /// The node's replicas commit nothing during the copy, so use save_snapshot_without_copy() for a large state.
     ///
     /// The replica stores the snapshot once the results that this node has sent so far are committed; see
-    /// PublishOptions::service. The other replicas then fetch it. Each keeps the newest two, and the first
-    /// for each position. A topic has one series of snapshots, so only the instances of one program may save them.
+    /// PublishOptions::service. Each call is answered by one `snapshot_stored` or `snapshot_discarded` event. The other
+    /// replicas then fetch it. Each keeps the newest two, and the first for each position. A topic has one series of
+    /// snapshots, so only the instances of one program may save them.
     ///
     /// Fails if this node is not a replica of the topic, if the message before `position` is not committed, if `state`
     /// exceeds 1 GiB, if a replica runs version 0.4.0, on the wrong thread, or if the engine is stopping.
@@ -288,8 +289,8 @@ public:
     /// number of items. Returns 0 on any thread but the owner, and inside a handler.
     ///
     /// `handler` is an object with the members `on_message(const Message&)` and `on_event(const Event&)`. It can also
-    /// be a single function, which gets only the messages. All events are then discarded, including reports of lost
-    /// messages.
+    /// be a single function, which gets only the messages. All events are then discarded, and only the diagnostic log
+    /// names lost messages.
     ///
     /// The handler may send, withdraw messages and stop the engine. If it throws, the current item counts as delivered,
     /// and the next poll continues with the following item. In inline mode, a poll ends early if the handler is slow,
@@ -420,6 +421,8 @@ bool begin_stop(EngineState* state, std::chrono::nanoseconds linger);
 bool step_stop(EngineState* state);
 /// Returns a pointer that expires when the peer's engine is destroyed.
 std::weak_ptr<const void> lifetime_of(Peer peer);
+/// Has the diagnostic log name the loss that an event reports, in place of a handler.
+void log_discarded(const Event& event) noexcept;
 /// See Request::answer().
 SendResult send_or_keep(Peer peer, std::span<const Piece> pieces);
 
@@ -444,6 +447,8 @@ void hand_over(const Item& item, Handler& handler) {
     } else if constexpr (!HasOnMessage<Handler, Argument>) {
         if (item.number != 0) [[likely]] {
             handler(static_cast<Argument>(item.message()));
+        } else {
+            log_discarded(item.event());
         }
     } else if constexpr (!HasOnEvent<Handler>) {
         static_assert(sizeof(Handler*) == 0,

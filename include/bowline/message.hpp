@@ -153,8 +153,8 @@ struct Event {
         /// Messages `first` to `last`, which lie before this node's position, were rolled back. The publisher crashed
         /// before it had synced them, or its journal was restored or replaced. Their sequence numbers will come again.
         topic_rewound,
-        /// The publisher stopped before messages `first` to `last` reached this node. They are in its journal, and will
-        /// be delivered when the publisher is back.
+        /// The publisher stopped, or closed the topic, before messages `first` to `last` reached this node. They are in
+        /// its journal, and will be delivered as soon as the publisher runs.
         topic_deferred,
         /// The disk has no room for message `first` of this node's topic. See the setting `journal_when_full`.
         /// A temporary error that has lasted for a second, such as a lack of file descriptors, also causes this event.
@@ -178,7 +178,8 @@ struct Event {
         /// The event also comes if the peer knows a replicated topic of that name.
         publication_denied,
         /// The peer has closed its topic, whose last message was `last`. This node has had a message or an event for
-        /// every number that it was owed. If the peer publishes that name again, a `topic_started` event follows.
+        /// every number that it was owed. If the peer publishes that name again, or goes on with deferred messages, a
+        /// `topic_started` event follows.
         topic_ended,
         /// This node's topic is closed, and its name and memory are free. Its last message was `last`. `peer` is this
         /// node. See Publisher::close().
@@ -227,6 +228,17 @@ struct Event {
         /// that were not captured in full, or has none of the lines. The event comes before `topic_ended`, and the
         /// diagnostic log of `peer` has the reason.
         ingest_failed,
+        /// This node will not get the end of a topic that the peer has had. If `certainty` is `undelivered`, messages
+        /// `first` to `last` are missing. If it is `uncertain`, any messages from `first` on are, and `last` is 0.
+        /// The event needs no `topic_started`, and comes before that of a later topic with the same name. If `first` is
+        /// 0 too, topic() is a subscription's pattern, and whole topics that match it may be missing.
+        topic_incomplete,
+        /// This node's replica of topic() has stored a snapshot that the program has saved. `first` and `last` are the
+        /// `next` and the `epoch` of its position. `peer` is this node.
+        snapshot_stored,
+        /// Such a snapshot is not going to be stored. The diagnostic log says why, from the level `info` on. If
+        /// `certainty` is `uncertain`, the engine is stopping while it writes the snapshot, which may yet succeed.
+        snapshot_discarded,
     };
     /// Why a peer is down.
     enum class Down : std::uint8_t {

@@ -89,7 +89,7 @@ public:
     void on_message(const Message& message);
     /// Queues the start of a topic, or a gap. After `topic_ended` and `peer_down`, the recorder closes journal logs.
     /// With a `topic_started` event, `first_wanted` makes the recorder skip the messages that have a lower sequence
-    /// number.
+    /// number. If the topic starts above that number, the recorder stores a gap for the messages in between.
     void on_event(const Event& event, std::uint64_t first_wanted = 0);
     /// Whether to poll for more messages. It is false if 1 MiB is queued, and while the recorder waits for free space
     /// or has journal logs left to open. The recorder still accepts messages then, but its queue grows. If more than 64

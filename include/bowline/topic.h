@@ -445,6 +445,15 @@ bowline_status bowline_subscription_remove_keys(bowline_subscription* subscripti
  * BOWLINE_BEHIND_LATEST.
  */
 bowline_status bowline_subscription_report_initial_values(bowline_subscription* subscription);
+/**
+ * Asks for the matching topics that were closed before this subscription was made, and that are still in a publisher's
+ * journal. See Subscription::include_closed_topics in topic.hpp.
+ *
+ * Returns BOWLINE_MISUSE if the subscription starts at BOWLINE_FROM_NOW.
+ */
+bowline_status bowline_subscription_include_closed_topics(bowline_subscription* subscription);
+/** Returns 1 if more closed topics may come, and otherwise 0. See Subscription::awaits_closed_topics in topic.hpp. */
+int bowline_subscription_awaits_closed_topics(const bowline_subscription* subscription);
 
 /** What a subscription has left out because it was asked to. The counts cover all its topics. */
 typedef struct bowline_subscription_status {
@@ -500,6 +509,11 @@ uint64_t bowline_message_submitter(const bowline_message* message, char* name);
  * lifetime. The function also works on a copy of the event.
  */
 const char* bowline_event_topic(const bowline_event* event);
+/**
+ * Has the diagnostic log name the loss that an event reports, as it does for a handler without `on_event`. Other events
+ * cause nothing. Call it from `on_event`, for the events that the program ignores.
+ */
+void bowline_event_discard(const bowline_event* event);
 
 /** Like bowline_message_topic(). Any thread may call this function and the next six while the message is retained. */
 const char* bowline_held_message_topic(const bowline_held_message* held);

@@ -65,7 +65,8 @@ struct [[gnu::abi_tag("v3")]] PublishOptions {
     bool timestamps = false;
     /// Whether the topic reads its whole journal to find the newest message for each message key. Otherwise a restarted
     /// publisher knows only the messages that it has sent itself. Engine::publish() reads a journal of up to 32 MiB.
-    /// Polls read a longer one while the topic is in use. Requires the setting `journal`.
+    /// Polls read a longer one while the topic is in use. Once retention has removed messages, initial values are
+    /// reported as uncertain. Requires the setting `journal`.
     bool restore_latest = false;
     /// Whether to submit messages to the replicated topic of that name, instead of publishing a topic of this node's
     /// own. Each accepted message then appears there exactly once and in order, or is reported. See SubmitterStatus.
@@ -245,7 +246,8 @@ public:
     Publisher() = default;
 
     /// Publishes a message by appending it to the topic log. The result has the message's sequence number, or the
-    /// reason why it was rejected. The call never blocks, and it copies `bytes` once.
+    /// reason why it was rejected. The call copies `bytes` once, and never waits for room. While the program does not
+    /// poll, it also does the work of a poll without a handler, and may wait up to 50 ms for subscribers.
     ///
     /// A message is accepted even if there are no subscribers. Only the journal, or a subscriber that applies
     /// back-pressure, can cause `back_pressured`.
@@ -432,11 +434,21 @@ public:
         return remove_keys(std::span(keys.begin(), keys.size()));
     }
     /// Asks for `initial_values_complete` events. Each topic then has one after its first `topic_started`, and with
-    /// SubscribeOptions::initial_values one for each later add_keys(). Call this right after Engine::subscribe().
+    /// SubscribeOptions::initial_values one for each later add_keys(). Keys that are added while a topic is closed get
+    /// theirs when it starts again. Call this right after Engine::subscribe().
     ///
     /// Fails if the subscription has none of `initial_values`, `conflate_after` and Behind::latest, on the wrong
     /// thread, or if the engine is stopping.
     Result<void> report_initial_values();
+    /// Asks for the matching topics that were closed before this subscription was made, and that are still in a
+    /// publisher's journal. Each is read from its place in `positions`, or else as `from` says. Without this call, a
+    /// subscription gets only the closed topics in which it has a position, or that it has missed since.
+    ///
+    /// Fails with From::now, on the wrong thread, or if the engine is stopping.
+    Result<void> include_closed_topics();
+    /// Returns whether more closed topics may come: a publisher that is up has yet to say which ones this subscription
+    /// gets, or to serve them. A publisher counts only once its topics are known, so it does not at the very start.
+    [[nodiscard]] bool awaits_closed_topics() const;
     /// Returns what the subscription has left out so far. All fields are zero after cancel() and on the wrong thread.
     [[nodiscard]] SubscriptionStatus status() const;
 

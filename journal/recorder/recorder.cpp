@@ -175,6 +175,21 @@ void Recorder::on_gap(Source source, std::uint64_t end) {
     }
 }
 
+void Recorder::on_lost_end(Source source, std::uint64_t first, std::uint64_t end) {
+    const auto found = topics_.find(source);
+    if (found == topics_.end() || !found->second->copy) {
+        return;
+    }
+    const Topic& topic = *found->second;
+    if (const auto stored = topic.copy->written_end(); topic.received.next == 0 && stored && stored->next == first) {
+        on_started(source, {.id = stored->epoch, .first = first}, 0, {});
+    }
+    if (topic.received.next == first) {
+        on_gap(source, end);
+        on_ended(source);
+    }
+}
+
 void Recorder::on_ended(Source source) {
     if (const auto found = topics_.find(source); found != topics_.end()) {
         found->second->is_live = false;

@@ -78,6 +78,8 @@ public:
                     std::uint64_t epoch = 0);
     /// The messages before `end` will not come.
     void on_gap(Source source, std::uint64_t end);
+    /// A topic's last messages are lost. That is a gap if its log goes up to `first`, even without on_started().
+    void on_lost_end(Source source, std::uint64_t first, std::uint64_t end);
     void on_ended(Source source);
     void on_publisher_down(std::string_view name);
     /// Ends the recording: nothing more is queued, written or reported as stored. The first fault stays.

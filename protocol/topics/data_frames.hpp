@@ -80,17 +80,24 @@ struct RecalledFrame {
     [[nodiscard]] FrameHeader header() const { return {.kind = FrameKind::recalled, .topic = log}; }
 };
 
+inline constexpr std::uint8_t kAskGoesOn = 1;
+
 /// The publisher is stopping, and wants progress promptly.
 struct AskFrame {
     TopicId topic = 0;
     std::uint64_t end = 0;      ///< the number after its last
     bool wants_answer = false;  ///< an `end_ack`, which a replica gets in any case
+    bool goes_on = false;       ///< it is not stopping, and wants only that answer. Needs kHelloInquiries
 
     [[nodiscard]] static AskFrame decode(const Frame& frame) {
-        return {.topic = frame.topic, .end = frame.a, .wants_answer = frame.b == 1};
+        return {.topic = frame.topic, .end = frame.a, .wants_answer = frame.b == 1, .goes_on = frame.has(kAskGoesOn)};
     }
     [[nodiscard]] FrameHeader header() const {
-        return {.kind = FrameKind::ask, .topic = topic, .a = end, .b = wants_answer ? 1U : 0U};
+        return {.kind = FrameKind::ask,
+                .flags = flag_if(goes_on, kAskGoesOn),
+                .topic = topic,
+                .a = end,
+                .b = wants_answer ? 1U : 0U};
     }
 };
 

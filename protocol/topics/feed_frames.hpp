@@ -20,6 +20,7 @@ inline constexpr std::uint8_t kHelloReplicas = 8;      ///< replicated topics
 inline constexpr std::uint8_t kHelloAnswersAsk = 16;   ///< it answers the `ask` of a replica with an `end_ack`
 inline constexpr std::uint8_t kHelloOrderFlow = 32;    ///< submitters' terms, snapshots, groups and priorities
 inline constexpr std::uint8_t kHelloCauseEpochs = 64;  ///< the epochs of causes
+inline constexpr std::uint8_t kHelloInquiries = 128;   ///< it asks about closed topics, and answers for its own
 
 /// The first frame in each direction of a stream.
 struct HelloFrame {
@@ -35,6 +36,8 @@ inline constexpr std::uint64_t kTopicAgeMaxNs = std::uint64_t{1} << 62U;
 
 inline constexpr std::uint8_t kOfferJournaled = 1;
 inline constexpr std::uint8_t kOfferReplicated = 2;
+inline constexpr std::uint8_t kOfferServed = 4;
+inline constexpr std::uint8_t kOfferUnended = 8;
 
 /// The publisher has a topic.
 struct OfferFrame {
@@ -44,6 +47,8 @@ struct OfferFrame {
     std::string_view name = {};
     bool is_journaled = false;
     bool is_replicated = false;  ///< other nodes offer the same messages under the same numbers
+    bool is_served = false;      ///< it is closed, and is offered only to this subscriber, which has asked for it
+    bool is_unended = false;     ///< with `is_served`: its publisher has stopped or crashed without closing it
 
     [[nodiscard]] static OfferFrame decode(const Frame& frame) {
         return {.topic = frame.topic,
@@ -51,12 +56,15 @@ struct OfferFrame {
                 .age_ns = std::min(frame.b, kTopicAgeMaxNs),
                 .name = text_in(frame),
                 .is_journaled = frame.has(kOfferJournaled),
-                .is_replicated = frame.has(kOfferReplicated)};
+                .is_replicated = frame.has(kOfferReplicated),
+                .is_served = frame.has(kOfferServed),
+                .is_unended = frame.has(kOfferUnended)};
     }
     [[nodiscard]] FrameHeader header() const {
         return {.kind = FrameKind::offer,
-                .flags = static_cast<std::uint8_t>(flag_if(is_journaled, kOfferJournaled) |
-                                                   flag_if(is_replicated, kOfferReplicated)),
+                .flags = static_cast<std::uint8_t>(
+                    flag_if(is_journaled, kOfferJournaled) | flag_if(is_replicated, kOfferReplicated) |
+                    flag_if(is_served, kOfferServed) | flag_if(is_unended, kOfferUnended)),
                 .topic = topic,
                 .a = epoch,
                 .b = age_ns};

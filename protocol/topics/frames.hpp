@@ -82,6 +82,16 @@ enum class FrameKind : std::uint8_t {
     submitter_stop = 49,
     results_differ = 50,
     recalled = 51,
+    // These go only to a peer whose hello has kHelloInquiries. From a subscriber:
+    clock_request = 52,
+    position = 53,
+    inquiry = 54,
+    serve = 55,
+    // From a publisher.
+    clock = 56,
+    closed = 57,
+    answered = 58,
+    predecessor = 59,
 };
 
 /// Numbers lie below this, so that counting on from one never wraps.

@@ -131,7 +131,8 @@ class Engine(Receiver):
                   when_behind: Literal["replay", "gap", "latest"] = "replay",
                   positions: Iterable[TopicPosition] = (), hold_until_stored: bool = False,
                   keys: Iterable[Key] | None = None, initial_values: bool = False,
-                  conflate_after: float | None = None, report_initial_values: bool = False) -> Subscription:
+                  conflate_after: float | None = None, report_initial_values: bool = False,
+                  include_closed_topics: bool = False) -> Subscription:
         """Has the messages of every topic that matches handed out, whoever publishes it, now or later.
 
         In `pattern` a part `*` stands for one part, and a last part `>` for one or more. A log that is older than the
@@ -147,9 +148,12 @@ class Engine(Receiver):
 
         With `report_initial_values`, an INITIAL_VALUES_COMPLETE follows each topic's initial values. It needs
         `initial_values`, `conflate_after` or "latest".
+
+        With `include_closed_topics`, it also gets the topics in journals that were closed before it was made. That
+        needs another `start` than "now".
         """
         return Subscription(self._shared, pattern, start, when_behind, positions, hold_until_stored, keys,
-                            initial_values, conflate_after, report_initial_values)
+                            initial_values, conflate_after, report_initial_values, include_closed_topics)
 
     def save_snapshot(self, position: TopicPosition, state: Data) -> None:
         """Hands this node's replica the program's state after all messages before `position`. It does not wait.

@@ -55,6 +55,9 @@ class EventKind(enum.Enum):
     RESULTS_MISSING = 33  # the topic may lack the service's results for causes `first` to `last`, after a forced leader
     RESULTS_DIFFER = 34  # two instances have sent different results for the cause `first`; the topic keeps the earlier
     INGEST_FAILED = 35  # the capture that the topic's ingest has played is incomplete; the publisher's log says why
+    TOPIC_INCOMPLETE = 36  # messages `first` to `last` will not come; if uncertain, any from `first` on
+    SNAPSHOT_STORED = 37  # the program's snapshot at the number `first` in the epoch `last` is on the disk
+    SNAPSHOT_DISCARDED = 38  # such a snapshot is not going to be stored; if uncertain, it is written during the stop
     UNKNOWN = -1  # from a library that is newer than this package
 
     @classmethod

@@ -150,6 +150,8 @@ SIGNATURES: dict[str, list[Any]] = {
     "subscription_cancel": [c_int, c_void_p],
     "subscription_hold_until_stored": [c_int, c_void_p],
     "subscription_report_initial_values": [c_int, c_void_p],
+    "subscription_include_closed_topics": [c_int, c_void_p],
+    "subscription_awaits_closed_topics": [c_int, c_void_p],
     "subscription_mark_stored": [c_int, c_void_p, c_void_p, c_size_t],
     "subscription_add_keys": [c_int, c_void_p, c_void_p, c_size_t, c_void_p],
     "subscription_remove_keys": [c_int, c_void_p, c_void_p, c_size_t],

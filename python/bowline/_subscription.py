@@ -48,7 +48,10 @@ class Subscription:
     def __init__(self, shared: Shared, pattern: str, start: str | datetime, when_behind: str,
                  positions: Iterable[TopicPosition], hold_until_stored: bool = False,
                  keys: Iterable[Key] | None = None, initial_values: bool = False,
-                 conflate_after: float | None = None, report_initial_values: bool = False) -> None:
+                 conflate_after: float | None = None, report_initial_values: bool = False,
+                 include_closed_topics: bool = False) -> None:
+        if include_closed_topics and start == "now":
+            raise ValueError('include_closed_topics needs start="first" or a time')
         if report_initial_values and not (initial_values or conflate_after is not None or when_behind == "latest"):
             raise ValueError('report_initial_values needs initial_values, conflate_after or when_behind="latest"')
         selected = as_keys(() if keys is None else keys)
@@ -74,6 +77,8 @@ class Subscription:
                 check(node.library.bowline_subscription_hold_until_stored(self._reading))
             if report_initial_values:
                 check(node.library.bowline_subscription_report_initial_values(self._reading))
+            if include_closed_topics:
+                check(node.library.bowline_subscription_include_closed_topics(self._reading))
         finally:
             self._forget_if_ended()
 
@@ -149,6 +154,10 @@ class Subscription:
         """Messages with these keys that are already waiting for the program are still delivered."""
         removed = as_keys(keys)
         check(self._shared.node.library.bowline_subscription_remove_keys(self._enter(), removed, len(removed)))
+
+    def awaits_closed_topics(self) -> bool:
+        """Whether a publisher that is up has yet to say which closed topics this gets, or to serve them."""
+        return bool(self._shared.node.library.bowline_subscription_awaits_closed_topics(self._enter()))
 
     def status(self) -> SubscriptionStatus:
         """What it has left out so far. Also after the stop; all zero after cancel()."""

@@ -86,6 +86,13 @@ library_enum! {
         ResultsDiffer = 34,
         /// The capture that the ingest for the topic has played is incomplete. The publisher's diagnostic log says why.
         IngestFailed = 35,
+        /// This node will not get the end of a topic: messages `first` to `last`, or if it is uncertain, any from
+        /// `first` on. If `first` is 0, the topic is a subscription's pattern, and whole topics may be missing.
+        TopicIncomplete = 36,
+        /// This node's replica has stored the snapshot whose position has the number `first` and the epoch `last`.
+        SnapshotStored = 37,
+        /// Such a snapshot is not going to be stored. If it is uncertain, the engine is stopping while it writes it.
+        SnapshotDiscarded = 38,
     }
 }
 

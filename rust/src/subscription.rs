@@ -162,6 +162,19 @@ impl Subscription {
         check(unsafe { sys::bowline_subscription_report_initial_values(self.raw()?) })
     }
 
+    /// Asks for the matching topics that were closed before this subscription was made, and that are still in a
+    /// publisher's journal. It fails if the subscription starts now.
+    pub fn include_closed_topics(&self) -> Result<()> {
+        // SAFETY: the handle is valid.
+        check(unsafe { sys::bowline_subscription_include_closed_topics(self.raw()?) })
+    }
+
+    /// Whether a publisher that is up has yet to say which closed topics this gets, or to serve them.
+    pub fn awaits_closed_topics(&self) -> Result<bool> {
+        // SAFETY: the handle is valid.
+        Ok(unsafe { sys::bowline_subscription_awaits_closed_topics(self.raw()?) } != 0)
+    }
+
     /// What the subscription has left out. The call also works after the stop.
     pub fn status(&self) -> Result<SubscriptionStatus> {
         let mut raw = sys::bowline_subscription_status {

@@ -588,6 +588,8 @@ extern "C" {
         count: usize,
     ) -> u32;
     pub fn bowline_subscription_report_initial_values(subscription: *mut bowline_subscription) -> u32;
+    pub fn bowline_subscription_include_closed_topics(subscription: *mut bowline_subscription) -> u32;
+    pub fn bowline_subscription_awaits_closed_topics(subscription: *const bowline_subscription) -> c_int;
     pub fn bowline_subscription_get_status(
         subscription: *const bowline_subscription,
         status: *mut bowline_subscription_status,

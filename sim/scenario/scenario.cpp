@@ -153,7 +153,8 @@ std::vector<EventKind> expectable_events() {
     for (std::size_t number = 0; number < protocol::kEventNames.size(); ++number) {
         events.push_back(static_cast<EventKind>(number));
     }
-    std::erase(events, EventKind::ingest_failed);  // it concerns captures, and a scenario plays none
+    std::erase(events, EventKind::ingest_failed);     // it concerns captures, and a scenario plays none
+    std::erase(events, EventKind::topic_incomplete);  // only whole engines ask about closed topics
     return events;
 }
 

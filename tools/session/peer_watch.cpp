@@ -110,6 +110,17 @@ std::string describe(const Event& event) {
             return fmt::format("'{}' may lack the results of causes {}..{}", topic, event.first, event.last);
         case Event::Kind::results_differ:
             return fmt::format("two instances have sent different results of cause {} to '{}'", event.first, topic);
+        case Event::Kind::topic_incomplete:
+            return event.last != 0
+                       ? fmt::format("gap: messages {}..{} of '{}' from '{}'", event.first, event.last, topic, name)
+                   : event.first != 0
+                       ? fmt::format("'{}' does not know how '{}' has ended: any messages from {} on are missing", name,
+                                     topic, event.first)
+                       : fmt::format("whole topics of '{}' that match '{}' may be missing", name, topic);
+        case Event::Kind::snapshot_stored:
+            return fmt::format("the snapshot of '{}' before message {} is stored", topic, event.first);
+        case Event::Kind::snapshot_discarded:
+            return fmt::format("the snapshot of '{}' before message {} is discarded", topic, event.first);
         case Event::Kind::ingest_failed:
             return fmt::format("the capture that was played on '{}' is incomplete", topic);
         case Event::Kind::leader_down:

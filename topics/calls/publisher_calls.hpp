@@ -31,6 +31,12 @@ public:
         side_.first_readers.set_may_appear(std::move(host.may_appear));
         node_.guard.hooks = {.log = std::move(host.log), .restrict_log = std::move(host.restrict_log)};
     }
+    /// The node asks about closed topics, and answers for its own (R56). Call it before the first poll.
+    void begin_inquiries(ClosedTopicsHost host) const {
+        side_.closed.host = std::move(host);
+        side_.closed.answers.begin(side_.table.now());
+        node_.inquires = true;
+    }
     /// For the journal's threads.
     [[nodiscard]] JournalBells& journal_bells() const { return node_.agenda.journal_bells(); }
     /// Those that are in force.
@@ -39,7 +45,12 @@ public:
         return side_.offers.may_multicast(permissions(), topic);
     }
 
+    /// See Activity.
+    [[nodiscard]] std::uint64_t looks() const { return side_.activity.looks(); }
+    [[nodiscard]] FirstReaders& first_readers() const { return side_.first_readers; }
+
     // See TopicTable.
+    void on_polled_again() const { side_.table.on_polled_again(); }
     [[nodiscard]] std::optional<TopicId> next_id() const { return side_.table.next_id(); }
     [[nodiscard]] bool has_room_for_topic() const { return side_.table.has_room_for_program(); }
     [[nodiscard]] const Topic* find(std::string_view name) const { return side_.table.find(name); }

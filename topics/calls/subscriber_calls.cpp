@@ -77,7 +77,7 @@ std::optional<SubscriberCalls::Carrier> SubscriberCalls::carrier_of(const Item& 
 
 NameId SubscriberCalls::name_id_of(const Item& event) const {
     if (event.label == 0) {
-        return event.kind == Item::Kind::refused ? event.size : 0;
+        return event.kind == Item::Kind::refused || event.kind == Item::Kind::incomplete ? event.size : 0;
     }
     return event.label >= kOwnLabel ? manager_.publishing().table.name_of(event.label)
                                     : side_.feeds.at(event.label).name_id;

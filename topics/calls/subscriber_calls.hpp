@@ -37,6 +37,8 @@ public:
     /// The pattern of a subscription that could get the same topics as `interest`, where one of the two selects.
     [[nodiscard]] const std::string* find_rival(const Interest& interest) const;
     void report_values(std::uint64_t id) const { side_.subscriptions.report_values(id); }
+    void include_closed(std::uint64_t id) const { side_.include_closed(id); }
+    [[nodiscard]] bool awaits_closed(std::uint64_t id) const { return side_.closed.inquiries.are_open_for(id); }
 
     // See Progress.
     [[nodiscard]] std::vector<Position> positions(std::uint64_t id) const { return side_.progress.positions(id); }

@@ -27,11 +27,12 @@ enum class Task : std::uint8_t {
 
 /// What has happened that a poll has to take note of. The journal's threads have JournalBells for that.
 enum class News : std::uint8_t {
-    rules = 1,        ///< there are new permissions
-    replication = 2,  ///< the record store has answered, or an operator has given a command
-    room = 4,         ///< messages that wait for a topic may fit now
-    searches = 8,     ///< opens that the journal may have answered are still waiting
-    ingests = 16,     ///< a worker or the reader of a capture has datagrams
+    rules = 1,           ///< there are new permissions
+    replication = 2,     ///< the record store has answered, or an operator has given a command
+    room = 4,            ///< messages that wait for a topic may fit now
+    searches = 8,        ///< opens that the journal may have answered are still waiting
+    ingests = 16,        ///< a worker or the reader of a capture has datagrams
+    closed_topics = 32,  ///< a DiskJob has taken a step
 };
 
 /// When each Task is due, and the news from other threads. An idle poll compares one time, and tests two flags.

@@ -25,6 +25,8 @@ using protocol::topics::Permissions;
 
 /// Of one node.
 inline constexpr std::size_t kSubscriptionsMax = 1024;
+/// The frames about closed topics may be many. They wait while so many commands for their peer do.
+inline constexpr std::size_t kInquiryBacklogMax = 16;
 
 /// Also answers for the node itself, which is the peer after the last.
 using NameOf = std::function<std::string_view(PeerIndex)>;
@@ -43,7 +45,7 @@ struct TopicContext {
         outbox.on_abandoned = [this](PeerIndex peer) {
             warn("peer '" + std::string(name_of(peer)) +
                  "' has long taken nothing of this node's topics, so nothing more is kept for it. When it returns, it "
-                 "resumes the topics that are still open, but is not told of those that came and went meanwhile");
+                 "resumes the topics that are still open, and asks for those that came and went meanwhile");
         };
     }
 
@@ -76,6 +78,7 @@ struct TopicContext {
     mutable FiguresLock lock;
     Agenda agenda;
     NameTable names{memory};
+    bool inquires = false;  ///< see PublisherCalls::begin_inquiries()
 };
 
 }  // namespace bowline::topics

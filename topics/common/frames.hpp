@@ -2,6 +2,7 @@
 
 #include "protocol/topics/data_frames.hpp"
 #include "protocol/topics/feed_frames.hpp"
+#include "protocol/topics/inquiry_frames.hpp"
 #include "protocol/topics/key_frames.hpp"
 #include "protocol/topics/permission_frames.hpp"
 

@@ -25,8 +25,10 @@ inline constexpr Label kOwnLabel = 1U << 31U;  ///< plus a count of its topics f
 ///
 /// In an event, `number` and `second` are the `first` and `last` of the public `Event`, with these additions:
 /// - `refused`: if the limit is this node's, `second` is 1, and `size` is the NameId in place of a label.
+/// - `incomplete`: `size` is the NameId in place of a label.
 /// - `submitter_ready`: `second` is 1 if the submitter may have been forgotten.
 /// - `values_complete`: `size` is 1 if some values may be missing.
+/// - `snapshot_discarded`: `size` is 1 if it may be stored after all.
 struct Item {
 #define BOWLINE_NO_ITEM(name, title)
 #define BOWLINE_ITEM_KIND(name, title, item) item,

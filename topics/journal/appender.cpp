@@ -168,8 +168,12 @@ void Appender::tend(std::uint64_t wall_ns) {
     }
 }
 
+journal::Outcome<void> Appender::close_files() {
+    return writer_->close(link_.requests.is_closed && !link_.user.is_replica);
+}
+
 journal::Outcome<void> Appender::try_close(std::uint64_t wall_ns) {
-    if (write_rest(wall_ns) && check(writer_->close())) {
+    if (write_rest(wall_ns) && check(close_files())) {
         obstacle_.reset();
     }
     return obstacle_ ? journal::Outcome<void>(*obstacle_) : journal::Outcome<void>();
@@ -190,12 +194,12 @@ void Appender::close(std::uint64_t wall_ns) {
         show();
         skip_to(log_.next_number());
         writer_->skip_to(skipped_to_);  // again, because the end is clean only if the gap is recorded
-        static_cast<void>(writer_->close());
+        static_cast<void>(close_files());
         return;
     }
     if (link_.state != State::failed) {
         // Subscribers may have had what is left, so its numbers must not come again in this epoch.
-        const bool is_done = check(is_whole ? writer_->close() : writer_->sync());
+        const bool is_done = check(is_whole ? close_files() : writer_->sync());
         if (is_done && is_whole && link_.write_figures.skipped == 0) {
             link_.set_state(State::writing, {});
         } else if (!is_done && obstacle_) {

@@ -74,6 +74,7 @@ public:
     }
 
 private:
+    journal::Outcome<void> close_files();
     using State = topics::JournalLink::State;
 
     [[nodiscard]] Rounds::Marks marks() const { return {log_.next_number(), writer_->written(), writer_->synced()}; }

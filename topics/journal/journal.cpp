@@ -5,6 +5,7 @@
 
 #include <fmt/format.h>
 
+#include "journal/head_file.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/topics/names.hpp"
@@ -58,6 +59,7 @@ journal::Outcome<std::unique_ptr<Journal::Opened>> Journal::open(topics::TopicMa
     options.epoch = topics::epoch_from(entropy);
     options.delivers_synced = delivers_synced;
     options.may_create_later = !protocol::mutated("r21_full_refuses");
+    const std::lock_guard lock(opening_mutex_);
     journal::Outcome<std::unique_ptr<journal::Writer>> writer = journal::Writer::open(*folder_, options);
     BOWLINE_TRY(writer);
     auto log = std::make_unique<Opened>();
@@ -72,6 +74,25 @@ journal::Outcome<std::unique_ptr<Journal::Opened>> Journal::open(topics::TopicMa
                                               log->writer->end(), settings_.skips_when_full && !delivers_synced);
     log->link->requests.awaits_each_sync = delivers_synced;
     return log;
+}
+
+/// It is recovered just as for its next publisher, who then goes on in the same epoch.
+journal::Outcome<journal::Head> Journal::load_closed(const std::string& path, std::uint64_t entropy,
+                                                     std::uint64_t wall_ns) {
+    const journal::Outcome<journal::Head> head = journal::HeadFile(disk(), path).load();
+    if (!head || (!head->is_open && !head->is_recorded)) {
+        return head;
+    }
+    journal::WriterOptions options = options_for(head->name, entropy, wall_ns);
+    options.id = head->id;
+    options.epoch = topics::epoch_from(entropy);
+    options.delivers_synced = head->publishing.delivers_synced;
+    const std::lock_guard lock(opening_mutex_);
+    const journal::Outcome<std::unique_ptr<journal::Writer>> writer = journal::Writer::open(*folder_, options);
+    BOWLINE_TRY(writer);
+    report_recovery(head->name.topic, **writer);
+    BOWLINE_TRY((*writer)->close(head->publishing.has_ended));
+    return journal::HeadFile(disk(), path).load();
 }
 
 void Journal::report_recovery(const std::string& topic, const journal::Writer& writer) const {
@@ -125,7 +146,7 @@ journal::Outcome<void> Journal::restore_latest(Opened& log, const std::string& t
                               restored->too_long, restored->too_long + protocol::topics::RecordWord::kStampBytes)};
     }
     log.restores_later = restored->is_unfinished;
-    log.link->has_restored_values = restored->lost_first == 0;
+    log.link->has_restored_values = restored->lost_first == 0 && log.writer->figures().first == 1;
     if (restored->lost_first != 0) {
         report_(
             protocol::LogLevel::warning,
@@ -146,7 +167,7 @@ topics::Topic& Journal::publish(protocol::Time now, topics::TopicManager& manage
     const std::string path = log->writer->path();
     serve(link, path, topic.writer.view(), std::move(log->writer), topic.front().writer.view());
     if (log->restores_later) {
-        manager.publishing().restorations.begin(topic, link.oldest, false);
+        manager.publishing().restorations.begin(topic, link.oldest);
     }
     return topic;
 }

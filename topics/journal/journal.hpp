@@ -86,6 +86,8 @@ public:
     void attach(std::unique_ptr<topics::JournalLink> link, const std::string& path,
                 const dataplane::topics::LogView& shown, std::shared_ptr<journal::Writer> writer = {},
                 const dataplane::topics::LogView& written = {});
+    /// Any thread. See JournalFolder::load_closed. A recovery delays open().
+    journal::Outcome<journal::Head> load_closed(const std::string& path, std::uint64_t entropy, std::uint64_t wall_ns);
     /// Has the writing thread call `job` until it returns true. The jobs of the log at `path` are done in order,
     /// while its Appender is not in use. Those of other logs may run at the same time.
     void post(const std::string& path, JobQueues::Job job) { jobs_.post(path, std::move(job)); }
@@ -101,6 +103,7 @@ public:
     void request_seen_syncs() const;
     [[nodiscard]] const JournalSettings& settings() const { return settings_; }
     [[nodiscard]] journal::Disk& disk() const { return folder_->disk(); }
+    [[nodiscard]] const std::string& path() const { return folder_->path(); }
 
     // — the writing thread —
 
@@ -200,6 +203,7 @@ private:
     journal::FolderRetention retention_;
     std::vector<std::shared_ptr<journal::Writer>> replica_writers_;
     std::mutex shared_files_mutex_;
+    std::mutex opening_mutex_;  ///< so that the program does not find its log claimed by load_closed()
     std::function<bool(std::function<void()>&)> take_bulk_job_;
     Pacing pacing_;
     JobQueues jobs_{pacing_.has_jobs};

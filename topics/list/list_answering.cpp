@@ -24,7 +24,7 @@ protocol::topics::JournalState listed_state_of(JournalLink::State state) {
 }  // namespace
 
 bool ListAnswering::is_shown(PeerIndex peer, const Answer& answer, const Topic& topic) const {
-    return protocol::topics::matches(answer.pattern, topic.name) &&
+    return !topic.is_served() && protocol::topics::matches(answer.pattern, topic.name) &&
            (offers_.may_subscribe(peer, topic) || protocol::mutated("r29_names_listed"));
 }
 

@@ -97,8 +97,11 @@ Figures figures_of(const TopicManager& manager) {
             copy(all[index]);
         }
     };
-    copy_each(manager.publishing().table.topics(),
-              [&](const Topic* topic) { figures.published.push_back(published_figures(node, *topic)); });
+    copy_each(manager.publishing().table.topics(), [&](const Topic* topic) {
+        if (!topic->is_served()) {
+            figures.published.push_back(published_figures(node, *topic));
+        }
+    });
     copy_each(subscribing.feeds.all(), [&](const Feed& feed) {
         if ((feed.subscription() != 0 && !(feed.end.is_told() && (feed.end.is_gone() || feed.end.has_farewell()))) ||
             (feed.is_replicated && subscribing.replicas.leader_of(feed).has_told_of_none())) {

@@ -135,13 +135,19 @@ bool FrameRouter::to_submitter(PeerIndex peer, const Frame& frame) {
         case FrameKind::list:
             return list_answering_->on_request(now, peer, protocol::topics::ListFrame::decode(frame));
         case FrameKind::list_topic:
-            return list_asking_->on_answer(peer, protocol::topics::ListTopicFrame::decode(frame));
         case FrameKind::list_figures:
-            return list_asking_->on_answer(peer, protocol::topics::ListFiguresFrame::decode(frame));
         case FrameKind::list_subscriber:
-            return list_asking_->on_answer(peer, protocol::topics::ListSubscriberFrame::decode(frame));
         case FrameKind::list_end:
-            return list_asking_->on_answer(peer, protocol::topics::ListEndFrame::decode(frame));
+            return on_list_answer(peer, frame);
+        case FrameKind::clock_request:
+        case FrameKind::position:
+        case FrameKind::inquiry:
+        case FrameKind::serve:
+        case FrameKind::clock:
+        case FrameKind::closed:
+        case FrameKind::answered:
+        case FrameKind::predecessor:
+            return !node_.inquires || on_closed_topics(now, peer, frame);
         case FrameKind::replica_status:
             return on_status(now, peer, frame);
         case FrameKind::follow:
@@ -208,10 +214,53 @@ bool FrameRouter::on_permission(Time now, PeerIndex peer, const Frame& frame) {
 
 #pragma GCC diagnostic pop
 
+bool FrameRouter::on_list_answer(PeerIndex peer, const Frame& frame) {
+    switch (frame.kind) {
+        case FrameKind::list_topic:
+            return list_asking_->on_answer(peer, protocol::topics::ListTopicFrame::decode(frame));
+        case FrameKind::list_figures:
+            return list_asking_->on_answer(peer, protocol::topics::ListFiguresFrame::decode(frame));
+        case FrameKind::list_subscriber:
+            return list_asking_->on_answer(peer, protocol::topics::ListSubscriberFrame::decode(frame));
+        default:
+            return list_asking_->on_answer(peer, protocol::topics::ListEndFrame::decode(frame));
+    }
+}
+
+[[gnu::cold]] bool FrameRouter::on_closed_topics(Time now, PeerIndex peer, const Frame& frame) {
+    namespace frames = protocol::topics;
+    if (!publishing_.offers.greeted().contains(peer)) {
+        return false;
+    }
+    switch (frame.kind) {
+        case FrameKind::clock_request:
+            return publishing_.closed.answers.on_clock_request(peer, frames::ClockRequestFrame::decode(frame));
+        case FrameKind::position:
+            return publishing_.closed.answers.on_position(peer, frames::PositionFrame::decode(frame));
+        case FrameKind::inquiry:
+            return publishing_.closed.answers.on_inquiry(peer, frames::InquiryFrame::decode(frame));
+        case FrameKind::serve:
+            return publishing_.closed.serving.on_request(peer, frames::ServeFrame::decode(frame));
+        case FrameKind::clock:
+            return subscribing_.closed.inquiries.on_clock(now, peer, frames::ClockFrame::decode(frame));
+        case FrameKind::closed:
+            return subscribing_.closed.inquiries.on_closed(peer, frames::ClosedFrame::decode(frame));
+        case FrameKind::answered:
+            return subscribing_.closed.inquiries.on_answered(peer, frames::AnsweredFrame::decode(frame));
+        default:
+            return subscribing_.publishers.on_predecessor(peer, frames::PredecessorFrame::decode(frame));
+    }
+}
+
+HelloFrame FrameRouter::own_hello() const {
+    return {static_cast<std::uint8_t>(kHello.features | (node_.inquires ? protocol::topics::kHelloInquiries : 0))};
+}
+
 bool FrameRouter::on_hello(PeerIndex peer, const HelloFrame& hello) {
     node_.guard.set_known_to(peer, hello.has(protocol::topics::kHelloPermissions));
-    node_.outbox.set_hello(peer, hello.features);
+    node_.outbox.set_hello(peer, peer == node_.self() ? own_hello().features : hello.features);
     publishing_.on_hello(peer);
+    subscribing_.closed.inquiries.on_hello(peer);
     list_asking_->on_hello(peer, hello);
     if (replication_ != nullptr) {
         replication_->on_hello(peer);
@@ -228,18 +277,27 @@ bool FrameRouter::on_offer(Time now, PeerIndex peer, const OfferFrame& offer) {
 
 bool FrameRouter::on_ask(PeerIndex peer, const AskFrame& ask) {
     subscribing_.replicas.on_ask(peer, ask.topic, ask.wants_answer);
-    subscribing_.endings.on_ask(peer, ask);
+    if (!ask.goes_on) {
+        subscribing_.endings.on_ask(peer, ask);
+    }
     return true;
 }
 
 bool FrameRouter::on_end(Time now, PeerIndex peer, const EndFrame& end) {
     subscribing_.publishers.before_end(now, peer, end);
-    return subscribing_.endings.on_end(peer, end);
+    const Feed* const feed = subscribing_.feeds.feed_of(peer, end.topic);
+    const bool is_read = feed != nullptr && feed->epoch() == end.epoch;
+    const bool is_sound = subscribing_.endings.on_end(peer, end);
+    if (is_sound && end.is_gone() && !(is_read && feed->end.source() != FeedEnd::Source::live)) {
+        subscribing_.closed.inquiries.on_gone(peer, is_read ? feed : nullptr);
+    }
+    return is_sound;
 }
 
 void FrameRouter::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
     node_.guard.set_known_to(peer, false);
-    node_.outbox.send(peer, kHello);
+    node_.outbox.send(peer, own_hello());
+    subscribing_.closed.inquiries.on_new_stream(peer);
     publishing_.on_new_stream(now, peer, has_restarted);
     subscribing_.publishers.on_new_stream(peer, has_restarted);
     list_answering_->on_new_stream(peer);
@@ -266,6 +324,7 @@ bool FrameRouter::release(PeerIndex peer, std::uint64_t incarnation) {
     }
     node_.guard.set_known_to(peer, false);
     publishing_.release(peer, incarnation);
+    subscribing_.closed.inquiries.on_new_stream(peer);
     list_answering_->on_new_stream(peer);
     list_asking_->forget(peer);
     if (replication_ != nullptr) {

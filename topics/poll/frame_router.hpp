@@ -111,6 +111,9 @@ private:
     bool on_ask(PeerIndex peer, const AskFrame& ask);
     bool on_end(Time now, PeerIndex peer, const EndFrame& end);
     bool on_permission(Time now, PeerIndex peer, const Frame& frame);
+    bool on_list_answer(PeerIndex peer, const Frame& frame);
+    bool on_closed_topics(Time now, PeerIndex peer, const Frame& frame);
+    [[nodiscard]] HelloFrame own_hello() const;
 
     TopicContext& node_;
     Publishing& publishing_;

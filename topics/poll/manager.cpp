@@ -159,6 +159,23 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
     return true;
 }
 
+[[gnu::cold]] bool TopicManager::read_past_events(Time now, bool& has_published) {
+    constexpr std::size_t kEventsMax = 4096;
+    const auto is_own = [](const Item& item) { return item.label >= kOwnLabel; };
+    const auto has_only_own = [&] {
+        return std::ranges::all_of(std::span(node_.items).subspan(node_.first_item), is_own);
+    };
+    if (!has_only_own() || node_.items.size() >= kEventsMax) {
+        prepare(now, has_published);
+        return false;
+    }
+    listed_.assign(node_.items.begin() + static_cast<std::ptrdiff_t>(node_.first_item), node_.items.end());
+    release();
+    prepare(now, has_published);
+    node_.items.insert(node_.items.begin(), listed_.begin(), listed_.end());
+    return true;
+}
+
 [[gnu::noinline]] void TopicManager::take_news(Time now) {
     Agenda& agenda = node_.agenda;
     if (agenda.take(News::ingests)) {
@@ -175,6 +192,9 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
         if (!publishing_.searches.empty()) {
             agenda.raise(News::searches);
         }
+    }
+    if (agenda.take(News::closed_topics)) {
+        agenda.advance(Task::topics, Time());
     }
     if (agenda.take(News::replication)) {
         agenda.advance(Task::replication, Time());

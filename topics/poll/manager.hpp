@@ -114,13 +114,15 @@ public:
                                                   });
     }
     /// See SharedLogs.
-    void prefetch_awaited() const { subscribing_.shared_logs.prefetch_awaited(); }
     /// The first half of collect(): reads new items if none is waiting, and serves the journal and the deadlines.
     /// Sets `has_published` if it has taken datagrams from an inline worker.
     void prepare(Time now, bool& has_published);
     /// The part of prepare() that a poll needs which is_up_to_date(), and has arrivals.
     /// Without `is_reading`, it adds no messages to the items.
     void read_new(Time now, bool& has_published, bool is_reading = true);
+    /// prepare() for a poll that hands out nothing. Events of the node's own topics do not keep it from reading.
+    /// Returns false if other items do.
+    bool read_past_events(Time now, bool& has_published);
     /// The second half. It changes nothing, so a caller may read TopicContext::lone_run() instead.
     template <typename Take>
     std::size_t hand_out(std::size_t limit, Take&& take) const;
@@ -186,7 +188,7 @@ private:
     Subscribing subscribing_;
     FrameRouter router_;
     MailboxReader mailboxes_;
-    std::vector<Item> listed_;  ///< what collect() returns as a list
+    std::vector<Item> listed_;  ///< what collect() returns as a list, or read_past_events() sets aside
     Permissions next_rules_;    ///< under the lock
     std::unique_ptr<replicas::Replication> replication_;
     std::atomic<replicas::Replication*> shown_replication_{nullptr};  ///< the same, for other threads

@@ -102,6 +102,7 @@ void Activity::find_quiet(Time now) {
     add_polled(topic);
     if (look_at_.is_never()) {
         look_at_ = Time();
+        looks_.store(topic.writer.next_number(), std::memory_order_relaxed);
         table_.look_soon();
     }
 }
@@ -163,6 +164,9 @@ Time Activity::serve(Time now) {
     if (!idle_.empty()) {
         retire_some();
         look_at_ = earlier(look_at_, active_.empty() ? Time::never() : now + kRetireAfter);
+    }
+    if (const auto looks = look_at_.is_never() ? 0 : static_cast<std::uint64_t>(look_at_.ns()); looks != looks_) {
+        looks_.store(looks, std::memory_order_relaxed);
     }
     std::ranges::for_each(timed_, [](Topic* topic) { topic->gate.mark_next_send(); });
     timed_.clear();

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <vector>
 
 #include "topics/common/context.hpp"
@@ -35,6 +36,8 @@ public:
     }
     /// Until its next message, its readers need not poll it.
     void retire(Topic& topic);
+    /// 0 while no topic is active. Otherwise it changes every 100 ms, as long as the program polls. Any thread.
+    [[nodiscard]] std::uint64_t looks() const { return looks_.load(std::memory_order_relaxed); }
     /// Returns when to call it again.
     Time serve(Time now);
     /// For Task::quiet_topics.
@@ -64,6 +67,7 @@ private:
     std::pmr::vector<Topic*> timed_{node_.memory};   ///< their first message after the next poll gets a mark
     Time look_at_ = Time::never();                   ///< whether the active ones still are
     WorkBudget budget_;
+    std::atomic<std::uint64_t> looks_{0};
 };
 
 }  // namespace bowline::topics

@@ -33,41 +33,59 @@ bool Closer::continue_closing(Time now, Topic& topic) {
         activity_.retire(topic);
         for (const auto& [peer, greeting] : offers_.greeted()) {
             if (topic.settings.role == Role::plain && offers_.is_introduced(topic, peer) &&
-                offers_.may_subscribe(peer, topic) && !greeting.spent[topic.id]) {
+                offers_.may_offer(topic, peer) && offers_.may_subscribe(peer, topic) && !greeting.spent[topic.id]) {
                 offers_.tell_end(topic, peer);
             }
         }
     }
     if (topic.phase == Phase::ending) {
-        const Time gone_at =
-            is_read_to_end(topic) ? earlier(hellos_due(topic), topic.closing.gone_at) : topic.closing.gone_at;
-        if (topic.settings.role == Role::plain && now < gone_at && !protocol::mutated("r32_waits_for_nobody")) {
-            table_.look_by(gone_at);
+        if (const Time at = gone_at(topic);
+            topic.settings.role == Role::plain && now < at && !protocol::mutated("r32_waits_for_nobody")) {
+            table_.look_by(at);
             return false;
         }
-        topic.phase = Phase::gone;
-        tell_gone(now, topic);
-        if (journal != nullptr) {
-            journal->requests.is_ending = true;
-            node_.agenda.journal_bells().is_awaited = true;
-            hooks_.wake_journal();
-        }
+        end_now(now, topic);
     }
     if (journal != nullptr && journal->threads != 0) {
         return false;
     }
     if (journal != nullptr) {
         journal_news_.pass_events(topic);
+        if (journal->state == JournalLink::State::failed && topic.settings.role == Role::plain) {
+            ends_.on_journal_failed(table_.name_of(topic.label));
+        }
     }
     hooks_.release(topic);
     if (topic.settings.role != Role::plain) {
         node_.agenda.call_replicas(journal != nullptr ? journal->user.replica : 0);
     }
-    if (topic.settings.role == Role::plain || topic.settings.role == Role::submissions) {
+    if (topic.is_of_program() && !topic.is_served()) {
         node_.items.push_back(
             {.second = topic.closing.last, .label = topic.label, .peer = node_.self(), .kind = Item::Kind::closed});
     }
     return true;
+}
+
+/// The subscriber of a served topic answers its end when it has read all that it wants.
+Time Closer::gone_at(const Topic& topic) const {
+    if (topic.is_served()) {
+        return topic.peers.unaware.empty() ? Time() : Time::never();
+    }
+    return is_read_to_end(topic) ? earlier(hellos_due(topic), topic.closing.gone_at) : topic.closing.gone_at;
+}
+
+void Closer::end_now(Time now, Topic& topic) {
+    topic.phase = Topic::Phase::gone;
+    tell_gone(now, topic);
+    if (node_.inquires && topic.settings.role == Role::plain && !topic.is_served()) {
+        ends_.add({table_.name_of(topic.label), topic.journal != nullptr, topic.epoch, topic.writer.next_number(),
+                   topic.born(), table_.now(now), topic.journal != nullptr ? topic.journal->first : 1});
+    }
+    if (topic.journal != nullptr) {
+        topic.journal->requests.is_ending = true;
+        node_.agenda.journal_bells().is_awaited = true;
+        hooks_.wake_journal();
+    }
 }
 
 /// The streams begin with the node's first topic, and this thread learns of each one only later.
@@ -75,12 +93,15 @@ Time Closer::hellos_due(const Topic& topic) const {
     if (protocol::mutated("r32_gone_before_hello")) {
         return {};
     }
+    constexpr Duration kStreamsKnownWithin = Duration::ms(20);
+    Time due = table_.hellos_due(table_.first_born(), kStreamsKnownWithin);
     for (PeerIndex peer = 0; peer != node_.self(); ++peer) {
         if (node_.outbox.generation(peer) != 0 && !offers_.greeted().contains(peer) && offers_.is_up(peer)) {
-            return topic.born() + kHelloTime;
+            due = std::max(
+                due, table_.hellos_due(topic.born(), node_.shared.uses_no_topics(peer) ? Duration() : kHelloTime));
         }
     }
-    return table_.first_born() + kHelloTime;
+    return due;
 }
 
 /// A peer acknowledges the end only after its open, so one that has subscribed in time is not left out.
@@ -114,7 +135,7 @@ void Closer::tell_gone(Time now, Topic& topic) {
             node_.outbox.send(peer, RecordsFrame{.topic = topic.id, .number = gone.end});  // a gap for the rest
             offers_.warn_of_old_peer(topic, peer,
                                      "it is not told that the topic is closed, and will not read that name again");
-        } else if (!subscriber.has_died) {
+        } else if (!subscriber.has_died && !topic.is_served()) {
             unheard_ends_.insert_or_assign({peer, topic.id}, gone);
         }
     }
@@ -127,7 +148,8 @@ void Closer::tell_gone(Time now, Topic& topic) {
         if (!offers_.may_offer(topic, peer)) {
             continue;
         }
-        const bool has_heard_of_it = greeting.offered > topic.id && offers_.may_subscribe(peer, topic);
+        const bool has_heard_of_it =
+            greeting.offered > topic.id && (topic.is_served() || offers_.may_subscribe(peer, topic));
         if (!node_.outbox.knows_symbols(peer)) {
             offers_.spend(topic, peer);
         } else if (has_heard_of_it || topic.subscribers.contains(peer) || topic.peers.denied.contains(peer) ||

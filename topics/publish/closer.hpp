@@ -27,10 +27,11 @@ public:
         std::function<void(const Topic&)> release = [](const Topic& /*topic*/) {};
     };
 
-    Closer(TopicContext& node, TopicTable& table, Activity& activity, Offers& offers, Subscribers& subscribers,
-           JournalNews& journal_news, Searches& searches)
+    Closer(TopicContext& node, TopicTable& table, Ends& ends, Activity& activity, Offers& offers,
+           Subscribers& subscribers, JournalNews& journal_news, Searches& searches)
         : node_(node),
           table_(table),
+          ends_(ends),
           activity_(activity),
           offers_(offers),
           subscribers_(subscribers),
@@ -39,6 +40,8 @@ public:
 
     void set_hooks(Hooks hooks) { hooks_ = std::move(hooks); }
     void serve(Time now);
+    /// Lets the subscribers of a closing topic go, whatever they have read. It is not gone yet.
+    void end_now(Time now, Topic& topic);
     bool on_end_ack(PeerIndex peer, const EndAckFrame& frame);
     /// For a peer that has said hello.
     void repeat_ends(PeerIndex peer);
@@ -73,12 +76,15 @@ private:
     void end_for_absent(const EndFrame& end);
     bool continue_closing(Time now, Topic& topic);
     void tell_gone(Time now, Topic& topic);
+    /// When an ending topic is to be gone, as things stand.
+    [[nodiscard]] Time gone_at(const Topic& topic) const;
     /// Until then, a subscriber that was there before the topic may not have said hello.
     [[nodiscard]] Time hellos_due(const Topic& topic) const;
     [[nodiscard]] bool is_read_to_end(const Topic& topic) const;
 
     TopicContext& node_;
     TopicTable& table_;
+    Ends& ends_;
     Activity& activity_;
     Offers& offers_;
     Subscribers& subscribers_;

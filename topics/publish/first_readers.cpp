@@ -1,6 +1,7 @@
 #include "topics/publish/first_readers.hpp"
 
 #include <iterator>
+#include <utility>
 
 #include "protocol/mutant.hpp"
 
@@ -17,17 +18,38 @@ void FirstReaders::begin_stop() {
     }
 }
 
+void FirstReaders::begin_send(const Topic& topic) {
+    if (topic.settings.role == Role::plain) {
+        is_for_send_ = true;
+        asked_.try_emplace(topic.id);
+        table_.look_soon();
+    }
+}
+
+void FirstReaders::end_send() {
+    for (const auto& [id, peers] : std::exchange(asked_, {})) {
+        if (Topic* const topic = table_.at(id); topic != nullptr && topic->phase == Topic::Phase::open) {
+            topic->peers.unaware.clear();
+        }
+    }
+    is_for_send_ = false;
+}
+
 void FirstReaders::serve(Time now) {
     constexpr Duration kLookAgain = Duration::ms(1);  // no news tells that a peer will not appear
     if (asked_.empty()) {
         return;
     }
-    const bool awaits_hello = lacks_hello() && !protocol::mutated("r32_stops_before_hello");
+    const bool any_lacks_hello = lacks_hello(false);
+    const bool user_lacks_hello = lacks_hello(true);
     for (auto entry = asked_.begin(); entry != asked_.end();) {
         Topic* const topic = table_.at(entry->first);
         const bool is_open = topic != nullptr && topic->phase == Topic::Phase::open;  // otherwise the Closer waits
-        const bool waits =
-            is_open && now < topic->born() + kHelloTime && (ask_peers(*topic, entry->second) || awaits_hello);
+        const bool is_young = is_open && !is_for_send_ && now < topic->born() + kHelloTime;
+        const bool awaits_hello =
+            (is_young ? any_lacks_hello : user_lacks_hello) && !protocol::mutated("r32_stops_before_hello");
+        const bool waits = is_open && (is_for_send_ || now < table_.hellos_due(topic->born())) &&
+                           (ask_peers(*topic, entry->second) || awaits_hello);
         if (is_open && !waits) {
             topic->peers.unaware.clear();  // a release up to 0.5.0 never answers
         }
@@ -36,9 +58,9 @@ void FirstReaders::serve(Time now) {
     table_.look_by(asked_.empty() ? Time::never() : now + kLookAgain);
 }
 
-bool FirstReaders::lacks_hello() const {
+bool FirstReaders::lacks_hello(bool uses_topics) const {
     for (PeerIndex peer = 0; peer != node_.self(); ++peer) {
-        if (!offers_.greeted().contains(peer) &&
+        if (!offers_.greeted().contains(peer) && !(uses_topics && node_.shared.uses_no_topics(peer)) &&
             (node_.outbox.generation(peer) != 0 ? offers_.is_up(peer) : may_appear_(peer))) {
             return true;
         }
@@ -49,16 +71,19 @@ bool FirstReaders::lacks_hello() const {
 bool FirstReaders::ask_peers(Topic& topic, std::pmr::set<PeerIndex>& asked) {
     bool lacks_answer = false;
     for (const auto& [peer, greeting] : offers_.greeted()) {
-        if (peer == node_.self() || !offers_.is_up(peer) || !offers_.may_subscribe(peer, topic)) {
+        if (peer == node_.self() || !offers_.is_up(peer) || !offers_.may_subscribe(peer, topic) ||
+            (is_for_send_ && !node_.outbox.has_said(peer, protocol::topics::kHelloInquiries))) {
             continue;
         }
         if (offers_.is_introduced(topic, peer) && asked.insert(peer).second) {
             topic.peers.unaware.insert(peer);
-            node_.outbox.send(peer,
-                              AskFrame{.topic = topic.id, .end = topic.writer.next_number(), .wants_answer = true});
+            node_.outbox.send(peer, AskFrame{.topic = topic.id,
+                                             .end = topic.writer.next_number(),
+                                             .wants_answer = true,
+                                             .goes_on = is_for_send_});
         }
         lacks_answer = lacks_answer || !asked.contains(peer) ||
-                       (topic.peers.unaware.contains(peer) && !topic.subscribers.contains(peer));
+                       (topic.peers.unaware.contains(peer) && (is_for_send_ || !topic.subscribers.contains(peer)));
     }
     return lacks_answer && !protocol::mutated("r32_stops_before_open");
 }

@@ -79,13 +79,22 @@ void Offers::offer(Time now, Topic& topic, PeerIndex peer) {
     if (is_spent(topic.id, peer)) {
         return warn_of_old_peer(topic, peer, "it cannot read a topic that has taken the place of a closed one");
     }
+    if (const Ends::End* const before = topic.is_served() ? nullptr : ends_.find(topic.name);
+        before != nullptr && node_.outbox.has_said(peer, protocol::topics::kHelloInquiries)) {
+        const auto ago = [at = table_.now(now)](Time time) { return std::max<std::int64_t>((at - time).ns(), 0); };
+        node_.outbox.send(peer, protocol::topics::PredecessorFrame{topic.id, before->epoch, before->end,
+                                                                   std::min(before->first, before->end),
+                                                                   ago(before->opened_at), ago(before->closed_at)});
+    }
     const auto age = static_cast<std::uint64_t>(std::max<std::int64_t>((table_.now(now) - topic.born()).ns(), 0));
     node_.outbox.send(peer, OfferFrame{.topic = topic.id,
                                        .epoch = topic.epoch,
                                        .age_ns = age,
                                        .name = topic.name,
                                        .is_journaled = topic.journal != nullptr,
-                                       .is_replicated = topic.settings.role == Role::replicated});
+                                       .is_replicated = topic.settings.role == Role::replicated,
+                                       .is_served = topic.is_served(),
+                                       .is_unended = topic.is_served() && !topic.settings.served->has_ended});
     if (topic.replica.leader_epoch != 0) {
         node_.outbox.send(
             peer, LeadFrame{.topic = topic.id, .epoch = topic.epoch, .leader_epoch = topic.replica.leader_epoch});
@@ -119,7 +128,7 @@ bool Offers::is_introduced(const Topic& topic, PeerIndex peer) const {
 
 /// A released node would take each replica for another publisher.
 bool Offers::may_offer(const Topic& topic, PeerIndex peer) const {
-    return topic.settings.role == Role::plain ||
+    return (topic.settings.role == Role::plain && (!topic.is_served() || topic.settings.served->peer == peer)) ||
            (topic.settings.role == Role::replicated && !topic.replica.is_withheld && node_.outbox.knows_replicas(peer));
 }
 

@@ -7,14 +7,12 @@
 #include <set>
 #include <string_view>
 
+#include "topics/closed/ends.hpp"
 #include "topics/common/context.hpp"
 #include "topics/common/work_budget.hpp"
 #include "topics/publish/topic_table.hpp"
 
 namespace bowline::topics {
-
-/// A peer that uses no topics never says hello, so the wait for one needs a limit.
-inline constexpr Duration kHelloTime = Duration::ms(1000);
 
 /// Tells each peer that has said hello of the topics that it may read, and that they end.
 class Offers {
@@ -26,7 +24,7 @@ public:
         std::bitset<protocol::topics::kTopicsMax> spent;
     };
 
-    Offers(TopicContext& node, TopicTable& table) : node_(node), table_(table) {}
+    Offers(TopicContext& node, TopicTable& table, const Ends& ends) : node_(node), table_(table), ends_(ends) {}
 
     /// Returns whether it is the first on the peer's present stream.
     bool on_hello(PeerIndex peer);
@@ -71,6 +69,7 @@ private:
 
     TopicContext& node_;
     TopicTable& table_;
+    const Ends& ends_;
     std::pmr::map<PeerIndex, Greeting> greeted_{node_.memory};
     std::pmr::set<PeerIndex> down_{node_.memory};
     std::size_t peers_owed_ = 0;

@@ -10,6 +10,9 @@ namespace bowline::topics {
 Topic& Publishing::add(Time now, std::string name, TopicSettings settings, std::span<std::byte> memory,
                        std::uint64_t epoch, const Journaling& journaling) {
     activity.reserve();
+    if (settings.role == Role::plain) {
+        closed.serving.on_publishing(now, name);
+    }
     const std::size_t ids_used = table.ids_used();
     Topic& topic = table.add(now, std::move(name), std::move(settings), memory, epoch, journaling);
     offers.on_added(now, topic, topic.id == ids_used);
@@ -31,6 +34,8 @@ void Publishing::on_hello(PeerIndex peer) {
 
 void Publishing::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
     offers.on_new_stream(peer);
+    closed.serving.on_new_stream(now, peer);
+    closed.answers.on_new_stream(peer);
     access.on_new_stream(peer);
     key_sets.on_new_stream(peer);
     searches.on_new_stream(peer);
@@ -53,6 +58,7 @@ void Publishing::on_arrival(PeerIndex peer, std::uint64_t incarnation) {
 }
 
 void Publishing::on_rules(Time now, const Permissions& before) {
+    closed.serving.interrupt_all(now);
     access.on_rules(now, before);
     if (!protocol::mutated("r49_denied_on_return")) {
         closer.for_each_returned([this](PeerIndex reader, Topic& topic) { access.judge_returned(topic, reader); });
@@ -61,6 +67,9 @@ void Publishing::on_rules(Time now, const Permissions& before) {
 
 void Publishing::on_liveness(Time now, PeerIndex peer, bool is_up) {
     offers.on_liveness(peer, is_up);
+    if (!is_up) {
+        closed.serving.interrupt(now, peer);
+    }
     table.look_at_closing();
     if (opens.is_opener(peer)) {
         subscribers.on_liveness(now, peer, is_up);
@@ -85,6 +94,8 @@ void Publishing::on_deadline(Time now) {
     node_.agenda.set(Task::topics, activity.serve(now));
     subscribers.serve(now);
     closer.serve(now);
+    closed.serving.serve(now);
+    closed.answers.serve(now);
     first_readers.serve(now);
     restorations.serve();
 }
@@ -118,7 +129,8 @@ bool Publishing::is_drained() const {
         return std::ranges::none_of(topic.subscribers, is_behind) &&
                std::ranges::none_of(topic.peers.unaware, may_come) && !searches.is_being_opened(topic);
     };
-    return !first_readers.are_awaited() && std::ranges::none_of(table.closing(), is_ending) &&
+    return !first_readers.are_awaited() && !closed.answers.are_awaited() &&
+           std::ranges::none_of(table.closing(), is_ending) &&
            std::ranges::all_of(table.topics(), [&](const Topic* each) {
                const Topic& topic = *each;
                const std::uint64_t synced = topic.journal != nullptr ? topic.journal->synced.load() : 0;

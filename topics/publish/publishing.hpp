@@ -5,6 +5,7 @@
 #include <span>
 #include <string>
 
+#include "topics/closed/answers.hpp"
 #include "topics/common/context.hpp"
 #include "topics/publish/activity.hpp"
 #include "topics/publish/closer.hpp"
@@ -58,7 +59,8 @@ public:
 
     TopicTable table{node_};
     Activity activity;
-    Offers offers{node_, table};
+    Ends ends{node_};
+    Offers offers{node_, table, ends};
     Subscribers subscribers{node_, table, offers};
     KeySets key_sets{node_, table};
     Restorations restorations{node_, table, key_sets};
@@ -68,8 +70,15 @@ public:
     Starts starts{node_, table, offers, subscribers, key_sets, searches};
     Opens opens{node_, table, offers, subscribers, key_sets, searches, starts};
     ReadPermissions access{node_, table, offers, searches, opens};
-    Closer closer{node_, table, activity, offers, subscribers, journal_news, searches};
+    Closer closer{node_, table, ends, activity, offers, subscribers, journal_news, searches};
     FirstReaders first_readers{node_, table, offers};
+    /// The parts that answer for closed topics (R56).
+    struct {
+        ClosedTopicsHost host;
+        Serving serving;
+        Answers answers;
+    } closed{
+        {}, {node_, closed.host, table, offers, closer}, {node_, closed.host, table, ends, offers, closed.serving}};
 };
 
 }  // namespace bowline::topics

@@ -37,6 +37,7 @@ public:
     static constexpr std::size_t kBytesPerPoll = 32'768;
 
     std::pmr::set<std::uint64_t> left_out;
+    bool lacks_beginning = false;  ///< retention has removed it
     bool has_gap = false;
     bool lacks_room = false;
 
@@ -114,8 +115,8 @@ Restorations::Restorations(TopicContext& node, TopicTable& table, KeySets& key_s
 
 Restorations::~Restorations() = default;
 
-void Restorations::begin(Topic& topic, std::uint64_t oldest, bool has_gap) {
-    (jobs_[topic.id] = std::make_unique<Job>(topic, oldest, node_.memory))->has_gap = has_gap;
+void Restorations::begin(Topic& topic, std::uint64_t oldest) {
+    (jobs_[topic.id] = std::make_unique<Job>(topic, oldest, node_.memory))->lacks_beginning = oldest > 1;
     topic.replica.is_restoring = true;
     table_.look_soon();
 }
@@ -152,7 +153,7 @@ void Restorations::serve() {
 void Restorations::finish(Topic& topic, const Job& job) {
     topic.replica.is_restoring = false;
     topic.replica.has_slotless_keys = topic.replica.has_slotless_keys || job.lacks_room || !job.has_memory();
-    topic.journal->has_restored_values = !job.has_gap;
+    topic.journal->has_restored_values = !job.has_gap && !job.lacks_beginning;
     node_.agenda.raise(News::searches);
     node_.agenda.call_replicas(topic.journal->user.replica);
     std::string why;

@@ -20,8 +20,8 @@ public:
     Restorations(const Restorations&) = delete;
     Restorations& operator=(const Restorations&) = delete;
 
-    /// Reads from `oldest` up to the topic's first number. `has_gap`: the messages before that count as missing.
-    void begin(Topic& topic, std::uint64_t oldest, bool has_gap);
+    /// Reads from `oldest` up to the topic's first number. The messages before that count as missing.
+    void begin(Topic& topic, std::uint64_t oldest);
     /// The key has had a newer message, although it has no slot. `topic` may be a stage.
     void leave_out(const Topic& topic, std::uint64_t key);
     /// Call after the Closer.

@@ -144,7 +144,7 @@ void Starts::open(Time now, Topic& topic, PeerIndex peer, OpenFrame frame, std::
         return node_.outbox.halt(peer, topic.id);
     }
     // The channel has every message, so its subscribers filter for themselves, also while the stream serves them.
-    const bool may_cast = frame.can_multicast && open_channel(topic, peer);
+    const bool may_cast = frame.can_multicast && !topic.is_served() && open_channel(topic, peer);
     run_cursor(topic, peer, reading, may_cast ? nullptr : keys);
     if (may_cast) {
         offer_channel(topic, peer, subscriber);

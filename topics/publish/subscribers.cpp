@@ -29,6 +29,9 @@ void Subscribers::unlist(Time now, Topic& topic, PeerIndex peer, Subscriber& sub
 }
 
 void Subscribers::tell(Item::Kind kind, const Topic& topic, PeerIndex peer, const Subscriber& subscriber) {
+    if (topic.is_served()) {
+        return;  // the program does not know of it
+    }
     const bool has_joined = kind == Item::Kind::joined;
     node_.items.push_back({.number = has_joined ? subscriber.handled + 1 : 0,
                            .second = has_joined ? 0 : subscriber.handled.load(),

@@ -37,6 +37,12 @@ enum class Role : std::uint8_t {
     submissions,  ///< what this node submits to a replicated topic
 };
 
+/// For a closed topic that one subscriber reads from the journal. See Serving.
+struct ServedTo {
+    PeerIndex peer = 0;
+    bool has_ended = false;  ///< its publisher has closed it, instead of stopping or crashing
+};
+
 struct TopicSettings {
     dataplane::topics::LogShape shape{.history_bytes = 16U << 20U, .keys_max = 4096, .keyed_message_max = 1024};
     std::vector<std::string> hold_for;
@@ -46,6 +52,7 @@ struct TopicSettings {
     bool has_timestamps = false;  ///< the shape's `keyed_message_max` then includes one
     Role role = Role::plain;
     std::size_t message_max = SIZE_MAX;  ///< if that is less than the shape allows
+    std::optional<ServedTo> served = {};
 };
 
 /// A peer that reads one of this node's topics. The atomics change without the topic manager's lock.
@@ -159,6 +166,7 @@ struct Topic {
     [[nodiscard]] bool is_replicated() const { return settings.role != Role::plain; }
     [[nodiscard]] bool is_of_program() const { return !is_replicated() || settings.role == Role::submissions; }
     [[nodiscard]] bool is_private() const { return settings.role >= Role::replica_log; }
+    [[nodiscard]] bool is_served() const { return settings.served.has_value(); }
     /// Whether a key that has no slot may have had a message all the same.
     [[nodiscard]] bool may_lack_values() const {
         return replica.has_slotless_keys || (journal != nullptr && journal->first > 1 && !journal->has_restored_values);

@@ -10,7 +10,7 @@ namespace bowline::topics {
 
 const Topic* TopicTable::find(std::string_view name) const {
     const auto is_it = [name](const Topic* topic) {
-        return topic->name == name && topic->settings.role == Role::plain;
+        return topic->name == name && topic->settings.role == Role::plain && !topic->is_served();
     };
     for (const std::pmr::vector<Topic*>* const topics : {&topics_, &closing_}) {
         if (const auto found = std::ranges::find_if(*topics, is_it); found != topics->end()) {
@@ -71,6 +71,9 @@ void TopicTable::close(Topic& topic) {
         topic.closing.last = topic.front().writer.next_number() - 1;
         topic.front().writer.end_segment();  // so that the next send looks at that
         topic.closing.keep_journal = topic.journal != nullptr ? topic.journal->weak_from_this().lock() : nullptr;
+        if (topic.journal != nullptr) {
+            topic.journal->requests.is_closed = true;
+        }
         closing_.push_back(&topic);
         look_soon();
     }

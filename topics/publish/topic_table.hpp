@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstddef>
@@ -17,6 +18,9 @@
 #include "topics/publish/topic.hpp"
 
 namespace bowline::topics {
+
+/// A peer that uses no topics never says hello, so the wait for one needs a limit.
+inline constexpr Duration kHelloTime = Duration::ms(1000);
 
 /// The node's topics, by label and by id.
 class TopicTable {
@@ -39,9 +43,15 @@ public:
     }
     /// When the first of those was opened.
     [[nodiscard]] Time first_born() const { return first_born_; }
+    /// The end of a wait for hellos that has begun at `since`. Time without polls does not count.
+    /// `at_least`: how long it lasts after such time.
+    [[nodiscard]] Time hellos_due(Time since, Duration at_least = kHelloTime) const {
+        return std::max(since + kHelloTime, unpolled_until_ + at_least);
+    }
+    void on_polled_again() { unpolled_until_ = now(); }
     /// Whether some topic is private, or has been closed.
     [[nodiscard]] bool has_unreadable() const { return names_.size() != topics_.size(); }
-    /// Also one that is still being closed. Only of Role::plain.
+    /// Also one that is still being closed. Only of Role::plain, and none that is served.
     [[nodiscard]] const Topic* find(std::string_view name) const;
     [[nodiscard]] const std::pmr::vector<Topic*>& closing() const { return closing_; }
     /// By id, with nullptr for the others. Empty until a topic has had a journal.
@@ -93,6 +103,7 @@ private:
     std::map<Label, Topic> made_;
     std::deque<NameId> names_;  ///< by label
     Time first_born_;
+    Time unpolled_until_;
     std::pmr::vector<Topic*> topics_{node_.memory};
     std::pmr::vector<Topic*> slots_{node_.memory};  ///< by id
     std::pmr::list<TopicId> free_ids_{node_.memory};

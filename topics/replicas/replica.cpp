@@ -367,7 +367,6 @@ void Replica::end() {
                         "gets the rest once a replica is back",
                         self_.node().name_of(peer)));
     }
-    snapshots_.end();
     log_.end();
 }
 

@@ -368,6 +368,7 @@ void Replication::give_up() {
     for (Submitter* const submitter : submitters_) {
         submitter->is_drained() ? submitter->leave() : submitter->give_up();
     }
+    std::ranges::for_each(replicas_, [](const auto& replica) { replica->snapshots().give_up(); });
 }
 
 void Replication::end() {

@@ -26,16 +26,28 @@ void Acceptor::accept(Feed& feed, TopicId topic, std::uint64_t subscription) {
     if (denials_.decline(feed, topic, subscription)) {
         return;
     }
+    if (!feed.is_replicated) {
+        tails_.on_offer(feed.peer(), offer, subscription);
+    }
     source.feeds.resize(std::max<std::size_t>(source.feeds.size(), topic + 1U));
     source.feeds[topic] = &feed;
     feed.on_offered(topic, offer.born, offer.is_journaled);
-    if (feed.subscription() == 0 || feed.end.is_gone() ||
+    const bool has_learned_start =
+        !feed.has_started() && !feed.position.is_pinned() &&
+        subscriptions_.given(subscription, node_.name_of(feed.publisher), feed.name) != nullptr;
+    if (feed.subscription() == 0 || feed.end.is_gone() || has_learned_start ||
         (feed.epoch() != offer.epoch && !protocol::mutated("r15_epoch_ignored"))) {
         begin(feed, offer, subscription);
     } else if (feed.has_started() && protocol::mutated("r16_opens_once")) {
         return;
     } else if (is_reopened_since_subscription(feed)) {
         feed.opening.on_reopened();
+    }
+    feed.end.set_source(!offer.is_served   ? FeedEnd::Source::live
+                        : offer.is_unended ? FeedEnd::Source::unended
+                                           : FeedEnd::Source::ended);
+    if (!feed.end.is_told() || offer.is_journaled) {
+        feed.position.set_tail(Tail::open);
     }
     if (offer.ends_at != 0) {
         endings_.expect_end(feed, offer.ends_at, offer.has_failed);
@@ -49,14 +61,11 @@ void Acceptor::accept(Feed& feed, TopicId topic, std::uint64_t subscription) {
 
 void Acceptor::begin(Feed& feed, const Offer& offer, std::uint64_t subscription) {
     const Interest& interest = subscriptions_.all().at(subscription);
-    const auto given = std::ranges::find_if(interest.positions, [&](const Position& position) {
-        return position.topic == std::string_view(feed.name) && position.publisher == node_.name_of(feed.publisher);
-    });
     const FeedTerms terms{.subscription = subscription,
                           .interest = interest,
                           .epoch = offer.epoch,
                           .serial = subscriptions_.next_serial(),
-                          .given = given != interest.positions.end() ? &*given : nullptr,
+                          .given = subscriptions_.given(subscription, node_.name_of(feed.publisher), feed.name),
                           .dropped_at = bookmarks_.dropped_at(feed, subscription)};
     endings_.forget(feed);
     selections_.attach(feed, subscription);

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 
+#include "topics/closed/tails.hpp"
 #include "topics/common/context.hpp"
 #include "topics/subscribe/bookmarks.hpp"
 #include "topics/subscribe/denials.hpp"
@@ -18,7 +19,8 @@ namespace bowline::topics {
 class Acceptor {
 public:
     Acceptor(TopicContext& node, Subscriptions& subscriptions, FeedTable& feeds, Progress& progress,
-             Selections& selections, Opener& opener, Endings& endings, Denials& denials, Bookmarks& bookmarks)
+             Selections& selections, Opener& opener, Endings& endings, Denials& denials, Bookmarks& bookmarks,
+             Tails& tails)
         : node_(node),
           subscriptions_(subscriptions),
           feeds_(feeds),
@@ -27,7 +29,8 @@ public:
           opener_(opener),
           endings_(endings),
           denials_(denials),
-          bookmarks_(bookmarks) {}
+          bookmarks_(bookmarks),
+          tails_(tails) {}
 
     /// Answers the offer of `feed.peer()` with that number.
     void accept(Feed& feed, TopicId topic, std::uint64_t subscription);
@@ -44,6 +47,7 @@ private:
     Endings& endings_;
     Denials& denials_;
     Bookmarks& bookmarks_;
+    Tails& tails_;
 };
 
 }  // namespace bowline::topics

@@ -37,6 +37,7 @@ public:
     [[nodiscard]] std::uint64_t keys_version() const { return keys_version_; }
 
     void on_denied() { is_denied_ = true; }
+    void set_tail(Tail tail) { position_.set_tail(tail); }
     /// The application has stored the messages of that epoch before `next`.
     void on_stored(std::uint64_t epoch, std::uint64_t next);
     void pass_to(std::uint64_t subscription) { position_.pass_to(subscription); }

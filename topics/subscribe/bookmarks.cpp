@@ -47,10 +47,15 @@ std::pair<std::string_view, Bookmark*> Bookmarks::find_unended(PeerIndex peer, s
     return {};
 }
 
+Bookmark* Bookmarks::find(std::string_view publisher, std::string_view topic) {
+    const auto found = all_.empty() ? all_.end() : all_.find({node_.names.find(publisher), node_.names.find(topic)});
+    return found != all_.end() ? &found->second.bookmark : nullptr;
+}
+
 void Bookmarks::mark_stored(const Position& position) {
-    const auto found = all_.find({node_.names.find(position.publisher), node_.names.find(position.topic)});
-    if (found != all_.end() && !protocol::mutated("r49_stored_freed")) {
-        found->second.bookmark.on_stored(position.epoch, position.next);
+    if (Bookmark* const found = find(position.publisher, position.topic);
+        found != nullptr && !protocol::mutated("r49_stored_freed")) {
+        found->on_stored(position.epoch, position.next);
     }
 }
 
@@ -77,11 +82,15 @@ bool Bookmarks::drop_surplus(Time now) {
     return true;
 }
 
+bool Bookmarks::may_have_dropped(std::string_view publisher, std::string_view topic, std::uint64_t subscription) const {
+    return subscription < dropped_before_ && node_.names.has_mark(topic, NameTable::Mark::lost_position) &&
+           node_.names.has_mark(publisher, NameTable::Mark::lost_position);
+}
+
 std::optional<Time> Bookmarks::dropped_at(const Feed& feed, std::uint64_t subscription) const {
-    const bool may_be_dropped = subscription < dropped_before_ && !feed.is_replicated &&
-                                node_.names.has_mark(feed.name, NameTable::Mark::lost_position) &&
-                                node_.names.has_mark(node_.name_of(feed.publisher), NameTable::Mark::lost_position);
-    return may_be_dropped ? std::optional(dropped_at_) : std::nullopt;
+    return !feed.is_replicated && may_have_dropped(node_.name_of(feed.publisher), feed.name, subscription)
+               ? std::optional(dropped_at_)
+               : std::nullopt;
 }
 
 void Bookmarks::on_cancel(std::uint64_t subscription, const std::function<std::uint64_t(std::string_view)>& heir_of) {

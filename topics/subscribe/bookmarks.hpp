@@ -26,6 +26,8 @@ public:
 
     /// Keeps the feed's position, if it has one.
     void add(const Feed& feed);
+    /// nullptr if there is none.
+    [[nodiscard]] Bookmark* find(std::string_view publisher, std::string_view topic);
     /// Removes the one for a new feed's publisher and name.
     [[nodiscard]] std::optional<Bookmark> take(const Feed& feed);
     /// The peer's topic of that epoch, unless the application has been told of its end or of a denial. Then the name is
@@ -37,12 +39,22 @@ public:
     bool drop_surplus(Time now);
     /// Nothing, unless the subscription's position for that feed may have been dropped. That was no later than this.
     [[nodiscard]] std::optional<Time> dropped_at(const Feed& feed, std::uint64_t subscription) const;
+    [[nodiscard]] bool may_have_dropped(std::string_view publisher, std::string_view topic,
+                                        std::uint64_t subscription) const;
 
     /// Calls `visit(publisher, topic, position)` for each.
     template <typename Visit>
     void for_each(Visit&& visit) const {
         for (const auto& [key, entry] : all_) {
             visit(node_.names.text(key.first), node_.names.text(key.second), entry.bookmark.position());
+        }
+    }
+    /// Calls `visit(topic)` for each of that publisher.
+    template <typename Visit>
+    void for_each_of(std::string_view publisher, Visit&& visit) const {
+        const NameId name = node_.names.find(publisher);
+        for (auto next = all_.lower_bound({name, 0}); next != all_.end() && next->first.first == name; ++next) {
+            visit(node_.names.text(next->first.second));
         }
     }
     /// Passes those of a cancelled subscription to `heir_of(topic)`, or removes them if that is 0.

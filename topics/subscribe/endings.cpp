@@ -42,6 +42,11 @@ bool Endings::on_end(PeerIndex peer, const EndFrame& frame) {
             feed->end.on_ack_wanted();
             return true;
         }
+        if (feed->end.source() != FeedEnd::Source::live) {  // if it has more to read, it asks again
+            suspend(*feed);
+            node_.outbox.send(peer, EndAckFrame{.topic = frame.topic, .flags = frame.flags, .epoch = frame.epoch});
+            return true;
+        }
         start_unanswered(*feed, frame.published_from);
         if (feed->state() != Feed::State::closed && feed->has_started() && !feed->end.is_told()) {
             if (feed->is_journaled() && feed->position.wants_replay()) {
@@ -106,6 +111,12 @@ void Endings::defer_to(Feed& feed, std::uint64_t end) {
 }
 
 void Endings::tell_end(Feed& feed) {
+    if (feed.next() >= feed.end.closes_at()) {
+        feed.position.set_tail(Tail::known);
+    }
+    if (feed.end.source() == FeedEnd::Source::unended) {
+        return;
+    }
     if (feed.selection() != nullptr) {  // the end is the last item
         requests_.give_up(feed);
     }
@@ -139,8 +150,12 @@ void Endings::end_log(Feed& feed) {
         }
     } else if (feed.log.has_cursor()) {
         feed.skip_to(std::min(feed.log.cursor().log().next_number(), protocol::topics::kNumberLimit), node_.items);
+        feed.position.set_tail(feed.is_journaled() ? Tail::open : Tail::known);
     } else if (feed.state() != Feed::State::closed && feed.has_started()) {
         feed.skip_to(feed.end.stops_at(), node_.items);
+        if (feed.end.stops_at() != 0 && !feed.is_journaled()) {
+            feed.position.set_tail(Tail::known);
+        }
     }
     if (feed.end.closes_at() != 0 && feed.next() >= feed.end.closes_at() && !feed.end.is_told() &&
         feed.state() != Feed::State::closed) {
@@ -163,6 +178,26 @@ void Endings::detach(Feed& feed) {
     feeds_.source(feed.peer()).feeds[feed.topic()] = nullptr;
 }
 
+void Endings::suspend(Feed& feed) {
+    if (feed.end.is_told() || feed.is_replicated) {
+        return detach(feed);
+    }
+    feed.life.on_offer_void();
+    opener_.close(feed);
+    forget(feed);
+    feed.end.on_process_lost();
+    feeds_.source(feed.peer()).feeds[feed.topic()] = nullptr;
+}
+
+void Endings::leave_unoffered(PeerIndex peer) {
+    for (Feed* const feed : feeds_.source(peer).feeds) {
+        if (feed != nullptr && !feed->is_replicated && !feed->life.is_offered() &&
+            feed->state() != Feed::State::closed) {
+            suspend(*feed);
+        }
+    }
+}
+
 void Endings::serve() {
     for (Feed* const feed : ending_) {
         const bool awaits_latest = feed->values.lacks_end() && feed->state() != Feed::State::closed &&
@@ -173,9 +208,12 @@ void Endings::serve() {
             tell_end(*feed);
         }
         // Until the end, the application may add keys, and then needs the publisher for their initial values.
+        const bool may_add_keys =
+            feed->selection() != nullptr && feed->selection()->shared.keys && !feed->end.is_told();
+        const bool is_reading =
+            feed->end.source() != FeedEnd::Source::live ? feed->position.tail() == Tail::open : may_add_keys;
         const bool needs_publisher = feed->state() == Feed::State::sharing || awaits_latest ||
-                                     (feed->selection() != nullptr && feed->selection()->shared.keys &&
-                                      feed->state() != Feed::State::closed && !feed->end.is_told());
+                                     (is_reading && feed->state() != Feed::State::closed);
         if (!needs_publisher && feed->end.owes_ack()) {
             feed->end.on_ack_settled();
             node_.outbox.send(feed->peer(), EndAckFrame{.topic = feed->topic(), .epoch = feed->epoch()});

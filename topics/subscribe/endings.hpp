@@ -37,6 +37,10 @@ public:
     void forget(const Feed& feed);
     void end_log(Feed& feed);
     void detach(Feed& feed);
+    /// Like detach(), but an offer of the same epoch continues the reading without an event.
+    void suspend(Feed& feed);
+    /// Closes the feeds whose topics the peer's present stream has not offered. They keep their positions.
+    void leave_unoffered(PeerIndex peer);
     /// Call in each poll, unless it is_idle().
     void serve();
     [[nodiscard]] bool is_idle() const { return ending_.empty(); }

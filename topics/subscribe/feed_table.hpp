@@ -7,6 +7,7 @@
 #include <deque>
 #include <map>
 #include <memory_resource>
+#include <optional>
 #include <set>
 #include <span>
 #include <string>
@@ -19,6 +20,16 @@
 
 namespace bowline::topics {
 
+/// The topic of the same name that the publisher has closed before an offer. See PredecessorFrame.
+struct Predecessor {
+    std::uint64_t epoch = 0;
+    std::uint64_t first = 1;
+    std::uint64_t end = 1;
+    Time opened_at = {};  ///< on our clock, like the next
+    Time closed_at = {};
+    bool is_unheard = false;  ///< no stream may have told of it
+};
+
 /// A topic that a peer has offered.
 struct Offer {
     std::pmr::string name;  ///< empty: none
@@ -29,6 +40,9 @@ struct Offer {
     bool has_failed = false;    ///< with `ends_at`; see kEndFailed
     bool is_replicated = false;
     std::uint64_t leader_epoch = 0;  ///< in which the peer leads the topic; 0: it does not
+    bool is_served = false;          ///< see OfferFrame, like the next
+    bool is_unended = false;
+    std::optional<Predecessor> predecessor = {};
 };
 
 /// A peer that has offered something.
@@ -47,7 +61,10 @@ struct Source {
     std::pmr::map<std::string_view, Feed*> by_name;  ///< the names are the feeds' own
     bool is_up = true;
     bool has_stopped = false;
-    bool wants_patterns = false;  ///< on the present stream
+    bool wants_patterns = false;                                    ///< on the present stream
+    std::optional<protocol::topics::PredecessorFrame> predecessor;  ///< for its next offer
+    /// Until the first round of a stream has its clock: this node may not have heard of the topics closed since.
+    Time unheard_since = Time::never();
     /// By topic: the present process may still take this node for a subscriber, although the feed has been freed.
     std::bitset<protocol::topics::kTopicsMax> owes_close;
 };

@@ -26,7 +26,8 @@ Time Opener::birth_in(Time now, std::uint64_t age_ns) {
     channels_.leave_groups(feed);
     const auto waiting = sharing_.find(feed.peer());
     const bool has_turn = waiting == sharing_.end() || waiting->second.size() < Neighbours::kRequestsMax;
-    if (feed.log.state() != FeedLog::State::absent || (has_turn && shared_logs_.ask_neighbours(feed))) {
+    const bool is_unshared = feed.end.source() != FeedEnd::Source::live && feed.peer() != node_.self();
+    if (is_unshared || feed.log.state() != FeedLog::State::absent || (has_turn && shared_logs_.ask_neighbours(feed))) {
         return send_open(feed);
     }
     feed.life.on_log_pending();

@@ -144,8 +144,8 @@ std::vector<Position> Progress::positions(std::uint64_t id) const {
     }
     const Interest& interest = found->second;
     std::map<std::pair<std::string_view, std::string_view>, Position> known;
-    for (const Position& given : interest.positions) {  // a publisher that has not been met yet keeps its place
-        known.try_emplace({given.publisher, given.topic}, given);
+    for (const auto& [log, given] : interest.given) {  // a publisher that has not been met yet keeps its place
+        known.try_emplace(log, Position{log.first, log.second, given.epoch, given.next});
     }
     bookmarks_.for_each([&](std::string_view publisher, std::string_view topic, const FeedPosition& it) {
         if (protocol::topics::matches(interest.pattern, topic) || known.contains({publisher, topic})) {

@@ -17,6 +17,8 @@ bool Publishers::on_offer(Time now, PeerIndex peer, const OfferFrame& frame) {
     const std::string_view name = frame.name;
     Source& source = feeds_.source(peer);
     Feed* const named = source.named(name);
+    const std::optional<protocol::topics::PredecessorFrame> predecessor = std::exchange(source.predecessor, {});
+    const bool inquires = node_.inquires && node_.outbox.has_said(peer, protocol::topics::kHelloInquiries);
     // A name, a number and an epoch go together until the topic is closed. A feed that had not started is not told
     // that, and nor is one of an earlier stream whose publisher has forgotten this node (R49).
     if (node_.outbox.knows_symbols(peer)) {
@@ -24,13 +26,13 @@ bool Publishers::on_offer(Time now, PeerIndex peer, const OfferFrame& frame) {
             if (old != nullptr && feeds_.feed_of(peer, old->topic()) == old &&
                 (!old->has_started() || old->state() == Feed::State::closed || !old->life.is_offered()) &&
                 (old->topic() != frame.topic || old->epoch() != frame.epoch || old->name != name)) {
-                if (old->has_started() && old->state() != Feed::State::closed && !old->end.is_told()) {
+                if (old->has_started() && old->state() != Feed::State::closed && !old->end.is_told() && !inquires) {
                     node_.warn(
                         fmt::format("topic '{}' of '{}' was closed while this node was unreachable; any messages from "
                                     "{} on are lost",
                                     old->name, node_.name_of(peer), old->next()));
                 }
-                endings_.detach(*old);
+                inquires ? endings_.suspend(*old) : endings_.detach(*old);
             }
         }
     }
@@ -49,8 +51,25 @@ bool Publishers::on_offer(Time now, PeerIndex peer, const OfferFrame& frame) {
     source.offers[frame.topic] = {std::pmr::string(name, node_.memory), frame.epoch,
                                   opener_.birth_in(now, frame.age_ns), frame.is_journaled};
     source.offers[frame.topic].is_replicated = frame.is_replicated;
+    source.offers[frame.topic].is_served = frame.is_served;
+    source.offers[frame.topic].is_unended = frame.is_unended;
+    if (predecessor && predecessor->topic == frame.topic) {
+        const auto ago = [at = node_.clock.now(now)](std::int64_t ns) { return at - Duration::ns(ns); };
+        source.offers[frame.topic].predecessor =
+            Predecessor{.epoch = predecessor->epoch,
+                        .first = predecessor->first,
+                        .end = predecessor->end,
+                        .opened_at = ago(predecessor->opened_ago_ns),
+                        .closed_at = ago(predecessor->closed_ago_ns),
+                        .is_unheard = ago(predecessor->closed_ago_ns) > source.unheard_since};
+    }
     consider(peer, frame.topic);
     return true;
+}
+
+bool Publishers::on_predecessor(PeerIndex peer, const protocol::topics::PredecessorFrame& frame) {
+    feeds_.source(peer).predecessor = frame.is_valid() ? std::optional(frame) : std::nullopt;
+    return frame.is_valid();
 }
 
 /// While the application has items of a feed before it, the feed's epoch and position must stay as they are.
@@ -183,6 +202,8 @@ void Publishers::on_rules(const Permissions& before) {
 void Publishers::on_new_stream(PeerIndex peer, bool has_restarted) {
     Source& source = feeds_.source(peer);
     source.offers.clear();
+    source.predecessor.reset();
+    source.unheard_since = Time::never();
     refused_.erase(refused_.lower_bound({peer, 0}), refused_.upper_bound({peer, protocol::topics::kTopicsMax}));
     source.wants_patterns = false;
     feeds_.choose_all_soon();

@@ -40,8 +40,9 @@ public:
           replicas_(replicas),
           bookmarks_(bookmarks) {}
 
-    /// False for a frame that no publisher sends.
+    /// These two return false for a frame that no publisher sends.
     bool on_offer(Time now, PeerIndex peer, const OfferFrame& frame);
+    bool on_predecessor(PeerIndex peer, const protocol::topics::PredecessorFrame& frame);
     /// Call before Endings takes the frame. Opens its feed again, if that was freed, or closed by a farewell.
     void before_end(Time now, PeerIndex peer, const EndFrame& end);
     /// Answers one of the offers that have found no room, if there is some now. Returns whether it has done so.

@@ -23,13 +23,14 @@ std::uint64_t Subscribing::subscribe(Time now, Interest interest) {
         }
     }
     publishers.consider_matching(pattern);
+    closed.inquiries.on_subscribed(id);
     return id;
 }
 
 std::vector<Label> Subscribing::cancel(std::uint64_t id) {
-    std::vector<Label> closed;
+    std::vector<Label> labels;
     if (!subscriptions.erase(id)) {
-        return closed;
+        return labels;
     }
     denials.announce(id, {});
     // A handler may have made another subscription since it cancelled this one.
@@ -44,7 +45,7 @@ std::vector<Label> Subscribing::cancel(std::uint64_t id) {
             if (feed.subscription() == 0) {
                 opener.close(feed);
                 progress.update_given_positions(feed);
-                closed.push_back(feed.label);
+                labels.push_back(feed.label);
             }
         }
         if (feed.subscription() != 0 && feed.progress.reports_stored()) {
@@ -60,7 +61,7 @@ std::vector<Label> Subscribing::cancel(std::uint64_t id) {
         feeds.look_soon();
     }
     feeds.choose_all_soon();
-    return closed;
+    return labels;
 }
 
 std::uint64_t Subscribing::add_keys(std::uint64_t id, std::span<const std::uint64_t> keys) {
@@ -79,9 +80,17 @@ void Subscribing::remove_keys(std::uint64_t id, std::span<const std::uint64_t> k
     }
 }
 
+void Subscribing::include_closed(std::uint64_t id) {
+    if (Interest* const interest = subscriptions.find(id); interest != nullptr && !interest->wants_closed) {
+        interest->wants_closed = true;
+        closed.inquiries.on_subscribed(id);
+    }
+}
+
 void Subscribing::leave() {
     subscriptions.leave();
     selector.leave();
+    closed.inquiries.leave();
     for (Feed& feed : feeds.all()) {
         if (feed.life.is_offered() && feed.keeps_hold_at_stop()) {
             node_.outbox.send(
@@ -101,7 +110,9 @@ void Subscribing::on_deadline(Time now) {
     }
     const bool has_freed = reclaimer().serve(now, feeds.budget);
     replicas.serve(now);
-    const bool is_done = opener.serve(feeds.budget) && progress.continue_round(now, feeds.budget) && has_freed;
+    closed.tails.serve(now);
+    const bool is_done = opener.serve(feeds.budget) && progress.continue_round(now, feeds.budget) &&
+                         closed.inquiries.serve(now, feeds.budget) && has_freed;
     node_.agenda.set(Task::feeds_left_over, !is_done || feeds.has_choices() ? Time() : opener.deadline(now));
 }
 

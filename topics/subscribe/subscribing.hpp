@@ -4,6 +4,7 @@
 #include <span>
 #include <vector>
 
+#include "topics/closed/inquiries.hpp"
 #include "topics/common/context.hpp"
 #include "topics/common/work_budget.hpp"
 #include "topics/subscribe/acceptor.hpp"
@@ -44,6 +45,8 @@ public:
     /// The subscription has keys, and the caller has checked the limit. Returns the new version of its key set.
     std::uint64_t add_keys(std::uint64_t id, std::span<const std::uint64_t> keys);
     void remove_keys(std::uint64_t id, std::span<const std::uint64_t> keys);
+    /// Sets Interest::wants_closed.
+    void include_closed(std::uint64_t id);
     /// Closes every feed, and keeps its position.
     void leave();
 
@@ -99,7 +102,13 @@ public:
     Opener opener{node_, subscriptions, feeds, progress, shared_logs, values, channels, requests, uploads};
     Endings endings{node_, subscriptions, feeds, values, channels, requests, opener};
     Denials denials{node_, subscriptions, feeds, opener, bookmarks};
-    Acceptor acceptor{node_, subscriptions, feeds, progress, selections, opener, endings, denials, bookmarks};
+    /// The parts that ask about closed topics (R56).
+    struct {
+        Tails tails;
+        Inquiries inquiries;
+    } closed{{node_, subscriptions, feeds, bookmarks}, {node_, subscriptions, feeds, bookmarks, closed.tails, endings}};
+    Acceptor acceptor{node_,  subscriptions, feeds,   progress,  selections,
+                      opener, endings,       denials, bookmarks, closed.tails};
     ReplicaChoice replicas{node_, subscriptions, feeds, uploads, opener, acceptor};
     Publishers publishers{node_,  subscriptions, feeds,   shared_logs, channels, requests, uploads,
                           opener, endings,       denials, acceptor,    replicas, bookmarks};

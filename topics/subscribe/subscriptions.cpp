@@ -24,30 +24,55 @@ bool Subscriptions::reports_values(std::uint64_t id) const {
     return !has_left_ && found != all_.end() && found->second.reports_values;
 }
 
+const Interest& Subscriptions::add(std::uint64_t id, Interest interest) {
+    for (Position& it : std::exchange(interest.positions, {})) {
+        interest.resumes_with.insert(it.publisher);
+        interest.given.try_emplace({std::move(it.publisher), std::move(it.topic)}, GivenPosition{it.epoch, it.next});
+    }
+    return all_[id] = std::move(interest);
+}
+
+GivenPosition* Subscriptions::given(std::uint64_t id, std::string_view publisher, std::string_view topic) {
+    Interest* const interest = find(id);
+    if (interest == nullptr) {
+        return nullptr;
+    }
+    const auto found = interest->given.find(TopicOfPublisher(publisher, topic));
+    return found != interest->given.end() ? &found->second : nullptr;
+}
+
+void Subscriptions::give(std::uint64_t id, const Position& position, Tail tail) {
+    if (Interest* const interest = find(id)) {
+        interest->given[{position.publisher, position.topic}] = {position.epoch, position.next, tail};
+    }
+}
+
 void Subscriptions::replace_given(const Position& last) {
-    const auto is_same_log = [&](const Position& given) {
-        return given.topic == last.topic && given.publisher == last.publisher;
-    };
-    for (auto& [id, interest] : all_) {
-        std::ranges::replace_if(interest.positions, is_same_log, last);
+    for (const auto& [id, interest] : all_) {
+        if (GivenPosition* const found = given(id, last.publisher, last.topic)) {
+            *found = {last.epoch, last.next};
+        }
     }
 }
 
 void Subscriptions::erase_given(std::string_view publisher, std::string_view topic) {
     for (auto& [id, interest] : all_) {
-        std::erase_if(interest.positions,
-                      [&](const Position& given) { return given.topic == topic && given.publisher == publisher; });
+        if (const auto found = interest.given.find(TopicOfPublisher(publisher, topic)); found != interest.given.end()) {
+            interest.given.erase(found);
+        }
     }
 }
 
 /// Only a replicated topic has even epochs.
 void Subscriptions::adopt_position(std::uint64_t id, std::string_view topic, std::string_view own_name) {
-    std::vector<Position>& positions = all_.at(id).positions;
-    const auto is_of_topic = [&](const Position& it) { return it.topic == topic && it.epoch % 2 == 0; };
-    const auto is_own = [&](const Position& it) { return it.topic == topic && it.publisher == own_name; };
-    if (const auto found = std::ranges::find_if(positions, is_of_topic);
-        found != positions.end() && std::ranges::none_of(positions, is_own)) {
-        found->publisher = own_name;
+    GivenPositions& positions = all_.at(id).given;
+    const auto is_of_topic = [&](const auto& it) { return it.first.second == topic && it.second.epoch % 2 == 0; };
+    if (const auto found =
+            given(id, own_name, topic) == nullptr ? std::ranges::find_if(positions, is_of_topic) : positions.end();
+        found != positions.end()) {
+        GivenPositions::node_type adopted = positions.extract(found);
+        adopted.key().first = own_name;
+        positions.insert(std::move(adopted));
     }
 }
 

@@ -3,12 +3,14 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "topics/common/context.hpp"
+#include "topics/subscribe/feed/position.hpp"
 
 namespace bowline::topics {
 
@@ -19,11 +21,26 @@ struct Position {
     std::uint64_t next = 1;
 };
 
+/// A position that a subscription was given, or has been told that it is owed. That of a feed or a bookmark replaces
+/// it.
+struct GivenPosition {
+    std::uint64_t epoch = 0;
+    std::uint64_t next = 1;
+    Tail tail = Tail::open;
+};
+
+using TopicOfPublisher = std::pair<std::string_view, std::string_view>;  ///< the publisher comes first
+struct ByPublisherAndTopic {
+    using is_transparent = void;
+    bool operator()(TopicOfPublisher one, TopicOfPublisher other) const { return one < other; }
+};
+using GivenPositions = std::map<std::pair<std::string, std::string>, GivenPosition, ByPublisherAndTopic>;
+
 struct Interest {
     std::string pattern;
     bool from_first = false;
     bool wants_latest = false;
-    std::vector<Position> positions;
+    std::vector<Position> positions;  ///< Subscriptions::add() moves them to `given`
     bool wants_replay = false;
     std::optional<std::int64_t> since = {};  ///< in ns since 1970; instead of `from_first`, where there is a journal
     bool holds_until_stored = false;         ///< progress covers only what the application has marked as stored
@@ -33,6 +50,11 @@ struct Interest {
     bool remembers_epochs = false;  ///< of journals, to be rewound only to where two histories part (R23)
     bool reports_values = false;    ///< the application is told when its initial values are complete
     Time made = {};                 ///< subscribe() sets it
+    bool wants_closed = false;      ///< also the topics in journals that were closed before it was made
+    GivenPositions given = {};
+    /// The publishers of its `positions`, until each has said which topics were closed since.
+    std::set<std::string, std::less<>> resumes_with = {};
+    std::set<std::string, std::less<>> answered_by = {};  ///< the publishers that have answered for `wants_closed`
 
     [[nodiscard]] bool selects() const { return keys || conflate_after != Duration(); }
 };
@@ -45,7 +67,7 @@ public:
     [[nodiscard]] Interest* find(std::uint64_t id) { return all_.contains(id) ? &all_.at(id) : nullptr; }
     /// A number that no subscription, open or request has had. It is not 0.
     std::uint64_t next_serial() { return ++last_serial_; }
-    const Interest& add(std::uint64_t id, Interest interest) { return all_[id] = std::move(interest); }
+    const Interest& add(std::uint64_t id, Interest interest);
     bool erase(std::uint64_t id) { return all_.erase(id) != 0; }
     /// Sets Interest::reports_values.
     void report_values(std::uint64_t id) {
@@ -64,6 +86,10 @@ public:
     /// Whether any subscription that matches the name has Interest::holds_until_stored.
     [[nodiscard]] bool holds_until_stored(std::string_view name) const;
     [[nodiscard]] bool reports_values(std::uint64_t id) const;
+    /// nullptr if the subscription has none, or has been cancelled.
+    [[nodiscard]] GivenPosition* given(std::uint64_t id, std::string_view publisher, std::string_view topic);
+    /// Adds or replaces one, unless the subscription has been cancelled.
+    void give(std::uint64_t id, const Position& position, Tail tail);
     /// Replaces the position that subscriptions were given for the same publisher and topic.
     void replace_given(const Position& last);
     void erase_given(std::string_view publisher, std::string_view topic);

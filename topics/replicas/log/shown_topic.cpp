@@ -19,8 +19,7 @@ void ShownTopic::open(Topic& topic, const Topic& stage, std::uint64_t offer_at) 
     read(stage);
     is_restoring_ = last() != 0 && summary_.may_have_keys() && !protocol::mutated("r31_replica_forgets_values");
     if (is_restoring_) {
-        const std::uint64_t oldest = stage.journal->oldest;
-        node_.publishing.restorations.begin(topic, oldest, oldest > 1);
+        node_.publishing.restorations.begin(topic, stage.journal->oldest);
     }
 }
 
@@ -197,7 +196,7 @@ void ShownTopic::mirror_journal(const JournalLink& from) {
 void ShownTopic::notice_restored_keys() {
     if (is_restoring_ && is_open() && !topic_->replica.is_restoring) {
         is_restoring_ = false;
-        if (topic_->writer.view().keys() == 0 && !topic_->replica.has_slotless_keys && last() == summary_.number()) {
+        if (topic_->writer.view().keys() == 0 && !topic_->may_lack_values() && last() == summary_.number()) {
             summary_.clear_may_have_keys();
         }
     }

@@ -149,7 +149,6 @@ void SnapshotStore::begin(Task task) {
         unreadable_.erase(task.id);
         std::erase(kept_, task.id);
     }
-    being_saved_ = task.kind == Task::Kind::save ? task.id.number : 0;
     progress_ = std::make_shared<Progress>();
     progress_->task = std::move(task);
     progress_->is_respected = is_respected_;
@@ -168,7 +167,6 @@ std::optional<SnapshotStore::Task> SnapshotStore::serve() {
     }
     const std::shared_ptr<Progress> ended = std::exchange(progress_, nullptr);
     Task task = std::move(ended->task);
-    being_saved_ = 0;
     if (!*is_done) {
         task.fault = is_done->fault().message;
         task.is_damaged = task.reads() && is_done->is(journal::Fault::Kind::absent);

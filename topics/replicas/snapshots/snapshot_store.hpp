@@ -52,8 +52,6 @@ public:
     /// Those whose last read has met an I/O error. That may pass, so they stay.
     [[nodiscard]] const std::set<SnapshotId>& unreadable() const { return unreadable_; }
     [[nodiscard]] bool is_idle() const { return progress_ == nullptr; }
-    /// The last message of the snapshot that a `save` is writing, or 0.
-    [[nodiscard]] std::uint64_t being_saved() const { return being_saved_; }
 
     /// Needs is_idle().
     void begin(Task task);
@@ -69,7 +67,6 @@ private:
     const ReplicaFiles& files_;
     const bool is_respected_;
     bool is_listed_ = false;
-    std::uint64_t being_saved_ = 0;
     std::vector<SnapshotId> kept_;
     std::map<SnapshotId, std::vector<SentResult>> results_;
     std::set<SnapshotId> unreadable_;

@@ -66,7 +66,7 @@ std::string Snapshots::save(SnapshotId id, SnapshotState state, const std::vecto
         }
     }
     if (saved_.size() == 2) {
-        discard_memory_of(saved_.back().task);
+        discard(saved_.back().task, "the program has saved another one before it could be stored");
         saved_.pop_back();
     }
     saved_.push_back(std::move(saved));
@@ -86,7 +86,22 @@ void Snapshots::check() {
     use();
 }
 
+void Snapshots::tell_program(topics::Item::Kind kind, SnapshotId id, bool is_uncertain) const {
+    self_.node().tell(kind, self_.log().label(), id.number + 1, id.history);
+    self_.node().items.back().size = is_uncertain ? 1 : 0;
+}
+
+void Snapshots::discard(Task& task, const char* why) {
+    self_.inform(fmt::format("the snapshot after message {} is discarded, because {}", task.id.number, why));
+    tell_program(topics::Item::Kind::snapshot_discarded, task.id);
+    discard_memory_of(task);
+}
+
 void Snapshots::on_ended(Task task) {
+    if (task.kind == Task::Kind::save && std::exchange(storing_, std::nullopt)) {
+        tell_program(task.fault.empty() ? topics::Item::Kind::snapshot_stored : topics::Item::Kind::snapshot_discarded,
+                     task.id);
+    }
     if (task.is_damaged) {
         self_.warn(
             fmt::format("the snapshot after message {} is damaged, so this replica sets it aside, and takes another "
@@ -198,9 +213,17 @@ void Snapshots::store_saved() {
     const auto is_reported = [](const Results& it) { return it.submitter->reports().count() != it.reports; };
     for (; store_.is_idle() && !saved_.empty(); saved_.erase(saved_.begin())) {
         Task& task = saved_.front().task;
-        if (!points_.is_valid(task.id) || std::ranges::any_of(saved_.front().results, is_reported) ||
-            points_.newest(task.id.number + 1).number == task.id.number || task.id < points_.newest(newest())) {
+        if (points_.is_valid(task.id) && points_.newest(task.id.number + 1).number == task.id.number) {
+            tell_program(topics::Item::Kind::snapshot_stored, task.id);  // an earlier one has the same state
             discard_memory_of(task);
+            continue;
+        }
+        if (const char* const why = !points_.is_valid(task.id) ? "a forced leader lacks some of its messages"
+                                    : std::ranges::any_of(saved_.front().results, is_reported)
+                                        ? "results from before it may be missing"
+                                    : task.id < points_.newest(newest()) ? "this replica has two newer ones"
+                                                                         : nullptr) {
+            discard(task, why);
             continue;
         }
         std::optional<std::vector<SentResult>> results =
@@ -210,6 +233,7 @@ void Snapshots::store_saved() {
         }
         task.id.epoch = epoch_at(self_.log().epochs(), task.id.number).epoch;
         task.results = *std::move(results);
+        storing_ = task.id;
         store_.begin(std::move(task));
     }
 }
@@ -292,13 +316,19 @@ void Snapshots::serve(bool is_heartbeat) {
     }
 }
 
-void Snapshots::end() const {
-    const std::uint64_t number = saved_.empty() ? store_.being_saved() : saved_.back().task.id.number;
+void Snapshots::give_up() {
+    const std::uint64_t number = saved_.empty() ? storing_.value_or(SnapshotId()).number : saved_.back().task.id.number;
     if (number > newest()) {
         self_.warn(
             fmt::format("the node stops before the snapshot after message {} is stored, so the next start may load "
                         "an older one; if the disk needs more time, stop with a longer linger",
                         number));
+    }
+    if (const std::optional<SnapshotId> id = std::exchange(storing_, std::nullopt)) {
+        tell_program(topics::Item::Kind::snapshot_discarded, *id, true);
+    }
+    for (Saved& saved : std::exchange(saved_, {})) {
+        discard(saved.task, "the node stops");
     }
 }
 

@@ -53,8 +53,8 @@ public:
     /// Another replica is heard, which should not have to wait for a heartbeat to get the list.
     void on_new_partner() { owes_list_ = has_news_ = true; }
     void forget(PeerIndex peer) { exchange_.forget(peer); }
-    /// The node stops. Warns if the program's last snapshot is not stored yet.
-    void end() const;
+    /// The node stops, and waits no longer. Tells the program of its snapshots that are not stored yet.
+    void give_up();
     /// Needs is_used().
     void serve(bool is_heartbeat);
     void check_invariants() const;
@@ -74,6 +74,9 @@ private:
     };
 
     void on_ended(Task task);
+    /// Tells the program that this snapshot of its own is not going to be stored, and frees it.
+    void discard(Task& task, const char* why);
+    void tell_program(topics::Item::Kind kind, SnapshotId id, bool is_uncertain = false) const;
     void discard_memory_of(Task& task) const;
     void tell() const;
     /// Whether the log has the snapshot's last message on the disk. If need be, it asks for a sync.
@@ -106,6 +109,7 @@ private:
     /// check() has yet to read those that are older than this.
     SnapshotId checked_ = {};
     std::string trouble_;
+    std::optional<SnapshotId> storing_;  ///< the program's, of whose outcome it has yet to be told
 };
 
 }  // namespace bowline::topics::replicas

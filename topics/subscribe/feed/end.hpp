@@ -26,6 +26,14 @@ public:
         finished,   ///< it has said both
     };
 
+    /// What its latest offer was.
+    enum class Source : std::uint8_t {
+        live,
+        ended,    ///< a closed topic that is served from the journal (R56)
+        unended,  ///< the same, but its publisher has stopped without closing it. The application gets no end
+    };
+
+    [[nodiscard]] Source source() const { return source_; }
     [[nodiscard]] Stage stage() const { return stage_; }
     [[nodiscard]] Publisher publisher() const { return publisher_; }
     [[nodiscard]] bool is_told() const { return stage_ == Stage::ended || stage_ == Stage::ended_and_gone; }
@@ -58,6 +66,7 @@ public:
         }
         forget_farewell();
     }
+    void set_source(Source source) { source_ = source; }
     /// The publisher has said that it is stopping before that number.
     void on_stopping(std::uint64_t end) {
         stops_at_ = end;
@@ -123,6 +132,7 @@ private:
     std::uint64_t closes_at_ = 0;
     Stage stage_ = Stage::running;
     Publisher publisher_ = Publisher::present;
+    Source source_ = Source::live;
     bool has_failed_ = false;  ///< valid while `closes_at_` is not 0
     bool owes_ack_ = false;
 };

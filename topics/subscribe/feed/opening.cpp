@@ -4,13 +4,6 @@
 
 namespace bowline::topics {
 
-namespace {
-
-/// A topic looks younger than it is by as long as its offer has waited.
-constexpr Duration kOfferDelayMax = Duration::s(60);
-
-}  // namespace
-
 void FeedOpening::begin(const FeedTerms& terms, FeedPosition& position, EpochHistory& epochs) {
     const Interest& interest = terms.interest;
     if (!position.is_pinned() && terms.given != nullptr) {

@@ -11,14 +11,17 @@
 
 namespace bowline::topics {
 
+/// A topic looks younger than it is by as long as its offer has waited.
+inline constexpr Duration kOfferDelayMax = Duration::s(60);
+
 /// The terms on which a feed begins an epoch or a subscription.
 struct FeedTerms {
     std::uint64_t subscription;
     const Interest& interest;
-    std::uint64_t epoch;                  ///< of the offer
-    std::uint64_t serial;                 ///< that no open has had
-    const Position* given = nullptr;      ///< by the subscription, for this publisher and topic
-    std::optional<Time> dropped_at = {};  ///< see Bookmarks::dropped_at()
+    std::uint64_t epoch;                   ///< of the offer
+    std::uint64_t serial;                  ///< that no open has had
+    const GivenPosition* given = nullptr;  ///< by the subscription, for this publisher and topic
+    std::optional<Time> dropped_at = {};   ///< see Bookmarks::dropped_at()
 };
 
 /// Where in the offered log a feed asks to start (R15).

@@ -5,6 +5,13 @@
 
 namespace bowline::topics {
 
+/// What the application knows of the messages that follow a position (R56).
+enum class Tail : std::uint8_t {
+    open,      ///< there may be some
+    known,     ///< there were none when this node last heard of the topic
+    reported,  ///< it has been told that they will not come
+};
+
 /// Where the application stands in a topic, and on what terms it reads. This is the part that outlives a feed: a
 /// Bookmark holds it whole, and gives it whole to the next feed (R49).
 class FeedPosition {
@@ -28,6 +35,7 @@ public:
     /// These two are the options of the feed's open, which may have been made for another subscription.
     [[nodiscard]] bool wants_latest() const { return wants_latest_; }
     [[nodiscard]] bool wants_replay() const { return wants_replay_; }
+    [[nodiscard]] Tail tail() const { return tail_; }
 
     /// 0: its subscription has been cancelled, and has no heir.
     void pass_to(std::uint64_t subscription) { subscription_ = subscription; }
@@ -54,6 +62,7 @@ public:
         was_journaled_ = is_journaled;
     }
     void on_stored(std::uint64_t number) { stored_ = number; }
+    void set_tail(Tail tail) { tail_ = tail; }
     /// The next open has no hold to go on with.
     void end_hold() { serial_ = stored_ = 0; }
     /// Its feed is being freed, and has read up to `next` in a log of that epoch.
@@ -71,6 +80,7 @@ private:
     bool wants_latest_ = false;
     bool wants_replay_ = false;
     bool was_journaled_ = false;
+    Tail tail_ = Tail::open;
     std::uint64_t serial_ = 0;
     std::uint64_t epoch_ = 0;
     std::uint64_t stored_ = 0;

@@ -414,6 +414,7 @@ METHOD(messageSendTime, jlong message, jlong time) RETURN(bowline_message_send_t
 METHOD(messageArrivalTime, jlong message, jlong time) RETURN(bowline_message_arrival_time(P(message), P(time)))
 METHOD(messageSubmitter, jlong message, jlong name) RETURN(bowline_message_submitter(P(message), P(name)))
 METHOD(eventTopic, jlong event) RETURN(bowline_event_topic(P(event)))
+METHOD(eventDiscard, jlong event) VOID(bowline_event_discard(P(event)))
 
 METHOD(engineEndPoll, jlong engine, jlong handled) RETURN(bowline_engine_end_poll(P(engine), U(handled)))
 METHOD(enginePollIsOverdue, jlong engine) RETURN(bowline_engine_poll_is_overdue(P(engine)))
@@ -493,6 +494,10 @@ METHOD(subscriptionCancel, jlong subscription) RETURN(bowline_subscription_cance
 METHOD(subscriptionHoldUntilStored, jlong subscription) RETURN(bowline_subscription_hold_until_stored(P(subscription)))
 METHOD(subscriptionReportInitialValues, jlong subscription)
     RETURN(bowline_subscription_report_initial_values(P(subscription)))
+METHOD(subscriptionIncludeClosedTopics, jlong subscription)
+    RETURN(bowline_subscription_include_closed_topics(P(subscription)))
+METHOD(subscriptionAwaitsClosedTopics, jlong subscription)
+    RETURN(bowline_subscription_awaits_closed_topics(P(subscription)))
 METHOD(subscriptionMarkStored, jlong subscription, jlong positions, jlong count)
     RETURN(bowline_subscription_mark_stored(P(subscription), P(positions), U(count)))
 METHOD(subscriptionRemoveKeys, jlong subscription, jlong keys, jlong count)

@@ -7,6 +7,8 @@ import java.nio.LongBuffer;
 
 /** Hands the items of a poll or a stop to a handler. A poll loops over them in Java, as bowline/items.h describes. */
 final class Dispatcher {
+    /** The event that the default {@link Handler#onEvent} has just been given. */
+    static final ThreadLocal<Event> DISCARDED = new ThreadLocal<>();
     private static final int ITEMS_MAX = 1024;  // no poll of the library has more
     private static final int ITEM_BYTES = 64;
     private static final int CONTENT = 8;  // the offset in a bowline_item
@@ -132,6 +134,10 @@ final class Dispatcher {
             }
         } finally {
             handler.onEvent(event);
+            if (DISCARDED.get() == event) {
+                DISCARDED.remove();
+                Native.eventDiscard(struct);
+            }
         }
     }
 

@@ -6,7 +6,8 @@ public interface Handler {
     /** Called for each message. */
     void onMessage(Message message);
 
-    /** Called for each event. Unless you override it, all events are discarded, including reports of lost messages. */
+    /** Called for each event. Unless you override it, events are discarded, and only the diagnostic log names losses. */
     default void onEvent(Event event) {
+        Dispatcher.DISCARDED.set(event);
     }
 }

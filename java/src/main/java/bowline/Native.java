@@ -98,6 +98,7 @@ final class Native {
     static native long messageArrivalTime(long message, long time);
     static native long messageSubmitter(long message, long name);
     static native long eventTopic(long event);
+    static native long eventDiscard(long event);
     static native long engineEndPoll(long engine, long handled);
     static native long enginePollIsOverdue(long engine);
     static native long engineOverdueHint(long engine);
@@ -163,6 +164,8 @@ final class Native {
     static native long subscriptionCancel(long subscription);
     static native long subscriptionHoldUntilStored(long subscription);
     static native long subscriptionReportInitialValues(long subscription);
+    static native long subscriptionIncludeClosedTopics(long subscription);
+    static native long subscriptionAwaitsClosedTopics(long subscription);
     static native long subscriptionMarkStored(long subscription, long positions, long count);
     static native long subscriptionRemoveKeys(long subscription, long keys, long count);
     static native long subscriptionStatus(long subscription, long status);

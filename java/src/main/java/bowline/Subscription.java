@@ -70,6 +70,19 @@ public final class Subscription implements AutoCloseable {
         Native.check(Native.subscriptionReportInitialValues(enter()));
     }
 
+    /**
+     * Asks for the matching topics that were closed before this subscription was made, and that are still in a
+     * publisher's journal. It fails if the subscription starts now.
+     */
+    public void includeClosedTopics() {
+        Native.check(Native.subscriptionIncludeClosedTopics(enter()));
+    }
+
+    /** Returns whether a publisher that is up has yet to say which closed topics this gets, or to serve them. */
+    public boolean awaitsClosedTopics() {
+        return Native.subscriptionAwaitsClosedTopics(enter()) != 0;
+    }
+
     /** Returns what the subscription has left out because it was asked to. It also works after the stop. */
     public SubscriptionStatus status() {
         final long subscription = enter();

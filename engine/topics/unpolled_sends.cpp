@@ -1,0 +1,112 @@
+#include "engine/topics/unpolled_sends.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <thread>
+#include <utility>
+
+#include <fmt/format.h>
+#include <spdlog/logger.h>
+
+#include "engine/api/owner.hpp"
+#include "engine/threads/poller.hpp"
+#include "engine/topics/topics.hpp"
+
+namespace bowline::engine {
+
+using protocol::Duration;
+using protocol::Time;
+
+namespace {
+
+/// Polls look at the active topics this often.
+constexpr Duration kWatchPollsEvery = Duration::ms(100);
+constexpr unsigned kTimesUntilUnpolled = 2;
+constexpr unsigned kTimesUntilWarning = 20;
+/// After such a pause, a subscriber may have to open the topic, or to do so again.
+constexpr Duration kSendPause = Duration::ms(100);
+/// Sends wait for peers for at most this long, and for one part in so many of the time.
+constexpr Duration kSendPatienceMax = Duration::ms(50);
+constexpr std::int64_t kSendPatienceParts = 50;
+
+}  // namespace
+
+UnpolledSends::UnpolledSends(Parts engine, Topics& topics)
+    : engine_(std::move(engine)),
+      topics_(topics),
+      served_at_(engine_.clock.now()),
+      patience_(kSendPatienceMax),
+      has_polled_(!engine_.owner.batch.reasons.has(polling::Reason::unpolled)) {
+    topics.poll.set_polled(has_polled_);
+}
+
+void UnpolledSends::watch(Time now) {
+    if (now < watched_.next) {
+        return;
+    }
+    watched_.next = now + kWatchPollsEvery;
+    const std::uint64_t looks = topics_.publisher_calls().looks();
+    watched_.times = std::exchange(watched_.looks, looks) == looks && looks != 0 ? watched_.times + 1 : 0;
+    if (watched_.times == kTimesUntilUnpolled) {
+        topics_.poll.set_polled(false);  // first, so that no poll can take the reason and leave this
+        engine_.owner.batch.reasons.set(polling::Reason::unpolled);
+    } else if (watched_.times == kTimesUntilWarning && !is_served_ && topics_.poll.is_inline()) {
+        warn_once("it has published, and then not polled for 2 s");
+    }
+}
+
+void UnpolledSends::warn_once(const char* why) {
+    if (!has_warned_.exchange(true)) {
+        engine_.logger.warn(fmt::format(
+            "subscribers may be waiting for this program's messages, because {}; poll after you send", why));
+    }
+}
+
+void UnpolledSends::end() {
+    if (!topics_.poll.is_polled()) {
+        topics_.publisher_calls().on_polled_again();
+    }
+    topics_.poll.set_polled(true);
+    is_served_ = false;
+    has_polled_ = true;
+    engine_.owner.poller->open_claims = 0;
+}
+
+bool UnpolledSends::take_turn() {
+    if (engine_.poll()) {
+        return true;
+    }
+    warn_once("this node has messages or events that it has not taken");
+    return false;
+}
+
+void UnpolledSends::serve(const topics::Topic& topic) {
+    // A poll would end a claim, and a batch that the program has yet to finish.
+    if (engine_.owner.poller->open_claims != 0 || engine_.owner.batch.phase != polling::Phase::idle) {
+        return;
+    }
+    const Time now = engine_.clock.now();
+    const Duration pause = now - std::exchange(served_at_, now);
+    patience_ = std::min(patience_ + pause / kSendPatienceParts, kSendPatienceMax);
+    const bool is_first =
+        topic.front().writer.next_number() == (topic.journal != nullptr ? topic.journal->first : 1) + 1;
+    // A program that has polled before is likely to poll after this send, so only its next one may wait.
+    const bool waits = is_served_.exchange(true) ? is_first || pause >= kSendPause : !has_polled_;
+    if (take_turn() && waits && engine_.may_wait) {
+        await_peers(topic, now);
+    }
+}
+
+void UnpolledSends::await_peers(const topics::Topic& topic, Time now) {
+    topics::FirstReaders& readers = topics_.publisher_calls().first_readers();
+    readers.begin_send(topic);
+    const Time limit = now + patience_;
+    while (take_turn() && readers.are_awaited() && engine_.clock.now() < limit) {
+        std::this_thread::sleep_for(std::chrono::microseconds(20));
+    }
+    readers.end_send();
+    served_at_ = engine_.clock.now();
+    patience_ = std::max(limit - served_at_, Duration());
+}
+
+}  // namespace bowline::engine
