@@ -42,14 +42,24 @@ public:
         const Log log(event.peer, event.topic());
         if (event.kind == Event::Kind::topic_deferred) {
             owed_[log] = event;
-        } else if (event.kind == Event::Kind::topic_gap || event.kind == Event::Kind::topic_ended) {
+            starts_[log].has_deferred = true;
+        } else if (event.kind == Event::Kind::topic_gap) {
             pass(log, event.last);
-        } else if (event.kind == Event::Kind::topic_rewound || begins_another(log, event)) {
+        } else if (event.kind == Event::Kind::topic_ended) {
+            on_ended(log, event);
+        } else if (event.kind == Event::Kind::topic_incomplete) {
+            const std::optional<Event> lost = give_up(log);
+            return event.last == 0 ? lost : std::nullopt;  // otherwise the event has the numbers
+        } else if (event.kind == Event::Kind::topic_rewound) {
             return give_up(log);
+        } else if (event.kind == Event::Kind::topic_started) {
+            const bool is_other_epoch = std::exchange(starts_[log], {event.last}).epoch != event.last;
+            return is_other_epoch && begins_another(log, event) ? give_up(log) : std::nullopt;
         }
         return std::nullopt;
     }
 
+    [[nodiscard]] bool has(Peer publisher, std::string_view topic) const { return owed_.contains({publisher, topic}); }
     [[nodiscard]] bool empty() const { return owed_.empty(); }
     /// The events, narrowed to the messages that have not come.
     [[nodiscard]] std::vector<Event> outstanding() const {
@@ -62,11 +72,24 @@ public:
 
 private:
     using Log = std::pair<Peer, std::string_view>;
+    struct Start {
+        std::uint64_t epoch = 0;
+        bool has_deferred = false;  ///< since then, and no message has followed
+    };
 
     [[nodiscard]] bool begins_another(const Log& log, const Event& event) const {
         const auto found = owed_.find(log);
-        return event.kind == Event::Kind::topic_started && found != owed_.end() &&
-               (event.first == 1 || event.first < found->second.first);
+        return found != owed_.end() && (event.first == 1 || event.first < found->second.first);
+    }
+
+    /// An end that follows the deferral at once says only that the topic is closed.
+    void on_ended(const Log& log, const Event& event) {
+        if (!starts_[log].has_deferred) {
+            pass(log, event.last);
+        }
+        if (!owed_.contains(log)) {
+            starts_.erase(log);
+        }
     }
 
     void pass(const Log& log, std::uint64_t number) {
@@ -74,6 +97,7 @@ private:
             owed_.erase(found);
         } else if (found != owed_.end()) {
             found->second.first = number + 1;
+            starts_[log].has_deferred = false;
         }
     }
 
@@ -87,6 +111,7 @@ private:
     }
 
     std::map<Log, Event> owed_;
+    std::map<Log, Start> starts_;  ///< the latest of each topic that is not over
 };
 
 }  // namespace bowline::tools

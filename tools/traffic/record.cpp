@@ -191,8 +191,11 @@ public:
             say("bowline record: {}\n", IngestTally().add(event, event.peer.name(), event.topic(), false));
         } else if (event.kind == Event::Kind::ingest_failed) {
             ingest_failure_ = describe_ingest_failure(event);
-        } else if (event.kind == Event::Kind::topic_gap) {
+        } else if (event.kind == Event::Kind::topic_gap ||
+                   (event.kind == Event::Kind::topic_incomplete && event.last != 0)) {
             miss(event);
+        } else if (event.kind == Event::Kind::topic_incomplete) {
+            say("bowline record: {}\n", describe(event));
         } else if (event.kind == Event::Kind::topic_rewound) {
             recording_.rewound += event.last - event.first + 1;
             say("bowline record: messages {}..{} of '{}' from '{}' were taken back by its crash\n", event.first,

@@ -82,7 +82,8 @@ void bind_selection(Command& command, SubOptions& options, const Option& journal
 
 Result<Beginning> Beginning::of(const SubOptions& options) {
     Beginning beginning{
-        .options = {.from = options.journal.empty() ? From::now : From::first, .when_behind = options.when_behind}};
+        .options = {.from = options.journal.empty() && !options.includes_closed ? From::now : From::first,
+                    .when_behind = options.when_behind}};
     std::vector<TopicPosition>& positions = beginning.options.positions;
     unsigned general = 0;
     for (const std::string& text : options.from) {
@@ -113,6 +114,9 @@ Result<Beginning> Beginning::of(const SubOptions& options) {
         if (!fault.empty()) {
             return usage_error(fmt::format("--from {}: {}", excerpt(text), fault));
         }
+    }
+    if (options.includes_closed && beginning.options.from == From::now) {
+        return usage_error("--closed excludes --from now; give first, a number or a time");
     }
     return with_selection(std::move(beginning), options);
 }
@@ -180,6 +184,9 @@ void bind_sub(Command& command, SubOptions& options) {
                                  "messages; latest: get the newest message for each message key")
             .type_name("replay|gap|latest")
             .default_str("replay");
+    command.add_flag("--closed", options.includes_closed,
+                     "also read the topics in journals that were closed before this command started; it changes the "
+                     "default of --from to first");
     bind_selection(command, options, journal, when_behind);
     command.add_option("--count", options.count, "exit after this many messages").type_name("N").positive();
     command.add_flag("--until-end", options.until_end,

@@ -28,6 +28,7 @@ struct SubOptions {
     bool label = false;
     bool times = false;
     bool until_end = false;
+    bool includes_closed = false;
     Duration wait = Duration::s(10);
     Duration timeout;
 

@@ -67,6 +67,10 @@ void SubReport::ended(const Event& event) {
               : fmt::format("'{}' of '{}' has ended after message {}\n", event.topic(), event.peer.name(), event.last);
 }
 
+void SubReport::incomplete(const Event& event) {
+    lines_ += json_ ? json_about_log(event.name(), event, {{"first", event.first}}) : describe(event) + '\n';
+}
+
 void SubReport::values_complete(const Event& event) {
     const bool is_uncertain = event.certainty == Certainty::uncertain;
     lines_ += json_ ? json_about_log(event.name(), event, {{"first", event.first}, {"uncertain", is_uncertain}})

@@ -34,6 +34,8 @@ public:
     void rewound(const Event& event);
     void deferred(const Event& event, std::uint64_t first);
     void ended(const Event& event);
+    /// For one without a last number.
+    void incomplete(const Event& event);
     void values_complete(const Event& event);
     /// `is_logged`: the ingest is this node's, so the engine has logged a warning for people.
     void ingest_notice(const Event& event, bool is_logged);

@@ -47,6 +47,11 @@ Result<void> TopicFeed::subscribe() {
                             : subscription.error();
         }
         subscriptions_.push_back(*subscription);
+        if (Result<void> asked =
+                options_.includes_closed ? subscriptions_.back().include_closed_topics() : Result<void>();
+            !asked) {
+            return asked;
+        }
         if (const SubscribeOptions& it = beginning_.options;
             it.initial_values || it.when_behind == Behind::latest || it.conflate_after.count() != 0) {
             static_cast<void>(
@@ -152,8 +157,17 @@ void TopicFeed::on_event(const Event& event) {
     } else if (event.kind == Kind::topic_rewound) {
         report_.rewound(event);
     } else if (event.kind == Kind::topic_ended) {
-        sources_[event.peer].open_topics.erase(std::string(event.topic()));
+        if (!deferred_.has(event.peer, event.topic())) {
+            sources_[event.peer].open_topics.erase(std::string(event.topic()));
+        }
         report_.ended(event);
+    } else if (event.kind == Kind::topic_incomplete) {
+        sources_[event.peer].open_topics.erase(std::string(event.topic()));
+        sources_[event.peer].publishes = true;
+        event.last != 0 ? on_range(event) : report_.incomplete(event);
+        if (event.last == 0) {
+            unnumbered_losses_[event.kind] = describe(event);
+        }
     } else if (event.kind == Kind::leader_down || event.kind == Kind::leader_up) {
         event.kind == Kind::leader_down ? void(leaderless_.emplace(event.topic(), Clock::now()))
                                         : void(leaderless_.erase(std::string(event.topic())));
@@ -168,7 +182,7 @@ void TopicFeed::on_event(const Event& event) {
         }
     } else if (event.kind == Kind::ingest_failed) {
         report_.ingest_failed(event);
-        ingest_failure_ = describe_ingest_failure(event);
+        unnumbered_losses_[event.kind] = describe_ingest_failure(event);
     } else if (event.kind == Kind::topic_refused) {
         report_.refused(event);
         refusals_[{std::string(event.peer.name()), std::string(event.topic())}] = describe(event);
@@ -204,7 +218,7 @@ void TopicFeed::on_range(const Event& event) {
         log->second.next = event.last + 1;
     }
     const std::uint64_t first = std::max(event.first, floor_of(event.peer, event.topic()));
-    if (first <= event.last && event.kind == Event::Kind::topic_gap) {
+    if (first <= event.last && event.kind != Event::Kind::topic_deferred) {
         report_.gap(event, first, event.last);
     } else if (first <= event.last) {
         report_.deferred(event, first);
@@ -294,6 +308,9 @@ Result<int> TopicFeed::rest(pollfd other, std::chrono::nanoseconds longest) {
 }
 
 Result<void> TopicFeed::look_for_the_end(Clock::time_point now) {
+    if (std::ranges::any_of(subscriptions_, &Subscription::awaits_closed_topics)) {
+        return {};
+    }
     Result<void> ending;
     bool has_publisher = false;
     for (const auto& [peer, source] : sources_) {
@@ -334,8 +351,8 @@ Result<void> TopicFeed::finish(const Result<void>& outcome, const std::vector<To
     report_.summary(totals_, positions);
     report_.flush();
     std::vector<std::string> losses;
-    if (!ingest_failure_.empty()) {
-        losses.push_back(ingest_failure_);
+    for (const auto& [kind, text] : unnumbered_losses_) {
+        losses.push_back(text);
     }
     if (!refusals_.empty()) {
         losses.push_back(refusals_.begin()->second);

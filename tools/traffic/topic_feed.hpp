@@ -118,7 +118,7 @@ private:
     /// Refusals after which nothing has been read: the publisher, or "" for any, and the topic or pattern.
     std::set<std::pair<std::string, std::string>> denials_;
     const std::string own_name_ = engine_.view().self;
-    std::string ingest_failure_;
+    std::map<Event::Kind, std::string> unnumbered_losses_;                 ///< the latest of each kind
     std::map<std::pair<std::string, std::string>, std::string> refusals_;  ///< for lack of room, until the log starts
     DeferredMessages deferred_;
     int descriptor_ = -1;
