@@ -1,6 +1,7 @@
 # The mixed workload: see docs/internals/MIXED_WORKLOAD.md. Only search/ uses anything but the two shared libraries.
 mixed_workload = executable('mixed-workload',
   files(
+    'features/days.cpp',
     'features/forced_leader.cpp',
     'features/ingests.cpp',
     'features/journals.cpp',

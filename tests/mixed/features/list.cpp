@@ -14,6 +14,7 @@ MakeFeature make_topics;
 MakeFeature make_keys;
 MakeFeature make_journals;
 MakeFeature make_positions;
+MakeFeature make_days;
 MakeFeature make_names;
 MakeFeature make_replicas;
 MakeFeature make_services;
@@ -38,6 +39,7 @@ std::span<const FeatureKind> feature_kinds() {
         {"keys", make_keys, 20},
         {"journals", make_journals, 20},
         {"positions", make_positions, 20},
+        {"days", make_days, 15},
         {"names", make_names, 10},
         {"replicas", make_replicas, 40},
         {"services", make_services, 50, "replicas"},

@@ -30,13 +30,14 @@ ReaderLedger::ReaderLedger(TopicLedger& its_topics, std::string node, SubscribeO
       flow(topics.feature.add_flow(path_of(topics, reader))),
       delivered_(topics.feature.counter("topic messages")),
       gaps_(topics.feature.run.counter("rule 1: gaps in topics")),
-      rewinds_(topics.feature.run.counter("rule 1: rewinds of topics")) {
+      rewinds_(topics.feature.run.counter("rule 1: rewinds of topics")),
+      incomplete_(topics.feature.run.counter("rule 1: incomplete topics")) {
     topics.readers.push_back(this);
 }
 
 void ReaderLedger::on_subscribed(Readings stored) {
     subscribed_ = topics.feature.run.now();
-    readings_ = std::move(stored);
+    resumed_ = readings_ = std::move(stored);
     is_denied_ = false;
     for (auto& [topic, reading] : readings_) {
         reading.started.reset();
@@ -85,8 +86,12 @@ void ReaderLedger::on_event(const Event& event) {
     const std::string topic(event.topic());
     is_denied_ = is_denied_ || event.kind == Kind::subscription_denied;
     if (event.kind == Kind::topic_started) {
-        const Opening* const opening = topics.find(topic, event.last);
-        return opening != nullptr ? on_started(*opening, event.first) : fail("an epoch is unknown", topic);
+        const Opening* const known = topics.find(topic, event.last);
+        const Opening* const opening = known != nullptr ? known : topics.on_unknown_epoch(topic, event.last);
+        return opening != nullptr ? on_started(*opening, event) : fail("an epoch is unknown", topic);
+    }
+    if (event.kind == Kind::topic_incomplete) {
+        return on_incomplete(event);
     }
     if (event.kind != Kind::topic_gap && event.kind != Kind::topic_rewound && event.kind != Kind::topic_deferred &&
         event.kind != Kind::topic_ended) {
@@ -131,7 +136,8 @@ Time ReaderLedger::joined(const Opening& opening) const {
     return reading != nullptr ? reading->joined : kNever;
 }
 
-void ReaderLedger::on_started(const Opening& opening, std::uint64_t first) {
+void ReaderLedger::on_started(const Opening& opening, const Event& event) {
+    const std::uint64_t first = event.first;
     const Time first_joined = std::min(joined(opening), topics.feature.run.now());
     const auto known = readings_.find(opening.topic);
     const Opening* const before = known == readings_.end() ? nullptr : topics.find(opening.topic, known->second.epoch);
@@ -152,7 +158,7 @@ void ReaderLedger::on_started(const Opening& opening, std::uint64_t first) {
         }
     }
     readings_[opening.topic] = {
-        .epoch = opening.epoch, .next = first, .started = topics.feature.run.now(), .joined = first_joined};
+        .epoch = event.last, .next = first, .started = topics.feature.run.now(), .joined = first_joined};
 }
 
 void ReaderLedger::on_gap(Reading& reading, const Opening& opening, const Event& event) {
@@ -175,9 +181,50 @@ void ReaderLedger::on_gap(Reading& reading, const Opening& opening, const Event&
     ++gaps_;
 }
 
+/// The event has no epoch. It is about the reader's position, or else about a whole topic of that length.
+void ReaderLedger::on_incomplete(const Event& event) {
+    const std::string details = text(event.topic(), " ", event.first, " to ", event.last);
+    const auto loses_files = [this](const Fault& fault) {
+        return fault.node == topics.publisher && fault.kind == Fault::Kind::full_disk;
+    };
+    ++incomplete_;
+    if (event.first == 0 || (event.last == 0) != (event.certainty == Certainty::uncertain) ||
+        (topics.is_journaled && !topics.feature.run.faults().any_during({}, kNever, loses_files))) {
+        return fail("a topic is called incomplete without a reason", details);
+    }
+    if (const auto known = readings_.find(std::string(event.topic())); known != readings_.end()) {
+        Reading& reading = known->second;
+        const Opening& opening = *topics.find(event.topic(), reading.epoch);
+        if (event.last == 0 || (event.last == opening.last() && event.first >= reading.next)) {
+            if (opening.state == Opening::State::open && opening.close_called == kNever && event.first != 1) {
+                fail("an open topic is called incomplete", details);
+            }
+            if (event.first > reading.next && event.first <= opening.last() + 1 && !reading.is_incomplete) {
+                skip_to(reading, opening, event.first);
+            }
+            reading.is_incomplete = true;
+            return;
+        }
+    }
+    bool is_explained = event.last == 0;
+    for (const Opening& opening : topics.openings()) {
+        if (opening.topic == event.topic() && opening.close_called != kNever &&
+            (event.last == 0 || event.last == opening.last())) {
+            told_missed_.insert(&opening);
+            is_explained = true;
+        }
+    }
+    if (!is_explained) {
+        fail("topic_incomplete has numbers that no closed topic has", details);
+    }
+}
+
 void ReaderLedger::on_rewound(Reading& reading, const Opening& opening, const Event& event) {
     const Opening& latest = *topics.find(opening.topic);
-    const bool is_kept = event.first <= latest.last() && latest.at(event.first).id == opening.at(event.first).id;
+    // Until the topic is published again, only its readers show how much a recovery has kept.
+    const std::uint64_t kept =
+        latest.state == Opening::State::open || latest.state == Opening::State::closed ? latest.last() : latest.synced;
+    const bool is_kept = event.first <= kept && latest.at(event.first).id == opening.at(event.first).id;
     if (is_kept || topics.options.deliver == Deliver::synced) {
         fail("a message is rewound that was kept or synced", text(opening.topic, " ", event.first));
     }
@@ -228,11 +275,10 @@ std::uint64_t ReaderLedger::first_owed(const Opening& opening) const {
 }
 
 bool ReaderLedger::is_done() const {
-    if (subscribed_ == kNever || topics.openings().empty()) {
-        return true;
-    }
-    const Opening& opening = topics.openings().back();
-    return opening.state != Opening::State::open || first_owed(opening) > opening.last();
+    return subscribed_ == kNever ||
+           std::all_of(topics.openings().begin(), topics.openings().end(), [this](const Opening& opening) {
+               return &opening != topics.find(opening.topic) || fault_of_tail(opening).empty();
+           });
 }
 
 void ReaderLedger::check_end() {
@@ -243,20 +289,20 @@ void ReaderLedger::check_end() {
     }
 }
 
-void ReaderLedger::check_tail(const Opening& opening) {
-    if (is_denied_ && opening.state != Opening::State::open) {
-        return;
-    }
+std::string ReaderLedger::fault_of_tail(const Opening& opening) const {
     const Reading* const reading = reading_of(opening);
-    const std::uint64_t first = first_owed(opening);
-    const std::uint64_t last =
-        topics.is_journaled && opening.state != Opening::State::open ? opening.synced : opening.last();
-    if (first <= last) {
-        if (const std::string cause = judge_missing_tail(*this, opening); !cause.empty()) {
-            fail(cause, text(opening.topic, " ", first, " to ", last));
-        }
+    const bool is_over = opening.state != Opening::State::open;
+    const bool is_told = is_denied_ || (reading != nullptr ? reading->is_incomplete : told_missed_.contains(&opening));
+    const std::uint64_t last = topics.is_journaled && is_over ? opening.synced : opening.last();
+    return (is_over && is_told) || first_owed(opening) > last ? "" : judge_missing_tail(*this, opening);
+}
+
+void ReaderLedger::check_tail(const Opening& opening) {
+    const Reading* const reading = reading_of(opening);
+    if (const std::string cause = fault_of_tail(opening); !cause.empty()) {
+        fail(cause, text(opening.topic, " from ", first_owed(opening), " on"));
     } else if (opening.state == Opening::State::closed && reading != nullptr && reading->started >= opening.begin &&
-               reading->epoch == opening.epoch && !reading->has_ended &&
+               !is_denied_ && !reading->is_incomplete && reading->epoch == opening.epoch && !reading->has_ended &&
                topics.feature.run.node(topics.publisher).started <= opening.begin) {
         fail("a closed topic has no topic_ended", opening.topic);
     }

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -16,6 +17,7 @@ struct Reading {
     std::optional<Time> started = {};   ///< when its present process last had `topic_started`
     std::optional<Time> deferred = {};  ///< when it had `topic_deferred`, unless it has gone on since
     bool has_ended = false;
+    bool is_incomplete = false;  ///< it has had `topic_incomplete` for the rest
     Time joined = {};
 };
 using Readings = std::map<std::string, Reading>;
@@ -37,6 +39,8 @@ public:
     void set_permitted(bool is_permitted);
 
     [[nodiscard]] const Readings& readings() const { return readings_; }
+    /// Those with which its present process has begun.
+    [[nodiscard]] const Readings& resumed() const { return resumed_; }
     /// Null if it has no position in that topic log.
     [[nodiscard]] const Reading* reading_of(const Opening& opening) const;
     [[nodiscard]] Time subscribed() const { return subscribed_; }
@@ -44,7 +48,7 @@ public:
     [[nodiscard]] const Published& published(const Message& message) const;
     /// When it began to read that topic log without a position, or kNever.
     [[nodiscard]] Time joined(const Opening& opening) const;
-    /// Whether it has read to the end of the topic that is open.
+    /// Whether it has had a message or an event for all that it is owed.
     [[nodiscard]] bool is_done() const;
     /// Fails for each topic whose last messages or whose end it has neither got nor been told of.
     void check_end();
@@ -60,22 +64,28 @@ public:
     };
 
 private:
-    void on_started(const Opening& opening, std::uint64_t first);
+    void on_started(const Opening& opening, const Event& event);
     void on_gap(Reading& reading, const Opening& opening, const Event& event);
+    void on_incomplete(const Event& event);
     void on_rewound(Reading& reading, const Opening& opening, const Event& event);
     void skip_to(Reading& reading, const Opening& opening, std::uint64_t number);
     [[nodiscard]] bool replays() const;
     [[nodiscard]] std::uint64_t latest_start(const Opening& opening) const;
     [[nodiscard]] std::uint64_t first_owed(const Opening& opening) const;
     void check_tail(const Opening& opening);
+    /// Empty unless it lacks last messages that it is owed.
+    [[nodiscard]] std::string fault_of_tail(const Opening& opening) const;
 
     Readings readings_;
-    Time subscribed_ = kNever;  ///< kNever while it has no process
+    Readings resumed_;
+    std::set<const Opening*> told_missed_;  ///< it has had `topic_incomplete` for these, and no position
+    Time subscribed_ = kNever;              ///< kNever while it has no process
     bool is_permitted_ = true;
     bool is_denied_ = false;  ///< whether it has had `subscription_denied` since its last message
     std::uint64_t& delivered_;
     std::uint64_t& gaps_;
     std::uint64_t& rewinds_;
+    std::uint64_t& incomplete_;
 };
 
 }  // namespace bowline::mixed

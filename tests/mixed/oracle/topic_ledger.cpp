@@ -1,5 +1,6 @@
 #include "tests/mixed/oracle/topic_ledger.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "tests/mixed/oracle/reader_ledger.hpp"
@@ -79,6 +80,16 @@ void TopicLedger::on_ended(Opening::State how) {
     }
 }
 
+const Opening* TopicLedger::on_unknown_epoch(std::string_view topic, std::uint64_t epoch) {
+    for (auto it = openings_.rbegin(); it != openings_.rend() && is_journaled; ++it) {
+        if (it->topic == topic && (it->state == Opening::State::crashed || it->state == Opening::State::stopped)) {
+            it->recovered.push_back(epoch);
+            return &*it;
+        }
+    }
+    return nullptr;
+}
+
 std::uint64_t TopicLedger::kept_from(const Opening& opening) const {
     constexpr std::size_t kOverheadMax = 128;
     std::uint64_t oldest = opening.last() + 1;
@@ -95,7 +106,8 @@ bool TopicLedger::is_stopping() const {
 
 const Opening* TopicLedger::find(std::string_view topic, std::optional<std::uint64_t> epoch) const {
     for (auto it = openings_.rbegin(); it != openings_.rend(); ++it) {
-        if (it->topic == topic && it->epoch == epoch.value_or(it->epoch)) {
+        if (it->topic == topic && (it->epoch == epoch.value_or(it->epoch) ||
+                                   std::count(it->recovered.begin(), it->recovered.end(), *epoch) != 0)) {
             return &*it;
         }
     }

@@ -33,6 +33,8 @@ struct Opening {
     Time begin = {};
     Time close_called = kNever;
     Time end = kNever;
+    /// The epochs that a recovery has begun, when its journal was served after an unclean end.
+    std::vector<std::uint64_t> recovered = {};
 
     [[nodiscard]] std::uint64_t last() const { return messages.size(); }
     [[nodiscard]] const Published& at(std::uint64_t number) const { return messages.at(number - 1); }
@@ -53,6 +55,8 @@ public:
     void on_close_called();
     /// Does nothing if no topic is open.
     void on_ended(Opening::State how);
+    /// A reader has started in an epoch that no opening has. Returns its opening, or null if no recovery explains it.
+    const Opening* on_unknown_epoch(std::string_view topic, std::uint64_t epoch);
 
     [[nodiscard]] bool has(std::string_view topic) const { return topic.substr(0, topic.find('.')) == family; }
     [[nodiscard]] const std::deque<Opening>& openings() const { return openings_; }
