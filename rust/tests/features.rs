@@ -109,6 +109,8 @@ fn keys_come_and_go() {
     let topic = engine.publish_with("t", &PublishOptions::new().keys_max(2).keyed_message_max(8)).unwrap();
     let subscription = engine.subscribe_with("t", &SubscribeOptions::new().keys([]).initial_values(true)).unwrap();
     subscription.report_initial_values().unwrap();
+    assert_eq!(kind(subscription.include_closed_topics()), ErrorKind::Misuse); // it starts now
+    assert_eq!(subscription.awaits_closed_topics(), Ok(false));
     await_event(&engine, EventKind::InitialValuesComplete);
     assert_eq!(subscription.add_keys(&[1, 2]), Ok(1));
     assert_eq!(await_event(&engine, EventKind::TopicKeysAdded).1, 1);

@@ -503,8 +503,11 @@ static void initial_values_are_called_complete_on_request(void) {
     POLL_UNTIL(has_had(&b, BOWLINE_EVENT_INITIAL_VALUES_COMPLETE));
     CHECK(b.count == 2 && complete->first == 3 && complete->last == 1 && complete->certainty != BOWLINE_UNCERTAIN);
     CHECK(same(bowline_event_kind_name(complete->kind), "initial_values_complete"));
+    bowline_event_discard(complete); /* it reports no loss */
     CHECK_OK(bowline_engine_subscribe(b.engine, "other", NULL, &subscription));
     CHECK_REFUSED(bowline_subscription_report_initial_values(subscription), BOWLINE_MISUSE, "gets none");
+    CHECK_REFUSED(bowline_subscription_include_closed_topics(subscription), BOWLINE_MISUSE, "starts now");
+    CHECK(!bowline_subscription_awaits_closed_topics(subscription) && !bowline_subscription_awaits_closed_topics(NULL));
 }
 
 static void a_slow_subscriber_gets_conflated_messages(void) {

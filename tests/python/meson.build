@@ -6,13 +6,13 @@ environment = [
   'PYTHONDONTWRITEBYTECODE=1',
 ]
 if is_complete
-  foreach part : ['asyncio', 'bulk', 'engine', 'ingest', 'interrupts', 'journal', 'metrics', 'order', 'programs',
-    'replicas', 'requests', 'retiring', 'services', 'spelling', 'starts', 'stops', 'surface', 'symbols',
+  foreach part : ['asyncio', 'bulk', 'days', 'engine', 'ingest', 'interrupts', 'journal', 'metrics', 'order',
+    'programs', 'replicas', 'requests', 'retiring', 'services', 'spelling', 'starts', 'stops', 'surface', 'symbols',
     'threads', 'topics', 'world', 'world_faults']
     test('python-' + part, python, args: files(part + '_test.py'), env: environment,
       depends: [bowline, shared_lib, testing_lib], suite: 'dpdk', timeout: 180)
   endforeach
-  foreach part : ['advice', 'alerts', 'limits', 'symbols']
+  foreach part : ['advice', 'alerts', 'days', 'limits', 'symbols']
     test('command-' + part, python, args: files('../tools/' + part + '_test.py'), env: environment,
       depends: [bowline, shared_lib], suite: 'dpdk', timeout: 180)
   endforeach

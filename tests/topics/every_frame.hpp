@@ -157,6 +157,22 @@ template <typename Typed>
             return recode_as<replicas::ResultsDifferFrame>(frame);
         case FrameKind::recalled:
             return recode_as<RecalledFrame>(frame);
+        case FrameKind::clock_request:
+            return recode_as<protocol::topics::ClockRequestFrame>(frame);
+        case FrameKind::position:
+            return recode_as<protocol::topics::PositionFrame>(frame);
+        case FrameKind::inquiry:
+            return recode_as<protocol::topics::InquiryFrame>(frame);
+        case FrameKind::serve:
+            return recode_as<protocol::topics::ServeFrame>(frame);
+        case FrameKind::clock:
+            return recode_as<protocol::topics::ClockFrame>(frame);
+        case FrameKind::closed:
+            return recode_as<protocol::topics::ClosedFrame>(frame);
+        case FrameKind::answered:
+            return recode_as<protocol::topics::AnsweredFrame>(frame);
+        case FrameKind::predecessor:
+            return recode_as<protocol::topics::PredecessorFrame>(frame);
     }
     return std::nullopt;
 }

@@ -163,6 +163,13 @@ class DissectorTest(unittest.TestCase):
         self.assertEqual([[info.partition("win=1 ")[2], *rest] for info, *rest in shown],
                          [["hello", "1"], ["submitter_skip, submitter_stop, results_differ, recalled #3"]])
 
+    def test_the_frames_of_closed_topics(self):
+        contents = (b"".join(map(packets.topic_frame, kinds)) for kinds in (range(52, 56), range(56, 60)))
+        frames = [packets.ethernet(1, 2, packets.header(packets.TOPIC_DATA, packets.F_ACK, seqno=seqno, window=1) + it)
+                  for seqno, it in enumerate(contents)]
+        self.assertEqual([info.partition("win=1 ")[2] for info, in self.shown(frames, "_ws.col.Info")],
+                         ["clock_request, position, inquiry, serve", "clock, closed, answered, predecessor"])
+
     def test_a_list_of_topics(self):
         frame = packets.topic_frame
         contents = (frame(packets.T_HELLO, flags=2),

@@ -163,7 +163,8 @@ final class Tests {
             topic::epoch, topic::messageMax, topic::requestSync, topic::status, topic::submitterStatus,
             topic::journalError, topic::subscribers, subscription::positions, subscription::holdUntilStored,
             () -> subscription.markStored(List.of()), subscription::addKeys, subscription::removeKeys,
-            subscription::reportInitialValues, subscription::status, () -> sender.send(new byte[1], Duration.ZERO));
+            subscription::reportInitialValues, subscription::includeClosedTopics, subscription::status,
+            () -> sender.send(new byte[1], Duration.ZERO));
         refused(Status.WRONG_STATE, () -> claim.putLong(0, 1), claim::commit, claim::address);
         List.<Runnable>of(claim::close, topic::close, subscription::close, sender::close, sender::close, engine::wake,
             engine::requestStop).forEach(Runnable::run);
@@ -647,6 +648,9 @@ final class Tests {
         }
         expect(topic.status().oldest() > 2, true);
         refused(Status.MISUSE, () -> a.engine.subscribe("other").reportInitialValues());
+        refused(Status.MISUSE, () -> a.engine.subscribe("now").includeClosedTopics());
+        a.engine.subscribe("old", new SubscribeOptions().fromFirst()).includeClosedTopics();
+        expect(a.engine.subscribe("new").awaitsClosedTopics(), false);
         a.engine.subscribe("x", new SubscribeOptions().conflateAfter(Duration.ofMillis(1))).reportInitialValues();
         a.engine.subscribe("md", new SubscribeOptions().fromFirst().whenBehind(SubscribeOptions.Behind.LATEST));
         Node.until(() -> !a.messages.isEmpty(), a, b);

@@ -73,7 +73,8 @@ struct FrameSamples {
                                 .offset = low(),
                                 .bytes = bytes()},
                       {6, flags, topic, x, y, {}, text}),
-            layout_of(AskFrame{.topic = topic, .end = x, .wants_answer = bit(1)}, {7, 0, topic, x, flags & 1U}),
+            layout_of(AskFrame{.topic = topic, .end = x, .wants_answer = bit(2), .goes_on = bit(1)},
+                      {7, flags & 1U, topic, x, (flags & 2U) / 2}),
             layout_of(SourceFrame{.topic = topic, .source = x, .history_bytes = y}, {16, 0, topic, x, y}),
             layout_of(CastFrame{.topic = topic, .packet = x}, {17, 0, topic, x}),
             layout_of(UncastFrame{.topic = topic}, {18, 0, topic}),
@@ -101,8 +102,10 @@ struct FrameSamples {
                                  .age_ns = y / 4,
                                  .name = text,
                                  .is_journaled = bit(1),
-                                 .is_replicated = bit(2)},
-                      {2, flags & 3U, topic, x, y / 4, {}, text}),
+                                 .is_replicated = bit(2),
+                                 .is_served = bit(4),
+                                 .is_unended = bit(8)},
+                      {2, flags & 15U, topic, x, y / 4, {}, text}),
             layout_of(StartFrame{.topic = topic,
                                  .serial = x,
                                  .first = y,
@@ -246,10 +249,26 @@ struct FrameSamples {
             layout_of(RecalledFrame{.log = topic}, {51, 0, topic}),
         };
     }
+    [[nodiscard]] std::vector<FrameLayout> of_closed_topics() const {
+        namespace frames = protocol::topics;
+        const auto early = static_cast<std::int64_t>(x / 4);
+        const auto late = static_cast<std::int64_t>(y / 4);
+        return {
+            layout_of(frames::ClockRequestFrame{.may_inquire = bit(1)}, {52, flags & 1U}),
+            layout_of(frames::PositionFrame{x, y, text, bit(1), bit(2)}, {53, flags & 3U, 0, x, y, {}, text}),
+            layout_of(frames::InquiryFrame{early, late, text, bit(1), bit(2), bit(4)},
+                      {54, flags & 7U, 0, x / 4, y / 4, {}, text}),
+            layout_of(frames::ServeFrame{x, y, text, bit(1), bit(2)}, {55, flags & 3U, 0, x, y, {}, text}),
+            layout_of(frames::ClockFrame{early, late}, {56, 0, 0, x / 4, y / 4}),
+            layout_of(frames::ClosedFrame{frames::Remains{flags}, x, y, text}, {57, flags, 0, x, y, {}, text}),
+            layout_of(frames::AnsweredFrame{frames::Answered{flags}}, {58, flags}),
+            layout_of(frames::PredecessorFrame{topic, x, y, x, early, late}, {59, 0, topic, x, y, {x, x / 4, y / 4}}),
+        };
+    }
     [[nodiscard]] std::vector<FrameLayout> all() const {
         std::vector<FrameLayout> layouts;
-        for (const auto& some :
-             {of_messages(), of_feeds(), of_permissions_and_lists(), of_replicas(), of_submitters()}) {
+        for (const auto& some : {of_messages(), of_feeds(), of_permissions_and_lists(), of_replicas(), of_submitters(),
+                                 of_closed_topics()}) {
             layouts.insert(layouts.end(), some.begin(), some.end());
         }
         return layouts;

@@ -1,0 +1,41 @@
+"""The commands read the topics of earlier days from a publisher that has restarted since."""
+
+import unittest
+
+from commands import Commands
+
+
+class Days(Commands):
+    def publish(self, topic, data):
+        self.run_as("desk", "pub", topic, "--lines", "-o", "journal=journal", stdin=data)
+
+    def start_today(self):
+        """It runs until the test ends, because its input stays open."""
+        self.start("pub", "other", "--lines", "-o", "journal=journal", "--name", "desk", *self.on_host)
+
+    def read(self, *options, **expected):
+        return self.run_as("risk", "sub", "fills.*", "--lines", "--wait", "1min", *options, **expected)[0]
+
+    def test_sub_reads_closed_topics_on_request_and_resumes_in_them(self):
+        self.publish("fills.mon", b"a\nb\nc\n")
+        self.publish("fills.tue", b"d\ne\n")
+        self.start_today()
+        self.assertEqual(self.read("--closed", "--count", "2", "--position-file", "position"), b"a\nb\n")
+        self.assertEqual(self.read("--from", "first", "--count", "3", "--position-file", "position"), b"c\nd\ne\n")
+        self.assertEqual(self.read("--closed", "--until-end"), b"a\nb\nc\nd\ne\n")
+        self.read("--closed", "--from", "now", status=2, says="--closed excludes --from now")
+
+    def test_a_recorder_that_was_away_for_two_days_ends_up_complete(self):
+        self.publish("fills.mon", b"a\nb\n")
+        today = self.start("pub", "other", "--lines", "-o", "journal=journal", "--name", "desk", *self.on_host)
+        self.read("--closed", "--count", "1", "--journal", "copy")
+        self.ends(today)
+        self.publish("fills.tue", b"c\n")
+        self.publish("fills.wed", b"d\n")
+        self.start_today()
+        self.read("--count", "3", "--journal", "copy")
+        self.assertEqual(self.ends(self.start("journal", "cat", "copy", "fills.*", "--lines"))[0], b"a\nb\nc\nd\n")
+
+
+if __name__ == "__main__":
+    unittest.main()
