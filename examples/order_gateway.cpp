@@ -74,6 +74,10 @@ int run_exchange(bowline::Engine& engine, const char* path) {
         if (event.kind == Kind::topic_gap) {
             die("the gateway's journal has been harmed at order " + std::to_string(event.first));
         }
+        if (event.kind == Kind::topic_incomplete) {
+            die("the gateway's journal was restored or replaced: it lacks any orders from " +
+                std::to_string(event.first) + " on");
+        }
         // A gateway that runs without a journal announces only that it starts again at order 1.
         if (event.kind == Kind::topic_rewound || (event.kind == Kind::topic_started && event.first != next)) {
             die("the gateway's journal was restored or replaced: compare it with the book from order " +

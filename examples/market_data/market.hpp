@@ -57,6 +57,9 @@ public:
             throw std::runtime_error("missed messages " + std::to_string(event.first) + " to " +
                                      std::to_string(event.last));
         }
+        if (event.kind == Kind::topic_incomplete) {
+            throw std::runtime_error("missed any messages from " + std::to_string(event.first) + " on");
+        }
         feed_ = event.kind == Kind::topic_started ? event.peer : feed_;
         if (event.peer == feed_) {  // its last messages can come after the news that it is down
             give_up_at_ =

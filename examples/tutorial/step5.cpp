@@ -19,6 +19,8 @@ void desk(bowline::Engine& engine, bowline::Peer exchange) {
     const auto on_event = [&](const bowline::Event& event) {
         if (event.kind == bowline::Event::Kind::topic_gap) {
             std::cerr << "missed prices " << event.first << " to " << event.last << '\n';
+        } else if (event.kind == bowline::Event::Kind::topic_incomplete) {
+            std::cerr << "missed any prices from " << event.first << " on\n";
         }
         orders.on_event(event);
     };

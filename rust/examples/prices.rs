@@ -47,6 +47,7 @@ fn screen(engine: &Engine) -> Result<(), Box<dyn Error>> {
             Item::Event(event) => match event.kind() {
                 EventKind::TopicStarted => feed = Some(event.peer()),
                 EventKind::TopicGap => eprintln!("missed {:?}", event.numbers()),
+                EventKind::TopicIncomplete => eprintln!("missed any from {} on", event.numbers().start()),
                 EventKind::TopicEnded => has_ended = true,
                 EventKind::PeerUp | EventKind::PeerDown if feed == Some(event.peer()) => {
                     (has_news, is_down) = (true, event.kind() == EventKind::PeerDown);
