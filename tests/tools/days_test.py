@@ -14,15 +14,16 @@ class Days(Commands):
         self.start("pub", "other", "--lines", "-o", "journal=journal", "--name", "desk", *self.on_host)
 
     def read(self, *options, **expected):
-        return self.run_as("risk", "sub", "fills.*", "--lines", "--wait", "1min", *options, **expected)[0]
+        return self.run_as("risk", "sub", "fills.*", "--wait", "1min", *options, **expected)[0]
 
     def test_sub_reads_closed_topics_on_request_and_resumes_in_them(self):
         self.publish("fills.mon", b"a\nb\nc\n")
         self.publish("fills.tue", b"d\ne\n")
         self.start_today()
-        self.assertEqual(self.read("--closed", "--count", "2", "--position-file", "position"), b"a\nb\n")
-        self.assertEqual(self.read("--from", "first", "--count", "3", "--position-file", "position"), b"c\nd\ne\n")
-        self.assertEqual(self.read("--closed", "--until-end"), b"a\nb\nc\nd\ne\n")
+        resumed = ["--lines", "--position-file", "position"]
+        self.assertEqual(self.read(*resumed, "--closed", "--count", "2"), b"a\nb\n")
+        self.assertEqual(self.read(*resumed, "--until-end"), b"c\nd\ne\n")
+        self.assertEqual(self.read("--lines", "--closed", "--until-end"), b"a\nb\nc\nd\ne\n")
         self.read("--closed", "--from", "now", status=2, says="--closed excludes --from now")
 
     def test_a_recorder_that_was_away_for_two_days_ends_up_complete(self):

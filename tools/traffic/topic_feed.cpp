@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "bowline/topic_list.hpp"
 #include "tools/cli/errors.hpp"
 #include "tools/process/stop_flag.hpp"
 #include "tools/session/nap.hpp"
@@ -199,6 +200,7 @@ void TopicFeed::on_event(const Event& event) {
         source.since = Clock::now();
         if (source.publishes && event.kind == Kind::peer_down) {
             report_.publisher_down(event);
+            source.listing = Source::Listing::needless;  // its next process may go on with those topics
         }
     }
 }
@@ -243,6 +245,11 @@ void TopicFeed::on_started(const Event& event) {
     });
     sources_[event.peer].publishes = true;
     sources_[event.peer].open_topics.emplace(event.topic());
+    if (Source& source = sources_[event.peer]; source.listing != Source::Listing::needless &&
+                                               event.peer.name() != own_name_ &&
+                                               (options_.includes_closed || !beginning_.options.positions.empty())) {
+        source.listing = Source::Listing::due;
+    }
     lift_denials(event.peer, event.topic());
     if (const auto found = leaderless_.find(std::string(event.topic())); found != leaderless_.end()) {
         found->second = Clock::now();  // --wait counts from when a replica has appeared
@@ -307,10 +314,38 @@ Result<int> TopicFeed::rest(pollfd other, std::chrono::nanoseconds longest) {
     return is_done_ ? 0 : nap(descriptor_, other, longest);
 }
 
+void TopicFeed::drop_left_topics() {
+    using Listing = Source::Listing;
+    const auto any_is = [this](Listing listing) {
+        return std::ranges::any_of(sources_, [listing](const auto& entry) { return entry.second.listing == listing; });
+    };
+    if (any_is(Listing::due) && request_topic_list(engine_)) {
+        for (auto& [peer, source] : sources_) {
+            source.listing = source.listing == Listing::due ? Listing::requested : source.listing;
+        }
+    }
+    const Result<std::vector<ListedNode>> nodes =
+        any_is(Listing::requested) ? topic_list(engine_) : Result(std::vector<ListedNode>());
+    for (auto& entry : sources_) {
+        if (!nodes || entry.second.listing != Listing::requested) {
+            continue;
+        }
+        const auto node = std::ranges::find(*nodes, entry.first.name(), &ListedNode::name);
+        if (node != nodes->end() && node->state == ListedNode::State::answered) {
+            entry.second.listing = Listing::done;
+            std::erase_if(entry.second.open_topics, [&](const std::string& topic) {
+                return !deferred_.has(entry.first, topic) &&
+                       !std::ranges::binary_search(node->topics, topic, {}, &ListedTopic::name);
+            });
+        }
+    }
+}
+
 Result<void> TopicFeed::look_for_the_end(Clock::time_point now) {
     if (std::ranges::any_of(subscriptions_, &Subscription::awaits_closed_topics)) {
         return {};
     }
+    drop_left_topics();
     Result<void> ending;
     bool has_publisher = false;
     for (const auto& [peer, source] : sources_) {

@@ -95,6 +95,8 @@ private:
         std::set<std::string> open_topics;  ///< started, and not ended
         Event::Down down = Event::Down::none;
         Clock::time_point since;
+        /// Whether its topic list has shown which of `open_topics` an earlier process has left in its journal.
+        enum class Listing : std::uint8_t { due, requested, done, needless } listing = Listing::done;
     };
 
     [[nodiscard]] bool has_count() const { return options_.count != 0 && totals_.messages >= options_.count; }
@@ -108,6 +110,8 @@ private:
     void prune_logs();
     void on_range(const Event& event);
     void lift_denials(Peer publisher, std::string_view topic);
+    /// Removes the topics that were read from the journal of a process that has stopped. Those have no `topic_ended`.
+    void drop_left_topics();
     Result<void> look_for_the_end(Clock::time_point now);
 
     Engine& engine_;
