@@ -32,7 +32,7 @@ std::string describe_loss(const Event& event) {
             return say("messages {first} to {last} of topic '{topic}' from '{peer}' are missing");
         case Kind::topic_incomplete:
             return say(event.last != 0    ? "messages {first} to {last} of topic '{topic}' from '{peer}' are missing"
-                       : event.first != 0 ? "any messages of topic '{topic}' from '{peer}' from {first} on are missing"
+                       : event.first != 0 ? "messages of topic '{topic}' from '{peer}' from {first} on may be missing"
                                           : "whole topics of '{peer}' that match '{topic}' may be missing");
         case Kind::topic_rewound:
             return say("messages {first} to {last} of topic '{topic}' from '{peer}' have been taken back");

@@ -50,7 +50,7 @@ void UnpolledSends::watch(Time now) {
     if (watched_.times == kTimesUntilUnpolled) {
         topics_.poll.set_polled(false);  // first, so that no poll can take the reason and leave this
         engine_.owner.batch.reasons.set(polling::Reason::unpolled);
-    } else if (watched_.times == kTimesUntilWarning && !is_served_ && topics_.poll.is_inline()) {
+    } else if (watched_.times == kTimesUntilWarning && (!is_served_ || has_unsent_) && topics_.poll.is_inline()) {
         warn_once("it has published, and then not polled for 2 s");
     }
 }
@@ -95,6 +95,12 @@ void UnpolledSends::serve(const topics::Topic& topic) {
     if (take_turn() && waits && engine_.may_wait) {
         await_peers(topic, now);
     }
+    const dataplane::topics::TopicScheduler* const scheduler = topics_.shared_state.inline_scheduler;
+    const auto awaits_window = [scheduler](const auto& subscriber) {
+        const dataplane::topics::TopicStream* const stream = scheduler->stream_of(subscriber.first);
+        return stream != nullptr && (stream->has_frames_to_pack() || stream->send.window().queued_pkts() != 0);
+    };
+    has_unsent_ = scheduler != nullptr && std::ranges::any_of(topic.subscribers, awaits_window);
 }
 
 void UnpolledSends::await_peers(const topics::Topic& topic, Time now) {

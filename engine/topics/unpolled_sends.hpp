@@ -54,7 +54,8 @@ private:
     protocol::Time served_at_;
     protocol::Duration patience_;  ///< what is left of the time that sends may wait for peers
     bool has_polled_;
-    std::atomic<bool> is_served_{false};  ///< since the last poll
+    std::atomic<bool> is_served_{false};   ///< since the last poll
+    std::atomic<bool> has_unsent_{false};  ///< the last send has left messages that only a poll transmits
     std::atomic<bool> has_warned_{false};
     /// Thread: control.
     struct {

@@ -56,8 +56,9 @@ void SimulatedRecorder::open(Time local) {
     parts_.manager.subscribing().opener.ask_for_epochs();
     subscription_ = parts_.manager.subscribe(local, interest_);
     parts_.manager.subscribing().progress.hold_until_stored(subscription_);
-    parts_.oracle.on_subscribe(parts_.node, subscription_,
-                               parts_.manager.subscribing().subscriptions.all().at(subscription_));
+    topics::Interest made = parts_.manager.subscribing().subscriptions.all().at(subscription_);
+    made.positions = interest_.positions;
+    parts_.oracle.on_subscribe(parts_.node, subscription_, made);
 }
 
 void SimulatedRecorder::turn(Time local) {

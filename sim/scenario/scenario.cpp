@@ -155,6 +155,8 @@ std::vector<EventKind> expectable_events() {
     }
     std::erase(events, EventKind::ingest_failed);     // it concerns captures, and a scenario plays none
     std::erase(events, EventKind::topic_incomplete);  // only whole engines ask about closed topics
+    std::erase(events, EventKind::snapshot_stored);   // a scenario's services do not report these two
+    std::erase(events, EventKind::snapshot_discarded);
     return events;
 }
 

@@ -1,8 +1,10 @@
 """The commands read the topics of earlier days from a publisher that has restarted since."""
 
+import time
 import unittest
 
-from commands import Commands
+import bowline
+from commands import PATIENCE, Commands
 
 
 class Days(Commands):
@@ -23,6 +25,7 @@ class Days(Commands):
         resumed = ["--lines", "--position-file", "position"]
         self.assertEqual(self.read(*resumed, "--closed", "--count", "2"), b"a\nb\n")
         self.assertEqual(self.read(*resumed, "--until-end"), b"c\nd\ne\n")
+        self.assertEqual(self.read(*resumed, "--closed", "--until-end"), b"")
         self.assertEqual(self.read("--lines", "--closed", "--until-end"), b"a\nb\nc\nd\ne\n")
         self.read("--closed", "--from", "now", status=2, says="--closed excludes --from now")
 
@@ -36,6 +39,28 @@ class Days(Commands):
         self.start_today()
         self.read("--count", "3", "--journal", "copy")
         self.assertEqual(self.ends(self.start("journal", "cat", "copy", "fills.*", "--lines"))[0], b"a\nb\nc\nd\n")
+
+    def test_a_recorder_stores_the_lost_end_of_a_topic_without_a_journal(self):
+        with bowline.Engine(name="desk", device=self.on_host[1], peers_max=8, idle_sleep="1ms",
+                            control_socket="none") as desk:
+            def poll_until(condition):
+                deadline = time.monotonic() + PATIENCE
+                while not condition(desk.poll(0.01)):
+                    self.assertLess(time.monotonic(), deadline)
+
+            def record(*options, **expected):
+                recorder = self.start("sub", "fills.*", "--journal", "copy", *options, "--name", "risk", *self.on_host)
+                poll_until(lambda _: recorder.poll() is not None)
+                self.ends(recorder, **expected)
+
+            monday = desk.publish("fills.mon")
+            monday.send(b"a")
+            record("--count", "1")
+            monday.send_many([b"b", b"c"])
+            monday.close()
+            poll_until(lambda items: any(item.kind is bowline.EventKind.TOPIC_CLOSED for item in items))
+            record("--until-end", status=1, says=r"gap: messages 2\.\.3 of 'fills.mon'")
+        self.ends(self.start("journal", "cat", "copy", "fills.mon"), status=1, says=r"2\.\.3")
 
 
 if __name__ == "__main__":

@@ -114,7 +114,7 @@ std::string describe(const Event& event) {
             return event.last != 0
                        ? fmt::format("gap: messages {}..{} of '{}' from '{}'", event.first, event.last, topic, name)
                    : event.first != 0
-                       ? fmt::format("'{}' does not know how '{}' has ended: any messages from {} on are missing", name,
+                       ? fmt::format("'{}' does not know how '{}' has ended: messages from {} on may be missing", name,
                                      topic, event.first)
                        : fmt::format("whole topics of '{}' that match '{}' may be missing", name, topic);
         case Event::Kind::snapshot_stored:

@@ -118,6 +118,7 @@ public:
 
     void on_event(const Event& event) {
         feed_.on_event(event);
+        has_lost_end_ = has_lost_end_ || event.kind == Event::Kind::topic_incomplete;
         if (file_ != nullptr && event.kind == Event::Kind::topic_started) {
             file_->gone_topics().on_started(std::string(event.peer.name()), std::string(event.topic()));
         } else if (file_ != nullptr &&
@@ -185,13 +186,14 @@ private:
         return saved ? feed_.mark_stored(polled) : saved;
     }
 
-    /// Whether messages have been filtered out or conflated since the last save. A publisher that holds for this node
-    /// waits until they are saved too.
+    /// Whether messages have been filtered out, conflated or lost since the last save. A publisher that holds for this
+    /// node waits until they are saved too.
     [[nodiscard]] bool has_passed_over_messages() const {
         const auto is_same = [](const TopicPosition& one, const TopicPosition& other) {
             return one.next == other.next && one.epoch == other.epoch;
         };
-        return options_.leaves_out() && !std::ranges::equal(feed_.positions(), file_->positions(), is_same);
+        return (options_.leaves_out() || has_lost_end_) &&
+               !std::ranges::equal(feed_.positions(), file_->positions(), is_same);
     }
 
     Result<void> await_output() {
@@ -246,6 +248,7 @@ private:
     std::string batch_;
     std::vector<TopicPosition> starts_;  // in this batch
     bool is_batch_open_ = false;         // taken from the engine, and not yet written out
+    bool has_lost_end_ = false;          // a position passes that only in a later poll
     std::optional<Clock::time_point> give_up_at_;
 };
 

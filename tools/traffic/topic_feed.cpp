@@ -166,7 +166,7 @@ void TopicFeed::on_event(const Event& event) {
         sources_[event.peer].open_topics.erase(std::string(event.topic()));
         sources_[event.peer].publishes = true;
         event.last != 0 ? on_range(event) : report_.incomplete(event);
-        if (event.last == 0) {
+        if (event.last == 0 && options_.includes_closed) {  // it follows each restart of a publisher without a journal
             unnumbered_losses_[event.kind] = describe(event);
         }
     } else if (event.kind == Kind::leader_down || event.kind == Kind::leader_up) {
@@ -198,6 +198,11 @@ void TopicFeed::on_event(const Event& event) {
         Source& source = sources_[event.peer];
         source.down = event.down;
         source.since = Clock::now();
+        const auto is_its = [&](const TopicPosition& it) { return it.publisher == event.peer.name(); };
+        if (options_.includes_closed && !source.publishes &&
+            std::ranges::any_of(beginning_.options.positions, is_its)) {
+            source.listing = Source::Listing::due;  // it may have nothing new, and then starts no topic
+        }
         if (source.publishes && event.kind == Kind::peer_down) {
             report_.publisher_down(event);
             source.listing = Source::Listing::needless;  // its next process may go on with those topics
@@ -333,6 +338,7 @@ void TopicFeed::drop_left_topics() {
         const auto node = std::ranges::find(*nodes, entry.first.name(), &ListedNode::name);
         if (node != nodes->end() && node->state == ListedNode::State::answered) {
             entry.second.listing = Listing::done;
+            entry.second.publishes = true;
             std::erase_if(entry.second.open_topics, [&](const std::string& topic) {
                 return !deferred_.has(entry.first, topic) &&
                        !std::ranges::binary_search(node->topics, topic, {}, &ListedTopic::name);

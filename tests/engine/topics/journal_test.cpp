@@ -256,6 +256,7 @@ TEST_P(JournaledTopics, AFailedJournalThatHasRefusedAMessageTakesNoShorterOne) {
 
 TEST_P(JournaledTopics, AClaimIsRefusedOnceAPollHasToldThatTheJournalHasFailed) {
     ASSERT_TRUE(open());
+    a->engine.poll(*a);  // or the send would do that work, and could find the failure
     break_journal();
     ASSERT_TRUE(send(100));
     std::optional<TopicClaim> claim = topic.try_claim(100);

@@ -102,7 +102,11 @@ TEST_P(Positions, InAJournalThatWasReplacedOrTurnedOffAreRewound) {
         ASSERT_TRUE(restart(journal, 2));
         const std::uint64_t epoch = topic.epoch();
         EXPECT_EQ(follow(), (std::vector<Place>{{old, 3}, {old, 1}, {epoch, 1}, {epoch, 2}, {epoch, 3}}));
-        EXPECT_EQ(std::exchange(b->news, {}), std::vector{rewound(1, 2)});
+        std::vector<std::string> news = {rewound(1, 2)};
+        if (*journal == '\0') {  // nothing can tell whether the old journal had more
+            news.insert(news.begin(), "topic_incomplete a:md.x 3");
+        }
+        EXPECT_EQ(std::exchange(b->news, {}), news);
     }
 }
 

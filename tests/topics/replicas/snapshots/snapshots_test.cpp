@@ -82,8 +82,6 @@ TEST(Snapshots, AStateWithAnOwnerIsNotCopiedAndIsLetGoOnceItIsStoredOrReplaced) 
     const protocol::LogSink usual = std::exchange(it.node.host.log, [&](protocol::LogLevel level, const auto& line) {
         warnings += level == protocol::LogLevel::warning ? std::string(line) : std::string();
     });
-    snapshots.end();
-    EXPECT_NE(std::exchange(warnings, "").find("stops before the snapshot after message 30"), std::string::npos);
     it.settle();
     EXPECT_TRUE(!owners[0].expired() && owners[1].expired() && !owners[2].expired());
     for (int step = 0; step != 24; ++step) {
@@ -91,8 +89,12 @@ TEST(Snapshots, AStateWithAnOwnerIsNotCopiedAndIsLetGoOnceItIsStoredOrReplaced) 
         it.settle();
     }
     EXPECT_TRUE(owners[0].expired() && owners[2].expired());
-    snapshots.end();
+    snapshots.give_up();
     EXPECT_EQ(warnings, "");
+    const auto late = std::make_shared<const std::vector<std::byte>>(sample_state(kBytes));
+    EXPECT_EQ(snapshots.save({40, kEpochsPerHistory}, {*late, late}, {}, [] { FAIL() << "it copies"; }), "");
+    snapshots.give_up();
+    EXPECT_NE(warnings.find("stops before the snapshot after message 40"), std::string::npos);
     it.node.host.log = usual;
     const SnapshotId last{30, kEpochsPerHistory};
     EXPECT_TRUE(it.disk.content(snapshot_path(it.path(), last)) == sample_snapshot(last, kBytes));
