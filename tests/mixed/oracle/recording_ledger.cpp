@@ -42,11 +42,13 @@ void RecordingLedger::on_message(const Message& message) {
 
 void RecordingLedger::on_event(const Event& event) {
     const std::string topic(event.topic());
+    const bool loses_end =
+        event.kind == Event::Kind::topic_incomplete && next_.contains(topic) && next_[topic] == event.first;
     if (event.kind == Event::Kind::topic_started) {
         on_started(topic, event.first);
     } else if (event.kind == Event::Kind::topic_rewound) {
         on_rewound(topic, event.first);
-    } else if (event.kind == Event::Kind::topic_gap) {
+    } else if (event.kind == Event::Kind::topic_gap || loses_end) {
         for (std::uint64_t number = event.first; number <= event.last; ++number) {
             add_next({topic, number, kGapItem});
         }

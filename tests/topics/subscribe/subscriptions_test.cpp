@@ -24,8 +24,9 @@ TEST(Subscriptions, AdoptsOnlyAPositionInAReplicatedTopic) {
         all.add(all.next_serial(), {.pattern = "*", .positions = {{"x", "plain", 7, 3}, {"x", "orders", 8, 3}}});
     all.adopt_position(1, "plain", "self");
     all.adopt_position(1, "orders", "self");
-    EXPECT_EQ(interest.positions[0].publisher, "x");
-    EXPECT_EQ(interest.positions[1].publisher, "self");
+    EXPECT_EQ(interest.given.size(), 2U);
+    EXPECT_NE(all.given(1, "x", "plain"), nullptr);
+    EXPECT_NE(all.given(1, "self", "orders"), nullptr);
 }
 
 }  // namespace
