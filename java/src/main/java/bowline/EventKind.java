@@ -137,11 +137,11 @@ public enum EventKind {
     /** The capture that the ingest for the topic has played is incomplete. The publisher's diagnostic log says why. */
     INGEST_FAILED,
     /**
-     * This node will not get the end of a topic: messages {@code first} to {@code last}, or if it is uncertain, any from
-     * {@code first} on. If {@code first} is 0, the topic is a subscription's pattern, and whole topics may be missing.
+     * This node will not get the end of a topic: messages {@code first} to {@code last}, or if it is uncertain, any
+     * from {@code first} on. If that is 0, the topic is a subscription's pattern, and whole topics may be missing.
      */
     TOPIC_INCOMPLETE,
-    /** This node's replica has stored the snapshot whose position has the number {@code first} and the epoch {@code last}. */
+    /** This node's replica has stored the snapshot at the number {@code first} in the epoch {@code last}. */
     SNAPSHOT_STORED,
     /** Such a snapshot is not going to be stored. If it is uncertain, the engine is stopping while it writes it. */
     SNAPSHOT_DISCARDED,

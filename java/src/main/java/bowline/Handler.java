@@ -6,7 +6,7 @@ public interface Handler {
     /** Called for each message. */
     void onMessage(Message message);
 
-    /** Called for each event. Unless you override it, events are discarded, and only the diagnostic log names losses. */
+    /** Called for each event. By default, events are discarded, and only the diagnostic log names losses. */
     default void onEvent(Event event) {
         Dispatcher.DISCARDED.set(event);
     }
