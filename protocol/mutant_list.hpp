@@ -504,11 +504,11 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     engine_names_unused_slot,  ///< after a reload, a submitter asks for the name of a slot that has never had one
     engine_added_key_dropped,  ///< a key that is added while its topic is closed never gets its initial value
     engine_first_gap_unstored,  ///< a resumed recording has no gap for the lost beginning of a new topic
-    engine_position_not_asked,      ///< a position in a topic that is not offered gets no answer
-    engine_missed_topic_not_asked,  ///< a subscriber does not ask which topics were closed while it was cut off
-    engine_closed_rest_not_asked,   ///< a subscriber that is behind at a close does not ask for the rest
-    engine_missed_day_not_served,   ///< a subscriber that resumes is not owed the topics since its positions
-    engine_lost_tail_untold,        ///< there is no topic_incomplete event
+    r56_position_not_asked,       ///< a position in a topic that is not offered gets no answer
+    r56_missed_topic_not_asked,   ///< a subscriber does not ask which topics were closed while it was cut off
+    r56_closed_rest_not_asked,    ///< a subscriber that is behind at a close does not ask for the rest
+    r56_missed_day_not_served,    ///< a subscriber that resumes is not owed the topics since its positions
+    r56_lost_tail_untold,         ///< there is no topic_incomplete event
     // Those that only whole engines show, in tests/sick/mutants_test.py
     r44_fetch_begins_again,       ///< a fetch is dropped whenever its source pauses
     r51_deaf_peer_is_up,          ///< a peer that does not hear this node counts as alive
@@ -534,6 +534,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r54_rounds_untimed,           ///< a submitter's resume waits for a follower that lags
     r54_swaps_at_each_lag,        ///< followers that lag by turns replace each other each time
     r55_observer_gets_no_list,    ///< an observer is not told of the replicas' snapshots
+    r57_send_does_not_poll,       ///< a program that only sends reaches nobody
     // Shortcuts, which stay on for these alone
     short_packet_drops_rest,  ///< the only packet of a poll counts as one message, although it has several
     short_glance_repeats,     ///< a glance does not move past the message that it has delivered

@@ -11,6 +11,7 @@
 #include "engine/api/owner.hpp"
 #include "engine/threads/poller.hpp"
 #include "engine/topics/topics.hpp"
+#include "protocol/mutant.hpp"
 
 namespace bowline::engine {
 
@@ -82,7 +83,8 @@ bool UnpolledSends::take_turn() {
 
 void UnpolledSends::serve(const topics::Topic& topic) {
     // A poll would end a claim, and a batch that the program has yet to finish.
-    if (engine_.owner.poller->open_claims != 0 || engine_.owner.batch.phase != polling::Phase::idle) {
+    if (engine_.owner.poller->open_claims != 0 || engine_.owner.batch.phase != polling::Phase::idle ||
+        protocol::mutated("r57_send_does_not_poll")) {
         return;
     }
     const Time now = engine_.clock.now();

@@ -2,7 +2,7 @@
 # libraries.
 sick_member_tests = executable('sick-member-tests',
   files('desk.cpp', 'fitness_test.cpp', 'lag_test.cpp', 'link_test.cpp', 'liveness_test.cpp', 'main.cpp', 'observer_test.cpp',
-    'pauses_test.cpp', 'unread_test.cpp'),
+    'pauses_test.cpp', 'unpolled_test.cpp', 'unread_test.cpp'),
   include_directories: '../..',
   dependencies: [testing_dep, gtest, gmock, json, protocol],
   cpp_args: '-DBOWLINE_PAGE_OF_PAUSES="' + meson.project_source_root() / 'docs/operate/SICK_MEMBERS.md' + '"',

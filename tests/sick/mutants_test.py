@@ -38,6 +38,7 @@ NOTICED_BY = {
     "r54_rounds_untimed": "Lag.ANewSubmitter*",
     "r54_swaps_at_each_lag": "Lag.ABusyMachine*",
     "r55_observer_gets_no_list": "Observer.Copies*",
+    "r57_send_does_not_poll": "Unpolled.*",
 }
 
 

@@ -98,6 +98,7 @@ struct ClosedTopics : ::testing::Test {
     Node<TopicDiary> reader;
 };
 
+// Guards R56.
 TEST_F(ClosedTopics, AReaderThatWasAwayGetsTheRestAndTheDaysSinceFromARestartedPublisher) {
     start_gateway();
     close(open("fills.sun", 2));
@@ -221,6 +222,7 @@ TEST_F(ClosedTopics, AReaderOfLatestValuesKeepsItsPositionUntilTheyAreRestored) 
     EXPECT_THAT(reader->lines, Contains("fills.status messages 2-2"));
 }
 
+// Guards R56.
 TEST_F(ClosedTopics, WithoutAJournalTheLossIsReportedByNumberOnce) {
     start_gateway(node("gateway"));
     const auto [monday, resumed] = read_half_of_monday();

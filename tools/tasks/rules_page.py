@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Prints the code, mutants, scenarios and tests of the named protocol rules, or of all. Run in the project's folder.
-It fails if a rule lacks one of the four.
+It fails if a rule lacks one of the four, unless that is a scenario and only whole engines follow the rule.
 
 A test or scenario joins a rule with the comment "Guards R4, R7.", a mutant by its name, and code by citing "(R4)".
 """
@@ -12,6 +12,7 @@ import sys
 
 GUARDS = re.compile(r"^(?://|#) Guards (R.*)\.\n(?:\w+\((\w+),\s*(\w+))?", re.MULTILINE)
 COLUMNS = ("code", "mutants", "scenarios", "tests")
+OF_WHOLE_ENGINES = ("R56", "R57")
 
 
 def tagged():
@@ -43,7 +44,7 @@ def page(wanted):
             raise SystemExit(f"docs/PROTOCOL.md has no rule {rule!r}: give names such as R4")
         lines.append(f"{rule} {titles[rule]}")
         for column in COLUMNS:
-            if not found[rule, column]:
+            if not found[rule, column] and (column != "scenarios" or rule not in OF_WHOLE_ENGINES):
                 raise SystemExit(f"rule {rule} has no {column}")
             lines += [f"  {column}", *(f"    {name}" for name in sorted(found[rule, column]))]
     return "\n".join(lines)

@@ -70,7 +70,7 @@ void Inquiries::on_subscribed(std::uint64_t subscription) {
 
 void Inquiries::on_gone(PeerIndex peer, const Feed* feed) {
     if (feed != nullptr && feed->subscription() != 0 && !feed->is_replicated && !feed->life.was_denied() &&
-        feed->position.tail() == Tail::open && !protocol::mutated("engine_closed_rest_not_asked")) {
+        feed->position.tail() == Tail::open && !protocol::mutated("r56_closed_rest_not_asked")) {
         ask_for_missed(peer);
     } else if (answers(peer) && !subscriptions_.all().empty() && ++round_of(peer).ends == kEndsPerRound) {
         round_of(peer).wants_round = true;
@@ -219,7 +219,7 @@ void Inquiries::send_position(PeerIndex peer, Round& round) {
     }
     // Only a replicated topic has even epochs, and its positions have this node's name.
     if (frame.next != 0 && (frame.epoch % 2 != 0 || peer != node_.self()) && feeds_.find_replicated(topic) == nullptr &&
-        !protocol::mutated("engine_position_not_asked")) {
+        !protocol::mutated("r56_position_not_asked")) {
         round.has_sent_position = true;
         node_.outbox.send(peer, frame);
     }
@@ -227,7 +227,7 @@ void Inquiries::send_position(PeerIndex peer, Round& round) {
 
 /// The publisher's clock is known only to within a round trip. This errs on the side of asking for too much.
 std::int64_t Inquiries::closed_since_ns(PeerIndex peer, const Round& round, const Interest& interest) const {
-    if (!round.asks_for_missed || protocol::mutated("engine_missed_topic_not_asked")) {
+    if (!round.asks_for_missed || protocol::mutated("r56_missed_topic_not_asked")) {
         return kInquiryTimeMax;
     }
     Time since = interest.made + std::min(round.clock.round_trip, kSubscriptionKnownWithin);

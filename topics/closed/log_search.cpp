@@ -138,7 +138,7 @@ journal::Outcome<void> LogSearch::answer_position(const std::string& name, const
         known.open_epoch && !question_.terms.resumes ? std::optional<Log>() : newest_log(name, known);
     BOWLINE_TRY(found);
     const std::optional<Log>& log = *found;
-    if (question_.terms.resumes && !known.is_hidden && !protocol::mutated("engine_missed_day_not_served")) {
+    if (question_.terms.resumes && !known.is_hidden && !protocol::mutated("r56_missed_day_not_served")) {
         BOWLINE_TRY(date_position(known, log));
     }
     ++positions_;

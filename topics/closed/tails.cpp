@@ -76,7 +76,7 @@ void Tails::settle(PeerIndex peer, std::string_view topic, std::uint64_t subscri
 }
 
 void Tails::report(PeerIndex peer, std::string_view topic, std::uint64_t first, std::uint64_t last) {
-    if (!protocol::mutated("engine_lost_tail_untold")) {
+    if (!protocol::mutated("r56_lost_tail_untold")) {
         node_.items.push_back({.number = first,
                                .second = last,
                                .size = node_.names.add(topic),
