@@ -165,7 +165,9 @@ bool Inquiries::on_clock(Time now, PeerIndex peer, const protocol::topics::Clock
         round.step = Step::idle;
     }
     feeds_.source(peer).unheard_since = Time::never();
-    endings_.leave_unoffered(peer);
+    if (node_.outbox.generation(peer) > 1) {  // only an earlier stream can have left such feeds
+        endings_.leave_unoffered(peer);
+    }
     busy_.insert(peer);
     feeds_.look_soon();
     return true;

@@ -49,9 +49,16 @@ std::vector<std::string> Tails::topics_of(PeerIndex peer, std::uint64_t subscrip
             topics.emplace_back(topic);
         }
     };
-    for (const auto& [name, feed] : feeds_.source(peer).by_name) {
-        if (has_position(feed) && !feed->life.is_offered()) {
-            add(name);
+    // Usually all are offered, and counting those takes far less of a poll than a walk through the names.
+    const Source& source = feeds_.source(peer);
+    const auto is_offered = [](const Feed* feed) {
+        return feed != nullptr && !feed->is_replicated && feed->life.is_offered();
+    };
+    if (std::cmp_not_equal(std::ranges::count_if(source.feeds, is_offered), source.by_name.size())) {
+        for (const auto& [name, feed] : source.by_name) {
+            if (has_position(feed) && !is_offered(feed)) {
+                add(name);
+            }
         }
     }
     bookmarks_.for_each_of(publisher, add);
