@@ -108,13 +108,15 @@ void UnpolledSends::serve(const topics::Topic& topic) {
 void UnpolledSends::await_peers(const topics::Topic& topic, Time now) {
     topics::FirstReaders& readers = topics_.publisher_calls().first_readers();
     readers.begin_send(topic);
-    const Time limit = now + patience_;
-    while (take_turn() && readers.are_awaited() && engine_.clock.now() < limit) {
-        std::this_thread::sleep_for(std::chrono::microseconds(20));
+    constexpr Duration kNap = Duration::us(20);
+    Duration waited;  // the naps count too, because a program's tests may hold the clock still
+    while (take_turn() && readers.are_awaited() && waited < patience_) {
+        std::this_thread::sleep_for(std::chrono::nanoseconds(kNap.ns()));
+        waited = std::max(waited + kNap, engine_.clock.now() - now);
     }
     readers.end_send();
     served_at_ = engine_.clock.now();
-    patience_ = std::max(limit - served_at_, Duration());
+    patience_ = std::max(patience_ - waited, Duration());
 }
 
 }  // namespace bowline::engine
