@@ -201,7 +201,11 @@ void Inquiries::begin_inquiry(PeerIndex peer, Round& round) {
     }
     round.resumes = interest->from_first && interest->resumes_with.contains(node_.name_of(peer));
     round.wants_old = interest->wants_closed && !interest->answered_by.contains(node_.name_of(peer));
-    round.topics = tails_.topics_of(peer, *round.asking.begin());
+    // On the first stream of a publisher that has closed nothing, every feed is offered.
+    bool may_have_positions =
+        round.clock.closed_ns != 0 || node_.outbox.generation(peer) > 1 || !interest->given.empty();
+    bookmarks_.for_each_of(node_.name_of(peer), [&](std::string_view /*topic*/) { may_have_positions = true; });
+    round.topics = may_have_positions ? tails_.topics_of(peer, *round.asking.begin()) : std::vector<std::string>();
     round.has_sent_position = false;
     round.step = Step::uploading;
 }
