@@ -504,6 +504,9 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     engine_names_unused_slot,  ///< after a reload, a submitter asks for the name of a slot that has never had one
     engine_added_key_dropped,  ///< a key that is added while its topic is closed never gets its initial value
     engine_first_gap_unstored,  ///< a resumed recording has no gap for the lost beginning of a new topic
+    r17_skip_overruns_holder,  ///< Publisher::skip() drops messages that a holder has yet to read
+    r43_result_without_input,  ///< the results of a service's next input count as repeats
+    r43_earlier_input_forgotten,  ///< a service that returns to an earlier input repeats its results
     r56_position_not_asked,       ///< a position in a topic that is not offered gets no answer
     r56_missed_topic_not_asked,   ///< a subscriber does not ask which topics were closed while it was cut off
     r56_closed_rest_not_asked,    ///< a subscriber that is behind at a close does not ask for the rest

@@ -32,13 +32,17 @@ struct RunSize {
 }
 
 /// Who has submitted a message of a replicated topic. In a record: number u64, run u64, and the name, padded with
-/// zeros. In a service's result, one zero and the node follow the name.
+/// zeros. In a service's result, one zero and the node follow the name, and its input may stand near the end.
 struct Submission {
     static constexpr std::size_t kNameOffset = 16;
     static constexpr std::uint32_t kBytesMax = 96;
     /// In the last message of a key, it has kBytesMax, and ends with this u16 (R48). Its low byte ends the names.
     static constexpr std::uint16_t kRetirement = 0x0100;
     static constexpr std::size_t kRetirementOffset = kBytesMax - 2;
+    /// A result whose input is known has a u64 so far before the end: this u16, and the input's id above it (R43). The
+    /// low byte ends the names.
+    static constexpr std::uint16_t kInput = 0x0200;
+    static constexpr std::size_t kInputFromEnd = 10;
 
     /// `name_bytes` is at most 80. It includes the node, and the zero before that.
     [[nodiscard]] static constexpr std::uint32_t bytes_for(std::size_t name_bytes) {
@@ -70,6 +74,12 @@ struct Submission {
     constexpr std::uint32_t kBits = RecordWord::kKeyed | RecordWord::kSubmissionMask;
     return (word_of(record).value & kBits) == kBits &&
            wire::load_le16(submission_in(record) + Submission::kRetirementOffset) == Submission::kRetirement;
+}
+/// The id of the input from which a service's result is derived, or 0. The record must have a submission.
+[[nodiscard]] inline std::uint64_t input_of(const std::byte* record) {
+    const std::uint64_t word =
+        wire::load_le64(submission_in(record) + word_of(record).submission_bytes() - Submission::kInputFromEnd);
+    return (word & 0xFFFFU) == Submission::kInput ? word >> 16U : 0;
 }
 [[nodiscard]] inline std::optional<Submission> submission_of(const std::byte* record) {
     const std::byte* const at = submission_in(record);

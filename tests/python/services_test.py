@@ -61,6 +61,34 @@ class Services(Case):
             self.begin_orders_anew([other])
         self.assertEqual(self.reports(), [b"a", b"b", b"c"])
 
+    def test_each_days_orders_get_their_results_once_under_one_name(self):
+        group = {"replicas": "mon=r1,r2,tue=r1,r2,reports=r1,r2", "replica_groups": "desk=mon,tue,reports"}
+
+        def trade(engine, day, count, is_new):
+            results = engine.publish("reports", submit=True, service="matcher")
+            if is_new:
+                gateway = engine.publish(day, submit=True)
+                for _ in range(count):
+                    gateway.send(day.encode(), timeout=PATIENCE)
+            with engine.subscribe(day, positions=[engine.load_snapshot(day, PATIENCE).position]):
+                for order in messages_in(poll_until(engine, lambda items: len(messages_in(items)) == count)):
+                    results.set_cause(order.number)
+                    results.send(order.data)
+                results.wait_for_commit(timeout=PATIENCE)
+                self.assertRaisesRegex(bowline.Error, "publish the service again", results.set_cause, 1)
+            self.assertTrue(all(map(results.is_committed, range(1, count + 1))))
+            results.close()
+            self.wait_for_events(engine, EventKind.TOPIC_CLOSED)
+
+        self.replica("r1", **group)
+        for days in [("mon", 3, True), ("tue", 2, True)], [("mon", 3, False), ("tue", 2, False)]:
+            with self.node("r2", **self.replica_keys("r2", **group)) as engine:
+                for day in days:
+                    trade(engine, *day)
+        with bowline.JournalReader(f"{self.folder}/r2", "reports") as reader:
+            self.assertEqual([(it.data, it.submitter) for it in reader],
+                             [(b"mon", "service matcher")] * 3 + [(b"tue", "service matcher")] * 2)
+
     def test_an_instance_that_is_no_replica_is_told_which_of_those_have_none(self):
         self.replica("r3"), self.replica("r4")
         replicas = [self.replica("r1"), self.replica("r2")]

@@ -33,7 +33,6 @@ private:
                               std::all_of(owed.begin(), owed.end(), std::mem_fn(&Flow::is_idle));
         if (is_quiet && was_quiet_) {
             service_.input = &service_.inputs.back();
-            service_.input->causes_used = yesterday.log.last();
             run.at(run.now() + kNight, [this] { orders_.is_open = true; });
             ++days_;
         } else if (run.now() + 3 * kNight < kTrafficEnds) {

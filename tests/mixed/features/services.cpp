@@ -23,11 +23,6 @@ public:
         book().add(order);
         book().position = reading().position();
         unsent_.insert(unsent_.end(), count_of_results(order), {message.number(), order});
-        if (message.number() <= input_->causes_used) {
-            for (Flow* const flow : input_->results) {
-                flow->forget(order, order);  // check_end() judges these results
-            }
-        }
     }
 
     void on_event(const Event& event) override {
@@ -51,7 +46,7 @@ public:
         if (state_ == State::running && !unsent_.empty()) {
             send_results();
         }
-        if (state_ == State::needs_snapshot || (state_ == State::running && input_ != service_.input)) {
+        if (state_ == State::needs_snapshot || (state_ == State::running && has_finished_day())) {
             must(orders_.cancel());
             must(results_.close());
             state_ = State::closing;
@@ -65,8 +60,14 @@ private:
         std::uint64_t order;
     };
 
+    [[nodiscard]] bool has_finished_day() {
+        return input_ != service_.input && unsent_.empty() && book().position.next > input_->orders.log.last();
+    }
+
     void open() {
-        input_ = service_.input;
+        // A new process may first go through yesterday's orders, whose results the topic has already.
+        const bool looks_back = input_ == nullptr && service_.inputs.size() > 1 && service_.random.between(0, 1) == 0;
+        input_ = looks_back ? &service_.inputs.front() : service_.input;
         results_ = must(process_.engine().publish(service_.reports.topic,
                                                   {.history_bytes = 64U << 10U, .submit = true, .service = "matcher"}));
         must(results_.set_input(input_->orders.log.topic));
@@ -139,19 +140,20 @@ ServiceInput& ServicesFeature::add_input(OrderTopic& orders) {
         orders.add_flows_to(added.readings.try_emplace(instance, orders.log, instance).first->second);
     }
     for (SubmitterLedger& gateway : orders.gateways) {
-        added.results.push_back(&gateway.add_flow_to(reading));
+        gateway.add_flow_to(reading);
     }
     return added;
 }
 
 bool ServicesFeature::is_done() const {
     const ReplicatedLog& orders = input->orders.log;
-    if (orders.last() <= input->causes_used) {
+    if (orders.last() == 0) {
         return true;
     }
     const std::uint64_t last =
         orders.last() * kNumbersPerCause + count_of_results(orders.history().rbegin()->second.order);
-    return reports.last() != 0 && reports.history().rbegin()->second.submission == last;
+    return reports.last() != 0 && reports.history().rbegin()->second.submission == last &&
+           reports.history().rbegin()->second.order == orders.history().rbegin()->second.order;
 }
 
 void ServicesFeature::check_end() {
@@ -195,8 +197,7 @@ void ServicesFeature::check_results(const ServiceInput& checked, std::deque<Comm
                 results.front().submission == cause * kNumbersPerCause + place) {
                 results.pop_front();
             } else if (!reported_causes.contains(cause)) {
-                reports.fail(cause <= checked.causes_used ? "a result is missing whose cause an earlier input has used"
-                                                          : "a result is missing or out of order",
+                reports.fail("a result is missing or out of order",
                              text("result ", place, " of message ", cause, " of ", checked.orders.log.topic));
             }
         }

@@ -20,8 +20,6 @@ struct ServiceInput {
     OrderTopic& orders;
     std::map<std::string, ReplicatedReading> readings = {};  ///< by instance
     std::map<std::string, Book> books = {};
-    std::vector<Flow*> results = {};  ///< from each gateway to the reader of the results
-    std::uint64_t causes_used = 0;    ///< the highest cause of the earlier inputs
 };
 
 /// The features that need `services` build on this.

@@ -7,10 +7,6 @@ namespace bowline::mixed {
 // Whoever fixes a defect removes its row: the test `mixed-finds` fails if one of them no longer occurs.
 std::span<const ExpectedFailure> expected_failures() {
     static const std::vector<ExpectedFailure> all = {
-        // Services
-        {"next_days_orders_get_no_results", Rule::delivery, "a result is missing whose cause an earlier input has used",
-         "28-9999 --only replicas,services,next_day"},
-
         // An exchange's feed
         {"pitch_lines_repeat_messages", Rule::delivery, "a datagram of the other line begins by repeating messages",
          "88-9999 --only ingests"},

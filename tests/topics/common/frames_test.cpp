@@ -210,8 +210,10 @@ struct FrameSamples {
     }
     [[nodiscard]] std::vector<FrameLayout> of_submitters() const {
         return {
-            layout_of(replicas::SubmitterJoinFrame{.key = x, .run = w[0], .expire_after_ns = low(), .service = text},
-                      {36, 0, 0, x, 0, {w[0], low()}, padded()}),
+            layout_of(
+                replicas::SubmitterJoinFrame{
+                    .key = x, .run = w[0], .expire_after_ns = low(), .service = text, .input = y},
+                {36, 0, 0, x, y, {w[0], low()}, padded()}),
             layout_of(replicas::SubmitterLeaveFrame{.key = x, .run = w[0]}, {37, 0, 0, x, 0, {w[0]}}),
             layout_of(replicas::ResumeFrame{.key = x,
                                             .epoch = y,

@@ -73,8 +73,11 @@ bool Submissions::on_frame(PeerIndex peer, const SubmitterJoinFrame& frame) {
     if (!frame.is_valid()) {
         return false;
     }
-    clients_.try_emplace(peer, frame.run, Terms{Duration::ns(frame.expire_after_ns), std::string(frame.service)},
-                         node_.memory);
+    const Terms terms{Duration::ns(frame.expire_after_ns), std::string(frame.service)};
+    Client& client = clients_.try_emplace(peer, frame.run, terms, node_.memory).first->second;
+    if (terms.is_service() && frame.input != 0 && !protocol::mutated("r43_result_without_input")) {
+        client.causes = {.input = frame.input, .earlier_name = Summary::earlier_name(client.service, frame.input)};
+    }
     count_up();
     return true;
 }
@@ -131,18 +134,28 @@ bool Submissions::on_frame(PeerIndex peer, const SubmitterSkipFrame& frame) {
 
 Submissions::Origin Submissions::origin_of(PeerIndex peer, const Client& client) const {
     const std::size_t node_at = client.terms.is_service() ? client.service.size() + 1 : 0;
+    const std::size_t besides = node_at + (client.causes.input != 0 ? Submission::kInputFromEnd : 0);
     const std::string_view node =
-        node_.name_of(peer).substr(0, Submission::kBytesMax - Submission::kNameOffset - node_at);
-    Origin origin{.size = Submission::bytes_for(node_at + node.size())};
-    protocol::wire::store_le64(&origin.bytes[8],
-                               client.epoch != 0 ? run_for_epoch(client.service, client.epoch) : client.run);
+        node_.name_of(peer).substr(0, Submission::kBytesMax - Submission::kNameOffset - besides);
+    Origin origin{.size = Submission::bytes_for(besides + node.size()), .input = client.causes.input};
+    origin.store_input();
+    protocol::wire::store_le64(
+        &origin.bytes[8], client.causes.epoch != 0 ? run_for_epoch(client.service, client.causes.epoch) : client.run);
     std::memcpy(&origin.bytes[Submission::kNameOffset], client.service.c_str(), node_at);
     std::memcpy(&origin.bytes[Submission::kNameOffset + node_at], node.data(), node.size());
     return origin;
 }
 
+void Submissions::Origin::store_input() {
+    if (input != 0) {
+        protocol::wire::store_le64(&bytes[size - Submission::kInputFromEnd], input << 16U | Submission::kInput);
+    }
+}
+
 Submissions::Origin Submissions::Origin::retiring() const {
-    Origin marked{bytes, Submission::kBytesMax};
+    Origin marked{.size = Submission::kBytesMax, .input = input};
+    std::copy_n(bytes.begin(), size - (input != 0 ? Submission::kInputFromEnd : 0), marked.bytes.begin());
+    marked.store_input();
     protocol::wire::store_le16(&marked.bytes[Submission::kRetirementOffset], Submission::kRetirement);
     return marked;
 }
@@ -159,8 +172,8 @@ bool Submissions::on_frame(PeerIndex peer, const SubmitterStartFrame& frame) {
     client->log = frame.log;
     client->first = frame.first;
     client->end = frame.end;
-    client->epoch = client->terms.is_service() ? frame.cause_epoch : 0;
-    client->known_epoch = std::max(client->known_epoch, frame.cause_epoch);
+    client->causes.epoch = client->terms.is_service() ? frame.cause_epoch : 0;
+    client->causes.known_epoch = std::max(client->causes.known_epoch, frame.cause_epoch);
     client->told.number = client->terms.is_service() ? 0 : frame.first - 1;
     client->told.at = 0;
     client->origin = origin_of(peer, *client);
@@ -278,7 +291,7 @@ bool Submissions::serve(PeerIndex peer, Client& client) {
 template <typename Typed>
 [[gnu::noinline]] void Submissions::send_with_results(PeerIndex peer, const Client& client, Typed frame) const {
     static_assert(6 + LastResults::kWords <= protocol::topics::kBodyWordsMax);  // a `resume` has six other words
-    const auto results = log_.summary().results_of(client.service).words();
+    const auto results = log_.summary().results_of(name_of(peer, client)).words();
     frame.results = Words(results);
     self_.send(peer, frame);
 }
@@ -286,9 +299,10 @@ template <typename Typed>
 [[gnu::noinline]] void Submissions::resume(PeerIndex peer, Client& client) {
     const Summary::Latest latest = log_.summary().latest(name_of(peer, client));
     if (client.terms.is_service()) {
-        const LastResults committed = log_.summary().results_of(client.service);
-        client.results->begin(committed);
-        client.known_epoch = committed.highest_epoch();
+        const Summary& summary = log_.summary();
+        client.results->begin(summary.latest(client.service).input, summary.results_of(client.service));
+        client.results->begin_earlier(client.causes.input, summary.results_of(client.causes.earlier_name));
+        client.causes.known_epoch = summary.results_of(name_of(peer, client)).highest_epoch();
     }
     client.skipped.clear();
     // If the oldest message that was still good has expired on its way, the next such message would do so too.
@@ -361,18 +375,22 @@ void Submissions::serve_client(PeerIndex peer, Client& client) {
 
 /// Only an instance can tell whether a later epoch's results make its own obsolete, so it is resumed to hear of those.
 Submissions::Step Submissions::step_for_result(Client& client, const std::byte* record) {
-    const ResultId id{client.epoch, result_number_of(record)};
+    const ResultId id{client.causes.epoch, result_number_of(record)};
     if (id.number >= kStampOfOtherEpoch) {
         return id.number < protocol::topics::kNumberLimit ? Step::resume : Step::refuse;
     }
-    const LastResults& last = client.results->last();
-    if (id.number > last.new_above(id.epoch)) {
-        return id.epoch == 0 || last.highest_epoch() <= client.known_epoch ? Step::take : Step::resume;
+    const LastResults* const last = client.results->last(client.causes.input);
+    if (last == nullptr) [[unlikely]] {  // the results of which it was told have since turned out to be another input's
+        return Step::resume;
     }
-    if (client.results->compare_from <= self_.now() && client.results->differs(id, record)) {
+    if (id.number > last->new_above(id.epoch)) {
+        return id.epoch == 0 || last->highest_epoch() <= client.causes.known_epoch ? Step::take : Step::resume;
+    }
+    if (client.results->compare_from <= self_.now() && client.results->differs(client.causes.input, id, record)) {
         client.results->compare_from = self_.now() + Duration::s(1);
         for (const auto& [peer, instance] : clients_) {
-            if (instance.results == client.results && instance.phase != Client::Phase::denied) {
+            if (instance.results == client.results && instance.phase != Client::Phase::denied &&
+                client.results->is_latest(instance.causes.input)) {
                 self_.send(peer, ResultsDifferFrame{.run = instance.run, .number = id.number});
             }
         }
@@ -455,7 +473,7 @@ bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reade
             protocol::wire::store_le64(to + trailer_at + RecordWord::kStampBytes, number);
             node_.publishing.writer.commit_record(*stage, word, std::nullopt);
             if (is_result) {
-                client.results->add({client.epoch, number}, record);
+                client.results->add(client.causes.input, {client.causes.epoch, number}, record);
             }
             reader.pop(given.size());
             bytes += word.size();

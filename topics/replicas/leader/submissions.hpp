@@ -83,9 +83,18 @@ private:
     struct Origin {
         /// For the last message of a key (R48).
         [[nodiscard, gnu::cold, gnu::noinline]] Origin retiring() const;
+        void store_input();
 
         std::array<std::byte, protocol::topics::Submission::kBytesMax> bytes{};
         std::uint32_t size = 0;
+        std::uint64_t input = 0;
+    };
+    /// What a service's results are derived from.
+    struct Causes {
+        std::uint64_t input = 0;        ///< see input_id()
+        std::string earlier_name = {};  ///< see Summary::earlier_name()
+        std::uint64_t epoch = 0;        ///< since its last start
+        std::uint64_t known_epoch = 0;  ///< the highest of which it knew at that start
     };
     /// A submitter that has joined.
     struct Client {
@@ -124,12 +133,16 @@ private:
 
         // — for a service —
         std::shared_ptr<TakenResults> results;  ///< its instances share this from before their `mark` is taken
-        std::uint64_t epoch = 0;                ///< of the causes since its last start
-        std::uint64_t known_epoch = 0;          ///< the highest of which it knew at that start
+        Causes causes;
     };
 
+    /// That of its entry in the summary.
     [[nodiscard]] std::string_view name_of(PeerIndex peer, const Client& client) const {
-        return client.service.empty() ? node_.name_of(peer) : client.service;
+        if (client.service.empty()) {
+            return node_.name_of(peer);
+        }
+        return log_.summary().is_latest(client.service, client.causes.input) ? client.service
+                                                                             : client.causes.earlier_name;
     }
     using Entry = std::pair<const PeerIndex, Client>;
     void remove(PeerIndex peer);

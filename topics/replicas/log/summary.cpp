@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
 
@@ -24,9 +26,36 @@ LastResults Summary::results_of(std::string_view service) const {
     return results;
 }
 
-[[gnu::noinline]] Summary::Latest& Summary::entry_of(std::string_view submitter, std::uint64_t run,
-                                                     std::uint64_t number) {
+std::string Summary::earlier_name(std::string_view service, std::uint64_t input) {
+    return fmt::format("{} {:012x}", service, input);
+}
+
+void Summary::rename(const std::string& from, const std::string& to) {
+    const auto entry = submitters_.extract(from);
+    if (!entry) {
+        return;
+    }
+    Latest& moved = submitters_[to] = entry.mapped();
+    if (moved.number != 0 && moved.run % 2 == 0) {
+        moved.run = run_for_epoch(to, epoch_in_run(from, moved.run));
+    }
+    const auto results = earlier_results_.extract(from);
+    earlier_results_[to] = results ? results.mapped() : LastResults();
+}
+
+[[gnu::noinline]] Summary::Latest& Summary::entry_of(const std::byte* record, std::uint64_t number) {
+    const protocol::topics::Submission submission = *protocol::topics::submission_of(record);
+    const std::string_view submitter = submission.name;
+    const std::uint64_t run = submission.run;
+    const std::uint64_t input = protocol::topics::input_of(record);
     auto found = submitters_.find(submitter);
+    if (input != 0 && found != submitters_.end() && found->second.input != 0 && found->second.input != input) {
+        const std::string service(submitter);
+        rename(service,
+               earlier_name(service, protocol::mutated("r43_earlier_input_forgotten") ? 0 : found->second.input));
+        rename(earlier_name(service, input), service);
+        found = submitters_.find(submitter);
+    }
     if (found != submitters_.end() && found->second.is_upper_bound() && number <= found->second.at) {
         earlier_results_.erase(found->first);
         submitters_.erase(std::exchange(found, submitters_.end()));
@@ -43,6 +72,8 @@ LastResults Summary::results_of(std::string_view service) const {
         }
         earlier_results_[found->first] = results;
     }
+    found->second.run = run;
+    found->second.input = input != 0 ? input : found->second.input;
     return found->second;
 }
 
@@ -103,7 +134,7 @@ void Summary::begin_history(std::uint64_t history, std::uint64_t first, std::uin
         for (auto& [name, latest] : submitters_) {
             if (name.starts_with(kServicePrefix) && !protocol::mutated("r43_forced_forgets")) {
                 earlier_results_[name] = results_of(name);
-                latest = {.at = end - 1};
+                latest = {.at = end - 1, .input = latest.input};
             }
         }
         number_ = 0;
@@ -153,9 +184,21 @@ void Summary::write_results(WordWriter& out) const {
             out.add(word);
         }
     }
-    if (has_forgotten_ || !live_.is_empty()) {
+    const auto has_input = [](const auto& entry) { return entry.second.input != 0; };
+    const auto inputs = static_cast<std::uint64_t>(std::ranges::count_if(submitters_, has_input));
+    if (has_forgotten_ || !live_.is_empty() || inputs != 0) {
         out.add(forgotten_up_to_ + 1);
         live_.write(out);
+    }
+    if (inputs == 0) {
+        return;
+    }
+    out.add(inputs);
+    for (const auto& [name, latest] : submitters_) {
+        if (latest.input != 0) {
+            out.add(name);
+            out.add(latest.input);
+        }
     }
 }
 
@@ -168,6 +211,14 @@ void Summary::read_results(WordReader& in) {
     if (const std::uint64_t known = in.word_if_any(); known != 0) {
         forgotten_up_to_ = known - 1;
         live_.read(in);
+    }
+    for (std::uint64_t left = in.word_if_any(); left != 0 && in.is_sound(); --left) {
+        const auto found = submitters_.find(in.name());
+        const std::uint64_t input = in.word();
+        in.require(found != submitters_.end() && input <= kInputIdMax);
+        if (in.is_sound()) {
+            found->second.input = input;
+        }
     }
 }
 

@@ -32,6 +32,7 @@ public:
         std::uint64_t run = 0;
         std::uint64_t number = 0;  ///< the submitter's own
         std::uint64_t at = 0;      ///< in the log
+        std::uint64_t input = 0;   ///< of a service: that of its latest result that has one
     };
 
     Summary() = default;
@@ -58,8 +59,16 @@ public:
     [[nodiscard]] Latest latest(std::string_view submitter) const;
     /// Of whoever has submitted the last message, without a search. Zeros if that is not at hand.
     [[nodiscard]] Latest newest() const { return recent_ != nullptr ? *recent_ : Latest(); }
-    /// `service`: its name as a submitter.
+    /// `service`: its name as a submitter, or its earlier_name().
     [[nodiscard]] LastResults results_of(std::string_view service) const;
+    /// Whether the entry under the service's own name counts for that input. Otherwise the one under earlier_name()
+    /// does.
+    [[nodiscard]] bool is_latest(std::string_view service, std::uint64_t input) const {
+        const std::uint64_t known = input != 0 ? latest(service).input : 0;
+        return known == 0 || known == input;
+    }
+    /// No submitter has such a name, so older releases keep that entry without using it.
+    [[nodiscard]] static std::string earlier_name(std::string_view service, std::uint64_t input);
     [[nodiscard]] const Epochs& histories() const { return histories_; }
     /// 0: none yet.
     [[nodiscard]] std::uint64_t history() const { return histories_.empty() ? 0 : histories_.back().epoch; }
@@ -73,10 +82,13 @@ public:
         may_have_keys_ = may_have_keys_ || protocol::topics::word_of(record).is_keyed();
         if (const std::byte* const submission = protocol::topics::submission_in(record)) {
             const std::uint64_t run = protocol::wire::load_le64(submission + 8);
-            if (recent_ == nullptr || recent_->run != run) [[unlikely]] {
-                recent_ = &entry_of(protocol::topics::submission_of(record)->name, run, number);
+            // An even run is a result's epoch, which the topics of a replica group have in common.
+            if (recent_ == nullptr || recent_->run != run ||
+                (run % 2 == 0 && recent_->input != protocol::topics::input_of(record))) [[unlikely]] {
+                recent_ = &entry_of(record, number);
             }
-            *recent_ = {run, protocol::wire::load_le64(submission), number};
+            recent_->number = protocol::wire::load_le64(submission);
+            recent_->at = number;
         }
     }
     /// The messages before `end` cannot be read. Any submitter may have had one among them.
@@ -87,14 +99,16 @@ public:
 
     void write(WordWriter& out) const;
     [[nodiscard]] static Summary read(WordReader& in);
-    /// The same for the part that version 0.5.0 lacks, and that therefore comes last in a file or a frame.
+    /// The same for the part that older releases lack, and that therefore comes last in a file or a frame.
     void write_results(WordWriter& out) const;
     void read_results(WordReader& in);
     void check_invariants() const;
 
 private:
-    /// For the next message of that run, which has that number in the log.
-    Latest& entry_of(std::string_view submitter, std::uint64_t run, std::uint64_t number);
+    /// For the next message, which has that number in the log. The entry gets its run and its input.
+    Latest& entry_of(const std::byte* record, std::uint64_t number);
+    /// Does nothing unless there is an entry called `from`.
+    void rename(const std::string& from, const std::string& to);
     void forget_oldest();
     void find_oldest();
     /// The lowest is forgotten first.

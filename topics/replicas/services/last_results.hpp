@@ -35,6 +35,9 @@ struct SentResult {
     std::uint64_t history = 0;  ///< of the results' topic, in which it was committed. Only a later one can lack it
 };
 
+/// Stands for a service's input in frames, records and the summary. Each input has results of its own.
+[[nodiscard]] constexpr std::uint64_t input_id(std::string_view topic) { return hash_of(topic) % kInputIdMax + 1; }
+
 /// A record has its result's epoch in place of the run, which is otherwise odd. The name keeps two services' runs
 /// apart.
 [[nodiscard]] constexpr std::uint64_t run_for_epoch(std::string_view service, std::uint64_t epoch) {
@@ -44,7 +47,7 @@ struct SentResult {
     return run % 2 == 0 ? (run ^ hash_of(service) << 1U) >> 1U : 0;
 }
 
-/// How far a topic has one service's results: the last one of each of the latest epochs.
+/// How far a topic has one service's results for one input: the last one of each of the latest epochs.
 class LastResults {
 public:
     static constexpr std::size_t kEpochsKept = 4;  ///< all that fits into `resume`

@@ -48,7 +48,8 @@ Service::Service(Context& node, topics::Topic& log, const std::string& name)
 
 std::string Service::set_input(std::string_view topic) {
     if (cause_) {
-        return "the service has had a cause already; call set_input before set_cause";
+        return "the service has had a cause already; call set_input before set_cause, and for another input, close the "
+               "publisher and publish the service again";
     }
     input_.set_name(topic);
     return {};
@@ -60,8 +61,10 @@ std::string Service::check_cause(std::uint64_t cause) const {
                            input_.name());
     }
     if (cause < cause_.value_or(0) || cause > kCauseMax) {
-        return fmt::format("the cause is {}, but must be from {} to {}: causes never decrease", cause,
-                           cause_.value_or(0), kCauseMax);
+        return fmt::format(
+            "the cause is {}, but must be from {} to {}: causes never decrease; for another input, close the "
+            "publisher and publish the service again",
+            cause, cause_.value_or(0), kCauseMax);
     }
     return {};
 }
@@ -107,7 +110,7 @@ Verdict Service::decide(std::uint64_t result) {
     if (!is_own && id.epoch != 0 && history_of(results_->highest_epoch()) > input_.history()) {
         if (may_log()) {  // the cause may be a message that a forced leader lacks
             node_.warn(log_.name, fmt::format("the service '{}' has results from a later epoch of '{}' than this node "
-                                              "reads, so this instance waits; if its input has changed, rename it",
+                                              "reads, so this instance waits for that topic's leader",
                                               name_, input_.name()));
         }
         return Verdict::unknown;
@@ -135,6 +138,14 @@ void Service::on_results(std::uint64_t epoch, std::uint64_t latest, Words result
     }
 }
 
+void Service::forget_results() {
+    results_.reset();
+    is_upper_bound_ = false;
+    history_ = 0;
+    ahead_ = {};
+    foreign_ = 0;
+}
+
 bool Service::has_lost(const SentResult& sent, const ReplicaLog* input) const {
     return sent.service == key_ && sent.history < history_ &&
            (is_upper_bound_ || judge(*results_, sent.id, input) == Verdict::wanted);
@@ -144,8 +155,15 @@ void Service::take_from_snapshot() {
     if (cause_) {
         return;
     }
+    const auto is_input = [this](const LocalReplica& it) {
+        return input_.id() == 0 || input_.id() == input_id(it.settings().topic);
+    };
+    if (loaded_from_ != nullptr && !is_input(*loaded_from_)) {
+        loaded_from_ = nullptr;
+        relied_on_ = {};
+    }
     for (const LocalReplica* const replica : node_.common->replicas) {
-        if (const auto& sent = replica->loaded_results(); sent && loaded_from_ == nullptr) {
+        if (const auto& sent = replica->loaded_results(); sent && loaded_from_ == nullptr && is_input(*replica)) {
             if (const auto own = std::ranges::find(*sent, key_, &SentResult::service); own != sent->end()) {
                 relied_on_ = *own;
                 loaded_from_ = replica;
@@ -181,7 +199,6 @@ bool Service::finds_foreign() {
 }
 
 bool Service::find_missing() {
-    input_.serve(results_ ? history_of(results_->highest_epoch()) : 0);
     take_from_snapshot();
     if (!results_ || input_.is_rewound() || protocol::mutated("r43_hole_untold")) {
         return false;

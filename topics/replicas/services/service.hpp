@@ -32,7 +32,7 @@ public:
     /// Stands for the topic and the service's name.
     [[nodiscard]] std::uint64_t key() const { return key_; }
     [[nodiscard]] const ServiceInput& input() const { return input_; }
-    /// Of the results' topic; 0 until a leader has answered.
+    /// Of the results' topic; 0 until a leader has answered for the present input.
     [[nodiscard]] std::uint64_t history() const { return history_; }
     /// Whether the leader knows only which results the topic cannot have.
     [[nodiscard]] bool has_upper_bound() const { return is_upper_bound_; }
@@ -54,6 +54,16 @@ public:
     [[nodiscard]] std::string set_cause(std::uint64_t cause);
     /// The refusals of set_cause() that also apply to a closed topic.
     [[nodiscard]] std::string check_cause(std::uint64_t cause) const;
+    /// Call before find_missing().
+    void follow_input() { input_.serve(results_ ? history_of(results_->highest_epoch()) : 0); }
+    /// Returns true once after each change of ServiceInput::id(). It has then forgotten what leaders have said.
+    [[nodiscard]] bool take_new_input() {
+        if (!input_.take_change()) [[likely]] {
+            return false;
+        }
+        forget_results();
+        return true;
+    }
     /// For the message that is being added to the log.
     [[nodiscard]] std::uint64_t number_result();
     /// Call for each result in turn, until it is taken or doubtful. The instance then relies on one that is taken.
@@ -69,6 +79,7 @@ public:
     [[nodiscard]] bool find_missing();
 
 private:
+    void forget_results();
     void take_from_snapshot();
     /// The first cause that may lack results, if the topic lacks the one on which the instance relies.
     [[nodiscard]] std::uint64_t first_lost() const;

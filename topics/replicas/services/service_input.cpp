@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "protocol/mutant.hpp"
+#include "topics/replicas/services/last_results.hpp"
 
 namespace bowline::topics::replicas {
 
@@ -25,6 +26,10 @@ std::optional<std::uint64_t> ServiceInput::epoch_of(std::uint64_t cause) const {
 
 /// A program may cancel its subscription until its results have found room, and would then never hear of a rewind.
 void ServiceInput::serve(std::uint64_t known) {
+    if (first_cause_ == UINT64_MAX && feeds_at_guess_ != node_.feeds.replicated_count()) {
+        feeds_at_guess_ = node_.feeds.replicated_count();
+        update_id(candidates().only());  // so that the first result need not wait for the leader's answer
+    }
     if (feed_ == nullptr || is_rewound()) {
         return;
     }
@@ -50,26 +55,54 @@ std::optional<std::uint64_t> ServiceInput::take_reused() {
     return std::nullopt;
 }
 
+void ServiceInput::set_name(std::string_view name) {
+    given_ = name;
+    update_id(nullptr);
+}
+
+void ServiceInput::update_id(const Feed* feed) {
+    const std::uint64_t id = !given_.empty() ? input_id(given_) : feed != nullptr ? input_id(feed->name) : 0;
+    has_changed_ = std::exchange(id_, id) != id || has_changed_;
+}
+
 /// Once the program has loaded any snapshot, only such topics count.
-const Feed* ServiceInput::infer() {
-    const auto has_loaded = [this](std::string_view topic) {
-        return std::ranges::any_of(node_.common->replicas, [topic](const LocalReplica* it) {
-            return it->loaded_results() && (topic.empty() || it->settings().topic == topic);
+ServiceInput::Candidates ServiceInput::candidates(bool counts_former_inputs) const {
+    const auto counts = [&](std::string_view topic) {
+        const Feed* const feed = node_.feeds.find_replicated(topic);
+        return counts_former_inputs || feed == nullptr || feed->subscription() != 0 ||
+               !node_.common->inputs.contains(topic);
+    };
+    const auto has_loaded = [&](std::string_view topic) {
+        return std::ranges::any_of(node_.common->replicas, [&](const LocalReplica* it) {
+            return it->loaded_results() && (topic.empty() || it->settings().topic == topic) &&
+                   counts(it->settings().topic);
         });
     };
-    const Feed* found = nullptr;
+    const bool has_loaded_any = has_loaded({});
+    Candidates found;
     for (const Feed& feed : node_.feeds.all()) {
-        if (feed.is_replicated && std::string_view(feed.name) != results_ && has_loaded(feed.name) == has_loaded({}) &&
-            std::exchange(found, &feed) != nullptr) {
-            if (!std::exchange(is_ambiguous_, true)) {
-                node_.warn(results_,
-                           "this node reads several replicated topics, so its service may lose results after a forced "
-                           "leader; name the topic of its causes with set_input");
-            }
-            return nullptr;
+        if (feed.is_replicated && std::string_view(feed.name) != results_ && counts(feed.name) &&
+            has_loaded(feed.name) == has_loaded_any) {
+            found = {&feed, found.count + 1};
         }
     }
     return found;
+}
+
+/// An earlier input that the program has stopped reading, such as yesterday's, counts only if nothing else does.
+ServiceInput::Candidates ServiceInput::candidates() const {
+    const Candidates current = candidates(false);
+    return current.count != 0 ? current : candidates(true);
+}
+
+const Feed* ServiceInput::infer() {
+    const Candidates found = candidates();
+    if (found.count > 1 && !std::exchange(is_ambiguous_, true)) {
+        node_.warn(results_,
+                   "this node reads several replicated topics, so its service may lose results after a forced "
+                   "leader or a change of input; name the topic of its causes with set_input");
+    }
+    return found.only();
 }
 
 bool ServiceInput::on_cause(std::uint64_t cause) {
@@ -87,6 +120,7 @@ bool ServiceInput::on_cause(std::uint64_t cause) {
             feed_ = nullptr;
             replica_ = nullptr;
             history_ = 0;
+            update_id(nullptr);
         }
         return given_.empty() || feed_ == nullptr;
     }
@@ -96,6 +130,8 @@ bool ServiceInput::on_cause(std::uint64_t cause) {
         replica_ = own != node_.common->replicas.end() ? *own : nullptr;
         history_ = feed->has_started() ? feed->epoch() : feed->position.epoch();
         rewinds_ = feed->counts().rewinds;
+        node_.common->inputs.emplace(name());
+        update_id(feed);
     }
     last_cause_ = cause;
     serve();

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "topics/replicas/local_replica.hpp"
 
@@ -13,7 +14,8 @@ namespace bowline::topics::replicas {
 /// The replicated topic whose messages are a service's causes. It tells the epoch of a cause (R43).
 class ServiceInput {
 public:
-    /// `results`: the name of the topic to which the service submits. Only take_reused() and on_cause() use it.
+    /// `results`: the name of the topic to which the service submits. Only take_reused(), serve() and on_cause()
+    /// use it.
     ServiceInput(const Context& node, const std::string& results) : node_(node), results_(results) {
         node.feeds.keeps_replicated = true;
     }
@@ -31,7 +33,12 @@ public:
     /// See ResultId::epoch. Nothing until this node's replica has that message.
     [[nodiscard]] std::optional<std::uint64_t> epoch_of(std::uint64_t cause) const;
 
-    void set_name(std::string_view name) { given_ = name; }
+    /// See input_id(). Before the first cause, it is that of the likely input.
+    [[nodiscard]] std::uint64_t id() const { return id_; }
+    /// Whether id() has changed since the last call.
+    [[nodiscard]] bool take_change() { return std::exchange(has_changed_, false); }
+
+    void set_name(std::string_view name);
     /// Finds the input if necessary. Returns false if the program has named one, and is reading it, but not so far.
     [[nodiscard]] bool on_cause(std::uint64_t cause);
     /// Once for each forced leader that the program's causes have passed, in a topic that may be the input: the first
@@ -41,11 +48,25 @@ public:
     void serve(std::uint64_t known = 0);
 
 private:
+    /// The replicated topics that may be the input.
+    struct Candidates {
+        const Feed* last = nullptr;
+        std::size_t count = 0;
+
+        [[nodiscard]] const Feed* only() const { return count == 1 ? last : nullptr; }
+    };
+    [[nodiscard]] Candidates candidates(bool counts_former_inputs) const;
+    [[nodiscard]] Candidates candidates() const;
     [[nodiscard]] const Feed* infer();
+    /// With the inferred input, or nullptr.
+    void update_id(const Feed* feed);
 
     const Context& node_;
     const std::string& results_;
     std::string given_;
+    std::uint64_t id_ = 0;
+    bool has_changed_ = false;
+    std::size_t feeds_at_guess_ = 0;  ///< the node had so many when it last chose the likely input
     const Feed* feed_ = nullptr;
     const LocalReplica* replica_ = nullptr;
     std::uint64_t history_ = 0;

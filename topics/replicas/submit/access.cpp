@@ -14,6 +14,16 @@ bool SubmitterAccess::may_use(PeerIndex peer) const {
            terms_.are_permitted(rules, node_.name_of(node_.self()), log_.name);
 }
 
+LeaderWatch::Audience SubmitterAccess::audience() const {
+    return {log_.name, log_.label, node_.self(), node_.items, node_.host.log, node_.name_of};
+}
+
+void SubmitterAccess::warn_if_excluded(PeerIndex leader, LeaderWatch& watch) const {
+    if (!node_.guard.rules().may_replicate(node_.name_of(leader), log_.name)) {
+        watch.on_excluded(leader, audience());
+    }
+}
+
 void SubmitterAccess::deny(PeerIndex decider) {
     if (std::exchange(is_denied_, true)) {
         return;

@@ -4,6 +4,7 @@
 
 #include "topics/replicas/context.hpp"
 #include "topics/replicas/submit/terms.hpp"
+#include "topics/subscribe/leader_watch.hpp"
 
 namespace bowline::topics::replicas {
 
@@ -16,6 +17,9 @@ public:
     /// Whether this node's rules let it submit to that leader.
     [[nodiscard]] bool may_use(PeerIndex peer) const;
     [[nodiscard]] bool is_denied() const { return is_denied_; }
+    [[nodiscard]] LeaderWatch::Audience audience() const;
+    /// Has `watch` say so if this node's rules do not let that leader be a replica of the topic.
+    void warn_if_excluded(PeerIndex leader, LeaderWatch& watch) const;
 
     /// That node's rules forbid it.
     void deny(PeerIndex decider);

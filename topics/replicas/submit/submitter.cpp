@@ -15,10 +15,6 @@ using topics::Item;
 
 namespace {
 
-LeaderWatch::Audience audience_of(Context& node, const topics::Topic& log) {
-    return {log.name, log.label, node.self(), node.items, node.host.log, node.name_of};
-}
-
 /// Whether it proves the topic to have none of this node's messages behind `resumed_at`, although it lacks this name.
 bool has_nothing_new(const ResumeFrame& resume, std::uint64_t resumed_at) {
     const std::uint64_t known_from = resume.known_from;  // 0 from a leader up to 0.5.0
@@ -93,14 +89,32 @@ void Submitter::join_again() {
 }
 
 std::string Submitter::set_input(std::string_view topic) {
-    return service_ != nullptr ? service_->set_input(topic) : "only a service has an input; set the option service";
+    if (service_ == nullptr) {
+        return "only a service has an input; set the option service";
+    }
+    std::string refusal = service_->set_input(topic);
+    join_for_input();
+    return refusal;
+}
+
+void Submitter::join_for_input() {
+    if (has_given_up_ || !service_->take_new_input()) [[likely]] {
+        return;
+    }
+    run_ += 2;
+    set_source(std::nullopt);
+    for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
+        on_hello(peer);
+    }
 }
 
 std::string Submitter::set_cause(std::uint64_t cause) {
     if (service_ == nullptr) {
         return "only a service's results have causes; set the option service";
     }
-    return is_closed() ? service_->check_cause(cause) : service_->set_cause(cause);
+    std::string refusal = is_closed() ? service_->check_cause(cause) : service_->set_cause(cause);
+    join_for_input();
+    return refusal;
 }
 
 /// A frame could be overtaken by the record, since the worker may be reading the log. So the record itself stops the
@@ -131,6 +145,8 @@ std::uint64_t Submitter::last_with(Verdict verdict) {
     if (has_given_up_) {
         return;
     }
+    service_->follow_input();
+    join_for_input();
     if (service_->find_missing()) {
         report(1, committed_, nullptr);
     }
@@ -165,7 +181,7 @@ std::uint64_t Submitter::last_with(Verdict verdict) {
         serve_service();
     }
     if (!access_.is_denied() && !has_given_up_) {  // otherwise it has been told why nothing is committed
-        watch_.update(now, leader(), audience_of(node_, log_));
+        watch_.update(now, leader(), access_.audience());
         node_.serve_by(watch_.deadline());
     }
 }
@@ -178,7 +194,8 @@ void Submitter::on_hello(PeerIndex peer) const {
     node_.outbox.send(peer, SubmitterJoinFrame{.key = key_,
                                                .run = run_,
                                                .expire_after_ns = terms_.is_service() ? 0 : terms_.expire_after.ns(),
-                                               .service = terms_.service});
+                                               .service = terms_.service,
+                                               .input = service_ != nullptr ? service_->input().id() : 0});
 }
 
 void Submitter::on_new_stream(PeerIndex peer) {
@@ -187,15 +204,9 @@ void Submitter::on_new_stream(PeerIndex peer) {
     }
 }
 
-void Submitter::warn_if_excluded(PeerIndex leader) {
-    if (!node_.guard.rules().may_replicate(node_.name_of(leader), log_.name)) {
-        watch_.on_excluded(leader, audience_of(node_, log_));
-    }
-}
-
 void Submitter::on_rules() {
     if (source_ && !access_.may_use(source_->peer)) {
-        warn_if_excluded(source_->peer);
+        access_.warn_if_excluded(source_->peer, watch_);
         node_.outbox.set_barred(source_->peer, log_.id, true);
         set_source(std::nullopt);
     }
@@ -245,7 +256,7 @@ bool Submitter::on_frame(PeerIndex peer, const SubmitterDeniedFrame& frame) {
         return true;
     }
     if (!access_.may_use(peer)) {
-        warn_if_excluded(peer);
+        access_.warn_if_excluded(peer, watch_);
         return true;
     }
     set_source(std::nullopt);
@@ -289,7 +300,7 @@ bool Submitter::on_frame(PeerIndex peer, const ResumeFrame& frame) {
         return true;
     }
     if (!access_.may_use(peer)) {
-        warn_if_excluded(peer);
+        access_.warn_if_excluded(peer, watch_);
         return true;
     }
     if (!terms_.is_plain() && !node_.outbox.knows_order_flow(peer)) {
@@ -333,7 +344,7 @@ bool Submitter::on_frame(PeerIndex peer, const ResumeFrame& frame) {
 }
 
 void Submitter::resume_service(const ResumeFrame& resume, bool may_be_forgotten) {
-    if (!may_be_forgotten || history_of(resume.epoch) != history_of(epoch_)) {
+    if (!may_be_forgotten || history_of(resume.epoch) != service_->history()) {
         service_->on_results(resume.epoch, resume.latest_number, resume.results);
     }
     may_be_forgotten = may_be_forgotten && !service_->has_upper_bound();

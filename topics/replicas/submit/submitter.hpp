@@ -104,6 +104,8 @@ private:
     [[nodiscard]] bool is_current(const Typed& frame) const {
         return frame.run == run_ && frame.epoch >= epoch_ && !has_given_up_;
     }
+    /// A leader's answers hold for one input, so a service joins again if that has changed.
+    void join_for_input();
     /// What a `resume` means for a service.
     void resume_service(const ResumeFrame& resume, bool may_be_forgotten);
     /// Counts the results as committed that the topic has from any instance, and has the leader read the rest.
@@ -115,7 +117,6 @@ private:
     void start(std::uint64_t end);
     /// No message that the leader has not got yet reaches it before its next `resume`.
     void join_again();
-    void warn_if_excluded(PeerIndex leader);
     void report_dropped(std::uint64_t first, std::uint64_t last);
     /// Reports the skipped ranges up to that message and just behind it. Returns the last message that is decided.
     std::uint64_t pass_skipped(std::uint64_t number);
@@ -132,7 +133,7 @@ private:
     Context& node_;
     topics::Topic& log_;
     const std::uint64_t key_;
-    const std::uint64_t run_;
+    std::uint64_t run_;  ///< a service takes another for each input
     std::atomic<std::uint64_t> committed_{0};
     std::atomic<std::uint64_t> first_{0};
     std::atomic<bool> is_first_uncertain_{false};

@@ -20,22 +20,24 @@ struct SubmitterJoinFrame {
     std::uint64_t run = 0;
     std::int64_t expire_after_ns = 0;
     std::string_view service = {};
+    std::uint64_t input = 0;  ///< of a service: see input_id()
 
     [[nodiscard]] static SubmitterJoinFrame decode(const Frame& frame) {
         return {.key = frame.a,
                 .run = word_in(frame, 0),
                 .expire_after_ns = static_cast<std::int64_t>(word_in(frame, 1)),
-                .service = padded_text_in(frame, 2)};
+                .service = padded_text_in(frame, 2),
+                .input = frame.b};
     }
-    [[nodiscard]] FrameHeader header() const { return {.kind = FrameKind::submitter_join, .a = key}; }
+    [[nodiscard]] FrameHeader header() const { return {.kind = FrameKind::submitter_join, .a = key, .b = input}; }
     void write_body(BodyWriter& out) const {
         out.add_words(run, expire_after_ns);
         out.add_padded_text(service);
     }
     [[nodiscard]] bool is_valid() const {
-        return service.empty()
-                   ? expire_after_ns >= 0
-                   : expire_after_ns == 0 && service.size() <= kServiceNameMax && protocol::is_printable(service);
+        return service.empty() ? expire_after_ns >= 0
+                               : expire_after_ns == 0 && input <= kInputIdMax && service.size() <= kServiceNameMax &&
+                                     protocol::is_printable(service);
     }
 };
 

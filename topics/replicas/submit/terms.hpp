@@ -17,6 +17,8 @@ inline constexpr std::size_t kServiceNameMax = 63 - kServicePrefix.size();
 /// A result's number is its cause times this, plus its place among the results of that cause, counted from 1.
 inline constexpr std::uint64_t kNumbersPerCause = 1'000'000;
 inline constexpr std::uint64_t kCauseMax = 4'000'000'000'000;
+/// The id of a service's input is a hash of that topic's name. 0: the input is not known.
+inline constexpr std::uint64_t kInputIdMax = (std::uint64_t{1} << 48U) - 1;
 /// Added to the stamp of a result whose cause is not of the epoch that the last `submitter_start` has named.
 inline constexpr std::uint64_t kStampOfOtherEpoch = std::uint64_t{1} << 62U;
 /// The withdrawn ranges that a leader leaves out after one start.

@@ -28,6 +28,55 @@ void commit_from(Summary& summary, std::uint64_t who, std::uint64_t submission) 
     summary.add(summary.number() + 1, record.data());
 }
 
+void commit_result(Summary& summary, std::uint64_t input, ResultId id) {
+    using protocol::topics::RecordWord;
+    using protocol::topics::Submission;
+    const std::string name = "service a";
+    std::array<std::byte, 128> record{};
+    const RecordWord word = RecordWord::of_submission(0, false, 64);
+    std::byte* const at = &record[word.message_offset() + RecordWord::kStampBytes];
+    protocol::wire::store_le32(record.data(), word.value);
+    protocol::wire::store_le64(at, id.number);
+    protocol::wire::store_le64(at + 8, run_for_epoch(name, id.epoch));
+    std::memcpy(at + Submission::kNameOffset, name.data(), name.size());
+    protocol::wire::store_le64(at + 54, input != 0 ? input << 16U | 0x0200U : 0);
+    summary.add(summary.number() + 1, record.data());
+}
+
+// Guards R43.
+TEST(ReplicaSummary, StoresTheLastResultsOfEachInputOfAService) {
+    constexpr std::uint64_t kMonday = 11;
+    constexpr std::uint64_t kTuesday = 12;
+    constexpr std::uint64_t kEpoch = kEpochsPerHistory + 1;
+    Summary summary;
+    const auto last_of = [&summary](std::uint64_t input, std::uint64_t epoch) {
+        const bool is_latest = summary.is_latest("service a", input);
+        return summary.results_of(is_latest ? "service a" : Summary::earlier_name("service a", input)).last_in(epoch);
+    };
+    commit_result(summary, 0, {kEpoch, 90});  // as from release 0.6.0
+    commit_result(summary, kMonday, {kEpoch + 1, 100});
+    commit_result(summary, kTuesday, {kEpoch + 1, 3});
+
+    WordWriter stored;
+    summary.write(stored);
+    summary.write_results(stored);
+    WordReader in(stored.bytes);
+    summary = Summary::read(in);
+    summary.read_results(in);
+    ASSERT_TRUE(in.is_sound());
+    EXPECT_EQ(last_of(kMonday, kEpoch), 90U);
+    EXPECT_EQ(last_of(kMonday, kEpoch + 1), 100U);
+    EXPECT_EQ(last_of(kTuesday, kEpoch), 0U);
+    EXPECT_EQ(last_of(0, kEpoch + 1), 3U);
+    EXPECT_EQ(last_of(13, kEpoch + 1), 0U);
+
+    commit_result(summary, kMonday, {kEpoch + 1, 101});
+    EXPECT_EQ(last_of(kMonday, kEpoch), 90U);
+    EXPECT_EQ(last_of(0, kEpoch + 1), 101U);
+    EXPECT_EQ(last_of(kTuesday, kEpoch + 1), 3U);
+    summary.check_invariants();
+}
+
 // Guards R38.
 TEST(ReplicaSummary, ForgetsTheSubmitterThatHasBeenSilentForLongestAndSaysSo) {
     Summary summary;
