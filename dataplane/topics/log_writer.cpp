@@ -51,6 +51,23 @@ void TopicWriter::begin_at(std::uint64_t first) {
     header_->next_number.store(first, std::memory_order_release);
 }
 
+/// It goes a whole lap ahead, and no word leads a cursor there. A cursor that sees the new next number can find it.
+void TopicWriter::skip(std::uint64_t count) {
+    const std::size_t bytes = view_.shape().segment_bytes();
+    header_->tail.store((segment_ + 1) * bytes, std::memory_order_relaxed);
+    std::atomic_thread_fence(std::memory_order_release);
+    segment_ += kSegments;
+    next_number_ += count;
+    at_ = memory_ + LogShape::kHeaderBytes + segment_ % kSegments * bytes;
+    end_ = at_ + bytes;
+    word_at(at_).store(0, std::memory_order_relaxed);
+    for (std::atomic<std::uint64_t>& first : header_->first_numbers) {
+        first.store(next_number_, std::memory_order_release);
+    }
+    header_->segment.store(segment_, std::memory_order_release);
+    header_->next_number.store(next_number_, std::memory_order_release);
+}
+
 void TopicWriter::begin_segment() {
     const std::size_t bytes = view_.shape().segment_bytes();
     if (++segment_ >= kSegments) {

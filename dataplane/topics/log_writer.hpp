@@ -35,6 +35,8 @@ public:
     void begin_segment();
     /// Gives an empty log another first number. Nobody may have a cursor in it.
     void begin_at(std::uint64_t first);
+    /// Leaves out `count` numbers. A log has no gaps, so this overruns every cursor, and keeps only the keys' slots.
+    void skip(std::uint64_t count);
     /// Nothing has room until the next begin_segment().
     void end_segment() { end_ = at_; }
 

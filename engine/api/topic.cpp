@@ -452,6 +452,33 @@ Result<SendResult> Publisher::send_with_ingest_events(std::span<const std::byte>
     return os::no_memory();
 }
 
+Result<SendResult> Publisher::skip(std::uint64_t count) try {
+    constexpr std::uint64_t kLastMax = 1'000'000'000'000'000'000;
+    if (state_ != nullptr && (state_->is_journaled || state_->submitter != nullptr)) {
+        return Error{Error::Kind::misuse,
+                     in_quotes(state_->name) + " cannot skip numbers: publish it without a journal and without submit"};
+    }
+    if (const SendStatus status = admission_to(state_); status != SendStatus::accepted) {
+        return SendResult{.status = status, .number = 0};
+    }
+    topics::Topic& topic = *state_->topic;
+    if (count == 0 || count > kLastMax || topic.writer.next_number() - 1 + count > kLastMax) {
+        return Error{Error::Kind::misuse, "skip at least one number, and none above " + std::to_string(kLastMax)};
+    }
+    if (const topics::Refusal refusal = state_->topics.publisher_calls().skip(topic, count);
+        refusal != topics::Refusal::none) {
+        return SendResult{.status = refuse_owners_send(*state_, refusal), .number = 0};
+    }
+    const SendResult skipped{.status = SendStatus::accepted, .number = topic.writer.next_number() - 1};
+    if (!state_->topics.poll.on_published()) {
+        wake_for_topics(state_->engine);
+    }
+    serve_if_unpolled(*state_);
+    return skipped;
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
 /// A short message makes no call but a tail call, and so saves no registers.
 [[gnu::flatten]] SendResult Publisher::send(std::span<const std::byte> bytes) {
     const std::size_t size = bytes.size();

@@ -117,7 +117,8 @@ Topics::Topics(detail::EngineState& engine, std::unique_ptr<OwnLogs> own, Topics
          .release = [this](const topics::Topic& topic) { publishers.release(topic); },
          .restrict_log = [this](const topics::Topic& topic) { publishers.follow_permissions(topic); },
          .log = make_log_sink(engine.logger),
-         .may_appear = [&engine](dataplane::PeerIndex peer) { return may_be_running(engine, peer); }});
+         .may_appear = [&engine](dataplane::PeerIndex peer) { return may_be_running(engine, peer); },
+         .find_peer = [&engine](std::string_view name) { return engine.roster.number_of(name); }});
     publisher_calls().begin_inquiries(closed_topics_host(engine.journal.get(), *this));
 }
 

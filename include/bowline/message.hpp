@@ -148,7 +148,8 @@ struct Event {
         /// A subscriber has cancelled, stopped or gone down. It had handled all messages up to `last`.
         subscriber_left,
         /// A subscriber has blocked this node's topic for `hold_limit`, and no longer applies back-pressure. It had
-        /// handled all messages up to `last`.
+        /// handled all messages up to `last`. The event also comes at a topic's close, for each known peer in
+        /// `hold_for` that has never joined.
         hold_expired,
         /// Messages `first` to `last`, which lie before this node's position, were rolled back. The publisher crashed
         /// before it had synced them, or its journal was restored or replaced. Their sequence numbers will come again.

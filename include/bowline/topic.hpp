@@ -366,6 +366,15 @@ public:
     /// Fails unless they are one to four events `ingest_gap` or `ingest_restarted`, and the topic has
     /// PublishOptions::timestamps and is not replicated.
     Result<SendResult> send_with_ingest_events(std::span<const std::byte> bytes, std::span<const Event> events);
+    /// Leaves out the next `count` numbers, for a program that relays or replays messages of which some are missing.
+    /// Subscribers get a `topic_gap`. The result's `number` is the last one that is left out.
+    ///
+    /// This empties the history, apart from the latest message of each key. So the result is `back_pressured` until the
+    /// subscribers that apply back-pressure have handled all messages. The gap of any other subscriber also includes
+    /// the messages that it has not read, and those that are sent before it notices.
+    ///
+    /// Fails if `count` is 0 or the numbers would pass 10¹⁸, or if the topic has a journal or is replicated.
+    Result<SendResult> skip(std::uint64_t count);
 
 private:
     friend class Engine;

@@ -344,5 +344,54 @@ TEST_F(ClosedTopics, EachSavedSnapshotIsCalledStoredOrDiscarded) {
                                   std::pair(Kind::snapshot_stored, 4U)));
 }
 
+// Guards R17.
+TEST_F(ClosedTopics, SkippedNumbersAreAGapAndAHolderMissesNothingElse) {
+    start_gateway(node("gateway"));
+    start_reader();
+    Publisher topic = open("fills.mon", 1, {.hold_for = {"reader"}});
+    ASSERT_TRUE(topic.send("fill"));
+    EXPECT_EQ(topic.skip(3)->status, SendStatus::back_pressured);
+    world.run_for(500ms);
+    EXPECT_EQ(topic.skip(3)->number, 5U);
+    EXPECT_EQ(topic.send("fill").status, SendStatus::back_pressured);
+    world.run_for(500ms);
+    send(topic, 2);
+    EXPECT_THAT(reader->lines,
+                ElementsAre("fills.mon messages 1-2", "fills.mon topic_gap 3-5", "fills.mon messages 6-7"));
+    EXPECT_THAT(topic.skip(0).error().message, HasSubstr("at least one"));
+    EXPECT_FALSE(topic.skip(UINT64_MAX));
+    close(topic);
+    EXPECT_EQ(topic.skip(1)->status, SendStatus::closed);
+}
+
+TEST_F(ClosedTopics, ATopicWithAJournalSkipsNoNumbers) {
+    start_gateway();
+    EXPECT_THAT(open("fills.mon", 1).skip(1).error().message, HasSubstr("without a journal"));
+}
+
+TEST_F(ClosedTopics, ACloseNamesTheHolderThatHasNeverJoined) {
+    start_gateway(node("gateway"));
+    start_reader();
+    world.start(node("risk"), record);
+    close(open("fills.mon", 2, {.hold_for = {"reader", "risk", "nobody"}}));
+    std::vector<std::string> expired;
+    for (const Event& event : gateway->events) {
+        if (event.kind == Kind::hold_expired) {
+            expired.push_back(std::string(event.peer.name()) + " " + std::to_string(event.last));
+        }
+    }
+    EXPECT_THAT(expired, ElementsAre("risk 0"));
+}
+
+// Guards R39.
+TEST_F(ClosedTopics, APositionInAReplicatedTopicIsAnsweredWithoutAnyReplica) {
+    reader = world.start(node("reader"), [](Engine& engine) {
+        return TopicDiary{.subscription =
+                              *engine.subscribe("orders", {.positions = {{"reader", "orders", 65'536, 8}}})};
+    });
+    world.run_for(6s);
+    EXPECT_THAT(reader->lines, ElementsAre("orders leader_down 0-0"));
+}
+
 }  // namespace
 }  // namespace bowline::testing

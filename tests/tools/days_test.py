@@ -62,6 +62,16 @@ class Days(Commands):
             record("--until-end", status=1, says=r"gap: messages 2\.\.3 of 'fills.mon'")
         self.ends(self.start("journal", "cat", "copy", "fills.mon"), status=1, says=r"2\.\.3")
 
+        # A replay passes that gap on, and the numbers of the next day's messages come after it.
+        self.publish("fills.tue", b"d\ne\n")
+        self.start_today()
+        self.run_as("risk", "sub", "fills.tue", "--closed", "--count", "2", "--journal", "copy", "--wait", "1min")
+        backtest = self.start("sub", "all", "--lines", "--label", "--count", "3", "--name", "backtest", *self.on_host)
+        self.run_as("simulator", "pub", "--replay", "copy", "--into", "all", "--speed", "max", "--wait-for", "1",
+                    status=1, says="the journal lacks 2 messages")
+        self.assertEqual(self.ends(backtest, status=1, says=r"gap: messages 2\.\.3 of 'all'")[0],
+                         b"simulator all 1 a\nsimulator all 4 d\nsimulator all 5 e\n")
+
 
 if __name__ == "__main__":
     unittest.main()

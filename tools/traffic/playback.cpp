@@ -224,6 +224,10 @@ Result<std::vector<std::uint64_t>> Playback::play(Publication& publication, std:
         }
         if (batch->entry.kind == JournalEntry::Kind::gap) {
             report_gap(reader->logs()[batch->entry.log_index], batch->entry, json);
+            const std::uint64_t count = batch->entry.last - batch->entry.number + 1;
+            if (const Result<void> skipped = publication.skip(places[batch->entry.log_index], count); !skipped) {
+                return skipped.error();
+            }
         } else if (const auto event = ingest_event_of(batch->entry)) {
             const JournalLog& log = reader->logs()[batch->entry.log_index];
             say("{}\n", IngestTally().add(*event, log.publisher, log.topic, json));

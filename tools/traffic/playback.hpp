@@ -45,7 +45,7 @@ public:
     /// Each once, however many publishers it has had.
     [[nodiscard]] const std::vector<TopicNeeds>& topics() const { return topics_; }
     /// `publication` has some of those, from `first_topic` on. Returns the bytes of each. Gaps are told on standard
-    /// error.
+    /// error, and passed on to the subscribers.
     Result<std::vector<std::uint64_t>> play(Publication& publication, std::size_t first_topic, bool json);
     /// Fails if there was a gap.
     [[nodiscard]] Result<void> verdict() const;

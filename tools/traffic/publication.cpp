@@ -310,6 +310,37 @@ Result<SendStatus> Publication::send_at(Clock::time_point due, Publisher publish
     }
 }
 
+Result<void> Publication::linger_for(PublishedTopic& topic) {
+    const Clock::time_point until = Clock::now() + std::chrono::nanoseconds(options_->linger.ns());
+    for (topic.look(); topic.is_being_read() && Clock::now() < until; topic.look()) {
+        if (Result<void> well = turn(kNapMax); !well) {
+            return well;
+        }
+    }
+    return {};
+}
+
+Result<void> Publication::skip(std::size_t place, std::uint64_t count) {
+    PublishedTopic& topic = topics_[place];
+    if (topic.submits() || topic.publisher().status().is_journaled) {
+        return {};
+    }
+    for (Result<void> well = linger_for(topic);; well = turn(kNapMax)) {
+        const Result<SendResult> skipped = well ? topic.publisher().skip(count) : well.error();
+        if (!skipped) {
+            return skipped.error();
+        }
+        if (skipped->accepted()) {
+            topic.on_skipped(count);
+            return linger_for(topic);
+        }
+        if (skipped->status != SendStatus::back_pressured) {
+            return system_error(
+                fmt::format("a gap in '{}' was refused: {}", topic.publisher().name(), to_string(skipped->status)));
+        }
+    }
+}
+
 void Publication::on_event(const Event& event) {
     using Kind = Event::Kind;
     if (event.kind == Kind::peer_up || (event.kind == Kind::subscriber_joined && topics_.size() > 1)) {

@@ -82,6 +82,9 @@ public:
     Result<SendStatus> send_at(Clock::time_point due, Publisher publisher, std::optional<std::uint64_t> key,
                                std::span<const std::byte> message, std::span<const Event> ingest_events = {},
                                bool retires_key = false);
+    /// Gives the subscribers of topics()[place] a gap of `count` numbers. They get --linger to read up to it, and again
+    /// to get past it. Does nothing if the topic has a journal or is replicated.
+    Result<void> skip(std::size_t place, std::uint64_t count);
     /// Waits until all that was sent is committed or synced, and until the subscribers have it. Fails if one for which
     /// a topic holds may not have.
     Result<void> finish();
@@ -101,6 +104,7 @@ private:
     Result<void> await_leader(PublishedTopic& topic);
     Result<void> await_meeting();
     Result<void> await_readers();
+    Result<void> linger_for(PublishedTopic& topic);
     [[nodiscard]] std::size_t subscribers_up() const;
     [[nodiscard]] std::string debt() const;
 

@@ -37,7 +37,8 @@ public:
     /// The number of this run's first message. With a journal there may have been others before.
     [[nodiscard]] std::uint64_t first() const { return first_; }
     /// How many this run has published.
-    [[nodiscard]] std::uint64_t messages() const { return publisher_.status().sent + 1 - first_; }
+    [[nodiscard]] std::uint64_t messages() const { return publisher_.status().sent + 1 - first_ - skipped_; }
+    void on_skipped(std::uint64_t count) { skipped_ += count; }
 
     /// For a submitter, whose numbers are known only once it has met a leader.
     void count_from_now();
@@ -89,6 +90,7 @@ private:
     Settings settings_;
     std::string of_topic_;  // " of 'NAME'", where it is not the only one
     std::uint64_t first_;
+    std::uint64_t skipped_ = 0;
     std::map<std::string, Reader> readers_;
     std::string failure_;
     std::string journal_error_;  // the latest, which the publisher forgets once there is room again

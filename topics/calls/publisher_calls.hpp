@@ -21,13 +21,16 @@ public:
         std::function<void(const Topic&)> restrict_log;  ///< there are new permissions
         protocol::LogSink log;
         FirstReaders::MayAppear may_appear;
+        std::function<std::optional<PeerIndex>(std::string_view name)> find_peer = {};
     };
     static constexpr std::size_t kDraftOverhead = MessageWriter::kDraftOverhead;
 
     explicit PublisherCalls(TopicManager& manager) : node_(manager.context()), side_(manager.publishing()) {}
 
     void set_host(Host host) const {
-        side_.closer.set_hooks({.wake_journal = std::move(host.wake_journal), .release = std::move(host.release)});
+        side_.closer.set_hooks({.wake_journal = std::move(host.wake_journal),
+                                .release = std::move(host.release),
+                                .find_peer = std::move(host.find_peer)});
         side_.first_readers.set_may_appear(std::move(host.may_appear));
         node_.guard.hooks = {.log = std::move(host.log), .restrict_log = std::move(host.restrict_log)};
     }
@@ -72,6 +75,7 @@ public:
                                                     const protocol::topics::Notices& notices) const {
         return side_.writer.commit_with_notices(topic, message, stamp, notices);
     }
+    [[nodiscard]] Refusal skip(Topic& topic, std::uint64_t count) const { return side_.writer.skip(topic, count); }
     [[nodiscard]] Refusal make_room_to_retire(Topic& topic, std::size_t size) const {
         return side_.writer.make_room_to_retire(topic, size);
     }

@@ -1,10 +1,15 @@
 #include "topics/publish/closer.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <span>
+#include <string>
+
+#include <fmt/core.h>
 
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
+#include "protocol/printable.hpp"
 
 namespace bowline::topics {
 
@@ -44,6 +49,7 @@ bool Closer::continue_closing(Time now, Topic& topic) {
             table_.look_by(at);
             return false;
         }
+        report_absent_holders(topic);
         end_now(now, topic);
     }
     if (journal != nullptr && journal->threads != 0) {
@@ -114,6 +120,23 @@ bool Closer::is_read_to_end(const Topic& topic) const {
            !searches_.is_awaited(topic) && std::ranges::none_of(topic.subscribers, [&](const auto& entry) {
                return entry.second.is_listed && entry.second.handled + 1 < topic.writer.next_number();
            });
+}
+
+/// The program has had `subscriber_left` or `hold_expired` for any other that is behind.
+void Closer::report_absent_holders(const Topic& topic) {
+    const std::uint64_t first = topic.journal != nullptr ? topic.journal->first : 1;
+    for (std::size_t place = 0; place != topic.settings.hold_for.size() && topic.closing.last >= first; ++place) {
+        if (topic.peers.joined_holders.contains(place)) {
+            continue;
+        }
+        const std::string& name = topic.settings.hold_for[place];
+        node_.warn(fmt::format("topic '{}' is closed, but '{}' in its hold_for has not read messages {} to {}",
+                               topic.name, protocol::printable(name), first, topic.closing.last));
+        if (const std::optional<PeerIndex> peer = hooks_.find_peer ? hooks_.find_peer(name) : std::nullopt) {
+            node_.items.push_back(
+                {.second = first - 1, .label = topic.label, .peer = *peer, .kind = Item::Kind::hold_expired});
+        }
+    }
 }
 
 void Closer::tell_gone(Time now, Topic& topic) {

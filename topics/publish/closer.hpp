@@ -5,6 +5,7 @@
 #include <list>
 #include <map>
 #include <optional>
+#include <string_view>
 #include <utility>
 
 #include "topics/common/context.hpp"
@@ -25,6 +26,8 @@ public:
         std::function<void()> wake_journal = [] {};
         /// Calls TopicScheduler::drop_topic() on each worker, and may then free the topic's memory.
         std::function<void(const Topic&)> release = [](const Topic& /*topic*/) {};
+        /// Nothing if the node does not know that name.
+        std::function<std::optional<PeerIndex>(std::string_view name)> find_peer = {};
     };
 
     Closer(TopicContext& node, TopicTable& table, Ends& ends, Activity& activity, Offers& offers,
@@ -76,6 +79,7 @@ private:
     void end_for_absent(const EndFrame& end);
     bool continue_closing(Time now, Topic& topic);
     void tell_gone(Time now, Topic& topic);
+    void report_absent_holders(const Topic& topic);
     /// When an ending topic is to be gone, as things stand.
     [[nodiscard]] Time gone_at(const Topic& topic) const;
     /// Until then, a subscriber that was there before the topic may not have said hello.

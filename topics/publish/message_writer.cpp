@@ -42,7 +42,7 @@ namespace bowline::topics {
     }
     const bool awaits_journal = topic.taken != nullptr && *topic.taken < topic.writer.oldest_after_segment() - 1 &&
                                 !protocol::mutated("r21_journal_overrun");
-    if (subscribers_.is_held(topic) || awaits_journal) {
+    if (subscribers_.is_held(topic, topic.writer.oldest_after_segment()) || awaits_journal) {
         topic.gate.count_refusal();
         return Refusal::held;
     }
@@ -59,6 +59,21 @@ namespace bowline::topics {
     protocol::wire::store_le64(end, static_cast<std::uint64_t>(stamp));
     notices.store(end + RecordWord::kStampBytes);
     return commit_record(topic, word, std::nullopt);
+}
+
+[[gnu::noinline]] Refusal MessageWriter::skip(Topic& topic, std::uint64_t count) {
+    BOWLINE_DCHECK(topic.journal == nullptr && !topic.is_replicated());
+    if (topic.gate.is_sealed()) {
+        return Refusal::closed;
+    }
+    if (subscribers_.is_held(topic, topic.writer.next_number()) && !protocol::mutated("r17_skip_overruns_holder")) {
+        topic.gate.count_refusal();
+        return Refusal::held;
+    }
+    topic.writer.skip(count);
+    topic.writer.end_segment();  // an overrun cursor goes to the newest message, so the next one waits for holders
+    activity_.on_message(topic);
+    return Refusal::none;
 }
 
 [[gnu::noinline]] Refusal MessageWriter::make_room_to_retire(Topic& topic, std::size_t size) {

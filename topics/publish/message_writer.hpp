@@ -75,6 +75,9 @@ public:
     std::uint64_t commit_with_notices(Topic& topic, std::span<const std::byte> message, std::int64_t stamp,
                                       const protocol::topics::Notices& notices);
 
+    /// See TopicWriter::skip(). Only for a plain topic without a journal.
+    [[nodiscard]] Refusal skip(Topic& topic, std::uint64_t count);
+
     /// These two add the last message of a key (R48). Its record has `stamp` in any topic: see Starts::allow_stamps().
     [[nodiscard]] Refusal make_room_to_retire(Topic& topic, std::size_t size);
     std::uint64_t retire(Topic& topic, std::uint64_t key, std::span<const std::byte> message, std::int64_t stamp);

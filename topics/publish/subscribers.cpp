@@ -1,6 +1,8 @@
 #include "topics/publish/subscribers.hpp"
 
 #include <algorithm>
+#include <string>
+#include <vector>
 
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
@@ -13,6 +15,12 @@ void Subscribers::list(Topic& topic, PeerIndex peer, Subscriber& subscriber) {
     }
     if (!std::exchange(subscriber.is_listed, true)) {
         tell(Item::Kind::joined, topic, peer, subscriber);
+        const std::vector<std::string>& names = topic.settings.hold_for;
+        for (std::size_t place = 0; subscriber.is_named && place != names.size(); ++place) {
+            if (names[place] == node_.name_of(peer)) {
+                topic.peers.joined_holders.insert(place);
+            }
+        }
         take_progress(topic, subscriber, subscriber.handled);
     }
 }
@@ -122,10 +130,10 @@ void Subscribers::on_liveness(Time now, PeerIndex peer, bool is_up) {
     }
 }
 
-bool Subscribers::is_held(Topic& topic) {
+bool Subscribers::is_held(Topic& topic, std::uint64_t oldest) {
     bool is_held = false;
     for (auto& [peer, subscriber] : topic.subscribers) {
-        if (subscriber.holds && subscriber.handled + 1 < topic.writer.oldest_after_segment()) {
+        if (subscriber.holds && subscriber.handled + 1 < oldest) {
             is_held = !protocol::mutated("r17_holder_overrun");
             if (!subscriber.blocks) {
                 subscriber.blocks = true;

@@ -25,8 +25,8 @@ public:
     /// The peer's stream has been replaced: by that of another process if `has_restarted`.
     void on_new_stream(Time now, PeerIndex peer, bool has_restarted);
     void on_liveness(Time now, PeerIndex peer, bool is_up);
-    /// Whether a subscriber keeps the topic from beginning its next segment. It then counts as blocking.
-    bool is_held(Topic& topic);
+    /// Whether a subscriber keeps the topic from dropping the messages below `oldest`. It then counts as blocking.
+    bool is_held(Topic& topic, std::uint64_t oldest);
     /// Times the holds.
     void serve(Time now);
     /// The topic is gone.

@@ -97,7 +97,12 @@ struct Topic {
     /// The peers that it remembers besides its subscribers.
     struct Peers {
         explicit Peers(std::pmr::memory_resource* memory)
-            : refused(memory), denied(memory), kept_out(memory), declined(memory), unaware(memory) {}
+            : refused(memory),
+              denied(memory),
+              kept_out(memory),
+              declined(memory),
+              unaware(memory),
+              joined_holders(memory) {}
 
         std::pmr::set<PeerIndex> refused;  ///< they are offered the topic again when there is room
         std::pmr::set<PeerIndex> denied;   ///< by this node's rules, and that has been reported
@@ -106,6 +111,7 @@ struct Topic {
         std::pmr::set<PeerIndex> kept_out;
         std::pmr::set<PeerIndex> declined;  ///< their own rules keep them from reading, and that has been reported
         std::pmr::set<PeerIndex> unaware;   ///< they have not acknowledged its end, or that its node stops
+        std::pmr::set<std::size_t> joined_holders;  ///< the places in `hold_for` of those that have ever joined
     };
     struct Closing {
         protocol::Time gone_at;                    ///< at the latest, once it is ending

@@ -35,7 +35,8 @@ struct DailyTopicsFeature : TopicFeature {
                         .size_max = random.pick({200U, 990U, 990U}),
                         .day = random.percent(30) ? Duration(4s) : random.between(300ms, 2s),
                         .night = random.pick({0ms, 100ms}),
-                        .has_daily_names = random.percent(60)};
+                        .has_daily_names = random.percent(60),
+                        .has_skips = run.plan().seed % 5 == 3};
 };
 
 }  // namespace

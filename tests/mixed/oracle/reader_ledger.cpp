@@ -1,7 +1,9 @@
 #include "tests/mixed/oracle/reader_ledger.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
+#include <vector>
 
 #include "tests/mixed/oracle/missing_tail.hpp"
 
@@ -76,6 +78,7 @@ void ReaderLedger::on_message(const Message& message) {
         Reading& reading = readings_[topic];
         skip_to(reading, *opening, number);
         reading.next = number + 1;
+        reading.has_had_message = true;
         reading.deferred.reset();
         reading.has_ended = false;
     }
@@ -169,7 +172,12 @@ void ReaderLedger::on_gap(Reading& reading, const Opening& opening, const Event&
              text(opening.topic, " ", event.first, " to ", event.last));
     }
     const Run& run = topics.feature.run;
-    if (options.when_behind != Behind::latest &&
+    // A skip overruns every reader, but takes no message from one that applies back-pressure.
+    const auto gap = opening.messages.begin() + static_cast<std::ptrdiff_t>(event.first - 1);
+    const auto count = static_cast<std::ptrdiff_t>(event.last - event.first + 1);
+    const std::ptrdiff_t skipped = std::count_if(gap, gap + count, std::mem_fn(&Published::is_skipped));
+    const bool holds = topics.options.hold_for == std::vector{reader} && reading.has_had_message;
+    if (options.when_behind != Behind::latest && (holds ? skipped != count : skipped == 0) &&
         !run.faults().any_during(opening.at(event.first).time - kRecovery, run.now(),
                                  [this](const Fault& fault) { return flow.is_excused_by(fault); })) {
         fail("a healthy reader has a gap", text(opening.topic, " ", event.first, " to ", event.last));

@@ -17,7 +17,8 @@ struct Reading {
     std::optional<Time> started = {};   ///< when its present process last had `topic_started`
     std::optional<Time> deferred = {};  ///< when it had `topic_deferred`, unless it has gone on since
     bool has_ended = false;
-    bool is_incomplete = false;  ///< it has had `topic_incomplete` for the rest
+    bool is_incomplete = false;    ///< it has had `topic_incomplete` for the rest
+    bool has_had_message = false;  ///< since its start
     Time joined = {};
 };
 using Readings = std::map<std::string, Reading>;

@@ -55,6 +55,15 @@ bool TopicLedger::on_send(const Published& message, SendResult result) {
     return result.accepted();
 }
 
+void TopicLedger::on_skipped(std::uint64_t count) {
+    while (count-- != 0) {
+        openings_.back().messages.push_back({.id = ++last_id_, .time = feature.run.now(), .is_skipped = true});
+    }
+    for (ReaderLedger* const reader : readers) {
+        reader->flow.forget_all();  // the gap may include what a reader without back-pressure has not read
+    }
+}
+
 void TopicLedger::on_synced(std::uint64_t last) {
     if (!feature.run.has_crashed()) {
         openings_.back().synced = last;
@@ -93,7 +102,8 @@ const Opening* TopicLedger::on_unknown_epoch(std::string_view topic, std::uint64
 std::uint64_t TopicLedger::kept_from(const Opening& opening) const {
     constexpr std::size_t kOverheadMax = 128;
     std::uint64_t oldest = opening.last() + 1;
-    for (std::size_t bytes = 0; oldest > opening.first && bytes < options.history_bytes / 2;) {
+    for (std::size_t bytes = 0;
+         oldest > opening.first && bytes < options.history_bytes / 2 && !opening.at(oldest - 1).is_skipped;) {
         bytes += opening.at(--oldest).size + kOverheadMax;
     }
     return oldest;

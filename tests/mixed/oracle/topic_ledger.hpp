@@ -18,6 +18,7 @@ struct Published {
     std::size_t size = 0;
     std::optional<std::uint64_t> key = {};
     bool retires_key = false;
+    bool is_skipped = false;  ///< its number was left out with Publisher::skip()
 };
 
 /// A topic from one call of Engine::publish() to its end.
@@ -52,6 +53,7 @@ public:
     /// Returns whether the message was accepted.
     bool on_send(const Published& message, SendResult result);
     void on_synced(std::uint64_t last);
+    void on_skipped(std::uint64_t count);
     void on_close_called();
     /// Does nothing if no topic is open.
     void on_ended(Opening::State how);

@@ -25,6 +25,10 @@ void TopicWriter::step() {
             if (is_too_fast()) {
                 return true;
             }
+            if (const std::uint64_t count = random_skip(); count != 0 && must(topic_.skip(count))) {
+                ledger_.on_skipped(count);
+                return true;
+            }
             Published message = compose();
             const std::string payload = ledger_.next_payload(message);
             return ledger_.on_send(message, send(message, payload));
@@ -53,8 +57,11 @@ bool TopicWriter::is_too_fast() const {
     const Opening& opening = ledger_.openings().back();
     const std::uint64_t oldest = ledger_.kept_from(opening);
     const Run& run = process_.run();
-    return oldest > opening.first &&
-           run.now() - opening.at(oldest).time < longest_wait(run.plan().link_delay + kWakeUp);
+    if (oldest <= opening.first) {
+        return false;
+    }
+    const Published& since = opening.at(oldest - 1).is_skipped ? opening.at(oldest - 1) : opening.at(oldest);
+    return run.now() - since.time < longest_wait(run.plan().link_delay + kWakeUp);
 }
 
 void TopicWriter::open() {

@@ -15,6 +15,7 @@ struct Timetable {
     Duration day = kNever;
     Duration night = {};
     bool has_daily_names = false;  ///< otherwise each day publishes the same name again
+    bool has_skips = false;        ///< it leaves out some numbers now and then
 };
 
 /// Publishes a ledger's topics.
@@ -40,6 +41,9 @@ protected:
 
 private:
     [[nodiscard]] bool is_too_fast() const;
+    [[nodiscard]] std::uint64_t random_skip() {
+        return timetable_.has_skips && random_.percent(5) ? random_.between(1, 4) : 0;
+    }
     void open();
     void end(Opening::State how);
 
