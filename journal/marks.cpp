@@ -1,6 +1,7 @@
 #include "journal/marks.hpp"
 
 #include <string>
+#include <utility>
 
 #include "journal/disk.hpp"
 #include "journal/fault.hpp"
@@ -34,17 +35,18 @@ Outcome<void> restore_mark(Disk& disk, const std::string& log) {
 
 }  // namespace
 
-bool restore_marks(Folder& folder) {
-    bool has_logs = false;
-    if (const auto names = folder.disk().list(folder.path())) {
-        for (const std::string& name : *names) {
-            if (id_in_name(name)) {
-                static_cast<void>(restore_mark(folder.disk(), folder.path() + '/' + name));
-                has_logs = true;
-            }
-        }
+MarkRestorer::MarkRestorer(Folder& folder) : folder_(folder) {
+    if (auto names = folder.disk().list(folder.path())) {
+        names_ = *std::move(names);
+        std::erase_if(names_, [](const std::string& name) { return !id_in_name(name); });
     }
-    return has_logs;
+}
+
+void MarkRestorer::restore(std::size_t count) {
+    for (; count != 0 && !names_.empty(); --count, names_.pop_back()) {
+        const std::string log = folder_.path() + '/' + names_.back();
+        folder_.run_if_unclaimed(log, [&] { static_cast<void>(restore_mark(folder_.disk(), log)); });
+    }
 }
 
 }  // namespace bowline::journal

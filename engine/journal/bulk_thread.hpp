@@ -9,8 +9,8 @@
 
 namespace bowline::engine {
 
-/// Does a journal's long jobs in order, so that they delay no sync and no replay. These are the work on snapshots. The
-/// thread starts with the first job. Thread: the owner.
+/// Does a journal's long jobs in order, so that they delay no sync and no replay. These are the work on snapshots and
+/// on closed logs. The thread starts with the first job. Thread: the owner, and a job may call take().
 class BulkThread {
 public:
     /// It rings `owner` after each job. That outlives this.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <functional>
+#include <memory>
 #include <stdexcept>
 #include <utility>
 
@@ -16,6 +17,23 @@ namespace bowline::engine {
 
 using topics::JournalLink;
 using topics::journaling::Appender;
+
+namespace {
+
+constexpr std::size_t kMarksAtOnce = 1024;
+
+/// In several jobs, so that neither other jobs nor a stop wait for all logs of a large journal.
+void restore_marks_later(BulkThread& bulk, const std::shared_ptr<journal::MarkRestorer>& marks) {
+    std::function<void()> job = [&bulk, marks] {
+        marks->restore(kMarksAtOnce / 4);
+        restore_marks_later(bulk, marks);
+    };
+    if (marks->left() != 0) {
+        bulk.take(job);
+    }
+}
+
+}  // namespace
 
 /// The step of the writing thread.
 class JournalThreads::Writing {
@@ -133,7 +151,11 @@ Result<std::unique_ptr<JournalThreads>> JournalThreads::open(const Config& confi
     if (!folder) {
         return error_of(folder.fault());
     }
-    made->had_logs_ = journal::restore_marks(**folder);
+    const auto marks = std::make_shared<journal::MarkRestorer>(**folder);
+    made->had_logs_ = marks->left() != 0;
+    if (marks->left() <= kMarksAtOnce) {
+        marks->restore(kMarksAtOnce);
+    }
     (*folder)->keep_inventory();
     made->journal_ = std::make_unique<topics::journaling::Journal>(
         *std::move(folder),
@@ -148,6 +170,7 @@ Result<std::unique_ptr<JournalThreads>> JournalThreads::open(const Config& confi
                                                        protocol::Duration::ns(config.journal_sync_delay_ns)}},
         std::move(log));
     made->journal_->set_bulk_thread([&bulk = made->bulk_](std::function<void()>& job) { return bulk.take(job); });
+    restore_marks_later(made->bulk_, marks);
     if (made->journal_->retention().has_limit()) {
         try {  // retention also runs on a node that publishes nothing
             made->start_writing();

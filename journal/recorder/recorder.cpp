@@ -36,7 +36,7 @@ Outcome<void> Recorder::open(Disk& disk, const std::string& path) {
     Outcome<std::unique_ptr<Folder>> folder = Folder::open(disk, path);
     BOWLINE_TRY(folder);
     folder_ = *std::move(folder);
-    restore_marks(*folder_);
+    MarkRestorer(*folder_).restore(SIZE_MAX);
     if (options_.keeps_inventory) {
         folder_->keep_inventory();
     }

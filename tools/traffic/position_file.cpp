@@ -40,6 +40,14 @@ bool write_from_start(int fd, const std::string& text) {
     return ::pwrite(fd, text.data(), text.size(), 0) == static_cast<ssize_t>(text.size());
 }
 
+/// Some file systems have nothing to sync.
+bool sync_data(int fd) { return ::fdatasync(fd) == 0 || errno == EINVAL; }
+
+bool sync_folder_of(const std::filesystem::path& file) {
+    const Descriptor folder(::open(file.parent_path().c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+    return !folder || ::fsync(folder.get()) == 0 || errno == EINVAL;  // the folder need not be readable
+}
+
 Error position_file_in_use(const std::string& path) {
     return system_error(fmt::format("--position-file {}: another process uses it; give each its own", path));
 }
@@ -180,7 +188,13 @@ Result<void> PositionFile::announce(std::size_t bytes) {
 Result<void> PositionFile::save(std::vector<TopicPosition> positions) {
     positions_ = std::move(positions);
     choose_lines();
-    return wait_for_disk([this] { return write(""); });
+    return wait_for_disk([this] {
+        if (guards_output() && !sync_data(output_)) {
+            const int error = errno;
+            return Result<void>(system_error("cannot sync standard output: " + explain_errno(error)));
+        }
+        return write("");
+    });
 }
 
 Result<void> PositionFile::add(const std::vector<TopicPosition>& positions) {
@@ -210,7 +224,8 @@ Result<void> PositionFile::replace(const std::string& text) {
     const std::string beside = real_path_ + ".new";
     Descriptor next(::open(beside.c_str(), O_RDWR | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, mode));
     if (!next || ::flock(next.get(), LOCK_EX | LOCK_NB) != 0 || !write_from_start(next.get(), text) ||
-        std::rename(beside.c_str(), real_path_.c_str()) != 0) {
+        (guards_output() && !sync_data(next.get())) || std::rename(beside.c_str(), real_path_.c_str()) != 0 ||
+        (guards_output() && !sync_folder_of(real_path_))) {
         return failure("replace");
     }
     file_ = std::move(next);
@@ -228,7 +243,8 @@ Result<void> PositionFile::write(const std::string& announcement) {
     if (std::max(length, size_) <= kUntornBytes && is_in_place()) {
         text.resize(std::max(length, size_), '\n');  // nothing of the old text shows before the file is cut
         if (!write_from_start(file_.get(), text) ||
-            (length < size_ && ::ftruncate(file_.get(), static_cast<off_t>(length)) != 0)) {
+            (length < size_ && ::ftruncate(file_.get(), static_cast<off_t>(length)) != 0) ||
+            (guards_output() && !sync_data(file_.get()))) {
             return failure("write");
         }
     } else if (Result<void> replaced = replace(text); !replaced) {

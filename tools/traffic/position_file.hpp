@@ -15,7 +15,8 @@
 namespace bowline::tools {
 
 /// The --position-file of `bowline sub`: how far the output has got in each log, a position on each line. It outlasts
-/// the death of the process at any moment, but is not synced, so not that of the machine.
+/// the death of the process at any moment. If the output is a regular file, both are synced, so it also outlasts that
+/// of the machine.
 ///
 /// Output and positions cannot be written in one step. If the output is a regular file, a line `> writing FILE FROM TO`
 /// therefore announces each write, and open() takes back one that the positions do not cover.

@@ -1,5 +1,6 @@
 #include "topics/subscribe/subscribing.hpp"
 
+#include <algorithm>
 #include <mutex>
 #include <string>
 #include <utility>
@@ -15,12 +16,19 @@ std::uint64_t Subscribing::subscribe(Time now, Interest interest) {
         selections.add(id, interest);
         feeds.look_soon();
     }
+    // Only a replicated topic has such epochs. Under a wildcard, a position may be of a topic that is long gone.
+    const bool resumes_replicated = std::ranges::any_of(interest.positions, [&](const Position& it) {
+        return it.topic == interest.pattern && it.epoch != 0 && it.epoch % 65'536 == 0;
+    });
     const std::string& pattern = subscriptions.add(id, std::move(interest)).pattern;
     denials.announce(id, pattern);
     for (const std::pmr::string& name : denials.replicated_names()) {
         if (protocol::topics::matches(pattern, name)) {
             replicas.expect(name);
         }
+    }
+    if (resumes_replicated) {
+        replicas.expect(pattern);
     }
     publishers.consider_matching(pattern);
     closed.inquiries.on_subscribed(id);

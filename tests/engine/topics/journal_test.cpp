@@ -291,6 +291,23 @@ TEST_P(JournaledTopics, AFileReaderHasAllSyncedMessagesBeforeTheTopicIsPublished
     EXPECT_EQ(reader->next()->kind, JournalEntry::Kind::end);
 }
 
+TEST_P(JournaledTopics, ALargeJournalGetsItsMarksAfterTheStart) {
+    ASSERT_TRUE(open({.deliver = Deliver::synced}));
+    ASSERT_TRUE(publish(3, 10) && sync());
+    copy_journal_to("crashed");
+    const JournalLog log = list_journal(path_of("crashed"))->front();
+    std::filesystem::resize_file(log.path + "/mark", 0);
+    for (std::uint64_t id = 1'000'000'000'000'000; id != 1'000'000'000'001'500; ++id) {
+        std::filesystem::create_directory(path_of("crashed") + "/old@a." + std::to_string(id));
+    }
+    restart("crashed");
+    Result<JournalReader> reader = JournalReader::open(log);
+    ASSERT_TRUE(reader);
+    for (int i = 0; i < 3; ++i) {
+        EXPECT_EQ(reader->next(kTopicPatience)->kind, JournalEntry::Kind::message);
+    }
+}
+
 class BlockedPublish : public JournaledTopics {};
 INSTANTIATE_TEST_SUITE_P(Ways, BlockedPublish,
                          testing::Combine(testing::Values(Config::Mode::inline_),
