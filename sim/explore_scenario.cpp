@@ -532,6 +532,7 @@ private:
         plan_permissions(scenario_.seed, scenario_.nodes, kActive, plan);
         plan_selections(scenario_.seed, kActive, plan);
         plan_freed_feeds(scenario_.seed, plan);
+        plan_inquiries(scenario_.seed, plan);
         std::ranges::move(plan.settings, std::back_inserter(scenario_.settings));
         for (Action& action : plan.actions) {
             end_ = std::max(end_, action.time);

@@ -61,6 +61,7 @@ struct NodeConfig {
     bool catches_up = false;
     std::optional<bool> short_cuts = {};  ///< see WorkerConfig. By default, every second node takes them
     bool knows_topics = true;             ///< otherwise its peers take it for a release from before those
+    bool inquires = false;                ///< about closed topics (R56), unless it has a journal
     JournalConfig journal = {};
     MulticastConfig multicast = {};
 };

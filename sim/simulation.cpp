@@ -49,6 +49,7 @@ Simulation::Simulation(std::uint64_t seed, std::span<const NodeConfig> nodes, Ar
         if (nodes[id].journal.is_on) {
             topics_.machines[id] = std::make_unique<Machine>(id, nodes[id].journal, topics_.oracle, seed * 64 + id);
         }
+        topics_.oracle.nodes[id].inquires = nodes[id].inquires && !nodes[id].journal.is_on;
         network_.stations().set(id, nodes[id].station);
         if (nodes[id].ipv6) {
             network_.enable_ipv6(id);

@@ -58,8 +58,10 @@ std::string SnapshotOracle::on_poll(SimDisk& disk, const topics::replicas::Repli
             return fmt::format("it has deleted its newest snapshot, after message {}", before.number);
         }
     }
-    const bool counts =
-        is_in_sync && !committed.may_lack_state && !committed.was_damaged && !committed.was_store_restored;
+    const std::uint64_t history = topics::replicas::history_of(replica.epoch());
+    started_in_ = points.has_any() && replica.local().has_caught_up() ? history : started_in_;
+    const bool counts = is_in_sync && (!committed.may_lack_state || started_in_ == history) && !committed.was_damaged &&
+                        !committed.was_store_restored;
     const bool is_checked = std::exchange(checked_epoch_, counts ? replica.epoch() : 0) == replica.epoch() &&
                             newest_ >= before && points.has_any();
     const std::uint64_t lacking =

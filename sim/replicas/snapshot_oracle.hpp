@@ -21,6 +21,7 @@ private:
     topics::replicas::SnapshotId newest_;
     std::uint64_t truncations_ = 0;
     std::uint64_t checked_epoch_ = 0;  ///< in which it has been found to do by itself
+    std::uint64_t started_in_ = 0;     ///< the latest commit history in which it has had a starting point
 };
 
 }  // namespace bowline::sim

@@ -176,6 +176,8 @@ constexpr std::array kKeys = {
         [](NodeSettings& settings, std::int64_t value) { settings.config.catches_up = value != 0; }},
     Key{{.name = "topics", .kind = ValueKind::choice, .choices = kOffOn},
         [](NodeSettings& settings, std::int64_t value) { settings.config.knows_topics = value != 0; }},
+    Key{{.name = "inquiries", .kind = ValueKind::choice, .choices = kOffOn},
+        [](NodeSettings& settings, std::int64_t value) { settings.config.inquires = value != 0; }},
     Key{{.name = "journal", .kind = ValueKind::choice, .choices = kOffOn},
         [](NodeSettings& settings, std::int64_t value) { settings.config.journal.is_on = value != 0; }},
     sim_key("journal_segment_bytes", ValueKind::size, 256, 1 << 20, set_journal<&JournalConfig::segment_bytes>),

@@ -153,9 +153,8 @@ std::vector<EventKind> expectable_events() {
     for (std::size_t number = 0; number < protocol::kEventNames.size(); ++number) {
         events.push_back(static_cast<EventKind>(number));
     }
-    std::erase(events, EventKind::ingest_failed);     // it concerns captures, and a scenario plays none
-    std::erase(events, EventKind::topic_incomplete);  // only whole engines ask about closed topics
-    std::erase(events, EventKind::snapshot_stored);   // a scenario's services do not report these two
+    std::erase(events, EventKind::ingest_failed);    // it concerns captures, and a scenario plays none
+    std::erase(events, EventKind::snapshot_stored);  // a scenario's services do not report these two
     std::erase(events, EventKind::snapshot_discarded);
     return events;
 }

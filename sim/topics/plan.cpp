@@ -158,6 +158,12 @@ TopicPlan plan_any_topics(std::uint64_t seed, NodeId nodes, const std::vector<Ac
     return TopicPlanner(seed, nodes, active).make(others);
 }
 
+void plan_inquiries(std::uint64_t seed, TopicPlan& plan) {
+    if (!plan.actions.empty() && seed % 5 >= 3) {
+        plan.settings.push_back({.line = {}, .node = kNoNode, .key = "inquiries", .value = "on"});
+    }
+}
+
 void plan_freed_feeds(std::uint64_t seed, TopicPlan& plan) {
     for (Action& action : plan.actions) {
         action.topic.limits.keeps_idle_feeds = action.kind != Action::Kind::subscribe || seed % 3 != 0;

@@ -23,6 +23,8 @@ struct TopicPlan {
 [[nodiscard]] TopicPlan plan_any_topics(std::uint64_t seed, NodeId nodes, const std::vector<Action>& others,
                                         Duration active);
 
+/// In some seeds, the nodes without a journal ask about closed topics, and answer for theirs (R56).
+void plan_inquiries(std::uint64_t seed, TopicPlan& plan);
 /// In some seeds, subscribers free their feeds as soon as they can (R49).
 void plan_freed_feeds(std::uint64_t seed, TopicPlan& plan);
 

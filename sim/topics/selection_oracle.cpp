@@ -9,6 +9,16 @@
 
 namespace bowline::sim {
 
+namespace {
+
+/// Whether that message or a later one retires the key.
+bool is_retired_from(const LogRecord& log, std::uint64_t key, std::uint64_t number) {
+    return std::any_of(log.messages.lower_bound(number), log.messages.end(),
+                       [key](const auto& it) { return it.second.key == key && it.second.retires_key; });
+}
+
+}  // namespace
+
 void TopicOracle::on_keys_added(NodeId node, std::uint64_t id, std::span<const std::uint64_t> keys,
                                 std::uint64_t version) {
     Subscription& subscription = *std::ranges::find(subscriptions_[node], id, &Subscription::id);
@@ -85,7 +95,7 @@ std::string TopicOracle::pass_over(NodeId node, const LogRecord& log, Reading& r
         const std::optional<std::uint64_t> key = message->second.key;
         const bool is_before_join = reading.wants_latest && reading.next <= reading.joined_by;
         if (!is_wanted(*subscription, reading, key, reading.next) ||
-            (is_before_join && (!key || message->second.retires_key))) {
+            (is_before_join && (!key || (message->second.retires_key && !reading.has_resumed)))) {
             continue;
         }
         const auto has_key = [&key](const auto& later) { return later.second.key == key; };
@@ -126,7 +136,7 @@ std::string TopicOracle::check_values(const Subscription& subscription, const Lo
                                     : message.key.has_value();
         if (is_covered && number <= reading.joined_by && number < complete.number && message.log == log.id &&
             !reading.newest.contains(message.key.value_or(0)) && reading.gaps.empty() &&
-            !log.retired.contains(message.key.value_or(0))) {
+            !is_retired_from(log, message.key.value_or(0), number)) {
             return fmt::format("its initial values are called complete, but it has none of key {}",
                                message.key.value_or(0));
         }

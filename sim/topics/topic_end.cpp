@@ -50,6 +50,11 @@ TopicEnd::TopicEnd(TopicWorld& world, SimPoller& peers, Options options, const p
         journal_.emplace(JournalEnd::Parts{options_.node, world_.names[options_.node], world_.clock, *machine,
                                            world_.oracle, manager_, shared_state_, options_.log});
     }
+    if (world_.oracle.nodes[options_.node].inquires) {
+        topics::PublisherCalls(manager_).begin_inquiries(
+            {.wall_ns = [this] { return static_cast<std::int64_t>(time_of_day(world_.clock.now())); },
+             .entropy = [this] { return random_.next(); }});
+    }
 }
 
 TopicEnd::~TopicEnd() {
@@ -480,8 +485,9 @@ void TopicEnd::after_poll() {
     }
     // An application does not notice that a feed is freed and resumed, so that is no reason to store again.
     manager_.subscribing().bookmarks.for_each(
-        [&positions](std::string_view /*publisher*/, std::string_view /*topic*/, const topics::FeedPosition& kept) {
+        [&](std::string_view publisher, std::string_view topic, const topics::FeedPosition& kept) {
             positions += kept.next() - 1;
+            world_.oracle.nodes[options_.node].freed_feeds.emplace(publisher, topic);
         });
     if (std::exchange(handler_.positions, positions) != positions || handled != 0) {
         for (const auto& [id, delay] : storing_.delays) {
@@ -494,7 +500,11 @@ void TopicEnd::check_item(const topics::Item& item) {
     const topics::Feed* const feed = item.label != 0 && item.label < topics::kOwnLabel
                                          ? &manager_.subscribing().feeds.all().at(item.label - 1)
                                          : nullptr;
-    if (feed != nullptr && feed->is_replicated && world_.oracle.wants(options_.node, feed->name)) {
+    const bool is_incomplete = item.kind == topics::Item::Kind::incomplete;
+    const std::string_view name = is_incomplete ? manager_.context().names.text(item.size) : std::string_view();
+    if (is_incomplete) {
+        world_.oracle.on_incomplete(options_.node, node_of(item.peer), std::string(name), item);
+    } else if (feed != nullptr && feed->is_replicated && world_.oracle.wants(options_.node, feed->name)) {
         world_.oracle.on_replicated_item(options_.node, *feed, item);
     } else if (replicas_ != nullptr && replicas_->handle(item)) {
         // It has an oracle of its own.
@@ -512,7 +522,7 @@ void TopicEnd::check_item(const topics::Item& item) {
         world_.oracle.on_journal_event(logs_.at(item.label), item);
     }
     if (!item.has_records() && world_.listener) {
-        world_.listener(options_.node, node_of(item.peer), manager_.name_of(item.label), item);
+        world_.listener(options_.node, node_of(item.peer), is_incomplete ? name : manager_.name_of(item.label), item);
     }
 }
 

@@ -28,6 +28,19 @@ bool has_given(const topics::Interest& interest, const topics::Position& positio
     });
 }
 
+/// Once the publisher's process has ended, its list is no longer known.
+bool is_epoch_list_of(const LogRecord& log, std::span<const topics::JournalLink::Epoch> told) {
+    const auto is_same = [](const auto& a, const auto& b) { return a.epoch == b.epoch && a.first == b.first; };
+    return log.topic == nullptr || !log.journal || std::ranges::equal(told, log.topic->journal->epochs, is_same);
+}
+
+/// Whether a subscriber that stands before `next` lacks messages of that log, and must be told so (R56).
+bool is_untold(const std::map<NodeId, TopicOracle::NodeRecord>& nodes, NodeId node, const LogRecord* log,
+               std::uint64_t next, const TopicOracle::Reading& reading) {
+    return log != nullptr && nodes.at(node).inquires && nodes.at(log->node).inquires && next <= log->shown &&
+           !reading.is_incomplete && !reading.is_denied && !reading.is_refused;
+}
+
 }  // namespace
 
 void TopicOracle::fail(NodeId node, const std::string& what) {
@@ -145,6 +158,20 @@ void TopicOracle::on_denied(NodeId node, NodeId publisher, const std::string& na
     }
 }
 
+/// The event has no epoch. It is about the subscriber's position, or else about a whole topic of that length.
+void TopicOracle::on_incomplete(NodeId node, NodeId publisher, const std::string& name, const Item& item) {
+    Reading& read = readings_[{node, publisher, name}];
+    const bool is_explained = std::ranges::any_of(logs_, [&](const LogRecord& log) {
+        const bool has_had_it = read.is_open && read.epoch == log.epoch && item.number < read.next;
+        return log.node == publisher && log.name == name && log.is_closed && log.shown == item.second && !has_had_it;
+    });
+    if (item.second != 0 && !is_explained) {
+        fail(node, fmt::format("{} of {} is called incomplete in {}..{}, which no closed topic explains", name,
+                               names_[publisher], item.number, item.second));
+    }
+    read.is_incomplete = true;
+}
+
 /// A message may be on its way while the rules change. So it is enough that each end has allowed it at some time since
 /// it was published. For an event, which reveals the topic's name, any time will do.
 std::string TopicOracle::check_permission(NodeId node, const LogRecord& log, const Item& item) const {
@@ -205,7 +232,8 @@ void TopicOracle::on_positions(NodeId node, const std::string& pattern,
         });
         // Only the start of another epoch, or a position that the application has given, replaces a dropped one.
         const auto is_given_by = [&](const Subscription& each) { return has_given(each.interest, *found); };
-        if (is_final(log_of(node_named(due.publisher), due.topic, due.epoch)) &&
+        const LogRecord* const log = log_of(node_named(due.publisher), due.topic, due.epoch);
+        if (is_final(log) && !is_untold(nodes, node, log, due.next, read) &&
             (found == positions.end() || (found->epoch != due.epoch && found->next == 1) ||
              std::ranges::any_of(subscriptions_[node], is_given_by))) {
             return;
@@ -260,6 +288,7 @@ void TopicOracle::on_stop(NodeId node) {
 
 void TopicOracle::on_end(NodeId node) {
     subscriptions_[node].clear();
+    nodes[node].freed_feeds.clear();
     std::ranges::for_each(replicated_, [node](auto& entry) { entry.second.erase(node); });
     std::erase_if(readings_, [node](const auto& entry) { return std::get<0>(entry.first) == node; });
     for (LogRecord& log : logs_) {
@@ -280,12 +309,6 @@ const LogRecord* TopicOracle::log_of(NodeId node, std::string_view name, std::ui
         return log.epoch == epoch && log.node == node && log.name == name;
     });
     return found != logs_.rend() ? &*found : nullptr;
-}
-
-/// Once the publisher's process has ended, its list is no longer known.
-bool TopicOracle::is_epoch_list_of(const LogRecord& log, std::span<const topics::JournalLink::Epoch> told) {
-    const auto is_same = [](const auto& a, const auto& b) { return a.epoch == b.epoch && a.first == b.first; };
-    return log.topic == nullptr || !log.journal || std::ranges::equal(told, log.topic->journal->epochs, is_same);
 }
 
 /// ReplicaOracle checks the messages, so this is only about where a subscription begins.
@@ -354,8 +377,17 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
         // A feed that was freed while it was owed initial values starts again, to ask for them (R49).
         const bool asks_again = (feed.selection() != nullptr || feed.position.wants_latest()) && reading.is_open &&
                                 !reading.has_ended && reading.rewound.empty() && reading.epoch == item.second &&
-                                reading.next == item.number;
-        wrong = asks_again ? ""
+                                reading.next == item.number &&
+                                nodes.at(node).freed_feeds.contains({names_[log.node], log.name});
+        const bool leaves_tail =
+            reading.is_open && reading.epoch != item.second && !was_kept_out &&
+            is_untold(nodes, node, log_of(log.node, log.name, reading.epoch), reading.next, reading);
+        reading.has_resumed = !asks_again && reading.rewound.empty() && item.number > 1 &&
+                              (reading.is_open ? reading.epoch == item.second
+                                               : has_given(earliest_for(node, log.name)->interest,
+                                                           {names_[log.node], log.name, item.second, item.number}));
+        wrong = asks_again    ? ""
+                : leaves_tail ? "the rest of the earlier topic is neither delivered nor reported"
                 : reading.is_open && !reading.has_ended && !was_kept_out &&
                         &log <= log_of(log.node, log.name, reading.epoch)
                     ? "it starts again"
@@ -373,7 +405,7 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
             earliest_for(node, log.name)->interest.holds_until_stored ? std::optional(stored) : std::nullopt;
         reading.is_open = true;
         reading.is_refused = false;
-        reading.has_ended = reading.is_deferred = false;
+        reading.has_ended = reading.is_deferred = reading.is_incomplete = false;
         reading.joined_by = log.shown;
         reading.version_owed = 0;
         reading.newest.clear();
@@ -539,7 +571,15 @@ const char* TopicOracle::owed(NodeId node, NodeId publisher) const {
         if (const char* const end = log.node == publisher && log.is_closed ? owed_by_closed(node, log) : nullptr) {
             return end;
         }
-        if (log.node != publisher || log.topic == nullptr) {
+        if (log.node != publisher) {
+            continue;
+        }
+        const Reading& read = reading(node, publisher, log.name);
+        if (log.topic == nullptr) {
+            if (read.is_open && read.epoch == log.epoch && !permissions_.was_ever_denied(publisher, node, log.name) &&
+                is_untold(nodes, node, &log, read.next, read)) {
+                return "hearing of the lost end of a topic";
+            }
             continue;
         }
         if (const char* const own = log.journal && node == publisher ? owed_by_journal(log) : nullptr) {
@@ -551,7 +591,6 @@ const char* TopicOracle::owed(NodeId node, NodeId publisher) const {
             subscribers += subscriber.is_listed ? 1 : 0;
             listed = subscriber.is_listed && node_of_peer(publisher, peer) == node ? &subscriber : listed;
         }
-        const Reading& read = reading(node, publisher, log.name);
         if (earliest_for(node, log.name) == nullptr || !permissions_.is_allowed(publisher, node, log.name)) {
             if (listed != nullptr) {
                 return "leaving a topic";

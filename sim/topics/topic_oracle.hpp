@@ -33,6 +33,13 @@ public:
     std::function<NodeId(NodeId self, dataplane::PeerIndex peer)> node_of_peer;
     std::function<dataplane::PeerIndex(NodeId self, NodeId node)> peer_of_node;
 
+    struct NodeRecord {
+        bool inquires = false;  ///< it asks about closed topics, and answers for its own (R56)
+        std::set<std::pair<std::string, std::string>> freed_feeds;  ///< by publisher and topic, in this process
+    };
+    /// The simulation keeps these up to date.
+    std::map<NodeId, NodeRecord> nodes;
+
     /// What a process has had of one publisher under one name, over all epochs.
     struct Reading {
         std::vector<NumberRange> messages;
@@ -58,7 +65,9 @@ public:
         std::uint64_t conflates_to = 0;  ///< the last number that an overrun or a lag has let it conflate
         bool is_deferred = false;
         bool has_ended = false;
-        Time earliest;  ///< of a replicated topic: earliest_from_now() at its start
+        bool is_incomplete = false;  ///< it has been told so since its start
+        bool has_resumed = false;    ///< its start has gone on from a position in that epoch
+        Time earliest;               ///< of a replicated topic: earliest_from_now() at its start
     };
 
     /// `names`: of all nodes. Both outlive this.
@@ -121,6 +130,7 @@ public:
     void on_exposed(LogId id, std::uint64_t number, NodeId reader);
     /// on_item() for `subscription_denied` and `publisher_denied`. `name` may be a pattern.
     void on_denied(NodeId node, NodeId publisher, const std::string& name, const topics::Item& item);
+    void on_incomplete(NodeId node, NodeId publisher, const std::string& name, const topics::Item& item);
 
     // — subscribers —
 
@@ -218,7 +228,6 @@ private:
                                          const Item& item) const;
     [[nodiscard]] std::string check_gap(NodeId node, const LogRecord& log, const Reading& reading,
                                         NumberRange gap) const;
-    [[nodiscard]] static bool is_epoch_list_of(const LogRecord& log, std::span<const topics::JournalLink::Epoch> told);
     /// `bytes` are in their record.
     [[nodiscard]] static std::string check_message(const LogRecord& log, std::uint64_t number,
                                                    std::optional<std::uint64_t> key, std::span<const std::byte> bytes);

@@ -12,7 +12,7 @@ import sys
 
 GUARDS = re.compile(r"^(?://|#) Guards (R.*)\.\n(?:\w+\((\w+),\s*(\w+))?", re.MULTILINE)
 COLUMNS = ("code", "mutants", "scenarios", "tests")
-OF_WHOLE_ENGINES = ("R56", "R57")
+OF_WHOLE_ENGINES = ("R57",)
 
 
 def tagged():

@@ -110,7 +110,9 @@ void Tails::on_ended(PeerIndex peer, std::string_view topic, std::uint64_t subsc
     if (!is_same) {
         on_unknown(peer, topic, subscription);
     }
-    const std::uint64_t first = is_same ? place->next : 1;
+    const std::uint64_t first = is_same                                                 ? place->next
+                                : bookmarks_.has_dropped_final(end.epoch, subscription) ? end.first
+                                                                                        : 1;
     if (first < end.first) {
         report(peer, topic, first, end.first - 1);
     }
@@ -144,7 +146,8 @@ void Tails::on_missed(PeerIndex peer, const Offer& offer, std::uint64_t subscrip
     const Predecessor& before = *offer.predecessor;
     const Interest& interest = subscriptions_.all().at(subscription);
     if ((interest.from_first ? before.closed_at : before.opened_at) < interest.made ||
-        bookmarks_.may_have_dropped(node_.name_of(peer), offer.name, subscription)) {
+        bookmarks_.may_have_dropped(node_.name_of(peer), offer.name, subscription) ||
+        bookmarks_.has_dropped_final(before.epoch, subscription)) {
         return;
     }
     if (!offer.is_journaled) {

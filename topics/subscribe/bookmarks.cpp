@@ -1,5 +1,6 @@
 #include "topics/subscribe/bookmarks.hpp"
 
+#include <algorithm>
 #include <string>
 
 #include <fmt/core.h>
@@ -69,7 +70,12 @@ bool Bookmarks::drop_surplus(Time now) {
     const std::string_view topic = node_.names.text(key.second);
     const Bookmark dropped = remove(all_.find(key));
     subscriptions_.erase_given(publisher, topic);
-    if (!is_final) {
+    if (is_final) {
+        if (dropped_final_.size() == kDroppedFinalMax) {
+            dropped_final_.pop_front();
+        }
+        dropped_final_.emplace_back(dropped.position().epoch(), dropped.position().subscription());
+    } else {
         node_.names.mark(key.first, NameTable::Mark::lost_position);
         node_.names.mark(key.second, NameTable::Mark::lost_position);
         dropped_at_ = node_.clock.now(now);
@@ -85,6 +91,10 @@ bool Bookmarks::drop_surplus(Time now) {
 bool Bookmarks::may_have_dropped(std::string_view publisher, std::string_view topic, std::uint64_t subscription) const {
     return subscription < dropped_before_ && node_.names.has_mark(topic, NameTable::Mark::lost_position) &&
            node_.names.has_mark(publisher, NameTable::Mark::lost_position);
+}
+
+bool Bookmarks::has_dropped_final(std::uint64_t epoch, std::uint64_t subscription) const {
+    return std::ranges::find(dropped_final_, std::pair(epoch, subscription)) != dropped_final_.end();
 }
 
 std::optional<Time> Bookmarks::dropped_at(const Feed& feed, std::uint64_t subscription) const {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <list>
 #include <map>
@@ -41,6 +42,8 @@ public:
     [[nodiscard]] std::optional<Time> dropped_at(const Feed& feed, std::uint64_t subscription) const;
     [[nodiscard]] bool may_have_dropped(std::string_view publisher, std::string_view topic,
                                         std::uint64_t subscription) const;
+    /// Whether the subscription has had the end of that epoch, and its position was among the last to be dropped.
+    [[nodiscard]] bool has_dropped_final(std::uint64_t epoch, std::uint64_t subscription) const;
 
     /// Calls `visit(publisher, topic, position)` for each.
     template <typename Visit>
@@ -61,6 +64,8 @@ public:
     void on_cancel(std::uint64_t subscription, const std::function<std::uint64_t(std::string_view)>& heir_of);
 
 private:
+    static constexpr std::size_t kDroppedFinalMax = 4096;  ///< as many as a publisher remembers closed topics
+
     using Key = std::pair<NameId, NameId>;  ///< publisher and topic
     struct Entry {
         Bookmark bookmark;
@@ -76,6 +81,8 @@ private:
     Entries all_{node_.memory};
     std::pmr::list<Key> final_{node_.memory};  ///< oldest first, like the next
     std::pmr::list<Key> resumable_{node_.memory};
+    /// Epoch and subscription, oldest first.
+    std::pmr::deque<std::pair<std::uint64_t, std::uint64_t>> dropped_final_{node_.memory};
     Time dropped_at_;
     std::uint64_t dropped_before_ = 0;  ///< no subscription with this id or a higher one has lost a position
 };
