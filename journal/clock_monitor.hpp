@@ -36,6 +36,8 @@ public:
     /// Call before the first log is opened. `newest_ns` is the latest timestamp that is known to be in the folder, and
     /// nothing if that has no log. With 0, no message expires during the grace period.
     void start(std::uint64_t retain_age_ns, std::optional<std::uint64_t> newest_ns, WarningSink warn);
+    /// For a caller that gave start() the time 0, and has found the latest timestamp since.
+    void report_newest(std::uint64_t newest_ns);
     /// Reads the clocks.
     Status check();
     /// Warns that the log at `path` ends `ahead_ns` in the future. Only the first such log is named.
@@ -49,11 +51,13 @@ private:
     };
 
     void on_jump(std::int64_t jump_ns, std::uint64_t monotonic_ns);
+    void warn_if_all_expire(std::uint64_t newest_ns);
 
     Disk& disk_;
     std::mutex mutex_;
     WarningSink warn_ = [](const std::string& /*line*/) {};
     std::uint64_t retain_age_ns_ = 0;
+    std::uint64_t started_ns_ = 0;           ///< by the system clock
     std::optional<std::int64_t> offset_ns_;  ///< at the last check
     std::int64_t jumped_ns_ = 0;
     std::vector<EarlierSetting> earlier_;

@@ -91,7 +91,7 @@ std::set<std::string> Folder::take_new_claims() {
 
 void Folder::run_if_unclaimed(const std::string& path, const std::function<void()>& work) {
     const std::unique_lock guard = lock_claims();
-    if (const auto pinned = pins_.find(path.substr(0, path.rfind('.') + 1));
+    if (const auto pinned = pins_.find(std::string(without_id(path)));
         pinned != pins_.end() && !pinned->second.expired()) {
         return;
     }

@@ -1,6 +1,7 @@
 #include "journal/folder_retention.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 #include <utility>
 #include <vector>
@@ -21,35 +22,67 @@
 namespace bowline::journal {
 
 FolderRetention::FolderRetention(Folder& folder, std::uint64_t retain_bytes, std::uint64_t retain_age_ns,
-                                 WarningSink warn, KeepFrom keep_from, std::size_t empty_logs_kept)
+                                 WarningSink warn, KeepFrom keep_from, std::size_t empty_logs_kept,
+                                 std::size_t logs_in_memory)
     : folder_(folder),
       retain_bytes_(retain_bytes),
       retain_age_ns_(retain_age_ns),
       warn_(std::move(warn)),
       keep_from_(keep_from),
-      empty_logs_kept_(empty_logs_kept) {
-    const std::uint64_t wall_ns = folder_.clock().check().wall_ns;
-    // A log that cannot be read now, or whose messages were never synced, tells no time.
-    std::optional<std::uint64_t> newest_ns;
-    const auto names = has_limit() ? folder_.disk().list(folder_.path()) : std::vector<std::string>();
+      empty_logs_kept_(empty_logs_kept),
+      logs_in_memory_(logs_in_memory) {
+    auto names = has_limit() ? folder_.disk().list(folder_.path()) : std::vector<std::string>();
     if (!names) {
-        newest_ns = 0;
         warn_(fmt::format("retention covers only the topics that are written: {}", names.fault().message));
+        folder_.clock().start(retain_age_ns_, 0, warn_);
+        return;
     }
-    for (const std::string& name : names ? *names : std::vector<std::string>()) {
+    for (const std::string& name : *names) {
         remover_.adopt(name);
-        if (id_in_name(name) && is_log(folder_.disk(), folder_.path() + '/' + name)) {
-            Log& log = log_at(folder_.path() + '/' + name);
-            static_cast<void>(load(log));  // apply() tries again, and reports a failure
-            const std::uint64_t batch_ns = log.head ? last_time_before(*log.head, log.head->newest + 1, 0) : 0;
-            newest_ns = std::max({newest_ns.value_or(0), log.last_ns, batch_ns <= wall_ns ? batch_ns : 0});
+    }
+    std::erase_if(*names, [](const std::string& name) { return !id_in_name(name); });
+    is_newest_reported_ = names->size() <= logs_in_memory_;
+    for (std::string& name : *names) {
+        if (!is_newest_reported_) {
+            waiting_.add(std::move(name), 0);
+        } else if (const std::string path = folder_.path() + '/' + name; is_log(folder_.disk(), path)) {
+            static_cast<void>(load(log_at(path)));  // apply() tries again, and reports a failure
         }
     }
-    folder_.clock().start(retain_age_ns_, newest_ns, warn_);
+    // A log that is not read now, or whose messages were never synced, tells no time.
+    const bool has_logs = !logs_.empty() || !is_newest_reported_;
+    folder_.clock().start(retain_age_ns_, has_logs ? std::optional(newest_ns_) : std::nullopt, warn_);
 }
 
 FolderRetention::Log& FolderRetention::log_at(const std::string& path) {
     return logs_.try_emplace(path, Log{path, Retention(retain_bytes_, retain_age_ns_)}).first->second;
+}
+
+void FolderRetention::recall_namesakes(const std::string& name) {
+    for (const std::string& namesake : waiting_.take_namesakes(name)) {
+        if (const std::string path = folder_.path() + '/' + namesake; is_log(folder_.disk(), path)) {
+            log_at(path).is_stale = true;
+        }
+    }
+}
+
+std::optional<std::uint64_t> FolderRetention::may_wait_until(Logs::const_iterator log,
+                                                             const ClockMonitor::Status& clock) const {
+    const Log& it = log->second;
+    const Head& head = *it.head;
+    const bool has_work =
+        it.has_more || it.remove_from != 0 || (it.had_writer && head.is_open) || head.oldest > head.newest;
+    if (logs_.size() <= logs_in_memory_ || has_work || !head.clock_steps.empty() ||
+        head.name.publisher == kReplicaPublisher) {
+        return std::nullopt;
+    }
+    const auto is_namesake = [&](Logs::const_iterator other) { return other->first.starts_with(without_id(it.path)); };
+    if ((log != logs_.begin() && is_namesake(std::prev(log))) ||
+        (std::next(log) != logs_.end() && is_namesake(std::next(log)))) {
+        return std::nullopt;
+    }
+    const std::uint64_t until_ns = it.retention.young_until(head, it.last_ns);
+    return until_ns > clock.trusted_ns || retain_age_ns_ == 0 ? std::optional(until_ns) : std::nullopt;
 }
 
 Outcome<void> FolderRetention::load(Log& log) {
@@ -64,6 +97,10 @@ Outcome<void> FolderRetention::load(Log& log) {
         log.keep_from = *kept;
     }
     log.last_ns = synced->time_ns;
+    if (!log.had_writer) {
+        const std::uint64_t batch_ns = last_time_before(*head, head->newest + 1, 0);
+        newest_ns_ = std::max({newest_ns_, log.last_ns, batch_ns <= folder_.clock().check().wall_ns ? batch_ns : 0});
+    }
     log.remove_from = 0;
     log.is_bare.reset();
     log.has_leftovers = head->oldest > 1 && disk.open(segment_path(log.path, head->oldest - 1), Disk::Mode::read);
@@ -78,6 +115,7 @@ bool FolderRetention::apply(const OnRemoved& on_removed) {
         return true;
     }
     for (const std::string& path : claimed) {
+        recall_namesakes(path.substr(path.rfind('/') + 1));
         Log& log = log_at(path);
         log.had_writer = log.is_stale = true;
         log.is_foreign = false;
@@ -86,8 +124,9 @@ bool FolderRetention::apply(const OnRemoved& on_removed) {
     bool has_trimmed = true;
     Outcome<void> removed;
     if (remover_.is_idle()) {
-        has_trimmed = trim_all(slice);
-        removed = resume_at_.empty() ? choose_for_removal() : Outcome<void>();
+        has_trimmed = !resume_at_.empty() || trim_waiting(slice);
+        has_trimmed = (waiting_.is_searching() || trim_all(slice)) && has_trimmed;
+        removed = has_more() ? Outcome<void>() : choose_for_removal();
     } else {
         removed = remover_.serve(slice, [&](const std::string& path) {
             if (const auto gone = logs_.extract(path); on_removed) {
@@ -142,36 +181,70 @@ Outcome<void> FolderRetention::choose_for_removal() {
     return chosen.empty() ? Outcome<void>() : remover_.begin(std::move(chosen));
 }
 
-bool FolderRetention::trim_all(const TimeSlice& slice) {
-    constexpr std::uint64_t kRetryAfterNs = 10'000'000'000;
-    const std::uint64_t began_ns = folder_.disk().read_clocks().value_or(ClockReading()).monotonic_ns;
-    bool has_begun = false;
+bool FolderRetention::trim_waiting(const TimeSlice& slice) {
+    const ClockMonitor::Status clock = folder_.clock().check();
+    if (clock.jumped_ns < std::exchange(jumped_ns_, clock.jumped_ns)) {
+        waiting_.make_all_due();  // their timestamps may now be in the future
+    }
     bool is_well = true;
-    for (auto next = logs_.lower_bound(std::exchange(resume_at_, {})); next != logs_.end();) {
-        Log& log = next->second;
-        if (std::exchange(has_begun, true) && slice.is_over()) {
-            resume_at_ = log.path;
+    while (const std::optional<std::string> name =
+               waiting_.next_due(clock.wall_ns == 0 ? 0 : clock.trusted_ns, slice)) {
+        recall_namesakes(*name);
+        if (auto log = logs_.find(folder_.path() + '/' + *name); log != logs_.end()) {
+            is_well = visit(log, slice) && is_well;
+        }
+        if (slice.is_over()) {
             break;
-        }
-        Outcome<void> trimmed;
-        if (!log.is_foreign && log.retry_at_ns <= began_ns && (log.is_stale || !log.is_bare.has_value())) {
-            folder_.run_if_unclaimed(log.path, [&] { trimmed = trim(log, folder_.clock().check(), slice); });
-        }
-        if (trimmed.is(Fault::Kind::absent) && folder_.disk().list(log.path).is(Fault::Kind::absent)) {
-            next = logs_.erase(next);  // an operator has removed the log
-            continue;
-        }
-        if (!trimmed) {
-            is_well = false;
-            if (std::exchange(log.retry_at_ns, began_ns + kRetryAfterNs) == 0) {
-                warn_(fmt::format("retention cannot trim a journal log: {}", trimmed.fault().message));
-            }
-        }
-        if (!std::exchange(log.has_more, false) || !trimmed) {
-            ++next;
         }
     }
     return is_well;
+}
+
+bool FolderRetention::trim_all(const TimeSlice& slice) {
+    bool has_begun = false;
+    bool is_well = true;
+    for (auto next = logs_.lower_bound(std::exchange(resume_at_, {})); next != logs_.end();) {
+        if (std::exchange(has_begun, true) && slice.is_over()) {
+            resume_at_ = next->first;
+            return is_well;
+        }
+        is_well = visit(next, slice) && is_well;
+    }
+    if (!std::exchange(is_newest_reported_, true)) {
+        folder_.clock().report_newest(newest_ns_);
+    }
+    return is_well;
+}
+
+bool FolderRetention::visit(Logs::iterator& next, const TimeSlice& slice) {
+    constexpr std::uint64_t kRetryAfterNs = 10'000'000'000;
+    Log& log = next->second;
+    const auto now_ns = [this] { return folder_.disk().read_clocks().value_or(ClockReading()).monotonic_ns; };
+    Outcome<void> trimmed;
+    std::optional<std::uint64_t> until_ns;
+    if (!log.is_foreign && (log.retry_at_ns == 0 || log.retry_at_ns <= now_ns()) &&
+        (log.is_stale || !log.is_bare.has_value())) {
+        folder_.run_if_unclaimed(log.path, [&] {
+            const ClockMonitor::Status clock = folder_.clock().check();
+            trimmed = trim(log, clock, slice);
+            until_ns = trimmed ? may_wait_until(next, clock) : std::nullopt;
+        });
+    }
+    if (until_ns) {
+        waiting_.add(log.path.substr(folder_.path().size() + 1), *until_ns);
+    }
+    // An operator may have removed the log.
+    if (until_ns || (trimmed.is(Fault::Kind::absent) && folder_.disk().list(log.path).is(Fault::Kind::absent))) {
+        next = logs_.erase(next);
+        return true;
+    }
+    if (!trimmed && std::exchange(log.retry_at_ns, now_ns() + kRetryAfterNs) == 0) {
+        warn_(fmt::format("retention cannot trim a journal log: {}", trimmed.fault().message));
+    }
+    if (!std::exchange(log.has_more, false) || !trimmed) {
+        ++next;
+    }
+    return static_cast<bool>(trimmed);
 }
 
 std::optional<std::uint64_t> FolderRetention::room_for(const Log& log) {

@@ -14,6 +14,7 @@
 #include "journal/log_remover.hpp"
 #include "journal/retention.hpp"
 #include "journal/time_slice.hpp"
+#include "journal/waiting_logs.hpp"
 
 namespace bowline::journal {
 
@@ -31,18 +32,25 @@ public:
     using OnRemoved = std::function<void(const Head&)>;
 
     static constexpr std::size_t kEmptyLogsKept = 2048;
+    /// Beyond so many logs, a head stays in memory only while there may be work for it.
+    static constexpr std::size_t kLogsInMemory = 1024;
 
     /// Create it before the first Writer, also if there is no limit, because it starts the folder's ClockMonitor. With
-    /// a limit, it reads the head of every log. 0: no limit. `folder` outlives this.
+    /// a limit, it reads the head of every log, but leaves that to apply() if there are more than `logs_in_memory`.
+    /// 0: no limit. `folder` outlives this.
     FolderRetention(Folder& folder, std::uint64_t retain_bytes, std::uint64_t retain_age_ns, WarningSink warn,
-                    KeepFrom keep_from = nullptr, std::size_t empty_logs_kept = kEmptyLogsKept);
+                    KeepFrom keep_from = nullptr, std::size_t empty_logs_kept = kEmptyLogsKept,
+                    std::size_t logs_in_memory = kLogsInMemory);
 
     [[nodiscard]] bool has_limit() const { return retain_bytes_ != 0 || retain_age_ns_ != 0; }
     /// Call about once a second, also without a limit. It works for one TimeSlice. Returns false if a log could not be
     /// trimmed or removed. That causes a warning, and the log is tried again later.
     bool apply(const OnRemoved& on_removed = {});
     /// Whether apply() has run out of time, and should be called again soon.
-    [[nodiscard]] bool has_more() const { return !resume_at_.empty() || !remover_.is_idle(); }
+    [[nodiscard]] bool has_more() const {
+        return !resume_at_.empty() || waiting_.is_searching() || !remover_.is_idle();
+    }
+    [[nodiscard]] std::size_t logs_in_memory() const { return logs_.size(); }
 
 private:
     struct Log {
@@ -61,11 +69,21 @@ private:
         std::optional<bool> is_bare = {};  ///< see LogRemover::is_bare(); known once it has no messages
     };
 
+    using Logs = std::map<std::string, Log>;  ///< by path
+
     Log& log_at(const std::string& path);
+    /// Ends the wait of the logs with that topic and publisher. They need each other's heads.
+    void recall_namesakes(const std::string& name);
+    /// Until when `log` can do without its head, if at all.
+    [[nodiscard]] std::optional<std::uint64_t> may_wait_until(Logs::const_iterator log,
+                                                              const ClockMonitor::Status& clock) const;
     Outcome<void> load(Log& log);
     /// The size limit of `log`, or nothing if it is the newest log of its name.
     std::optional<std::uint64_t> room_for(const Log& log);
+    bool trim_waiting(const TimeSlice& slice);
     bool trim_all(const TimeSlice& slice);
+    /// Trims `*next`, and advances `next` unless there is more to do. Returns false after a fault.
+    bool visit(Logs::iterator& next, const TimeSlice& slice);
     Outcome<void> trim(Log& log, const ClockMonitor::Status& clock, const TimeSlice& slice);
     Outcome<void> remove_files(Log& log, const TimeSlice& slice);
     /// Has the remover take the oldest of the empty logs, if there are too many.
@@ -79,10 +97,15 @@ private:
     const WarningSink warn_;
     const KeepFrom keep_from_;
     const std::size_t empty_logs_kept_;
+    const std::size_t logs_in_memory_;
     LogRemover remover_{folder_};
     bool has_warned_of_removal_ = false;
-    std::map<std::string, Log> logs_;  ///< by path
-    std::string resume_at_;            ///< the path at which the last call ran out of time
+    Logs logs_;
+    WaitingLogs waiting_;          ///< none has a namesake in `logs_`
+    std::int64_t jumped_ns_ = 0;   ///< see ClockMonitor::Status
+    std::uint64_t newest_ns_ = 0;  ///< of the logs that this process has read before it wrote them
+    bool is_newest_reported_ = true;
+    std::string resume_at_;  ///< the path at which the last call ran out of time
 };
 
 }  // namespace bowline::journal

@@ -16,6 +16,8 @@ namespace bowline::journal {
 [[nodiscard]] std::string log_path(const std::string& folder, const LogName& name, std::uint64_t id);
 /// The id in the name of a log's folder; nothing for any other name.
 [[nodiscard]] std::optional<std::uint64_t> id_in_name(std::string_view name);
+/// The name or the path of a log's folder, up to its id.
+[[nodiscard]] inline std::string_view without_id(std::string_view name) { return name.substr(0, name.rfind('.') + 1); }
 
 [[nodiscard]] std::string segment_path(const std::string& log, std::uint64_t segment);
 [[nodiscard]] std::optional<std::uint64_t> segment_in_name(std::string_view name);

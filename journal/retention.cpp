@@ -70,6 +70,11 @@ bool Retention::is_newest_due(const Head& head, std::uint64_t last_ns, Retention
     return (room_ && is_too_large(head)) || is_too_old(head, head.newest + 1, last_ns, now);
 }
 
+std::uint64_t Retention::young_until(const Head& head, std::uint64_t last_ns) const {
+    const std::uint64_t oldest_ns = second_ ? second_->time_before_ns : head.is_sealed ? head.end.time_ns : last_ns;
+    return age_ns_ == 0 ? UINT64_MAX : std::min(oldest_ns, last_ns) + age_ns_;
+}
+
 Outcome<bool> Retention::retire_one(Disk& disk, const std::string& log, Head& head, RetentionTime now,
                                     std::uint64_t keep_from) {
     const bool is_large = is_too_large(head);

@@ -30,6 +30,8 @@ public:
                          const TimeSlice& slice);
     /// Whether the newest segment, whose last batch has the time `last_ns`, would be due if it were sealed.
     [[nodiscard]] bool is_newest_due(const Head& head, std::uint64_t last_ns, RetentionTime now) const;
+    /// After retire(): the time up to which no more of that log becomes too old, if its head has no clock steps.
+    [[nodiscard]] std::uint64_t young_until(const Head& head, std::uint64_t last_ns) const;
     /// For a log that newer logs have replaced: the bytes that they leave it. Such a log may lose its last segment too.
     void set_room(std::optional<std::uint64_t> bytes) { room_ = bytes; }
     /// Whether a segment that began at `since_ns` must take no more, lest new batches keep old ones for ever.

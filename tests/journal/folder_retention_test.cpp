@@ -1,5 +1,6 @@
 #include "journal/folder_retention.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <vector>
@@ -140,6 +141,66 @@ TEST_F(LogsWithoutWriter, AFailureIsReportedAndRetried) {
     EXPECT_FALSE(retention->apply());
     EXPECT_TRUE(has_warned("retention cannot trim"));
     EXPECT_EQ(story_at(101), "retired:1-3");
+}
+
+/// Topic `day.N` has one message, of minute N.
+struct ManyLogs : LogsWithoutWriter {
+    ManyLogs() {
+        boot();
+        for (int day = 1; day <= 40; ++day) {
+            desk.options.name.topic = "day." + std::to_string(day);
+            open_log();
+            publish(1);
+            sure(desk.writer->close());
+        }
+        logs_in_memory = 3;
+    }
+
+    std::int64_t logs_with_messages_at(std::int64_t minute) {
+        story_at(minute);
+        return std::ranges::count_if(sure(list(disk, "/desk")), [](const LogInfo& log) { return log.bytes != 0; });
+    }
+};
+
+TEST_F(ManyLogs, AreNotReadAtTheStartAndExpireOnTime) {
+    boot();
+    EXPECT_EQ(retention->logs_in_memory(), 0U);
+    EXPECT_EQ(logs_with_messages_at(41), 40);
+    EXPECT_EQ(retention->logs_in_memory(), 3U);
+    for (std::int64_t minute = 61; minute <= 101; ++minute) {
+        EXPECT_EQ(logs_with_messages_at(minute), 101 - minute);
+    }
+    EXPECT_EQ(warnings, "");
+}
+
+TEST_F(ManyLogs, HaveTheGracePeriodAndItsWarning) {
+    now = 1040;
+    boot();
+    EXPECT_EQ(logs_with_messages_at(1049), 40);
+    EXPECT_TRUE(has_warned("newest message is 17 hours old")) << warnings;
+    EXPECT_EQ(logs_with_messages_at(1051), 0);
+}
+
+TEST_F(ManyLogs, ExpireAfterTheClockIsSetBack) {
+    boot();
+    EXPECT_EQ(logs_with_messages_at(51), 40);
+    clock_error = -kDecade;
+    EXPECT_EQ(logs_with_messages_at(52), 40);
+    EXPECT_EQ(logs_with_messages_at(113), 0);
+}
+
+TEST_F(ManyLogs, ShareTheSizeLimitWithANewLogOfTheirTopic) {
+    desk.options.retain_age_ns = 0;
+    desk.options.retain_bytes = 4096;
+    boot();
+    EXPECT_EQ(logs_with_messages_at(41), 40);
+    desk.options.name.topic = "day.9";
+    desk.options.is_recorder = true;
+    desk.options.id = 77;
+    open_log();
+    publish(1);
+    EXPECT_EQ(logs_with_messages_at(43), 40);
+    EXPECT_EQ(desk.story(), "1-1");
 }
 
 }  // namespace

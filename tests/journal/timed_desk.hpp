@@ -38,8 +38,10 @@ struct TimedDesk : testing::Test {
         retention.reset();
         desk.abandon();
         desk.folder = sure(Folder::open(disk, desk.folder_path));
-        retention.emplace(*desk.folder, desk.options.retain_bytes, desk.options.retain_age_ns,
-                          [this](const std::string& line) { warnings += line + '\n'; });
+        retention.emplace(
+            *desk.folder, desk.options.retain_bytes, desk.options.retain_age_ns,
+            [this](const std::string& line) { warnings += line + '\n'; }, nullptr, FolderRetention::kEmptyLogsKept,
+            logs_in_memory);
     }
     void open_log() {
         ++desk.options.seed;
@@ -74,6 +76,7 @@ struct TimedDesk : testing::Test {
 
     std::int64_t now = 0;
     std::int64_t clock_error = 0;
+    std::size_t logs_in_memory = FolderRetention::kLogsInMemory;
     std::string warnings;
     sim::SimDisk disk{1};
     Desk desk{disk, "/desk"};
