@@ -89,6 +89,50 @@ class Services(Case):
             self.assertEqual([(it.data, it.submitter) for it in reader],
                              [(b"mon", "service matcher")] * 3 + [(b"tue", "service matcher")] * 2)
 
+    def test_yesterdays_topic_is_not_taken_for_the_input_after_a_restart_in_the_evening(self):
+        group = {"replicas": "mon=r1,r2,tue=r1,r2,reports=r1,r2", "replica_groups": "desk=mon,tue,reports"}
+        cases = {"cancels": (True, False), "loads": (True, True), "stays": (False, False), "both": (False, True)}
+
+        def close(engine, results):
+            results.close()
+            self.wait_for_events(engine, EventKind.TOPIC_CLOSED)
+
+        def read(engine, day, loads):
+            positions = [engine.load_snapshot(day, PATIENCE).position] if loads else []
+            subscription = engine.subscribe(day, start="first", positions=positions)
+            poll_until(engine, lambda items: len(messages_in(items)) == 1)
+            return subscription
+
+        def answer(results, day):
+            results.set_cause(1)
+            results.send(day.encode())
+            results.wait_for_commit(timeout=PATIENCE)
+
+        self.replica("r1", **group)
+        with self.node("r2", **self.replica_keys("r2", **group)) as engine:
+            for day in "mon", "tue":
+                gateway = engine.publish(day, submit=True)
+                gateway.send(b"order", timeout=PATIENCE)
+                gateway.wait_for_commit(timeout=PATIENCE)
+            with read(engine, "mon", True):
+                for name in cases:
+                    results = engine.publish("reports", submit=True, service=name)
+                    answer(results, "mon")
+                    close(engine, results)
+        for name, (cancels, loads) in cases.items():
+            with self.node("r2", **self.replica_keys("r2", **group)) as engine:
+                results = engine.publish("reports", submit=True, service=name)
+                monday = read(engine, "mon", True)
+                if cancels:
+                    monday.cancel()
+                close(engine, results)
+                results = engine.publish("reports", submit=True, service=name)
+                with read(engine, "tue", loads):
+                    answer(results, "tue")
+        with bowline.JournalReader(f"{self.folder}/r2", "reports") as reader:
+            self.assertEqual([(it.data, it.submitter) for it in reader],
+                             [(day, f"service {name}") for day in (b"mon", b"tue") for name in cases])
+
     def test_an_instance_that_is_no_replica_is_told_which_of_those_have_none(self):
         self.replica("r3"), self.replica("r4")
         replicas = [self.replica("r1"), self.replica("r2")]

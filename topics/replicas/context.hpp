@@ -83,9 +83,9 @@ struct CommonState {
     std::vector<bool> is_up;  ///< by peer
     Contacts contacts;
     std::vector<const LocalReplica*> replicas = {};
-    std::set<std::string, std::less<>> inputs = {};  ///< the topics from which services have had causes
-    std::vector<std::size_t> ready = {};             ///< the units that are due at once
-    Time next_timer = Time::never();                 ///< no other unit is due before this
+    std::set<std::string, std::less<>> service_topics = {};  ///< to which a service of this process has submitted
+    std::vector<std::size_t> ready = {};                     ///< the units that are due at once
+    Time next_timer = Time::never();                         ///< no other unit is due before this
 };
 
 /// The node, as its replicas and submitters see it. Each unit of Replication has a copy, so that serve_by() names it.

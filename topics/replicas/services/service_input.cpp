@@ -7,6 +7,23 @@
 #include "topics/replicas/services/last_results.hpp"
 
 namespace bowline::topics::replicas {
+namespace {
+
+std::uint64_t next_of(const Feed& feed) { return feed.has_started() ? feed.next() : feed.position.next(); }
+
+}  // namespace
+
+ServiceInput::ServiceInput(const Context& node, const std::string& results) : node_(node), results_(results) {
+    node.feeds.keeps_replicated = true;
+    if (node_.common->service_topics.insert(results_).second) {
+        return;
+    }
+    for (const Feed& feed : node_.feeds.all()) {
+        if (feed.is_replicated) {
+            next_at_start_.emplace(feed.name, next_of(feed));
+        }
+    }
+}
 
 std::optional<std::uint64_t> ServiceInput::epoch_of(std::uint64_t cause) const {
     if (protocol::mutated("r43_cause_without_epoch")) {
@@ -66,11 +83,14 @@ void ServiceInput::update_id(const Feed* feed) {
 }
 
 /// Once the program has loaded any snapshot, only such topics count.
-ServiceInput::Candidates ServiceInput::candidates(bool counts_former_inputs) const {
+ServiceInput::Candidates ServiceInput::candidates(Among among) const {
     const auto counts = [&](std::string_view topic) {
         const Feed* const feed = node_.feeds.find_replicated(topic);
-        return counts_former_inputs || feed == nullptr || feed->subscription() != 0 ||
-               !node_.common->inputs.contains(topic);
+        if (among == Among::all || feed == nullptr || feed->subscription() == 0) {
+            return among == Among::all;
+        }
+        const auto start = next_at_start_.find(topic);
+        return among == Among::subscribed || start == next_at_start_.end() || start->second != next_of(*feed);
     };
     const auto has_loaded = [&](std::string_view topic) {
         return std::ranges::any_of(node_.common->replicas, [&](const LocalReplica* it) {
@@ -89,10 +109,15 @@ ServiceInput::Candidates ServiceInput::candidates(bool counts_former_inputs) con
     return found;
 }
 
-/// An earlier input that the program has stopped reading, such as yesterday's, counts only if nothing else does.
+/// Yesterday's input has no subscription, or has had no message since the service was published again. It counts only
+/// if nothing else does.
 ServiceInput::Candidates ServiceInput::candidates() const {
-    const Candidates current = candidates(false);
-    return current.count != 0 ? current : candidates(true);
+    for (const Among among : {Among::advancing, Among::subscribed}) {
+        if (const Candidates found = candidates(among); found.count != 0) {
+            return found;
+        }
+    }
+    return candidates(Among::all);
 }
 
 const Feed* ServiceInput::infer() {
@@ -113,7 +138,7 @@ bool ServiceInput::on_cause(std::uint64_t cause) {
     } else if (feed == nullptr && feeds_seen_ != node_.feeds.replicated_count()) {
         feed = infer();
     }
-    const std::uint64_t next = feed == nullptr ? 0 : feed->has_started() ? feed->next() : feed->position.next();
+    const std::uint64_t next = feed == nullptr ? 0 : next_of(*feed);
     if (cause >= next && (feed_ == nullptr || (feed_->has_started() && cause != last_cause_))) {
         if (given_.empty()) {  // its causes are other numbers
             feeds_seen_ = feed == nullptr || next != 0 ? node_.feeds.replicated_count() : 0;
@@ -130,7 +155,6 @@ bool ServiceInput::on_cause(std::uint64_t cause) {
         replica_ = own != node_.common->replicas.end() ? *own : nullptr;
         history_ = feed->has_started() ? feed->epoch() : feed->position.epoch();
         rewinds_ = feed->counts().rewinds;
-        node_.common->inputs.emplace(name());
         update_id(feed);
     }
     last_cause_ = cause;

@@ -2,6 +2,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -16,9 +18,7 @@ class ServiceInput {
 public:
     /// `results`: the name of the topic to which the service submits. Only take_reused(), serve() and on_cause()
     /// use it.
-    ServiceInput(const Context& node, const std::string& results) : node_(node), results_(results) {
-        node.feeds.keeps_replicated = true;
-    }
+    ServiceInput(const Context& node, const std::string& results);
 
     /// Empty while it is not known.
     [[nodiscard]] std::string_view name() const { return feed_ != nullptr ? feed_->name : std::string_view(); }
@@ -55,7 +55,8 @@ private:
 
         [[nodiscard]] const Feed* only() const { return count == 1 ? last : nullptr; }
     };
-    [[nodiscard]] Candidates candidates(bool counts_former_inputs) const;
+    enum class Among : std::uint8_t { advancing, subscribed, all };
+    [[nodiscard]] Candidates candidates(Among among) const;
     [[nodiscard]] Candidates candidates() const;
     [[nodiscard]] const Feed* infer();
     /// With the inferred input, or nullptr.
@@ -64,6 +65,8 @@ private:
     const Context& node_;
     const std::string& results_;
     std::string given_;
+    /// Where the node's replicated topics were when the service was published again. Empty for its first publisher.
+    std::map<std::string, std::uint64_t, std::less<>> next_at_start_;
     std::uint64_t id_ = 0;
     bool has_changed_ = false;
     std::size_t feeds_at_guess_ = 0;  ///< the node had so many when it last chose the likely input

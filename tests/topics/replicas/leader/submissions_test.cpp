@@ -85,7 +85,7 @@ TEST(Submissions, NoCommitWorksForADeadSubmitterAndOnlyALiveOneIsKept) {
     crowded.add(Summary::kSubmittersMax);
     for (std::size_t who = 0; who != Summary::kSubmittersMax; ++who) {
         crowded.add(std::to_string(who));
-        crowded.bytes.resize(crowded.bytes.size() + sizeof(Summary::Latest));
+        crowded.bytes.resize(crowded.bytes.size() + 3 * sizeof(std::uint64_t));  // run, number and place
     }
     WordReader in(crowded.bytes);
     it.self.log().adopt(Summary::read(in));
