@@ -15,10 +15,14 @@
 namespace bowline::testing {
 namespace {
 
+using ::testing::AllOf;
 using ::testing::Contains;
+using ::testing::Each;
 using ::testing::ElementsAre;
+using ::testing::EndsWith;
 using ::testing::HasSubstr;
 using ::testing::IsEmpty;
+using ::testing::SizeIs;
 
 /// Keeps a line for each event of a topic, and one for each run of its messages.
 struct TopicDiary {
@@ -188,6 +192,28 @@ TEST_F(ClosedTopics, AReaderThatIsCutOffForAWholeTopicGetsItAfterThePublishersRe
     world.heal();
     world.run_for(10s);
     EXPECT_THAT(reader->lines, ElementsAre("fills.mon messages 1-3", "fills.mon topic_ended 0-3"));
+}
+
+TEST_F(ClosedTopics, AMarkThatAPowerCutHasSetBackHidesNoTopic) {
+    start_gateway();
+    std::vector<Publisher> topics;
+    for (const char* const name : {"fills.a", "fills.b", "fills.c", "fills.d", "fills.e", "fills.f"}) {
+        topics.push_back(open(name, 1));
+    }
+    world.start(node("reader"), record);
+    world.run_for(60s);
+    world.crash("reader");
+    world.partition({"gateway"}, {"reader"});
+    start_reader({});
+    world.run_for(60s);
+    for (Publisher& topic : topics) {
+        send(topic, 2);
+    }
+    world.cut_power("gateway");
+    start_gateway();
+    world.heal();
+    world.run_for(10s);
+    EXPECT_THAT(reader->lines, AllOf(SizeIs(topics.size()), Each(EndsWith("messages 2-3"))));
 }
 
 TEST_F(ClosedTopics, AReaderThatIsCutOffForAWholeTopicGetsItAlthoughItsNameIsOpenAgain) {

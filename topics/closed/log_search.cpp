@@ -7,6 +7,7 @@
 #include "journal/head_file.hpp"
 #include "journal/paths.hpp"
 #include "journal/reader.hpp"
+#include "journal/tail.hpp"
 #include "protocol/mutant.hpp"
 
 namespace bowline::topics {
@@ -91,16 +92,30 @@ journal::Outcome<void> LogSearch::list() {
     return {};
 }
 
+/// A crash can leave the mark behind the messages, so a log that may be served is read from there on.
+journal::Outcome<journal::Point> LogSearch::end_of(const std::string& path, const journal::Head& head) const {
+    if (!head.is_open) {
+        return head.end;
+    }
+    const auto known = question_.names.find(head.name.topic);
+    const bool may_be_served = known != question_.names.end()
+                                   ? !known->second.open_epoch
+                                   : protocol::topics::matches(question_.pattern, head.name.topic);
+    if (may_be_served && head.is_growing()) {
+        if (const auto tail = journal::find_tail(*folder_->disk, path, head); tail || tail.may_pass()) {
+            return tail ? journal::Outcome<journal::Point>(tail->end) : tail.fault();
+        }
+    }
+    return journal::read_synced_point(*folder_->disk, path, head);
+}
+
 journal::Outcome<std::optional<LogSearch::Log>> LogSearch::read(const std::string& file) {
     if (!journal::id_in_name(file)) {
         return std::optional<Log>();
     }
     Log log{.path = folder_->path + '/' + file, .head = {}};
     journal::Outcome<journal::Head> head = journal::HeadFile(*folder_->disk, log.path).load();
-    const journal::Outcome<journal::Point> synced = !head ? head.fault()
-                                                    : head->is_open
-                                                        ? journal::read_synced_point(*folder_->disk, log.path, *head)
-                                                        : head->end;
+    const journal::Outcome<journal::Point> synced = head ? end_of(log.path, *head) : head.fault();
     if (synced.may_pass()) {
         return synced.fault();
     }

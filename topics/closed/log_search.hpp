@@ -91,6 +91,7 @@ private:
     journal::Outcome<void> look_at(const std::string& file);
     /// Nothing if that is no readable log of this publisher.
     [[nodiscard]] journal::Outcome<std::optional<Log>> read(const std::string& file);
+    [[nodiscard]] journal::Outcome<journal::Point> end_of(const std::string& path, const journal::Head& head) const;
     /// The log that the publisher would continue.
     [[nodiscard]] journal::Outcome<std::optional<Log>> newest_log(const std::string& name, const Known& known);
     [[nodiscard]] journal::Outcome<std::uint64_t> first_wanted(const Log& log) const;

@@ -70,12 +70,12 @@ bool Bookmarks::drop_surplus(Time now) {
     const std::string_view topic = node_.names.text(key.second);
     const Bookmark dropped = remove(all_.find(key));
     subscriptions_.erase_given(publisher, topic);
-    if (is_final) {
+    if (is_final && dropped.stage() == Bookmark::Stage::ended) {
         if (dropped_final_.size() == kDroppedFinalMax) {
             dropped_final_.pop_front();
         }
         dropped_final_.emplace_back(dropped.position().epoch(), dropped.position().subscription());
-    } else {
+    } else if (!is_final) {
         node_.names.mark(key.first, NameTable::Mark::lost_position);
         node_.names.mark(key.second, NameTable::Mark::lost_position);
         dropped_at_ = node_.clock.now(now);
