@@ -12,9 +12,13 @@ if is_complete
     test('python-' + part, python, args: files(part + '_test.py'), env: environment,
       depends: [bowline, shared_lib, testing_lib], suite: 'dpdk', timeout: 180)
   endforeach
-  foreach part : ['advice', 'alerts', 'days', 'limits', 'symbols']
+  foreach part : ['advice', 'alerts', 'limits', 'symbols']
     test('command-' + part, python, args: files('../tools/' + part + '_test.py'), env: environment,
       depends: [bowline, shared_lib], suite: 'dpdk', timeout: 180)
+  endforeach
+  foreach part, suite : {'Days': 'dpdk', 'Syncs': 'release'}
+    test('command-' + part.to_lower(), python, args: [files('../tools/days_test.py'), part], env: environment,
+      depends: [bowline, shared_lib], suite: suite, timeout: 180)
   endforeach
   recording_test = files('../tools/recording_test.py')
   test('recording', python, args: [recording_test, 'Recordings', 'StalledDisk'], env: environment,

@@ -1,5 +1,6 @@
 """The commands read the topics of earlier days from a publisher that has restarted since."""
 
+import re
 import time
 import unittest
 
@@ -7,7 +8,7 @@ import bowline
 from commands import PATIENCE, Commands
 
 
-class Days(Commands):
+class WithDesk(Commands):
     def publish(self, topic, data):
         self.run_as("desk", "pub", topic, "--lines", "-o", "journal=journal", stdin=data)
 
@@ -18,6 +19,28 @@ class Days(Commands):
     def read(self, *options, **expected):
         return self.run_as("risk", "sub", "fills.*", "--wait", "1min", *options, **expected)[0]
 
+
+class Syncs(WithDesk):
+    def test_after_a_reboot_sub_takes_back_its_last_write_and_syncs_the_output_before_each_position(self):
+        self.publish("fills.mon", b"a\nb\n")
+        self.start_today()
+        out = self.folder / "out"
+        out.write_bytes(b"old\ntor")
+        (self.folder / "position").write_text(f"> writing {out.stat().st_dev + 1}:{out.stat().st_ino} 4 9\n")
+        self.ends(self.start("sub", "fills.*", "--closed", "--until-end", "--lines", "--position-file", "position",
+                             "--name", "risk", *self.on_host,
+                             through=["sh", "-c", 'exec strace -y -o calls -P out -P position "$@" >>out', "sh"]))
+        self.assertEqual(out.read_bytes(), b"old\na\nb\n")
+        unsynced = set()
+        calls = re.findall(r"(?m)^(p?write\w*|ftruncate|fdatasync)\(\d+<.*?/(out|position)>",
+                           (self.folder / "calls").read_text())
+        for call, file in calls:
+            self.assertLessEqual(unsynced, {file}, calls)
+            unsynced = set() if call == "fdatasync" else {file}
+        self.assertEqual((calls[0], unsynced), (("ftruncate", "out"), set()))
+
+
+class Days(WithDesk):
     def test_sub_reads_closed_topics_on_request_and_resumes_in_them(self):
         self.publish("fills.mon", b"a\nb\nc\n")
         self.publish("fills.tue", b"d\ne\n")

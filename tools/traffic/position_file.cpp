@@ -165,9 +165,11 @@ Result<void> PositionFile::take_back(const std::string& announcement) {
     off_t from = 0;
     off_t to = 0;
     struct stat info {};
-    const bool is_ours = words >> name >> from >> to && name == output_name_ && ::fstat(output_, &info) == 0 &&
-                         from < info.st_size && info.st_size <= to;
-    if (is_ours && (::ftruncate(output_, from) != 0 || ::lseek(output_, 0, SEEK_END) < 0)) {
+    // A device can have another number after a reboot.
+    const auto inode_in = [](const std::string& text) { return text.substr(text.find(':') + 1); };
+    const bool is_ours = words >> name >> from >> to && guards_output() && inode_in(name) == inode_in(output_name_) &&
+                         ::fstat(output_, &info) == 0 && from < info.st_size && info.st_size <= to;
+    if (is_ours && (::ftruncate(output_, from) != 0 || ::lseek(output_, 0, SEEK_END) < 0 || !sync_data(output_))) {
         const int error = errno;
         return system_error("cannot take an unfinished write back from standard output: " + explain_errno(error));
     }

@@ -312,11 +312,12 @@ Result<SendStatus> Publication::send_at(Clock::time_point due, Publisher publish
 
 Result<void> Publication::linger_for(PublishedTopic& topic) {
     const Clock::time_point until = Clock::now() + std::chrono::nanoseconds(options_->linger.ns());
-    for (topic.look(); topic.is_being_read() && Clock::now() < until; topic.look()) {
+    for (topic.look(); topic.is_worth_a_wait() && Clock::now() < until; topic.look()) {
         if (Result<void> well = turn(kNapMax); !well) {
             return well;
         }
     }
+    topic.give_up_on_slow_readers();
     return {};
 }
 

@@ -103,7 +103,8 @@ bool PublishedTopic::look() {
         const std::string name(status.peer.name());
         Reader& reader = readers_[name];
         has_moved = has_moved || (status.handled > reader.handled && holds_for(name, reader));
-        reader = {.handled = status.handled, .is_there = true, .is_up = status.up};
+        reader = {
+            .handled = status.handled, .is_there = true, .is_up = status.up, .ignored_before = reader.ignored_before};
     }
     return has_moved;
 }
@@ -127,6 +128,23 @@ bool PublishedTopic::is_being_read() const {
     const std::uint64_t sent = publisher_.status().sent;
     return std::ranges::any_of(readers_,
                                [&](const auto& entry) { return entry.second.is_up && entry.second.handled < sent; });
+}
+
+bool PublishedTopic::is_worth_a_wait() const {
+    const std::uint64_t sent = publisher_.status().sent;
+    return std::ranges::any_of(readers_, [&](const auto& entry) {
+        const Reader& reader = entry.second;
+        return reader.is_up && reader.handled < sent && reader.handled >= reader.ignored_before;
+    });
+}
+
+void PublishedTopic::give_up_on_slow_readers() {
+    const std::uint64_t sent = publisher_.status().sent;
+    for (auto& [name, reader] : readers_) {
+        if (reader.handled < sent) {
+            reader.ignored_before = sent;
+        }
+    }
 }
 
 std::string PublishedTopic::debt() const {

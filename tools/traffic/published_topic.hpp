@@ -60,6 +60,9 @@ public:
     [[nodiscard]] bool knows(const std::string& subscriber) const { return readers_.contains(subscriber); }
     /// Whether one that is up has yet to reach the last message.
     [[nodiscard]] bool is_being_read() const;
+    /// The same, without those that were behind at give_up_on_slow_readers() and have not come that far since.
+    [[nodiscard]] bool is_worth_a_wait() const;
+    void give_up_on_slow_readers();
     /// What to say of a subscriber for which the topic holds, should it get no further. Empty if all have everything.
     [[nodiscard]] std::string debt() const;
     /// The first time that one of those was left behind; or empty.
@@ -79,6 +82,7 @@ private:
         std::uint64_t handled = 0;
         bool is_there = false;
         bool is_up = false;
+        std::uint64_t ignored_before = 0;
     };
 
     void tell_of_subscriber(const Event& event) const;
