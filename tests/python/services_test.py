@@ -133,6 +133,45 @@ class Services(Case):
             self.assertEqual([(it.data, it.submitter) for it in reader],
                              [(day, f"service {name}") for day in (b"mon", b"tue") for name in cases])
 
+    def test_another_replicated_topic_is_not_taken_for_the_input(self):
+        group = {"replicas": "orders=r1,r2,prices=r1,r2,reports=r1,r2", "replica_groups": "desk=orders,prices,reports"}
+
+        def submit_and_read(topic, count):
+            for _ in range(count):
+                gateways[topic].send(b"x", timeout=PATIENCE)
+            poll_until(engine, lambda items: len(messages_in(items)) == count)
+
+        def answer(cause):
+            results.set_cause(cause)
+            results.send(b"%d" % cause)
+            results.wait_for_commit(timeout=PATIENCE)
+
+        def publish_again():
+            results.close()
+            self.wait_for_events(engine, EventKind.TOPIC_CLOSED)
+            return engine.publish("reports", submit=True, service="matcher")
+
+        self.replica("r1", **group)
+        with self.node("r2", **self.replica_keys("r2", **group)) as engine:
+            gateways = {topic: engine.publish(topic, submit=True) for topic in ("orders", "prices")}
+            results = engine.publish("reports", submit=True, service="matcher")
+            engine.subscribe("prices", start="first")
+            submit_and_read("prices", 5)
+            with engine.subscribe("orders", positions=[engine.load_snapshot("orders", PATIENCE).position]) as orders:
+                submit_and_read("orders", 2)
+                positions = orders.positions()
+            answer(1)  # after the subscription has ended
+            self.assertTrue(any("takes 'orders' for its input, but this node has also read message 1 of 'prices'" in it
+                                for it in self.log), self.log)
+            engine.subscribe("orders", positions=positions)
+            submit_and_read("orders", 1)
+            results = publish_again()
+            submit_and_read("prices", 1)
+            answer(1)  # a repeat, although only the other topic has had a message since
+            answer(2)
+        with bowline.JournalReader(f"{self.folder}/r2", "reports") as reader:
+            self.assertEqual([it.data for it in reader], [b"1", b"2"])
+
     def test_an_instance_that_is_no_replica_is_told_which_of_those_have_none(self):
         self.replica("r3"), self.replica("r4")
         replicas = [self.replica("r1"), self.replica("r2")]

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <fmt/format.h>
+
 #include "protocol/mutant.hpp"
 #include "topics/replicas/services/last_results.hpp"
 
@@ -13,11 +15,9 @@ std::uint64_t next_of(const Feed& feed) { return feed.has_started() ? feed.next(
 
 }  // namespace
 
-ServiceInput::ServiceInput(const Context& node, const std::string& results) : node_(node), results_(results) {
+ServiceInput::ServiceInput(const Context& node, const std::string& results)
+    : node_(node), results_(results), is_published_again_(!node.common->service_topics.insert(results).second) {
     node.feeds.keeps_replicated = true;
-    if (node_.common->service_topics.insert(results_).second) {
-        return;
-    }
     for (const Feed& feed : node_.feeds.all()) {
         if (feed.is_replicated) {
             next_at_start_.emplace(feed.name, next_of(feed));
@@ -45,7 +45,7 @@ std::optional<std::uint64_t> ServiceInput::epoch_of(std::uint64_t cause) const {
 void ServiceInput::serve(std::uint64_t known) {
     if (first_cause_ == UINT64_MAX && feeds_at_guess_ != node_.feeds.replicated_count()) {
         feeds_at_guess_ = node_.feeds.replicated_count();
-        update_id(candidates().only());  // so that the first result need not wait for the leader's answer
+        update_id(candidates(std::nullopt).only());  // so that the first result need not wait for the leader's answer
     }
     if (feed_ == nullptr || is_rewound()) {
         return;
@@ -82,15 +82,30 @@ void ServiceInput::update_id(const Feed* feed) {
     has_changed_ = std::exchange(id_, id) != id || has_changed_;
 }
 
+bool ServiceInput::is_among(Among among, const Feed& feed, std::optional<std::uint64_t> cause) const {
+    const bool is_subscribed = feed.subscription() != 0;
+    const std::uint64_t next = next_of(feed);
+    const auto known = next_at_start_.find(std::string_view(feed.name));
+    const std::uint64_t start = known != next_at_start_.end() ? known->second : 0;
+    switch (among) {
+        case Among::recent:
+            return (is_subscribed && !is_published_again_) ||
+                   (cause ? start <= *cause && *cause < next : is_subscribed && (start == 0 || start != next));
+        case Among::at_cause:
+            return is_subscribed && cause && *cause + 1 == next;
+        case Among::subscribed:
+            return is_subscribed;
+        case Among::all:
+            break;
+    }
+    return true;
+}
+
 /// Once the program has loaded any snapshot, only such topics count.
-ServiceInput::Candidates ServiceInput::candidates(Among among) const {
+ServiceInput::Candidates ServiceInput::candidates(Among among, std::optional<std::uint64_t> cause) const {
     const auto counts = [&](std::string_view topic) {
         const Feed* const feed = node_.feeds.find_replicated(topic);
-        if (among == Among::all || feed == nullptr || feed->subscription() == 0) {
-            return among == Among::all;
-        }
-        const auto start = next_at_start_.find(topic);
-        return among == Among::subscribed || start == next_at_start_.end() || start->second != next_of(*feed);
+        return feed != nullptr ? is_among(among, *feed, cause) : among == Among::all;
     };
     const auto has_loaded = [&](std::string_view topic) {
         return std::ranges::any_of(node_.common->replicas, [&](const LocalReplica* it) {
@@ -109,25 +124,41 @@ ServiceInput::Candidates ServiceInput::candidates(Among among) const {
     return found;
 }
 
-/// Yesterday's input has no subscription, or has had no message since the service was published again. It counts only
-/// if nothing else does.
-ServiceInput::Candidates ServiceInput::candidates() const {
-    for (const Among among : {Among::advancing, Among::subscribed}) {
-        if (const Candidates found = candidates(among); found.count != 0) {
+ServiceInput::Candidates ServiceInput::candidates(std::optional<std::uint64_t> cause) const {
+    for (const Among among : {Among::recent, Among::at_cause, Among::subscribed}) {
+        if (const Candidates found = candidates(among, cause); found.count != 0) {
             return found;
         }
     }
-    return candidates(Among::all);
+    return candidates(Among::all, cause);
 }
 
-const Feed* ServiceInput::infer() {
-    const Candidates found = candidates();
+const Feed* ServiceInput::infer(std::uint64_t cause) {
+    const Candidates found = candidates(cause);
     if (found.count > 1 && !std::exchange(is_ambiguous_, true)) {
         node_.warn(results_,
                    "this node reads several replicated topics, so its service may lose results after a forced "
                    "leader or a change of input; name the topic of its causes with set_input");
     }
+    if (const Feed* const input = found.only(); input != nullptr && cause < next_of(*input)) {
+        warn_if_in_doubt(*input, cause);
+    }
     return found.only();
+}
+
+void ServiceInput::warn_if_in_doubt(const Feed& input, std::uint64_t cause) const {
+    if (input.subscription() != 0 && is_among(Among::recent, input, cause)) {
+        return;
+    }
+    for (const Feed& other : node_.feeds.all()) {
+        if (other.is_replicated && &other != &input && std::string_view(other.name) != results_ &&
+            other.subscription() != 0 && cause < next_of(other)) {
+            return node_.warn(results_, fmt::format("its service takes '{}' for its input, but this node has also read "
+                                                    "message {} of '{}'; if that is the cause, results may be lost, so "
+                                                    "name the topic of the causes with set_input",
+                                                    std::string_view(input.name), cause, std::string_view(other.name)));
+        }
+    }
 }
 
 bool ServiceInput::on_cause(std::uint64_t cause) {
@@ -136,7 +167,7 @@ bool ServiceInput::on_cause(std::uint64_t cause) {
     if (feed == nullptr && !given_.empty()) {
         feed = node_.feeds.find_replicated(given_);
     } else if (feed == nullptr && feeds_seen_ != node_.feeds.replicated_count()) {
-        feed = infer();
+        feed = infer(cause);
     }
     const std::uint64_t next = feed == nullptr ? 0 : next_of(*feed);
     if (cause >= next && (feed_ == nullptr || (feed_->has_started() && cause != last_cause_))) {

@@ -55,17 +55,27 @@ private:
 
         [[nodiscard]] const Feed* only() const { return count == 1 ? last : nullptr; }
     };
-    enum class Among : std::uint8_t { advancing, subscribed, all };
-    [[nodiscard]] Candidates candidates(Among among) const;
-    [[nodiscard]] Candidates candidates() const;
-    [[nodiscard]] const Feed* infer();
+    /// The topics in which the input is sought, in this order. Yesterday's input thus counts only if no other does.
+    enum class Among : std::uint8_t {
+        recent,    ///< read past the cause since the service was published, or subscribed if that was the first time
+        at_cause,  ///< the cause is its last message
+        subscribed,
+        all,
+    };
+    /// Before the first cause, `cause` is empty.
+    [[nodiscard]] bool is_among(Among among, const Feed& feed, std::optional<std::uint64_t> cause) const;
+    [[nodiscard]] Candidates candidates(Among among, std::optional<std::uint64_t> cause) const;
+    [[nodiscard]] Candidates candidates(std::optional<std::uint64_t> cause) const;
+    [[nodiscard]] const Feed* infer(std::uint64_t cause);
+    void warn_if_in_doubt(const Feed& input, std::uint64_t cause) const;
     /// With the inferred input, or nullptr.
     void update_id(const Feed* feed);
 
     const Context& node_;
     const std::string& results_;
+    bool is_published_again_;
     std::string given_;
-    /// Where the node's replicated topics were when the service was published again. Empty for its first publisher.
+    /// Where the node's replicated topics were when the service was published.
     std::map<std::string, std::uint64_t, std::less<>> next_at_start_;
     std::uint64_t id_ = 0;
     bool has_changed_ = false;
