@@ -42,22 +42,31 @@ void ClockMonitor::start(std::uint64_t retain_age_ns, std::optional<std::uint64_
     }
     // A long pause and a clock that is ahead look the same.
     const std::uint64_t grace_ns = std::min(retain_age_ns, kStartGraceNs);
-    earlier_.push_back({static_cast<std::int64_t>(*newest_ns - now->monotonic_ns), now->monotonic_ns + grace_ns});
-    started_ns_ = now->wall_ns;
+    earlier_.push_back({static_cast<std::int64_t>(*newest_ns - now->monotonic_ns), now->monotonic_ns + grace_ns, true});
+    started_ = *now;
     warn_if_all_expire(*newest_ns);
+}
+
+void ClockMonitor::on_log_opened(std::uint64_t last_ns) {
+    const std::lock_guard guard(mutex_);
+    newest_opened_ns_ = std::max(newest_opened_ns_, last_ns <= started_.wall_ns ? last_ns : 0);
 }
 
 void ClockMonitor::report_newest(std::uint64_t newest_ns) {
     const std::lock_guard guard(mutex_);
+    newest_ns = std::max(newest_ns, newest_opened_ns_);
+    if (!earlier_.empty() && earlier_.front().is_from_start) {
+        earlier_.front().offset_ns = static_cast<std::int64_t>(newest_ns - started_.monotonic_ns);
+    }
     warn_if_all_expire(newest_ns);
 }
 
 void ClockMonitor::warn_if_all_expire(std::uint64_t newest_ns) {
-    if (newest_ns != 0 && started_ns_ > newest_ns + std::max(retain_age_ns_, kStartGraceNs)) {
+    if (newest_ns != 0 && started_.wall_ns > newest_ns + std::max(retain_age_ns_, kStartGraceNs)) {
         warn_(fmt::format(
             "by the system clock, the journal's newest message is {} old, so journal_retain_age may "
             "delete all stored messages in {}; if the clock is wrong, correct it or stop this process",
-            rough_duration(started_ns_ - newest_ns), rough_duration(std::min(retain_age_ns_, kStartGraceNs))));
+            rough_duration(started_.wall_ns - newest_ns), rough_duration(std::min(retain_age_ns_, kStartGraceNs))));
     }
 }
 

@@ -34,8 +34,10 @@ public:
     explicit ClockMonitor(Disk& disk) : disk_(disk) {}
 
     /// Call before the first log is opened. `newest_ns` is the latest timestamp that is known to be in the folder, and
-    /// nothing if that has no log. With 0, no message expires during the grace period.
+    /// nothing if that has no log. With 0, no message expires during the grace period until report_newest().
     void start(std::uint64_t retain_age_ns, std::optional<std::uint64_t> newest_ns, WarningSink warn);
+    /// A writer has found this timestamp at the end of its log, which retention may not have read.
+    void on_log_opened(std::uint64_t last_ns);
     /// For a caller that gave start() the time 0, and has found the latest timestamp since.
     void report_newest(std::uint64_t newest_ns);
     /// Reads the clocks.
@@ -48,6 +50,7 @@ private:
     struct EarlierSetting {
         std::int64_t offset_ns = 0;  ///< the system clock minus the monotonic clock
         std::uint64_t until_ns = 0;  ///< by the monotonic clock
+        bool is_from_start = false;  ///< it takes the newest message to have been written at the start
     };
 
     void on_jump(std::int64_t jump_ns, std::uint64_t monotonic_ns);
@@ -57,7 +60,8 @@ private:
     std::mutex mutex_;
     WarningSink warn_ = [](const std::string& /*line*/) {};
     std::uint64_t retain_age_ns_ = 0;
-    std::uint64_t started_ns_ = 0;           ///< by the system clock
+    ClockReading started_;
+    std::uint64_t newest_opened_ns_ = 0;
     std::optional<std::int64_t> offset_ns_;  ///< at the last check
     std::int64_t jumped_ns_ = 0;
     std::vector<EarlierSetting> earlier_;

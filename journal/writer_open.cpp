@@ -212,6 +212,7 @@ Outcome<void> Writer::recover() {
     } else if (goes_on) {
         used_bytes = head_.end.offset;
     }
+    folder_.clock().on_log_opened(written_.time_ns);
     // The original of a copy may have gone on in this epoch, and given its next numbers to other messages.
     const std::uint32_t stamp = std::exchange(head_.stamp, 0);
     const bool is_copy = stamp != 0 && stamp != stamp_of(disk.changed_ns(mark_path(path()), Syncing::alone));

@@ -181,6 +181,19 @@ TEST_F(ManyLogs, HaveTheGracePeriodAndItsWarning) {
     EXPECT_EQ(logs_with_messages_at(1051), 0);
 }
 
+TEST_F(ManyLogs, ExpireDuringTheGracePeriodByTheNewestMessageEvenIfItsLogIsOpen) {
+    now = 80;
+    open_log();
+    publish(1);
+    sure(desk.writer->close());
+    now = 130;
+    boot();
+    open_log();
+    story_at(130);
+    EXPECT_EQ(logs_with_messages_at(130), 20) << "as at minute 81";
+    EXPECT_EQ(warnings, "");
+}
+
 TEST_F(ManyLogs, ExpireAfterTheClockIsSetBack) {
     boot();
     EXPECT_EQ(logs_with_messages_at(51), 40);
