@@ -1,6 +1,8 @@
 """The commands read the topics of earlier days from a publisher that has restarted since."""
 
+import os
 import re
+import subprocess
 import time
 import unittest
 
@@ -26,7 +28,9 @@ class Syncs(WithDesk):
         self.start_today()
         out = self.folder / "out"
         out.write_bytes(b"old\ntor")
-        (self.folder / "position").write_text(f"> writing {out.stat().st_dev + 1}:{out.stat().st_ino} 4 9\n")
+        birth = subprocess.check_output(["stat", "-c", "%.9W", out], env={**os.environ, "LC_ALL": "C"}, text=True)
+        device = out.stat().st_dev + (float(birth) != 0)  # where a file is known without its device
+        (self.folder / "position").write_text(f"> writing {device}:{out.stat().st_ino} 4 9 {birth}")
         self.ends(self.start("sub", "fills.*", "--closed", "--until-end", "--lines", "--position-file", "position",
                              "--name", "risk", *self.on_host,
                              through=["sh", "-c", 'exec strace -y -o calls -P out -P position "$@" >>out', "sh"]))
@@ -41,6 +45,16 @@ class Syncs(WithDesk):
 
 
 class Days(WithDesk):
+    def test_sub_takes_nothing_back_from_another_file_with_the_same_inode(self):
+        self.publish("fills.mon", b"a\n")
+        self.start_today()
+        out = self.folder / "out"
+        out.write_bytes(b"other\n")
+        (self.folder / "position").write_text(f"> writing {out.stat().st_dev + 1}:{out.stat().st_ino} 4 9 1.0\n")
+        self.ends(self.start("sub", "fills.*", "--closed", "--until-end", "--lines", "--position-file", "position",
+                             "--name", "risk", *self.on_host, through=["sh", "-c", 'exec "$@" >>out', "sh"]))
+        self.assertEqual(out.read_bytes(), b"other\na\n")
+
     def test_sub_reads_closed_topics_on_request_and_resumes_in_them(self):
         self.publish("fills.mon", b"a\nb\nc\n")
         self.publish("fills.tue", b"d\ne\n")

@@ -48,6 +48,13 @@ bool sync_folder_of(const std::filesystem::path& file) {
     return !folder || ::fsync(folder.get()) == 0 || errno == EINVAL;  // the folder need not be readable
 }
 
+/// When the file was made, or "-" if its file system does not tell.
+std::string birth_of(int fd) {
+    struct statx info {};
+    const bool is_known = ::statx(fd, "", AT_EMPTY_PATH, STATX_BTIME, &info) == 0 && (info.stx_mask & STATX_BTIME) != 0;
+    return is_known ? fmt::format("{}.{:09}", info.stx_btime.tv_sec, info.stx_btime.tv_nsec) : "-";
+}
+
 Error position_file_in_use(const std::string& path) {
     return system_error(fmt::format("--position-file {}: another process uses it; give each its own", path));
 }
@@ -63,6 +70,7 @@ Result<PositionFile> PositionFile::open(const std::string& path, int output) {
     PositionFile opened(path, output);
     if (struct stat info{}; ::fstat(output, &info) == 0 && S_ISREG(info.st_mode)) {
         opened.output_name_ = fmt::format("{}:{}", info.st_dev, info.st_ino);
+        opened.output_birth_ = birth_of(output);
     }
     opened.file_ = Descriptor(::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC | O_NONBLOCK, 0666));
     if (!opened.file_) {
@@ -167,7 +175,11 @@ Result<void> PositionFile::take_back(const std::string& announcement) {
     struct stat info {};
     // A device can have another number after a reboot.
     const auto inode_in = [](const std::string& text) { return text.substr(text.find(':') + 1); };
-    const bool is_ours = words >> name >> from >> to && guards_output() && inode_in(name) == inode_in(output_name_) &&
+    const auto is_renumbered = [&] {
+        std::string birth;
+        return words >> birth && birth != "-" && birth == output_birth_ && inode_in(name) == inode_in(output_name_);
+    };
+    const bool is_ours = words >> name >> from >> to && (name == output_name_ || is_renumbered()) &&
                          ::fstat(output_, &info) == 0 && from < info.st_size && info.st_size <= to;
     if (is_ours && (::ftruncate(output_, from) != 0 || ::lseek(output_, 0, SEEK_END) < 0 || !sync_data(output_))) {
         const int error = errno;
@@ -182,8 +194,8 @@ Result<void> PositionFile::announce(std::size_t bytes) {
         return {};
     }
     return wait_for_disk([&] {
-        return write(fmt::format("{}{} {} {}\n", kAnnouncement, output_name_, info.st_size,
-                                 info.st_size + static_cast<off_t>(bytes)));
+        return write(fmt::format("{}{} {} {} {}\n", kAnnouncement, output_name_, info.st_size,
+                                 info.st_size + static_cast<off_t>(bytes), output_birth_));
     });
 }
 

@@ -18,8 +18,8 @@ namespace bowline::tools {
 /// the death of the process at any moment. If the output is a regular file, both are synced, so it also outlasts that
 /// of the machine.
 ///
-/// Output and positions cannot be written in one step. If the output is a regular file, a line `> writing FILE FROM TO`
-/// therefore announces each write, and open() takes back one that the positions do not cover.
+/// Output and positions cannot be written in one step. If the output is a regular file, each write is therefore
+/// announced by a line `> writing FILE FROM TO BIRTH`, and open() takes back one that the positions do not cover.
 ///
 /// In a long file, the GoneTopics follow an empty line. A line `> dropped NS` says when one was last left out.
 ///
@@ -64,6 +64,7 @@ private:
     std::string real_path_;  // without symbolic links, which a rename would replace
     int output_;
     std::string output_name_;  // device and inode of a regular file
+    std::string output_birth_;
     Descriptor file_;
     std::size_t size_ = 0;
     std::vector<TopicPosition> positions_;

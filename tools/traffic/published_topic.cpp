@@ -141,7 +141,7 @@ bool PublishedTopic::is_worth_a_wait() const {
 void PublishedTopic::give_up_on_slow_readers() {
     const std::uint64_t sent = publisher_.status().sent;
     for (auto& [name, reader] : readers_) {
-        if (reader.handled < sent) {
+        if (reader.handled < sent && reader.handled >= reader.ignored_before) {
             reader.ignored_before = sent;
         }
     }
