@@ -194,6 +194,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r19_quiet_stays_quiet,  ///< a log that its readers have stopped polling is not announced at its next message
     r19_idle_stays_idle,    ///< readers are not told that an idle topic has a message again
     r19_end_needs_window,   ///< a stopping publisher tells its last number only within the stream
+    r19_shared_log_gets_no_end,   ///< a farewell tells no last number to a subscriber that shares the log
     r19_unwanted_for_ever,  ///< a peer that began without topics never gets any
     // R20: synced is on the disk
     r20_written_is_synced,     ///< what has been written counts as synced
@@ -538,6 +539,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r54_swaps_at_each_lag,        ///< followers that lag by turns replace each other each time
     r55_observer_gets_no_list,    ///< an observer is not told of the replicas' snapshots
     r57_send_does_not_poll,       ///< a program that only sends reaches nobody
+    r57_pause_is_round_trip,      ///< the time in which a program does not poll counts as a round trip
     // Shortcuts, which stay on for these alone
     short_packet_drops_rest,  ///< the only packet of a poll counts as one message, although it has several
     short_glance_repeats,     ///< a glance does not move past the message that it has delivered

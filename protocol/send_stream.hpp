@@ -98,6 +98,12 @@ public:
         conn_id_ = 0;
         opening_ = false;
     }
+    /// This end has read no acks for so long. If that exceeds the timeout, earlier packets give no RTT samples.
+    void on_not_read(Time now, Duration pause) {
+        if (pause > rtt_.base_rto(peer_ack_delay_) && !mutated("r57_pause_is_round_trip")) {
+            opened_at_ = now;
+        }
+    }
     /// Ends the connection. Nothing is sent, and only the give-up timer runs.
     void suspend();
     /// Like suspend(), for a peer that is out of view: unacknowledged data is kept until `retain_until`, regardless of
@@ -392,7 +398,7 @@ private:
     std::uint64_t handled_message_ = 0;
     Duration give_up_;
     Duration peer_ack_delay_;
-    Time opened_at_;
+    Time opened_at_;      ///< or when a pause ended; packets from before it give no RTT samples
     Time last_sent_;      ///< when the last data packet was sent
     Time last_progress_;  ///< see §6.6 of docs/PROTOCOL.md
 };

@@ -138,6 +138,8 @@ public:
         return ends_of_ == incarnation ? number : 0;
     }
 
+    /// Has the farewell tell the number after this node's last, for a topic in which the peer has no cursor.
+    void set_own_end(TopicId topic, std::uint64_t number) { end(protocol::topics::kTopicsMax + topic) = number; }
     /// A barred topic's cursor is halted as soon as the worker looks at any command, however many come before the
     /// `halt`. That `halt` must follow.
     void set_barred(TopicId topic, bool is_barred) { is_barred ? barred_.raise(topic) : barred_.lower(topic); }
@@ -167,6 +169,8 @@ public:
         return abandoned_.load(std::memory_order_relaxed) == generation;
     }
     [[nodiscard]] bool take_vacated() { return is_vacated_.exchange(false); }
+    /// 0 without set_own_end().
+    [[nodiscard]] std::uint64_t own_end(TopicId topic) const { return end(protocol::topics::kTopicsMax + topic); }
     void set_end(std::uint64_t incarnation, TopicId topic, std::uint64_t number) {
         if (ends_of_ != incarnation) {
             ends_of_ = 0;
@@ -199,10 +203,11 @@ public:
     std::atomic<bool> is_on_host{false};
 
 private:
-    static constexpr std::size_t kEndsBytes = protocol::topics::kTopicsMax * sizeof(std::uint64_t);
+    /// The ends of the peer's topics, and then those of this node's.
+    static constexpr std::size_t kEndsBytes = 2 * protocol::topics::kTopicsMax * sizeof(std::uint64_t);
 
-    [[nodiscard]] std::atomic_ref<std::uint64_t> end(TopicId topic) const {
-        return std::atomic_ref(static_cast<std::uint64_t*>(static_cast<void*>(memory_.bytes().data()))[topic]);
+    [[nodiscard]] std::atomic_ref<std::uint64_t> end(std::size_t place) const {
+        return std::atomic_ref(static_cast<std::uint64_t*>(static_cast<void*>(memory_.bytes().data()))[place]);
     }
 
     const LargeBuffer memory_;

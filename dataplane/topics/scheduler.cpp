@@ -199,6 +199,14 @@ void TopicScheduler::follow(Time now, const Peer& peer) {
     enlist(stream);
 }
 
+void TopicScheduler::on_pause(Time now, protocol::Duration pause) {
+    for (const PeerEntry& entry : entries_) {
+        if (entry.stream != nullptr) {
+            entry.stream->send.on_not_read(now, pause);
+        }
+    }
+}
+
 /// Ends the stream's generation, and begins the next if the peer has an association.
 void TopicScheduler::restart(Time now, TopicStream& stream, const Peer& peer) {
     for (TopicId topic = 0; stream.is_made.any() && topic < kTopicsMax; ++topic) {
@@ -285,8 +293,10 @@ std::size_t TopicScheduler::write_farewell(PeerIndex peer, TopicId& next, std::b
     const AssociationInUse& carrier = stream->association;
     std::size_t bytes = wire::kHeaderBytes;
     for (; next < kTopicsMax && bytes + protocol::topics::kFrameHeaderBytes <= carrier.packet_bytes_max; ++next) {
-        if (stream->is_made[next] && stream->reader(next).cursor.log()) {
-            const std::uint64_t end = stream->reader(next).cursor.log().next_number();
+        const bool has_cursor = stream->is_made[next] && stream->reader(next).cursor.log();
+        const std::uint64_t end =
+            std::max(has_cursor ? stream->reader(next).cursor.log().next_number() : 0, stream->mailbox.own_end(next));
+        if (end != 0) {
             bytes += protocol::topics::encode_frame_header(
                 protocol::topics::AskFrame{.topic = next, .end = end}.header(), 0, out + bytes);
         }

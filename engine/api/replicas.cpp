@@ -114,6 +114,15 @@ Result<void> Engine::save_snapshot_without_copy(const TopicPosition& position, s
     return os::no_memory();
 }
 
+Result<void> Engine::report_snapshots(std::string_view topic) try {
+    const Result<topics::replicas::Replica*> replica = own_replica(state_.get(), topic);
+    BOWLINE_TRY(replica);
+    (*replica)->snapshots().report();
+    return {};
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
 Result<std::optional<Snapshot>> Engine::load_snapshot(std::string_view topic) try {
     const Result<topics::replicas::Replica*> replica = own_replica(state_.get(), topic);
     BOWLINE_TRY(replica);

@@ -398,6 +398,15 @@ bowline_status bowline_engine_save_snapshot_without_copy(bowline_engine* engine,
     return guarded([&] { return save_snapshot(engine, position, state, length, {context, on_release}); });
 }
 
+bowline_status bowline_engine_report_snapshots(bowline_engine* engine, const char* topic) {
+    BOWLINE_RETURN_IF_NULL(engine);
+    BOWLINE_RETURN_IF_NULL(topic);
+    return guarded([&] {
+        BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::check_running(*engine));
+        return status_of(engine->engine.report_snapshots(topic));
+    });
+}
+
 bowline_status bowline_engine_load_snapshot(bowline_engine* engine, const char* topic, bowline_on_snapshot on_snapshot,
                                             void* context) {
     BOWLINE_RETURN_IF_NULL(engine);

@@ -107,6 +107,7 @@ Topics::Topics(detail::EngineState& engine, std::unique_ptr<OwnLogs> own, Topics
       unpolled({.owner = engine.owner,
                 .clock = engine.clock,
                 .logger = *engine.logger,
+                .suspect_after = protocol::Duration::ns(engine.config.suspect_after_ns),
                 .may_wait = engine.machine() == nullptr,
                 .poll = [&engine] { return detail::poll_for_send(engine); }},
                *this) {

@@ -37,7 +37,8 @@ UnpolledSends::UnpolledSends(Parts engine, Topics& topics)
       topics_(topics),
       served_at_(engine_.clock.now()),
       patience_(kSendPatienceMax),
-      has_polled_(!engine_.owner.batch.reasons.has(polling::Reason::unpolled)) {
+      has_polled_(!engine_.owner.batch.reasons.has(polling::Reason::unpolled)),
+      unpolled_since_(served_at_) {
     topics.poll.set_polled(has_polled_);
 }
 
@@ -46,9 +47,13 @@ void UnpolledSends::watch(Time now) {
         return;
     }
     watched_.next = now + kWatchPollsEvery;
+    if (blocked_since_.load() < now - kWatchPollsEvery * kTimesUntilUnpolled) {  // a poll may follow a send at once
+        warn_once("this node has messages or events that it has not taken");
+    }
     const std::uint64_t looks = topics_.publisher_calls().looks();
     watched_.times = std::exchange(watched_.looks, looks) == looks && looks != 0 ? watched_.times + 1 : 0;
     if (watched_.times == kTimesUntilUnpolled) {
+        unpolled_since_ = now - kWatchPollsEvery * kTimesUntilUnpolled;
         topics_.poll.set_polled(false);  // first, so that no poll can take the reason and leave this
         engine_.owner.batch.reasons.set(polling::Reason::unpolled);
     } else if (watched_.times == kTimesUntilWarning && (!is_served_ || has_unsent_) && topics_.poll.is_inline()) {
@@ -59,26 +64,42 @@ void UnpolledSends::watch(Time now) {
 void UnpolledSends::warn_once(const char* why) {
     if (!has_warned_.exchange(true)) {
         engine_.logger.warn(fmt::format(
-            "subscribers may be waiting for this program's messages, because {}; poll after you send", why));
+            "subscribers may be waiting for this program's messages, because {}; poll while you wait", why));
     }
 }
 
+bool UnpolledSends::end_pause(Time now) {
+    const Duration pause = now - unpolled_since_.exchange(now);
+    if (dataplane::topics::TopicScheduler* const scheduler = topics_.shared_state.inline_scheduler) {
+        scheduler->on_pause(now, pause);
+        return pause >= engine_.suspect_after;
+    }
+    return false;
+}
+
 void UnpolledSends::end() {
+    may_seem_down_ = false;
     if (!topics_.poll.is_polled()) {
         topics_.publisher_calls().on_polled_again();
+        may_seem_down_ = end_pause(engine_.clock.now());
     }
-    topics_.poll.set_polled(true);
+    // One poll is too few to come back into the peers' views, so a send before the next one is still served.
+    topics_.poll.set_polled(!may_seem_down_);
+    if (may_seem_down_) {
+        engine_.owner.batch.reasons.set(polling::Reason::unpolled);
+    }
     is_served_ = false;
+    blocked_since_ = Time::never();
     has_polled_ = true;
     engine_.owner.poller->open_claims = 0;
 }
 
 bool UnpolledSends::take_turn() {
-    if (engine_.poll()) {
-        return true;
+    const bool has_read = engine_.poll();
+    if (has_read || blocked_since_.load().is_never()) {
+        blocked_since_ = has_read ? Time::never() : engine_.clock.now();
     }
-    warn_once("this node has messages or events that it has not taken");
-    return false;
+    return has_read;
 }
 
 void UnpolledSends::serve(const topics::Topic& topic) {
@@ -92,8 +113,10 @@ void UnpolledSends::serve(const topics::Topic& topic) {
     patience_ = std::min(patience_ + pause / kSendPatienceParts, kSendPatienceMax);
     const bool is_first =
         topic.front().writer.next_number() == (topic.journal != nullptr ? topic.journal->first : 1) + 1;
+    const bool may_seem_down = end_pause(now) || may_seem_down_;
+    may_seem_down_ = false;
     // A program that has polled before is likely to poll after this send, so only its next one may wait.
-    const bool waits = is_served_.exchange(true) ? is_first || pause >= kSendPause : !has_polled_;
+    const bool waits = (is_served_.exchange(true) ? is_first || pause >= kSendPause : !has_polled_) || may_seem_down;
     if (take_turn() && waits && engine_.may_wait) {
         await_peers(topic, now);
     }
@@ -110,12 +133,20 @@ void UnpolledSends::await_peers(const topics::Topic& topic, Time now) {
     readers.begin_send(topic);
     constexpr Duration kNap = Duration::us(20);
     Duration waited;  // the naps count too, because a program's tests may hold the clock still
-    while (take_turn() && readers.are_awaited() && waited < patience_) {
+    // A subscriber that has just opened the topic still needs its start.
+    const auto lacks_frames = [this](const auto& subscriber) {
+        const bool is_peer = subscriber.first < topics_.shared_state.spread.peers();
+        const dataplane::topics::Mailbox* const mailbox =
+            is_peer ? topics_.shared_state.mailbox(subscriber.first) : nullptr;
+        return mailbox != nullptr && !mailbox->is_settled();
+    };
+    while (take_turn() && (readers.are_awaited() || std::ranges::any_of(topic.subscribers, lacks_frames)) &&
+           waited < patience_) {
         std::this_thread::sleep_for(std::chrono::nanoseconds(kNap.ns()));
         waited = std::max(waited + kNap, engine_.clock.now() - now);
     }
     readers.end_send();
-    served_at_ = engine_.clock.now();
+    unpolled_since_ = served_at_ = engine_.clock.now();
     patience_ = std::max(patience_ - waited, Duration());
 }
 

@@ -30,6 +30,7 @@ public:
         detail::Owner& owner;
         const Clock& clock;
         spdlog::logger& logger;
+        protocol::Duration suspect_after;
         bool may_wait = true;        ///< a simulated send takes no time
         std::function<bool()> poll;  ///< see Poll::poll_for_send()
     };
@@ -46,6 +47,8 @@ public:
 private:
     /// Returns false if it cannot do all the work of a poll.
     bool take_turn();
+    /// Call before the first turn after a pause. Returns whether the peers may take this node for down.
+    bool end_pause(protocol::Time now);
     void await_peers(const topics::Topic& topic, protocol::Time now);
     void warn_once(const char* why);
 
@@ -54,7 +57,10 @@ private:
     protocol::Time served_at_;
     protocol::Duration patience_;  ///< what is left of the time that sends may wait for peers
     bool has_polled_;
-    std::atomic<bool> is_served_{false};   ///< since the last poll
+    bool may_seem_down_ = false;  ///< as of the one poll that has followed a pause
+    std::atomic<protocol::Time> unpolled_since_;
+    std::atomic<protocol::Time> blocked_since_{protocol::Time::never()};  ///< by items that only a poll takes
+    std::atomic<bool> is_served_{false};                                  ///< since the last poll
     std::atomic<bool> has_unsent_{false};  ///< the last send has left messages that only a poll transmits
     std::atomic<bool> has_warned_{false};
     /// Thread: control.

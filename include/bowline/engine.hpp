@@ -229,9 +229,8 @@ public:
     /// The node's replicas commit nothing during the copy, so use save_snapshot_without_copy() for a large state.
     ///
     /// The replica stores the snapshot once the results that this node has sent so far are committed; see
-    /// PublishOptions::service. Each call is answered by one `snapshot_stored` or `snapshot_discarded` event. The other
-    /// replicas then fetch it. Each keeps the newest two, and the first for each position. A topic has one series of
-    /// snapshots, so only the instances of one program may save them.
+    /// PublishOptions::service. The other replicas then fetch it. Each keeps the newest two, and the first for each
+    /// position. A topic has one series of snapshots, so only the instances of one program may save them.
     ///
     /// Fails if this node is not a replica of the topic, if the message before `position` is not committed, if `state`
     /// exceeds 1 GiB, if a replica runs version 0.4.0, on the wrong thread, or if the engine is stopping.
@@ -242,6 +241,11 @@ public:
     /// engine.
     Result<void> save_snapshot_without_copy(const TopicPosition& position, std::span<const std::byte> state,
                                             std::shared_ptr<const void> owner);
+    /// From now on, each snapshot of that topic that this program saves is answered by one event, `snapshot_stored` or
+    /// `snapshot_discarded`.
+    ///
+    /// Fails if this node is not a replica of the topic, on the wrong thread, or if the engine is stopping.
+    Result<void> report_snapshots(std::string_view topic);
     /// Returns the newest undamaged snapshot of a replicated topic, from another replica if need be. Until the replica
     /// has caught up with a leader and has the snapshot, the call returns `std::nullopt`: poll, and call it again.
     /// It returns an older one if a forced leader lacks results of a service that this node has published.

@@ -235,7 +235,7 @@ struct Event {
         /// 0 too, topic() is a subscription's pattern, and whole topics that match it may be missing.
         topic_incomplete,
         /// This node's replica of topic() has stored a snapshot that the program has saved. `first` and `last` are the
-        /// `next` and the `epoch` of its position. `peer` is this node.
+        /// `next` and the `epoch` of its position. `peer` is this node. See Engine::report_snapshots().
         snapshot_stored,
         /// Such a snapshot is not going to be stored. The diagnostic log says why, from the level `info` on. If
         /// `certainty` is `uncertain`, the engine is stopping while it writes the snapshot, which may yet succeed.

@@ -334,6 +334,8 @@ typedef struct bowline_snapshot {
     const void* state;               /**< as it was saved; do not read it if `length` is 0 */
     size_t length;                   /**< the state's size in bytes */
 } bowline_snapshot;
+/** Asks for BOWLINE_EVENT_SNAPSHOT_STORED and _DISCARDED. See Engine::report_snapshots in engine.hpp. */
+bowline_status bowline_engine_report_snapshots(bowline_engine* engine, const char* topic);
 /** Called by bowline_engine_load_snapshot(). */
 typedef void (*bowline_on_snapshot)(void* context, const bowline_snapshot* snapshot);
 /**

@@ -29,7 +29,7 @@ from ._positions import TopicPosition
 from ._publisher import Publisher, publish_options
 from ._receiver import Peers, Receiver
 from ._simulated import new_node
-from ._snapshots import Loading, Snapshot, save
+from ._snapshots import Loading, Snapshot, report, save
 from ._status import PeerStatus
 from ._subscription import Subscription
 from ._symbols import Key
@@ -162,6 +162,10 @@ class Engine(Receiver):
         `bytes`, from a thread that is no daemon: any other is copied, and nothing is committed meanwhile.
         """
         save(self._shared.node, position, state)
+
+    def report_snapshots(self, topic: str) -> None:
+        """From now on, each snapshot of the topic that is saved gets SNAPSHOT_STORED or SNAPSHOT_DISCARDED."""
+        report(self._shared.node, topic)
 
     def load_snapshot(self, topic: str, timeout: float | None = None) -> Snapshot:
         """Waits for the newest undamaged snapshot, from another replica if need be, or raises TimeoutError."""

@@ -30,6 +30,7 @@ _map: Callable[..., Iterator[Any]] = map  # mypy cannot follow generic functions
 
 _KIND_AT = 28  # in an item, of the low byte of its kind
 UNKEYED, KEYED = 0xfc, 0xfb  # that byte for a topic's message
+_NOTICES = bytes([0, 1, 4, 8, 9, 21])  # peer up and down, view changed, subscriber joined and left, topic closed
 _ITEM_WEIGHT = 256  # bytes that an item is taken to cost beside its payload
 
 
@@ -44,6 +45,11 @@ def kinds_of(packed: bytes) -> bytes:
 
 def has_no_events(packed: bytes) -> bool:
     return not packed[_KIND_AT::BATCH_ITEM.size].strip(b"\xff\xfe\xfd\xfc\xfb")
+
+
+def has_only_notices(packed: bytes) -> bool:
+    """Whether all are events for which it makes no difference when they count as handled."""
+    return not packed[_KIND_AT::BATCH_ITEM.size].strip(_NOTICES)
 
 
 def may_hold(parcel: Parcel, mark: bytes) -> bool:

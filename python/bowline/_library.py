@@ -133,6 +133,7 @@ SIGNATURES: dict[str, list[Any]] = {
     "publisher_is_committed": [c_int, c_void_p, c_uint64],
     "engine_save_snapshot": [c_int, c_void_p, c_void_p, c_void_p, c_size_t],
     "engine_save_snapshot_without_copy": [c_int, c_void_p, c_void_p, c_void_p, c_size_t, c_void_p, c_void_p],
+    "engine_report_snapshots": [c_int, c_void_p, c_char_p],
     "engine_load_snapshot": [c_int, c_void_p, c_char_p, c_void_p, ctypes.py_object],
     "snapshot_move_state": [c_int, c_void_p, c_void_p],
     "publisher_open_sender": [c_int, c_void_p, c_size_t, c_void_p],

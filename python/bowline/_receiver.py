@@ -14,7 +14,7 @@ from ._calls import REQUEST_MARK
 from ._deadline import Deadline
 from ._errors import Closed
 from ._holding_peer import HoldingPeer
-from ._inbox import Cursor, Found, Parcel, may_hold
+from ._inbox import Cursor, Found, Parcel, has_only_notices, may_hold
 from ._interrupts import MAY_DROP_RESULTS, PendingList, watched_list
 from ._items import Event, Item, Message, Request, unpack
 from ._lane import LOOP_LIMIT, Lane
@@ -80,6 +80,8 @@ class Receiver:
                 if status := lane.collect(lane.enter(), inbox.batch, at_most, lane.count):
                     check(status)
                 found = inbox.oldest() if inbox.in_batch else None
+                if found and has_only_notices(found[1][0]):
+                    check(lane.confirm(lane.enter()))  # so that sends can do a poll's work if no poll follows
                 if driver := lane.driver:
                     driver.wake_soon()
             if found:

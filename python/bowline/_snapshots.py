@@ -59,6 +59,10 @@ def save(node: Node, position: TopicPosition, state: Data) -> None:
     check(node.library.bowline_engine_save_snapshot(node.enter(), byref(at), content, view.nbytes))
 
 
+def report(node: Node, topic: str) -> None:
+    check(node.library.bowline_engine_report_snapshots(node.enter(), c_string(topic)))
+
+
 class Loading:
     """One search for a topic's newest snapshot."""
 

@@ -85,6 +85,11 @@ impl Engine {
         snapshot::save_without_copy(&self.node, position, state)
     }
 
+    /// From now on, each saved snapshot of the topic gets the event `SnapshotStored` or `SnapshotDiscarded`.
+    pub fn report_snapshots(&self, topic: &str) -> Result<()> {
+        snapshot::report(&self.node, topic)
+    }
+
     /// The newest undamaged snapshot of a replicated topic. Until this node's replica has caught up and has that, the
     /// call returns `None`: poll, and call it again.
     pub fn load_snapshot(&self, topic: &str) -> Result<Option<Snapshot>> {

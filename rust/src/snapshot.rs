@@ -41,6 +41,12 @@ pub(crate) fn save_without_copy(node: &Node, position: &Position, state: Vec<u8>
     })
 }
 
+pub(crate) fn report(node: &Node, topic: &str) -> Result<()> {
+    let topic = c_string("the topic", topic)?;
+    // SAFETY: the engine is alive, and the string outlives the call.
+    check(unsafe { sys::bowline_engine_report_snapshots(node.raw, topic.as_ptr()) })
+}
+
 pub(crate) fn load(node: &Node, topic: &str) -> Result<Option<Snapshot>> {
     node.check_no_claim()?;
     let topic = c_string("the topic", topic)?;

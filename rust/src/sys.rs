@@ -507,6 +507,7 @@ extern "C" {
         on_release: unsafe extern "C" fn(*mut c_void),
         context: *mut c_void,
     ) -> u32;
+    pub fn bowline_engine_report_snapshots(engine: *mut bowline_engine, topic: *const c_char) -> u32;
     pub fn bowline_engine_load_snapshot(
         engine: *mut bowline_engine,
         topic: *const c_char,

@@ -21,7 +21,7 @@
 static char folder[] = "/tmp/bowline-c-replica-XXXXXX";
 static bowline_engine* engines[2];
 static bowline_held_message* held;
-static bowline_event events[BOWLINE_EVENT_RESULTS_DIFFER + 1]; /* the latest of each kind */
+static bowline_event events[BOWLINE_EVENT_SNAPSHOT_DISCARDED + 1]; /* the latest of each kind */
 
 static void on_message(void* context, const bowline_message* message) {
     char submitter[64] = "?";
@@ -136,6 +136,12 @@ int main(void) {
     CHECK(bowline_publisher_is_committed(orders, 1) == 1 && bowline_publisher_is_committed(orders, 2) == 0);
     CHECK(bowline_publisher_get_submitter_status(orders, NULL) == BOWLINE_INVALID_ARGUMENT);
     CHECK(releases == 2);
+    CHECK(events[BOWLINE_EVENT_SNAPSHOT_STORED].first == 0); /* a released program may not know that kind */
+    CHECK_OK(bowline_engine_report_snapshots(engines[0], "orders"));
+    CHECK_OK(bowline_engine_save_snapshot(engines[0], &position, "book", 4));
+    while (events[BOWLINE_EVENT_SNAPSHOT_STORED].first != 2) {
+        take_turn(began);
+    }
     CHECK_OK(bowline_engine_save_snapshot_without_copy(engines[0], &position, "book", 4, on_release, &releases));
     for (size_t i = 0; i < 2; ++i) {
         CHECK_OK(bowline_engine_stop(engines[i], NULL, 0));

@@ -4,6 +4,7 @@ import datetime
 import os
 import shutil
 import subprocess
+import threading
 import time
 import unittest
 
@@ -38,6 +39,32 @@ class FromNow(Pair):
         publisher.send_many([b"new"] * 3)
         items = poll_both(self.a, self.b, lambda items: 8 in numbers_in(items))
         self.assertEqual(numbers_in(items), [6, 7, 8])
+
+
+class RareSends(Nodes):
+    def test_they_arrive_although_the_nodes_take_each_other_for_down_between_them(self):
+        def read():
+            with self.node("reader", **quick) as reader:
+                reader.subscribe("rare", start="first")
+                poll_until(reader, lambda items: 3 in numbers_in(items))
+            has_read.set()
+
+        quick = {"suspect_after": "100ms", "heartbeat": "20ms"}
+        for polls in "once", "after each send", "before each send":
+            with self.subTest(polls), self.node("feed", **quick) as feed:
+                has_read = threading.Event()
+                join = self.on_a_thread(read)
+                rare = feed.publish("rare")
+                poll_until(feed, has(EventKind.SUBSCRIBER_JOINED))
+                deadline = time.monotonic() + PATIENCE
+                while not has_read.wait(0.7):  # the input: a pause
+                    self.assertLess(time.monotonic(), deadline)
+                    if polls == "before each send":
+                        feed.poll()
+                    rare.send(b"x")
+                    if polls == "after each send":
+                        feed.poll()
+                join()
 
 
 class Values(Pair):

@@ -39,6 +39,7 @@ NOTICED_BY = {
     "r54_swaps_at_each_lag": "Lag.ABusyMachine*",
     "r55_observer_gets_no_list": "Observer.Copies*",
     "r57_send_does_not_poll": "Unpolled.*",
+    "r57_pause_is_round_trip": "Unpolled.*",
 }
 
 

@@ -353,6 +353,8 @@ TEST_F(ClosedTopics, EachSavedSnapshotIsCalledStoredOrDiscarded) {
     const Node<Recorded> replica = world.start(with_journal(node("r1"), {"orders=r1,r2"}), reader_of("orders"));
     world.start(node("gateway"), [](Engine& engine) { return Counting(engine, "orders", {.submit = true}, 3); });
     ASSERT_TRUE(world.run_until([&] { return replica->texts.size() == 3; }, 20s));
+    EXPECT_FALSE(replica.engine().report_snapshots("other"));
+    ASSERT_TRUE(replica.engine().report_snapshots("orders"));
     const std::uint64_t epoch = replica->find(Kind::topic_started)->last;
     for (const std::uint64_t next : {2U, 3U, 4U}) {  // without a poll in between, so the third replaces the second
         ASSERT_TRUE(replica.engine().save_snapshot({"r1", "orders", epoch, next}, std::as_bytes(std::span("state"))));

@@ -1,5 +1,6 @@
 #include "topics/publish/first_readers.hpp"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -27,6 +28,12 @@ void FirstReaders::begin_send(const Topic& topic) {
 }
 
 void FirstReaders::end_send() {
+    stayed_down_.clear();
+    for (const auto& [peer, greeting] : offers_.greeted()) {
+        if (!offers_.is_up(peer)) {
+            stayed_down_.insert(peer);
+        }
+    }
     for (const auto& [id, peers] : std::exchange(asked_, {})) {
         if (Topic* const topic = table_.at(id); topic != nullptr && topic->phase == Topic::Phase::open) {
             topic->peers.unaware.clear();
@@ -49,7 +56,7 @@ void FirstReaders::serve(Time now) {
         const bool awaits_hello =
             (is_young ? any_lacks_hello : user_lacks_hello) && !protocol::mutated("r32_stops_before_hello");
         const bool waits = is_open && (is_for_send_ || now < table_.hellos_due(topic->born())) &&
-                           (ask_peers(*topic, entry->second) || awaits_hello);
+                           (ask_peers(*topic, entry->second) || awaits_hello || awaits_return());
         if (is_open && !waits) {
             topic->peers.unaware.clear();  // a release up to 0.5.0 never answers
         }
@@ -66,6 +73,13 @@ bool FirstReaders::lacks_hello(bool uses_topics) const {
         }
     }
     return false;
+}
+
+/// A node that reads no packets for long takes its peers for silent.
+bool FirstReaders::awaits_return() const {
+    return is_for_send_ && std::ranges::any_of(offers_.greeted(), [this](const auto& entry) {
+               return entry.first != node_.self() && !offers_.is_up(entry.first) && !stayed_down_.contains(entry.first);
+           });
 }
 
 bool FirstReaders::ask_peers(Topic& topic, std::pmr::set<PeerIndex>& asked) {

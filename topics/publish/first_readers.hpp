@@ -33,6 +33,7 @@ public:
 private:
     /// `uses_topics`: leave out the peers that are known to use none.
     [[nodiscard]] bool lacks_hello(bool uses_topics) const;
+    [[nodiscard]] bool awaits_return() const;
     /// Asks the peers that have been offered the topic since the last call. Returns whether any has yet to answer.
     bool ask_peers(Topic& topic, std::pmr::set<PeerIndex>& asked);
 
@@ -42,6 +43,7 @@ private:
     bool is_for_send_ = false;
     MayAppear may_appear_ = [](PeerIndex /*peer*/) { return false; };
     std::pmr::map<TopicId, std::pmr::set<PeerIndex>> asked_{node_.memory};  ///< for each topic that waits
+    std::pmr::set<PeerIndex> stayed_down_{node_.memory};                    ///< at the end of the last send's wait
 };
 
 }  // namespace bowline::topics

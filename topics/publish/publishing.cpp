@@ -107,6 +107,10 @@ void Publishing::begin_stop() {
         activity.retire(*topic);  // so that cursors tell at once what they have filtered out
         for (const auto& [peer, subscriber] : topic->subscribers) {
             offers.ask(*topic, peer);
+            // It gives the log up while it takes this node for down, and the ask may not reach it in time.
+            if (subscriber.shares_log && peer != node_.self() && !protocol::mutated("r19_shared_log_gets_no_end")) {
+                node_.shared.mailbox(peer)->set_own_end(topic->id, topic->writer.next_number());
+            }
         }
         for (const auto& [peer, greeting] : offers.greeted()) {
             if (topic->settings.role == Role::replicated && !topic->subscribers.contains(peer) &&

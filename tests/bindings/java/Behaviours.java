@@ -320,7 +320,9 @@ final class Behaviours {
         results.send("fill".getBytes());
         r2.engine.subscribe("orders", new SubscribeOptions().positions(List.of(first.position())));
         Node.until(() -> results.isCommitted(1) && !r2.messages.isEmpty(), a, r2);
+        r2.engine.reportSnapshots("orders");
         r2.engine.saveSnapshot(new TopicPosition("", "orders", first.position().epoch(), 2), "book".getBytes());
+        Node.until(() -> r2.has(EventKind.SNAPSHOT_STORED), a, r2);
         final Snapshot second = loadBeyond(r2, 1);
         say("snapshot", second.position().next(), new String(second.state(), UTF_8));
         results.send("more".getBytes());

@@ -262,7 +262,9 @@ def order_flow() -> None:
     results.send(b"fill")
     r2.engine.subscribe("orders", positions=[first.position])
     until(lambda: results.is_committed(1) and r2.messages, a, r2)
+    r2.engine.report_snapshots("orders")
     r2.engine.save_snapshot(first.position._replace(next=2), b"book")
+    until(lambda: r2.events(EventKind.SNAPSHOT_STORED), a, r2)
     while (second := r2.engine.load_snapshot("orders")).position.next == 1:
         r2.poll()
     say("snapshot", second.position.next, second.state)

@@ -87,8 +87,10 @@ void Snapshots::check() {
 }
 
 void Snapshots::tell_program(topics::Item::Kind kind, SnapshotId id, bool is_uncertain) const {
-    self_.node().tell(kind, self_.log().label(), id.number + 1, id.history);
-    self_.node().items.back().size = is_uncertain ? 1 : 0;
+    if (reports_) {
+        self_.node().tell(kind, self_.log().label(), id.number + 1, id.history);
+        self_.node().items.back().size = is_uncertain ? 1 : 0;
+    }
 }
 
 void Snapshots::discard(Task& task, const char* why) {

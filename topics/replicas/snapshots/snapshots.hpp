@@ -24,6 +24,8 @@ public:
     Snapshots(LocalReplica& self, const ReplicaSet& set) : self_(self), set_(set) {}
 
     [[nodiscard]] bool is_used() const { return is_used_; }
+    /// The program gets events only on request, because a released one may not expect their kinds.
+    void report() { reports_ = true; }
     /// The last message that its newest snapshot covers, or 0.
     [[nodiscard]] std::uint64_t newest() const { return points_.newest().number; }
     [[nodiscard]] const StartingPoints& starting_points() const { return points_; }
@@ -99,6 +101,7 @@ private:
     const StartingPoints points_{self_, set_, store_, exchange_};
     SnapshotLoader loader_{self_, store_, exchange_, points_};
     bool is_used_ = self_.settings().retains_since_snapshot || self_.had_snapshots();
+    bool reports_ = false;
     bool has_news_ = false;
     bool owes_list_ = false;
     bool has_failed_ = false;            ///< a task, since the last heartbeat

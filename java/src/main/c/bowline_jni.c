@@ -113,6 +113,9 @@ static jlong end_callbacks(struct Callback* callback, jlong status) {
 
 static void on_snapshot(void* callback, const bowline_snapshot* snapshot) { call_back(callback, snapshot); }
 
+METHOD(engineReportSnapshots, jlong engine, jlong topic)
+RETURN(bowline_engine_report_snapshots(P(engine), P(topic)))
+
 METHOD(engineLoadSnapshot, jlong engine, jlong topic, jobject consumer) {
     struct Callback callback = begin_callbacks(env, consumer);
     return callback.accept == NULL

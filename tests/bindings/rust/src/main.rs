@@ -386,7 +386,9 @@ fn order_flow() -> Result<()> {
     results.send("fill")?;
     r2.engine.subscribe_with("orders", &SubscribeOptions::new().positions(vec![first.position.clone()]))?;
     until!(results.is_committed(1) && !r2.seen.messages.is_empty(), a, r2);
+    r2.engine.report_snapshots("orders")?;
     r2.engine.save_snapshot(&Position { next: 2, ..first.position }, "book")?;
+    until!(r2.seen.has(EventKind::SnapshotStored), a, r2);
     let second = load_beyond(&mut r2, 1)?;
     println!("snapshot {} {}", second.position.next, text(&second.state));
     results.send("more")?;

@@ -293,6 +293,14 @@ public final class Engine implements AutoCloseable {
         }
     }
 
+    /** From now on, each saved snapshot of the topic gets {@code SNAPSHOT_STORED} or {@code SNAPSHOT_DISCARDED}. */
+    public void reportSnapshots(String topic) {
+        enter();
+        try (Arena arguments = new Arena()) {
+            Native.check(Native.engineReportSnapshots(handle, arguments.text(topic)));
+        }
+    }
+
     /**
      * Returns the newest undamaged snapshot of a replicated topic. Until this node's replica has caught up and has
      * that, the result is empty: poll, and call this again.

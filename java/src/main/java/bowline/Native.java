@@ -109,6 +109,7 @@ final class Native {
     static native long engineSaveSnapshot(long engine, long position, byte[] state);
     static native long engineSaveSnapshotWithoutCopy(long engine, long position, ByteBuffer state);
     static native long snapshotMoveState(long snapshot, byte[] to);
+    static native long engineReportSnapshots(long engine, long topic);
     static native long engineLoadSnapshot(long engine, long topic, LongConsumer each);
     static native long engineDetach(long engine);
     static native long engineAttach(long engine);
