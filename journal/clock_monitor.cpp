@@ -55,7 +55,7 @@ void ClockMonitor::on_log_opened(std::uint64_t last_ns) {
 void ClockMonitor::report_newest(std::uint64_t newest_ns) {
     const std::lock_guard guard(mutex_);
     newest_ns = std::max(newest_ns, newest_opened_ns_);
-    if (!earlier_.empty() && earlier_.front().is_from_start) {
+    if (!earlier_.empty() && earlier_.front().is_from_start && newest_ns <= started_.wall_ns) {
         earlier_.front().offset_ns = static_cast<std::int64_t>(newest_ns - started_.monotonic_ns);
     }
     warn_if_all_expire(newest_ns);

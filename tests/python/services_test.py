@@ -172,6 +172,22 @@ class Services(Case):
         with bowline.JournalReader(f"{self.folder}/r2", "reports") as reader:
             self.assertEqual([it.data for it in reader], [b"1", b"2"])
 
+    def test_a_topic_that_was_read_and_cancelled_leaves_the_input_known(self):
+        group = {"replicas": "ref=r1,r2,orders=r1,r2,reports=r1,r2", "replica_groups": "desk=ref,orders,reports"}
+        self.replica("r1", **group)
+        with self.node("r2", **self.replica_keys("r2", **group)) as engine:
+            results = engine.publish("reports", submit=True, service="matcher")
+            for topic in "ref", "orders":
+                subscription = engine.subscribe(topic, start="first")
+                engine.publish(topic, submit=True).send(b"x", timeout=PATIENCE)
+                poll_until(engine, messages_in)
+                if topic == "ref":
+                    subscription.cancel()
+            results.set_cause(1)
+            results.send(b"fill")
+            results.wait_for_commit(timeout=PATIENCE)
+        self.assertEqual([line for line in self.log if "set_input" in line], [])
+
     def test_an_instance_that_is_no_replica_is_told_which_of_those_have_none(self):
         self.replica("r3"), self.replica("r4")
         replicas = [self.replica("r1"), self.replica("r2")]

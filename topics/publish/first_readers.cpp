@@ -28,12 +28,6 @@ void FirstReaders::begin_send(const Topic& topic) {
 }
 
 void FirstReaders::end_send() {
-    stayed_down_.clear();
-    for (const auto& [peer, greeting] : offers_.greeted()) {
-        if (!offers_.is_up(peer)) {
-            stayed_down_.insert(peer);
-        }
-    }
     for (const auto& [id, peers] : std::exchange(asked_, {})) {
         if (Topic* const topic = table_.at(id); topic != nullptr && topic->phase == Topic::Phase::open) {
             topic->peers.unaware.clear();
@@ -75,11 +69,13 @@ bool FirstReaders::lacks_hello(bool uses_topics) const {
     return false;
 }
 
-/// A node that reads no packets for long takes its peers for silent.
+/// An inline node that reads no packets for long takes its peers for silent.
 bool FirstReaders::awaits_return() const {
-    return is_for_send_ && std::ranges::any_of(offers_.greeted(), [this](const auto& entry) {
-               return entry.first != node_.self() && !offers_.is_up(entry.first) && !stayed_down_.contains(entry.first);
-           });
+    const auto is_silent = [this](const auto& entry) {
+        const PeerIndex peer = entry.first;
+        return peer != node_.self() && !offers_.is_up(peer) && !node_.shared.mailbox(peer)->state().has_stopped;
+    };
+    return is_for_send_ && node_.shared.is_inline && std::ranges::any_of(offers_.greeted(), is_silent);
 }
 
 bool FirstReaders::ask_peers(Topic& topic, std::pmr::set<PeerIndex>& asked) {

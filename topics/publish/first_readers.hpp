@@ -43,7 +43,6 @@ private:
     bool is_for_send_ = false;
     MayAppear may_appear_ = [](PeerIndex /*peer*/) { return false; };
     std::pmr::map<TopicId, std::pmr::set<PeerIndex>> asked_{node_.memory};  ///< for each topic that waits
-    std::pmr::set<PeerIndex> stayed_down_{node_.memory};                    ///< at the end of the last send's wait
 };
 
 }  // namespace bowline::topics

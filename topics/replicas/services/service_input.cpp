@@ -101,7 +101,7 @@ bool ServiceInput::is_among(Among among, const Feed& feed, std::optional<std::ui
     return true;
 }
 
-/// Once the program has loaded any snapshot, only such topics count.
+/// Once the program has loaded any snapshot, only such topics count. Of those, the subscribed ones come first.
 ServiceInput::Candidates ServiceInput::candidates(Among among, std::optional<std::uint64_t> cause) const {
     const auto counts = [&](std::string_view topic) {
         const Feed* const feed = node_.feeds.find_replicated(topic);
@@ -115,13 +115,15 @@ ServiceInput::Candidates ServiceInput::candidates(Among among, std::optional<std
     };
     const bool has_loaded_any = has_loaded({});
     Candidates found;
+    Candidates subscribed;
     for (const Feed& feed : node_.feeds.all()) {
         if (feed.is_replicated && std::string_view(feed.name) != results_ && counts(feed.name) &&
             has_loaded(feed.name) == has_loaded_any) {
             found = {&feed, found.count + 1};
+            subscribed = feed.subscription() != 0 ? Candidates{&feed, subscribed.count + 1} : subscribed;
         }
     }
-    return found;
+    return subscribed.count != 0 ? subscribed : found;
 }
 
 ServiceInput::Candidates ServiceInput::candidates(std::optional<std::uint64_t> cause) const {
