@@ -94,6 +94,11 @@ void SendStream::expect_again(Time now) {
 }
 
 void SendStream::discount(Time now, Duration pause) {
+    if (open_ && conn_id_ == 0) {
+        const bool is_long = pause > rtt_.base_rto(peer_ack_delay_) && !mutated("r57_pause_is_round_trip");
+        opened_at_ = is_long ? now : opened_at_;
+        return;
+    }
     last_progress_ = earlier(last_progress_ + pause, now);
     retain_until_ = retain_until_ + pause;
 }

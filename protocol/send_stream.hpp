@@ -98,12 +98,6 @@ public:
         conn_id_ = 0;
         opening_ = false;
     }
-    /// This end has read no acks for so long. If that exceeds the timeout, earlier packets give no RTT samples.
-    void on_not_read(Time now, Duration pause) {
-        if (pause > rtt_.base_rto(peer_ack_delay_) && !mutated("r57_pause_is_round_trip")) {
-            opened_at_ = now;
-        }
-    }
     /// Ends the connection. Nothing is sent, and only the give-up timer runs.
     void suspend();
     /// Like suspend(), for a peer that is out of view: unacknowledged data is kept until `retain_until`, regardless of
@@ -111,7 +105,8 @@ public:
     void retain(Time retain_until);
     /// Restarts the give-up timer for a peer that is back in view but not yet associated.
     void expect_again(Time now);
-    /// This node has stood still for `pause`, which does not count towards giving up (R9).
+    /// This node has stood still for `pause`, which does not count towards giving up (R9). A stream without connections
+    /// never gives up. For that, a pause above the timeout does not count as a round trip (R57).
     void discount(Time now, Duration pause);
     /// Treats the `rcv_nxt` from the peer's handshake as a cumulative ack for this stream.
     template <typename Release>

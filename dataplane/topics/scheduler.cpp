@@ -199,14 +199,6 @@ void TopicScheduler::follow(Time now, const Peer& peer) {
     enlist(stream);
 }
 
-void TopicScheduler::on_pause(Time now, protocol::Duration pause) {
-    for (const PeerEntry& entry : entries_) {
-        if (entry.stream != nullptr) {
-            entry.stream->send.on_not_read(now, pause);
-        }
-    }
-}
-
 /// Ends the stream's generation, and begins the next if the peer has an association.
 void TopicScheduler::restart(Time now, TopicStream& stream, const Peer& peer) {
     for (TopicId topic = 0; stream.is_made.any() && topic < kTopicsMax; ++topic) {

@@ -57,8 +57,6 @@ public:
     [[nodiscard]] PeerIndex take_changed();
     /// Unless the stream has_association_of() the peer, the worker must have dropped its packets.
     void follow(protocol::Time now, const Peer& peer);
-    /// An inline worker has had no turn for so long. Call before its next.
-    void on_pause(protocol::Time now, protocol::Duration pause);
     /// nullptr until the application's thread has opened the peer's mailbox, and for the node itself.
     [[nodiscard]] TopicStream* stream_of(PeerIndex peer) const { return entries_[peer].stream; }
     /// Returns the stream to which the worker is to apply the packet. Handles or drops any other packet.

@@ -70,11 +70,16 @@ void UnpolledSends::warn_once(const char* why) {
 
 bool UnpolledSends::end_pause(Time now) {
     const Duration pause = now - unpolled_since_.exchange(now);
-    if (dataplane::topics::TopicScheduler* const scheduler = topics_.shared_state.inline_scheduler) {
-        scheduler->on_pause(now, pause);
-        return pause >= engine_.suspect_after;
+    const dataplane::topics::TopicScheduler* const scheduler = topics_.shared_state.inline_scheduler;
+    if (scheduler == nullptr) {
+        return false;
     }
-    return false;
+    for (dataplane::PeerIndex peer = 0; peer != topics_.shared_state.spread.peers(); ++peer) {
+        if (dataplane::topics::TopicStream* const stream = scheduler->stream_of(peer)) {
+            stream->send.discount(now, pause);
+        }
+    }
+    return pause >= engine_.suspect_after;
 }
 
 void UnpolledSends::end() {
