@@ -70,6 +70,7 @@ namespace bowline::topics {
         topic.gate.count_refusal();
         return Refusal::held;
     }
+    topic.early_times.mark(table_.now(topic.born()) - topic.born(), topic.writer.next_number());
     topic.writer.skip(count);
     topic.writer.end_segment();  // an overrun cursor goes to the newest message, so the next one waits for holders
     activity_.on_message(topic);
