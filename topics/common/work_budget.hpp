@@ -21,7 +21,7 @@ public:
     static constexpr std::int64_t kProgress = 4;  ///< sending or taking a `progress` frame
     static constexpr std::int64_t kOffer = 16;    ///< sending one
     static constexpr std::int64_t kControl = 40;  ///< taking any other frame without messages
-    static constexpr std::int64_t kOpen = 80;     ///< each step of opening a feed
+    static constexpr std::int64_t kOpen = 100;    ///< each step of opening a feed
 
     /// Call once in a poll, before spend().
     void refill(protocol::Time now) {
