@@ -24,6 +24,8 @@ namespace {
 constexpr Duration kWatchPollsEvery = Duration::ms(100);
 constexpr unsigned kTimesUntilUnpolled = 2;
 constexpr unsigned kTimesUntilWarning = 20;
+/// Sends that follow each other more closely are as good as a loop of polls.
+constexpr Duration kPauseBetweenPolls = Duration::us(20);
 /// After such a pause, a subscriber may have to open the topic, or to do so again.
 constexpr Duration kSendPause = Duration::ms(100);
 /// Sends wait for peers for at most this long, and for one part in so many of the time.
@@ -71,7 +73,7 @@ void UnpolledSends::warn_once(const char* why) {
 bool UnpolledSends::end_pause(Time now) {
     const Duration pause = now - unpolled_since_.exchange(now);
     const dataplane::topics::TopicScheduler* const scheduler = topics_.shared_state.inline_scheduler;
-    if (scheduler == nullptr) {
+    if (scheduler == nullptr || pause < kPauseBetweenPolls) {
         return false;
     }
     for (dataplane::PeerIndex peer = 0; peer != topics_.shared_state.spread.peers(); ++peer) {
