@@ -2,15 +2,20 @@
 
 // Counts what can stall a thread. It replaces functions of the C library, so include it in one source of a program.
 #include <array>
+#include <bit>
 #include <cerrno>
 #include <csignal>
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
+#include <span>
 
 #include <dlfcn.h>
 #include <execinfo.h>
+#include <link.h>
 #include <pthread.h>
+#include <sys/auxv.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
 #include <ucontext.h>
@@ -39,6 +44,22 @@ public:
                               prctl(PR_SET_SYSCALL_USER_DISPATCH, PR_SYS_DISPATCH_ON, 0, 0, &selector) == 0;
         touch_stack();
         return is_ready;
+    }
+    /// Keeps the kernel from reclaiming the pages of the program's and its libraries' files, as a machine that pages
+    /// out idle memory does. It touches no page. False if the limit on locked memory is too low.
+    static bool lock_code() {
+        const auto lock = [](dl_phdr_info* object, std::size_t /*size*/, void* /*unused*/) {
+            for (const ElfW(Phdr) & header : std::span(object->dlpi_phdr, object->dlpi_phnum)) {
+                const bool is_vdso = object->dlpi_addr == getauxval(AT_SYSINFO_EHDR);
+                if (header.p_type == PT_LOAD && !is_vdso &&
+                    mlock2(std::bit_cast<void*>(object->dlpi_addr + header.p_vaddr), header.p_filesz, MLOCK_ONFAULT) !=
+                        0) {
+                    return 1;
+                }
+            }
+            return 0;
+        };
+        return dl_iterate_phdr(lock, nullptr) == 0;
     }
     /// With `traces`, the first few stalls print where they happened.
     static void begin(bool traces) {

@@ -206,7 +206,8 @@ int main(int argc, char** argv) {
     const void* const flag = mmap(nullptr, 1, PROT_READ, MAP_SHARED | MAP_POPULATE, open(argv[1], O_RDONLY), 0);
     tests::Node node(config, *static_cast<const volatile char*>(flag));
     std::setvbuf(stdout, nullptr, _IOLBF, 0);
-    std::printf("{}\n");
+    const bool is_locked = tests::StallCounter::lock_code() && mlock(flag, 1) == 0;
+    std::printf("{\"are_files_locked\":%s}\n", is_locked ? "true" : "false");
     std::array<char, 64> line{};
     const auto read_line = [&] { return std::fgets(line.data(), line.size(), stdin) != nullptr; };
     for (node.poll_until_input(); read_line() && std::printf("\n") > 0 && read_line(); node.poll_until_input()) {

@@ -65,6 +65,7 @@ bool meets_no_stall(const std::string& folder, bool is_in_memory, bool& was_late
     if (!nodes[0].subscribe("orders", {.from = From::first}) || !nodes[3].subscribe("orders", {.from = From::first})) {
         return false;
     }
+    StallCounter::lock_code();  // without it, the kernel still hardly finds a page idle in so short a run
     const std::vector<std::byte> message(64);
     std::uint64_t sent = 0;
     std::uint64_t received = 0;

@@ -21,10 +21,18 @@ STALLS = ("page_faults", "allocations", "locks", "system_calls")
 SKIPPED = 77
 
 
-def pages_moved():
-    """How often the kernel has begun or ended moving a page, on the whole machine. It does so to compact memory."""
+def count_in_machine(*names):
     counts = dict(line.split() for line in pathlib.Path("/proc/vmstat").read_text().splitlines())
-    return sum(int(counts.get(name, 0)) for name in ("compact_isolated", "pgmigrate_success", "pgmigrate_fail"))
+    return sum(int(counts.get(name, 0)) for name in names)
+
+
+def pages_moved():
+    """How often the kernel has begun or ended moving a page. It does so to compact memory."""
+    return count_in_machine("compact_isolated", "pgmigrate_success", "pgmigrate_fail")
+
+
+def pages_reclaimed():
+    return count_in_machine("pgsteal_file")
 
 
 class Desk(unittest.TestCase):
@@ -41,6 +49,7 @@ class Desk(unittest.TestCase):
         self.metrics = {name: free_port() for name in "ab"}
         self.device, self.shared_settings = device, settings
         self.nodes = {}
+        self.reclaimed_before = pages_reclaimed()
         for name in "ab":
             own = [f"journal={self.folder}/{name}", "journal_topics=*.journaled", "journal_segment_bytes=1MiB",
                    f"metrics=127.0.0.1:{self.metrics[name]}", f"control_socket={self.folder}/{name}.sock"]
@@ -48,7 +57,7 @@ class Desk(unittest.TestCase):
                 [NODE, self.folder / "flag", *self.settings_of(name), *own],
                 stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
             stack.callback(self.nodes[name].kill)
-        self.read_counts()
+        self.are_files_locked = all(node["are_files_locked"] for node in self.read_counts().values())
 
     def settings_of(self, name):
         # On a busy machine, one node may wait long for the other to begin a round.
@@ -84,6 +93,8 @@ class Desk(unittest.TestCase):
             os.pwrite(self.flag, b"\0", 0)
         counts = self.read_counts()
         self.moved = pages_moved() - moved_before
+        if not self.are_files_locked:
+            self.moved += pages_reclaimed() - self.reclaimed_before
         return counts
 
     def scrape(self):
@@ -99,10 +110,11 @@ class Desk(unittest.TestCase):
 
     def assert_no_stall(self, when, counts):
         """A thread that uses a page while the kernel moves it takes a page fault, and no program can prevent that.
-        So each move during the conversation explains one fault. Mostly there is no move."""
+        So each move during the conversation explains one fault. Mostly there is no move. Where the nodes may not lock
+        their code in memory, so does each page of a file that the kernel has reclaimed since their start."""
         for name, counted in counts.items():
             if 0 < counted["page_faults"] <= self.moved:
-                print(f"node {name}, {when}: {counted['page_faults']} page faults while the kernel moved pages")
+                print(f"node {name}, {when}: {counted['page_faults']} page faults while the kernel moved or took pages")
                 counted["page_faults"] = 0
             with self.subTest(node=name, when=when):
                 self.assertEqual({kind: counted[kind] for kind in STALLS}, dict.fromkeys(STALLS, 0))
