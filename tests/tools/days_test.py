@@ -21,6 +21,32 @@ class WithDesk(Commands):
     def read(self, *options, **expected):
         return self.run_as("risk", "sub", "fills.*", "--wait", "1min", *options, **expected)[0]
 
+    def engine(self, name):
+        return bowline.Engine(name=name, device=self.on_host[1], peers_max=8, idle_sleep="1ms", control_socket="none")
+
+    def poll_until(self, engine, condition):
+        deadline = time.monotonic() + PATIENCE
+        while not condition(engine.poll(0.01)):
+            self.assertLess(time.monotonic(), deadline)
+
+    def record_without_their_ends(self, names):
+        """The recording "copy" gets message 1 of each topic, and a gap for 2 and 3."""
+        with self.engine("desk") as desk:
+            def record(*options, **expected):
+                recorder = self.start("sub", "fills.*", "--journal", "copy", *options, "--name", "risk", *self.on_host)
+                self.poll_until(desk, lambda _: recorder.poll() is not None)
+                self.ends(recorder, **expected)
+
+            topics = [desk.publish(name) for name in names]
+            for topic in topics:
+                topic.send(b"a")
+            record("--count", str(len(names)))
+            for topic in topics:
+                topic.send_many([b"b", b"c"])
+                topic.close()
+                self.poll_until(desk, lambda items: any(it.kind is bowline.EventKind.TOPIC_CLOSED for it in items))
+            record("--until-end", status=1, says=rf"gap: messages 2\.\.3 of '{names[-1]}'")
+
 
 class Syncs(WithDesk):
     def test_after_a_reboot_sub_takes_back_its_last_write_and_syncs_the_output_before_each_position(self):
@@ -78,25 +104,7 @@ class Days(WithDesk):
         self.assertEqual(self.ends(self.start("journal", "cat", "copy", "fills.*", "--lines"))[0], b"a\nb\nc\nd\n")
 
     def test_a_recorder_stores_the_lost_end_of_a_topic_without_a_journal(self):
-        with bowline.Engine(name="desk", device=self.on_host[1], peers_max=8, idle_sleep="1ms",
-                            control_socket="none") as desk:
-            def poll_until(condition):
-                deadline = time.monotonic() + PATIENCE
-                while not condition(desk.poll(0.01)):
-                    self.assertLess(time.monotonic(), deadline)
-
-            def record(*options, **expected):
-                recorder = self.start("sub", "fills.*", "--journal", "copy", *options, "--name", "risk", *self.on_host)
-                poll_until(lambda _: recorder.poll() is not None)
-                self.ends(recorder, **expected)
-
-            monday = desk.publish("fills.mon")
-            monday.send(b"a")
-            record("--count", "1")
-            monday.send_many([b"b", b"c"])
-            monday.close()
-            poll_until(lambda items: any(item.kind is bowline.EventKind.TOPIC_CLOSED for item in items))
-            record("--until-end", status=1, says=r"gap: messages 2\.\.3 of 'fills.mon'")
+        self.record_without_their_ends(["fills.mon"])
         self.ends(self.start("journal", "cat", "copy", "fills.mon"), status=1, says=r"2\.\.3")
 
         # A replay passes that gap on, and the numbers of the next day's messages come after it.
@@ -108,6 +116,17 @@ class Days(WithDesk):
                     status=1, says="the journal lacks 2 messages")
         self.assertEqual(self.ends(backtest, status=1, says=r"gap: messages 2\.\.3 of 'all'")[0],
                          b"simulator all 1 a\nsimulator all 4 d\nsimulator all 5 e\n")
+
+    def test_a_replay_waits_for_a_stalled_reader_at_one_gap_only(self):
+        gaps = 40  # so a wait at each of them takes longer than the test's patience
+        self.record_without_their_ends([f"fills.{day}" for day in range(gaps)])
+        with self.engine("backtest") as stalled:
+            stalled.subscribe("all")
+            replay = self.start("pub", "--replay", "copy", "--into", "all", "--speed", "max", "--wait-for", "1",
+                                "--linger", f"{PATIENCE / gaps}s", "-o", "suspect_after=10min",
+                                "--name", "simulator", *self.on_host)
+            self.poll_until(stalled, lambda items: any(isinstance(it, bowline.Message) for it in items))
+            self.ends(replay, status=1, says=f"the journal lacks {2 * gaps} messages")
 
 
 if __name__ == "__main__":
