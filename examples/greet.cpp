@@ -10,10 +10,17 @@ int main() {
         return 1;
     }
     bool waiting = peer->send("hello").accepted();  // never blocks, even if b has not started yet
-    while (waiting && engine->wait()) {
-        engine->poll([&](const bowline::Message& reply) {
-            std::cout << "b replied: " << reply.text() << '\n';
+    const auto on_reply = [&](const bowline::Message& reply) {
+        std::cout << "b replied: " << reply.text() << '\n';
+        waiting = false;
+    };
+    const auto on_event = [&](const bowline::Event& event) {
+        if (event.kind == bowline::Event::Kind::undelivered) {
+            std::cerr << "b has not confirmed the message\n";
             waiting = false;
-        });
+        }
+    };
+    while (waiting && engine->wait()) {
+        engine->poll(on_reply, on_event);
     }
 }

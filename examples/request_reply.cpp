@@ -29,11 +29,17 @@ void check_limit(const bowline::Message& message) {
     }
 }
 
+void report_loss(const bowline::Event& event) {
+    if (event.kind == bowline::Event::Kind::undelivered) {
+        std::fprintf(stderr, "a client may lack %s replies\n", std::to_string(event.last - event.first + 1).c_str());
+    }
+}
+
 int serve(bowline::Engine& engine) {
     while (interrupted == 0 && !engine.stop_requested() && engine.wait()) {
-        engine.poll(check_limit);
+        engine.poll(check_limit, report_loss);
     }
-    engine.stop(check_limit);
+    engine.stop(check_limit, report_loss);
     return 0;
 }
 
