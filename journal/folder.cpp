@@ -82,6 +82,7 @@ Outcome<Folder::Claim> Folder::claim(const std::string& path) {
 }
 
 std::set<std::string> Folder::take_new_claims() {
+    listing_.expire();
     const std::unique_lock guard = lock_claims();
     const auto has_ended = [](const auto& entry) { return entry.second.expired(); };
     std::erase_if(claims_, has_ended);

@@ -13,6 +13,7 @@
 #include "journal/disk.hpp"
 #include "journal/fault.hpp"
 #include "journal/log.hpp"
+#include "journal/recent_listing.hpp"
 
 namespace bowline::journal {
 
@@ -33,6 +34,7 @@ public:
     [[nodiscard]] Lock& lock() const { return *lock_; }
     [[nodiscard]] const std::string& path() const { return path_; }
     [[nodiscard]] ClockMonitor& clock() { return clock_; }
+    [[nodiscard]] RecentListing& listing() { return listing_; }
 
     /// Completes the folder's inventory, and has note_created() add to it. Call it before any Writer is opened.
     /// No message depends on the inventory, so both ignore faults: the next writer makes up for them.
@@ -75,6 +77,7 @@ private:
     bool keeps_inventory_ = false;
     std::mutex inventory_mutex_;
     ClockMonitor clock_{disk_};
+    RecentListing listing_{disk_, path_};
 };
 
 }  // namespace bowline::journal

@@ -87,7 +87,9 @@ Outcome<void> Writer::create() {
     }
     const auto earlier_attempt = disk.examine(head_path(path(), 0));
     if (earlier_attempt.is(Fault::Kind::absent)) {
-        BOWLINE_TRY(HeadFile::create(disk, folder_.path(), head_));
+        const Outcome<HeadFile> created = HeadFile::create(disk, folder_.path(), head_);
+        folder_.listing().add(path());
+        BOWLINE_TRY(created);
     } else {
         BOWLINE_TRY(earlier_attempt);
         BOWLINE_TRY(disk.sync_folder(folder_.path()));

@@ -73,7 +73,11 @@ void WriterGroup::create_logs(Members members) {
     if (!protocol::mutated("r28_group_draft_unsynced")) {
         sync_file_system(members);
     }
-    step(members, [&](Writer& writer) { return HeadFile::name_log(disk, folder_.path(), writer.head_); });
+    step(members, [&](Writer& writer) {
+        Outcome<void> named = HeadFile::name_log(disk, folder_.path(), writer.head_);
+        folder_.listing().add(writer.path());
+        return named;
+    });
     sync_file_system(members);
     for (Writer* const writer : members) {
         folder_.note_created(writer->path());

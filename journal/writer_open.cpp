@@ -31,15 +31,11 @@ struct Namesakes {
     std::uint64_t published = 0;  ///< how many of them a publisher has written last
 };
 
-Outcome<Namesakes> find_namesakes(const Folder& folder, const WriterOptions& options) {
-    const auto names = folder.disk().list(folder.path());
+Outcome<Namesakes> find_namesakes(Folder& folder, const WriterOptions& options) {
+    const auto names = folder.listing().find(log_stem(options.name));
     BOWLINE_TRY(names);
-    const std::string stem = log_stem(options.name);
     Namesakes found;
     for (const std::string& name : *names) {
-        if (!name.starts_with(stem) || !id_in_name(name) || name.rfind('.') + 1 != stem.size()) {
-            continue;
-        }
         const std::string path = folder.path() + '/' + name;
         if (!is_log(folder.disk(), path)) {
             continue;
