@@ -139,7 +139,8 @@ public:
                 config.journal_segment_bytes = 1U << 20U;
                 config.journal_retain_bytes = 4U << 20U;
             }
-            require(config.set("retain_time", retain_time) &&
+            // The clock goes on while a busy disk holds a replica up, and a new leader would use more than a follower.
+            require(config.set("retain_time", retain_time) && config.set("failover_after", "5s") &&
                         config.set("metrics", metrics_host + ":" + std::to_string(19'464 + nodes_.size())),
                     "bad arguments");
             nodes_.push_back(take(Engine::start(config)));
