@@ -67,7 +67,7 @@ Outcome<Item> Reader::next(std::span<std::byte> buffer) {
         return Item{
             .kind = Item::Kind::needs_room, .first = gap.first, .epoch = gap.epoch, .bytes = patch.records.size()};
     }
-    std::ranges::copy(patch.records, buffer.begin());
+    std::copy_n(patch.records.data(), patch.records.size(), buffer.begin());
     go_on_at(patch.first + patch.count);
     return Item{.kind = Item::Kind::batch,
                 .first = patch.first,

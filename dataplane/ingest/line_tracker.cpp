@@ -82,7 +82,7 @@ void LineTracker::forget_skip(const Header& header) {
 }
 
 void LineTracker::hold(const Datagram& datagram, Doubt doubt) {
-    std::ranges::copy(datagram.bytes, slot_.begin());
+    std::copy_n(datagram.bytes.data(), datagram.bytes.size(), slot_.begin());
     held_ = datagram;
     held_.bytes = slot_.first(datagram.bytes.size());
     doubt_ = doubt;

@@ -58,7 +58,7 @@ bool ReorderBuffer::add(const Datagram& datagram, Run run) {
                                  .run = run,
                                  .size = static_cast<std::uint32_t>(datagram.bytes.size()),
                                  .line = datagram.line};
-    std::ranges::copy(datagram.bytes, ring_.data() + (std::size_t{index} + 1) * kEntryBytes);
+    std::copy_n(datagram.bytes.data(), datagram.bytes.size(), ring_.data() + (std::size_t{index} + 1) * kEntryBytes);
     head_ += bytes;
     heap_[count_++] = index;
     std::push_heap(heap_, heap_ + count_, heap_order());

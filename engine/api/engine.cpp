@@ -84,7 +84,7 @@ Error no_peer_error() { return {Error::Kind::misuse, "this handle names no peer:
 
 void copy_pieces(std::span<const Piece> pieces, std::byte* to) {
     for (const Piece& piece : pieces) {
-        to = std::ranges::copy(piece.bytes, to).out;
+        to = std::copy_n(piece.bytes.data(), piece.bytes.size(), to);
     }
 }
 

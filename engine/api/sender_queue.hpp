@@ -97,7 +97,7 @@ public:
             const Stamp now = stamp_now();
             std::memcpy(room, &now, sizeof now);
         }
-        std::ranges::copy(bytes, room + header_bytes_);
+        std::copy_n(bytes.data(), bytes.size(), room + header_bytes_);
         ring_.commit(header_bytes_ + bytes.size());
         alarm_->ring();
         return {.status = SendStatus::accepted, .number = ++pushed_};

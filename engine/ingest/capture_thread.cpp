@@ -110,7 +110,7 @@ Result<void> CaptureThread::read_all() {
             slot->at = protocol::Time::at_ns(timeline.due(time_ns));
             slot->size = static_cast<std::uint32_t>(payload.size());
             slot->line = line;
-            std::ranges::copy(payload.first(std::min(payload.size(), slot->bytes.size())), slot->bytes.begin());
+            std::copy_n(payload.data(), std::min(payload.size(), slot->bytes.size()), slot->bytes.data());
             player_.queue().publish();
             setup_.wake();
         }

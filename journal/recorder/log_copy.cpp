@@ -74,7 +74,7 @@ void LogCopy::add(std::uint64_t number, std::optional<std::uint64_t> key, std::s
     if (key) {
         protocol::wire::store_le64(record + RecordWord::kBytes, *key);
     }
-    std::ranges::copy(message, record + word.message_offset());
+    std::copy_n(message.data(), message.size(), record + word.message_offset());
     if (sent_ns) {
         protocol::wire::store_le64(record + word.message_offset() + message.size(),
                                    static_cast<std::uint64_t>(*sent_ns));

@@ -55,7 +55,7 @@ namespace bowline::topics {
                                                                    const protocol::topics::Notices& notices) {
     const RecordWord word = RecordWord::of_submission(message.size(), false, protocol::topics::Notices::kBytes);
     BOWLINE_DCHECK(topic.is_stamped && topic.writer.has_room(word));
-    std::byte* const end = std::ranges::copy(message, topic.writer.message_of(word)).out;
+    std::byte* const end = std::copy_n(message.data(), message.size(), topic.writer.message_of(word));
     protocol::wire::store_le64(end, static_cast<std::uint64_t>(stamp));
     notices.store(end + RecordWord::kStampBytes);
     return commit_record(topic, word, std::nullopt);
@@ -90,7 +90,7 @@ namespace bowline::topics {
     const RecordWord word = RecordWord::of_submission(message.size(), true, Submission::kBytesMax);
     BOWLINE_DCHECK(topic.writer.has_room(word));
     protocol::wire::store_le64(topic.writer.message_of(word) - RecordWord::kKeyBytes, key);
-    std::byte* const end = std::ranges::copy(message, topic.writer.message_of(word)).out;
+    std::byte* const end = std::copy_n(message.data(), message.size(), topic.writer.message_of(word));
     protocol::wire::store_le64(end, static_cast<std::uint64_t>(stamp));
     protocol::wire::store_le16(std::fill_n(end + RecordWord::kStampBytes, Submission::kRetirementOffset, std::byte{}),
                                Submission::kRetirement);
