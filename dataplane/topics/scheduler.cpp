@@ -336,7 +336,7 @@ std::size_t TopicScheduler::write_farewell(PeerIndex peer, TopicId& next, std::b
     }
     watched_.keep_if([this](TopicId topic) { return topics_[topic].is_watched = look_at(topic); });
     has_upkeep_ = ready_ == nullptr || multicast_ != nullptr || has_changed() || releases_inbox_;
-    return (multicast_ == nullptr ? first_busy_ != nullptr : begin_multicast_turn(now)) || has_changed() ||
+    return (multicast_ == nullptr ? busy_.first() != nullptr : begin_multicast_turn(now)) || has_changed() ||
            releases_inbox_ || resources.wheel.due(now);
 }
 

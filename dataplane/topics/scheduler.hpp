@@ -16,6 +16,7 @@
 #include "dataplane/peer.hpp"
 #include "dataplane/peer_list.hpp"
 #include "dataplane/topics/activity_ring.hpp"
+#include "dataplane/topics/busy_streams.hpp"
 #include "dataplane/topics/record_range.hpp"
 #include "dataplane/topics/shared_state.hpp"
 #include "dataplane/topics/topic_stream.hpp"
@@ -87,7 +88,7 @@ public:
     /// Whether nothing has changed and begin_turn() would surely find nothing, as on a node whose subscribers all read
     /// its logs themselves.
     [[nodiscard]] bool is_idle(protocol::Time now) const {
-        return first_busy_ == nullptr && !has_upkeep_ && !ready_->has_any(kReader) && !resources.wheel.due(now) &&
+        return busy_.first() == nullptr && !has_upkeep_ && !ready_->has_any(kReader) && !resources.wheel.due(now) &&
                !bells_.may_have_rung();
     }
     /// Whether a turn may have more to do than to serve the streams, their timers and the topics that a send has named.
@@ -98,25 +99,15 @@ public:
             return begin_turn_with_upkeep(now);
         }
         take_ready();
-        return has_upkeep_ ? begin_turn_with_upkeep(now) : first_busy_ != nullptr || resources.wheel.due(now);
+        return has_upkeep_ ? begin_turn_with_upkeep(now) : busy_.first() != nullptr || resources.wheel.due(now);
     }
     /// Has the worker serve the stream, after those that wait already.
-    void enlist(TopicStream& stream) {
-        if (!stream.dirty) {
-            stream.dirty = true;
-            stream.next_busy = nullptr;
-            (first_busy_ == nullptr ? first_busy_ : last_busy_->next_busy) = &stream;
-            last_busy_ = &stream;
-        }
-    }
+    void enlist(TopicStream& stream) { busy_.add(stream); }
     /// The next stream to be served, or nullptr. end_turn() or TopicStream::rest() follows.
-    [[nodiscard]] TopicStream* take_busy() {
-        if (first_busy_ == nullptr) {
-            return nullptr;
-        }
-        return std::exchange(first_busy_, first_busy_->next_busy);
+    [[nodiscard]] TopicStream* take_busy() { return busy_.take(); }
+    [[nodiscard]] bool has_next_packet() const {
+        return busy_.first() != nullptr && busy_.first()->has_frames_to_pack();
     }
-    [[nodiscard]] bool has_next_packet() const { return first_busy_ != nullptr && first_busy_->has_frames_to_pack(); }
     /// Packs commands and records into the stream's open packet. A peer's topics take turns.
     void fill(protocol::Time now, TopicStream& stream) {
         if (stream.mailbox.commands.has_any() && !run_commands(stream)) [[unlikely]] {
@@ -134,7 +125,8 @@ public:
         }
     }
     /// Enlists the stream again if it `has_more` to send or can pack more, and returns whether it has done so.
-    bool end_turn(TopicStream& stream, bool has_more) {
+    /// `turn_packets`: see BusyStreams::put_back().
+    bool end_turn(TopicStream& stream, bool has_more, std::uint32_t turn_packets = 1) {
         if (stream.has_unsettled_commands && stream.is_acknowledged(stream.settling.packet)) [[unlikely]] {
             stream.settle_commands();
         }
@@ -142,7 +134,7 @@ public:
         // A stream that has used up its share of the pool waits for an ack.
         if (has_more || (stream.has_frames_to_pack() && stream.takes_packet() &&
                          (stream.send.drained() || resources.send_budget.admits(stream.send.window().size())))) {
-            enlist(stream);
+            busy_.put_back(stream, turn_packets);
         }
         return stream.dirty;
     }
@@ -160,7 +152,7 @@ public:
     /// When begin_turn() next has work, unless a packet, a command or a message comes.
     [[nodiscard]] protocol::Time deadline() const {
         const protocol::Time streams =
-            first_busy_ != nullptr || !changed_.empty() ? protocol::Time() : resources.wheel.next();
+            busy_.first() != nullptr || !changed_.empty() ? protocol::Time() : resources.wheel.next();
         return multicast_ == nullptr ? streams : earlier(streams, multicast_->deadline());
     }
     /// Whether the application's doorbell has been rung since the last call.
@@ -252,8 +244,7 @@ private:
     const protocol::Settings settings_;
     std::vector<PeerEntry> entries_;
     std::vector<PeerIndex> changed_;
-    TopicStream* first_busy_ = nullptr;  ///< those that may have something to send, in turn
-    TopicStream* last_busy_ = nullptr;
+    BusyStreams<TopicStream> busy_;
     bool has_upkeep_ = true;        ///< always without `ready_`, and with multicast
     ReadyTopics* ready_ = nullptr;  ///< replaces the next, if this is the publishing thread
     ActivityReader activity_ring_;

@@ -59,7 +59,7 @@ void TopicScheduler::reuse_channel(TopicId id, std::string_view name, const LogV
         stream.queue(stream.reader(tracked->channel.topic));
         enlist(stream);
     }
-    return first_busy_ != nullptr || multicast_->deadline() <= now;
+    return busy_.first() != nullptr || multicast_->deadline() <= now;
 }
 
 /// A cursor that has given way is not looked at, so a subscriber on the channel costs nothing for each message.

@@ -229,7 +229,8 @@ public:
         }
         const bool has_more = finish();
         stream.clear_to_send = stream.is_quiet() && stream.send.may_send_at_once();  // for the next message
-        return core.topics->end_turn(stream, has_more);
+        constexpr std::uint32_t kTrainPackets = 16;  // packets for one peer can pass the kernel together
+        return core.topics->end_turn(stream, has_more, P::kTraits.calls_kernel ? kTrainPackets : 1);
     }
 
 private:

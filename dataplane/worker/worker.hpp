@@ -392,7 +392,7 @@ public:
     /// Call after send(), once a scheduler is attached. True if send_topics() has something to do.
     [[nodiscard]] bool has_topic_work(protocol::Time now) { return core_.topics->begin_turn(now); }
     /// False if the device or the pool took nothing more.
-    /// Peers take turns with one packet each. This sends a burst at most, and only if the device has taken all earlier
+    /// Peers take turns, as BusyStreams says. This sends a burst at most, and only if the device has taken all earlier
     /// packets, so that no unicast message finds a long queue ahead of it.
     [[gnu::flatten, gnu::noinline]] bool send_topics(protocol::Time now) {
         topics::TopicScheduler& scheduler = *core_.topics;
