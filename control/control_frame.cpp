@@ -148,6 +148,7 @@ dataplane::Association make_association(const protocol::Agreement& agreement, st
     association.peer_takes_ack_delay = (peer.features & wire::kFeatureAckDelay) != 0;
     association.peer_takes_handled = (peer.features & wire::kFeatureHandled) != 0;
     association.peer_takes_topics = (peer.features & wire::kFeatureTopics) != 0;
+    association.peer_takes_padding = (peer.features & wire::kFeaturePadding) != 0;
     association.peer_met_successor = (peer.features & wire::kGreetsReturned) != 0;
     association.peer_states_drops = (peer.features & wire::kFeatureAllDrops) != 0;
     association.rtt = agreement.rtt;

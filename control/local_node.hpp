@@ -21,6 +21,7 @@ struct LocalNode {
     std::uint16_t max_packet = 0;                               ///< largest UDP payload we accept, bytes
     dataplane::Routing routing = dataplane::Routing::ethernet;  ///< chooses the LinkLayer
     bool is_found_by_name = false;  ///< all addresses are made up, and only host links lead to peers
+    bool takes_padding = false;     ///< see dataplane::TransportInfo
     /// Where peers reach this node, if it has the setting `advertise`. The IP address of a host name is unspecified.
     std::optional<protocol::wire::UdpAddress> advertised{};
     /// Hosts that are no peers, for LinkLayer::send_to_server().

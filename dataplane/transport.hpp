@@ -30,6 +30,7 @@ struct TransportInfo {
     /// How many packets of a peer can wait to be received, if that is less than any window may be; otherwise 0.
     std::uint32_t window_pkts_max = 0;
     bool may_have_other_hosts = false;  ///< which could hold this node's address
+    bool uses_padding = false;          ///< it removes the padding of packets, and pads those for kPaddedMac
     std::string description;            ///< for a person: "net_memif, MTU 9000, ..."; may be empty
     std::vector<std::string> warnings;  ///< for the user: what falls back to something slower
 };

@@ -76,6 +76,7 @@ wire::Hello Handshake::own_hello(std::uint64_t nonce, std::uint32_t tag, bool gr
     hello.features = wire::kFeatures;
     if (greets_returned && !mutated("r8_return_untold")) hello.features |= wire::kGreetsReturned;
     if (own_->advertises) hello.features |= wire::kAdvertises;
+    if (own_->takes_padding) hello.features |= wire::kFeaturePadding;
     hello.incarnation = own_->incarnation;
     hello.nonce = nonce;
     hello.tag = tag;

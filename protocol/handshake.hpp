@@ -41,6 +41,7 @@ struct OwnTerms {
     std::uint32_t ack_delay_us = 0;
     std::uint32_t message_max = 0;  ///< longest message we accept, bytes
     bool advertises = false;        ///< see wire::kAdvertises
+    bool takes_padding = false;     ///< see wire::kFeaturePadding
 };
 
 /// One end's record of an association.

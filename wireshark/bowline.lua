@@ -105,6 +105,7 @@ local f = {
     ack_delay = ProtoField.uint8("bowline.ack_delay", "Ack delay (1.024 us)", base.DEC),
 
     protection = ProtoField.uint8("bowline.protection", "Protection", base.HEX, protections),
+    padding = ProtoField.bytes("bowline.padding", "Padding"),
     encrypted = ProtoField.bytes("bowline.encrypted", "Encrypted content"),
     peer = ProtoField.uint16("bowline.peer", "Receiver's number for the sender", base.DEC),
     counter = ProtoField.uint64("bowline.counter", "Counter", base.DEC),
@@ -211,6 +212,7 @@ local f = {
     feature_topics = ProtoField.bool("bowline.hello.features.topics", "Accepts topics", 32, nil, 4),
     feature_all_drops = ProtoField.bool("bowline.hello.features.all_drops", "States every dirty drop", 32, nil, 8),
     feature_deaf = ProtoField.bool("bowline.hello.features.deaf", "Accepts DEAF", 32, nil, 16),
+    feature_padding = ProtoField.bool("bowline.hello.features.padding", "Accepts padding", 32, nil, 32),
     feature_advertises = ProtoField.bool("bowline.hello.features.advertises", "Advertises an address", 32, nil, 0x40000000),
     feature_returned = ProtoField.bool("bowline.hello.features.returned", "Greets a returned process", 32, nil, 0x80000000),
     hello_reserved = ProtoField.uint32("bowline.hello.reserved", "Reserved", base.HEX),
@@ -733,6 +735,7 @@ local function add_hello(tvb, tree, at, packet)
     features:add_le(f.feature_topics, tvb(at, 4))
     features:add_le(f.feature_all_drops, tvb(at, 4))
     features:add_le(f.feature_deaf, tvb(at, 4))
+    features:add_le(f.feature_padding, tvb(at, 4))
     features:add_le(f.feature_advertises, tvb(at, 4))
     features:add_le(f.feature_returned, tvb(at, 4))
     tree:add_le(f.hello_reserved, tvb(at + 4, 4))
@@ -1307,7 +1310,17 @@ function bowline.dissector(tvb, pinfo, root)
     if #status > 0 and status[#status].value == CHECKSUM_BAD then
         tree:add_proto_expert_info(e.bad_checksum)
     end
-    if tvb:len() < tvb:reported_len() then
+    local size = tvb:len()
+    local is_cut_short = size < tvb:reported_len()
+    local padding = 0
+    while padding < size and tvb(padding, 1):uint() == 0 do
+        padding = padding + 1
+    end
+    if padding > 0 and padding < size then
+        tree:add(f.padding, tvb(0, padding))
+        tvb = tvb(padding):tvb()
+    end
+    if is_cut_short then
         pinfo.cols.info = "cut short by the capture"
         tree:add_proto_expert_info(e.cut_short)
         if tvb:len() >= HEADER_BYTES and types[tvb(1, 1):uint()] then
@@ -1315,13 +1328,12 @@ function bowline.dissector(tvb, pinfo, root)
             add_header(tvb, tree, packet)
             pinfo.cols.info = info_text(packet) .. " (cut short by the capture)"
         end
-        return tvb:len()
+        return size
     end
 
-    local size = tvb:len()
-    if size >= KEY_MESSAGE_BYTES and tvb(0, 1):uint() == KEY_MESSAGE and key_types[tvb(1, 1):uint()] then
+    if tvb:len() >= KEY_MESSAGE_BYTES and tvb(0, 1):uint() == KEY_MESSAGE and key_types[tvb(1, 1):uint()] then
         pinfo.cols.info = add_key_message(tvb, tree)
-        if size == KEY_MESSAGE_BYTES then
+        if tvb:len() == KEY_MESSAGE_BYTES then
             return size
         end
         -- A HELLO follows in the same datagram.

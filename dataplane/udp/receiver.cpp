@@ -10,6 +10,7 @@
 #include <sys/epoll.h>
 
 #include "dataplane/pool/packet_pool.hpp"
+#include "dataplane/udp/padding.hpp"
 #include "processor/processor.hpp"
 #include "protocol/wire/address.hpp"
 
@@ -295,12 +296,18 @@ bool Receiver::accept(SocketReader& reader, std::size_t index, Packet* packet) {
     }
     reader.headers.set_source(got.source);
     families_.heard.add(reader.headers.way().peer);
+    const bool may_be_padded = !reader.socket->is_for_groups;  // an exchange's datagram may begin with zeros
     if (each_bytes == bytes && !has_parked()) [[likely]] {
-        make_frame(reader.headers, packet, bytes);
+        std::span<const std::byte> datagram(landing_of(packet), bytes);
+        if (datagram.front() == std::byte{} && may_be_padded) [[unlikely]] {
+            datagram = unpad(datagram);
+            std::memmove(landing_of(packet), datagram.data(), datagram.size());
+        }
+        make_frame(reader.headers, packet, datagram.size());
         return true;
     }
     std::memcpy(siding(index), landing_of(packet), std::min(bytes, room));
-    parking_[parked_end_++] = {reader.headers, {siding(index), bytes}, each_bytes};
+    parking_[parked_end_++] = {reader.headers, {siding(index), bytes}, each_bytes, may_be_padded};
     return false;
 }
 
@@ -313,8 +320,9 @@ std::size_t Receiver::unpark(PoolCache& pool, std::span<Packet*> packets) {
         }
         Parked& oldest = parking_[parked_];
         const std::size_t bytes = std::min(oldest.each_bytes, oldest.rest.size());
-        std::memcpy(landing_of(packet), oldest.rest.data(), bytes);
-        make_frame(oldest.headers, packet, bytes);
+        const std::span datagram = oldest.may_be_padded ? unpad(oldest.rest.first(bytes)) : oldest.rest.first(bytes);
+        std::memcpy(landing_of(packet), datagram.data(), datagram.size());
+        make_frame(oldest.headers, packet, datagram.size());
         packets[count++] = packet;
         oldest.rest = oldest.rest.subspan(bytes);
         parked_ += oldest.rest.empty() ? 1U : 0U;
@@ -323,6 +331,12 @@ std::size_t Receiver::unpark(PoolCache& pool, std::span<Packet*> packets) {
         parked_ = parked_end_ = 0;
     }
     return count;
+}
+
+std::span<const std::byte> Receiver::unpad(std::span<const std::byte> datagram) {
+    const std::span<const std::byte> packet = without_padding(datagram);
+    counters_.bytes.add(datagram.size() - packet.size());
+    return packet;
 }
 
 void Receiver::make_frame(const MadeUpHeaders& headers, Packet* packet, std::size_t bytes) {

@@ -83,6 +83,7 @@ private:
         MadeUpHeaders headers;
         std::span<const std::byte> rest;
         std::size_t each_bytes = 0;
+        bool may_be_padded = false;
     };
 
     std::size_t read_own(PoolCache& pool, std::span<Packet*> packets) {
@@ -98,6 +99,7 @@ private:
     void add_inlet(const Socket& socket, Hotline& hotline, protocol::wire::IpAddress address);
     bool accept(SocketReader& reader, std::size_t index, Packet* packet);
     std::size_t unpark(PoolCache& pool, std::span<Packet*> packets);
+    std::span<const std::byte> unpad(std::span<const std::byte> datagram);
     void make_frame(const MadeUpHeaders& headers, Packet* packet, std::size_t bytes);
     [[nodiscard]] std::byte* siding(std::size_t index) const { return &sidings_.bytes()[index * kSidingBytes]; }
 

@@ -9,6 +9,8 @@
 #include <sys/ioctl.h>
 
 #include "dataplane/pool/pool_cache.hpp"
+#include "dataplane/udp/padding.hpp"
+#include "protocol/wire/kernel_mac.hpp"
 #include "protocol/wire/peek.hpp"
 
 namespace bowline::dataplane::udp {
@@ -18,6 +20,9 @@ namespace wire = protocol::wire;
 
 /// To the kernel a train is one IP packet.
 constexpr std::size_t kTrainBytesMax = 0xFFFF - wire::ip_udp_bytes(true);
+
+/// Only read. It is not const, because iovec is not, and so that it takes no room in the library's file.
+std::array<std::byte, kTrainBytesMax / kBytesPerPadding> zeros;
 
 template <typename T>
 void add_control(msghdr& message, int level, int type, const T& value) {
@@ -40,6 +45,34 @@ void add_origin(msghdr& message, wire::IpAddress source, int interface) {
     }
 }
 
+/// The port and the end of the address, which stand at the same place before the payload in both families.
+std::uint64_t destination_of(Packet* packet) {
+    const RxFrame frame = PoolCache::rx_frame(packet);
+    const std::size_t payload_at = wire::peek_payload({frame.data, frame.length});
+    if (payload_at == 0) {
+        return 0;
+    }
+    const std::byte* const udp = frame.data + payload_at - wire::kUdpBytes;
+    return std::uint64_t{wire::load_le32(udp - 4)} << 16U | wire::load_le16(udp + 2);
+}
+
+/// Packets move only to the back, and only towards another for their destination. So a lone packet never leaves later.
+[[gnu::noinline]] void group_by_destination(std::span<Packet*> packets) {
+    std::array<std::uint64_t, 64> keys;  // NOLINT(cppcoreguidelines-pro-type-member-init): each is set before its use
+    for (std::size_t next = 0; next != std::min(packets.size(), keys.size()); ++next) {
+        keys[next] = destination_of(packets[next]);
+        std::size_t end = next;
+        while (end != 0 && keys[end - 1] != keys[next]) {
+            --end;
+        }
+        if (end != 0 && end != next) {
+            const auto begin = static_cast<std::size_t>(std::ranges::find(keys, keys[next]) - keys.begin());
+            std::rotate(&keys[begin], &keys[end], &keys[next]);
+            std::rotate(&packets[begin], &packets[end], &packets[next]);
+        }
+    }
+}
+
 bool is_full(int error) { return error == EAGAIN || error == EINTR; }
 
 /// What kernels answer for a route through IPsec or a device without checksum offload.
@@ -58,7 +91,10 @@ const Socket* Sender::socket_for(const wire::ParsedFrame& frame) const {
     return is_its_way ? hotline.socket() : socket;
 }
 
-std::size_t Sender::send(std::span<Packet* const> packets) {
+std::size_t Sender::send(std::span<Packet*> packets) {
+    if (packets.size() > 2) {
+        group_by_destination(packets);
+    }
     std::size_t done = 0;
     while (done < packets.size()) {
         const std::span<Train> trains = gather(packets.subspan(done, std::min(packets.size() - done, kPacketsMax)));
@@ -90,10 +126,10 @@ std::size_t Sender::send(std::span<Packet* const> packets) {
 }
 
 bool Sender::Train::takes(const wire::ParsedFrame& frame) const {
-    const std::size_t each_bytes = datagrams.front().iov_len;
+    const std::size_t padded = datagrams.size() * std::max(each_bytes, frame.payload.size());
+    const std::size_t padding_max = frame.dst_mac == wire::kPaddedMac ? bytes / kBytesPerPadding : 0;
     return frame.dst_ip == destination && frame.dst_port == port && frame.src_ip == source &&
-           datagrams.back().iov_len == each_bytes && frame.payload.size() <= each_bytes && !frame.payload.empty() &&
-           bytes + frame.payload.size() <= kTrainBytesMax;
+           padded <= bytes + padding_max && !frame.payload.empty() && padded + frame.payload.size() <= kTrainBytesMax;
 }
 
 /// Makes messages of the first packets, as far as one socket takes them. None if the very first is to be dropped.
@@ -116,14 +152,18 @@ std::span<Sender::Train> Sender::gather(std::span<Packet* const> packets) {
             train.port = frame.dst_port;
             train.hop_limit = wire::load_u8(frame.ip.data() + (frame.dst_ip.is_v6() ? 7 : 8));
             train.datagrams = {&datagrams_[i], 0};
-            train.bytes = 0;
+            train.bytes = train.each_bytes = 0;
         }
         Train& train = trains_[count - 1];
         train.datagrams = {train.datagrams.data(), train.datagrams.size() + 1};
         train.bytes += frame.payload.size();
+        train.each_bytes = std::max(train.each_bytes, frame.payload.size());
     }
     for (std::size_t i = 0; i < count; ++i) {
         address(trains_[i], messages_[i].msg_hdr);
+        if (trains_[i].padded_bytes() != trains_[i].bytes) {
+            pad(trains_[i], messages_[i].msg_hdr);
+        }
     }
     return std::span(trains_).first(count);
 }
@@ -177,7 +217,18 @@ void Sender::address(Train& train, msghdr& message) const {
         add_origin(message, train.source, 0);
     }
     if (train.datagrams.size() > 1) {
-        add_control(message, SOL_UDP, UDP_SEGMENT, static_cast<std::uint16_t>(train.datagrams.front().iov_len));
+        add_control(message, SOL_UDP, UDP_SEGMENT, static_cast<std::uint16_t>(train.each_bytes));
+    }
+}
+
+void Sender::pad(const Train& train, msghdr& message) {
+    message.msg_iov = &pieces_[2 * static_cast<std::size_t>(train.datagrams.data() - datagrams_.data())];
+    message.msg_iovlen = 0;
+    for (const iovec& datagram : train.datagrams) {
+        if (datagram.iov_len != train.each_bytes && &datagram != &train.datagrams.back()) {
+            message.msg_iov[message.msg_iovlen++] = {zeros.data(), train.each_bytes - datagram.iov_len};
+        }
+        message.msg_iov[message.msg_iovlen++] = datagram;
     }
 }
 
@@ -209,7 +260,7 @@ std::size_t Sender::call_kernel(std::size_t first, std::size_t count) {
         // The same errors have other causes, which a single datagram meets too.
         const auto index = static_cast<std::size_t>(&train - trains_.data());
         train.datagrams = train.datagrams.first(1);
-        train.bytes = train.datagrams.front().iov_len;
+        train.bytes = train.each_bytes = train.datagrams.front().iov_len;
         address(train, messages_[index].msg_hdr);
         if (call_kernel(index, 1) == 1) {
             count_sent(train);
@@ -232,11 +283,11 @@ std::size_t Sender::call_kernel(std::size_t first, std::size_t count) {
 void Sender::count_sent(const Train& train) {
     const std::size_t header_bytes = wire::kEthernetBytes + wire::ip_udp_bytes(train.destination.is_v6());
     counters_.packets.add(train.datagrams.size());
-    counters_.bytes.add(train.bytes + train.datagrams.size() * header_bytes);
+    counters_.bytes.add(train.padded_bytes() + train.datagrams.size() * header_bytes);
 }
 
 void Sender::report(const Train& train, int error, bool only_as_train) {
-    const std::size_t packet_bytes = wire::ip_udp_bytes(train.destination.is_v6()) + train.datagrams.front().iov_len;
+    const std::size_t packet_bytes = wire::ip_udp_bytes(train.destination.is_v6()) + train.each_bytes;
     (void)failures_.try_push({.source = train.source,
                               .destination = train.destination,
                               .port = train.port,

@@ -23,8 +23,9 @@
 
 namespace bowline::dataplane::udp {
 
-/// Sends the UDP payload of frames through a queue's sockets, to where their headers say. Consecutive datagrams of one
+/// Sends the UDP payload of frames through a queue's sockets, to where their headers say. Datagrams of one
 /// length and one way form a train, which passes the kernel's stack once (UDP_SEGMENT); the last may be shorter.
+/// Frames for kPaddedMac are padded to the longest of their train, within the limit of padding.hpp.
 ///
 /// Thread: the queue's worker; any for the counters, and one other for the failures.
 class Sender {
@@ -40,7 +41,8 @@ public:
 
     /// Returns how many packets, from the front, have been sent or dropped; their references stay with the caller. Only
     /// a full socket refuses any: what fails for one destination is dropped, so that it does not hold up the others.
-    [[nodiscard]] std::size_t send(std::span<Packet* const> packets);
+    /// It first moves the packets for each destination, in their order, up to the last of them.
+    [[nodiscard]] std::size_t send(std::span<Packet*> packets);
 
     [[nodiscard]] const Counters& counters() const { return counters_; }
     /// Those that find it full are only counted.
@@ -53,13 +55,17 @@ private:
 
     struct Train {
         [[nodiscard]] bool takes(const protocol::wire::ParsedFrame& frame) const;
+        [[nodiscard]] std::size_t padded_bytes() const {
+            return (datagrams.size() - 1) * each_bytes + datagrams.back().iov_len;
+        }
 
         protocol::wire::IpAddress source;
         protocol::wire::IpAddress destination;
         std::uint16_t port;
         std::uint8_t hop_limit;  ///< heeded for a multicast group
         std::span<iovec> datagrams;
-        std::size_t bytes;
+        std::size_t bytes;       ///< without padding
+        std::size_t each_bytes;  ///< of the longest
         SocketAddress to;
         alignas(cmsghdr) std::array<std::byte, CMSG_SPACE(sizeof(in6_pktinfo)) + 2 * CMSG_SPACE(sizeof(int))> control;
     };
@@ -68,6 +74,7 @@ private:
     bool may_send(const Socket* socket, const protocol::wire::ParsedFrame& frame, const RxFrame& bytes, bool is_next);
     bool may_knock(const Socket& socket, protocol::wire::IpAddress destination);
     void address(Train& train, msghdr& message) const;
+    void pad(const Train& train, msghdr& message);
     std::size_t call_kernel(std::size_t first, std::size_t count);
     std::optional<std::size_t> on_failure(Train& train, int error);
     void count_sent(const Train& train);
@@ -79,6 +86,7 @@ private:
     Counters counters_;
     AddressSet refuses_trains_;
     std::array<iovec, kPacketsMax> datagrams_{};
+    std::array<iovec, 2 * kPacketsMax> pieces_{};  ///< of padded trains: two places for each of `datagrams_`
     std::array<Train, kPacketsMax> trains_{};
     std::array<mmsghdr, kPacketsMax> messages_{};
     SpscRing<SendFailure> failures_{64};

@@ -160,6 +160,7 @@ void UdpTransport::describe(const DeviceSpec& spec, const Options& options) {
     info_.routing = TransportInfo::Routing::kernel;
     info_.mac = protocol::wire::kOwnMac;
     info_.mtu = options.mtu;
+    info_.uses_padding = true;
     const Socket& socket = queues_.front()->sockets().front();
     info_.description = "kernel sockets, port " + std::to_string(socket.port) + ", MTU " + std::to_string(options.mtu) +
                         (socket.offloads.gso ? ", GSO" : "") + (socket.offloads.gro ? ", GRO" : "");

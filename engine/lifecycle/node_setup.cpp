@@ -41,6 +41,7 @@ dataplane::WorkerConfig worker_config(const Config& config, const Sizing& sizing
     out.vlan = config.vlan == 0 ? wire::kNoVlan : config.vlan;
     out.write_checksums = opened.needs_checksums;
     out.verify_checksums = opened.needs_checksums;
+    out.uses_padding = opened.transport->info().uses_padding;
     out.arrival_times = config.arrival_times == Config::ArrivalTimes::on;
     const std::uint32_t room = opened.payload_capacity + wire::kHeaderBytes;
     // One size for all peers, since a peer may move to IPv6 with packets in its window.
@@ -66,6 +67,7 @@ std::unique_ptr<control::Controller> make_controller(const Config& config, const
     local.incarnation = worker.incarnation;
     local.address = own_address(config, transport.mac);
     local.routing = transport.routing;
+    local.takes_padding = transport.uses_padding;
     local.udp_port = config.port;
     local.vlan = config.vlan == 0 ? wire::kNoVlan : config.vlan;
     local.max_packet = worker.packet_bytes_max;

@@ -49,6 +49,8 @@ inline constexpr std::uint32_t kFeatureAllDrops = 8;  ///< sets kMemoryDroppedDi
 inline constexpr std::uint32_t kFeatureDeaf = 16;     ///< accepts kFlagDeaf
 inline constexpr std::uint32_t kFeatures =
     kFeatureAckDelay | kFeatureHandled | kFeatureTopics | kFeatureAllDrops | kFeatureDeaf;
+/// Accepts zeros in front of a packet. It depends on the device, so it is not in kFeatures.
+inline constexpr std::uint32_t kFeaturePadding = 32;
 /// The sender has dropped the recipient's stream because another process had taken the recipient's name (R8). This bit
 /// is in `features` because older releases ignore unknown bits only there.
 inline constexpr std::uint32_t kGreetsReturned = 0x8000'0000;

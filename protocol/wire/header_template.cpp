@@ -2,6 +2,7 @@
 
 #include "protocol/wire/host_mac.hpp"
 #include "protocol/wire/ipv6.hpp"
+#include "protocol/wire/kernel_mac.hpp"
 
 namespace bowline::protocol::wire {
 
@@ -38,6 +39,14 @@ HeaderTemplate::HeaderTemplate(const Endpoints& endpoints) : stays_on_host_(is_h
     store_be16(udp, endpoints.src_port);
     store_be16(udp + 2, endpoints.dst_port);
     pseudo_sum_ = pseudo_header_sum(ip, 0);
+}
+
+void HeaderTemplate::allow_padding(bool is_allowed) {
+    if (size_ == 0) return;
+    std::byte* const destination = &bytes_[kWriteBytes - size_];
+    if (const MacAddress mac = MacAddress::load(destination); mac == kKernelMac || mac == kPaddedMac) {
+        (is_allowed ? kPaddedMac : kKernelMac).store(destination);
+    }
 }
 
 }  // namespace bowline::protocol::wire

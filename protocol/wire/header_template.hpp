@@ -45,6 +45,8 @@ public:
     /// The packets go to a host_mac().
     [[nodiscard]] bool stays_on_host() const { return stays_on_host_; }
     [[nodiscard]] bool is_v6() const { return size_ > kTailBytes; }
+    /// Chooses between kKernelMac and kPaddedMac, if the packets go to one of them.
+    void allow_padding(bool is_allowed);
 
     /// Writes the headers directly before the UDP payload (the Bowline header), which is `udp_payload_bytes` long (at
     /// most 65507). Leaves the UDP checksum 0, meaning omitted. Returns the start of the frame.

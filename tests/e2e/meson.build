@@ -131,6 +131,7 @@ e2e_folders = {
   },
   'udp': {
     'udp': 120,
+    'udp_batches': 180,
     'udp_loopback': 300,
     'udp_network': 400,
     'udp_released': 1800,

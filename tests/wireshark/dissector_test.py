@@ -170,6 +170,13 @@ class DissectorTest(unittest.TestCase):
         self.assertEqual([info.partition("win=1 ")[2] for info, in self.shown(frames, "_ws.col.Info")],
                          ["clock_request, position, inquiry, serve", "clock, closed, answered, predecessor"])
 
+    def test_a_packet_behind_padding(self):
+        data = packets.header(packets.DATA, packets.F_BOUNDARY, seqno=5) + packets.whole(b"order")
+        frames = [packets.ethernet(1, 2, it) for it in (bytes(3) + data, bytes(40))]
+        padded, zeros = self.shown(frames, "padding", "seqno", "_ws.col.Info")
+        self.assertEqual((padded[:2], padded[2].split()[0]), (["000000", "5"], "DATA"))
+        self.assertEqual(zeros, ["Malformed (bad_magic): does not begin with Bowline's magic"])
+
     def test_a_list_of_topics(self):
         frame = packets.topic_frame
         contents = (frame(packets.T_HELLO, flags=2),

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <span>
 
 #include <linux/sockios.h>
 #include <netinet/in.h>
@@ -17,6 +18,14 @@ thread_local FakeKernel* fake = nullptr;
 int refuse(int error) {
     errno = error;
     return -1;
+}
+
+/// Padding has pieces of its own.
+std::size_t datagrams_in(const msghdr& message) {
+    const auto is_packet = [](const iovec& piece) {
+        return piece.iov_len == 0 || *static_cast<const std::byte*>(piece.iov_base) != std::byte{};
+    };
+    return static_cast<std::size_t>(std::ranges::count_if(std::span(message.msg_iov, message.msg_iovlen), is_packet));
 }
 
 int error_of_sending(const void* to, std::size_t datagrams) {
@@ -112,7 +121,7 @@ ssize_t __wrap_sendto(int fd, const void* bytes, std::size_t size, int flags, co
 }
 
 ssize_t __wrap_sendmsg(int fd, const msghdr* message, int flags) {
-    const int error = error_of_sending(message->msg_name, message->msg_iovlen);
+    const int error = error_of_sending(message->msg_name, datagrams_in(*message));
     return error != 0 ? refuse(error) : noted("sendmsg", __real_sendmsg(fd, message, flags));
 }
 
@@ -122,7 +131,7 @@ int __wrap_sendmmsg(int fd, mmsghdr* messages, unsigned count, int flags) {
         return refuse(ENOSYS);
     }
     for (unsigned i = 0; i < count; ++i) {
-        if (const int error = error_of_sending(messages[i].msg_hdr.msg_name, messages[i].msg_hdr.msg_iovlen)) {
+        if (const int error = error_of_sending(messages[i].msg_hdr.msg_name, datagrams_in(messages[i].msg_hdr))) {
             return i == 0 ? refuse(error) : noted("sendmmsg", __real_sendmmsg(fd, messages, i, flags));
         }
     }

@@ -84,6 +84,19 @@ TEST_F(UdpGroups, EachNodeOfAMachineHearsWhatItHasJoined) {
     }
 }
 
+TEST_F(UdpGroups, ADatagramKeepsItsLeadingZerosBecauseAnExchangesMayHaveSome) {
+    const wire::Group group{at("239.9.0.1"), wire::kGroupPort};
+    UdpNode publisher("udp", options_at("10.0.0.1"));
+    UdpNode reader("udp", options_at("10.0.0.1"));
+    reader.transport->set_groups({&group, 1});
+    Bytes datagram = numbered(1, 100);
+    datagram[0] = std::byte{};
+    for (const std::size_t count : {1U, 3U}) {
+        send(publisher, "10.0.0.1", group, std::vector(count, datagram));
+        EXPECT_EQ(datagrams_of(reader.receive(count)), std::vector(count, datagram));
+    }
+}
+
 TEST_F(UdpGroups, JoinsMoreThanTheKernelAllowsOneSocket) {
     std::vector<wire::Group> groups;
     for (int i = 0; i < 70; ++i) {

@@ -52,6 +52,71 @@ TEST_F(UdpSender, ATrainEndsAfterAShorterDatagramAndBeforeALongerOneOrAnotherWay
     EXPECT_EQ(c.receive(1)[0].datagram, sent.back());
 }
 
+TEST_F(UdpSender, EachDestinationGetsOneTrainAndALonePacketWaitsForNoMoreThanBefore) {
+    const UdpNode d;
+    const std::vector<Bytes> run = run_of(3, 100);
+    a.send({to(b, run[0]), to(c, run[0]), to(b, run[1]), to(d, run[0]), to(c, run[1]), to(b, run[2])});
+    EXPECT_EQ(kernel.trains, (Trains{1, 2, 3}));
+    EXPECT_EQ(datagrams_of(b.receive(3)), run);
+    EXPECT_EQ(datagrams_of(c.receive(2)), run_of(2, 100));
+}
+
+class UdpPadding : public UdpSender, public testing::WithParamInterface<const char*> {
+protected:
+    /// Checks that they arrive as they were sent. Returns the bytes of padding.
+    std::uint64_t send(const std::vector<std::size_t>& sizes, wire::MacAddress next_hop = wire::kPaddedMac) {
+        wire::Endpoints way = a.way_to(receiver);
+        way.dst_mac = next_hop;
+        std::vector<Bytes> sent;
+        std::uint64_t unpadded = a.transport->stats().tx_bytes;
+        for (const std::size_t size : sizes) {
+            sent.push_back(numbered(static_cast<std::uint32_t>(sent.size()), size));
+            unpadded += 42 + size;
+        }
+        kernel.trains.clear();
+        a.send(way, sent);
+        EXPECT_TRUE(datagrams_of(receiver.receive(sent.size())) == sent);
+        EXPECT_EQ(receiver.transport->stats().rx_bytes, a.transport->stats().tx_bytes);
+        return a.transport->stats().tx_bytes - unpadded;
+    }
+
+    UdpNode receiver{GetParam()};
+};
+INSTANTIATE_TEST_SUITE_P(Receivers, UdpPadding, testing::Values("udp", "udp,gro=off"));
+
+TEST_P(UdpPadding, MakesOneTrainOfPacketsThatAreNearlyFull) {
+    EXPECT_EQ(send({1400, 1472, 1471, 1380, 1464, 36}), 72U + 1 + 92 + 8);
+    EXPECT_EQ(kernel.trains, (Trains{6}));
+}
+
+TEST_P(UdpPadding, AddsAtMostATenth) {
+    EXPECT_EQ(send({1000, 1100}), 100U);
+    EXPECT_EQ(kernel.trains, (Trains{2}));
+    EXPECT_EQ(send({1000, 1101}), 0U);
+    EXPECT_EQ(kernel.trains, (Trains{1, 1}));
+    EXPECT_EQ(send({1400, 100, 1400, 1300, 1400}), 100U);
+    EXPECT_EQ(kernel.trains, (Trains{2, 3}));
+}
+
+TEST_P(UdpPadding, IsNeitherForALonePacketNorForAPeerThatHasNotAskedForIt) {
+    EXPECT_EQ(send({1000}), 0U);
+    EXPECT_EQ(send({1400, 1472, 1471, 1380}, wire::kKernelMac), 0U);
+    EXPECT_EQ(kernel.trains, (Trains{1, 2, 1}));
+}
+
+TEST_P(UdpPadding, CountsTowardsTheLengthOfATrain) {
+    std::vector<std::size_t> sizes(50, 1400);
+    sizes[1] = 1472;
+    send(sizes);
+    EXPECT_EQ(kernel.trains, (Trains{44, 6}));
+}
+
+TEST_P(UdpPadding, IsLeftOutWhereARouteRefusesTrains) {
+    kernel.send_error = [](std::uint16_t /*port*/, std::size_t datagrams) { return datagrams > 1 ? EIO : 0; };
+    EXPECT_EQ(send({1400, 1472, 1380}), 0U);
+    EXPECT_EQ(kernel.trains, (Trains{1, 1, 1}));
+}
+
 TEST_F(UdpSender, ATrainIsNoLongerThanTheKernelTakes) {
     a.send(a.way_to(b), run_of(50, 1472));
     a.send(a.way_to(c), run_of(100, 40));
@@ -81,7 +146,7 @@ TEST_F(UdpSender, WhatFailsForOneDestinationIsDroppedCountedAndToldAndHoldsUpNoO
         const Bytes one = numbered(static_cast<std::uint32_t>(error), 100);
         a.send({to(c, one), to(b, one), to(b, one), to(b, one), to(c, one), to(c, one)});
         EXPECT_EQ(datagrams_of(c.receive(3)), std::vector(3, one));
-        EXPECT_EQ(kernel.trains, (Trains{1, 2})) << "errno " << error << " says nothing about trains";
+        EXPECT_EQ(kernel.trains, (Trains{3})) << "errno " << error << " says nothing about trains";
         EXPECT_EQ(a.transport->stats().tx_errors, dropped += 3);
         EXPECT_THAT(a.news(),
                     testing::StartsWith("cannot send to 127.0.0.1 port " + std::to_string(b.transport->port())));
