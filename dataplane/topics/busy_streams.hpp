@@ -30,14 +30,19 @@ public:
         if (newcomer_ != nullptr && (newcomer_ == &stream || !newcomer_->dirty)) {
             newcomer_ = nullptr;
         }
-        packets_in_turn_ = std::exchange(in_turn_, &stream) == &stream ? packets_in_turn_ + 1 : 1;
-        if (first_ != nullptr && newcomer_ == nullptr && packets_in_turn_ < turn_packets) {
+        const bool goes_on = std::exchange(in_turn_, nullptr) == &stream;
+        packets_in_turn_ = goes_on ? packets_in_turn_ + 1 : 1;
+        if (newcomer_ != nullptr) {
+            interrupted_ = goes_on ? &stream : interrupted_;
+        } else if (interrupted_ == &stream) {
+            interrupted_ = nullptr;
+        } else if (first_ != nullptr && packets_in_turn_ < turn_packets) {
+            in_turn_ = &stream;
             stream.dirty = true;
             stream.next_busy = std::exchange(first_, &stream);
-        } else {
-            in_turn_ = nullptr;
-            append(stream);
+            return;
         }
+        append(stream);
     }
 
 private:
@@ -52,6 +57,8 @@ private:
     Stream* last_ = nullptr;
     const Stream* newcomer_ = nullptr;  ///< the latest of add(); once it has had a turn, all earlier ones have
     const Stream* in_turn_ = nullptr;
+    /// It comes right behind the newcomer that has ended its turn, and must leave the next long turn to another.
+    const Stream* interrupted_ = nullptr;
     std::uint32_t packets_in_turn_ = 0;
 };
 

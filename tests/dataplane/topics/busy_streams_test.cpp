@@ -1,5 +1,6 @@
 #include "dataplane/topics/busy_streams.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
@@ -69,7 +70,19 @@ TEST_F(Turns, EndEarlyForALoneMessage) {
     give(b, 99);
     EXPECT_EQ(send(5), "abbba");
     give(c, 1);
-    EXPECT_EQ(send(9), "abcaaabbb");
+    EXPECT_EQ(send(9), "abcabbbaa");
+}
+
+TEST_F(Turns, StayFairIfEveryBurstHasALoneMessage) {
+    give(a, 999);
+    give(b, 999);
+    std::string order;
+    for (int burst = 0; burst != 100; ++burst) {
+        give(c, 1);
+        order += send(5, 16);
+    }
+    EXPECT_EQ(std::ranges::count(order, 'c'), 100);
+    EXPECT_NEAR(a.packets, b.packets, 4);
 }
 
 }  // namespace
