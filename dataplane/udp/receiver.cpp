@@ -296,10 +296,9 @@ bool Receiver::accept(SocketReader& reader, std::size_t index, Packet* packet) {
     }
     reader.headers.set_source(got.source);
     families_.heard.add(reader.headers.way().peer);
-    const bool may_be_padded = !reader.socket->is_for_groups;  // an exchange's datagram may begin with zeros
     if (each_bytes == bytes && !has_parked()) [[likely]] {
         std::span<const std::byte> datagram(landing_of(packet), bytes);
-        if (datagram.front() == std::byte{} && may_be_padded) [[unlikely]] {
+        if (datagram.front() == std::byte{} && reader.socket->takes_padding) [[unlikely]] {
             datagram = unpad(datagram);
             std::memmove(landing_of(packet), datagram.data(), datagram.size());
         }
@@ -307,7 +306,7 @@ bool Receiver::accept(SocketReader& reader, std::size_t index, Packet* packet) {
         return true;
     }
     std::memcpy(siding(index), landing_of(packet), std::min(bytes, room));
-    parking_[parked_end_++] = {reader.headers, {siding(index), bytes}, each_bytes, may_be_padded};
+    parking_[parked_end_++] = {reader.headers, {siding(index), bytes}, each_bytes, reader.socket->takes_padding};
     return false;
 }
 

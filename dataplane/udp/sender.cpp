@@ -127,7 +127,7 @@ std::size_t Sender::send(std::span<Packet*> packets) {
 
 bool Sender::Train::takes(const wire::ParsedFrame& frame) const {
     const std::size_t padded = datagrams.size() * std::max(each_bytes, frame.payload.size());
-    const std::size_t padding_max = frame.dst_mac == wire::kPaddedMac ? bytes / kBytesPerPadding : 0;
+    const std::size_t padding_max = may_pad && frame.dst_mac == wire::kPaddedMac ? bytes / kBytesPerPadding : 0;
     return frame.dst_ip == destination && frame.dst_port == port && frame.src_ip == source &&
            padded <= bytes + padding_max && !frame.payload.empty() && padded + frame.payload.size() <= kTrainBytesMax;
 }
@@ -153,10 +153,12 @@ std::span<Sender::Train> Sender::gather(std::span<Packet* const> packets) {
             train.hop_limit = wire::load_u8(frame.ip.data() + (frame.dst_ip.is_v6() ? 7 : 8));
             train.datagrams = {&datagrams_[i], 0};
             train.bytes = train.each_bytes = 0;
+            train.may_pad = true;
         }
         Train& train = trains_[count - 1];
         train.datagrams = {train.datagrams.data(), train.datagrams.size() + 1};
         train.bytes += frame.payload.size();
+        train.may_pad = train.may_pad && frame.dst_mac == wire::kPaddedMac;
         train.each_bytes = std::max(train.each_bytes, frame.payload.size());
     }
     for (std::size_t i = 0; i < count; ++i) {
@@ -256,16 +258,19 @@ std::size_t Sender::call_kernel(std::size_t first, std::size_t count) {
         families_.of(train.destination).hotline.hang_up();
         return 0;
     }
-    if (length > 1 && may_be_about_trains(error)) {
-        // The same errors have other causes, which a single datagram meets too.
+    const bool is_first_padded = train.datagrams.front().iov_len != train.each_bytes;
+    if (length > 1 && (may_be_about_trains(error) || (error == EMSGSIZE && is_first_padded))) {
+        // The same errors have other causes, which a single datagram meets too, unless it is shorter than the others.
         const auto index = static_cast<std::size_t>(&train - trains_.data());
         train.datagrams = train.datagrams.first(1);
         train.bytes = train.each_bytes = train.datagrams.front().iov_len;
         address(train, messages_[index].msg_hdr);
         if (call_kernel(index, 1) == 1) {
             count_sent(train);
-            refuses_trains_.add(train.destination);
-            report(train, error, true);
+            if (!is_first_padded) {
+                refuses_trains_.add(train.destination);
+                report(train, error, true);
+            }
             return 1;
         }
         error = errno;

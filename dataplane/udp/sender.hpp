@@ -63,6 +63,7 @@ private:
         protocol::wire::IpAddress destination;
         std::uint16_t port;
         std::uint8_t hop_limit;  ///< heeded for a multicast group
+        bool may_pad;            ///< all its frames are for kPaddedMac
         std::span<iovec> datagrams;
         std::size_t bytes;       ///< without padding
         std::size_t each_bytes;  ///< of the longest

@@ -30,6 +30,7 @@ struct Socket {
     bool is_spare = false;        ///< not bound, but it may share the port: for a Hotline
     bool is_for_groups = false;   ///< only receives: see Memberships
     bool has_timestamps = false;  ///< the kernel says when each datagram arrived
+    bool takes_padding = false;   ///< only a node's own do, because an exchange's datagram may begin with zeros
     /// Set if it is an ingest's line: see segment_of(). It only receives, and is_for_groups is set too.
     std::optional<std::uint16_t> line_segment;
     std::string line;  ///< that line, as in a configuration

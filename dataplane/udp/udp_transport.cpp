@@ -98,6 +98,9 @@ Result<std::unique_ptr<UdpTransport>> UdpTransport::open(const DeviceSpec& spec,
                                   transport->line_memberships_));
     transport->group_news_ = transport->line_memberships_.join();
     for (std::vector<Socket>& of_queue : *sockets) {
+        for (Socket& socket : of_queue) {
+            socket.takes_padding = !socket.is_for_groups;
+        }
         Result<std::unique_ptr<Queue>> queue = Queue::make(std::move(of_queue), &transport->group_routes_);
         BOWLINE_TRY(queue);
         transport->queues_.push_back(*std::move(queue));

@@ -68,7 +68,7 @@ class Relay:
         while self.is_open:
             with contextlib.suppress(socket.timeout):
                 data, (sender, _) = self.socket.recvfrom(65536)
-                packet = Packet(sender, data)
+                packet = Packet(sender, data.lstrip(b"\0"))  # without its padding
                 if self.rule(packet):
                     self.withheld.append(packet)
                 else:

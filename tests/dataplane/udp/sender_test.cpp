@@ -3,6 +3,7 @@
 #include <array>
 #include <cerrno>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include <gmock/gmock.h>
@@ -102,6 +103,24 @@ TEST_P(UdpPadding, IsNeitherForALonePacketNorForAPeerThatHasNotAskedForIt) {
     EXPECT_EQ(send({1000}), 0U);
     EXPECT_EQ(send({1400, 1472, 1471, 1380}, wire::kKernelMac), 0U);
     EXPECT_EQ(kernel.trains, (Trains{1, 2, 1}));
+}
+
+TEST_P(UdpPadding, LeavesOutAGreetingWhoseReceiverMayHaveBecomeAnOlderRelease) {
+    wire::Endpoints padded = a.way_to(receiver);
+    padded.dst_mac = wire::kPaddedMac;
+    a.send({to(receiver, numbered(0, 140)), packet_of(a.port, padded, numbered(1, 150))});
+    EXPECT_EQ(kernel.trains, (Trains{1, 1}));
+}
+
+TEST_P(UdpPadding, NeitherLosesAPacketThatFitsANarrowPathNorBlamesTheRoute) {
+    for (const int error : {EINVAL, EMSGSIZE}) {
+        kernel.send_error = [left = error](std::uint16_t /*port*/, std::size_t /*datagrams*/) mutable {
+            return std::exchange(left, 0);
+        };
+        send({1400, 1472, 1472});
+        EXPECT_EQ(kernel.trains, (Trains{1, 2}));
+        EXPECT_EQ(a.news(), "");
+    }
 }
 
 TEST_P(UdpPadding, CountsTowardsTheLengthOfATrain) {
