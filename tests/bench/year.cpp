@@ -192,18 +192,27 @@ public:
     }
 
     /// The clock almost stands still, and the pauses let the disk finish, so that each commit takes the same polls.
+    /// A busy disk needs more of them, so this goes on until some commits have not.
     void count_commits(const std::string& label) {
-        const auto commit = [this] {
+        constexpr int kLaps = 8;
+        std::size_t prompt_commits = 0;
+        const auto commit = [&] {
             require(orders_.send("counted").accepted(), "an order is refused");
-            for (int laps = 0; laps < 8 || (received_ == expected_ && laps < 200); ++laps, now_ns += 1000) {
+            int laps = 0;
+            for (; laps < kLaps || (received_ == expected_ && laps < 200); ++laps, now_ns += 1000) {
                 std::this_thread::sleep_for(milliseconds(5));
                 const Counted counted;
                 turn();
             }
+            prompt_commits += laps == kLaps ? 1 : 0;
             await_messages(1);
             return true;
         };
-        static_cast<void>(count_rounds(label, 1, commit));
+        const Instrumented instrumented;
+        for (const Clock::time_point end = Clock::now() + std::chrono::minutes(2); prompt_commits < kRounds;) {
+            require(Clock::now() < end, "commits take too long to be counted");
+            dump_rounds(label, 1, commit);
+        }
     }
 
 private:
