@@ -125,7 +125,7 @@ ControlFrame make_listener_frame(const wire::ListenerReport& report, wire::MacAd
     return frame;
 }
 
-dataplane::Association make_association(const protocol::Agreement& agreement, std::uint16_t max_packet) {
+dataplane::Association make_association(const protocol::Agreement& agreement, const LocalNode& local) {
     const wire::HelloTerms& peer = agreement.peer;
     dataplane::Association association;
     association.local_slot = agreement.local_slot;
@@ -140,7 +140,7 @@ dataplane::Association make_association(const protocol::Agreement& agreement, st
                                .rcv_nxt = peer.memory_rcv_nxt};
     association.peer_dropped_dirty = (peer.memory_flags & wire::kMemoryDroppedDirty) != 0;
     association.peer_stream_new = (peer.memory_flags & wire::kStreamNew) != 0;
-    association.packet_bytes_max = std::min(max_packet, peer.max_packet);
+    association.packet_bytes_max = std::min(local.max_packet, peer.max_packet);
     association.peer_window_pkts = peer.window;
     association.message_max = peer.message_max;
     // Cap the peer's advertised ack delay: it is part of every timeout for that peer.
@@ -148,7 +148,7 @@ dataplane::Association make_association(const protocol::Agreement& agreement, st
     association.peer_takes_ack_delay = (peer.features & wire::kFeatureAckDelay) != 0;
     association.peer_takes_handled = (peer.features & wire::kFeatureHandled) != 0;
     association.peer_takes_topics = (peer.features & wire::kFeatureTopics) != 0;
-    association.peer_takes_padding = (peer.features & wire::kFeaturePadding) != 0;
+    association.may_pad = local.takes_padding && (peer.features & wire::kFeaturePadding) != 0;
     association.peer_met_successor = (peer.features & wire::kGreetsReturned) != 0;
     association.peer_states_drops = (peer.features & wire::kFeatureAllDrops) != 0;
     association.rtt = agreement.rtt;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <span>
 
+#include "control/local_node.hpp"
 #include "dataplane/control_messages.hpp"
 #include "protocol/handshake.hpp"
 #include "protocol/security/key_message.hpp"
@@ -51,7 +52,7 @@ namespace bowline::control {
                                                           protocol::wire::MacAddress own_mac,
                                                           protocol::wire::IpAddress own_ip, std::uint16_t vlan);
 
-/// Converts a handshake result to the worker's type. `max_packet` is the largest UDP payload we accept.
-[[nodiscard]] dataplane::Association make_association(const protocol::Agreement& agreement, std::uint16_t max_packet);
+/// Converts a handshake result to the worker's type.
+[[nodiscard]] dataplane::Association make_association(const protocol::Agreement& agreement, const LocalNode& local);
 
 }  // namespace bowline::control

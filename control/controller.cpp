@@ -311,7 +311,7 @@ void Controller::dissociate(Time now, PeerIndex index, DownReason reason, Durati
     command.kind = Command::Kind::dissociate;
     command.peer = index;
     command.down_reason = reason;
-    command.association = make_association(peer.handshake.agreement(), local_.max_packet);
+    command.association = make_association(peer.handshake.agreement(), local_);
     peer.handshake.on_dissociated();
     peer.changed_at = now;
     // Cancel the expected association first, so that neither side keeps any state, even if the worker has just
@@ -418,7 +418,7 @@ void Controller::on_unreached(Time now, const Notice& notice) {
 }
 
 dataplane::Association Controller::association_of(PeerIndex index, const protocol::Agreement& agreement) const {
-    dataplane::Association association = make_association(agreement, local_.max_packet);
+    dataplane::Association association = make_association(agreement, local_);
     if (is_on_host(index)) {
         association.packet_bytes_max =
             std::max(Handshake::kPacketBytesMin,

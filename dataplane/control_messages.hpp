@@ -45,7 +45,7 @@ struct Association {
     bool peer_takes_ack_delay : 1 = false;  ///< ACKs may report their delay
     bool peer_takes_handled : 1 = false;    ///< packets may tell how far the application has got (R12)
     bool peer_takes_topics : 1 = false;
-    bool peer_takes_padding : 1 = false;
+    bool may_pad : 1 = false;             ///< both ends have a device that uses padding
     bool peer_met_successor : 1 = false;  ///< another process had replaced this one at the peer (R8)
     bool peer_states_drops : 1 = false;   ///< if peer_dropped_dirty is false, that is certain
     bool admit = true;                    ///< the peer enters the view on activation

@@ -24,7 +24,7 @@ void Peer::forget_exchanges() {
     headers = {};
     asks.reset();
     answers_sent = rotation_asked = probe_conn_id = longest_unagreed = newest_timestamp = 0;
-    said_where_it_stopped = never_saw_unacked = may_have_unacked = takes_topics = takes_padding = false;
+    said_where_it_stopped = never_saw_unacked = may_have_unacked = takes_topics = false;
     wanted_said = heard_said = answer_probe = has_timestamp = loan_is_timed = withdrawing = false;
     withdrawn.reset();
     static_cast<void>(try_end_hold());  // the application has had all reports

@@ -120,7 +120,6 @@ struct PeerBase {
     bool has_given_up : 1 = false;           ///< on any message, ever
     bool never_saw_unacked : 1 = false;      ///< it is dead, and its cursor has said so
     bool takes_topics : 1 = false;           ///< as its greeting has said
-    bool takes_padding : 1 = false;          ///< likewise
     bool has_stopped = false;                ///< the incarnation of `association` has said farewell
     bool may_have_unacked = false;           ///< it may have delivered more than its farewell acknowledges
     bool wanted_said = false;

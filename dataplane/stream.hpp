@@ -50,6 +50,7 @@ struct AssociationInUse {
           local_tag(agreed.local_tag),
           packet_bytes_max(agreed.packet_bytes_max),
           peer_takes_ack_delay(agreed.peer_takes_ack_delay),
+          may_pad(agreed.may_pad),
           peer_takes_handled(agreed.peer_takes_handled),
           peer_incarnation(agreed.peer_incarnation) {}
 
@@ -58,7 +59,8 @@ struct AssociationInUse {
     std::uint32_t remote_tag = 0;
     std::uint32_t local_tag = 0;
     std::uint16_t packet_bytes_max = 0;
-    bool peer_takes_ack_delay = false;
+    bool peer_takes_ack_delay : 1 = false;
+    bool may_pad : 1 = false;
     bool peer_takes_handled = false;
     std::uint64_t peer_incarnation = 0;
 };

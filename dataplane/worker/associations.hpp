@@ -34,13 +34,6 @@ public:
         core_.buffers.share_packets(core_.peers.own_count());
     }
 
-    /// Call when the peer's headers or its association have changed.
-    void choose_padding(Peer& peer) const {
-        if (core_.config.uses_padding) {
-            peer.headers.allow_padding(peer.takes_padding);
-        }
-    }
-
     /// To the peer this looks like a stop. Unacknowledged data is treated as in any exclusion: the stream resumes if
     /// the peer is configured again within the retain time.
     void part(protocol::Time now, Peer& peer) {
@@ -108,8 +101,7 @@ public:
         peer.activity->has_met.store(true, std::memory_order_relaxed);
         peer.association = AssociationInUse(agreed);
         peer.takes_topics = agreed.peer_takes_topics;
-        peer.takes_padding = agreed.peer_takes_padding;
-        choose_padding(peer);
+        peer.headers.allow_padding(agreed.may_pad);
         peer.has_timestamp = false;
         peer.newest_timestamp = 0;
         peer.wanted_said = false;

@@ -47,7 +47,7 @@ void Worker<P>::apply(protocol::Time now, Command& command) {
             break;
         case Command::Kind::set_endpoints:
             peer->headers = wire::HeaderTemplate(command.endpoints);
-            associations_.choose_padding(*peer);
+            peer->headers.allow_padding(peer->association.may_pad);
             core_.notify_topics(*peer);
             topic_streams_.note_own_mac(command.endpoints.src_mac);
             if (peer->log != nullptr) {

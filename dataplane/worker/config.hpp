@@ -35,7 +35,6 @@ struct WorkerConfig {
     std::uint16_t vlan = protocol::wire::kNoVlan;  ///< the only VLAN accepted
     bool write_checksums = true;                   ///< UDP: false only where processes share memory
     bool verify_checksums = true;
-    bool uses_padding = false;   ///< see TransportInfo
     bool short_cuts = true;      ///< the switch for all shortcuts, also those of topics. Tests compare both ways
     bool arrival_times = false;  ///< received packets have one, which multicast passes on with its copies
     std::uint16_t packet_bytes_max = 1472;            ///< the device's largest UDP payload, less any trailer

@@ -41,7 +41,6 @@ dataplane::WorkerConfig worker_config(const Config& config, const Sizing& sizing
     out.vlan = config.vlan == 0 ? wire::kNoVlan : config.vlan;
     out.write_checksums = opened.needs_checksums;
     out.verify_checksums = opened.needs_checksums;
-    out.uses_padding = opened.transport->info().uses_padding;
     out.arrival_times = config.arrival_times == Config::ArrivalTimes::on;
     const std::uint32_t room = opened.payload_capacity + wire::kHeaderBytes;
     // One size for all peers, since a peer may move to IPv6 with packets in its window.

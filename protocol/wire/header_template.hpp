@@ -45,7 +45,7 @@ public:
     /// The packets go to a host_mac().
     [[nodiscard]] bool stays_on_host() const { return stays_on_host_; }
     [[nodiscard]] bool is_v6() const { return size_ > kTailBytes; }
-    /// Chooses between kKernelMac and kPaddedMac, if the packets go to one of them.
+    /// Replaces the destination kKernelMac with kPaddedMac, or the other way round. Any other stays.
     void allow_padding(bool is_allowed);
 
     /// Writes the headers directly before the UDP payload (the Bowline header), which is `udp_payload_bytes` long (at
