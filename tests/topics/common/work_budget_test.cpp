@@ -58,7 +58,7 @@ TEST(WorkBudget, SpreadsTheFramesOfOnePacketOverSeveralPolls) {
     node.poll();
     node.manager.subscribe(node.now, {.pattern = ">", .positions = {}});
     node.receive_bytes(offers(8));
-    for (const std::size_t feeds : {3U, 6U, 8U}) {
+    for (const std::size_t feeds : {2U, 4U, 6U, 8U}) {
         EXPECT_TRUE(node.manager.has_work());
         node.manager.confirm(node.now, node.manager.collect(node.now, SIZE_MAX).size());
         EXPECT_EQ(node.manager.subscribing().feeds.all().size(), feeds);
@@ -79,7 +79,7 @@ TEST(WorkBudget, CountsAnOfferOfTheNodeItselfLikeOneOfAPeer) {
                              logs.emplace_back(kShape.bytes()).bytes(), 1);
     }
     node.manager.confirm(node.now, node.manager.collect(node.now, SIZE_MAX).size());
-    EXPECT_EQ(node.manager.subscribing().feeds.all().size(), 3U);
+    EXPECT_EQ(node.manager.subscribing().feeds.all().size(), 2U);
 }
 
 TEST(FiguresLock, NoFrameIsLostWhileAnotherThreadCopiesTheFigures) {
