@@ -60,6 +60,7 @@ mixed_seeds = is_sanitized or meson.is_cross_build() ? ['1-25'] : ['51-190', '--
 test('mixed', mixed_workload, args: mixed_seeds, kwargs: mixed_test)
 # A subscription that is older than a topic gets all of the numbers that its publisher skips at once.
 test('mixed-skip-at-the-start', mixed_workload, args: '5005588', kwargs: mixed_test)
+test('mixed-read-during-a-send', mixed_workload, args: '6008690', kwargs: mixed_test)
 # A leader must not take its only follower back at the moment when that pauses again.
 test('mixed-pausing-follower', mixed_workload, args: ['701191', '--only', 'replicas,fault1'], kwargs: mixed_test)
 # A leader with a lossy link hands over, although the losses silence its followers again and again.

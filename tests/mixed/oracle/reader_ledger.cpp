@@ -62,6 +62,7 @@ void ReaderLedger::on_published(const Published& message) {
 void ReaderLedger::on_message(const Message& message) {
     const std::string topic(message.topic());
     const std::uint64_t number = message.number();
+    topics.on_read(message.epoch(), number);
     const Opening* const opening = topics.find(topic, message.epoch());
     if (opening == nullptr || number > opening->last() || message.peer().name() != topics.publisher ||
         opening->at(number).id != payload_id(topics.family, message.text()) ||

@@ -15,6 +15,7 @@ TopicLedger::TopicLedger(Feature& its_feature, std::string its_family, std::stri
 }
 
 void TopicLedger::on_opened(const Publisher& topic) {
+    being_sent_.reset();
     Opening opening{.topic = std::string(topic.name()), .epoch = topic.epoch(), .begin = feature.run.now()};
     const Opening* const before = find(opening.topic);
     if (before != nullptr && is_journaled) {
@@ -38,19 +39,37 @@ void TopicLedger::on_opened(const Publisher& topic) {
 std::string TopicLedger::next_payload(Published& message) {
     message.id = ++last_id_;
     message.time = feature.run.now();
+    being_sent_ = message;
     return make_payload(family, message.id, message.size);
 }
 
-bool TopicLedger::on_send(const Published& message, SendResult result) {
-    Opening& opening = openings_.back();
-    if (result) {
-        opening.messages.push_back(message);
-        if (result.number != opening.last()) {
-            feature.fail(Rule::delivery, "a send returns the wrong number", text(opening.topic, " ", result.number));
-        }
-    }
+void TopicLedger::record_send() {
+    const Published message = *std::exchange(being_sent_, {});
+    openings_.back().messages.push_back(message);
     for (ReaderLedger* const reader : readers) {
-        result ? reader->on_published(message) : reader->flow.on_refused();
+        reader->on_published(message);
+    }
+}
+
+void TopicLedger::on_read(std::uint64_t epoch, std::uint64_t number) {
+    if (being_sent_ && openings_.back().epoch == epoch && openings_.back().last() + 1 == number) {
+        record_send();
+    }
+}
+
+bool TopicLedger::on_send(SendResult result) {
+    const Opening& opening = openings_.back();
+    if (result && being_sent_) {
+        record_send();
+    }
+    if (!result && !std::exchange(being_sent_, {})) {
+        feature.fail(Rule::delivery, "a refused message was delivered", text(opening.topic, " ", opening.last()));
+    } else if (!result) {
+        for (ReaderLedger* const reader : readers) {
+            reader->flow.on_refused();
+        }
+    } else if (result.number != opening.last()) {
+        feature.fail(Rule::delivery, "a send returns the wrong number", text(opening.topic, " ", result.number));
     }
     return result.accepted();
 }

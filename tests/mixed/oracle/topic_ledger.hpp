@@ -48,10 +48,12 @@ public:
 
     /// Checks what the journal has kept ("Rollbacks and epochs" in docs/learn/JOURNAL.md).
     void on_opened(const Publisher& topic);
-    /// Sets the message's id and time, and returns its bytes.
+    /// Sets the message's id and time, and returns its bytes. The send and on_send() follow.
     [[nodiscard]] std::string next_payload(Published& message);
     /// Returns whether the message was accepted.
-    bool on_send(const Published& message, SendResult result);
+    bool on_send(SendResult result);
+    /// A send that does the work of a poll (R57) can reach a reader before it returns. Its message then counts as sent.
+    void on_read(std::uint64_t epoch, std::uint64_t number);
     void on_synced(std::uint64_t last);
     void on_skipped(std::uint64_t count);
     void on_close_called();
@@ -76,7 +78,10 @@ public:
     std::vector<ReaderLedger*> readers;
 
 private:
+    void record_send();
+
     std::deque<Opening> openings_;
+    std::optional<Published> being_sent_;  ///< and not recorded yet
     std::uint64_t last_id_ = 0;
 };
 

@@ -31,7 +31,7 @@ void TopicWriter::step() {
             }
             Published message = compose();
             const std::string payload = ledger_.next_payload(message);
-            return ledger_.on_send(message, send(message, payload));
+            return ledger_.on_send(send(message, payload));
         });
         if (ledger_.is_journaled && random_.percent(2)) {  // only now and then, because asking causes a sync
             ledger_.on_synced(topic_.status().synced);
