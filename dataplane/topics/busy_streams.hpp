@@ -9,7 +9,8 @@ namespace bowline::dataplane::topics {
 /// members `dirty`, which says that it is here or is being served, and `next_busy`.
 ///
 /// A stream with a backlog may keep its turn for several packets, but not while one waits that has not had a turn yet.
-/// So a lone message never waits for more than one packet of each other stream. Thread: the worker's. Pure.
+/// So a message on an idle stream waits for at most one packet of each other stream. One on a stream that has a backlog
+/// may wait for a whole turn of each. Thread: the worker's. Pure.
 template <typename Stream>
 class BusyStreams {
 public:
