@@ -34,6 +34,8 @@ public:
             look(peer);
         });
     }
+    /// The peer that is polled without its bell; kNoPeer before the first.
+    [[nodiscard]] PeerIndex latest() const { return latest_; }
 
 private:
     /// Maximum turns for which one busy peer may delay the other peers' bells.

@@ -9,6 +9,7 @@
 #include "dataplane/message_buffer.hpp"
 #include "dataplane/send_progress.hpp"
 #include "dataplane/send_ring.hpp"
+#include "processor/processor.hpp"
 #include "protocol/packet.hpp"
 
 namespace bowline::dataplane {
@@ -60,10 +61,14 @@ public:
         static_cast<void>(ring_.try_claim(0));
         ring_.commit_large();
     }
+    /// Call after a commit: whether the worker has to be told of it.
+    [[nodiscard]] bool wants_bell() const { return processor::load_request(wants_bell_) != 0; }
 
     // — worker —
 
     [[nodiscard]] SendRing& ring() { return ring_; }
+    /// See WatchedInboxes.
+    void ask_for_bell(bool asks) { processor::exchange_request(wants_bell_, asks ? 1 : 0); }
     /// The message of a `large` record, until release_large().
     [[nodiscard]] std::span<const std::byte> large_message() { return {large_.take(), large_bytes_}; }
     void release_large() {
@@ -118,6 +123,7 @@ private:
     std::size_t blank_bytes_;
     std::atomic<std::byte*> blank_room_{nullptr};  ///< nullptr: the worker has the packet
     std::uint32_t large_bytes_ = 0;
+    std::atomic<std::uint32_t> wants_bell_{1};
     std::atomic<bool> large_busy_{false};
 
     // — owner: worker —

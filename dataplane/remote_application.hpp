@@ -64,7 +64,9 @@ public:
         }
         const std::uint64_t number = peer.next_offered.load(std::memory_order_relaxed);
         peer.next_offered.store(number + 1, std::memory_order_release);
-        ring(index);
+        if (peer.inbox->wants_bell()) {
+            ring(index);
+        }
         return number;
     }
     [[nodiscard]] std::size_t claim_max(PeerIndex index) const {
@@ -200,8 +202,8 @@ private:
         entry.told = entry.peer->reader.progress();
         entry.worker->ring(index);
     }
-    /// Rings for peers with a single packet read and nothing sent since. This is deferred because a send usually
-    /// follows and rings anyway.
+    /// Rings for peers with a single packet read and no bell since. This is deferred because a send usually
+    /// follows, which must not wait for a bell.
     void tell_what_was_read() {
         for (const PeerIndex index : untold_) {
             if (entries_[index].told != entries_[index].peer->reader.progress()) {

@@ -84,15 +84,26 @@ public:
         bool large = false;
         bool in_packet = false;
     };
+    /// Takes note of what has been committed. Each look takes a cache line from a producer that is busy, so a consumer
+    /// that looks after each message slows it down several times.
+    void look() {
+        consumer_.head_seen = head_.load(std::memory_order_acquire);
+        if (consumer_.head_seen != taken()) {
+            consumer_.shift = shift_;
+        }
+    }
     /// The oldest message; false when there is none.
     [[nodiscard]] bool front(Record& record) {
+        if (consumer_.head_seen == taken()) {
+            look();
+        }
+        return front_seen(record);
+    }
+    /// The same, among those of the last look().
+    [[nodiscard]] bool front_seen(Record& record) {
         const std::uint64_t tail = consumer_.tail.load(std::memory_order_relaxed);
         if (tail == consumer_.head_seen) {
-            consumer_.head_seen = head_.load(std::memory_order_acquire);
-            if (tail == consumer_.head_seen) {
-                return false;
-            }
-            consumer_.shift = shift_;
+            return false;
         }
         std::uint64_t at = (tail + consumer_.shift) & consumer_.space.mask;
         std::uint32_t length = load(at);
@@ -132,6 +143,8 @@ public:
 private:
     static constexpr std::size_t kLengthBytes = 4;
     static constexpr std::uint64_t kPageBytes = 4096;
+    /// The consumer has read each line before, so a burst takes them back early. This is beyond what poll() looks at.
+    static constexpr std::uint64_t kPrefetchBytes = 256;
     static constexpr std::uint32_t kSkip = 0xFFFF'FFFF;
     static constexpr std::uint32_t kLarge = 0xFFFF'FFFE;
     static constexpr std::uint32_t kInPacket = 0x8000'0000;  ///< a flag bit: packet-sized lengths are far smaller
@@ -153,6 +166,7 @@ private:
         std::memcpy(at, &length, kLengthBytes);
         producer_.head += std::exchange(producer_.skip, 0) + record_bytes(size);
         head_.store(producer_.head, std::memory_order_release);
+        processor::prefetch_for_writing(space.at(producer_.head + producer_.shift + kPrefetchBytes));
     }
 
     /// Each side has a copy.

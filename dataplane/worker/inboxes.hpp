@@ -108,8 +108,9 @@ private:
         SendRing::Record record;
         // A log may take messages as fast as they come, and the turn has to end.
         const std::uint64_t packets_max = peer.send.counters().packets + kTurnPackets;
+        peer.inbox->ring().look();  // later messages ring, or are watched
         while (!peer.large.active() && !core_.stopping && peer.send.counters().packets < packets_max) {
-            if (!peer.inbox->ring().front(record)) {
+            if (!peer.inbox->ring().front_seen(record)) {
                 peer.inbox_waiting = false;
                 return;
             }

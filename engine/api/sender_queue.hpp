@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "bowline/sender.hpp"
+#include "dataplane/copy_message.hpp"
 #include "dataplane/send_ring.hpp"
 #include "engine/api/ownership.hpp"
 #include "engine/api/rejection.hpp"
@@ -97,9 +98,9 @@ public:
             const Stamp now = stamp_now();
             std::memcpy(room, &now, sizeof now);
         }
-        std::copy_n(bytes.data(), bytes.size(), room + header_bytes_);
+        dataplane::copy_message(room + header_bytes_, bytes.data(), bytes.size());
         ring_.commit(header_bytes_ + bytes.size());
-        alarm_->ring();
+        alarm_->ring_if_may_sleep();
         return {.status = SendStatus::accepted, .number = ++pushed_};
     }
     /// Sleeps while there is no room. A negative timeout never expires.
@@ -177,7 +178,8 @@ public:
     bool feed(std::size_t limit, Offer&& offer) {
         const std::uint64_t before = ring_.taken();
         bool has_room = true;
-        for (dataplane::SendRing::Record record; limit > 0 && ring_.front(record); --limit) {
+        ring_.look();
+        for (dataplane::SendRing::Record record; limit > 0 && ring_.front_seen(record); --limit) {
             const std::chrono::nanoseconds age = age_of(record);
             const bool has_expired = expire_after_.count() > 0 && age >= expire_after_;
             const SendResult sent =
@@ -265,7 +267,7 @@ public:
     [[nodiscard]] bool is_settled() const {
         return runs_.empty() && handled_.load(std::memory_order_relaxed) == taken_;
     }
-    [[nodiscard]] bool is_idle() const { return empty() && !abandoned_.load(std::memory_order_relaxed); }
+    [[nodiscard]] bool is_idle() const { return !ring_.poll() && !abandoned_.load(std::memory_order_relaxed); }
     [[nodiscard]] bool is_finished() const { return abandoned_.load(std::memory_order_acquire) && empty(); }
 
 private:

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 
 #include <sys/eventfd.h>
 
@@ -29,6 +30,9 @@ public:
         }
         armed_.exchange(true, std::memory_order_seq_cst);
     }
+    /// Call with true before the first arm(). On x86, a ring_if_may_sleep() at that moment can miss it, so the sleeper
+    /// has to look for that work once more a while later.
+    void set_may_sleep(bool may_sleep) { processor::exchange_request(may_sleep_, may_sleep ? 1 : 0); }
     /// For a simulated sleeper, which needs no open().
     [[nodiscard]] bool armed() const { return armed_.load(); }
     /// Whether there has been a note_room() since the last call.
@@ -42,12 +46,19 @@ public:
             ::eventfd_write(fd_.get(), 1);
         }
     }
+    /// ring() for each of many messages. It has no locked instruction while the sleeper polls without pause.
+    void ring_if_may_sleep() {
+        if (processor::load_request(may_sleep_) != 0) {
+            ring();
+        }
+    }
     /// A refused send is worth another try. Unlike a message, this leaves nothing else for the sleeper to find.
     void note_room() { room_.store(true, std::memory_order_relaxed); }
 
 private:
     alignas(processor::kLineBytesMax) std::atomic<bool> armed_{false};
     std::atomic<bool> room_{false};
+    std::atomic<std::uint32_t> may_sleep_{0};
     os::Descriptor fd_;
 };
 

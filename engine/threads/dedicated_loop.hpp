@@ -10,6 +10,7 @@
 #include "dataplane/host/host_port.hpp"
 #include "dataplane/questions.hpp"
 #include "dataplane/steering_port.hpp"
+#include "dataplane/watched_inboxes.hpp"
 #include "engine/threads/dedicated_worker.hpp"
 #include "engine/threads/dedicated_workers.hpp"
 #include "engine/threads/seated_worker.hpp"
@@ -69,9 +70,19 @@ private:
     using PeerIndex = dataplane::PeerIndex;
     using Port = dataplane::SteeringPort<dataplane::host::HostPort<P>>;
 
+    /// For WatchedInboxes.
+    struct Inboxes {
+        [[nodiscard]] bool has_news(PeerIndex peer) const { return worker.has_news(peer); }
+        void on_doorbell(PeerIndex peer) const { worker.on_doorbell(peer); }
+        void ask_for_bell(PeerIndex peer, bool asks) const { worker.peer(peer).inbox->ask_for_bell(asks); }
+
+        dataplane::Worker<Port>& worker;
+    };
+
     void open() override { questions_.open(); }
     void run() override {
         auto& worker = seated_.worker;
+        const Inboxes inboxes{worker};
         protocol::Time before = clock().now();
         while (!is_ending()) {
             const protocol::Time now = clock().now();
@@ -79,7 +90,11 @@ private:
             worker.receive(now);
             listener_.turn(
                 bells(), [&](PeerIndex peer) { return worker.has_news(peer); },
-                [&](PeerIndex peer) { worker.on_doorbell(peer); });
+                [&](PeerIndex peer) {
+                    worker.on_doorbell(peer);
+                    watched_.on_active(inboxes, peer);
+                });
+            watched_.turn(inboxes, listener_.latest());
             bool has_work = worker.has_to_send();
             worker.send(now);
             tell_applications();
@@ -133,6 +148,7 @@ private:
     Alarm& owners_alarm_;
     dataplane::topics::TopicScheduler* scheduler_ = nullptr;
     dataplane::DoorbellListener listener_;
+    dataplane::WatchedInboxes watched_;
     std::uint64_t told_ = 0;
     SeatedWorker<Port> seated_;
     dataplane::Questions<dataplane::Worker<Port>> questions_;

@@ -42,6 +42,16 @@ private:
     }
     void detach() override { workers_.set_alarm(poller_.bells(), nullptr); }
     bool has_own_work() override { return poller_.has_unread(); }
+    /// It has no timer, but sees all of its work without a system call.
+    bool arm_sources() override {
+        while (owes_look()) {
+            review_senders();
+            if (has_work()) {
+                return false;
+            }
+        }
+        return true;
+    }
 
     RemotePoller& poller_;
     DedicatedWorkers& workers_;

@@ -49,7 +49,7 @@ bool InlineWaiter::arm_sources() {
     const protocol::Time deadline = worker_.fall_asleep(now, !std::exchange(asleep_, true));
     // A device without a link takes nothing until it returns, and then the control thread wakes us.
     const bool retries = stuck_ && device_->may_take_packets();
-    const protocol::Time latest = now + (device_wakes && !retries ? kLongestSleep : kTimedPoll);
+    const protocol::Time latest = now + (device_wakes && !retries && !owes_look() ? kLongestSleep : kTimedPoll);
     set_timer(now, stuck_ ? latest : std::min(latest, deadline));
     set_asleep(true);
     return true;

@@ -54,8 +54,18 @@ void Waiter::begin_waiting() {
     polls_since_wait_ = 0;
     if (!setup_.batch.reasons.has(polling::Reason::waiting)) {
         setup_.batch.reasons.set(polling::Reason::waiting);
+        alarm()->set_may_sleep(true);
+        if (machine() == nullptr && batch().reasons.has(polling::Reason::senders)) {
+            owes_look_ = true;
+            waiting_since_ = std::chrono::steady_clock::now();
+        }
         has_room_ = resume() || has_room_;
     }
+}
+
+void Waiter::review_senders() {
+    constexpr std::chrono::microseconds kReview(50);  // far longer than a store stays in a processor's buffer
+    owes_look_ = owes_look_ && std::chrono::steady_clock::now() - waiting_since_ < kReview;
 }
 
 int Waiter::descriptor() {
@@ -104,6 +114,7 @@ bool Waiter::arm() {
         machine()->clear_timer();
     }
     alarm()->arm();
+    review_senders();
     return !has_work() && (guest_ == nullptr || guest_->arm()) && arm_sources();
 }
 
@@ -113,6 +124,7 @@ bool Waiter::arm() {
     has_room_ = has_made_room();
     if (!exported_ && !has_room_ && ++polls_since_wait_ >= kPollsOfBusyThread) {
         setup_.batch.reasons.clear(polling::Reason::waiting);
+        alarm()->set_may_sleep(false);
         suspend();
     }
     if (exported_ && !arm()) {

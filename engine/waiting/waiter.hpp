@@ -86,6 +86,13 @@ protected:
     /// After a poll: whether a refused send is worth another try.
     [[nodiscard]] virtual bool has_made_room() { return false; }
 
+    [[nodiscard]] bool has_work();
+    /// For arm_sources(). The thread has only just begun to wait, so a Sender may have queued a message without ringing
+    /// the alarm, and the last look may not have seen it yet. Unless it looks again soon, it must not sleep.
+    [[nodiscard]] bool owes_look() const { return owes_look_; }
+    /// Ends that if enough time has passed. has_work() has to follow.
+    void review_senders();
+
     [[nodiscard]] const std::shared_ptr<Alarm>& alarm() const { return setup_.alarm; }
     [[nodiscard]] SimulatedMachine* machine() const { return setup_.machine; }
     [[nodiscard]] const detail::Batch& batch() const { return setup_.batch; }
@@ -94,7 +101,6 @@ protected:
 
 private:
     void begin_waiting();
-    [[nodiscard]] bool has_work();
     /// Prepares for sleep. False if there is work instead.
     [[nodiscard]] bool arm();
 
@@ -102,6 +108,8 @@ private:
     os::Descriptor epoll_;
     Guest* guest_ = nullptr;
     unsigned polls_since_wait_ = 0;
+    std::chrono::steady_clock::time_point waiting_since_;  ///< while it owes a look
+    bool owes_look_ = false;
     bool exported_ = false;
     bool has_room_ = false;  ///< seen, and not followed by a poll yet
 };

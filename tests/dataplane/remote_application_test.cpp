@@ -86,6 +86,16 @@ TEST_F(RemoteApplicationTest, BeforeTheHandshakeAnOfferIsTakenAndAsksForAGreetin
     EXPECT_EQ(b().take_handed(), (std::vector<Handed>{up(), message(1, 10)}));
 }
 
+TEST_F(RemoteApplicationTest, OnlyAnInboxThatAsksForTheBellRings) {
+    a().peer().inbox->ask_for_bell(false);
+    EXPECT_EQ(offer(10), Offer::accepted);
+    EXPECT_FALSE(to_worker_.may_have_rung());
+    EXPECT_TRUE(a().worker().has_news(0));
+    a().peer().inbox->ask_for_bell(true);
+    EXPECT_EQ(offer(10), Offer::accepted);
+    EXPECT_TRUE(to_worker_.only(0));
+}
+
 TEST_F(RemoteApplicationTest, MessagesOfEverySizePassInOrderAndNumbered) {
     associate();
     worker_turn();

@@ -24,6 +24,19 @@ bool push(SendRing& ring, std::size_t number, std::size_t size) {
     return true;
 }
 
+TEST(SendRing, AMessageThatComesAfterALookWaitsForTheNext) {
+    SendRing ring(256);
+    SendRing::Record record;
+    ASSERT_TRUE(push(ring, 1, 1));
+    ring.look();
+    ASSERT_TRUE(push(ring, 2, 2) && ring.front_seen(record));
+    ring.pop(record);
+    EXPECT_FALSE(ring.front_seen(record));
+    ring.look();
+    ASSERT_TRUE(ring.front_seen(record));
+    EXPECT_EQ(record.size, 2U);
+}
+
 TEST(SendRing, GivesBackMessagesOfEverySizeInOrder) {
     SendRing ring(256);
     EXPECT_EQ(ring.message_max(), 64U);

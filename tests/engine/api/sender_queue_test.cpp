@@ -98,6 +98,7 @@ TEST(SenderQueue, EveryMessageIsFedInOrderOrReportedAndNoWakeUpIsLost) {
     constexpr std::uint64_t kFed = 20'000;
     const auto alarm = std::make_shared<engine::Alarm>();
     ASSERT_TRUE(alarm->open());
+    alarm->set_may_sleep(true);
     struct Thread {
         SenderQueue queue;
         std::uint64_t pushed = 0;

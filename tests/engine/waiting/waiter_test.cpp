@@ -141,6 +141,26 @@ TEST_P(Inline, TimeInAWaitIsNoStall) {
 }
 INSTANTIATE_TEST_SUITE_P(Mode, Inline, testing::Values(Config::Mode::inline_));
 
+// While the owner polls without pause, a Sender does not ring. Each message here races with the end of that.
+TEST_P(Embedded, ASendersMessageWakesAnOwnerThatHasJustBegunToWait) {
+    constexpr std::size_t kMessages = 100;
+    std::atomic<std::size_t> wanted{0};
+    const std::jthread thread([&, sender = *engine->open_sender(b)]() mutable {
+        for (std::size_t sent = 0; sent != kMessages; ++sent) {
+            wanted.wait(sent);
+            EXPECT_TRUE(sender.send("x"));
+        }
+    });
+    for (std::size_t round = 1; round <= kMessages; ++round) {
+        for (int polls = 0; polls != 100; ++polls) {
+            engine->poll(*this);
+        }
+        wanted = round;
+        wanted.notify_one();
+        EXPECT_TRUE(HasFailure() || wait_until(*this, [&] { return heard.size() == round; })) << round;
+    }
+}
+
 class Dedicated : public Embedded {};
 
 TEST_P(Dedicated, AGroupWakesForItsMessagesAndForTheStop) {
