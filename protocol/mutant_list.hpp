@@ -186,6 +186,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     // R18: the newest of each key
     r18_overrun_skips_keys,  ///< a subscriber that has been overrun gets no snapshot
     r18_joins_without_keys,  ///< nor does one that joins
+    r18_skips_waiting_keys,  ///< a snapshot ends after messages that are not in their slots yet
     // R19: a topic never waits for nothing
     r19_no_timer,           ///< the stream of topics repeats a packet only when a later one shows its loss
     r19_gap_waits,          ///< a gap is told only with the next message

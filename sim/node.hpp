@@ -62,6 +62,7 @@ struct NodeConfig {
     std::optional<bool> short_cuts = {};  ///< see WorkerConfig. By default, every second node takes them
     bool knows_topics = true;             ///< otherwise its peers take it for a release from before those
     bool inquires = false;                ///< about closed topics (R56), unless it has a journal
+    std::uint32_t keys_wait_from = 0;     ///< see TopicWriter::defer_keys_from(); 0: never
     JournalConfig journal = {};
     MulticastConfig multicast = {};
 };

@@ -46,6 +46,7 @@ Simulation::Simulation(std::uint64_t seed, std::span<const NodeConfig> nodes, Ar
     }
     for (NodeId id = 0; id < nodes.size(); ++id) {
         topics_.knows_topics.push_back(nodes[id].knows_topics);
+        topics_.keys_wait_from.push_back(nodes[id].keys_wait_from);
         if (nodes[id].journal.is_on) {
             topics_.machines[id] = std::make_unique<Machine>(id, nodes[id].journal, topics_.oracle, seed * 64 + id);
         }

@@ -197,7 +197,9 @@ void TopicCursor::fall_behind() {
     }
     const bool is_overrun = has_read_ && (number_ >= overlap_end_ || protocol::mutated("r24_resume_overrun"));
     has_read_ = true;
-    const std::uint64_t next = std::max(number_, is_overrun ? log_.next_number() : log_.oldest_number());
+    const std::uint64_t newest =
+        wants_latest_ && !protocol::mutated("r18_skips_waiting_keys") ? log_.slots_end() : log_.next_number();
+    const std::uint64_t next = std::max(number_, is_overrun ? newest : log_.oldest_number());
     if (wants_latest_ && !protocol::mutated("r18_overrun_skips_keys")) {  // R18
         return begin_snapshot(next);
     }

@@ -72,6 +72,8 @@ struct LogHeader {
     std::atomic<std::uint64_t> keyed_end;
     std::atomic<std::uint32_t> free_slots;  ///< among `keys`
     std::uint32_t first_free;               ///< the writer's: a slot plus one, or 0
+    /// The first message that is not in the slot of its key yet; 0: none. Always 0 in a log of another process.
+    std::atomic<std::uint64_t> first_waiting;
 
     alignas(128) std::array<std::atomic<std::uint64_t>, kSegments> first_numbers;
     std::atomic<std::uint32_t> has_moved;        ///< see mark_as_moved()
@@ -149,6 +151,12 @@ public:
         return header().tail.load(std::memory_order_relaxed) <= position;
     }
 
+    /// Each key has its newest message before this number in its slot, or a later one. The log has the rest.
+    [[nodiscard]] std::uint64_t slots_end() const {
+        const std::uint64_t next = next_number();
+        const std::uint64_t waiting = header().first_waiting.load(std::memory_order_acquire);
+        return waiting != 0 && waiting < next ? waiting : next;
+    }
     [[nodiscard]] std::uint32_t keys() const {
         const std::uint32_t keys = header().keys.load(std::memory_order_acquire);
         return keys < shape_.keys_max ? keys : shape_.keys_max;

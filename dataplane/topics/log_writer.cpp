@@ -1,9 +1,7 @@
 #include "dataplane/topics/log_writer.hpp"
 
 #include <algorithm>
-#include <bit>
 #include <cstring>
-#include <utility>
 
 #include "dataplane/copy_message.hpp"
 #include "protocol/check.hpp"
@@ -12,15 +10,7 @@ namespace bowline::dataplane::topics {
 
 namespace {
 
-/// The bucket of a key among `buckets`, which is not 0.
-std::uint32_t bucket_of(std::uint64_t key, std::uint32_t buckets) {
-    // Keys are often symbols packed into a word, so all of its bytes have to count.
-    std::uint64_t hash = key * 0x9E37'79B9'7F4A'7C15U;
-    hash = (hash ^ hash >> 32U) * 0x9E37'79B9'7F4A'7C15U >> 32U;
-    const std::uint32_t mask = UINT32_MAX >> std::countl_zero(buckets);
-    const std::uint32_t bucket = static_cast<std::uint32_t>(hash) & mask;
-    return bucket < buckets ? bucket : bucket & mask >> 1U;
-}
+constexpr std::size_t kBodyAt = RecordWord::kBytes + RecordWord::kKeyBytes;
 
 }  // namespace
 
@@ -31,9 +21,7 @@ TopicWriter::TopicWriter(std::span<std::byte> memory, const LogShape& shape, std
       next_number_(first),
       header_(static_cast<LogHeader*>(static_cast<void*>(memory.data()))),
       memory_(memory.data()),
-      index_(memory_ + shape.index_at()),
-      slots_(memory_ + shape.slots_at()),
-      slot_bytes_(shape.slot_bytes()) {
+      index_(memory_, shape) {
     header_->magic = is_stamped ? LogHeader::kStampedMagic : LogHeader::kMagic;
     header_->epoch = epoch;
     header_->shape = shape;
@@ -53,6 +41,7 @@ void TopicWriter::begin_at(std::uint64_t first) {
 
 /// It goes a whole lap ahead, and no word leads a cursor there. A cursor that sees the new next number can find it.
 void TopicWriter::skip(std::uint64_t count) {
+    settle_keys();
     const std::size_t bytes = view_.shape().segment_bytes();
     header_->tail.store((segment_ + 1) * bytes, std::memory_order_relaxed);
     std::atomic_thread_fence(std::memory_order_release);
@@ -69,6 +58,7 @@ void TopicWriter::skip(std::uint64_t count) {
 }
 
 void TopicWriter::begin_segment() {
+    settle_keys();  // so that a record that waits is in the newest segment
     const std::size_t bytes = view_.shape().segment_bytes();
     if (++segment_ >= kSegments) {
         header_->tail.store((segment_ + 1 - kSegments) * bytes, std::memory_order_relaxed);
@@ -83,77 +73,91 @@ void TopicWriter::begin_segment() {
     end_ = begin + bytes;
 }
 
-std::optional<std::uint32_t> TopicWriter::find_slot(std::uint64_t key) const {
-    const std::uint32_t keys = header_->keys.load(std::memory_order_relaxed);
-    for (std::uint32_t next = keys != 0 ? head_of(bucket_of(key, keys)) : 0; next != 0; next = link_of(next - 1)) {
-        if (key_in(next - 1) == key) {
-            return next - 1;
-        }
-    }
-    return std::nullopt;
+/// They lie in the header's page, behind all that readers know.
+inline TopicWriter::Waiting& TopicWriter::waiting(std::uint32_t age) const {
+    constexpr std::size_t kAt = LogShape::kHeaderBytes - kWaitingMax * sizeof(Waiting);
+    static_assert(sizeof(LogHeader) <= kAt);
+    return static_cast<Waiting*>(static_cast<void*>(memory_ + kAt))[(waiting_end_ - age) % kWaitingMax];
 }
 
-inline std::atomic_ref<std::uint64_t> TopicWriter::number_at(std::uint32_t slot) const {
-    return std::atomic_ref(
-        *static_cast<std::uint64_t*>(static_cast<void*>(memory_ + view_.shape().numbers_at() + 8 * std::size_t{slot})));
+std::optional<std::uint32_t> TopicWriter::find_slot(std::uint64_t key) {
+    settle_keys();
+    return index_.find(key);
+}
+
+bool TopicWriter::has_key(std::uint64_t key) const {
+    for (std::uint32_t age = 1; age <= waiting_count_; ++age) {
+        if (protocol::wire::load_le64(waiting(age).record + RecordWord::kBytes) == key) {
+            return true;
+        }
+    }
+    return index_.find(key).has_value();
 }
 
 void TopicWriter::free_key(std::uint64_t key) {
-    const std::optional<std::uint32_t> slot = find_slot(key);
-    if (!slot) {
-        return;
+    if (const std::optional<std::uint32_t> slot = find_slot(key)) {
+        index_.remove(*slot);
     }
-    std::uint32_t* link = &head_of(bucket_of(key, view_.keys()));
-    while (*link != *slot + 1) {
-        link = &link_of(*link - 1);
-    }
-    *link = link_of(*slot);
-    link_of(*slot) = std::exchange(header_->first_free, *slot + 1);
-    number_at(*slot).store(0, std::memory_order_release);
-    header_->free_slots.store(header_->free_slots + 1, std::memory_order_release);
 }
 
 void TopicWriter::free_all_keys() {
+    settle_keys();
     for (std::uint32_t slot = view_.keys(); slot-- != 0;) {
-        free_key(key_in(slot));
+        free_key(index_.key_in(slot));
     }
     header_->keyed_end.store(0, std::memory_order_release);
 }
 
-/// A slot that is new brings a bucket with its number. That takes its share of the one bucket that it divides.
-[[gnu::noinline]] void TopicWriter::add_to_index(std::uint32_t slot) {
-    if (header_->first_free != 0) {
-        header_->first_free = link_of(slot);
-        link_of(slot) = std::exchange(head_of(bucket_of(key_in(slot), view_.keys())), slot + 1);
-        header_->free_slots.store(header_->free_slots - 1, std::memory_order_release);
-        return;
-    }
-    link_of(slot) = slot != 0 ? std::exchange(head_of(slot - std::bit_floor(slot)), 0U) : 0;
-    for (std::uint32_t next = slot + 1; next != 0;) {
-        std::uint32_t& head = head_of(bucket_of(key_in(next - 1), slot + 1));
-        const std::uint32_t following = std::exchange(link_of(next - 1), head);
-        head = std::exchange(next, following);
-    }
-    header_->keys.store(slot + 1, std::memory_order_release);
-}
-
-[[gnu::always_inline]] inline void TopicWriter::keep_newest(const std::byte* record, RecordWord word,
-                                                            std::uint64_t number) {
-    const std::optional<std::uint32_t> known = find_slot(protocol::wire::load_le64(record + RecordWord::kBytes));
-    const std::uint32_t slot = known ? *known : header_->first_free != 0 ? header_->first_free - 1 : view_.keys();
+[[gnu::always_inline]] inline void TopicWriter::keep_newest(RecordWord word, std::uint64_t key,
+                                                            std::span<const std::byte> body, std::uint64_t number) {
+    const std::optional<std::uint32_t> known = index_.find(key);
+    const std::uint32_t slot = known ? *known : index_.next_slot();
     if (!known && slot == view_.shape().keys_max) {
         return;
     }
-    const std::atomic_ref<std::uint64_t> its_number = number_at(slot);
-    std::byte* const copy = slots_ + slot * slot_bytes_;
+    const std::atomic_ref<std::uint64_t> its_number = index_.number_in(slot);
+    std::byte* const copy = index_.record_in(slot);
     its_number.store(0, std::memory_order_relaxed);
     std::atomic_thread_fence(std::memory_order_release);
     word_at(copy).store(word.value, std::memory_order_relaxed);
-    copy_message(copy + RecordWord::kBytes, record + RecordWord::kBytes, word.size() - RecordWord::kBytes);
+    protocol::wire::store_le64(copy + RecordWord::kBytes, key);
+    copy_message(copy + kBodyAt, body.data(), body.size());
     its_number.store(number, std::memory_order_release);
     if (!known) {
-        add_to_index(slot);
+        index_.add(slot);
     }
+}
+
+[[gnu::always_inline]] inline void TopicWriter::keep_newest(const std::byte* record, std::uint64_t number) {
+    const RecordWord word{protocol::wire::load_le32(record)};
+    keep_newest(word, protocol::wire::load_le64(record + RecordWord::kBytes), {record + kBodyAt, word.size() - kBodyAt},
+                number);
+}
+
+[[gnu::always_inline]] inline void TopicWriter::settle_oldest() {
+    const Waiting& oldest = waiting(waiting_count_--);
+    keep_newest(oldest.record, oldest.number);
+}
+
+[[gnu::flatten, gnu::noinline]] void TopicWriter::settle_waiting() {
+    while (waiting_count_ != 0) {
+        settle_oldest();
+    }
+    header_->first_waiting.store(0, std::memory_order_release);
+}
+
+/// Three steps reach all but 3% of the keys. They may also meet a probe whose record is settled, which does no harm.
+[[gnu::always_inline]] inline void TopicWriter::add_waiting(std::uint64_t key, std::uint64_t number) {
+    const KeyIndex::Probe probe = index_.begin_probe(key);
+    index_.advance(waiting(kWaitingMax / 4).probe);
+    index_.advance(waiting(kWaitingMax / 2).probe);
+    index_.advance(waiting(kWaitingMax / 4 * 3).probe);
+    if (waiting_count_ == kWaitingMax) {
+        settle_oldest();
+    }
+    ++waiting_end_;
+    waiting(1) = {at_, number, probe};
+    header_->first_waiting.store(waiting(++waiting_count_).number, std::memory_order_release);
 }
 
 [[gnu::always_inline]] inline void TopicWriter::extend_keyed_run(std::uint64_t number) {
@@ -163,22 +167,32 @@ void TopicWriter::free_all_keys() {
     header_->keyed_end.store(number + 1, std::memory_order_release);
 }
 
-/// The slot comes before the log, so whoever has seen a number finds it, or a later one, among the keys.
-[[gnu::flatten]] std::uint64_t TopicWriter::commit_keyed(RecordWord word, std::uint64_t key) {
+/// The slot or `first_waiting` comes before the log, which LogView::slots_end() relies on. A record waits only while
+/// there is room even if all that wait have new keys, so that the next send need not find that out.
+[[gnu::flatten]] std::uint64_t TopicWriter::commit_keyed(RecordWord word, std::uint64_t key,
+                                                         std::span<const std::byte> body) {
     protocol::wire::store_le64(at_ + RecordWord::kBytes, key);
     const std::uint64_t number = next_number_;
-    keep_newest(at_, word, number);
+    if (const std::uint32_t keys = index_.in_use();
+        keys >= defers_from_ && keys + kWaitingMax < view_.shape().keys_max) {
+        add_waiting(key, number);
+    } else {
+        settle_keys();
+        keep_newest(word, key, body, number);
+    }
     extend_keyed_run(number);
     return commit(word);
 }
 
 void TopicWriter::restore(const std::byte* record, std::uint64_t number) {
-    keep_newest(record, {protocol::wire::load_le32(record)}, number);
+    settle_keys();
+    keep_newest(record, number);
     extend_keyed_run(number);
 }
 
 void TopicWriter::restore_earlier(const std::byte* record, std::uint64_t number) {
-    keep_newest(record, {protocol::wire::load_le32(record)}, number);
+    settle_keys();
+    keep_newest(record, number);
 }
 
 void TopicWriter::join_keyed_runs(const LogView& earlier) {
@@ -189,7 +203,8 @@ void TopicWriter::join_keyed_runs(const LogView& earlier) {
     }
 }
 
-std::uint64_t TopicWriter::oldest_keyed() const {
+std::uint64_t TopicWriter::oldest_keyed() {
+    settle_keys();
     std::uint64_t oldest = next_number_;
     for (std::uint32_t slot = 0; slot < view_.keys(); ++slot) {
         const std::uint64_t number = view_.number_in(slot);

@@ -9,6 +9,7 @@
 #include <span>
 
 #include "dataplane/topics/activity_ring.hpp"
+#include "dataplane/topics/key_index.hpp"
 #include "dataplane/topics/layout.hpp"
 #include "processor/processor.hpp"
 #include "protocol/topics/records.hpp"
@@ -16,8 +17,14 @@
 namespace bowline::dataplane::topics {
 
 /// Appends to a topic's log. Whether a segment may be overwritten is the caller's decision. Thread: the publishing one.
+///
+/// With many keys, a key's slot is not in the cache. So after defer_keys_from(), a record may *wait* in the log while
+/// its slot is prefetched, until a few more have come. Whatever needs the slots calls settle_keys() first, and a
+/// cursor asks LogView::slots_end().
 class TopicWriter {
 public:
+    static constexpr std::uint32_t kWaitingMax = 16;
+
     /// `memory`: shape.bytes() of zeros, aligned to 128. It may have keys that another writer has restored there.
     TopicWriter(std::span<std::byte> memory, const LogShape& shape, std::uint64_t epoch, std::uint64_t first = 1,
                 bool is_stamped = false);
@@ -76,13 +83,29 @@ public:
         }
     }
 
+    /// Records wait from that many keys on, which is at least 1. Not for a log that an earlier release may read.
+    void defer_keys_from(std::uint32_t keys) { defers_from_ = keys; }
+    /// Puts the records that wait into their slots.
+    void settle_keys() {
+        if (waiting_count_ != 0) {
+            settle_waiting();
+        }
+    }
     /// The key's slot, if it has one.
-    [[nodiscard]] std::optional<std::uint32_t> find_slot(std::uint64_t key) const;
-    [[nodiscard]] bool has_room_for_key(std::uint64_t key) const {
-        return view_.keys() < view_.shape().keys_max || header_->first_free != 0 || find_slot(key);
+    [[nodiscard]] std::optional<std::uint32_t> find_slot(std::uint64_t key);
+    /// Whether find_slot() would find one.
+    [[nodiscard]] bool has_key(std::uint64_t key) const;
+    [[nodiscard]] bool has_room_for_key(std::uint64_t key) {
+        return index_.in_use() + waiting_count_ < view_.shape().keys_max || find_slot(key) ||
+               index_.in_use() < view_.shape().keys_max;
     }
     /// commit() with a key. Without room for that, the record gets no slot.
-    std::uint64_t commit_keyed(RecordWord word, std::uint64_t key);
+    std::uint64_t commit_keyed(RecordWord word, std::uint64_t key) {
+        return commit_keyed(word, key, {message_of(word), word.size() - word.message_offset()});
+    }
+    /// `body`: what the record has after its key, but elsewhere. Reading that back from the log would wait for all
+    /// earlier stores, such as those to the last key's slot.
+    std::uint64_t commit_keyed(RecordWord word, std::uint64_t key, std::span<const std::byte> body);
     /// Makes a record from elsewhere the newest of its key. It must fit a slot, and there must be room for the key.
     void restore(const std::byte* record, std::uint64_t number);
     /// The same, out of the order of numbers.
@@ -95,7 +118,7 @@ public:
     /// Call before a log without timestamps gets a record that has one.
     void allow_stamps() { header_->has_some_stamps = 1; }
     /// The lowest number among the newest of each key; next_number() if there is no key.
-    [[nodiscard]] std::uint64_t oldest_keyed() const;
+    [[nodiscard]] std::uint64_t oldest_keyed();
 
     /// Call after a commit, unless it is active.
     void activate(ActivityRing& activity_ring, TopicId id) {
@@ -114,6 +137,12 @@ public:
     void retire() { header_->is_active.store(0, std::memory_order_release); }
 
 private:
+    struct Waiting {
+        const std::byte* record;
+        std::uint64_t number;
+        KeyIndex::Probe probe;
+    };
+
     /// The ring is larger than a core's cache, so every line is cold. This is beyond what a waiting reader looks at.
     static constexpr std::size_t kPrefetchBytes = 1024;
 
@@ -123,22 +152,16 @@ private:
     [[nodiscard]] std::uint64_t first_of_last(std::uint64_t segments) const {
         return view_.first_number(segment_ < segments ? 0 : segment_ + 1 - segments);
     }
-    /// Copies a record into the slot of its key. The word may not be in the record yet.
-    void keep_newest(const std::byte* record, RecordWord word, std::uint64_t number);
+    /// These two copy a record into the slot of its key.
+    void keep_newest(RecordWord word, std::uint64_t key, std::span<const std::byte> body, std::uint64_t number);
+    void keep_newest(const std::byte* record, std::uint64_t number);
     void extend_keyed_run(std::uint64_t number);
-    [[nodiscard]] std::atomic_ref<std::uint64_t> number_at(std::uint32_t slot) const;
-
-    // The index is a hash table with chaining that grows by one bucket for each key (linear hashing). So it takes
-    // memory in proportion to the keys, and no message waits for a rehash. Entry n has the head of bucket n and the
-    // link of slot n. Each is a slot plus one, or 0. The free slots form a chain of their own.
-    [[nodiscard]] std::uint32_t& head_of(std::uint32_t bucket) const {
-        return static_cast<std::uint32_t*>(static_cast<void*>(index_))[2 * std::size_t{bucket}];
-    }
-    [[nodiscard]] std::uint32_t& link_of(std::uint32_t slot) const { return (&head_of(slot))[1]; }
-    [[nodiscard]] std::uint64_t key_in(std::uint32_t slot) const {
-        return protocol::wire::load_le64(slots_ + slot * slot_bytes_ + RecordWord::kBytes);
-    }
-    void add_to_index(std::uint32_t slot);
+    /// The record at `at_`, which has its key.
+    void add_waiting(std::uint64_t key, std::uint64_t number);
+    void settle_oldest();
+    void settle_waiting();
+    /// The latest one has the age 1.
+    [[nodiscard]] Waiting& waiting(std::uint32_t age) const;
 
     std::byte* at_;
     std::byte* end_;
@@ -147,10 +170,11 @@ private:
     std::byte* memory_;
     std::uint64_t segment_ = 0;
     LogView view_;
-    std::byte* index_;
-    std::byte* slots_;
-    std::size_t slot_bytes_;
+    KeyIndex index_;
+    std::uint32_t defers_from_ = UINT32_MAX;
     std::uint32_t looks_ = 0;
+    std::uint32_t waiting_count_ = 0;
+    std::uint32_t waiting_end_ = 0;  ///< counts the records that have waited
 };
 
 }  // namespace bowline::dataplane::topics

@@ -83,10 +83,11 @@ public:
     const std::size_t device_packet_bytes;
     ActivityRing& activity_ring;
     const std::unique_ptr<multicast::MulticastContext> multicast_context;  ///< nullptr without multicast
-    std::size_t worker_bytes = 0;     ///< what each mailbox reserves for its worker; set by the schedulers
-    bool is_inline = false;           ///< the worker runs on the application's thread; set by that worker
-    bool short_cuts = true;           ///< see WorkerConfig; set like `is_inline`
-    bool has_polling_readers = true;  ///< another thread or process may poll this node's logs
+    std::size_t worker_bytes = 0;                 ///< what each mailbox reserves for its worker; set by the schedulers
+    bool is_inline = false;                       ///< the worker runs on the application's thread; set by that worker
+    bool short_cuts = true;                       ///< see WorkerConfig; set like `is_inline`
+    bool has_polling_readers = true;              ///< another thread or process may poll this node's logs
+    std::uint32_t defers_keys_from = UINT32_MAX;  ///< see TopicWriter::defer_keys_from()
     ReadyTopics ready;
     TopicScheduler* inline_scheduler = nullptr;  ///< which is called without a bell
     /// The peers whose mailboxes may have news, or that need one. Only for the application's thread.

@@ -19,6 +19,8 @@ namespace {
 
 /// With `prefault`, for the records of subscribers and feeds. More of them are allocated from the heap.
 constexpr std::size_t kRecordsBytes = std::size_t{16} << 20U;
+/// The slots of fewer keys tend to stay in a core's cache.
+constexpr std::uint32_t kKeysInCache = 8192;
 
 void pause_briefly() { std::this_thread::sleep_for(std::chrono::microseconds(20)); }
 
@@ -112,6 +114,9 @@ Topics::Topics(detail::EngineState& engine, std::unique_ptr<OwnLogs> own, Topics
                 .poll = [&engine] { return detail::poll_for_send(engine); }},
                *this) {
     shared_state.has_polling_readers = mesh != nullptr || !poll.is_inline();
+    if (mesh == nullptr) {  // a neighbour may be of a release that knows no LogView::slots_end()
+        shared_state.defers_keys_from = kKeysInCache;
+    }
     manager.set_clock(topics::ExactClock([&clock = engine.clock] { return clock.now(); }));
     publisher_calls().set_host(
         {.wake_journal = [this] { poll.journal->hurry(); },

@@ -333,7 +333,7 @@ void ReplicaEnd::check_replica(const std::string& topic, Watching& watching) {
     }
     const auto check_keys = [&](const topics::Topic& shown) {
         for (const std::uint64_t key : oracle.keys_before(shown.epoch, shown.journal->first)) {
-            expect(topic, shown.writer.find_slot(key) ? "" : fmt::format("it has no initial value for key {}", key));
+            expect(topic, shown.writer.has_key(key) ? "" : fmt::format("it has no initial value for key {}", key));
         }
     };
     for (const topics::Topic* const shown : parts_.manager.publishing().table.topics()) {

@@ -178,6 +178,10 @@ constexpr std::array kKeys = {
         [](NodeSettings& settings, std::int64_t value) { settings.config.knows_topics = value != 0; }},
     Key{{.name = "inquiries", .kind = ValueKind::choice, .choices = kOffOn},
         [](NodeSettings& settings, std::int64_t value) { settings.config.inquires = value != 0; }},
+    sim_key("keys_wait_from", ValueKind::number, 0, 1 << 21,
+            [](NodeSettings& settings, std::int64_t value) {
+                settings.config.keys_wait_from = static_cast<std::uint32_t>(value);
+            }),
     Key{{.name = "journal", .kind = ValueKind::choice, .choices = kOffOn},
         [](NodeSettings& settings, std::int64_t value) { settings.config.journal.is_on = value != 0; }},
     sim_key("journal_segment_bytes", ValueKind::size, 256, 1 << 20, set_journal<&JournalConfig::segment_bytes>),

@@ -22,16 +22,19 @@ struct LentLog {
     bool update(const dataplane::topics::LogView& log) {
         const std::byte* const original = log.ring(0) - dataplane::topics::LogShape::kHeaderBytes;
         const bool has_more = next_number != log.next_number();
+        const bool has_changed = has_more || slots_end != log.slots_end();
         next_number = log.next_number();
+        slots_end = log.slots_end();
         std::memcpy(mirror->bytes().data(), original,
-                    has_more ? log.shape().slots_at() + log.keys() * log.shape().slot_bytes()
-                             : sizeof(dataplane::topics::LogHeader));
+                    has_changed ? log.shape().slots_at() + log.keys() * log.shape().slot_bytes()
+                                : sizeof(dataplane::topics::LogHeader));
         return has_more;
     }
 
     std::shared_ptr<dataplane::LargeBuffer> mirror;
     std::set<NodeId> borrowers;
     std::uint64_t next_number = 0;
+    std::uint64_t slots_end = 0;
 };
 
 }  // namespace bowline::sim

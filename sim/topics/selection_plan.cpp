@@ -81,6 +81,9 @@ private:
 
 void plan_selections(std::uint64_t seed, Duration active, TopicPlan& plan) {
     SelectionPlanner planner(seed, active);
+    if (seed % 2 != 0) {
+        plan.settings.push_back({.line = {}, .node = kNoNode, .key = "keys_wait_from", .value = "2"});
+    }
     if (!planner.one_in(3) || std::ranges::any_of(plan.actions, [](const Action& it) { return it.topic.records; })) {
         return;
     }

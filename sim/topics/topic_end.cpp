@@ -42,6 +42,9 @@ TopicEnd::TopicEnd(TopicWorld& world, SimPoller& peers, Options options, const p
                [this](dataplane::PeerIndex peer) { return std::string_view(world_.names[node_of(peer)]); }),
       poller_(manager_, scheduler_, peers, [this] { wake_neighbours(); }) {
     world_.ends[options_.node] = this;
+    if (const std::uint32_t keys = world_.keys_wait_from[options_.node]; keys != 0) {
+        shared_state_.defers_keys_from = keys;
+    }
     begin_with_permissions();
     manager_.publishing().table.set_clock(topics::ExactClock([this] { return turn_at_; }));
     manager_.publishing().closer.set_hooks({.release = [this](const topics::Topic& topic) { release(topic); }});

@@ -50,6 +50,7 @@ struct TopicWorld {
     const std::vector<std::string>& names;
     TopicOracle oracle;
     std::vector<bool> knows_topics;
+    std::vector<std::uint32_t> keys_wait_from = {};  ///< by node
     bool has_permissions = false;                    ///< some node is going to have rules
     std::vector<std::unique_ptr<Machine>> machines;  ///< nullptr: that node has no journal
     std::vector<TopicEnd*> ends;                     ///< nullptr: that process uses no topics

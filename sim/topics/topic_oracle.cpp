@@ -88,7 +88,7 @@ void TopicOracle::on_shown(LogId id) {
         note_newest(log, log.shown, log.messages[log.shown]);
     }
     for (const std::uint64_t key : log.retired) {
-        if (!log.newest.contains(key) && log.topic->writer.find_slot(key)) {
+        if (!log.newest.contains(key) && log.topic->writer.has_key(key)) {
             fail(log.node, fmt::format("{} keeps the key {}, which is retired", log.name, key));
         }
     }

@@ -109,6 +109,7 @@ void Activity::find_quiet(Time now) {
 
 /// Its cursors get one more look, to tell what they have filtered out.
 void Activity::deactivate(Topic& topic) {
+    topic.writer.settle_keys();  // for the figures
     topic.writer.retire();
     ready_.notify(topic.id, topic.gate.awaiting());
     if (topic.gate.is_quiet()) {

@@ -57,7 +57,7 @@ bool needs_restored_keys(const Topic& topic, const OpenFrame& open) {
            !protocol::mutated("r48_snapshot_too_early");
 }
 
-dataplane::topics::Reading reading_for(const Topic& topic, const OpenFrame& open, std::uint64_t now_at) {
+dataplane::topics::Reading reading_for(Topic& topic, const OpenFrame& open, std::uint64_t now_at) {
     const bool wants_latest = open.wants_latest;
     const std::uint64_t next = topic.writer.next_number();
     const std::uint64_t keyed =

@@ -39,6 +39,7 @@ Topic& TopicTable::add(Time now, std::string name, TopicSettings settings, std::
                        .try_emplace(label, next_id().value(), label, std::move(name), std::move(settings), memory,
                                     epoch, now, journaling.link, node_.memory)
                        .first->second;
+    topic.writer.defer_keys_from(node_.shared.defers_keys_from);
     node_.shared.ready.keep_readers_in(topic.id, topic.gate.awaiting());
     const bool is_new_id = topic.id == slots_.size();
     is_new_id ? slots_.push_back(nullptr) : free_ids_.pop_front();

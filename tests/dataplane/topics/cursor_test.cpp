@@ -235,6 +235,54 @@ TEST(TopicWriter, FullTableTakesOnlyItsOwnKeys) {
     }
 }
 
+TEST(TopicWriter, KeysThatWaitChangeNoAnswer) {
+    for (const std::uint64_t keys : {std::uint64_t{100}, std::uint64_t{300}}) {  // with room, and beyond the limit
+        NumberedLog log;
+        log.writer.defer_keys_from(1);
+        protocol::Random random(keys);
+        std::map<std::uint64_t, std::uint64_t> newest;
+        std::uint64_t most_waiting = 0;
+        for (int step = 0; step < 20'000; ++step) {
+            const std::uint64_t key = random.next() % keys;
+            const std::uint64_t deed = random.next() % 200;
+            if (deed == 0) {
+                log.writer.free_key(key);
+                newest.erase(key);
+            } else if (deed == 1) {
+                const std::optional<std::uint32_t> slot = log.writer.find_slot(key);
+                ASSERT_EQ(slot ? log.writer.view().number_in(*slot) : 0, newest.contains(key) ? newest[key] : 0);
+            } else if (newest.contains(key) || newest.size() < kSmallLog.keys_max) {
+                ASSERT_TRUE(log.writer.has_room_for_key(key));
+                newest[key] = log.writer.next_number();
+                log.add(deed % 4, key);
+            } else {
+                ASSERT_FALSE(log.writer.has_room_for_key(key));
+            }
+            ASSERT_EQ(log.writer.has_key(key), newest.contains(key));
+            most_waiting = std::max(most_waiting, log.writer.next_number() - log.writer.view().slots_end());
+        }
+        EXPECT_EQ(most_waiting, TopicWriter::kWaitingMax);
+    }
+}
+
+// Guards R18.
+TEST(TopicCursor, OverrunCursorTakesTheKeysThatWaitFromTheLog) {
+    NumberedLog log;
+    log.writer.defer_keys_from(1);
+    std::vector<std::uint64_t> scratch(scratch_words_for(kSmallLog));
+    NumberReader reader{TopicCursor(log.writer.view(), 0, {.wants_latest = true, .scratch = scratch})};
+    log.add(1, 0);
+    reader.read_all();
+    std::map<std::uint64_t, std::uint64_t> newest;
+    while (log.writer.view().oldest_number() < 10 || log.writer.next_number() - log.writer.view().slots_end() < 10) {
+        const std::uint64_t number = log.writer.next_number();
+        newest[number % 100] = number;
+        log.add(8, number % 100);
+    }
+    reader.read_all();
+    EXPECT_EQ(reader.newest, newest);
+}
+
 TEST(TopicLogView, RefusesAnotherEpochOrTooLittleMemory) {
     const NumberedLog log;
     EXPECT_TRUE(LogView::of(log.memory.bytes(), 7));
@@ -260,6 +308,7 @@ TEST(TopicCursor, HandsOutNothingTornWhileAnotherThreadLapsIt) {
     constexpr std::uint64_t kMessages = 20'000;
     constexpr std::uint64_t kKeys = 5;
     NumberedLog log;
+    log.writer.defer_keys_from(kKeys);
     NumberReader plain{TopicCursor(log.writer.view(), 0, {})};
     std::vector<std::uint64_t> scratch(2);
     NumberReader latest{TopicCursor(log.writer.view(), 0, {.wants_latest = true, .scratch = scratch})};

@@ -55,6 +55,19 @@ TEST_P(Topics, ASubscriberGetsItsKeysAndTheMessagesWithoutOne) {
     EXPECT_LT(std::ranges::find(counters, "topic_tx_bytes", &Counter::name)->value, 20'000U);
 }
 
+// Guards R18. With so many keys, the last messages wait before they enter their slots.
+TEST_P(Topics, AnOverrunSubscriberGetsTheNewestOfManyKeys) {
+    constexpr std::uint64_t kKeys = 9000;
+    ASSERT_TRUE(join({.history_bytes = kSmallHistory, .keys_max = 2 * kKeys, .keyed_message_max = 40},
+                     {.when_behind = Behind::latest}));
+    send_by_turns(topic, 3 * kKeys + 7, kKeys);
+    ASSERT_TRUE(catch_up(*b));
+    const TopicNode::Log& log = b->logs["a:md.x"];
+    EXPECT_EQ(log.newest.size(), kKeys);
+    EXPECT_TRUE(
+        std::ranges::all_of(log.newest, [&](const auto& it) { return it.second + kKeys > topic.status().sent; }));
+}
+
 // Guards R30.
 TEST_P(Topics, AnAddedKeyBeginsWithItsLatestValue) {
     b->selects = true;

@@ -39,7 +39,7 @@ public:
         }
         return !shown().replica.is_restoring;
     }
-    [[nodiscard]] const Topic& shown() const { return *it.node.publishing.table.topics().at(0); }
+    [[nodiscard]] Topic& shown() const { return *it.node.publishing.table.topics().at(0); }
     /// 0 if the key has no slot.
     [[nodiscard]] std::uint64_t newest_of(std::uint64_t key) const {
         const std::optional<std::uint32_t> slot = shown().writer.find_slot(key);

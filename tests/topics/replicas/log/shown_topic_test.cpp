@@ -29,7 +29,7 @@ TEST(ShownTopic, CopiesRunsAndKeyedRecordsAcrossSegments) {
     it.begin_epoch();
     ReplicaLog& log = it.self.log();
     log.show(it.now, 0);
-    const Topic& shown = *it.node.publishing.table.topics().front();
+    Topic& shown = *it.node.publishing.table.topics().front();
     dataplane::topics::HeldCursor reader(shown.writer.view());
     const auto word_for = [](std::uint64_t number) { return RecordWord::of(8 + number % 90, number % 11 == 0, true); };
     for (std::uint64_t number = 1; number <= 3000; ++number) {
