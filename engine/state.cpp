@@ -14,7 +14,7 @@ EngineState::EngineState(const Config& c, engine::SimulatedMachine* machine)
     : config(c),
       roster(c),
       background{engine::background_cpus_of(c), machine},
-      owner(c),
+      owner(this, c),
       holds(c.held_max, c.mode == Config::Mode::dedicated),
       channels(c.workers, static_cast<std::uint16_t>(roster.capacity()), engine::has_host_device(c)) {
     owner.batch.engine = this;

@@ -115,6 +115,10 @@ private:
 struct Access {
     static Engine handle(std::shared_ptr<EngineState> state) { return Engine(std::move(state)); }
     static Peer handle(PeerState& state) { return Peer(&state); }
+    template <std::same_as<Publisher> Handle>
+    static Handle handle(PublisherState& state) {
+        return Handle(&state);
+    }
     static const PeerState& state(const Peer& peer) { return *peer.state_; }
     static const EngineState& state(const Engine& engine) { return *engine.state_; }
     static const Group& state(const PeerGroup& group) { return *group.group_; }

@@ -81,6 +81,7 @@ replicas_lib = static_library('bowline-replicas',
 topics_lib = static_library('bowline-topics',
   files(
     'calls/subscriber_calls.cpp',
+    'calls/warming_calls.cpp',
     'common/name_table.cpp',
     'common/outbox.cpp',
     'ingest/capture_player.cpp',

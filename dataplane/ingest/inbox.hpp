@@ -13,6 +13,7 @@
 #include "dataplane/ingest/line_table.hpp"
 #include "dataplane/port.hpp"
 #include "dataplane/spsc_ring.hpp"
+#include "dataplane/touch.hpp"
 #include "protocol/time.hpp"
 #include "protocol/wire/udp_frame.hpp"
 
@@ -88,6 +89,14 @@ public:
         return true;
     }
     [[nodiscard]] bool is_half_full() { return ring_.free() <= ring_.capacity() / 2; }
+    /// What the next datagram will need; see touch().
+    void touch_next() {
+        touch(*this);
+        touch(packets_[ring_.pushed() & (packets_.size() - 1)]);
+        if (const Arrival* const next = ring_.try_claim()) {
+            touch(*next);
+        }
+    }
     /// When the worker ends. The owner must not read any more.
     template <Port P>
     void release_all(P& port) {

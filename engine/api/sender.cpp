@@ -80,7 +80,7 @@ bool Senders::feed_peer(OpenSender& sender) {
 
 bool Senders::feed_topic(OpenSender& sender) {
     const std::uint64_t before = sender.topic->topic->writer.next_number();
-    sender.rooms = sender.topic->topics.poll.rooms();
+    sender.rooms = sender.topic->poll.rooms();
     sender.blocked =
         !sender.queue->feed(kFedPerPoll, [&](std::span<const std::byte> bytes, std::chrono::nanoseconds /*age*/) {
             const SenderQueue::TopicHeader header = SenderQueue::header_of(bytes);
@@ -117,7 +117,7 @@ bool Senders::feed_topic(OpenSender& sender) {
     if (topic.gate.refuses_owner() || sender.topic->engine.stop.has_begun()) {
         sender.queue->set_status(SendStatus::closed);
     }
-    sender.blocked = sender.blocked && sender.rooms == sender.topic->topics.poll.rooms();
+    sender.blocked = sender.blocked && sender.rooms == sender.topic->poll.rooms();
 }
 
 void Senders::feed() {
@@ -299,7 +299,7 @@ SendResult Sender::send_within(Piece message, std::chrono::nanoseconds timeout) 
     return queue_ != nullptr && !detail::is_inherited() ? queue_->push_within(message.bytes, timeout) : send(message);
 }
 
-SendResult Sender::send(Piece message) {
+[[gnu::flatten]] SendResult Sender::send(Piece message) {
     if (detail::is_inherited()) {
         return {.status = SendStatus::wrong_process};
     }

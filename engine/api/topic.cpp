@@ -16,6 +16,7 @@
 #include "engine/simulation/simulated_machine.hpp"
 #include "engine/state.hpp"
 #include "engine/topics/topics.hpp"
+#include "engine/warming/dry_run.hpp"
 #include "os/memory_limit.hpp"
 #include "os/wall_clock.hpp"
 #include "protocol/printable.hpp"
@@ -116,7 +117,7 @@ std::string fault_of(const PublishOptions& options) {
 
 /// Call last in a send of the owner, whether or not it was accepted.
 [[gnu::always_inline]] inline void serve_if_unpolled(PublisherState& state) {
-    if (!state.topics.poll.is_polled()) [[unlikely]] {
+    if (!state.poll.is_polled()) [[unlikely]] {
         state.topics.unpolled.serve(*state.shown);
     }
 }
@@ -143,7 +144,7 @@ std::string fault_of(const PublishOptions& options) {
     if (const SendStatus status = admission_to(state); status != SendStatus::accepted) [[unlikely]] {
         return status;
     }
-    const topics::Refusal refusal = state->topics.publisher_calls().make_room(*state->topic, size, key);
+    const topics::Refusal refusal = state->poll.publisher_calls().make_room(*state->topic, size, key);
     return refusal == topics::Refusal::none ? SendStatus::accepted : refuse_owners_send(*state, refusal);
 }
 
@@ -161,9 +162,14 @@ std::string fault_of(const PublishOptions& options) {
     return &state.topic->claim.draft[protocol::topics::RecordWord::of(0, is_keyed).message_offset()];
 }
 
+/// Whether a local subscriber may be polling the place of the next record, since no other has just been published.
+[[gnu::always_inline]] inline bool wants_draft(const PublisherState& state) {
+    return !state.poll.has_published() && state.topics.mesh != nullptr;
+}
+
 /// Where the next message is written, for which there is room.
 [[gnu::always_inline]] inline std::byte* place_for(PublisherState& state, std::size_t size, bool is_keyed) {
-    return state.topics.wants_draft() && !state.topic->is_private() &&
+    return wants_draft(state) && !state.topic->is_private() &&
                    size + topics::PublisherCalls::kDraftOverhead <= state.topic->claim.draft.size()
                ? in_draft(state, is_keyed)
                : state.topic->writer.message_of(protocol::topics::RecordWord::of(size, is_keyed));
@@ -171,7 +177,7 @@ std::string fault_of(const PublishOptions& options) {
 
 [[gnu::flatten, gnu::noinline]] std::uint64_t commit_draft(PublisherState& state, std::size_t size,
                                                            std::optional<std::uint64_t> key, std::int64_t stamp) {
-    return state.topics.publisher_calls().commit_draft(*state.topic, state.topic->claim.draft.data(), size, key, stamp);
+    return state.poll.publisher_calls().commit_draft(*state.topic, state.topic->claim.draft.data(), size, key, stamp);
 }
 
 /// For the first message since a poll, if the owner waits between its polls, as a simulated one always does.
@@ -187,10 +193,10 @@ std::string fault_of(const PublishOptions& options) {
     const std::size_t size = message.size();
     const std::uint64_t number = message.data() == in_draft(state, key.has_value())
                                      ? commit_draft(state, size, key, stamp)
-                                     : state.topics.publisher_calls().commit(*state.topic, size, key, stamp);
+                                     : state.poll.publisher_calls().commit(*state.topic, size, key, stamp);
     state.topic->writer.prefetch_after(size);
-    const bool is_plain = state.topics.poll.sends_plainly();
-    if (!state.topics.poll.on_published(is_plain)) [[unlikely]] {
+    const bool is_plain = state.poll.sends_plainly();
+    if (!state.poll.on_published(is_plain)) [[unlikely]] {
         if (state.engine.owner.batch.reasons.has(polling::Reason::waiting)) {
             wake_for_message(state.engine);
         }
@@ -220,6 +226,41 @@ std::string fault_of(const PublishOptions& options) {
 
 [[gnu::flatten, gnu::noinline]] SendResult send_any_to(PublisherState* state, std::span<const std::byte> bytes) {
     return send_to(state, bytes, std::nullopt);
+}
+
+[[gnu::flatten, gnu::noinline]] SendResult send_any_to(PublisherState* state, std::span<const std::byte> bytes,
+                                                       std::uint64_t key) {
+    return send_to(state, bytes, key);
+}
+
+/// Sends a short message without further tests, if that is all there is to do. `key`: one, or none.
+template <typename... Key>
+[[gnu::always_inline]] inline SendResult send_short_to(PublisherState* state, std::span<const std::byte> bytes,
+                                                       Key... key) {
+    constexpr bool kIsKeyed = sizeof...(key) != 0;
+    const std::size_t size = bytes.size();
+    if (size < 32 || size > 128 || state == nullptr || !state->engine.owner.is_caller() ||
+        state->engine.stop.has_begun()) [[unlikely]] {
+        return send_any_to(state, bytes, key...);
+    }
+    engine::TopicsPoller& poll = state->poll;
+    topics::Topic& topic = *state->topic;
+    const auto word = protocol::topics::RecordWord::of(size, kIsKeyed);
+    if (!topic.gate.takes_plain_sends() || !topic.writer.has_room(word) ||
+        !((size <= topic.keyed_message_max && !wants_draft(*state) && topic.writer.has_room_for_key(key)) && ...) ||
+        !poll.try_note_published(topic.writer)) [[unlikely]] {
+        return send_any_to(state, bytes, key...);
+    }
+    std::byte* const to = topic.writer.message_of(word);
+    size <= 64 ? dataplane::copy_32_to_64(to, bytes.data(), size) : dataplane::copy_65_to_128(to, bytes.data(), size);
+    std::uint64_t number = 0;
+    if constexpr (kIsKeyed) {
+        number = topic.writer.commit_keyed(word, key..., bytes);
+    } else {
+        number = topic.writer.commit(word);
+    }
+    poll.ready_topics().notify(topic.id, topic.gate.awaiting());
+    return {.status = SendStatus::accepted, .number = number};
 }
 
 const topics::Item* item_behind(const detail::PeerState& peer, const detail::Opaque* buffer) {
@@ -262,7 +303,11 @@ Result<engine::Topics*> detail::topics_of(detail::EngineState& engine) {
         engine.topics.fill(*std::move(opened));
     }
     engine.runtime->workers->attach_topics(engine.topics.get()->schedulers);
+    engine.owner.topics = &engine.topics.get()->poll;
     engine.owner.batch.reasons.set(polling::Reason::topics);
+    if (engine::DryRun* const dry_run = engine.runtime->workers->dry_run()) {
+        dry_run->add_topics(*engine.topics.get());
+    }
     return engine.topics.get();
 }
 
@@ -279,7 +324,7 @@ Result<engine::Topics*> detail::use_topics(EngineState& engine) {
 
 SendResult detail::publish_queued(PublisherState& state, std::span<const std::byte> bytes,
                                   std::optional<std::uint64_t> key, std::int64_t stamp) {
-    const topics::Refusal refusal = state.topics.publisher_calls().make_room(*state.topic, bytes.size(), key);
+    const topics::Refusal refusal = state.poll.publisher_calls().make_room(*state.topic, bytes.size(), key);
     if (refusal != topics::Refusal::none) {
         return {.status = status_of_refusal(state, refusal), .number = 0};
     }
@@ -317,14 +362,14 @@ PublisherStatus detail::PublisherState::status() const {
 
 SendResult detail::publish_last(PublisherState& state, std::span<const std::byte> bytes, std::uint64_t key,
                                 std::int64_t sent_ns) {
-    const topics::PublisherCalls calls = state.topics.publisher_calls();
+    const topics::PublisherCalls calls = state.poll.publisher_calls();
     if (const topics::Refusal refusal = calls.make_room_to_retire(*state.topic, bytes.size());
         refusal != topics::Refusal::none) {
         return {.status = status_of_refusal(state, refusal), .number = 0};
     }
     const bool is_result = state.submitter != nullptr && state.submitter->terms().is_service();
     const std::uint64_t number = calls.retire(*state.shown, key, bytes, is_result ? stamp_for(state) : sent_ns);
-    if (!state.topics.poll.on_published()) {
+    if (!state.poll.on_published()) {
         wake_for_topics(state.engine);
     }
     return {.status = SendStatus::accepted, .number = number};
@@ -441,8 +486,8 @@ Result<SendResult> Publisher::send_with_ingest_events(std::span<const std::byte>
     SendResult sent{.status = make_topic_room(state_, bytes.size() + Notices::kBytes, std::nullopt), .number = 0};
     if (sent.status == SendStatus::accepted) {
         sent.number =
-            state_->topics.publisher_calls().commit_with_notices(*state_->topic, bytes, stamp_for(*state_), notices);
-        if (!state_->topics.poll.on_published()) {
+            state_->poll.publisher_calls().commit_with_notices(*state_->topic, bytes, stamp_for(*state_), notices);
+        if (!state_->poll.on_published()) {
             wake_for_topics(state_->engine);
         }
         serve_if_unpolled(*state_);
@@ -465,12 +510,12 @@ Result<SendResult> Publisher::skip(std::uint64_t count) try {
     if (count == 0 || count > kLastMax || topic.writer.next_number() - 1 + count > kLastMax) {
         return Error{Error::Kind::misuse, "skip at least one number, and none above " + std::to_string(kLastMax)};
     }
-    if (const topics::Refusal refusal = state_->topics.publisher_calls().skip(topic, count);
+    if (const topics::Refusal refusal = state_->poll.publisher_calls().skip(topic, count);
         refusal != topics::Refusal::none) {
         return SendResult{.status = refuse_owners_send(*state_, refusal), .number = 0};
     }
     const SendResult skipped{.status = SendStatus::accepted, .number = topic.writer.next_number() - 1};
-    if (!state_->topics.poll.on_published()) {
+    if (!state_->poll.on_published()) {
         wake_for_topics(state_->engine);
     }
     serve_if_unpolled(*state_);
@@ -480,28 +525,16 @@ Result<SendResult> Publisher::skip(std::uint64_t count) try {
 }
 
 /// A short message makes no call but a tail call, and so saves no registers.
-[[gnu::flatten]] SendResult Publisher::send(std::span<const std::byte> bytes) {
-    const std::size_t size = bytes.size();
-    if (size < 32 || size > 128 || state_ == nullptr || !state_->engine.owner.is_caller() ||
-        state_->engine.stop.has_begun()) [[unlikely]] {
-        return send_any_to(state_, bytes);
-    }
-    engine::Topics& all = state_->topics;
-    topics::Topic& topic = *state_->topic;
-    const auto word = protocol::topics::RecordWord::of(size, false);
-    if (!topic.gate.takes_plain_sends() || !topic.writer.has_room(word) || !all.poll.try_note_published(topic.writer))
-        [[unlikely]] {
-        return send_any_to(state_, bytes);
-    }
-    std::byte* const to = topic.writer.message_of(word);
-    size <= 64 ? dataplane::copy_32_to_64(to, bytes.data(), size) : dataplane::copy_65_to_128(to, bytes.data(), size);
-    const std::uint64_t number = topic.writer.commit(word);
-    all.shared_state.ready.notify(topic.id, topic.gate.awaiting());
-    return {.status = SendStatus::accepted, .number = number};
+[[gnu::flatten, gnu::noinline]] SendResult Publisher::send(std::span<const std::byte> bytes) {
+    return send_short_to(state_, bytes);
+}
+
+void detail::send_dry(PublisherState& topic, std::span<const std::byte> bytes) {
+    Access::handle<Publisher>(topic).send(bytes);
 }
 
 [[gnu::flatten]] SendResult Publisher::send_keyed(std::uint64_t key, std::span<const std::byte> bytes) {
-    return send_to(state_, bytes, key);
+    return send_short_to(state_, bytes, key);
 }
 
 SendResult Publisher::retire_key(std::uint64_t key, std::span<const std::byte> last_message) {
@@ -550,7 +583,7 @@ SendResult TopicClaim::commit() {
 
 void Publisher::transmit() {
     if (state_ != nullptr && state_->engine.owner.is_caller() && !state_->engine.stop.has_begun()) {
-        state_->topics.poll.flush_if_published();
+        state_->poll.flush_if_published();
     }
 }
 

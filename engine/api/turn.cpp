@@ -16,11 +16,11 @@ struct OwnerThread {
     using Turn = detail::Turn;
     static constexpr bool kMayHaveTopics = true;
 
-    [[nodiscard]] Batch& batch() const { return state->owner.batch; }
-    [[nodiscard]] engine::TopicsPoller& topics() const { return state->topics.get()->poll; }
-    [[nodiscard]] engine::Poller& peers() const { return *state->owner.poller; }
-    [[nodiscard]] bool is_caller() const { return state->owner.is_caller(); }
-    [[nodiscard]] bool enter() const { return is_caller() && !state->stop.is_done(); }
+    [[nodiscard]] Batch& batch() const { return owner->batch; }
+    [[nodiscard]] engine::TopicsPoller& topics() const { return *owner->topics; }
+    [[nodiscard]] engine::Poller& peers() const { return *owner->poller; }
+    [[nodiscard]] bool is_caller() const { return owner->is_caller(); }
+    [[nodiscard]] bool enter() const { return is_caller() && !owner->state->stop.is_done(); }
     [[gnu::always_inline]] Turn* begin_peers(std::size_t limit) const {
         return peers().choose([&](auto path) { return decltype(path)::begin_poll(peers(), limit); });
     }
@@ -29,19 +29,21 @@ struct OwnerThread {
         peers().choose([&](auto path) { decltype(path)::end_poll(peers()); });
     }
 
-    void after_waiting() const { state->owner.waiter->before_poll(); }
-    void before_waiting() const { state->owner.waiter->after_poll(); }
-    [[nodiscard]] bool feed_answers() const { return state->stop.sends_accepted() && state->answers.feed(peers()); }
-    [[nodiscard]] bool feed_senders() const {
-        if (state->stop.sends_accepted()) {
-            state->owner.senders.feed();
-        }
-        return !state->owner.senders.empty();
+    void after_waiting() const { owner->waiter->before_poll(); }
+    void before_waiting() const { owner->waiter->after_poll(); }
+    [[nodiscard]] bool feed_answers() const {
+        return owner->state->stop.sends_accepted() && owner->state->answers.feed(peers());
     }
-    void follow_senders() const { state->owner.senders.follow(batch().handed_out()); }
-    void free_slots() const { detail::free_slots(*state); }
+    [[nodiscard]] bool feed_senders() const {
+        if (owner->state->stop.sends_accepted()) {
+            owner->senders.feed();
+        }
+        return !owner->senders.empty();
+    }
+    void follow_senders() const { owner->senders.follow(batch().handed_out()); }
+    void free_slots() const { detail::free_slots(*owner->state); }
     void on_polled_again() const {
-        if (engine::Topics* const all = state->topics.get()) {
+        if (engine::Topics* const all = owner->state->topics.get()) {
             all->unpolled.end();
         }
     }
@@ -49,12 +51,12 @@ struct OwnerThread {
         peers().choose([&](auto path) { decltype(path)::check_ages(peers()); });
     }
     void note_arrival(bool are_new) const {
-        state->polled_ns = os::unix_time_ns();
-        state->topics_read_ns = are_new ? state->polled_ns : state->topics_read_ns;
+        owner->state->polled_ns = os::unix_time_ns();
+        owner->state->topics_read_ns = are_new ? owner->state->polled_ns : owner->state->topics_read_ns;
     }
-    void on_confirmed() const { pace_after_batch(*state); }
+    void on_confirmed() const { pace_after_batch(*owner->state); }
 
-    EngineState* state;
+    Owner* owner;
 };
 
 using OwnersPoll = polling::Poll<OwnerThread>;
@@ -65,7 +67,7 @@ using OwnersPoll = polling::Poll<OwnerThread>;
     if (state == nullptr) [[unlikely]] {
         return nullptr;
     }
-    return OwnersPoll::begin({state}, limit);
+    return OwnersPoll::begin({&state->owner}, limit);
 }
 
 /// Control asks the worker for a heartbeat when a peer has not heard from it for that long, so the peer still does well
@@ -75,7 +77,20 @@ bool is_overdue(const Turn* turn) {
     return batch.take_break() || (batch.engine->clock.now() - batch.began).ns() > batch.engine->config.heartbeat_ns / 4;
 }
 
-[[gnu::hot]] bool end_turn(EngineState* state) { return OwnersPoll::end({state}); }
+[[gnu::hot]] bool end_turn(EngineState* state) { return OwnersPoll::end({&state->owner}); }
+
+[[gnu::hot]] Turn* begin_dry_turn(Owner& owner) {
+    // A poll with further reasons runs other code. This reason changes only what its end returns.
+    constexpr polling::Reason kAny = polling::Reason::stop;
+    const polling::Reasons& real = owner.state->owner.batch.reasons;
+    if (const bool has_further = real.any() && !real.has_only(polling::Reason::topics);
+        has_further != owner.batch.reasons.has(kAny)) {
+        has_further ? owner.batch.reasons.set(kAny) : owner.batch.reasons.clear(kAny);
+    }
+    return OwnersPoll::begin({&owner}, owner.batch.most());
+}
+
+[[gnu::hot]] void end_dry_turn(Owner& owner) { OwnersPoll::end({&owner}); }
 
 void break_turn(EngineState* state) noexcept {
     state->owner.batch.take_break();
@@ -85,19 +100,19 @@ void break_turn(EngineState* state) noexcept {
 }
 
 const Batch* collect(EngineState& engine, std::size_t limit) {
-    if (!OwnerThread{&engine}.enter()) {
+    if (!OwnerThread{&engine.owner}.enter()) {
         return nullptr;
     }
     confirm(engine);  // which may change the pace
-    return OwnersPoll::collect({&engine}, engine.owner.pace.limit(limit)) ? &engine.owner.batch : nullptr;
+    return OwnersPoll::collect({&engine.owner}, engine.owner.pace.limit(limit)) ? &engine.owner.batch : nullptr;
 }
 
-[[gnu::cold]] bool poll_for_send(EngineState& engine) { return OwnersPoll::poll_for_send({&engine}); }
+[[gnu::cold]] bool poll_for_send(EngineState& engine) { return OwnersPoll::poll_for_send({&engine.owner}); }
 
-void confirm(EngineState& engine) { OwnersPoll::confirm({&engine}); }
+void confirm(EngineState& engine) { OwnersPoll::confirm({&engine.owner}); }
 
 std::size_t put_back_collected(EngineState& engine, std::size_t had) {
-    return OwnersPoll::put_back_collected({&engine}, had);
+    return OwnersPoll::put_back_collected({&engine.owner}, had);
 }
 
 [[gnu::noinline]] void pace_after_batch(EngineState& engine) {

@@ -197,7 +197,7 @@ const std::array kKeys = {
              "How long a dedicated worker sleeps at a time once it has been idle for a few milliseconds. New work can "
              "be delayed by up to this long. 0: workers always spin."),
     duration("warm_every", &Config::warm_every_ns, {0, 1000 * kMs},
-             "How often an idle inline engine makes a dry run of sending a message while you poll it. This keeps the "
+             "How often an idle inline engine makes a dry run of a message's path while you poll it. This keeps the "
              "code and data in the CPU cache, so that an occasional message is still fast. 0: never."),
     choice("prefault", &Config::prefault, kOffOn,
            "`on`: all memory of the message path is touched before it is used, and none is given back, so that your "

@@ -24,6 +24,7 @@
 #include "engine/ingest/ingest_log.hpp"
 #include "engine/ingest/request_sender.hpp"
 #include "engine/state.hpp"
+#include "engine/warming/dry_run.hpp"
 #include "os/memory_limit.hpp"
 #include "os/wall_clock.hpp"
 #include "protocol/joined.hpp"
@@ -305,6 +306,10 @@ Result<void> start_ingests(detail::EngineState& engine, const control::LogSink& 
         }
     }
     start.finish(log);
+    const auto live = std::ranges::find_if(ingests, [](const IngestConfig& it) { return it.capture.empty(); });
+    if (DryRun* const dry_run = engine.runtime->workers->dry_run(); dry_run != nullptr && live != ingests.end()) {
+        dry_run->add_ingest(format_of(*live));
+    }
     return {};
 }
 

@@ -1,9 +1,11 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <type_traits>
 #include <utility>
@@ -67,11 +69,13 @@ public:
             return false;
         }
         dry_worker_ = std::make_unique<InlinePoller>(dry_run_->setup(), kind, source, dry_run_->loop());
-        dry_run_->join(dry_worker_->seated_.port);
+        dry_run_->join(dry_worker_->seated_.port, dry_worker_->dry_view_);
         warm_timer_ = WarmTimer(protocol::Duration::ns(setup.config.warm_every_ns));
         control_.serve_inline(setup.owners_alarm, batch.worker_waits);
         return true;
     }
+    /// See Workers::dry_run().
+    [[nodiscard]] DryRun* timed_dry_run() const { return warm_timer_.is_on() ? dry_run_.get() : nullptr; }
 
     // — the way of a message; see PollPath —
 
@@ -115,15 +119,10 @@ public:
         return dataplane::SendProgress(stream_of(peer.index).send);
     }
     bool warm(dataplane::PeerIndex peer, std::span<const std::byte> bytes) override {
-        const bool is_on_log = stream_of(peer).log != nullptr;
-        dry_worker_->end_glances();
-        if (is_on_log) {
-            dry_worker_->now = turn.is_spinning ? clock_.now() : protocol::Time();
-            dry_run_->poll();  // the turn that glances follow
-        }
-        const bool is_answered = dry_run_->exchange(is_on_log ? DryRun::Way::log : DryRun::Way::packets, bytes);
-        seated_.worker.touch_path(peer);
-        dataplane::touch(&peers_.latest(peer), dataplane::kCacheLine);
+        const DryRun::Way way = stream_of(peer).log != nullptr ? DryRun::Way::log : DryRun::Way::packets;
+        ready_dry_worker(way);
+        const bool is_answered = dry_run_->exchange(way, bytes);
+        touch_peer(peer);
         dataplane::touch(batch.items().data(), sizeof(detail::Item));
         return is_answered;
     }
@@ -169,14 +168,84 @@ private:
         InlinePoller& poller_;
     };
 
+    /// The dry worker, as its DryRun sees it.
+    class DryView final : public DryRun::Worker {
+    public:
+        explicit DryView(InlinePoller& poller) : poller_(poller) {}
+
+        void attach_topics(dataplane::topics::TopicScheduler& scheduler) override {
+            poller_.its_worker().attach_topics(scheduler);
+        }
+        protocol::Packet* make_packet(const protocol::wire::HeaderTemplate& headers,
+                                      std::span<const std::byte> datagram) override {
+            auto& port = poller_.seated_.port;
+            protocol::Packet* const packet = port.alloc();
+            if (packet != nullptr) {
+                std::copy_n(datagram.data(), datagram.size(), port.payload(packet));
+                headers.write(port.payload(packet), datagram.size());
+                port.seal(packet, static_cast<std::uint32_t>(headers.size()),
+                          static_cast<std::uint32_t>(datagram.size()));
+            }
+            return packet;
+        }
+        void admit(dataplane::ingest::Inbox& inbox, protocol::Packet* packet, std::size_t bytes) override {
+            inbox.take<P>(packet, poller_.now, {poller_.seated_.port.payload(packet), bytes}, 0, false);
+            static_cast<void>(inbox.end_burst());
+        }
+        void release(dataplane::ingest::Inbox& inbox) override { inbox.release_read(poller_.seated_.port); }
+
+    private:
+        InlinePoller& poller_;
+    };
+
+    /// The peer that the last keep_warm() has found to be the latest.
+    struct Sampled {
+        dataplane::PeerIndex peer = 0;
+        std::uint64_t next_message = 1;
+        std::size_t turns = 0;  ///< of the unicast path
+    };
+
+    void ready_dry_worker(DryRun::Way way) {
+        dry_worker_->end_glances();
+        if (way == DryRun::Way::log) {
+            dry_worker_->now = turn.is_spinning ? clock_.now() : protocol::Time();
+            dry_run_->poll();  // the turn that glances follow
+        }
+    }
+    void touch_peer(dataplane::PeerIndex peer) {
+        seated_.worker.touch_path(peer);
+        dataplane::touch(&peers_.latest(peer), dataplane::kCacheLine);
+    }
     /// Between two polls. A thread that sleeps gains nothing by it.
     [[gnu::noinline]] void keep_warm() {
-        static constexpr std::array<std::byte, 64> kMessage{};
         const auto& worker = seated_.worker;
-        const bool was_idle = warm_timer_.on_due(now, worker.counters().rx_packets + worker.counters().tx_packets,
-                                                 std::exchange(had_topic_messages, false));
-        if (was_idle && !batch.reasons.has(polling::Reason::waiting) && worker.latest_peer() != dataplane::kNoPeer) {
-            warm(worker.latest_peer(), kMessage);
+        const dataplane::PeerIndex latest = worker.latest_peer();
+        const WarmTimer::Traffic traffic{.packets = worker.counters().rx_packets + worker.counters().tx_packets,
+                                         .has_sent = stream_of(sampled_.peer).next_message != sampled_.next_message,
+                                         .had_topics = std::exchange(had_topic_messages, false)};
+        sampled_.peer = latest != dataplane::kNoPeer ? latest : sampled_.peer;
+        sampled_.next_message = stream_of(sampled_.peer).next_message;
+        const std::optional<WarmPath> path = warm_timer_.on_due(now, traffic, [&](WarmPath it) {
+            return !batch.reasons.has(polling::Reason::waiting) &&
+                   (it == WarmPath::unicast ? latest != dataplane::kNoPeer : dry_run_->has(it));
+        });
+        if (path == WarmPath::unicast) {
+            warm_unicast(latest);
+        } else if (path) {
+            ready_dry_worker(dry_run_->way_of_topics());
+            dry_run_->run(*path);
+            dataplane::touch(batch.items().data(), sizeof(detail::Item));
+        }
+    }
+    /// The latest peer may be one that sends ticks, so those that have been sent to take turns beside it.
+    void warm_unicast(dataplane::PeerIndex latest) {
+        static constexpr std::array<std::byte, 64> kMessage{};
+        constexpr std::size_t kPeersInTurn = 16;
+        warm(latest, kMessage);
+        const auto other = static_cast<dataplane::PeerIndex>(
+            ++sampled_.turns % std::min<std::size_t>(seated_.worker.self(), kPeersInTurn));
+        if (other != latest && stream_of(other).next_message != 1) {
+            touch_peer(other);
         }
     }
 
@@ -184,12 +253,14 @@ private:
     Clock clock_;
     ControlThread& control_;
     WarmTimer warm_timer_;
+    Sampled sampled_;
     dataplane::Transport& transport_;
     HostGroup* host_;
     SeatedWorker<dataplane::host::HostPort<P>> seated_;
     std::unique_ptr<DryRun> dry_run_;  ///< nullptr in the dry worker itself
     std::unique_ptr<InlinePoller> dry_worker_;
     WaitersView waiters_view_{*this};
+    DryView dry_view_{*this};
 };
 
 }  // namespace bowline::engine

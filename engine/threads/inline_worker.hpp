@@ -23,6 +23,7 @@ public:
 
     InlinePoller<P>& owners_poller() override { return poller_; }
     DedicatedWorkers* dedicated() override { return nullptr; }
+    DryRun* dry_run() override { return poller_.timed_dry_run(); }
     void start() override { thread_ = transport_.enter_thread(); }
     void turn_unread() override { poller_.turn_unread(); }
     void keep_alive(protocol::Duration interval) override {

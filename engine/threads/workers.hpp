@@ -30,6 +30,7 @@ class TopicScheduler;
 namespace bowline::engine {
 
 class DedicatedWorkers;
+class DryRun;
 
 /// What workers are made of. All of it outlives them.
 struct WorkerSetup {
@@ -60,6 +61,8 @@ public:
     [[nodiscard]] virtual Poller& owners_poller() = 0;
     /// nullptr in inline mode.
     [[nodiscard]] virtual DedicatedWorkers* dedicated() = 0;
+    /// nullptr unless the polls make dry runs.
+    [[nodiscard]] virtual DryRun* dry_run() { return nullptr; }
 
     /// Throws as os::start_thread() does.
     virtual void start() = 0;

@@ -67,6 +67,7 @@ detail::PublisherState* Publishers::adopt(topics::Topic& topic, const Memories& 
     states_.emplace_back().reset(
         new detail::PublisherState{.engine = engine_,
                                    .topics = topics_,
+                                   .poll = topics_.poll,
                                    .topic = &topic.front(),
                                    .shown = &topic,
                                    .name = topics_.manager.name_of(topic.label),

@@ -7,6 +7,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,7 +22,8 @@
 
 namespace bowline::engine {
 struct Topics;
-}
+class TopicsPoller;
+}  // namespace bowline::engine
 namespace bowline::topics::replicas {
 class Submitter;
 }
@@ -57,8 +59,9 @@ struct PublisherState {
 
     EngineState& engine;
     engine::Topics& topics;
-    topics::Topic* topic;  ///< to which it sends. Once `is_freed` is set, it may be another closed one
-    topics::Topic* shown;  ///< that subscribers read: the same, unless that is a stage
+    engine::TopicsPoller& poll;  ///< that of `topics`, except in a dry run. A send uses only this one
+    topics::Topic* topic;        ///< to which it sends. Once `is_freed` is set, it may be another closed one
+    topics::Topic* shown;        ///< that subscribers read: the same, unless that is a stage
     topics::replicas::Submitter* submitter = nullptr;  ///< with PublishOptions::submit
     std::string_view name = {};
     std::uint64_t epoch = 0;
@@ -71,6 +74,9 @@ struct PublisherState {
     bool is_journaled = false;
     bool takes_notices = false;
 };
+
+/// Publisher::send() for the topic of a dry run.
+void send_dry(PublisherState& topic, std::span<const std::byte> bytes);
 
 }  // namespace bowline::detail
 

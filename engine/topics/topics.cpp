@@ -99,6 +99,7 @@ Topics::Topics(detail::EngineState& engine, std::unique_ptr<OwnLogs> own, Topics
           [&engine](dataplane::PeerIndex peer) -> std::string_view { return engine.name_of(peer); }, &record_pool,
           pause_briefly),
       poll({.manager = manager,
+            .shared_state = shared_state,
             .scheduler = engine.config.mode == Config::Mode::inline_ ? schedulers.front().get() : nullptr,
             .poller = *engine.owner.poller,
             .peers = engine.peers,

@@ -35,8 +35,6 @@ struct Topics {
     [[nodiscard]] topics::PublisherCalls publisher_calls() { return topics::PublisherCalls(manager); }
     [[nodiscard]] topics::SubscriberCalls subscriber_calls() { return topics::SubscriberCalls(manager); }
     [[nodiscard]] topics::ReplicaCalls replica_calls() { return topics::ReplicaCalls(manager); }
-    /// Whether a local subscriber may be polling the place of the next record, since no other has just been published.
-    [[nodiscard]] bool wants_draft() const { return !poll.has_published() && mesh != nullptr; }
     /// Any thread.
     [[nodiscard]] TopicCounters counters() const;
 

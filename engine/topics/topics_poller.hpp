@@ -14,6 +14,7 @@
 #include "engine/topics/own_logs.hpp"
 #include "poll/topics_poll.hpp"
 #include "processor/processor.hpp"
+#include "topics/calls/publisher_calls.hpp"
 
 namespace bowline::engine {
 
@@ -24,6 +25,7 @@ class TopicsPoller final : public polling::TopicsPoll<TopicsPoller> {
 public:
     struct Parts {
         topics::TopicManager& manager;
+        dataplane::topics::SharedState& shared_state;
         dataplane::topics::TopicScheduler* scheduler;  ///< of an inline worker
         Poller& poller;                                ///< not used after the stop
         detail::PeerStates peers;
@@ -49,6 +51,8 @@ public:
         }
         return true;
     }
+    [[nodiscard]] topics::PublisherCalls publisher_calls() const { return topics::PublisherCalls(parts_.manager); }
+    [[nodiscard]] dataplane::topics::ReadyTopics& ready_topics() const { return parts_.shared_state.ready; }
     /// on_published() as a function object, which is compiled with the code that runs for each message.
     [[nodiscard]] std::function<void()> publication_hook();
     /// Counts the polls that have found that a message which was held may fit now.

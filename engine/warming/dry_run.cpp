@@ -4,6 +4,7 @@
 #include <memory>
 #include <new>
 
+#include "engine/warming/dry_topics.hpp"
 #include "protocol/handshake.hpp"
 #include "protocol/wire/host_mac.hpp"
 
@@ -36,7 +37,7 @@ dataplane::WorkerConfig dry_worker_config(dataplane::WorkerConfig config, std::u
 DryRun::DryRun(const WorkerSetup& real)
     : has_device_(real.host == nullptr || !real.host->uplink()),
       channels_(kWays, std::make_unique<WorkerLink>(16, 16)),
-      batch_(kDryWindow),
+      owner_(real.peers.own().engine, kDryWindow),
       setup_{.config = real.config,
              .sizing = real.sizing,
              .node = dry_worker_config(real.node, kWays),
@@ -47,7 +48,7 @@ DryRun::DryRun(const WorkerSetup& real)
              .recorders = recorders_,
              .clock = real.clock,
              .peers = detail::PeerStates(by_slot_),
-             .owners_batch = batch_,
+             .owners_batch = owner_.batch,
              .owners_alarm = real.owners_alarm} {
     recorders_.push_back(std::make_unique<dataplane::FlightRecorder>(kWays, setup_.node.settings.give_up));
     channels_.links.front()->vouched = protocol::Time::never();  // its keys protect nothing
@@ -66,6 +67,8 @@ DryRun::DryRun(const WorkerSetup& real)
         associate(way);
     }
 }
+
+DryRun::~DryRun() = default;
 
 bool DryRun::has_memory() const {
     const auto has_link = [this](Way way) { return !is_linked(way) || links_[static_cast<std::size_t>(way)].link; };
@@ -123,6 +126,7 @@ void DryRun::associate(Way way) {
     association.peer_window_pkts = kDryWindow;
     association.message_max = kDryMessageMax;
     association.peer_takes_ack_delay = association.peer_takes_handled = true;
+    association.peer_takes_topics = way == way_of_topics();
     association.peer_ack_delay = setup_.node.settings.ack_delay;
     command(next);
 }
@@ -157,16 +161,24 @@ void DryRun::poll() { poll(false); }
 
 std::size_t DryRun::poll(bool answers) {
     std::size_t messages = 0;
-    Poller& poller = *peers_.front().poller;
-    detail::Turn& turn = *poller.choose([&](auto path) { return decltype(path)::begin_poll(poller, kDryWindow); });
-    for (; turn.next != turn.end; ++turn.next) {
-        const detail::Item& item = *turn.next;
-        messages += item.number != 0 ? 1 : 0;
-        if (answers && item.number != 0) {
-            detail::send_dry(*item.peer, {item.data, item.size}, false);
+    owner_.thread = detail::thread_token();
+    owner_.poller = peers_.front().poller;
+    if (detail::Turn* const turn = detail::begin_dry_turn(owner_)) {
+        for (; turn->next != turn->end; ++turn->next) {
+            const detail::Item& item = *turn->next;
+            messages += item.number != 0 ? 1 : 0;
+            if (answers && item.number != 0 &&
+                (owner_.topics == nullptr || owner_.topics->item_of(item.buffer) == nullptr)) {
+                detail::send_dry(*item.peer, {item.data, item.size}, false);
+            }
         }
+        detail::end_dry_turn(owner_);
     }
-    poller.choose([&](auto path) { decltype(path)::end_poll(poller); });
+    take_notices();
+    return messages;
+}
+
+void DryRun::take_notices() {
     dataplane::SpscRing<dataplane::Notice>& notices = channels_.links.front()->notices;
     for (; const dataplane::Notice* const notice = notices.front(); notices.pop()) {
         if (notice->kind == dataplane::Notice::Kind::key_worn) {
@@ -177,7 +189,44 @@ std::size_t DryRun::poll(bool answers) {
             command(release);
         }
     }
-    return messages;
+}
+
+void DryRun::add_topics(Topics& real) {
+    owner_.poller = peers_.front().poller;
+    topics_ = DryTopics::open({.real = real,
+                               .owner = owner_,
+                               .setup = setup_,
+                               .worker = *worker_,
+                               .peer = static_cast<dataplane::PeerIndex>(way_of_topics()),
+                               .loop = has_device_ ? &loop_ : nullptr});
+    if (topics_ != nullptr) {
+        topics_->add_topic([this] { return open(WarmPath::topics); });
+    }
+}
+
+void DryRun::add_ingest(const dataplane::ingest::Format& format) {
+    if (topics_ != nullptr) {
+        topics_->add_ingest(format, [this] { return open(WarmPath::ingest); });
+    }
+}
+
+bool DryRun::has(WarmPath path) const { return topics_ != nullptr && topics_->has(path); }
+
+bool DryRun::run(WarmPath path) {
+    topics_->send(path);
+    // On a link, the first poll only sends.
+    const bool has_arrived = poll(false) != 0 || poll(false) != 0;
+    topics_->finish(path);
+    return has_arrived;
+}
+
+bool DryRun::open(WarmPath path) {
+    constexpr int kRuns = 16;  // a subscription takes a few round trips
+    int arrived = 0;
+    for (int tries = 0; tries != kRuns; ++tries) {
+        arrived += run(path) ? 1 : 0;
+    }
+    return arrived != 0;
 }
 
 }  // namespace bowline::engine

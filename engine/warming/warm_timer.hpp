@@ -1,21 +1,32 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <utility>
 
 #include "protocol/time.hpp"
 
 namespace bowline::engine {
 
-/// When an engine runs its path dry: once in each interval in which no packet has moved. Traffic keeps the path warm by
-/// itself, and must not wait for a dry run.
+/// The code that a dry run keeps warm.
+enum class WarmPath : std::uint8_t { unicast, topics, ingest };
+
+/// When an engine makes a dry run, and of which path. The paths take turns, so that a message waits for at most one of
+/// them. A path that has had a message is left out, since that has kept it warm.
 ///
 /// Thread: the owner. Pure.
 class WarmTimer {
 public:
-    /// A topic's messages in shared memory do not keep the path of unicast warm, but each dry run may delay one of
-    /// them. So while they flow, only one in this many intervals has a dry run.
-    static constexpr std::uint32_t kIntervalsBesideTopics = 32;
+    /// Each dry run may delay a message. So while there is traffic, only one in this many intervals has one.
+    static constexpr std::uint32_t kIntervalsBesideTraffic = 4;
+
+    /// What has happened since the last on_due().
+    struct Traffic {
+        std::uint64_t packets = 0;  ///< all that have moved so far
+        bool has_sent = false;      ///< to a peer
+        bool had_topics = false;    ///< messages, also of ingests
+    };
 
     /// Never due.
     WarmTimer() = default;
@@ -23,17 +34,32 @@ public:
     explicit WarmTimer(protocol::Duration interval)
         : due_(interval.ns() > 0 ? protocol::Time() : protocol::Time::never()), interval_(interval) {}
 
+    [[nodiscard]] bool is_on() const { return !due_.is_never(); }
     [[nodiscard]] bool is_due(protocol::Time now) const { return now >= due_; }
-    /// Begins the next interval, and returns whether to make a dry run. `packets`: all that have moved so far.
-    /// `had_topics`: topics have had messages in the last interval.
-    [[nodiscard]] bool on_due(protocol::Time now, std::uint64_t packets, bool had_topics = false) {
+    /// Begins the next interval, and returns the path to run, if any. `is_in_use(path)`: whether the node has it.
+    template <typename IsInUse>
+    [[nodiscard]] std::optional<WarmPath> on_due(protocol::Time now, const Traffic& traffic, IsInUse is_in_use) {
         due_ = now + interval_;
-        skipped_ = had_topics ? (skipped_ + 1) % kIntervalsBesideTopics : 0;
-        return std::exchange(packets_, packets) == packets && skipped_ == 0;
+        const bool is_silent =
+            std::exchange(packets_, traffic.packets) == traffic.packets && !traffic.has_sent && !traffic.had_topics;
+        if (!is_silent && ++skipped_ < kIntervalsBesideTraffic) {
+            return std::nullopt;
+        }
+        skipped_ = 0;
+        for (std::size_t tries = 0; tries != kPaths; ++tries) {
+            latest_ = static_cast<WarmPath>((static_cast<std::size_t>(latest_) + 1) % kPaths);
+            if (!(latest_ == WarmPath::unicast ? traffic.has_sent : traffic.had_topics) && is_in_use(latest_)) {
+                return latest_;
+            }
+        }
+        return std::nullopt;
     }
 
 private:
+    static constexpr std::size_t kPaths = 3;
+
     std::uint32_t skipped_ = 0;
+    WarmPath latest_ = WarmPath::ingest;
     protocol::Time due_ = protocol::Time::never();
     protocol::Duration interval_;
     std::uint64_t packets_ = 0;

@@ -48,7 +48,7 @@ endif
 
 if not bounds_counts
   why = 'its bounds are for g++ 12 with libipsec-mb'
-  foreach name : ['instructions', 'commit-instructions', 'longest-poll', 'lone-message', 'reply-path', 'costs-counts',
+  foreach name : ['instructions', 'commit-instructions', 'longest-poll', 'lone-message', 'rare-order', 'reply-path', 'costs-counts',
     'topic-instructions-counts', 'capture-instructions']
     test(name, left_out, args: why, suite: 'release')
   endforeach
@@ -79,6 +79,9 @@ endif
 if dpdk.found()
   test('lone-message', python,
     args: [files('lone_message_test.py'), executable('lone-message', 'lone_message.cpp', kwargs: through_the_api)],
+    kwargs: under_valgrind)
+  test('rare-order', python,
+    args: [files('rare_order_test.py'), executable('rare-order', 'rare_order.cpp', kwargs: with_dpdk)],
     kwargs: under_valgrind)
   reply_path = executable('reply-path', 'reply_path.cpp', kwargs: with_dpdk)
   test('reply-path', python, args: [files('reply_path_test.py'), reply_path], kwargs: under_valgrind)

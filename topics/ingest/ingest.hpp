@@ -16,6 +16,7 @@
 #include "dataplane/ingest/requester.hpp"
 #include "dataplane/large_buffer.hpp"
 #include "dataplane/spsc_ring.hpp"
+#include "dataplane/touch.hpp"
 #include "protocol/topics/notices.hpp"
 #include "topics/common/context.hpp"
 #include "topics/ingest/feed_tail.hpp"
@@ -96,6 +97,11 @@ public:
     [[nodiscard]] Topic& topic() const { return topic_; }
     void on_ended() { has_ended_.store(true, std::memory_order_relaxed); }
 
+    /// What the next datagram will need; see dataplane::touch().
+    void touch_path() const {
+        dataplane::touch(this, &requester_);
+        dataplane::touch(counters_.lines.front());
+    }
     /// One other thread reads these. They are left out while it does not keep up.
     [[nodiscard]] dataplane::SpscRing<Report>& reports() { return reports_; }
     /// nullptr without request servers. The host sends its requests().

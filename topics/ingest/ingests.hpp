@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "dataplane/ingest/inbox.hpp"
+#include "dataplane/touch.hpp"
 #include "topics/common/context.hpp"
 #include "topics/ingest/capture_player.hpp"
 #include "topics/ingest/figures.hpp"
@@ -58,6 +59,12 @@ public:
     /// Publishes and reports what waits, and takes nothing more.
     void begin_stop();
 
+    /// What a datagram will need; see dataplane::touch().
+    void touch_path() const {
+        dataplane::touch(this, &is_waiting_);
+        dataplane::touch(parts_.inboxes.front());
+        dataplane::touch(parts_.lines.front());
+    }
     /// Their topics are never closed, and this node's subscriptions may read them in place.
     [[nodiscard]] std::span<Ingest* const> live() const { return parts_.live; }
     /// Any thread. The list does not change.

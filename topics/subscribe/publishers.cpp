@@ -104,6 +104,9 @@ void Publishers::consider(PeerIndex peer, TopicId topic) {
         }
         return;
     }
+    if (subscriptions_.all().at(subscription).only_from.value_or(peer) != peer) {
+        return;
+    }
     if (feeds_.is_full() &&
         (offer.is_replicated ? feeds_.find_replicated(offer.name) : feeds_.source(peer).named(offer.name)) == nullptr) {
         return refuse(peer, topic);

@@ -55,6 +55,7 @@ struct Interest {
     /// The publishers of its `positions`, until each has said which topics were closed since.
     std::set<std::string, std::less<>> resumes_with = {};
     std::set<std::string, std::less<>> answered_by = {};  ///< the publishers that have answered for `wants_closed`
+    std::optional<PeerIndex> only_from = {};              ///< it ignores the offers of other publishers
 
     [[nodiscard]] bool selects() const { return keys || conflate_after != Duration(); }
 };

@@ -1,7 +1,11 @@
-// Dry runs go the whole way, and leave no trace. tests/bench/lone_message_test.py shows what they keep in the cache.
+// Dry runs go the whole way, and leave no trace. In tests/bench/, lone_message_test.py and rare_order_test.py show what
+// they keep in the cache.
+#include "engine/warming/dry_run.hpp"
+
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <optional>
 #include <thread>
 
 #include "engine/state.hpp"
@@ -24,6 +28,17 @@ bool dry_runs_are_answered(const Peer& peer, std::size_t size) {
         answered += state.poller->warm(state.index, bytes) ? 1 : 0;
     }
     return answered > kRuns * 3 / 4;
+}
+
+/// Whether most dry runs of that path bring their message to a handler.
+bool dry_messages_arrive(const Engine& engine, engine::WarmPath path) {
+    constexpr int kRuns = 2000;  // more than fill the dry topic's log
+    engine::DryRun* const dry_run = detail::Access::state(engine).runtime->workers->dry_run();
+    int arrived = 0;
+    for (int run = 0; dry_run != nullptr && dry_run->has(path) && run < kRuns; ++run) {
+        arrived += dry_run->run(path) ? 1 : 0;
+    }
+    return arrived > kRuns * 3 / 4;
 }
 
 /// Without those of the control thread, which goes on by itself.
@@ -52,6 +67,24 @@ TEST_P(Warming, ADryRunGoesTheWholeWayAndLeavesNoTrace) {
         ASSERT_TRUE(a->send(32) && settle());
         EXPECT_EQ(b->received, 2U);
         EXPECT_EQ(a->received, 1U);
+    });
+}
+
+TEST_P(Warming, ATopicsDryRunGoesTheWholeWayAndLeavesNoTrace) {
+    on_each_way([&] {
+        Publisher topic = *a->engine.publish("t");
+        ASSERT_TRUE(b->engine.subscribe(">", {.from = From::first}));
+        std::vector<std::string> heard;
+        const auto hear = [&](const Message& message) { heard.emplace_back(message.text()); };
+        ASSERT_TRUE(topic.send("before") && until([&] { return !heard.empty(); }, hear));
+        for (const Engine* const engine : {&a->engine, &b->engine}) {
+            const auto before = counters_of(*engine);
+            EXPECT_EQ(dry_messages_arrive(*engine, engine::WarmPath::topics), is_inline());
+            EXPECT_TRUE(!is_inline() || counters_of(*engine) == before);
+        }
+        EXPECT_EQ(topic.send("after").number, 2U);
+        ASSERT_TRUE(until([&] { return heard.size() >= 2; }, hear));
+        EXPECT_EQ(heard, (std::vector<std::string>{"before", "after"}));
     });
 }
 
@@ -109,26 +142,55 @@ TEST(DryRun, NeedsNoAnswerFromThePeerOnAnyKindOfAddress) {
     }
 }
 
-TEST(WarmTimer, IsDueInEachIntervalAndSaysWhetherThatWasIdle) {
+TEST(DryRun, AnIngestsGoesTheWholeWayAndLeavesNoTrace) {
+    for (const std::string format : {"pitch", "none"}) {
+        Config config = config_of("a", "udp", "127.78.0.1/24");
+        config.port = free_port();
+        config.ingests = {{.topic = "feed", .format = format, .lines = {"127.78.0.1:" + std::to_string(free_port())}}};
+        Result<Engine> engine = Engine::start(config);
+        ASSERT_TRUE(engine && engine->subscribe(">"));
+        const auto before = counters_of(*engine);
+        EXPECT_TRUE(dry_messages_arrive(*engine, engine::WarmPath::ingest)) << format;
+        EXPECT_EQ(counters_of(*engine), before);
+        engine->poll([](const Message& /*message*/) { ADD_FAILURE(); },
+                     [](const Event& event) { EXPECT_TRUE(event.topic().empty() || event.topic() == "feed"); });
+    }
+}
+
+using engine::WarmPath;
+
+/// How many dry runs of each path 120 intervals have.
+std::map<WarmPath, int> runs_with(engine::WarmTimer::Traffic traffic, std::uint64_t packets_in_each, bool has_topics) {
+    engine::WarmTimer timer(protocol::Duration::ns(50));
+    std::map<WarmPath, int> runs;
+    for (int interval = 0; interval < 120; ++interval) {
+        traffic.packets += packets_in_each;
+        const auto is_in_use = [&](WarmPath it) { return has_topics || it == WarmPath::unicast; };
+        if (const std::optional<WarmPath> path = timer.on_due(protocol::Time(), traffic, is_in_use)) {
+            ++runs[*path];
+        }
+    }
+    return runs;
+}
+
+TEST(WarmTimer, IsDueInEachInterval) {
     using protocol::Time;
     engine::WarmTimer timer(protocol::Duration::ns(50));
     ASSERT_TRUE(timer.is_due(Time::at_ns(10)));
-    EXPECT_FALSE(timer.on_due(Time::at_ns(10), 3));
+    EXPECT_FALSE(timer.on_due(Time::at_ns(10), {}, [](WarmPath /*path*/) { return false; }));
     EXPECT_FALSE(timer.is_due(Time::at_ns(59)));
-    ASSERT_TRUE(timer.is_due(Time::at_ns(60)));
-    EXPECT_TRUE(timer.on_due(Time::at_ns(60), 3));
-    EXPECT_FALSE(timer.on_due(Time::at_ns(110), 4));
+    EXPECT_TRUE(timer.is_due(Time::at_ns(60)));
     EXPECT_FALSE(engine::WarmTimer(protocol::Duration()).is_due(Time::at_ns(INT64_MAX - 1)));
 }
 
-TEST(WarmTimer, SkipsMostIntervalsWhileTopicsHaveMessages) {
-    engine::WarmTimer timer(protocol::Duration::ns(50));
-    int runs = 0;
-    for (int interval = 0; interval < 100; ++interval) {
-        runs += timer.on_due(protocol::Time(), 0, true) ? 1 : 0;
-    }
-    EXPECT_EQ(runs, 3);
-    EXPECT_TRUE(timer.on_due(protocol::Time(), 0, false));
+TEST(WarmTimer, ThePathsWithoutMessagesTakeTurns) {
+    using Runs = std::map<WarmPath, int>;
+    EXPECT_EQ(runs_with({}, 0, false), (Runs{{WarmPath::unicast, 120}}));
+    EXPECT_EQ(runs_with({}, 0, true), (Runs{{WarmPath::unicast, 40}, {WarmPath::topics, 40}, {WarmPath::ingest, 40}}));
+    EXPECT_EQ(runs_with({}, 1, false), (Runs{{WarmPath::unicast, 30}}));
+    EXPECT_EQ(runs_with({.had_topics = true}, 1, true), (Runs{{WarmPath::unicast, 30}}));
+    EXPECT_EQ(runs_with({.has_sent = true}, 0, true), (Runs{{WarmPath::topics, 15}, {WarmPath::ingest, 15}}));
+    EXPECT_EQ(runs_with({.has_sent = true}, 1, false), Runs());
 }
 
 }  // namespace
