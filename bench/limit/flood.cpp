@@ -3,6 +3,7 @@
 #include <cstdio>
 
 #include "bench/limit/exchange.hpp"
+#include "bench/limit/flood_sizes.hpp"
 #include "tools/traffic/turns.hpp"
 
 namespace bowline::bench {
@@ -26,12 +27,14 @@ void print_count(const FloodCount& seen, std::uint64_t offered, const std::strin
 std::uint64_t send_for(double seconds, const LimitOptions& options, const Clock& clock, DpdkPort& port) {
     const Deadline deadline(clock, seconds);
     const std::uint32_t burst = std::clamp(options.burst, 1U, kBurstMost);
+    const FloodSizes sizes{options.size_min, options.size};
     std::uint64_t number = 0;
     do {
         std::array<Packet*, kBurstMost> packets{};
         std::uint32_t made = 0;
         for (; made < burst && (packets[made] = port.alloc()) != nullptr; ++made) {
-            write_frame(frame_in(port, packets[made], options.size), options.size, MessageKind::flood, ++number);
+            const std::uint32_t size = sizes.of(++number);
+            write_frame(frame_in(port, packets[made], size), size, MessageKind::flood, number);
         }
         std::uint32_t sent = 0;
         do {

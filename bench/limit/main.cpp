@@ -14,6 +14,7 @@
 #include "bench/limit/cold_start.hpp"
 #include "bench/limit/frame.hpp"
 #include "bench/limit/options.hpp"
+#include "bench/limit/orders_option.hpp"
 #include "bench/limit/run.hpp"
 #include "bench/limit/working_set_option.hpp"
 #include "dataplane/device/device_spec.hpp"
@@ -160,6 +161,13 @@ int main(int argc, char** argv) {
         command->add_option("--cold-start", options.cold_start,
                             "time pings at --rate from the very first; `serve` creates this file when it is ready");
     }
+    for (CLI::App* command : {&flood, app.get_subcommand("serve")}) {
+        bowline::tools::add_integer(*command, "--size-min", options.size_min,
+                                    "a flood's frames have mixed sizes, from this to --size; give both to both ends");
+    }
+    for (const char* role : {"tick", "trade"}) {
+        bowline::bench::add_order_flags(*app.get_subcommand(role), options.trading);
+    }
     for (CLI::App* command : {&ping, &flood}) {
         bowline::tools::add_integer(*command, "--leave", options.next,
                                     "afterwards tell the other end's `serve` to exit and print this number")
@@ -173,6 +181,11 @@ int main(int argc, char** argv) {
     }
     if (options.role == LimitOptions::Role::ping && !options.cold_start.empty() &&
         !bowline::bench::ColdStart::is_possible(options.rate, options.seconds)) {
+        return kUsage;
+    }
+    if (options.size_min != 0 &&
+        (options.size_min < bowline::bench::kFrameBytesMin || options.size_min > options.size)) {
+        std::fprintf(stderr, "limit: --size-min must be from %u to --size\n", bowline::bench::kFrameBytesMin);
         return kUsage;
     }
     struct sigaction action {};

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
@@ -7,7 +8,7 @@
 namespace bowline::bench {
 
 /// A benchmark message, on any transport, holds a magic value, a kind and a number. The rest is derived from the
-/// number, so the receiver can verify every byte.
+/// number, so the receiver can verify every byte. The beginning of a message is itself a valid message.
 inline constexpr std::uint32_t kMessageBytesMin = 32;
 
 enum class MessageKind : std::uint8_t {
@@ -82,11 +83,11 @@ inline bool read_message(const std::byte* message, std::uint32_t bytes, MessageK
     }
     std::memcpy(&number, message + kNumber, sizeof(number));
     const std::size_t words = (bytes - kFill) / sizeof(number);
-    bool intact = are_words_equal(message + kFill, words, number);
-    for (std::size_t at = kFill + words * sizeof(number); at < bytes; ++at) {
-        intact = intact && message[at] == tail_byte(number, at);
-    }
-    return intact;
+    // The last 8 bytes include a partial word. With mixed sizes, the end of a loop over it would be mispredicted.
+    std::uint64_t last = 0;
+    std::memcpy(&last, message + bytes - sizeof(last), sizeof(last));
+    return are_words_equal(message + kFill, words, number) &&
+           last == std::rotr(number, static_cast<int>(bytes % sizeof(number) * 8));
 }
 
 }  // namespace bowline::bench

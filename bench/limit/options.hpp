@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <string>
 
+#include "bench/tick_to_trade/plan.hpp"
+
 namespace bowline::bench {
 
 /// Command-line options of `limit`.
@@ -14,6 +16,7 @@ struct LimitOptions {
     std::uint32_t memory_mb = 0;
     std::uint32_t mtu = 1500;
     std::uint32_t size = 144;          ///< frame bytes, including the Ethernet header
+    std::uint32_t size_min = 0;        ///< flood and serve: see FloodSizes
     std::uint32_t burst = 32;          ///< flood: packets per TX burst
     std::uint32_t descriptors = 2048;  ///< per ring
     double seconds = 5;                ///< pong, sink, serve and trade: 0 means no limit
@@ -25,6 +28,7 @@ struct LimitOptions {
     std::uint64_t next = 0;            ///< number that `serve` prints on exit
     int cpu = -1;                      ///< CPU for the polling thread; -1: not pinned
     std::string cold_start;            ///< the file that `serve` creates when it is ready; empty: no cold start
+    TradingSetup trading = TradingSetup::plain;  ///< tick and trade
     bool verbose = false;
 };
 

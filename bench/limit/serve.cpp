@@ -4,6 +4,7 @@
 
 #include "bench/limit/cold_start.hpp"
 #include "bench/limit/exchange.hpp"
+#include "bench/limit/flood_sizes.hpp"
 
 namespace bowline::bench {
 
@@ -13,8 +14,8 @@ constexpr double kLingerSeconds = 0.05;  // in case the reply is lost and `leave
 
 class Server {
 public:
-    Server(const Clock& clock, DpdkPort& port)
-        : clock_(clock), port_(port), give_up_after_(clock.ticks(kIdleAfterSeconds)) {}
+    Server(const Clock& clock, DpdkPort& port, FloodSizes sizes)
+        : clock_(clock), port_(port), sizes_(sizes), give_up_after_(clock.ticks(kIdleAfterSeconds)) {}
 
     /// Handles one burst. Returns true if it held a benchmark message.
     bool turn(std::uint64_t now) {
@@ -53,7 +54,9 @@ private:
                 write_frame(frame, bytes, MessageKind::pong, number);
                 return true;
             case MessageKind::flood:
-                tally_.on_message(number, bytes, now);
+                if (sizes_.allows(number, bytes)) {
+                    tally_.on_message(number, bytes, now);
+                }
                 return false;
             case MessageKind::finish:
                 if (bytes != kWordFrameBytes) {
@@ -74,6 +77,7 @@ private:
 
     const Clock& clock_;
     DpdkPort& port_;
+    FloodSizes sizes_;
     std::uint64_t give_up_after_;
     Tally tally_;
     bool leaving_ = false;
@@ -86,7 +90,7 @@ int serve(const LimitOptions& options, DpdkPort& port) {
     const Clock clock;
     const Deadline deadline(clock, options.seconds);
     const std::uint64_t linger = clock.ticks(kLingerSeconds);
-    Server server(clock, port);
+    Server server(clock, port, {options.size_min, options.size});
     if (!announce_ready(options.cold_start)) {
         return 1;
     }

@@ -1,10 +1,13 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cinttypes>
 #include <cstdint>
 #include <cstdio>
 #include <cstring>
+#include <optional>
+#include <span>
 
 #include "bench/limit/clock.hpp"
 #include "bench/limit/message.hpp"
@@ -46,6 +49,13 @@ public:
     [[nodiscard]] FloodCount count(const Clock& clock) const {
         return {messages_, bytes_, static_cast<std::uint64_t>(clock.seconds(last_ - first_) * 1e9)};
     }
+    /// Keeps the lower counts of the two, and the time that covers both.
+    void combine(const Tally& other) {
+        messages_ = std::min(messages_, other.messages_);
+        bytes_ = std::min(bytes_, other.bytes_);
+        first_ = std::min(first_, other.first_);
+        last_ = std::max(last_, other.last_);
+    }
 
 private:
     std::uint64_t messages_ = 0;
@@ -53,6 +63,35 @@ private:
     std::uint64_t last_number_ = 0;
     std::uint64_t first_ = 0;
     std::uint64_t last_ = 0;
+};
+
+inline constexpr std::uint32_t kSubscribersMax = 16;
+
+/// Counts a flood at each subscriber of a server.
+class SubscriberTallies {
+public:
+    explicit SubscriberTallies(std::uint32_t subscribers) : subscribers_(subscribers) {}
+
+    Tally& operator[](std::uint32_t subscriber) { return tallies_[subscriber]; }
+
+    /// Once every subscriber has had the `finish` with this number, returns the counts of the one that got the fewest.
+    std::optional<FloodCount> on_finish(std::uint32_t subscriber, std::uint64_t number, const Clock& clock) {
+        finished_[subscriber] = number;
+        if (std::ranges::count(finished_, std::optional(number)) != subscribers_) {
+            return std::nullopt;
+        }
+        finished_ = {};
+        Tally all = tallies_[0];
+        for (const Tally& tally : std::span(tallies_).first(subscribers_)) {
+            all.combine(tally);
+        }
+        return all.count(clock);
+    }
+
+private:
+    std::uint32_t subscribers_;
+    std::array<Tally, kSubscribersMax> tallies_{};
+    std::array<std::optional<std::uint64_t>, kSubscribersMax> finished_{};
 };
 
 /// Length of control messages (finish, report, leave).

@@ -7,6 +7,7 @@
 #include "bench/limit/exchange.hpp"
 #include "bench/tick_to_trade/exchange.hpp"
 #include "bench/tick_to_trade/feed_sender.hpp"
+#include "bench/tick_to_trade/order_book.hpp"
 #include "tools/traffic/turns.hpp"
 
 namespace bowline::bench {
@@ -32,8 +33,10 @@ void receive_payloads(DpdkPort& port, const Handler& handler) {
 
 int send_ticks(const LimitOptions& options, Device& device, DpdkPort& port) {
     const auto wait_ns = static_cast<std::int64_t>(options.wait_seconds * 1e9);
-    const TradingPlan plan{
-        .time_ns = static_cast<std::int64_t>(options.seconds * 1e9), .first_wait_ns = wait_ns, .wait_ns = wait_ns};
+    const TradingPlan plan{.setup = options.trading,
+                           .time_ns = static_cast<std::int64_t>(options.seconds * 1e9),
+                           .first_wait_ns = wait_ns,
+                           .wait_ns = wait_ns};
     FeedSender sender(port, {device.info().mac, protocol::wire::Ipv4Address{0xC612'0002}});  // as in FrameHeaders
     const auto poll = [&](const auto& on_order) {
         receive_payloads(port, on_order);
@@ -65,9 +68,12 @@ int send_orders(const LimitOptions& options, DpdkPort& port) {
     const Clock clock;
     const Deadline deadline(clock, options.seconds);
     const std::uint64_t give_up_after = clock.ticks(options.wait_seconds);
+    OrderBook book(options.trading);
     const auto on_datagram = [&](std::span<const std::byte> datagram) {
         const std::optional<Tick> tick = read_tick(datagram);
-        if (Packet* order = tick ? port.alloc() : nullptr; order != nullptr) {
+        if (tick && !tick->wants_order) {
+            book.update();
+        } else if (Packet* order = tick ? port.alloc() : nullptr; order != nullptr) {
             frame_headers.write(frame_in(port, order, kOrderFrameBytes), kOrderFrameBytes);
             write_order(port.payload(order), *tick);
             send_all(port, &order, 1, give_up_after);

@@ -1,5 +1,6 @@
 // Bowline itself as a peer program, through its public API, so that one harness times it, the raw device and other
-// products. --provider is the device. The client is the node "a" and the server "b".
+// products. --provider is the device. The client is the node "a" and the server "b". Each further subscriber is a
+// node of its own on the server's thread.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -7,10 +8,12 @@
 #include <span>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "bench/limit/clock.hpp"
 #include "bench/peers/options.hpp"
 #include "bench/peers/peer.hpp"
+#include "bench/peers/shared_core.hpp"
 #include "bowline/engine.hpp"
 #include "bowline/topic.hpp"
 #include "engine/observe/admin.hpp"
@@ -27,6 +30,22 @@ Value take(Result<Value> result) {
     return *std::move(result);
 }
 
+std::string subscriber_name(std::uint32_t subscriber) {
+    return subscriber == 0 ? "b" : "b" + std::to_string(subscriber);
+}
+
+template <typename OnMessage>
+std::size_t poll_bytes(Engine& engine, OnMessage& on_message) {
+    return engine.poll([&](const Message& message) {
+        on_message(message.bytes().data(), static_cast<std::uint32_t>(message.bytes().size()));
+    });
+}
+
+bool has_open_feed(Engine& engine) {
+    return std::ranges::any_of(engine::admin_of(engine).topics().feeds,
+                               [](const auto& feed) { return feed.state == "open"; });
+}
+
 class Node {
 public:
     static constexpr bool kSendsWhileReceiving = true;
@@ -36,40 +55,63 @@ public:
           is_server_(options.role == PeerOptions::Role::serve),
           name_(is_server_ ? "b" : "a"),
           other_(is_server_ ? "a" : "b") {
+        if (options.subscribers > 1 && !options.topic) {
+            throw PeerError("--subscribers needs --topic");
+        }
         const AnyCpu for_background_threads;
-        engine_.emplace(take(Engine::start(config())));
+        const Config own = config();
+        engine_.emplace(take(Engine::start(own)));
         peer_ = take(engine_->peer(other_));
         if (options.topic) {
             PublishOptions publishing;
-            if (holds()) {
-                publishing.hold_for = {other_};
+            for (std::uint32_t i = 0; holds() && i < readers(); ++i) {
+                publishing.hold_for.push_back(is_server_ ? other_ : subscriber_name(i));
             }
             topic_ = take(engine_->publish(name_ + ".bench", publishing));
             take(engine_->subscribe(other_ + ".bench", {.from = From::first}));
         }
+        for (std::uint32_t i = 1; is_server_ && i < options.subscribers; ++i) {
+            start_subscriber(own, i);
+        }
         connect();
+        if (options.shares_core) {
+            core_.emplace(options);
+        }
     }
     ~Node() {
+        core_.reset();
         engine_->stop([](const Message& /*message*/) {}, {});
+        for (Engine& subscriber : subscribers_) {
+            subscriber.stop([](const Message& /*message*/) {}, {});
+        }
     }
 
     bool send(const std::byte* message, std::uint32_t size) {
         const std::span bytes(message, size);
-        return (topic_ ? topic_.send(bytes) : peer_.send(bytes)).accepted();
+        const bool is_accepted = (topic_ ? topic_.send(bytes) : peer_.send(bytes)).accepted();
+        accepted_ += is_accepted ? 1U : 0U;
+        return is_accepted;
     }
     /// The poll that follows transmits first.
     static void progress() {}
 
     template <typename OnMessage>
     void receive(OnMessage&& on_message) {
-        engine_->poll([&](const Message& message) {
-            on_message(message.bytes().data(), static_cast<std::uint32_t>(message.bytes().size()));
-        });
+        const std::size_t received = poll_bytes(*engine_, on_message);
+        if (core_) [[unlikely]] {
+            core_->after_poll(received + std::exchange(accepted_, 0));
+        }
+    }
+    template <typename OnMessage>
+    void receive_as(std::uint32_t subscriber, OnMessage&& on_message) {
+        poll_bytes(subscribers_[subscriber - 1], on_message);
     }
 
     [[nodiscard]] std::string setting() const {
         std::string text = options_.topic ? "one topic each way" : "unicast";
         text += options_.topic && holds() ? " with back-pressure" : "";
+        text += readers() > 1 ? ", to " + std::to_string(readers()) + " nodes" : "";
+        text += core_ ? ", both ends on one core" : "";
         text += options_.journal.empty() ? "" : ", journaled at both ends";
         text += options_.multicast.empty() ? "" : ", by multicast";
         for (const std::string& setting : options_.settings) {
@@ -81,6 +123,8 @@ public:
 private:
     /// Without back-pressure, a flood would outrun its reader.
     [[nodiscard]] bool holds() const { return options_.cold_start.empty(); }
+    /// The subscribers of this end's topic.
+    [[nodiscard]] std::uint32_t readers() const { return is_server_ ? 1 : options_.subscribers; }
 
     Config config() {
         Config config;
@@ -89,7 +133,10 @@ private:
         if (options_.provider == "udp") {
             config.address = options_.own_addresses.front();
             config.port = options_.own_port;
-            config.peers = {{other_, options_.address + ":" + std::to_string(options_.port)}};
+            for (std::uint32_t i = 0; i < readers(); ++i) {
+                config.peers.push_back({is_server_ ? other_ : subscriber_name(i),
+                                        subscriber_address(options_.address, i) + ":" + std::to_string(options_.port)});
+            }
         } else if (!options_.provider.starts_with("host")) {
             config.address = is_server_ ? "10.77.0.2/16" : "10.77.0.1/16";
             config.peers = {{other_, is_server_ ? "10.77.0.1" : "10.77.0.2"}};
@@ -118,6 +165,17 @@ private:
         return config;
     }
 
+    /// `config` is the server's.
+    void start_subscriber(Config config, std::uint32_t subscriber) {
+        config.name = subscriber_name(subscriber);
+        config.journal.clear();
+        if (options_.provider == "udp") {
+            config.address = subscriber_address(config.address, subscriber);
+        }
+        subscribers_.push_back(take(Engine::start(config)));
+        take(subscribers_.back().subscribe(other_ + ".bench", {.from = From::first}));
+    }
+
     [[nodiscard]] bool is_connected() {
         if (!topic_) {
             return peer_.status().up;
@@ -126,9 +184,10 @@ private:
         const auto is_served = [&](const engine::TopicsReport::Subscriber& subscriber) {
             return subscriber.holds == holds() && (options_.multicast.empty() || subscriber.way == "multicast");
         };
-        return std::ranges::any_of(topics.feeds, [](const auto& feed) { return feed.state == "open"; }) &&
-               std::ranges::any_of(topics.published,
-                                   [&](const auto& own) { return std::ranges::any_of(own.subscribers, is_served); });
+        return has_open_feed(*engine_) && std::ranges::all_of(subscribers_, has_open_feed) &&
+               std::ranges::any_of(topics.published, [&](const auto& own) {
+                   return std::ranges::count_if(own.subscribers, is_served) == readers();
+               });
     }
 
     /// Sends no message. One that arrives meanwhile is a greeting, which the client repeats.
@@ -141,7 +200,11 @@ private:
                                     ? "the other end does not answer: does it run, with the same options?"
                                     : "multicast does not reach the other end");
             }
-            engine_->poll([](const Message& /*message*/) {});
+            const auto ignore = [](const Message& /*message*/) {};
+            engine_->poll(ignore);
+            for (Engine& subscriber : subscribers_) {
+                subscriber.poll(ignore);
+            }
         }
     }
 
@@ -152,7 +215,10 @@ private:
     std::optional<tools::TemporaryFolder> journal_;  ///< each run begins with an empty journal
     std::optional<Engine> engine_;
     Peer peer_;
-    Publisher topic_;  ///< none: unicast
+    Publisher topic_;             ///< none: unicast
+    std::uint64_t accepted_ = 0;  ///< messages since `core_` was last told
+    std::optional<SharedCore> core_;
+    std::vector<Engine> subscribers_;  ///< the server's further ones
 };
 
 }  // namespace

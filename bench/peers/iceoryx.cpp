@@ -1,5 +1,6 @@
 // iceoryx: a publisher and a polled subscriber each way, over shared memory.
 #include <cstring>
+#include <deque>
 #include <optional>
 
 #include <iceoryx_hoofs/log/logmanager.hpp>
@@ -61,7 +62,9 @@ public:
         iox::popo::SubscriberOptions subscribing;
         subscribing.queueCapacity = queue_length(options.size);
         subscribing.queueFullPolicy = iox::popo::QueueFullPolicy::BLOCK_PRODUCER;
-        subscriber_.emplace(serves ? to_server : to_client, subscribing);
+        for (std::uint32_t i = 0; i < (serves ? options.subscribers : 1); ++i) {
+            subscribers_.emplace_back(serves ? to_server : to_client, subscribing);
+        }
         iox::popo::PublisherOptions publishing;
         publishing.subscriberTooSlowPolicy = iox::popo::ConsumerTooSlowPolicy::WAIT_FOR_CONSUMER;
         publisher_.emplace(serves ? to_client : to_server, publishing);
@@ -84,14 +87,19 @@ public:
 
     template <typename OnMessage>
     void receive(OnMessage&& on_message) {
+        receive_as(0, on_message);
+    }
+    template <typename OnMessage>
+    void receive_as(std::uint32_t subscriber, OnMessage&& on_message) {
+        iox::popo::UntypedSubscriber& port = subscribers_[subscriber];
         for (int i = 0; i < kMessagesPerTurn; ++i) {
-            const auto chunk = subscriber_->take();
+            const auto chunk = port.take();
             if (chunk.has_error()) {
                 return;
             }
             on_message(static_cast<const std::byte*>(chunk.value()),
                        iox::mepoo::ChunkHeader::fromUserPayload(chunk.value())->userPayloadSize());
-            subscriber_->release(chunk.value());
+            port.release(chunk.value());
         }
     }
 
@@ -104,7 +112,7 @@ private:
     static constexpr int kMessagesPerTurn = 256;
 
     std::unique_ptr<Daemon> daemon_;
-    std::optional<iox::popo::UntypedSubscriber> subscriber_;
+    std::deque<iox::popo::UntypedSubscriber> subscribers_;
     std::optional<iox::popo::UntypedPublisher> publisher_;
 };
 

@@ -1,4 +1,5 @@
 // The raw limit of `device = "host"`: its log, read in place, with no connection, numbers or checks.
+#include <algorithm>
 #include <array>
 #include <atomic>
 
@@ -19,7 +20,9 @@ namespace wire = protocol::wire;
 /// Each end makes the log that it writes, and opens the other's through /proc.
 class BareLog {
 public:
-    explicit BareLog(const PeerOptions& options) : theirs_(meet(options)) {
+    explicit BareLog(const PeerOptions& options)
+        : theirs_(meet(options)), readers_(options.role == PeerOptions::Role::serve ? 1 : options.subscribers) {
+        in_.fill(dataplane::LogReader(theirs_.as<Memory>().log.data()));
         out_.attach(ours_.as<Memory>().log.data());
     }
 
@@ -43,21 +46,26 @@ public:
 
     template <typename OnMessage>
     void receive(OnMessage&& on_message) {
-        const dataplane::RecordWord word = in_.peek();
-        if (!in_.is_next(word)) {
+        receive_as(0, on_message);
+    }
+    template <typename OnMessage>
+    void receive_as(std::uint32_t subscriber, OnMessage&& on_message) {
+        dataplane::LogReader& in = in_[subscriber];
+        const dataplane::RecordWord word = in.peek();
+        if (!in.is_next(word)) {
             return;
         }
         if (word.kind() == dataplane::RecordKind::jump) {
-            static_cast<void>(in_.jump(word));
-            ours_.as<Memory>().cursor.store(in_.position(), std::memory_order_release);
+            static_cast<void>(in.jump(word));
+            ours_.as<Memory>().cursors[subscriber].store(in.position(), std::memory_order_release);
             return;
         }
-        word.length() < kRecordBytes / 2 ? in_.prefetch(word) : in_.load_lines(word);
-        for (wire::FrameReader frames({in_.content(), word.length()}); !frames.done();) {
+        word.length() < kRecordBytes / 2 ? in.prefetch(word) : in.load_lines(word);
+        for (wire::FrameReader frames({in.content(), word.length()}); !frames.done();) {
             const wire::Frame frame = frames.next();
             on_message(frame.bytes, frame.length);
         }
-        in_.pass(word);
+        in.pass(word);
     }
 
     [[nodiscard]] static std::string setting() { return "bare log"; }
@@ -66,7 +74,7 @@ private:
     static constexpr std::uint32_t kRecordBytes = 8U << 10U;  // as the engine's
     struct Memory {
         std::array<std::byte, dataplane::kLogBytes> log;
-        std::atomic<dataplane::LogPosition> cursor;  ///< in the other log
+        std::array<std::atomic<dataplane::LogPosition>, kSubscribersMax> cursors;  ///< in the other log
     };
 
     bool begin_record(std::uint32_t bytes) {
@@ -74,7 +82,12 @@ private:
         if (out_.fits(bytes)) {
             return true;
         }
-        out_.reclaim(theirs_.as<Memory>().cursor.load(std::memory_order_acquire));
+        dataplane::LogPosition read_by_all = out_.backlog_bytes();
+        for (std::uint32_t i = 0; i < readers_; ++i) {
+            const dataplane::LogPosition cursor = theirs_.as<Memory>().cursors[i].load(std::memory_order_acquire);
+            read_by_all = std::min(read_by_all, cursor - out_.tail());
+        }
+        out_.reclaim(out_.tail() + read_by_all);
         return out_.next_segment(budget_);
     }
     template <typename T>
@@ -85,7 +98,9 @@ private:
         if (options.size > wire::kFrameLengthMax) {
             throw PeerError("--size: at most " + std::to_string(wire::kFrameLengthMax));
         }
-        ours_.as<Memory>().cursor = dataplane::kFirstLogPosition;
+        for (std::atomic<dataplane::LogPosition>& cursor : ours_.as<Memory>().cursors) {
+            cursor = dataplane::kFirstLogPosition;
+        }
         const std::string path = "/proc/" + std::to_string(getpid()) + "/fd/" + std::to_string(memory_.get());
         const std::vector<char> other = exchange_addresses(options, path.data(), path.size());
         const os::Descriptor opened(open(std::string(other.begin(), other.end()).c_str(), O_RDONLY | O_CLOEXEC));
@@ -95,7 +110,8 @@ private:
     os::Descriptor memory_ = or_throw(host::make_shared_memory(sizeof(Memory)));
     host::Mapping ours_ = or_throw(host::Mapping::map(memory_, sizeof(Memory)));
     host::Mapping theirs_;
-    dataplane::LogReader in_{theirs_.as<Memory>().log.data()};
+    std::uint32_t readers_;  ///< of our log
+    std::array<dataplane::LogReader, kSubscribersMax> in_;
     dataplane::LogWriter out_;
     std::uint32_t used_ = 0;  ///< of the open record
     std::uint32_t budget_ = 2 * dataplane::kSegments;

@@ -1,9 +1,12 @@
+#include <array>
 #include <map>
 
 #include <CLI/CLI.hpp>
+#include <arpa/inet.h>
 #include <sched.h>
 
 #include "bench/limit/cold_start.hpp"
+#include "bench/limit/orders_option.hpp"
 #include "bench/limit/working_set_option.hpp"
 #include "bench/peers/peer.hpp"
 #include "tools/cli/integer_option.hpp"
@@ -33,6 +36,9 @@ void bind(CLI::App& command, PeerOptions& o) {
     command.add_option("--provider", o.provider, "the library's transport");
     command.add_option("--interface", o.interface, "kernel interface");
     tools::add_integer(command, "--size", o.size, "bytes a message")->check(CLI::Range(kMessageBytesMin, 16U << 20U));
+    tools::add_integer(command, "--size-min", o.size_min, "a flood has mixed sizes, from this to --size");
+    tools::add_integer(command, "--subscribers", o.subscribers, "the server has this many, and each gets every message")
+        ->check(CLI::Range(1U, kSubscribersMax));
     command.add_option("--time", o.seconds, "seconds to measure")
         ->transform(CLI::AsNumberWithUnit(std::map<std::string, double>{{"s", 1.0}, {"ms", 1e-3}},
                                           CLI::AsNumberWithUnit::UNIT_OPTIONAL));
@@ -54,7 +60,10 @@ void bind(CLI::App& command, PeerOptions& o) {
     command.add_option("--journal", o.journal, "Bowline: a directory for the topic's journal")->needs(topic);
     command.add_option("--multicast", o.multicast, "Bowline: the topic's multicast groups")->needs(topic);
     command.add_option("-o", o.settings, "Bowline: KEY=VALUE of the configuration")->allow_extra_args(false);
-    command.add_option("--desk", o.desk, "tick to trade: run as a desk does, with a journal in this directory");
+    add_order_flags(
+        command, o.trading,
+        command.add_option("--desk", o.desk, "tick to trade: run as a desk does, with a journal in this directory"));
+    command.add_flag("--share-core", o.shares_core, "Bowline: both ends have the same --cpu, and take turns on it");
     command.add_flag("--prefault", o.prefault, "Bowline: turn the setting `prefault` on");
 }
 
@@ -66,6 +75,19 @@ AnyCpu::AnyCpu() {
 }
 
 AnyCpu::~AnyCpu() { sched_setaffinity(0, sizeof(pinned_), &pinned_); }
+
+std::string subscriber_address(const std::string& server, std::uint32_t subscriber) {
+    if (subscriber == 0) {
+        return server;
+    }
+    in_addr address{};
+    if (inet_pton(AF_INET, server.c_str(), &address) != 1) {
+        throw PeerError("--subscribers: the server's address must be one of IPv4, not '" + server + "'");
+    }
+    address.s_addr = htonl(ntohl(address.s_addr) + subscriber);
+    std::array<char, INET_ADDRSTRLEN> text{};
+    return inet_ntop(AF_INET, &address, text.data(), text.size());
+}
 
 std::optional<PeerOptions> peer_options(int argc, char** argv, const char* what) {
     PeerOptions options;
@@ -90,6 +112,10 @@ std::optional<PeerOptions> peer_options(int argc, char** argv, const char* what)
     }
     if (options.role == Role::ping && !options.cold_start.empty() &&
         !ColdStart::is_possible(options.rate, options.seconds)) {
+        return std::nullopt;
+    }
+    if (options.size_min != 0 && (options.size_min < kMessageBytesMin || options.size_min > options.size)) {
+        std::fprintf(stderr, "--size-min must be from %u to --size\n", kMessageBytesMin);
         return std::nullopt;
     }
     sched_getaffinity(0, sizeof(cpus_at_start), &cpus_at_start);

@@ -8,6 +8,8 @@
 
 #include <sched.h>
 
+#include "bench/tick_to_trade/plan.hpp"
+
 namespace bowline::bench {
 
 /// Command-line options of a peer program.
@@ -20,6 +22,8 @@ struct PeerOptions {
     std::string provider;                ///< libfabric provider or UCX transport
     std::string interface;               ///< kernel interface; overrides the library's choice
     std::uint32_t size = 64;             ///< bytes per message
+    std::uint32_t size_min = 0;          ///< see FloodSizes
+    std::uint32_t subscribers = 1;       ///< of the client's messages, all on the server's thread
     double seconds = 5;                  ///< ping and flood
     double rate = 0;                     ///< pings per second; 0: back to back
     std::uint64_t working_set = 0;       ///< ping: bytes walked after each answer
@@ -40,8 +44,13 @@ struct PeerOptions {
     std::string journal;                ///< the directory in which to create the topic's journal; empty: none
     std::string multicast;              ///< the topic's multicast groups; empty: none
     std::string desk;  ///< the directory in which a desk creates its journal; empty: plain tick to trade
+    TradingSetup trading = TradingSetup::plain;  ///< unless it is a desk
     bool prefault = false;
+    bool shares_core = false;  ///< see SharedCore
 };
+
+/// On a network, subscribers have consecutive IPv4 addresses, from the server's on. Throws PeerError.
+[[nodiscard]] std::string subscriber_address(const std::string& server, std::uint32_t subscriber);
 
 /// While this object exists, --cpu does not apply, so threads that start meanwhile may run on any CPU.
 class AnyCpu {

@@ -6,11 +6,13 @@
 #include <csignal>
 #include <cstdio>
 #include <optional>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "bench/limit/clock.hpp"
 #include "bench/limit/cold_start.hpp"
+#include "bench/limit/flood_sizes.hpp"
 #include "bench/limit/message.hpp"
 #include "bench/limit/schedule.hpp"
 #include "bench/limit/tally.hpp"
@@ -27,6 +29,11 @@
 //   void receive(on_message)                         calls on_message(const std::byte*, uint32) for each
 //   std::string setting() const                      describes the setup, for the report
 //   static constexpr bool kSendsWhileReceiving       optional; true: on_message may call send()
+//
+// For --subscribers, the server has that many receivers, and send() at the client reaches all. receive() is the first.
+//
+//   void receive_as(uint32 subscriber, on_message)   optional; receive() for each of the others, from 1 on
+//   static bool has_subscribers()                    optional; false: receive_as() must not be used after all
 namespace bowline::bench {
 
 extern volatile std::sig_atomic_t peer_stopped;
@@ -35,16 +42,18 @@ extern volatile std::sig_atomic_t peer_stopped;
 std::optional<PeerOptions> peer_options(int argc, char** argv, const char* what);
 
 template <typename Transport>
+concept ReceivesAsSubscriber = requires(Transport& transport, void (*on_message)(const std::byte*, std::uint32_t)) {
+    transport.receive_as(1U, on_message);
+};
+
+template <typename Transport>
 class PeerRun {
 public:
     PeerRun(const PeerOptions& options, Transport& transport)
         : options_(options), transport_(transport), message_(std::max(options.size, kWordBytes)) {}
 
     int serve() {
-        Tally tally;
         message_.resize(std::max<std::size_t>(message_.size(), options_.datagram_bytes));
-        std::array<std::byte, kWordBytes> answer{};  // to anything but a ping
-        bool has_answer = false;
         std::uint64_t next = 0;
         std::uint64_t leave_at = ~std::uint64_t{0};
         if (!announce_ready(options_.cold_start)) {
@@ -59,21 +68,23 @@ public:
                     return;
                 }
                 if (kind == MessageKind::flood) {
-                    tally.on_message(number, bytes, now);
+                    on_flood(0, number, bytes, now);
                 } else if (kind == MessageKind::ping) {
                     on_ping(number, bytes);
                 } else if (kind == MessageKind::finish) {
-                    write_report(answer.data(), number, tally.count(clock_));
-                    has_answer = true;
+                    on_finish(0, number);
                 } else if (kind == MessageKind::leave) {
-                    write_message(answer.data(), kWordBytes, MessageKind::left, number);
-                    has_answer = true;
+                    write_message(answer_.data(), kWordBytes, MessageKind::left, number);
+                    has_answer_ = true;
                     next = number;
                     leave_at = now + clock_.ticks(kLingerSeconds);
                 }
             });
+            for (std::uint32_t subscriber = 1; subscriber < options_.subscribers; ++subscriber) {
+                count_as(subscriber, now);
+            }
             send_pongs();
-            has_answer = has_answer && !transport_.send(answer.data(), kWordBytes);
+            has_answer_ = has_answer_ && !transport_.send(answer_.data(), kWordBytes);
             transport_.progress();
         }
         std::printf("{\"next\":%" PRIu64 "}\n", next);
@@ -142,6 +153,32 @@ private:
     static int complain(const char* what) {
         std::fprintf(stderr, "%s\n", what);
         return 1;
+    }
+
+    /// The further subscribers answer nothing.
+    void count_as([[maybe_unused]] std::uint32_t subscriber, [[maybe_unused]] std::uint64_t now) {
+        if constexpr (ReceivesAsSubscriber<Transport>) {
+            transport_.receive_as(subscriber, [&](const std::byte* message, std::uint32_t bytes) {
+                if (std::uint64_t number = 0; read_message(message, bytes, MessageKind::flood, number)) {
+                    on_flood(subscriber, number, bytes, now);
+                } else if (read_message(message, bytes, MessageKind::finish, number)) {
+                    on_finish(subscriber, number);
+                }
+            });
+        }
+    }
+
+    void on_flood(std::uint32_t subscriber, std::uint64_t number, std::uint32_t bytes, std::uint64_t now) {
+        if (sizes_.allows(number, bytes)) {
+            tallies_[subscriber].on_message(number, bytes, now);
+        }
+    }
+
+    void on_finish(std::uint32_t subscriber, std::uint64_t number) {
+        if (const std::optional<FloodCount> count = tallies_.on_finish(subscriber, number, clock_)) {
+            write_report(answer_.data(), number, *count);
+            has_answer_ = true;
+        }
     }
 
     /// Pings that are not yet answered have consecutive numbers. After a loss or a repeat, the earlier ones are
@@ -240,7 +277,7 @@ private:
                 if (!written) {
                     write_message(message_.data(), options_.size, MessageKind::flood, sent + 1);
                 }
-                written = !transport_.send(message_.data(), options_.size);
+                written = !transport_.send(message_.data(), sizes_.of(sent + 1));
                 if (written) {
                     break;
                 }
@@ -336,16 +373,38 @@ private:
     std::uint64_t next_pong_ = 0;  ///< the server owes replies from this number up to, but not including, `pongs_end_`
     std::uint64_t pongs_end_ = 0;
     std::uint32_t pong_bytes_ = 0;
+    FloodSizes sizes_{options_.size_min, options_.size};
+    bool has_answer_ = false;
+    std::array<std::byte, kWordBytes> answer_{};  ///< the server's, to anything but a ping
+    SubscriberTallies tallies_{options_.subscribers};
 };
+
+template <typename Transport>
+bool can_have_subscribers() {
+    if constexpr (requires { Transport::has_subscribers(); }) {
+        return Transport::has_subscribers();
+    } else {
+        return ReceivesAsSubscriber<Transport>;
+    }
+}
 
 /// main() for a peer program.
 template <typename Transport>
 int run_peer(int argc, char** argv, const char* what) {
-    const std::optional<PeerOptions> options = peer_options(argc, argv, what);
-    if (!options) {
-        return 2;
-    }
     try {
+        if (argc == 2 && std::string_view(argv[1]) == "options") {
+            std::printf("{\"options\":[\"--size-min\"%s]}\n",
+                        can_have_subscribers<Transport>() ? ",\"--subscribers\"" : "");
+            return 0;
+        }
+        const std::optional<PeerOptions> options = peer_options(argc, argv, what);
+        if (!options) {
+            return 2;
+        }
+        if (options->subscribers > 1 && !can_have_subscribers<Transport>()) {
+            std::fprintf(stderr, "--subscribers must be 1, because %s has only one receiver\n", what);
+            return 2;
+        }
         Transport transport(*options);
         PeerRun<Transport> run(*options, transport);
         switch (options->role) {

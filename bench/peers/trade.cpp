@@ -71,7 +71,7 @@ void trade_in_turns(const TradeTurn& trade, const PeerOptions& options) {
 }
 
 Result<void> be_trader(const PeerOptions& options) {
-    const TradingPlan plan{.setup = options.desk.empty() ? TradingSetup::plain : TradingSetup::desk,
+    const TradingPlan plan{.setup = options.desk.empty() ? options.trading : TradingSetup::desk,
                            .time_ns = to_ns(options.seconds),
                            .first_wait_ns = to_ns(options.wait_seconds),
                            .wait_ns = to_ns(options.wait_seconds)};

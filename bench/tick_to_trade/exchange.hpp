@@ -73,6 +73,11 @@ private:
     static constexpr std::int64_t kWarmUpNsMax = 1'000'000'000;
     static constexpr std::int64_t kLostAfterNs = 50'000'000;
     static constexpr std::int64_t kOtherTickEveryNs = 100'000;
+    static constexpr int kTicksPerRareOrder = 1000;
+    // The mean lengths of pauses.
+    static constexpr std::int64_t kAfterOrderNs = 10'000;
+    static constexpr std::int64_t kBetweenTicksNs = 3'000;
+    static constexpr std::int64_t kSilenceNs = 1'000'000;
 
     [[nodiscard]] bool is_running() const { return report_.end == End::finished; }
     [[nodiscard]] bool is_desk() const { return plan_.setup == TradingSetup::desk; }
@@ -91,11 +96,15 @@ private:
     /// Returns when the latest tick has its order. Like a real exchange, it follows a lost tick with the next one.
     void trade() {
         give_up_at_ = after(report_.orders == 0 ? plan_.first_wait_ns : plan_.wait_ns);
+        if (is_timed_) {
+            delay_order();
+        }
         sent_at_.clear();
         do {
-            const Tick tick{kTradedFeed, report_.ticks + 1};
+            const Tick tick{kTradedFeed, latest_ + 1};
             sent_at_.push_back(send(tick, FeedLine::a));
-            report_.ticks = tick.number;
+            latest_ = tick.number;
+            ++report_.ticks;
             // Ever longer, so that the orders of a very slow trader catch up.
             const std::uint64_t lost_at = after(kLostAfterNs * std::ssize(sent_at_));
             while (is_running() && answered_ != tick.number && poll_once() < lost_at) {
@@ -103,13 +112,25 @@ private:
             if (is_desk()) {
                 send(tick, FeedLine::b);
             }
-        } while (is_running() && answered_ != report_.ticks);
-        pause();
+        } while (is_running() && answered_ != latest_);
+        pause(kAfterOrderNs);
+    }
+
+    /// What comes before a tick that wants an order. The warm-up and the lead of a turn do without, to be short.
+    void delay_order() {
+        if (plan_.setup == TradingSetup::after_silence) {
+            pause(kSilenceNs);
+        }
+        for (int i = 1; plan_.setup == TradingSetup::rare_orders && i < kTicksPerRareOrder && is_running(); ++i) {
+            send({.number = latest_ + 1, .wants_order = false}, FeedLine::a);
+            answered_ = ++latest_;
+            pause(kBetweenTicksNs);
+        }
     }
 
     /// Its length is uneven, so that a tick meets the trader at any point of a poll.
-    void pause() {
-        const std::uint64_t end = after(pause_ns_(random_));
+    void pause(std::int64_t mean_ns) {
+        const std::uint64_t end = after(std::uniform_int_distribution(mean_ns / 2, mean_ns * 3 / 2)(random_));
         do {
             if (is_desk() && clock_.ticks() >= other_tick_at_) {
                 send_other_tick();
@@ -149,12 +170,12 @@ private:
 
     void on_order(std::uint64_t number) {
         const std::uint64_t now = clock_.ticks_after_reading();
-        if (number <= answered_ || number > report_.ticks) {
+        if (number <= answered_ || number > latest_) {
             report_.end = End::wrong_order;
             return;
         }
         if (is_timed_) {
-            const std::uint64_t sent_at = sent_at_[sent_at_.size() - 1 - (report_.ticks - number)];
+            const std::uint64_t sent_at = sent_at_[sent_at_.size() - 1 - (latest_ - number)];
             times_.record(clock_.to_ns(os::CycleClock::elapsed(sent_at, now)));
         }
         answered_ = number;
@@ -168,12 +189,12 @@ private:
     ExchangeReport report_;
     dataplane::Histogram<10> times_;
     std::vector<std::uint64_t> sent_at_;  ///< of the ticks of this trade()
-    std::uint64_t answered_ = 0;          ///< the number of the latest order's tick
+    std::uint64_t latest_ = 0;            ///< the number of the traded feed's latest tick
+    std::uint64_t answered_ = 0;          ///< and of the latest that has its order, or wants none
     std::uint64_t give_up_at_ = 0;
     std::uint64_t other_ticks_ = 0;
     std::uint64_t other_tick_at_ = 0;
     std::minstd_rand random_;  ///< with its default seed, so that all contestants get the same pauses
-    std::uniform_int_distribution<std::int64_t> pause_ns_{5'000, 15'000};
     bool is_timed_ = false;
 };
 

@@ -30,6 +30,9 @@ constexpr protocol::wire::Ipv4Address group_of(std::uint8_t feed, FeedLine line)
 struct Tick {
     std::uint8_t feed = kTradedFeed;
     std::uint64_t number = 0;  ///< within the feed, from 1
+    bool wants_order = true;   ///< in the traded feed
+
+    [[nodiscard]] MessageKind kind() const { return wants_order ? MessageKind::ping : MessageKind::flood; }
 };
 
 namespace tick_layout {
@@ -47,15 +50,17 @@ inline void write_tick(std::byte* datagram, Tick tick) {
     protocol::wire::store_le64(datagram + kNumberAt, __builtin_bswap64(tick.number));
     protocol::wire::store_be16(datagram + kCountAt, 1);
     protocol::wire::store_be16(datagram + kLengthAt, kTickBytes - kMessageAt);
-    write_message(datagram + kMessageAt, kTickBytes - kMessageAt, MessageKind::ping, tick.number);
+    write_message(datagram + kMessageAt, kTickBytes - kMessageAt, tick.kind(), tick.number);
 }
 
 /// Verifies every byte of the message. Nullopt if it is foreign or damaged.
 inline std::optional<Tick> read_tick(std::span<const std::byte> datagram) {
     using namespace tick_layout;
-    Tick tick;
-    if (datagram.size() != kTickBytes ||
-        !read_message(&datagram[kMessageAt], kTickBytes - kMessageAt, MessageKind::ping, tick.number)) {
+    if (datagram.size() != kTickBytes) {
+        return std::nullopt;
+    }
+    Tick tick{.wants_order = kind_of(&datagram[kMessageAt], kTickBytes - kMessageAt) == MessageKind::ping};
+    if (!read_message(&datagram[kMessageAt], kTickBytes - kMessageAt, tick.kind(), tick.number)) {
         return std::nullopt;
     }
     tick.feed = protocol::wire::load_u8(&datagram[kFeedAt]);

@@ -12,7 +12,13 @@
 
 namespace bowline::bench {
 
-enum class TradingSetup : std::uint64_t { plain, desk };
+/// The NIC trial uses only the first two, because the other host may run an earlier release.
+enum class TradingSetup : std::uint64_t {
+    plain,
+    desk,
+    rare_orders,    ///< like plain, but nearly all ticks only update an OrderBook
+    after_silence,  ///< like plain, with a long pause before each tick
+};
 
 struct TradingPlan {
     std::uint64_t tag = 0x3130'6E61'6C70'7432;
@@ -41,7 +47,7 @@ struct ExchangeReport {
     std::uint64_t tag = 0x3130'7472'7072'7432;
     End end = End::finished;
     std::uint64_t datagrams = 0;  ///< of all feeds and lines
-    std::uint64_t ticks = 0;      ///< of the traded feed
+    std::uint64_t ticks = 0;      ///< those that want an order
     std::uint64_t orders = 0;
     std::uint64_t timed = 0;  ///< the orders after the warm-up
     std::uint64_t p50_ns = 0;

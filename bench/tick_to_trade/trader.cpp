@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "bench/tick_to_trade/feed.hpp"
+#include "bench/tick_to_trade/order_book.hpp"
 #include "bench/tick_to_trade/trader_config.hpp"
 #include "bowline/journal.hpp"
 #include "bowline/topic.hpp"
@@ -20,7 +21,7 @@ namespace {
 class Trader {
 public:
     Trader(Engine& engine, const TradingPlan& plan, bool (*is_stopped)())
-        : engine_(engine), exchange_(engine.peers().at(0)), plan_(plan), is_stopped_(is_stopped) {}
+        : engine_(engine), exchange_(engine.peers().at(0)), plan_(plan), is_stopped_(is_stopped), book_(plan.setup) {}
 
     Result<TraderReport> run(const std::function<void(const TradeTurn&)>& more) {
         if (const Result<Subscription> feeds = engine_.subscribe(kFeedTopics, {.from = From::first}); !feeds) {
@@ -44,7 +45,9 @@ public:
         if (!tick) [[unlikely]] {
             return on_other(message);
         }
-        if (tick->feed == kTradedFeed) {
+        if (!tick->wants_order) {
+            book_.update();
+        } else if (tick->feed == kTradedFeed) {
             write_order(order_.data(), *tick);
             if (!exchange_.send(order_)) {
                 fault_ = "the engine has refused an order: check the link";
@@ -111,6 +114,7 @@ private:
     Peer exchange_;
     TradingPlan plan_;
     bool (*is_stopped_)();
+    OrderBook book_;
     std::array<std::byte, kOrderBytes> order_{};
     std::array<std::uint64_t, kDeskFeeds> latest_{};  // each feed's number; 0: none yet
     std::uint64_t skipped_ = 0;

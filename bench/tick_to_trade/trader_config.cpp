@@ -32,7 +32,7 @@ Config trader_config(Config config, TradingSetup setup, const std::string& journ
     config.permissions.clear();
     config.journal.clear();
     config.journal_topics.clear();
-    if (setup == TradingSetup::plain) {
+    if (setup != TradingSetup::desk) {
         return config;
     }
     for (std::uint8_t feed = 1; feed < kDeskFeeds; ++feed) {

@@ -7,7 +7,10 @@
 namespace bowline::bench {
 
 std::string TraderReport::idle_feature(TradingSetup setup) const {
-    if (setup == TradingSetup::plain) {
+    if (setup == TradingSetup::rare_orders && delivered != exchange.datagrams) {
+        return fmt::format("only {} of {} ticks have reached the trader", delivered, exchange.datagrams);
+    }
+    if (setup != TradingSetup::desk) {
         return "";
     }
     if (feeds != kDeskFeeds) {
