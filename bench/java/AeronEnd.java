@@ -1,5 +1,6 @@
 import java.io.File;
 import java.nio.ByteBuffer;
+import java.util.List;
 
 import org.agrona.DirectBuffer;
 import org.agrona.concurrent.UnsafeBuffer;
@@ -13,8 +14,8 @@ final class AeronEnd implements RoundTrip.End {
     AeronEnd(boolean echoes, String folder) {
         final Link.Receiver onAnswer =
             (buffer, offset, length) -> isAnswered = buffer.getByte(offset) == payload.getByte(0);
-        link = new AeronLink(echoes, new File(folder, "aeron"), System.getProperty("term"), null, null,
-            RoundTrip.MESSAGE_BYTES, echoes ? this::send : onAnswer);
+        link = new AeronLink(echoes, new File(folder, "aeron"), System.getProperty("term"), List.of(), List.of(),
+            RoundTrip.MESSAGE_BYTES, List.of(echoes ? this::send : onAnswer));
     }
 
     private void send(DirectBuffer buffer, int offset, int length) {

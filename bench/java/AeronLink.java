@@ -1,4 +1,6 @@
 import java.io.File;
+import java.util.ArrayList;
+import java.util.List;
 
 import io.aeron.Aeron;
 import io.aeron.AeronVersion;
@@ -38,16 +40,22 @@ final class AeronLink implements Link {
     private final AgentInvoker driver;
     private final Aeron aeron;
     private final ExclusivePublication publication;
-    private final Image image;
-    private final FragmentHandler handler;
+    private final int destinations;
+    private final Image[] images;
+    private final FragmentHandler[] handlers;
     private int bytes;
     private int idlePolls;
 
-    /** Over UDP between two endpoints, each ADDRESS:PORT. If those are null, over shared memory in `folder`. */
-    AeronLink(boolean serves, File folder, String term, String own, String other, int size, Receiver receiver) {
+    /**
+     * Each receiver gets a subscription. Over UDP, each also has an endpoint in `own`, as ADDRESS:PORT, and messages go
+     * to all of `others`. Without endpoints, the link is shared memory in `folder`.
+     */
+    AeronLink(boolean serves, File folder, String term, List<String> own, List<String> others, int size,
+              List<Receiver> receivers) {
         this.folder = folder;
         this.term = term;
-        isUdp = own != null;
+        isUdp = !own.isEmpty();
+        destinations = others.size();
         driver = !serves && !isUdp ? null : MediaDriver.launch(new MediaDriver.Context()
             .aeronDirectoryName(folder.getPath()).dirDeleteOnStart(true).threadingMode(ThreadingMode.INVOKER)
             .termBufferSparseFile(false).performStorageChecks(false).mtuLength(UDP_MTU).initialWindowLength(UDP_WINDOW)
@@ -58,25 +66,43 @@ final class AeronLink implements Link {
             .sharedAgentInvoker();
         aeron = Aeron.connect(new Aeron.Context().aeronDirectoryName(folder.getPath()).driverAgentInvoker(driver)
             .useConductorAgentInvoker(true).preTouchMappedMemory(true).driverTimeoutMs(PAUSE_NS_MAX / 1_000_000));
-        final Subscription subscription = aeron.addSubscription(channel(own), serves ? 1 : 2);
-        publication = aeron.addExclusivePublication(channel(other), serves ? 2 : 1);
+        final List<Subscription> subscriptions = new ArrayList<>();
+        for (int i = 0; i < receivers.size(); ++i) {
+            subscriptions.add(aeron.addSubscription(channel(own, i), serves ? 1 : 2));
+        }
+        publication = publish(others, serves ? 2 : 1);
         final long latest = System.nanoTime() + CONNECT_NS;
-        while (subscription.imageCount() == 0 || !publication.isConnected()) {
+        while (subscriptions.stream().anyMatch(Subscription::hasNoImages) || !publication.isConnected()) {
             if (System.nanoTime() > latest) {
                 close();
                 throw new IllegalStateException("the other end does not answer: does it run, with the same options?");
             }
             invoke();
         }
-        image = subscription.imageAtIndex(0);
-        handler = (buffer, offset, length, header) -> {
+        images = subscriptions.stream().map(subscription -> subscription.imageAtIndex(0)).toArray(Image[]::new);
+        handlers = receivers.stream().map(this::handlerOf).toArray(FragmentHandler[]::new);
+    }
+
+    private FragmentHandler handlerOf(Receiver receiver) {
+        return (buffer, offset, length, header) -> {
             receiver.onMessage(buffer, offset, length);
             bytes += length + FRAME_HEADER_BYTES;
         };
     }
 
-    private String channel(String endpoint) {
-        return (isUdp ? "aeron:udp?endpoint=" + endpoint + "|" : "aeron:ipc?") + "term-length=" + term;
+    private String channel(List<String> endpoints, int index) {
+        return (isUdp ? "aeron:udp?endpoint=" + endpoints.get(index) + "|" : "aeron:ipc?") + "term-length=" + term;
+    }
+
+    /** With several destinations, the slowest sets the pace, and the publication connects once all have answered. */
+    private ExclusivePublication publish(List<String> others, int stream) {
+        if (others.size() <= 1) {
+            return aeron.addExclusivePublication(channel(others, 0), stream);
+        }
+        final ExclusivePublication toAll = aeron.addExclusivePublication("aeron:udp?control-mode=manual|fc=min,g:/"
+            + others.size() + ",t:" + PAUSE_NS_MAX + "ns|term-length=" + term, stream);
+        others.forEach(endpoint -> toAll.addDestination("aeron:udp?endpoint=" + endpoint));
+        return toAll;
     }
 
     private void invoke() {
@@ -101,7 +127,7 @@ final class AeronLink implements Link {
         while (isUdp && driver.invoke() > UDP_MTU / 2) {
             idlePolls = 0;
         }
-        if (bytes >= INVOKE_AFTER_BYTES || ++idlePolls > INVOKE_AFTER_IDLE_POLLS) {
+        if (bytes >= INVOKE_AFTER_BYTES * images.length || ++idlePolls > INVOKE_AFTER_IDLE_POLLS) {
             bytes = 0;
             idlePolls = 0;
             invoke();
@@ -111,7 +137,9 @@ final class AeronLink implements Link {
     @Override
     public void poll() {
         progress();
-        image.poll(handler, MESSAGES_PER_POLL);
+        for (int i = 0; i < images.length; ++i) {
+            images[i].poll(handlers[i], MESSAGES_PER_POLL);
+        }
     }
 
     @Override
@@ -120,7 +148,8 @@ final class AeronLink implements Link {
             + ", term buffers in /dev/shm that are pre-touched and not sparse, exclusive publications, no bounds "
             + "checks, busy spin; " + (isUdp ? "UDP with an MTU of " + UDP_MTU + " bytes, with a driver invoked in "
             + "each poll of each end" : "IPC, with the driver invoked on the replying end's polling thread, when the "
-            + "link is idle and after every " + (INVOKE_AFTER_BYTES >> 10) + " KiB");
+            + "link is idle and after every " + (INVOKE_AFTER_BYTES >> 10) + " KiB")
+            + (destinations > 1 ? "; multi-destination cast, at the pace of the slowest" : "");
     }
 
     /** Only removes the files, since another thread may still poll. */

@@ -37,6 +37,9 @@ final class JGroupsLink implements Link {
     private volatile boolean isFlooded;
 
     JGroupsLink(PeerOptions options, Receiver receiver) throws Exception {
+        if (options.subscribers() > 1) {
+            throw new IllegalArgumentException("--subscribers: must be 1, because UNICAST3 has only one receiver");
+        }
         Logger.getLogger("").setLevel(Level.SEVERE);
         final Address own = new UUID(0, options.serves() ? 2 : 1);
         other = new UUID(0, options.serves() ? 1 : 2);
@@ -51,8 +54,8 @@ final class JGroupsLink implements Link {
         final UNICAST3 unicast = new UNICAST3().setXmitInterval(RETRANSMIT_MS).setSyncMinInterval(ASK_AGAIN_MS);
         unicast.setValue("log_not_found_msgs", false);
         final UFC flowControl = new UFC();
-        flowControl.setMaxCredits((long) WINDOW_MESSAGES * options.size()).setMinThreshold(0.75)
-            .setMaxBlockTime(ASK_AGAIN_MS);
+        flowControl.setMaxCredits((long) WINDOW_MESSAGES * (options.sizeMin() + options.size()) / 2)
+            .setMinThreshold(0.75).setMaxBlockTime(ASK_AGAIN_MS);
         channel = new JChannel(udp, unicast, flowControl).addAddressGenerator(() -> own);
         final UnsafeBuffer arrived = new UnsafeBuffer(new byte[0]);
         channel.setReceiver(new org.jgroups.Receiver() {

@@ -7,7 +7,9 @@ import java.lang.management.ManagementFactory;
 import java.nio.ByteBuffer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongUnaryOperator;
 
@@ -19,6 +21,7 @@ import org.agrona.concurrent.UnsafeBuffer;
  * it first warms up both JVMs with the traffic that it is going to measure, also before a cold start. If it
  * takes turns, it warms up only once.
  * Usage: PeerProgram aeron|jgroups serve|ping|flood OPTIONS
+ *        PeerProgram aeron|jgroups options
  */
 public final class PeerProgram implements Link.Receiver {
     private static final CompilationMXBean COMPILER = ManagementFactory.getCompilationMXBean();
@@ -36,6 +39,7 @@ public final class PeerProgram implements Link.Receiver {
 
     private final PeerOptions options;
     private final int size;
+    private final int sizeMin;
     private final UnsafeBuffer message;
     private volatile Link link;
     private boolean isWarm;
@@ -49,10 +53,14 @@ public final class PeerProgram implements Link.Receiver {
     private long firstDue;
     private long interval;
 
-    // The server's counts. The client gets them in a report.
+    // The server's counts of a flood.
+    private final long[] arrived;  // at each subscriber
+    private int finishedSubscribers;
+    private long floodBegan;
+
+    // What the client has got in the latest report.
     private long serverCompilerMs;
     private long floodMessages;
-    private long floodBegan;
     private long floodNs;
 
     // The client's sums over the floods of a sample.
@@ -63,11 +71,18 @@ public final class PeerProgram implements Link.Receiver {
     private PeerProgram(PeerOptions options) {
         this.options = options;
         size = options.size();
+        sizeMin = options.sizeMin();
+        arrived = new long[options.subscribers()];
         message = new UnsafeBuffer(ByteBuffer.allocateDirect(size));
         samples = new int[options.serves() || options.floods() ? 0 : SAMPLES_MAX + 1];
     }
 
     public static void main(String[] words) throws Exception {
+        if (words.length == 2 && words[1].equals("options")) {
+            final String more = words[0].equals("jgroups") ? "" : ",\"--subscribers\"";
+            System.out.println("{\"options\":[\"--size-min\"" + more + "]}");
+            return;
+        }
         try {
             final PeerOptions options = new PeerOptions(Arrays.stream(words).skip(1).toList());
             new PeerProgram(options).run(words[0]);
@@ -83,12 +98,17 @@ public final class PeerProgram implements Link.Receiver {
             return new JGroupsLink(options, this);
         }
         final String folder = "/dev/shm/aeron-" + new File(options.text("--folder")).getName();
+        final List<Link.Receiver> receivers = new ArrayList<>(List.of(this));
+        while (options.serves() && receivers.size() < options.subscribers()) {
+            final int subscriber = receivers.size();
+            receivers.add((buffer, offset, length) -> countAs(subscriber, buffer, offset, length));
+        }
         if (options.text("--provider").equals("host")) {
-            return new AeronLink(options.serves(), new File(folder), AERON_TERM, null, null, size, this);
+            return new AeronLink(options.serves(), new File(folder), AERON_TERM, List.of(), List.of(), size, receivers);
         }
         return new AeronLink(options.serves(), new File(folder + (options.serves() ? "-b" : "-a")), AERON_TERM,
-            options.text("--own-address") + ":" + options.number("--own-port"),
-            options.text("--address") + ":" + options.number("--port"), size, this);
+            options.endpoints("--own-address", "--own-port", receivers.size()),
+            options.endpoints("--address", "--port", options.serves() ? 1 : options.subscribers()), size, receivers);
     }
 
     private void run(String product) throws Exception {
@@ -139,33 +159,59 @@ public final class PeerProgram implements Link.Receiver {
             floodNs = buffer.getLong(offset + Messages.FILL_AT + Long.BYTES);
             serverCompilerMs = buffer.getLong(offset + Messages.FILL_AT + 2 * Long.BYTES);
             answered.setRelease(number);
+        } else if (kind == Messages.FLOOD || kind == Messages.FINISH) {
+            countAs(0, buffer, offset, length);
         } else if (!Messages.isIntact(buffer, offset, length, number)) {
             return;
-        } else if (kind == Messages.FLOOD) {
-            floodBegan = floodMessages++ == 0 ? System.nanoTime() : floodBegan;
         } else if (kind == Messages.PING) {
             Messages.write(message, size, Messages.PONG, number);
-            send();
+            send(size);
         } else if (kind == Messages.PONG && number <= asked.getAcquire()) {
             final long due = firstDue + (number - firstNumber) * interval;
             samples[sampleCount] = (int) Math.min(System.nanoTime() - due, Integer.MAX_VALUE);
             sampleCount = Math.min(sampleCount + 1, SAMPLES_MAX);
             answered.setRelease(number);
-        } else if (kind == Messages.FINISH) {
-            Messages.write(message, size, Messages.REPORT, number);
-            message.putLong(Messages.FILL_AT, floodMessages);
-            message.putLong(Messages.FILL_AT + Long.BYTES, System.nanoTime() - floodBegan);
-            message.putLong(Messages.FILL_AT + 2 * Long.BYTES, COMPILER.getTotalCompilationTime());
-            floodMessages = 0;
-            send();
         }
     }
 
-    private void send() {
+    /** Counts a flood. Once all subscribers have had its end, it reports the count of the one that got the fewest. */
+    private void countAs(int subscriber, DirectBuffer buffer, int offset, int length) {
+        final int kind = Messages.kindOf(buffer, offset, length);
+        if (kind == Messages.NONE) {
+            return;
+        }
+        final long number = buffer.getLong(offset + Messages.NUMBER_AT);
+        if (!Messages.isIntact(buffer, offset, length, number)) {
+            return;
+        }
+        if (kind == Messages.FLOOD && length == sizeOf(number)) {
+            floodBegan = floodBegan == 0 ? System.nanoTime() : floodBegan;
+            ++arrived[subscriber];
+        } else if (kind == Messages.FINISH && ++finishedSubscribers == arrived.length) {
+            long fewest = Long.MAX_VALUE;
+            for (final long count : arrived) {
+                fewest = Math.min(fewest, count);
+            }
+            Messages.write(message, size, Messages.REPORT, number);
+            message.putLong(Messages.FILL_AT, fewest);
+            message.putLong(Messages.FILL_AT + Long.BYTES, System.nanoTime() - floodBegan);
+            message.putLong(Messages.FILL_AT + 2 * Long.BYTES, COMPILER.getTotalCompilationTime());
+            Arrays.fill(arrived, 0);
+            finishedSubscribers = 0;
+            floodBegan = 0;
+            send(size);
+        }
+    }
+
+    private int sizeOf(long number) {
+        return sizeMin == size ? size : Messages.mixedSize(number, sizeMin, size);
+    }
+
+    private void send(int length) {
         while (link == null) {  // a thread of the product's may deliver before its constructor has returned
             Thread.yield();
         }
-        while (!link.send(message, 0, size)) {
+        while (!link.send(message, 0, length)) {
             link.progress();
         }
     }
@@ -174,7 +220,7 @@ public final class PeerProgram implements Link.Receiver {
         final long number = asked.getPlain() + 1;
         Messages.write(message, size, kind, number);
         asked.setRelease(number);
-        send();
+        send(size);
     }
 
     private void awaitAnswers(long since) {
@@ -236,7 +282,7 @@ public final class PeerProgram implements Link.Receiver {
     private long sendBurst(long sent, int burst) {
         for (int i = 1; i <= burst; ++i) {
             Messages.write(message, size, Messages.FLOOD, sent + i);
-            send();
+            send(sizeOf(sent + i));
         }
         link.progress();
         return sent + burst;
@@ -346,7 +392,7 @@ public final class PeerProgram implements Link.Receiver {
     private String rate() {
         final double rate = arrivedInAll * 1e9 / Math.max(floodNsInAll, 1);
         return "\"messages\":" + arrivedInAll + ",\"lost\":" + (sentInAll - arrivedInAll) + ",\"msgs_per_s\":"
-            + Math.round(rate) + ",\"payload_bits_per_s\":" + Math.round(rate * size * 8);
+            + Math.round(rate) + ",\"payload_bits_per_s\":" + Math.round(rate * (sizeMin + size) / 2 * 8);
     }
 
     private String roundTrips() {

@@ -7,6 +7,7 @@
 use std::cell::Cell;
 use std::error::Error;
 use std::ffi::{c_char, c_int, c_void, CStr, CString};
+use std::net::Ipv4Addr;
 use std::ptr::null_mut;
 use std::sync::OnceLock;
 use std::time::{Duration, Instant};
@@ -40,8 +41,8 @@ pub struct End {
     driver: *mut aeron_driver_t, // null: the other end has it
     client: *mut aeron_t,
     publication: *mut aeron_exclusive_publication_t,
-    image: *mut aeron_image_t,
-    bytes: Cell<usize>, // received since the conductors were invoked
+    images: Vec<*mut aeron_image_t>, // one for each subscriber
+    bytes: Cell<usize>,              // received since the conductors were invoked
     idle_polls: Cell<u32>,
 }
 
@@ -54,6 +55,15 @@ struct Delivery<'a> {
 /// An option of the program that has loaded this library.
 fn option(name: &str) -> Outcome<String> {
     std::env::args().skip_while(|word| word != name).nth(1).ok_or_else(|| format!("{name} is missing").into())
+}
+
+/// ADDRESS:PORT from these two options. Further subscribers have consecutive addresses.
+fn endpoint(address: &str, port: &str, subscriber: u32) -> Outcome<String> {
+    let mut address = option(address)?;
+    if subscriber > 0 {
+        address = Ipv4Addr::from(u32::from(address.parse::<Ipv4Addr>()?) + subscriber).to_string();
+    }
+    Ok(format!("{address}:{}", option(port)?))
 }
 
 unsafe fn check(result: c_int) -> Outcome<c_int> {
@@ -106,7 +116,7 @@ unsafe fn start_client(folder: &CStr) -> Outcome<*mut aeron_t> {
 }
 
 impl End {
-    unsafe fn open(folder: &CStr, serves: bool, size: usize) -> Outcome<End> {
+    unsafe fn open(folder: &CStr, serves: bool, size: usize, subscribers: u32) -> Outcome<End> {
         if size > MTU - FRAME_HEADER_BYTES {
             return Err(format!("--size must be at most {}, to fit one frame", MTU - FRAME_HEADER_BYTES).into());
         }
@@ -118,7 +128,7 @@ impl End {
             driver: null_mut(),
             client: null_mut(),
             publication: null_mut(),
-            image: null_mut(),
+            images: Vec::new(),
             bytes: Cell::new(0),
             idle_polls: Cell::new(0),
         };
@@ -129,31 +139,56 @@ impl End {
         // The client would wait as long as its timeout.
         end.wait_until(|| Ok(std::path::Path::new(&end.folder).join("cnc.dat").exists()))?;
         end.client = start_client(&folder)?;
-        end.connect(serves)?;
+        end.connect(serves, subscribers)?;
         Ok(end)
     }
 
-    fn channel(&self, address: &str, port: &str) -> Outcome<CString> {
+    fn channel(&self, address: &str, port: &str, subscriber: u32) -> Outcome<CString> {
         let medium =
-            if self.is_udp { format!("udp?endpoint={}:{}|", option(address)?, option(port)?) } else { "ipc?".into() };
+            if self.is_udp { format!("udp?endpoint={}|", endpoint(address, port, subscriber)?) } else { "ipc?".into() };
         Ok(CString::new(format!("aeron:{medium}term-length={TERM}"))?)
     }
 
-    unsafe fn connect(&mut self, serves: bool) -> Outcome<()> {
-        let (own, other) = (self.channel("--own-address", "--own-port")?, self.channel("--address", "--port")?);
-        let (incoming, outgoing) = if serves { (1, 2) } else { (2, 1) };
+    unsafe fn subscribe(&self, subscriber: u32, stream: i32) -> Outcome<*mut aeron_subscription_t> {
+        let own = self.channel("--own-address", "--own-port", subscriber)?;
         let (mut adding, mut subscription, none) = (null_mut(), null_mut(), null_mut());
-        check(aeron_async_add_subscription(&mut adding, self.client, own.as_ptr(), incoming, None, none, None, none))?;
+        check(aeron_async_add_subscription(&mut adding, self.client, own.as_ptr(), stream, None, none, None, none))?;
         self.wait_until(|| Ok(check(aeron_async_add_subscription_poll(&mut subscription, adding))? > 0))?;
+        Ok(subscription)
+    }
+
+    /// With several destinations, the slowest sets the pace, and the publication connects once all have answered.
+    unsafe fn publish(&self, readers: u32, stream: i32) -> Outcome<*mut aeron_exclusive_publication_t> {
+        let destinations = if self.is_udp && readers > 1 { readers } else { 0 };
+        let other = if destinations > 0 {
+            let flow_control = format!("fc=min,g:/{readers},t:{TIMEOUT_NS}ns");
+            CString::new(format!("aeron:udp?control-mode=manual|{flow_control}|term-length={TERM}"))?
+        } else {
+            self.channel("--address", "--port", 0)?
+        };
         let (mut adding, mut publication) = (null_mut(), null_mut());
-        check(aeron_async_add_exclusive_publication(&mut adding, self.client, other.as_ptr(), outgoing))?;
+        check(aeron_async_add_exclusive_publication(&mut adding, self.client, other.as_ptr(), stream))?;
         self.wait_until(|| Ok(check(aeron_async_add_exclusive_publication_poll(&mut publication, adding))? > 0))?;
+        for subscriber in 0..destinations {
+            let uri = CString::new(format!("aeron:udp?endpoint={}", endpoint("--address", "--port", subscriber)?))?;
+            let (mut add, client) = (null_mut(), self.client);
+            check(aeron_exclusive_publication_async_add_destination(&mut add, client, publication, uri.as_ptr()))?;
+            self.wait_until(|| Ok(check(aeron_exclusive_publication_async_destination_poll(add))? > 0))?;
+        }
+        Ok(publication)
+    }
+
+    unsafe fn connect(&mut self, serves: bool, subscribers: u32) -> Outcome<()> {
+        let (incoming, outgoing) = if serves { (1, 2) } else { (2, 1) };
+        let (own, theirs) = if serves { (subscribers, 1) } else { (1, subscribers) };
+        let subscriptions = (0..own).map(|index| self.subscribe(index, incoming)).collect::<Outcome<Vec<_>>>()?;
+        let publication = self.publish(theirs, outgoing)?;
         self.wait_until(|| {
-            Ok(aeron_subscription_image_count(subscription) > 0
+            Ok(subscriptions.iter().all(|&subscription| aeron_subscription_image_count(subscription) > 0)
                 && aeron_exclusive_publication_is_connected(publication))
         })?;
         self.publication = publication;
-        self.image = aeron_subscription_image_at_index(subscription, 0);
+        self.images = subscriptions.into_iter().map(|it| aeron_subscription_image_at_index(it, 0)).collect();
         Ok(())
     }
 
@@ -184,7 +219,8 @@ impl End {
             self.idle_polls.set(0);
         }
         self.idle_polls.set(self.idle_polls.get() + 1);
-        if self.bytes.get() >= INVOKE_AFTER_BYTES || self.idle_polls.get() > INVOKE_AFTER_IDLE_POLLS {
+        let bytes_max = INVOKE_AFTER_BYTES * self.images.len();
+        if self.bytes.get() >= bytes_max || self.idle_polls.get() > INVOKE_AFTER_IDLE_POLLS {
             self.bytes.set(0);
             self.idle_polls.set(0);
             self.invoke();
@@ -229,7 +265,20 @@ unsafe extern "C-unwind" fn on_fragment(delivery: *mut c_void, bytes: *const u8,
 /// `folder` is a C string.
 #[no_mangle]
 pub unsafe extern "C" fn peer_open(folder: *const c_char, serves: bool, size: u32) -> Option<Box<End>> {
-    let end = End::open(CStr::from_ptr(folder), serves, size as usize).map_err(|error| eprintln!("{error}")).ok()?;
+    peer_open_topic(folder, serves, size, 1)
+}
+
+/// # Safety
+/// `folder` is a C string.
+#[no_mangle]
+pub unsafe extern "C" fn peer_open_topic(
+    folder: *const c_char,
+    serves: bool,
+    size: u32,
+    subscribers: u32,
+) -> Option<Box<End>> {
+    let end = End::open(CStr::from_ptr(folder), serves, size as usize, subscribers);
+    let end = end.map_err(|error| eprintln!("{error}")).ok()?;
     SETTING.get_or_init(|| end.setting());
     Some(Box::new(end))
 }
@@ -255,8 +304,16 @@ pub unsafe extern "C" fn peer_send(end: &End, message: *const u8, size: u32) -> 
 #[no_mangle]
 pub unsafe extern "C" fn peer_receive(end: &End, deliver: Deliver, context: *mut c_void) {
     end.progress();
+    peer_receive_as(end, 0, deliver, context);
+}
+
+/// # Safety
+/// `deliver` accepts `context`.
+#[no_mangle]
+pub unsafe extern "C" fn peer_receive_as(end: &End, subscriber: u32, deliver: Deliver, context: *mut c_void) {
+    let image = end.images[subscriber as usize];
     let mut delivery = Delivery { end, deliver, context };
-    aeron_image_poll(end.image, Some(on_fragment), std::ptr::addr_of_mut!(delivery).cast(), MESSAGES_PER_POLL);
+    aeron_image_poll(image, Some(on_fragment), std::ptr::addr_of_mut!(delivery).cast(), MESSAGES_PER_POLL);
 }
 
 #[no_mangle]

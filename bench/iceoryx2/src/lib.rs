@@ -15,13 +15,15 @@ const SETTING: &str = "version 0.10.0, built with link-time optimization; publis
     for one thread; a queue of 256 messages that blocks the publisher when it is full; one copy into the loaned \
     sample\0";
 
+type Deliver = extern "C" fn(*mut c_void, *const u8, u32);
+
 pub struct End {
     publisher: Publisher<ipc::Service, [u8], ()>,
-    subscriber: Subscriber<ipc::Service, [u8], ()>,
+    subscribers: Vec<Subscriber<ipc::Service, [u8], ()>>,
     prefix: String,
 }
 
-fn open(folder: &CStr, serves: bool, size: usize) -> Result<End, Box<dyn Error>> {
+fn open(folder: &CStr, serves: bool, size: usize, subscribers: usize) -> Result<End, Box<dyn Error>> {
     set_log_level(LogLevel::Error);
     // With a folder and a prefix of their own, the ends never meet a user's own services.
     let mut config = Config::default();
@@ -33,20 +35,22 @@ fn open(folder: &CStr, serves: bool, size: usize) -> Result<End, Box<dyn Error>>
         .config(&config)
         .signal_handling_mode(SignalHandlingMode::Disabled)
         .create::<ipc::Service>()?;
-    let service = |name: &str| -> Result<_, Box<dyn Error>> {
+    let service = |name: &str, subscribers: usize| -> Result<_, Box<dyn Error>> {
         Ok(node
             .service_builder(&name.try_into()?)
             .publish_subscribe::<[u8]>()
             .max_publishers(1)
-            .max_subscribers(1)
+            .max_subscribers(subscribers)
             .history_size(0)
             .subscriber_max_buffer_size(QUEUE_LENGTH)
             .enable_safe_overflow(false)
             .open_or_create()?)
     };
-    let (to_server, to_client) = (service("to-server")?, service("to-client")?);
+    let (to_server, to_client) = (service("to-server", subscribers)?, service("to-client", 1)?);
     let (outgoing, incoming) = if serves { (to_client, to_server) } else { (to_server, to_client) };
-    let subscriber = incoming.subscriber_builder().create()?;
+    let subscribers = (0..if serves { subscribers } else { 1 })
+        .map(|_| incoming.subscriber_builder().create())
+        .collect::<Result<Vec<_>, _>>()?;
     let publisher = outgoing
         .publisher_builder()
         .initial_max_slice_len(size.max(CONTROL_MESSAGE_BYTES))
@@ -61,15 +65,30 @@ fn open(folder: &CStr, serves: bool, size: usize) -> Result<End, Box<dyn Error>>
     }
     // Otherwise the first message would have to map the other end's memory.
     publisher.update_connections()?;
-    subscriber.update_connections()?;
-    Ok(End { publisher, subscriber, prefix })
+    for subscriber in &subscribers {
+        subscriber.update_connections()?;
+    }
+    Ok(End { publisher, subscribers, prefix })
 }
 
 /// # Safety
 /// `folder` is a C string.
 #[no_mangle]
 pub unsafe extern "C" fn peer_open(folder: *const c_char, serves: bool, size: u32) -> Option<Box<End>> {
-    open(CStr::from_ptr(folder), serves, size as usize).map_err(|error| eprintln!("{error}")).ok().map(Box::new)
+    peer_open_topic(folder, serves, size, 1)
+}
+
+/// # Safety
+/// `folder` is a C string.
+#[no_mangle]
+pub unsafe extern "C" fn peer_open_topic(
+    folder: *const c_char,
+    serves: bool,
+    size: u32,
+    subscribers: u32,
+) -> Option<Box<End>> {
+    let end = open(CStr::from_ptr(folder), serves, size as usize, subscribers as usize);
+    end.map_err(|error| eprintln!("{error}")).ok().map(Box::new)
 }
 
 /// # Safety
@@ -81,9 +100,15 @@ pub unsafe extern "C" fn peer_send(end: &End, message: *const u8, size: u32) -> 
 }
 
 #[no_mangle]
-pub extern "C" fn peer_receive(end: &End, deliver: extern "C" fn(*mut c_void, *const u8, u32), context: *mut c_void) {
+pub extern "C" fn peer_receive(end: &End, deliver: Deliver, context: *mut c_void) {
+    peer_receive_as(end, 0, deliver, context);
+}
+
+#[no_mangle]
+pub extern "C" fn peer_receive_as(end: &End, subscriber: u32, deliver: Deliver, context: *mut c_void) {
+    let port = &end.subscribers[subscriber as usize];
     for _ in 0..QUEUE_LENGTH {
-        match end.subscriber.receive() {
+        match port.receive() {
             Ok(Some(sample)) => deliver(context, sample.as_ptr(), sample.len() as u32),
             _ => return,
         }
