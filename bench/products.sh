@@ -2,7 +2,7 @@
 # Measures Bowline beside Aeron's C and Java clients, JGroups and iceoryx2. Maven and Cargo fetch those, and this builds
 # their adapters in BUILD/bench/products. It needs `./run deps bench` and `./run build`.
 #
-#   bench/products.sh [OPTIONS OF bowline bench]    without --only: the cold start, the comparison and goodput
+#   bench/products.sh [OPTIONS OF bowline bench]    without --only: the cold start, the comparison, goodput and traffic
 #   bench/products.sh --prepare                     only builds
 #
 # BUILD is the build directory, by default build. The JVMs are slow to warm up, so JVM_SAMPLES limits their samples of
@@ -25,6 +25,7 @@ add() {
     shift 4
     cat >"$file" <<EOF
 #!/usr/bin/env bash
+[[ \$* != options ]] || exec ${*@Q} options
 [[ " \$* " =~ \\ --provider\\ ($providers)\\  && " \$* " =~ \\ --size\\ ($sizes)\\  ]] || exec echo '{"skip":true}'
 [[ " \$* " =~ \\ --cpu\\ ([0-9]+)\\  ]] && taskset -pc "\${BASH_REMATCH[1]}" \$\$ >/dev/null
 exec ${*@Q} "\$@"
@@ -100,5 +101,5 @@ add_aeron_in_c
 add_jvms
 add_crate iceoryx2 "iceoryx2 $(sed -n 's/^iceoryx2 = "=\(.*\)"/\1/p' "$root/bench/iceoryx2/Cargo.toml")" host
 [[ $* != --prepare ]] || exit 0
-[[ " $*" == *\ --only[\ =]* ]] || set -- --only cold-start,comparison,goodput "$@"
+[[ " $*" == *\ --only[\ =]* ]] || set -- --only cold-start,comparison,goodput,traffic "$@"
 exec "$build/tools/bowline" bench "$@" "${compared[@]}"

@@ -115,6 +115,35 @@ CommandLine cold_start_options(const BenchCase& bench_case, const BenchSetup& se
                : CommandLine();
 }
 
+/// The size of the messages, for both ends. `size` is the case's, or that of the raw frame for it.
+CommandLine size_options(const BenchCase& bench_case, std::uint64_t size) {
+    CommandLine words = {"--size", std::to_string(size)};
+    if (bench_case.size_min != 0) {
+        append(words, {"--size-min", std::to_string(size - (bench_case.size - bench_case.size_min))});
+    }
+    return words;
+}
+
+/// The subscribers or the orders, for both ends.
+CommandLine traffic_options(const BenchCase& bench_case) {
+    if (bench_case.orders != BenchCase::Orders::none) {
+        return {bench_case.orders == BenchCase::Orders::rare ? "--rare-orders" : "--after-silence"};
+    }
+    return bench_case.subscribers > 1 ? CommandLine{"--subscribers", std::to_string(bench_case.subscribers)}
+                                      : CommandLine();
+}
+
+CommandLine cpu_options(int end, Cores cores, const BenchSetup& setup) {
+    if (cores == Cores::own) {
+        return {"--cpu", cpu_of(end, setup)};
+    }
+    CommandLine words = {"--cpu", cpu_of(0, setup), "--share-core"};
+    if (cores == (end == 0 ? Cores::client_dedicated : Cores::server_dedicated)) {
+        append(words, {"-o", "mode=dedicated", "-o", "cpu=" + cpu_of(1, setup)});
+    }
+    return words;
+}
+
 /// The raw limit at one end, with all that its roles have in common.
 CommandLine raw_end(int end, const char* role, const BenchCase& bench_case, const BenchSetup& setup) {
     CommandLine line = at_end(end, bench_case, setup, {bench_case.on_sockets ? setup.socket : setup.limit, role});
@@ -124,6 +153,7 @@ CommandLine raw_end(int end, const char* role, const BenchCase& bench_case, cons
     }
     append(line, {"--cpu", cpu_of(end, setup)});
     append(line, cold_start_options(bench_case, setup));
+    append(line, traffic_options(bench_case));
     if (bench_case.on_sockets) {
         append(line, socket_options(end, bench_case, setup));
         append(line, {"--datagram", std::to_string(bench_case.datagram_bytes())});
@@ -138,6 +168,10 @@ CommandLine raw_end(int end, const char* role, const BenchCase& bench_case, cons
 
 }  // namespace
 
+const char* engine_name(const BenchCase& bench_case) {
+    return bench_case.is_tick_to_trade() ? kPlainName : bench_case.subscribers > 1 ? kTopicName : kUnicastName;
+}
+
 bool BenchPeer::takes_part_in(const BenchCase& bench_case) const {
     const bool on_shared_memory =
         bench_case.medium == Medium::host || (bench_case.medium == Medium::memif && bench_case.mtu == 1500);
@@ -151,7 +185,7 @@ BenchCommands raw_commands(const BenchCase& bench_case, const BenchSetup& setup)
         return peer_commands({.name = "", .program = setup.log, .options = {}, .shares_memory = true}, bench_case,
                              setup);
     }
-    if (bench_case.suite == BenchCase::Suite::tick_to_trade) {
+    if (bench_case.is_tick_to_trade()) {
         CommandLine exchange = raw_end(0, "tick", bench_case, setup);
         append(exchange, timing_of(bench_case, setup));
         return {raw_end(1, "trade", bench_case, setup), exchange, socket_to_await(bench_case, setup)};
@@ -159,7 +193,8 @@ BenchCommands raw_commands(const BenchCase& bench_case, const BenchSetup& setup)
     const bool one_way = bench_case.kind == Kind::one_way;
     const bool is_remote = bench_case.medium == Medium::device;
     CommandLine client = raw_end(0, one_way ? "flood" : "ping", bench_case, setup);
-    append(client, {"--size", std::to_string(bench_case.raw_frame_bytes())});
+    const CommandLine sizes = size_options(bench_case, bench_case.raw_frame_bytes());
+    append(client, sizes);
     append(client, timing_of(bench_case, setup));
     if (one_way) {
         // With long bursts nearly every call of the socket is a full one.
@@ -171,7 +206,9 @@ BenchCommands raw_commands(const BenchCase& bench_case, const BenchSetup& setup)
                         fmt::format("{}", static_cast<double>(setup.device.wait_ms) / 1000)});
         return {{}, client};
     }
-    return {raw_end(1, "serve", bench_case, setup), client, socket_to_await(bench_case, setup)};
+    CommandLine server = raw_end(1, "serve", bench_case, setup);
+    append(server, bench_case.size_min != 0 ? sizes : CommandLine());
+    return {server, client, socket_to_await(bench_case, setup)};
 }
 
 CommandLine trial_command(BenchCase::Medium medium, const BenchSetup& setup) {
@@ -184,8 +221,10 @@ CommandLine trial_command(BenchCase::Medium medium, const BenchSetup& setup) {
 
 BenchCommands engine_commands(const BenchCase& bench_case, const BenchSetup& setup) {
     if (bench_case.is_side_by_side()) {
-        const std::string& program = bench_case.suite == BenchCase::Suite::tick_to_trade ? setup.trade : setup.engine;
-        return peer_commands({.name = "", .program = program, .options = {}, .is_bowline = true}, bench_case, setup);
+        const std::string& program = bench_case.is_tick_to_trade() ? setup.trade : setup.engine;
+        const CommandLine options = bench_case.subscribers > 1 ? CommandLine{"--topic"} : CommandLine();
+        return peer_commands({.name = "", .program = program, .options = options, .is_bowline = true}, bench_case,
+                             setup);
     }
     const bool one_way = bench_case.kind == Kind::one_way;
     const bool is_remote = bench_case.medium == Medium::device;
@@ -208,9 +247,12 @@ BenchCommands peer_commands(const BenchPeer& peer, const BenchCase& bench_case, 
     const auto command = [&](int end, const char* role) {
         CommandLine line = at_end(end, bench_case, setup, {peer.program, role});
         append(line, peer.options);
-        append(line,
-               {"--folder", setup.folder, "--cpu", cpu_of(end, setup), "--size", std::to_string(bench_case.size)});
-        if (peer.is_bowline || bench_case.is_side_by_side()) {
+        append(line, {"--folder", setup.folder});
+        append(line, cpu_options(end, peer.cores, setup));
+        append(line, peer.has_equal_sizes ? CommandLine{"--size", std::to_string(bench_case.mean_size())}
+                                          : size_options(bench_case, bench_case.size));
+        append(line, traffic_options(bench_case));
+        if (peer.is_bowline || (bench_case.is_side_by_side() && !peer.is_built_in)) {
             const char* const provider = bench_case.on_sockets ? "udp" : "host";
             append(line, {"--provider", peer.is_bowline ? device_of(end, bench_case, setup) : provider});
             append(line, bench_case.on_sockets ? socket_options(end, bench_case, setup) : CommandLine());
@@ -239,7 +281,7 @@ TurnPlan turn_plan(const BenchCase& bench_case, const BenchSetup& setup) {
     std::int64_t turn_ms = 5;
     if (bench_case.kind == Kind::offered_rate || bench_case.medium == Medium::bridge || !bench_case.is_one_packet()) {
         turn_ms = whole_ms;  // a backlog, the repair of a loss or a long message would not fit into less
-    } else if (bench_case.suite == BenchCase::Suite::tick_to_trade) {
+    } else if (bench_case.is_tick_to_trade()) {
         turn_ms = 25;  // the desk's journal writes every 10 ms, and that belongs in its tail
     } else if (bench_case.kind == Kind::one_way) {
         turn_ms = 10;  // a flood has to fill the buffers first

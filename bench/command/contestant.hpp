@@ -15,6 +15,17 @@ using CommandLine = std::vector<std::string>;
 inline constexpr const char* kRawName = "raw device";
 inline constexpr const char* kUnicastName = "unicast";
 inline constexpr const char* kPlainName = "plain";  ///< the engine in tick to trade
+inline constexpr const char* kTopicName = "topic";  ///< the engine with several subscribers
+[[nodiscard]] const char* engine_name(const BenchCase& bench_case);
+
+/// Which CPUs a contestant of Bowline's has. Except with `own`, the polling threads of both ends take turns on the
+/// client's.
+enum class Cores : std::uint8_t {
+    own,
+    shared,            ///< the other CPU stays idle
+    client_dedicated,  ///< the other CPU has the client's dedicated worker
+    server_dedicated,
+};
 
 /// Another messaging transport, or another way of using Bowline, compared with the engine on the same medium.
 struct BenchPeer {
@@ -25,7 +36,10 @@ struct BenchPeer {
     bool is_reliable = true;
     std::uint64_t size_max = 16U << 20U;
     bool is_bowline = false;
-    std::string against = {};  ///< side by side: the name of the contestant that its figures are divided by
+    std::string against = {};      ///< side by side: the name of the contestant that its figures are divided by
+    bool is_built_in = false;      ///< it has its own choice of a provider, also side by side
+    bool has_equal_sizes = false;  ///< in a case with mixed sizes, it sends their mean instead
+    Cores cores = Cores::own;
 
     [[nodiscard]] bool takes_part_in(const BenchCase& bench_case) const;
 };

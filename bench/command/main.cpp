@@ -23,6 +23,7 @@
 #include "bench/command/report.hpp"
 #include "bench/command/runner.hpp"
 #include "bench/command/side_by_side.hpp"
+#include "bench/command/traffic.hpp"
 #include "bench/command/trial.hpp"
 #include "bench/command/trial_node.hpp"
 #include "bench/command/trial_trader.hpp"
@@ -233,8 +234,8 @@ void add_side_by_side(const BenchOptions& options, const BenchPrograms& programs
         }
         return !path.empty() && !setup.journal_folder.empty();
     };
-    const bool compares =
-        options.wants_side_by_side() && can_run("cold start, comparison and goodput", setup.engine, "peer-bowline");
+    const bool compares = (options.wants_cold_start() || options.wants_comparison() || options.wants_goodput()) &&
+                          can_run("cold start, comparison and goodput", setup.engine, "peer-bowline");
     const bool trades = options.wants_tick_to_trade() && can_run("tick to trade", setup.trade, "peer-trade");
     for (const auto& [suite, wanted] : {std::pair(Suite::cold_start, compares && options.wants_cold_start()),
                                         {Suite::comparison, compares && options.wants_comparison()},
@@ -245,12 +246,22 @@ void add_side_by_side(const BenchOptions& options, const BenchPrograms& programs
             series.insert(series.end(), more.begin(), more.end());
         }
     }
+    if (options.wants_traffic() && can_run("traffic", setup.engine, "peer-bowline") &&
+        can_run("traffic", setup.trade, "peer-trade")) {
+        std::vector<BenchPeer> others = options.no_peers ? std::vector<BenchPeer>() : programs.peers;
+        others.insert(others.end(), programs.compared.begin(), programs.compared.end());
+        const std::vector<BenchSeries> more = traffic_series(extent, setup, others, warnings);
+        series.insert(series.end(), more.begin(), more.end());
+    }
 }
 
-/// Sets up the case's packet loss or extra peers.
+/// Sets up the case's packet loss, subscribers' addresses or extra peers.
 Result<void> prepare_case(const BenchCase& bench_case, Ground& ground, const BenchSetup& setup) {
     if (bench_case.medium == Medium::bridge) {
         return ground.wires->set_loss(bench_case.loss_percent);
+    }
+    if (bench_case.subscribers > 1 && bench_case.medium == Medium::udp && ground.wires) {
+        return ground.wires->add_subscribers(bench_case.subscribers);
     }
     for (int end = 0; end < 2 && bench_case.peers > 1; ++end) {
         const std::string path = crowded_config_path(setup.config_folder, end, bench_case.peers);
@@ -354,11 +365,11 @@ Result<void> check_only(const BenchOptions& options) {
     for (const std::string& name : options.only) {
         const std::string word = protocol::lower_case(name);
         if (word != "journal" && word != "durable" && word != "cold-start" && word != "comparison" &&
-            word != "goodput" && word != "tick-to-trade" &&
+            word != "goodput" && word != "tick-to-trade" && word != "traffic" &&
             std::ranges::none_of(kMedia, [&](Medium medium) { return word == name_of(medium); })) {
             return usage_error(
                 fmt::format("--only '{}': must be host, udp, memif, virtio, veth, af_xdp, bridge, journal, durable, "
-                            "cold-start, comparison, goodput or tick-to-trade",
+                            "cold-start, comparison, goodput, tick-to-trade or traffic",
                             name));
         }
     }
@@ -368,8 +379,8 @@ Result<void> check_only(const BenchOptions& options) {
     }
     if (!options.compare.empty() && (options.between_hosts() || !options.wants_side_by_side())) {
         return usage_error(
-            "--compare applies to goodput, the cold start and the comparison, which run on one machine; with "
-            "--only, name goodput, cold-start or comparison");
+            "--compare applies to goodput, traffic, the cold start and the comparison, which run on one machine; with "
+            "--only, name goodput, traffic, cold-start or comparison");
     }
     if (!options.only.empty() && options.memif_only) {
         return usage_error("--only and --memif-only both choose the media: give one of them");

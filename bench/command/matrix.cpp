@@ -114,6 +114,43 @@ Cases tick_to_trade_cases(const BenchExtent& extent) {
     return cases;
 }
 
+Cases traffic_cases(const BenchExtent& extent) {
+    Cases cases;
+    for (const auto& [medium, wanted] : {std::pair(Medium::host, extent.with_host),
+                                         {Medium::memif, extent.with_memif},
+                                         {Medium::udp, extent.with_udp}}) {
+        if (wanted) {
+            cases.emplace_back(make(Kind::one_way, medium, 96)).size_min = 32;
+        }
+        if (wanted && medium != Medium::memif) {  // a memif joins two nodes
+            cases.emplace_back(make(Kind::one_way, medium, 64)).subscribers = 4;
+        }
+    }
+    if (extent.with_memif) {
+        for (const BenchCase::Orders orders : {BenchCase::Orders::rare, BenchCase::Orders::after_silence}) {
+            cases.emplace_back(make(Kind::round_trip, Medium::memif, 64)).orders = orders;
+        }
+        // On a shared core, a round trip would show only the switches between the processes.
+        cases.emplace_back(make(Kind::one_way, Medium::memif, 64)).has_dedicated = true;
+    }
+    for (BenchCase& one : cases) {
+        one.suite = BenchCase::Suite::traffic;
+        one.on_sockets = one.medium == Medium::udp;
+    }
+    return cases;
+}
+
+/// The end of a case's name.
+std::string traffic_words(const BenchCase& one) {
+    if (one.orders != BenchCase::Orders::none) {
+        return one.orders == BenchCase::Orders::rare ? ", rare orders" : ", after silence";
+    }
+    if (one.subscribers > 1) {
+        return fmt::format(", {} subscribers", one.subscribers);
+    }
+    return one.has_dedicated ? ", dedicated mode" : "";
+}
+
 /// What `mtu = "auto"` gives over memif.
 Cases long_packets() {
     Cases cases;
@@ -140,7 +177,7 @@ Cases idle_peers(bool quick) {
 
 bool BenchCase::is_one_packet() const { return kHeaderBytes + size <= mtu; }
 
-bool BenchCase::is_rare() const { return kind == Kind::offered_rate && rate <= kRareRate; }
+bool BenchCase::is_rare() const { return (kind == Kind::offered_rate && rate <= kRareRate) || orders != Orders::none; }
 
 bool BenchCase::takes_turns() const {
     // A user's device, and the bridge's interface for af_packet, can serve only one contestant at a time.
@@ -162,7 +199,7 @@ std::uint32_t BenchCase::raw_frame_bytes() const {
     if (medium == Medium::host) {
         return static_cast<std::uint32_t>(size);
     }
-    if (suite == Suite::tick_to_trade) {
+    if (is_tick_to_trade()) {
         return kEthernetBytes + protocol::wire::ip_udp_bytes(false) + static_cast<std::uint32_t>(size);
     }
     return kEthernetBytes + (is_one_packet() ? kHeaderBytes + static_cast<std::uint32_t>(size) : mtu);
@@ -204,16 +241,18 @@ const char* name_of(Medium medium) {
 
 std::string BenchCase::name() const {
     const std::string at = kind == Kind::offered_rate ? fmt::format(" {}/s", human_count(rate)) : "";
+    const std::string from = size_min != 0 ? fmt::format("{} to ", size_min) : "";
     const std::string bytes = size < 1024 || size % 1024 != 0 ? fmt::format("{} B", size) : protocol::format_size(size);
     const std::string loss = medium == Medium::bridge ? fmt::format(", {:g}% loss", loss_percent) : "";
     const std::string others = peers > 1 ? fmt::format(", {} peers", peers) : "";
     const std::string jumbo = medium != Medium::device && mtu != 1500 ? fmt::format(", MTU {}", mtu) : "";
     const std::string work = working_set != 0 ? ", working set " + protocol::format_size(working_set) : "";
-    const char* const what = suite == Suite::cold_start      ? "cold start"
-                             : suite == Suite::goodput       ? "goodput"
-                             : suite == Suite::tick_to_trade ? "tick to trade"
-                                                             : name_of(kind);
-    return fmt::format("{} {}{} {}{}{}{}{}", name_of(medium), what, at, bytes, loss, others, jumbo, work);
+    const char* const what = suite == Suite::cold_start ? "cold start"
+                             : suite == Suite::goodput  ? "goodput"
+                             : is_tick_to_trade()       ? "tick to trade"
+                                                        : name_of(kind);
+    return fmt::format("{} {}{} {}{}{}{}{}", name_of(medium), what, at, from + bytes, loss, others, jumbo, work) +
+           traffic_words(*this);
 }
 
 std::optional<BenchCase> BenchCase::baseline() const {
@@ -270,6 +309,9 @@ std::vector<BenchCase> side_by_side_cases(BenchCase::Suite suite, const BenchExt
     }
     if (suite == BenchCase::Suite::tick_to_trade) {
         return tick_to_trade_cases(extent);
+    }
+    if (suite == BenchCase::Suite::traffic) {
+        return traffic_cases(extent);
     }
     Cases cases;
     for (const auto& [medium, wanted] : {std::pair(Medium::host, extent.with_host),

@@ -30,7 +30,10 @@ struct BenchCase {
         comparison,     ///< round trips and rates beside other products; see side_by_side.hpp
         goodput,        ///< the same for rates on `udp` through the lossy bridge
         tick_to_trade,  ///< from a feed's datagram to the order that answers it; see bench/tick_to_trade/
+        traffic,        ///< mixed sizes, several subscribers, rare orders and dedicated mode; see traffic.hpp
     };
+    /// When orders are sent, in the traffic suite's tick to trade.
+    enum class Orders : std::uint8_t { none, rare, after_silence };
     Kind kind = Kind::round_trip;
     Medium medium = Medium::memif;
     std::uint64_t size = 64;        ///< bytes per message
@@ -41,12 +44,18 @@ struct BenchCase {
     bool on_sockets = false;        ///< the device is `udp`, whose raw limit is a bare socket that packs messages
     std::uint64_t working_set = 0;  ///< bytes that the client walks after each answer
     Suite suite = Suite::matrix;
+    std::uint64_t size_min = 0;     ///< one way: the sizes are mixed, from this to `size`; 0: they are equal
+    std::uint32_t subscribers = 1;  ///< with more than one, the engine sends on a topic
+    Orders orders = Orders::none;
+    bool has_dedicated = false;  ///< its peers are dedicated mode
 
     bool operator==(const BenchCase&) const = default;
 
+    [[nodiscard]] std::uint64_t mean_size() const { return size_min != 0 ? (size_min + size) / 2 : size; }
     /// Whether the message fits in one packet and is thus comparable with a raw packet.
     [[nodiscard]] bool is_one_packet() const;
     [[nodiscard]] bool is_side_by_side() const { return suite != Suite::matrix; }
+    [[nodiscard]] bool is_tick_to_trade() const { return suite == Suite::tick_to_trade || orders != Orders::none; }
     /// Whether messages are so far apart that the caches forget them.
     [[nodiscard]] bool is_rare() const;
     /// Whether the contestants stay alive for the whole case. Otherwise each sample starts new processes.
@@ -85,7 +94,7 @@ struct BenchExtent {
 
 /// Returns the cases in the order in which they are measured, including every baseline().
 [[nodiscard]] std::vector<BenchCase> bench_cases(const BenchExtent& extent);
-/// The same for the cold start, the comparison, goodput or tick to trade.
+/// The same for the cold start, the comparison, goodput, tick to trade or realistic traffic.
 [[nodiscard]] std::vector<BenchCase> side_by_side_cases(BenchCase::Suite suite, const BenchExtent& extent);
 
 }  // namespace bowline::tools

@@ -21,6 +21,7 @@ bench_runner_sources = files(
   'runner.cpp',
   'sampler.cpp',
   'side_by_side.cpp',
+  'traffic.cpp',
   'wires.cpp',
 )
 bench_command_sources = files(

@@ -34,12 +34,13 @@ void bind_bench(Command& command, BenchOptions& options) {
     command
         .add_option("--only", options.only,
                     "measure only these: host, udp, memif, virtio, veth (af_packet), af_xdp, bridge, journal, "
-                    "durable, cold-start, comparison, goodput, tick-to-trade")
+                    "durable, cold-start, comparison, goodput, tick-to-trade, traffic")
         .delimiter(',')
         .type_name("MEDIUM,...");
     command
-        .add_option("--compare", options.compare,
-                    "also measure this program, in cold-start, comparison and goodput; may be given several times")
+        .add_option(
+            "--compare", options.compare,
+            "also measure this program, in cold-start, comparison, goodput and traffic; may be given several times")
         .excludes(trial)
         .one_each_time()
         .type_name("NAME=PROGRAM");
@@ -58,7 +59,8 @@ void bind_bench(Command& command, BenchOptions& options) {
         "Without --quick, it also measures latency from a cold start: at a fixed rate, from the first message on, for\n"
         "unicast and topics. `--only cold-start` measures only that, in about 3 minutes. Likewise, `--only durable`\n"
         "measures a round trip with journals and the commits of a replicated topic, in about one.\n"
-        "`--only tick-to-trade` measures the time from an exchange's datagram to the order that answers it.\n\n"
+        "`--only tick-to-trade` measures the time from an exchange's datagram to the order that answers it.\n"
+        "`--only traffic` measures mixed sizes, several subscribers, rare orders and dedicated mode.\n\n"
         "Between two hosts, each with its device, address and peer:\n"
         "  bowline bench --responder --device pci:0000:3b:00.0 --address 10.0.0.2/24 --peer a=10.0.0.1\n"
         "  bowline bench             --device pci:0000:3b:00.0 --address 10.0.0.1/24 --peer b=10.0.0.2\n\n"

@@ -48,16 +48,19 @@ struct BenchOptions {
     [[nodiscard]] bool wants_tick_to_trade() const {
         return only.empty() ? !quick && !memif_only && !between_hosts() : names("tick-to-trade");
     }
+    [[nodiscard]] bool wants_traffic() const {
+        return only.empty() ? !quick && !memif_only && !between_hosts() : names("traffic");
+    }
     /// Whether a part is wanted in which other products can be measured.
     [[nodiscard]] bool wants_side_by_side() const {
-        return wants_cold_start() || wants_comparison() || wants_goodput();
+        return wants_cold_start() || wants_comparison() || wants_goodput() || wants_traffic();
     }
     /// Whether anything is measured on the medium.
     [[nodiscard]] bool uses(Medium medium) const {
         const bool is_compared = medium == Medium::host || medium == Medium::udp;
         return wants(medium) || (wants_comparison() && is_compared) ||
                (wants_tick_to_trade() && (medium == Medium::memif || medium == Medium::virtio)) ||
-               (wants_cold_start() && (is_compared || medium == Medium::memif));
+               ((wants_cold_start() || wants_traffic()) && (is_compared || medium == Medium::memif));
     }
     [[nodiscard]] bool wants_journal() const {
         return only.empty() ? !memif_only && !between_hosts() : names("journal");

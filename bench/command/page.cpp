@@ -287,6 +287,19 @@ std::string tick_to_trade_section(const Json& report) {
            plots(inside) + side_by_side_tables(part.at("results"));
 }
 
+std::string traffic_section(const Json& report) {
+    const Json part = report.value("traffic", Json());  // reports of earlier releases lack it
+    if (!part.is_object()) {
+        return "";
+    }
+    return "<h2>Realistic traffic</h2><p>Several subscribers share the receiving thread, and a message counts once all "
+           "of them have it. With <i>rare orders</i>, one tick in 1,000 gets an order, and the others update an order "
+           "book. <i>After silence</i>, a tick follows a pause of about 1 ms. A dedicated worker takes one of the two "
+           "cores, so the two applications take turns on a <i>shared core</i>. Those rates include the switches "
+           "between them.</p>\n" +
+           side_by_side_tables(part.at("results"));
+}
+
 /// Cost relative to a single peer, by peer count.
 std::string scale_section(const Json& report) {
     std::map<std::uint32_t, std::array<std::optional<double>, 4>> by_peers;
@@ -437,7 +450,7 @@ std::string html_page(const Json& report) {
                            "loopback. The raw limit is a bare socket that packs and segments too, and repeats nothing; "
                            "its messages count as raw packets.");
     html += topics_section(report) + tick_to_trade_section(report) + side_by_side_sections(report) +
-            journal_section(report);
+            traffic_section(report) + journal_section(report);
     html += loss_section(report) + goodput_section(report) + scale_section(report);
     return html + settings_section(report) + facts_section(report) + "</body></html>\n";
 }

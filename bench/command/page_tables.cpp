@@ -271,7 +271,8 @@ std::string scale_table(const Json& report) {
 std::string settings_section(const Json& report) {
     std::map<std::string, std::string> settings;
     for (const Json* result : all_results(report)) {
-        const std::string where = result->at("side_by_side").get<bool>() ? " on " + result->value("medium", "") : "";
+        std::string where = result->at("side_by_side").get<bool>() ? " on " + result->value("medium", "") : "";
+        where += result->value("subscribers", 1) > 1 ? ", several subscribers" : "";
         for (const Json& peer : result->at("peers")) {
             if (peer.contains("setting") && !peer.value("is_bowline", false)) {
                 settings.emplace(peer.at("name").get<std::string>() + where, peer.at("setting"));

@@ -84,6 +84,7 @@ Result<BenchPrograms> find_programs(const std::string& limit, bool needs_limit,
         if (const std::string path = path_of(peer.helper); !path.empty()) {
             programs.peers.push_back(
                 {peer.name, path, peer.options, peer.shares_memory, peer.is_reliable, peer.size_max});
+            programs.peers.back().is_built_in = true;
         }
     }
     return programs;

@@ -157,8 +157,9 @@ Json bench_report(const std::vector<BenchSeries>& series, const BenchContext& co
     report["comparison"] = side_by_side_report(series, BenchCase::Suite::comparison, context.sample_ms);
     report["goodput"] = side_by_side_report(series, BenchCase::Suite::goodput, context.sample_ms);
     report["tick_to_trade"] = side_by_side_report(series, BenchCase::Suite::tick_to_trade, context.sample_ms);
+    report["traffic"] = side_by_side_report(series, BenchCase::Suite::traffic, context.sample_ms);
     // These may be moved into another report, so each says for itself where it is from.
-    for (const char* part : {"journal", "durable", "cold_start", "comparison", "goodput", "tick_to_trade"}) {
+    for (const char* part : {"journal", "durable", "cold_start", "comparison", "goodput", "tick_to_trade", "traffic"}) {
         for (const char* key : {"when", "machine", "build"}) {
             if (report.at(part).is_object()) {
                 report[part][key] = Json(report.at(key));
@@ -182,8 +183,9 @@ std::vector<const Json*> all_results(const Json& report) {
     std::vector<const Json*> results;
     static const Json none;
     const Json& trading = report.contains("tick_to_trade") ? report.at("tick_to_trade") : none;  // 0.5.0 lacks it
+    const Json& traffic = report.contains("traffic") ? report.at("traffic") : none;              // 0.6.0 lacks it
     for (const Json* part :
-         {&report, &report.at("cold_start"), &report.at("comparison"), &report.at("goodput"), &trading}) {
+         {&report, &report.at("cold_start"), &report.at("comparison"), &report.at("goodput"), &trading, &traffic}) {
         for (std::size_t i = 0; part->is_object() && i < part->at("results").size(); ++i) {
             results.push_back(&part->at("results").at(i));
         }

@@ -77,7 +77,7 @@ Json against(const Pairs& pairs, const BenchSeries& baseline, CoreClass cores, b
 
 /// A side-by-side contestant's sample in one pair, or null if it has none at that distance between the cores.
 const Sample* sample_of(const BenchSeries& series, const BenchPair& pair, const std::string& name, CoreClass cores) {
-    if (name == kRawName || name == kUnicastName) {
+    if (name == kRawName || name == engine_name(series.bench_case)) {
         return pair.cores() != cores ? nullptr : name == kRawName ? &pair.raw : &pair.engine;
     }
     for (std::size_t i = 0; i < pair.peers.size(); ++i) {
@@ -442,6 +442,8 @@ Json case_report(const BenchSeries& series, const BenchSeries* baseline) {
                    {"medium", name_of(bench_case.medium)},
                    {"kind", name_of(bench_case.kind)},
                    {"size", bench_case.size},
+                   {"size_min", bench_case.size_min != 0 ? bench_case.size_min : bench_case.size},
+                   {"subscribers", bench_case.subscribers},
                    {"rate", bench_case.rate},
                    {"working_set", bench_case.working_set},
                    {"mtu", bench_case.mtu},
@@ -464,8 +466,8 @@ Json case_report(const BenchSeries& series, const BenchSeries* baseline) {
     if (bench_case.suite == BenchCase::Suite::cold_start) {
         report["distributions"] = distributions(series, series.main_class());
     }
-    if (bench_case.suite == BenchCase::Suite::tick_to_trade) {
-        report["engine_name"] = kPlainName;
+    if (bench_case.suite == BenchCase::Suite::tick_to_trade || bench_case.suite == BenchCase::Suite::traffic) {
+        report["engine_name"] = engine_name(bench_case);
     }
     report["pairs"] = Json::array();
     for (const BenchPair& pair : series.pairs) {

@@ -76,6 +76,15 @@ Result<void> Wires::set_up() {
     return run(commands);
 }
 
+Result<void> Wires::add_subscribers(std::uint32_t subscribers) {
+    Commands commands;
+    for (int i = 1; i < static_cast<int>(subscribers); ++i) {
+        commands.push_back(
+            {"ip", "-n", name_ + "-b", "address", "replace", kernel_address(1 + i, false) + "/24", "dev", "eth1"});
+    }
+    return run(commands);
+}
+
 Result<void> Wires::add_bridge() {
     const std::string space = name_ + "-s";
     Commands commands = {{"ip", "netns", "add", space}};

@@ -23,6 +23,8 @@ public:
     /// `folder` receives command output. Call it while the process has only one thread.
     static Result<Wires> make(const std::string& folder);
 
+    /// Gives b the addresses that follow its own on eth1, so that it has one for each subscriber.
+    Result<void> add_subscribers(std::uint32_t subscribers);
     /// Needs `nft` and kernel support for bridge filtering.
     Result<void> add_bridge();
     /// Sets random packet loss on the bridges, in each direction.

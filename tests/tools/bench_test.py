@@ -12,12 +12,13 @@ import pathlib
 import shutil
 import signal
 import socket
+import struct
 import subprocess
 import sys
 import tempfile
 import time
 import unittest
-from typing import Callable
+from typing import Any, Callable
 
 sys.path.append(str(pathlib.Path(__file__).resolve().parents[1]))
 import rights  # noqa: E402
@@ -382,6 +383,100 @@ class SideBySideTest(unittest.TestCase):
         self.assertEqual(len(files), sum(len(result["distributions"]) for result in cold))
 
 
+def mixed_size(number: int, least: int, most: int) -> int:
+    """The formula of bench/peers/README.md."""
+    product = number * 0x9E3779B97F4A7C15 % 2**64
+    fraction = (product ^ product >> 32) * 0x9E3779B97F4A7C15 % 2**64 >> 32
+    return least + (fraction * (most - least + 1) >> 32)
+
+
+def record(kind: int, number: int, size: int) -> bytes:
+    """A message of bench/limit/message.hpp after its length, as the bare socket sends it."""
+    return struct.pack("<HII", size, 0x1317ECB1, kind) + (struct.pack("<Q", number) * size)[:size - 8]
+
+
+class TrafficTest(unittest.TestCase):
+    def test_every_case_with_a_program_that_knows_the_options_and_one_that_does_not(self) -> None:
+        with tempfile.TemporaryDirectory() as output:
+            new = write_script(f"{output}/new", f'case "$*" in *"--provider udp"*) exec {peer_program("socket")} "$@";;'
+                                                f' esac; exec {peer_program("log")} "$@"')
+            old = write_script(f"{output}/old", f'echo "$*" >>{output}/asked; exit 2')
+            done = bench("--only", "traffic", "--pairs", "1", "--time", "10ms", "--output", output, "--no-peers",
+                         "--compare", f"New={new}", "--compare", f"Old={old}")
+            self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+            self.assertEqual(pathlib.Path(output, "asked").read_text(), "options\n")
+            report, page = report_in(output)
+        results = report["traffic"]["results"]
+        mixed = ["unicast", "topic", "unicast, all 64 B", "topic, all 64 B"]
+        self.assertEqual({case["name"]: [case["engine_name"], *(peer["name"] for peer in case["peers"])]
+                          for case in report["results"] + results}, {
+            "host one way 32 to 96 B": [*mixed, "New"], "host one way 64 B, 4 subscribers": ["topic", "New"],
+            "memif one way 32 to 96 B": mixed,
+            "udp one way 32 to 96 B": [*mixed, "New"], "udp one way 64 B, 4 subscribers": ["topic", "New"],
+            "memif tick to trade 64 B, rare orders": ["plain"], "memif tick to trade 64 B, after silence": ["plain"],
+            "memif one way 64 B, dedicated mode": ["unicast", "inline, shared core", "dedicated sender, shared core",
+                                                   "dedicated receiver, shared core"]})
+        self.assertIn("left out: mixed sizes: Old: its answer to `options` does not name --size-min",
+                      report["warnings"])
+        for case in results:
+            with self.subTest(case["name"]):
+                self.assertIn(case["name"], page)
+                self.assertIn(case["name"], done.stdout)
+                self.assertEqual([peer["failure"] for peer in case["peers"] if "failure" in peer], [])
+                self.check_samples(case, case["pairs"][0]["raw"], case["pairs"][0]["engine"])
+
+    def check_samples(self, case: dict[str, Any], raw: dict[str, Any], engine: dict[str, Any]) -> None:
+        """On a busy machine, the samples of the peers may all be discarded."""
+        if case["kind"] == "one way":
+            self.assertEqual(engine["lost"], 0)
+            self.assertEqual("to 4 nodes" in engine["setting"], case["subscribers"] == 4)
+            self.assertGreater(raw["packets_per_s"], 0)
+            for peer in (peer for peer in case["peers"] if peer["samples"] and peer["is_bowline"]):
+                self.assertEqual(peer["lost"]["max"], 0, peer["name"])
+                self.assertEqual("mode=dedicated" in peer["setting"], "dedicated sender" in peer["name"])
+        for sample in (raw, engine) if "tick to trade" in case["name"] else ():
+            self.assertEqual(sample["orders"], sample["ticks"])
+            self.assertGreater(sample["count"], 0)
+            without_order = sample["datagrams"] - sample["orders"]
+            self.assertEqual((without_order > 0, without_order % 999), ("rare orders" in case["name"], 0))
+
+    def test_the_server_counts_only_whole_messages_of_the_right_size_that_every_subscriber_has(self) -> None:
+        sizes = {number: mixed_size(number, 32, 96) for number in range(1, 21)}
+        flood = [record(3, number, size) for number, size in sizes.items()]
+        damaged = next(number for number, size in sizes.items() if number > 2 and size % 8 != 0)
+        flawed = list(flood)
+        flawed[damaged - 1] = flood[damaged - 1][:-1] + b"\xff"
+        flawed[1] = record(3, 2, sizes[2] + 1 if sizes[2] < 96 else 95)
+        with tempfile.TemporaryDirectory() as folder, socket.socket(type=socket.SOCK_DGRAM) as client:
+            client.bind(("127.0.0.1", 0))
+            client.settimeout(60)
+            port = client.getsockname()[1]
+            server = subprocess.Popen(
+                [peer_program("socket"), "serve", "--own-address", "127.0.0.2", "--own-port", str(port), "--port",
+                 str(port), "--size", "96", "--size-min", "32", "--subscribers", "2", "--cold-start", f"{folder}/up"])
+            self.addCleanup(server.wait)
+            self.addCleanup(server.kill)
+            while not os.path.exists(f"{folder}/up"):
+                self.assertIsNone(server.poll())
+                time.sleep(0.01)
+            for address, records in (("127.0.0.2", flood), ("127.0.0.3", flawed)):
+                client.sendto(b"".join(records) + record(4, 20, 64), (address, port))
+            self.assertEqual(struct.unpack_from("<BxxxQQQ", client.recv(2048), 6),
+                             (5, 20, 18, sum(sizes.values()) - sizes[2] - sizes[damaged]))
+
+    def test_what_the_programs_refuse(self) -> None:
+        for name, wrong, named in [("socket", ["--size-min", "31"], "--size-min must be from 32 to --size"),
+                                   ("socket", ["--size-min", "65"], "--size-min must be from 32 to --size"),
+                                   ("socket", ["--subscribers", "17"], "--subscribers"),
+                                   ("bowline", ["--subscribers", "2"], "--subscribers needs --topic"),
+                                   ("trade", ["--rare-orders", "--desk", "x"], "excludes")]:
+            with self.subTest(wrong):
+                done = subprocess.run([peer_program(name), "flood", *wrong], capture_output=True, text=True,
+                                      timeout=60, check=False)
+                self.assertNotEqual(done.returncode, 0)
+                self.assertIn(named, done.stderr)
+
+
 class ProductsTest(unittest.TestCase):
     """Builds the adapters with their linters, and runs each in every case. It needs Maven's and Cargo's registries."""
 
@@ -394,8 +489,8 @@ class ProductsTest(unittest.TestCase):
         for built in glob.glob(f"{environment['BUILD']}/bench/products/target/release/.fingerprint/bowline-peer-*"):
             shutil.rmtree(built)
         with tempfile.TemporaryDirectory() as output:
-            done = subprocess.run([script, "--pairs", "1", "--time", "20ms", "--output", output], capture_output=True,
-                                  text=True, env=environment, check=False)
+            done = subprocess.run([script, "--pairs", "1", "--time", "20ms", "--output", output, "--no-peers"],
+                                  capture_output=True, text=True, env=environment, check=False)
             self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
             report, page = report_in(output)
         has_rust = "left out: iceoryx2" not in done.stderr
@@ -403,10 +498,12 @@ class ProductsTest(unittest.TestCase):
         aerons = ["Aeron"] * (1 if "left out: Aeron" in done.stderr else 2)
         expected = {"host": [*aerons, "iceoryx2"] if has_rust else aerons, "memif": [],
                     "udp": [*aerons, "JGroups"], "bridge": [*aerons, "JGroups"]}
-        for part in filter(None, (report[name] for name in ("cold_start", "comparison", "goodput"))):
+        for part in filter(None, (report[name] for name in ("cold_start", "comparison", "goodput", "traffic"))):
             for result in part["results"]:
                 others = [peer for peer in result["peers"] if peer["name"][0].isupper() or "iceoryx" in peer["name"]]
-                self.assertEqual([peer["name"].split()[0] for peer in others], expected[result["medium"]])
+                self.assertEqual([peer["name"].split()[0] for peer in others],
+                                 [name for name in expected[result["medium"]]
+                                  if name != "JGroups" or result["subscribers"] == 1])
                 self.assertIn(result["name"], page)
                 for peer in result["peers"]:
                     self.assertNotIn("failure", peer, result["name"])

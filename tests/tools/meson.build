@@ -98,8 +98,10 @@ if dpdk.found()
     'bench': {'class': 'TwoHostsTest', 'suite': ['dpdk', 'slow']},
     'bench-virtio': {'class': 'VirtioTest', 'suite': 'dpdk', 'needs': [limit, peer_topics]},
     'bench-tick-to-trade': {'class': 'TickToTradeTest', 'suite': 'dpdk', 'needs': [limit, peer_trade]},
+    'bench-traffic': {'class': 'TrafficTest', 'suite': 'dpdk', 'timeout': 400,
+      'needs': [limit, peer_bowline, peer_log, peer_socket, peer_trade]},
     'bench-products': {'class': 'ProductsTest', 'suite': ['new-projects', 'slow'], 'timeout': 900,
-      'needs': [limit, peer_bowline, peer_library, peer_log, peer_socket]},
+      'needs': [limit, peer_bowline, peer_library, peer_log, peer_socket, peer_trade]},
     'bench-side-by-side': {'class': 'SideBySideTest', 'suite': ['dpdk', 'slow']},
     'bench-matrix': {'class': 'BenchTest', 'suite': ['dpdk', 'slow']},
   }
