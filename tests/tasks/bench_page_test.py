@@ -123,6 +123,39 @@ class SideBySide(unittest.TestCase):
             "| sent with | 0% loss | 0.1% loss |", "| unicast | 52 M/s | 52 M/s |", "| J | – | 7.0 k/s |"])
 
 
+class Traffic(unittest.TestCase):
+    def lines_after(self, name: str) -> list[str]:
+        """The table that follows a part that has no figures."""
+        def one(name: str, figures: dict[str, object], **more: object) -> dict[str, object]:
+            return {"name": name, "medium": name.split()[0], "kind": "one way" if "one way" in name else "round trip",
+                    "size": 64, "size_min": 64, "subscribers": 1, **figures, **more}
+
+        rate = {"msgs_per_s": around(7e6)}
+        part = report(
+            one("udp one way 32 to 96 B", flood(peers=[entrant("X", rate), entrant("topic", rate)]), size_min=32),
+            one("udp one way 64 B, 4 subscribers", flood(), subscribers=4, engine_name="topic"),
+            one("memif tick to trade 64 B, rare orders", trips(), engine_name="plain"),
+            one("memif one way 64 B, dedicated mode", flood(peers=[entrant("receiver", rate)])))
+        found = lines(name, bench_report.merged({"results": [], "traffic": part}, {}))
+        self.assertIn("has no figures", found[0])
+        self.assertTrue(found[-1].startswith("`bench/figures.sh traffic`: 2026-01-02, machine A"), found)
+        return found[2:-1]
+
+    def test_rates_follow_the_comparison(self) -> None:
+        self.assertEqual(self.lines_after("comparison"), [
+            "| device | sent with | 32 to 96 B | 64 B, 4 subscribers |", "| udp | raw device | 26 M/s | 26 M/s |",
+            "| udp | unicast | 52 M/s | – |", "| udp | topic | 7.0 M/s | 52 M/s |", "| udp | X | 7.0 M/s | – |"])
+
+    def test_rare_orders_follow_tick_to_trade(self) -> None:
+        self.assertEqual(self.lines_after("tick-to-trade")[1:], [
+            "| memif | rare orders | raw device | 300 ns | – |",
+            "| memif | rare orders | plain | 400 ns | 1.3 (1.2–1.4) |"])
+
+    def test_dedicated_mode_follows_the_devices(self) -> None:
+        self.assertEqual(self.lines_after("devices")[2:], [
+            "| memif | unicast | 52 M/s | 2.0 (1.8–2.2) |", "| memif | receiver | 7.0 M/s | – |"])
+
+
 class Headline(unittest.TestCase):
     def test_it_leads_with_a_dpdk_device_and_prefers_a_commit_on_packets(self):
         whole = report(case({**trips(), "engine": tail(400)}, medium="memif"))

@@ -6,6 +6,7 @@ from collections.abc import Callable
 
 import bench_side_by_side
 import bench_tables
+import bench_traffic
 from bench_figures import NONE, Json, table
 from bench_report import SCRIPTS
 from bench_side_by_side import NOBODY, RATE, RAW, best_text, case_named, contestants, product_of
@@ -21,6 +22,10 @@ PARTS: dict[str, tuple[str, Callable[[Json], list[str]]]] = {
     "journal": ("journal", bench_tables.journal_table),
     **{name: (name, bench_tables.script_table) for name in SCRIPTS},
 }
+# The part `traffic` has no place of its own. Each of its tables follows that of the part with the same subject.
+TRAFFIC: dict[str, Callable[[Json], list[str]]] = {"tick-to-trade": bench_traffic.orders_table,
+                                                   "devices": bench_traffic.dedicated_table,
+                                                   "comparison": bench_traffic.rates_table}
 GENERATED = re.compile(r"^(<!-- generated: (\S+) -->\n).*?^(<!-- end -->)$", re.MULTILINE | re.DOTALL)
 
 
@@ -28,7 +33,8 @@ def parts_of(report: Json) -> dict[str, Json]:
     """Those that were measured, by name."""
     cases = bench_tables.device_cases(report)
     whole: Json = {**report, "devices": {**report, "results": cases} if cases else None}
-    return {name: whole[key] for name, (key, _) in PARTS.items() if whole.get(key)}
+    keys = {**{name: key for name, (key, _) in PARTS.items()}, "traffic": "traffic"}
+    return {name: whole[key] for name, key in keys.items() if whole.get(key)}
 
 
 def machine(part: Json) -> str:
@@ -66,14 +72,21 @@ def cores(cases: list[Json]) -> str:
     return f" Cores: {usual}." + "".join(f" {it.capitalize()}: {'; '.join(names)}." for it, names in others.items())
 
 
-def part_lines(name: str, parts: dict[str, Json]) -> list[str]:
-    command = f"`bench/figures.sh {name}`"
+def with_origin(name: str, make_table: Callable[[Json], list[str]], parts: dict[str, Json]) -> list[str]:
+    """A table of that part, and the line that says where it is from. Empty without figures."""
     part = parts.get(name)
-    if not part or not (lines := PARTS[name][1](part)):
-        return [f"{command} measures this table. The report has no figures for it."]
+    if not part or not (lines := make_table(part)):
+        return []
     disk = f", {part['file_system']}" if "file_system" in part else ""
-    return [*lines, "", f"{command}: {part['when'].split()[0]}, machine {machines(parts)[setup(part)]}{disk}, "
-                        f"commit {part['build']['commit']}.{cores(part.get('results', []))}"]
+    return [*lines, "", f"`bench/figures.sh {name}`: {part['when'].split()[0]}, machine {machines(parts)[setup(part)]}"
+                        f"{disk}, commit {part['build']['commit']}.{cores(part.get('results', []))}"]
+
+
+def part_lines(name: str, parts: dict[str, Json]) -> list[str]:
+    lines = (with_origin(name, PARTS[name][1], parts)
+             or [f"`bench/figures.sh {name}` measures this table. The report has no figures for it."])
+    traffic = with_origin("traffic", TRAFFIC[name], parts) if name in TRAFFIC else []
+    return [*lines, "", *traffic] if traffic else lines
 
 
 def with_tables(page: str, report: Json) -> str:

@@ -1,0 +1,45 @@
+"""The manual's tables of realistic traffic. Each comes with a sentence that introduces it."""
+
+from bench_figures import Json, table
+from bench_side_by_side import NOBODY, RATE, contestants, names_in
+
+
+def cases_ending(part: Json, *endings: str) -> list[Json]:
+    return [case for case in part["results"] if case["name"].endswith(endings)]
+
+
+def introduced(sentence: str, lines: list[str]) -> list[str]:
+    return [sentence, "", *lines] if lines else []
+
+
+def orders_table(part: Json) -> list[str]:
+    """A sample has too few orders for a higher percentile."""
+    keys = ("p50", "p90")
+    rows = [[case["medium"], case["name"].partition(", ")[2], name, *map(one.text, keys), one.ratio("p50")]
+            for case in cases_ending(part, "rare orders", "after silence") for name, one in contestants(case).items()]
+    return introduced("Here, [orders are rare, or follow a silence](BENCHMARKING.md#rare-orders).",
+                      table(["device", "traffic", "set-up", *keys, "p50 ratio"], rows, labels=3))
+
+
+def rates_table(part: Json) -> list[str]:
+    """A column for each kind of traffic, and a row for each device and contestant."""
+    cases = [case for case in part["results"] if case["size_min"] != case["size"] or case["subscribers"] > 1]
+    found = {(case["medium"], case["name"].partition(" one way ")[2]): contestants(case) for case in cases}
+    titles = list({title: None for _, title in found})
+    rows = []
+    for medium in {medium: None for medium, _ in found}:
+        columns = [found.get((medium, title), {}) for title in titles]
+        rows += [[medium, name, *(column.get(name, NOBODY).text(RATE) for column in columns)]
+                 for name in names_in(columns)]
+    return introduced("These are one-way rates with [mixed sizes](BENCHMARKING.md#mixed-sizes), and to\n"
+                      "[several subscribers](BENCHMARKING.md#several-subscribers) that share one core.",
+                      table(["device", "sent with", *titles], rows, labels=2))
+
+
+def dedicated_table(part: Json) -> list[str]:
+    rows = [[case["medium"], name, one.text(RATE), one.ratio(RATE)]
+            for case in cases_ending(part, "dedicated mode") for name, one in contestants(case).items()]
+    return introduced("In [dedicated mode](BENCHMARKING.md#dedicated-mode), the worker takes one of the two cores. "
+                      "Both applications share the other, so those\none-way rates are lower bounds. Unicast's ratio is "
+                      "to the raw device, and all others are to unicast.",
+                      table(["device", "sent with", "rate", "ratio"], rows, labels=2))
