@@ -4,27 +4,33 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
-#include <optional>
 #include <vector>
 
 #include "bowline/journal.hpp"
 #include "bowline/result.hpp"
 #include "protocol/topics/records.hpp"
+#include "protocol/wire/bytes.hpp"
 
 namespace bowline::engine::journal_reader {
 
-/// The entry of a well-formed record, without the fields that its batch supplies.
-inline JournalEntry entry_of_record(const std::byte* record, std::uint64_t number) {
+/// To copy this takes a few moves, whereas GCC clears a new entry with a string instruction, which is slow to start.
+inline constexpr JournalEntry kEmptyEntry = {};
+
+/// Makes an empty entry that of a well-formed record, without the fields that its batch supplies. An entry is filled
+/// where it is returned, because a copy of fields that have just been stored stalls the processor.
+inline void describe_record(JournalEntry& entry, const std::byte* record, std::uint64_t number) {
     const protocol::topics::RecordWord word = protocol::topics::word_of(record);
-    JournalEntry entry{.kind = JournalEntry::Kind::message,
-                       .number = number,
-                       .last = number,
-                       .key = protocol::topics::key_of(record),
-                       .bytes = {record + word.message_offset(), word.length()}};
-    if (const std::optional<std::int64_t> sent_ns = protocol::topics::stamp_of(record)) {
-        entry.send_time = std::chrono::system_clock::time_point(std::chrono::nanoseconds(*sent_ns));
+    const std::byte* const message = record + word.message_offset();
+    entry.kind = JournalEntry::Kind::message;
+    entry.number = entry.last = number;
+    entry.bytes = {message, word.length()};
+    if (word.is_keyed()) {
+        entry.key.emplace(protocol::wire::load_le64(record + protocol::topics::RecordWord::kBytes));
     }
-    return entry;
+    if (word.is_stamped()) {
+        const auto sent_ns = static_cast<std::int64_t>(protocol::wire::load_le64(message + word.length()));
+        entry.send_time.emplace(std::chrono::nanoseconds(sent_ns));
+    }
 }
 
 inline Error empty_batch_error() { return {Error::Kind::misuse, "a batch must have room for at least 1 message"}; }

@@ -17,17 +17,17 @@ public:
     void report() { is_wanted_ = true; }
     /// Whether an entry comes before the record's message.
     [[nodiscard]] bool is_due(const std::byte* record) {
-        return Notices::are_in(record) && (is_wanted_ ? taken_ < Notices::of(record).size() : warn_of_gap(record));
+        return Notices::are_in(record) && (is_wanted_ ? has_untaken(record) : warn_of_gap(record));
     }
-    /// Needs is_due(). The entry has the epoch, the times and the log of the record's `message`.
-    [[nodiscard]] JournalEntry take(const std::byte* record, JournalEntry message) {
+    /// Needs is_due(). Turns the entry of the record's message into that of the event before it, which keeps the epoch,
+    /// the times and the log.
+    [[gnu::cold, gnu::noinline]] void take(const std::byte* record, JournalEntry& entry) {
         const protocol::topics::Notice notice = Notices::of(record).begin()[taken_++];
-        message.kind = notice.kind == protocol::topics::Notice::Kind::gap ? JournalEntry::Kind::ingest_gap
-                                                                          : JournalEntry::Kind::ingest_restarted;
-        message.number = notice.first;
-        message.last = notice.last;
-        message.bytes = {};
-        return message;
+        entry.kind = notice.kind == protocol::topics::Notice::Kind::gap ? JournalEntry::Kind::ingest_gap
+                                                                        : JournalEntry::Kind::ingest_restarted;
+        entry.number = notice.first;
+        entry.last = notice.last;
+        entry.bytes = {};
     }
     /// The reader has moved to another record.
     void on_moved() { taken_ = 0; }
@@ -35,6 +35,9 @@ public:
 private:
     using Notices = protocol::topics::Notices;
 
+    [[gnu::cold, gnu::noinline]] [[nodiscard]] bool has_untaken(const std::byte* record) const {
+        return taken_ < Notices::of(record).size();
+    }
     /// Returns false.
     [[gnu::cold, gnu::noinline]] bool warn_of_gap(const std::byte* record) {
         for (const protocol::topics::Notice& notice : Notices::of(record)) {

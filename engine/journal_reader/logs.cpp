@@ -82,10 +82,6 @@ JournalEntry::Cause cause_of(journal::GapCause cause) {
     return JournalEntry::Cause::damaged;
 }
 
-std::chrono::system_clock::time_point time_of(std::uint64_t ns) {
-    return std::chrono::system_clock::time_point(std::chrono::nanoseconds(std::min<std::uint64_t>(ns, INT64_MAX)));
-}
-
 JournalLog log_of(const journal::LogInfo& info) {
     if (info.fault) {
         return {.state = JournalLog::State::unreadable, .path = info.path, .error = info.fault->message};

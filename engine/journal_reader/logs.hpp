@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -19,7 +20,9 @@ namespace bowline::engine::journal_reader {
 Error error_of(const journal::Fault& fault);
 JournalEntry::Cause cause_of(journal::GapCause cause);
 JournalLog log_of(const journal::LogInfo& info);
-std::chrono::system_clock::time_point time_of(std::uint64_t ns);
+inline std::chrono::system_clock::time_point time_of(std::uint64_t ns) {
+    return std::chrono::system_clock::time_point(std::chrono::nanoseconds(std::min<std::uint64_t>(ns, INT64_MAX)));
+}
 
 /// The system would take a path only up to a NUL, and an empty one for the root once a name is appended.
 Result<void> check_path(const std::string& path);

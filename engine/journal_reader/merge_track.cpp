@@ -1,12 +1,19 @@
 #include "engine/journal_reader/merge_track.hpp"
 
 #include <algorithm>
+#include <span>
 #include <utility>
 
-#include "engine/journal_reader/batch_builder.hpp"
 #include "engine/journal_reader/logs.hpp"
 
 namespace bowline::engine::journal_reader {
+
+namespace {
+
+/// What a track that keeps its file reads at a time. So little is still in the cache when it is used.
+constexpr std::size_t kOpenFileAheadBytes = std::size_t{64} << 10U;
+
+}  // namespace
 
 MergeTrack::MergeTrack(const JournalLog& log, std::unique_ptr<journal::Reader> reader, Budget budget)
     : log_(&log), reader_(std::move(reader)), budget_(budget) {
@@ -18,6 +25,8 @@ void MergeTrack::seek(std::uint64_t number) {
     timeline_ = journal::Timeline::of_head(reader_->head(), budget_.latest_ns);
     runs_.clear();
     run_ = 0;
+    record_ = nullptr;
+    resize_window(0);
     unread_ = number;
 }
 
@@ -25,6 +34,51 @@ journal::Outcome<std::uint64_t> MergeTrack::number_at(std::int64_t time_ns) {
     auto number = reader_->number_at(static_cast<std::uint64_t>(std::max<std::int64_t>(time_ns, 0)));
     reader_->close_file();
     return number;
+}
+
+std::size_t MergeTrack::ahead_bytes() const {
+    return std::min(budget_.window_bytes / 2, budget_.keeps_file ? kOpenFileAheadBytes : SIZE_MAX);
+}
+
+void MergeTrack::resize_window(std::size_t bytes) {
+    window_.reset();
+    window_bytes_ = 0;
+    if (bytes != 0) {
+        window_ = std::make_unique_for_overwrite<std::byte[]>(bytes + kPrefetchBytes + 64);
+        window_bytes_ = bytes;
+    }
+}
+
+journal::Outcome<journal::Item> MergeTrack::read(std::vector<std::byte>& scratch) {
+    for (;;) {
+        journal::Outcome<journal::Item> item =
+            reader_->next(std::span(window_.get(), window_bytes_).subspan(used_bytes_));
+        if (!item || item->kind != journal::Item::Kind::needs_room || used_bytes_ != 0) {
+            return item;
+        }
+        if (item->bytes > budget_.window_bytes) {
+            return read_part(scratch);
+        }
+        // A short log gets a small window, as if each message that is left took as much as this batch.
+        const std::uint64_t messages = std::min<std::uint64_t>(log_->newest + 1 - unread_, ahead_bytes());
+        resize_window(std::max(item->bytes, std::min({ahead_bytes(), log_->bytes, messages * item->bytes})));
+    }
+}
+
+/// The rest of the batch is read again later.
+journal::Outcome<journal::Item> MergeTrack::read_part(std::vector<std::byte>& scratch) {
+    journal::Outcome<journal::Item> item = reader_->next_growing(scratch);
+    if (item && item->kind == journal::Item::Kind::batch) {
+        const std::size_t room = std::max(budget_.window_bytes, protocol::topics::word_of(item->records.data()).size());
+        const auto run = protocol::topics::measure_run(item->records.first(std::min(room, item->records.size())));
+        if (run.bytes > window_bytes_) {
+            resize_window(run.bytes);
+        }
+        std::copy_n(item->records.data(), run.bytes, window_.get());
+        item->count = run.count;
+        item->records = {window_.get(), run.bytes};
+    }
+    return item;
 }
 
 void MergeTrack::keep(journal::Item item) {
@@ -45,45 +99,35 @@ void MergeTrack::keep(journal::Item item) {
         return;
     }
     item.count = std::min(item.count, end - item.first);
-    std::size_t bytes = 0;
     if (item.kind == Kind::batch) {
-        // The rest of a long batch is read again later.
-        const std::size_t room =
-            std::max(budget_.window_bytes - records_.size(), protocol::topics::word_of(item.records.data()).size());
-        const auto run =
-            protocol::topics::measure_run(item.records.first(std::min(room, item.records.size())), item.count);
-        item.count = run.count;
-        bytes = run.bytes;
-        records_.reserve(records_.size() + bytes > records_.capacity()
-                             ? std::max(records_.size() + bytes, std::min(2 * records_.size(), budget_.window_bytes))
-                             : 0);
+        used_bytes_ = static_cast<std::size_t>(item.records.data() - window_.get()) + item.records.size();
     }
-    const journal::Bytes kept = std::exchange(item.records, {}).first(bytes);
     const std::uint64_t after = item.first + item.count;
     runs_.push_back(std::move(item));
-    records_.insert(records_.end(), kept.begin(), kept.end());
     unread_ = after;
 }
 
 journal::Outcome<void> MergeTrack::fill(std::vector<std::byte>& scratch) {
     runs_.clear();
-    records_.clear();
-    run_ = offset_ = 0;
-    if (records_.capacity() > budget_.window_bytes) {
-        records_.shrink_to_fit();
+    run_ = used_bytes_ = 0;
+    if (window_bytes_ > budget_.window_bytes) {
+        resize_window(0);
     }
     journal::Outcome<void> outcome;
-    // Half of the window is enough, so that few batches are divided.
-    while (outcome && unread_ <= log_->newest &&
-           records_.size() + runs_.size() * 2 * sizeof(journal::Item) < budget_.window_bytes / 2) {
+    while (unread_ <= log_->newest && used_bytes_ + runs_.size() * 2 * sizeof(journal::Item) < ahead_bytes()) {
         if (reader_->position() != unread_) {
             reader_->seek(unread_);
         }
-        if (journal::Outcome<journal::Item> item = reader_->next_growing(scratch)) {
-            keep(*std::move(item));
-            enter_run();
-        } else {
+        journal::Outcome<journal::Item> item = read(scratch);
+        if (!item) {
             outcome = item.fault();
+        }
+        if (!item || item->kind == journal::Item::Kind::needs_room) {
+            break;
+        }
+        keep(*std::move(item));
+        if (runs_.size() == 1) {
+            enter_run();
         }
     }
     if (!budget_.keeps_file || unread_ > log_->newest) {
@@ -91,40 +135,46 @@ journal::Outcome<void> MergeTrack::fill(std::vector<std::byte>& scratch) {
     }
     if (runs_.empty()) {
         runs_.shrink_to_fit();
-        records_.shrink_to_fit();
+        resize_window(0);
         return outcome;
     }
     return {};  // the next call meets a fault again
 }
 
-void MergeTrack::enter_run() {
+[[gnu::noinline]] void MergeTrack::skip_other_keys(std::span<const std::uint64_t> keys) {
+    for (; record_ != nullptr; pop()) {
+        const std::optional<std::uint64_t> key = protocol::topics::key_of(record_);
+        if (!key || std::ranges::binary_search(keys, *key)) {
+            break;
+        }
+    }
+}
+
+[[gnu::noinline]] void MergeTrack::enter_run() {
+    record_ = nullptr;
     if (!has_item()) {
         return;
     }
     const journal::Item& run = runs_[run_];
-    is_message_ = run.kind == journal::Item::Kind::batch;
     number_ = run.first;
     run_end_ = run.first + run.count;
-    if (is_message_) {
+    run_epoch_ = run.epoch;
+    if (run.kind == journal::Item::Kind::batch) {
+        record_ = run.records.data();
+        run_time_ = time_of(run.time_ns);
         run_time_ns_ = time_of(timeline_->time_of(run.first, run.time_ns)).time_since_epoch().count();
     }
 }
 
-JournalEntry MergeTrack::entry() const {
+[[gnu::cold, gnu::noinline]] void MergeTrack::describe_loss(JournalEntry& entry) const {
     const journal::Item& run = runs_[run_];
-    if (is_message_) {
-        JournalEntry entry = entry_of_record(record(), number_);
-        entry.epoch = run.epoch;
-        entry.time = time_of(run.time_ns);
-        return entry;
-    }
     const bool is_gap = run.kind == journal::Item::Kind::gap;
-    return {.kind = is_gap ? JournalEntry::Kind::gap : JournalEntry::Kind::rewound,
-            .cause = is_gap ? cause_of(run.cause) : JournalEntry::Cause::none,
-            .number = run.first,
-            .last = run_end_ - 1,
-            .epoch = run.epoch,
-            .file = run.file};
+    entry.kind = is_gap ? JournalEntry::Kind::gap : JournalEntry::Kind::rewound;
+    entry.cause = is_gap ? cause_of(run.cause) : JournalEntry::Cause::none;
+    entry.number = run.first;
+    entry.last = run_end_ - 1;
+    entry.epoch = run.epoch;
+    entry.file = run.file;
 }
 
 }  // namespace bowline::engine::journal_reader

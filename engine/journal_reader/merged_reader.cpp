@@ -1,9 +1,8 @@
-// MergedJournalReader: a heap of the next item of each topic.
+// MergedJournalReader: a tournament of the next item of each topic.
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <new>
 #include <numeric>
@@ -25,13 +24,14 @@
 #include "engine/journal_reader/ingest_events.hpp"
 #include "engine/journal_reader/logs.hpp"
 #include "engine/journal_reader/merge_track.hpp"
+#include "engine/journal_reader/tournament.hpp"
 #include "engine/simulation/simulated_machine.hpp"
 #include "journal/listing.hpp"
 #include "journal/posix_disk.hpp"
 #include "journal/reader.hpp"
 #include "os/memory_limit.hpp"
 #include "protocol/printable.hpp"
-#include "protocol/topics/records.hpp"
+#include "protocol/topics/frames.hpp"
 
 namespace bowline {
 
@@ -49,8 +49,6 @@ Error moved_merge_error() { return {Error::Kind::misuse, "this MergedJournalRead
 
 struct detail::MergedReaderState {
     using Track = engine::journal_reader::MergeTrack;
-    /// A track's time and index. The tracks are sorted by name, so the index breaks a tie.
-    using Turn = std::pair<std::int64_t, std::uint32_t>;
 
     [[gnu::cold]] Result<void> open(std::vector<JournalLog> given);
 
@@ -59,9 +57,9 @@ struct detail::MergedReaderState {
                logs[index].publisher == logs[index - 1].publisher;
     }
 
-    /// After the tracks have moved. It needs no memory.
+    /// After the tracks have moved. Only the first call needs memory.
     void restart() {
-        turns.clear();
+        turns.reset(tracks.size());
         ingest_events.on_moved();
         unplaced.clear();
         for (std::uint32_t index = 0; index < tracks.size(); ++index) {
@@ -73,27 +71,25 @@ struct detail::MergedReaderState {
 
     /// Moves a track over the messages of its window that have other keys. Returns whether it has an item left.
     bool skip_unwanted(Track& track) const {
-        for (; keys && track.has_item() && track.record() != nullptr; track.pop()) {
-            const std::optional<std::uint64_t> key = protocol::topics::key_of(track.record());
-            if (!key || std::ranges::binary_search(*keys, *key)) {
-                break;
-            }
+        if (keys) {
+            track.skip_other_keys(*keys);
         }
         return track.has_item();
     }
 
     /// Reads until each topic is in `turns` or has ended.
-    journal::Outcome<void> place_all() {
+    [[gnu::noinline]] Result<void> place_all() {
         while (!unplaced.empty()) {
             std::uint32_t& index = unplaced.back();
             Track& track = tracks[index];
             if (skip_unwanted(track)) {
-                turns.emplace_back(track.time_ns(), index);
-                std::ranges::push_heap(turns, std::greater());
+                turns.enter(index, track.time_ns());
                 unplaced.pop_back();
                 continue;
             }
-            BOWLINE_TRY(track.fill(scratch));
+            if (const journal::Outcome<void> filled = track.fill(scratch); !filled) {
+                return engine::system_error(filled.fault().message);
+            }
             if (!track.has_item() && !continues_topic(++index)) {
                 unplaced.pop_back();
             }
@@ -101,63 +97,55 @@ struct detail::MergedReaderState {
         return {};
     }
 
-    /// Takes the earliest item. Its bytes stay valid until place_all().
-    void pop() {
-        const std::uint32_t index = turns.front().second;
-        Track& track = tracks[index];
+    /// Takes the item of the winner. Its bytes stay valid until place_all().
+    void pop(std::uint32_t index, Track& track) {
         track.pop();
         ingest_events.on_moved();
-        if (!skip_unwanted(track)) {
-            std::ranges::pop_heap(turns, std::greater());
-            turns.pop_back();
-            unplaced.push_back(index);
-            return;
+        if (skip_unwanted(track)) [[likely]] {
+            turns.enter(index, track.time_ns());
+        } else {
+            unplace(index);
         }
-        // The standard library cannot replace the top of a heap. This usually ends at once within a run of one topic.
-        const Turn turn(track.time_ns(), index);
-        std::size_t at = 0;
-        for (std::size_t child = 1; child < turns.size(); child = 2 * at + 1) {
-            child += child + 1 < turns.size() && turns[child + 1] < turns[child] ? 1U : 0U;
-            if (turn < turns[child]) {
-                break;
-            }
-            turns[at] = turns[child];
-            at = child;
-        }
-        turns[at] = turn;
     }
 
-    JournalEntry take_entry() {
-        if (turns.empty()) {
-            return {};
+    [[gnu::noinline]] void unplace(std::uint32_t index) {
+        turns.withdraw(index);
+        unplaced.push_back(index);
+    }
+
+    /// Needs all topics to be placed.
+    [[gnu::always_inline, gnu::flatten]] Result<JournalEntry> take_entry() {
+        Result<JournalEntry> entry = engine::journal_reader::kEmptyEntry;
+        if (!turns.is_empty()) {
+            const std::uint32_t index = turns.winner();
+            Track& track = tracks[index];
+            track.describe(*entry);
+            entry->log_index = index;
+            if (track.record() != nullptr && ingest_events.is_due(track.record())) {
+                ingest_events.take(track.record(), *entry);
+            } else {
+                pop(index, track);
+            }
         }
-        JournalEntry entry = tracks[turns.front().second].entry();
-        entry.log_index = turns.front().second;
-        if (const std::byte* const record = tracks[entry.log_index].record();
-            record != nullptr && ingest_events.is_due(record)) {
-            return ingest_events.take(record, entry);
-        }
-        pop();
         return entry;
     }
 
     /// After a failure the batch has the messages before it.
-    Result<void> fill_batch() try {
+    [[gnu::flatten]] Result<void> fill_batch() try {
         while (!builder.is_full()) {
             if (!unplaced.empty()) {
-                if (const journal::Outcome<void> placed = place_all(); !placed) {
-                    return engine::system_error(placed.fault().message);
-                }
+                BOWLINE_TRY(place_all());
             }
-            const std::byte* const record = turns.empty() ? nullptr : tracks[turns.front().second].record();
+            const std::uint32_t index = turns.winner();
+            const std::byte* const record = turns.is_empty() ? nullptr : tracks[index].record();
             if (record == nullptr || ingest_events.is_due(record)) {
                 break;
             }
-            const auto [time_ns, index] = turns.front();
-            if (!builder.add(record, tracks[index].number(), time_ns, index)) {
+            Track& track = tracks[index];
+            if (!builder.add(record, track.number(), track.time_ns(), index)) {
                 return os::no_memory();
             }
-            pop();
+            pop(index, track);
         }
         return {};
     } catch (const std::bad_alloc&) {
@@ -169,7 +157,7 @@ struct detail::MergedReaderState {
     std::vector<JournalLog> logs;
     std::vector<Track> tracks;                       ///< one for each of `logs`
     std::optional<std::vector<std::uint64_t>> keys;  ///< sorted
-    std::vector<Turn> turns;                         ///< a heap, with the earliest first
+    engine::journal_reader::Tournament turns;        ///< the tracks are sorted by name, which so breaks a tie
     std::vector<std::uint32_t> unplaced;             ///< the tracks that must read before their turn is known
     std::vector<std::byte> scratch;
     engine::journal_reader::BatchBuilder builder;
@@ -218,11 +206,23 @@ Result<void> detail::MergedReaderState::open(std::vector<JournalLog> given) {
             .latest_ns = latest_ns};
         tracks.emplace_back(logs.emplace_back(std::move(given[index])), std::move(readers[index]), budget);
     }
-    turns.reserve(tracks.size());
     unplaced.reserve(tracks.size());
     restart();
     return {};
 }
+
+namespace {
+
+/// Apart from MergedJournalReader::next(), which then needs no stack for an error.
+[[gnu::noinline]] Result<JournalEntry> read_and_take_entry(detail::MergedReaderState* state) {
+    if (state == nullptr) {
+        return moved_merge_error();
+    }
+    BOWLINE_TRY(state->place_all());
+    return state->take_entry();
+}
+
+}  // namespace
 
 MergedJournalReader::MergedJournalReader(std::unique_ptr<detail::MergedReaderState> state) : state_(std::move(state)) {}
 MergedJournalReader::MergedJournalReader(MergedJournalReader&& other) noexcept = default;
@@ -263,13 +263,8 @@ Result<MergedJournalReader> MergedJournalReader::open(std::vector<JournalLog> lo
 }
 
 Result<JournalEntry> MergedJournalReader::next() try {
-    if (state_ == nullptr) {
-        return moved_merge_error();
-    }
-    if (!state_->unplaced.empty()) {
-        if (const journal::Outcome<void> placed = state_->place_all(); !placed) {
-            return engine::system_error(placed.fault().message);
-        }
+    if (state_ == nullptr || !state_->unplaced.empty()) [[unlikely]] {
+        return read_and_take_entry(state_.get());
     }
     return state_->take_entry();
 } catch (const std::bad_alloc&) {
@@ -286,7 +281,7 @@ Result<JournalBatch> MergedJournalReader::next_batch(std::size_t messages_max) t
         return state_->builder.batch();  // the next call meets a failure again
     }
     BOWLINE_TRY(filled);
-    return engine::journal_reader::BatchBuilder::batch_of(state_->take_entry());
+    return engine::journal_reader::BatchBuilder::batch_of(*state_->take_entry());
 } catch (const std::bad_alloc&) {
     return os::no_memory();
 }

@@ -80,14 +80,16 @@ struct detail::JournalReaderState {
     }
 
     /// The next of `rest`.
-    JournalEntry take_entry() {
-        JournalEntry entry = engine::journal_reader::entry_of_record(rest.data(), number);
-        entry.epoch = item.epoch;
-        entry.time = engine::journal_reader::time_of(item.time_ns);
+    [[gnu::flatten]] Result<JournalEntry> take_entry() {
+        Result<JournalEntry> entry = engine::journal_reader::kEmptyEntry;
+        engine::journal_reader::describe_record(*entry, rest.data(), number);
+        entry->epoch = item.epoch;
+        entry->time = engine::journal_reader::time_of(item.time_ns);
         if (ingest_events.is_due(rest.data())) {
-            return ingest_events.take(rest.data(), entry);
+            ingest_events.take(rest.data(), *entry);
+        } else {
+            pop();
         }
-        pop();
         return entry;
     }
 
@@ -98,7 +100,7 @@ struct detail::JournalReaderState {
     }
 
     /// Moves messages from `rest` into the batch. False without memory, and before an ingest's event.
-    bool move_to_batch() {
+    [[gnu::flatten]] bool move_to_batch() {
         const std::int64_t batch_ns = engine::journal_reader::time_of(item.time_ns).time_since_epoch().count();
         for (; !rest.empty() && !builder.is_full(); pop()) {
             if (ingest_events.is_due(rest.data()) ||
@@ -181,7 +183,7 @@ struct detail::JournalReaderState {
     }
 
     /// Like read_across_logs(), but it waits at the end.
-    Result<JournalEntry> await(std::chrono::nanoseconds timeout) {
+    [[gnu::noinline]] Result<JournalEntry> await(std::chrono::nanoseconds timeout) {
         if (pending) {
             return *std::exchange(pending, std::nullopt);
         }
@@ -279,7 +281,7 @@ Result<JournalBatch> JournalReader::next_batch(std::size_t messages_max, std::ch
         }
     }
     if (state_->ingest_events.is_due(state_->rest.data())) {
-        return engine::journal_reader::BatchBuilder::batch_of(state_->take_entry());
+        return engine::journal_reader::BatchBuilder::batch_of(*state_->take_entry());
     }
     state_->builder.begin(messages_max);
     state_->fill_batch();

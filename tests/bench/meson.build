@@ -49,7 +49,7 @@ endif
 if not bounds_counts
   why = 'its bounds are for g++ 12 with libipsec-mb'
   foreach name : ['instructions', 'commit-instructions', 'longest-poll', 'lone-message', 'rare-order', 'reply-path', 'costs-counts',
-    'topic-instructions-counts', 'capture-instructions']
+    'topic-instructions-counts', 'capture-instructions', 'journal-instructions']
     test(name, left_out, args: why, suite: 'release')
   endforeach
   test('market-instructions', left_out, args: why, suite: ['dpdk', 'slow'])
@@ -69,6 +69,9 @@ test('instructions', python, args: [files('instructions_test.py'), instructions]
 test('market-instructions', python, args: [files('market_instructions_test.py'), market_script, market_bench],
   kwargs: under_valgrind + {'suite': ['dpdk', 'slow']})
 test('capture-instructions', python, args: [files('capture_instructions_test.py'), bowline], kwargs: under_valgrind)
+test('journal-instructions', python,
+  args: [files('journal_instructions_test.py'), executable('journal-reading', 'journal_reading.cpp', kwargs: through_the_api)],
+  kwargs: under_valgrind)
 test('commit-instructions', python, args: [files('commit_instructions_test.py'), commit_host], kwargs: under_valgrind)
 if prometheus.found()
   test('longest-poll', python,

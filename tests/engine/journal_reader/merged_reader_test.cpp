@@ -231,6 +231,34 @@ TEST_F(JournalMerging, ManyLogsAndLongBatchesNeedFewDescriptors) {
     EXPECT_EQ(story(reader), "");
 }
 
+TEST_F(JournalMerging, BatchesOfAnyLengthAndSeeksIntoThemLoseNoMessage) {
+    constexpr std::uint64_t kBatches = 9;
+    constexpr std::uint64_t kEach = 7;
+    journal::Writer& writer = log("a");
+    // Shorter than what is read at a time, longer than that, and longer than the largest window.
+    for (const std::size_t bytes : {10U, 5000U, 5000U, 20'000U, 10U, 400'000U, 10U, 9000U, 10U}) {
+        write(writer, 1, std::vector<Sent>(kEach, {.bytes = bytes}));
+    }
+    MergedJournalReader reader = merged();
+    for (std::uint64_t from = 1; from <= kBatches * kEach; from += 10) {
+        std::string wanted;
+        for (std::uint64_t number = from; number <= kBatches * kEach; ++number) {
+            wanted += fmt::format("a{} ", number);
+        }
+        ASSERT_TRUE(reader.seek(from));
+        EXPECT_EQ(story(reader, from % 3), wanted);
+    }
+}
+
+TEST_F(JournalMerging, TheLeastAndTheGreatestTimeHaveTheirPlaces) {
+    write(log("a"), 1, {{-1}, {INT64_MAX}});
+    write(log("b"), 1, {{INT64_MIN}, {0}, {INT64_MAX}});
+    write(log("c"), 1, {{-2}, {1}});
+    MergedJournalReader reader = merged();
+    EXPECT_EQ(story(reader), "b1 c1 a1 b2 c2 a2 b3 ");
+    EXPECT_EQ(MergedJournalReader::open(std::vector<JournalLog>())->next()->kind, JournalEntry::Kind::end);
+}
+
 TEST_F(JournalMerging, BadArgumentsAreRefused) {
     write(log("a"), 1, {{}});
     const JournalLog only = merged().logs().front();
