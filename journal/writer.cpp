@@ -17,6 +17,9 @@ constexpr std::uint64_t kFirstSegmentBytes = 65536;
 constexpr std::uint64_t kSegmentGrowth = 4;
 /// A batch is three pieces, and a system call takes 1,024. Split within a batch, a torn write could look like damage.
 constexpr std::size_t kRunBatchesMax = 256;
+/// A segment is nearly full with less than this part of it free, and less than so many bytes.
+constexpr std::uint64_t kNearlyFullPart = 8;
+constexpr std::uint64_t kNearlyFullBytes = std::uint64_t{1} << 20U;
 constexpr std::uint64_t kIdleNs = 1'000'000'000;
 
 Fault closed_log(const std::string& path) { return fault_at(Fault::Kind::io, path, "is closed: open it again"); }
@@ -29,7 +32,35 @@ Outcome<void> unless_out_of_memory(Step step) try {
     return Fault{Fault::Kind::busy, "out of memory"};
 }
 
+/// On a full disk, the file gets a smaller size than `header` has, down to `least`. Returns its size.
+Outcome<std::uint64_t> make_draft(Disk& disk, const std::string& path, SegmentHeader header, std::uint64_t least,
+                                  Syncing syncing) {
+    for (;; header.bytes = std::max(least, header.bytes / kSegmentGrowth)) {
+        const auto file = disk.open(path, Disk::Mode::create);
+        BOWLINE_TRY(file);
+        const auto allocated = (*file)->allocate(header.bytes);
+        if (allocated.is(Fault::Kind::full) && header.bytes > least) {
+            continue;
+        }
+        BOWLINE_TRY(allocated);
+        const auto encoded = encode(header);
+        const Bytes piece = encoded;
+        BOWLINE_TRY((*file)->write(0, {&piece, 1}));
+        BOWLINE_TRY(syncing == Syncing::alone ? (*file)->sync() : Outcome<void>());
+        return header.bytes;
+    }
+}
+
 }  // namespace
+
+std::uint64_t WriterOptions::segment_bytes_max() const {
+    const std::uint64_t most = std::min(segment_bytes, kSegmentBytesMax);
+    return retain_bytes == 0 ? most : std::min(most, std::max(retain_bytes / 4, kFirstSegmentBytes));
+}
+
+std::uint64_t WriterOptions::segment_bytes_after(std::uint64_t used_bytes) const {
+    return std::min(segment_bytes_max(), std::max(kFirstSegmentBytes, used_bytes * kSegmentGrowth));
+}
 
 Writer::Writer(Folder& folder, WriterOptions options, HeadFile head_file, Head head)
     : folder_(folder),
@@ -139,7 +170,36 @@ bool Writer::needs_preparing(std::uint64_t bytes, bool has_send_times) const {
 }
 
 bool Writer::will_outgrow_segment() const {
-    return !head_.is_sealed && written_.offset > head_.newest_bytes / 2 && head_.newest_bytes < segment_bytes_max();
+    return !head_.is_sealed && written_.offset > head_.newest_bytes / 2 &&
+           head_.newest_bytes < options_.segment_bytes_max();
+}
+
+bool Writer::should_roll_early(bool also_if_sealed) const {
+    const std::uint64_t bytes = head_.newest_bytes;
+    // One empty segment never follows another, so an idle log does not grow.
+    const bool is_due = head_.is_sealed ? also_if_sealed && (head_.newest == 0 ? options_.is_recorder
+                                                                               : written_.offset > kSegmentHeaderBytes)
+                                        : written_.offset + std::min(bytes / kNearlyFullPart, kNearlyFullBytes) > bytes;
+    // After a batch that needed a longer segment, the next one may need that too.
+    return is_due && !fault_ && head_.is_open && !unfinished_.creation && bytes <= options_.segment_bytes_max() &&
+           (options_.retain_bytes == 0 ||
+            bytes + options_.segment_bytes_after(written_.offset) <= options_.retain_bytes);
+}
+
+Outcome<void> Writer::roll_early(std::uint64_t now_ns, bool has_send_times) {
+    BOWLINE_TRY(write());
+    if (!head_.is_open) {
+        return closed_log(path());
+    }
+    const std::uint64_t bytes = std::max(options_.segment_bytes_after(written_.offset), 2 * kSegmentHeaderBytes);
+    Outcome<void> outcome = unless_out_of_memory([&]() -> Outcome<void> {
+        BOWLINE_TRY(note(check_newest()));
+        return note(roll(bytes - kSegmentHeaderBytes, 0, has_send_times));
+    });
+    if (written_.offset == kSegmentHeaderBytes) {
+        newest_since_ns_ = now_ns;
+    }
+    return outcome;
 }
 
 Outcome<void> Writer::admit_send_times() {
@@ -168,7 +228,11 @@ Outcome<void> Writer::write_queue() {
         if (*count > 0) {
             rest = rest.subspan(*count);
         } else if (!rest.front().records.empty()) {
-            BOWLINE_TRY(roll(rest));
+            std::uint64_t queued = 0;
+            for (const Queued& batch : rest) {
+                queued += batch_bytes(batch.records.size());
+            }
+            BOWLINE_TRY(roll(batch_bytes(rest.front().records.size()), queued, false));
         } else {
             // The head takes a gap for which no segment has room.
             BOWLINE_TRY(seal(written_.offset));
@@ -324,49 +388,17 @@ Outcome<void> Writer::trim() {
     return {};
 }
 
-Outcome<std::uint64_t> Writer::make_draft(std::uint64_t least, std::uint64_t wanted, Syncing syncing) {
-    for (std::uint64_t bytes = wanted;; bytes = std::max(least, bytes / kSegmentGrowth)) {
-        const auto file = folder_.disk().open(draft_path(path()), Disk::Mode::create);
-        BOWLINE_TRY(file);
-        const auto allocated = (*file)->allocate(bytes);
-        if (allocated.is(Fault::Kind::full) && bytes > least) {
-            continue;
-        }
-        BOWLINE_TRY(allocated);
-        const auto header = encode(SegmentHeader{.id = head_.id,
-                                                 .segment = head_.newest + 1,
-                                                 .epoch = epoch(),
-                                                 .first = written_.number,
-                                                 .gap_from = head_.is_sealed ? head_.end.number : written_.number,
-                                                 .time_before_ns = written_.time_ns,
-                                                 .bytes_before = head_.total_bytes,
-                                                 .bytes = bytes});
-        const Bytes piece = header;
-        BOWLINE_TRY((*file)->write(0, {&piece, 1}));
-        BOWLINE_TRY(syncing == Syncing::alone ? (*file)->sync() : Outcome<void>());
-        return bytes;
-    }
-}
-
-Outcome<void> Writer::roll(std::span<const Queued> batches) {
+Outcome<void> Writer::roll(std::uint64_t least, std::uint64_t queued, bool has_send_times) {
     // Only the newest segment is ever recovered.
     if (!protocol::mutated("store_roll_unsynced")) {
         BOWLINE_TRY(sync_written());
     }
-    std::uint64_t queued = 0;
-    for (const Queued& batch : batches) {
-        queued += batch_bytes(batch.records.size());
-    }
-    const auto bytes = draft_segment(batch_bytes(batches.front().records.size()), queued, Syncing::alone);
+    const auto bytes = draft_segment(least, queued, Syncing::alone);
     BOWLINE_TRY(bytes);
     BOWLINE_TRY(adopt_draft(*bytes));
+    head_.has_send_times = head_.has_send_times || has_send_times;
     // Before the first batch, so that the segment cannot go missing unnoticed.
     return store_head();
-}
-
-std::uint64_t Writer::segment_bytes_max() const {
-    const std::uint64_t most = std::min(options_.segment_bytes, kSegmentBytesMax);
-    return options_.retain_bytes == 0 ? most : std::min(most, std::max(options_.retain_bytes / 4, kFirstSegmentBytes));
 }
 
 Outcome<std::uint64_t> Writer::draft_segment(std::uint64_t least, std::uint64_t queued, Syncing syncing) {
@@ -381,9 +413,16 @@ Outcome<std::uint64_t> Writer::draft_segment(std::uint64_t least, std::uint64_t 
     BOWLINE_TRY(head_file_.reserve(head_));
 
     least += kSegmentHeaderBytes;
-    const std::uint64_t wanted =
-        std::max(kFirstSegmentBytes, std::max(written_.offset, kSegmentHeaderBytes + queued) * kSegmentGrowth);
-    auto bytes = make_draft(least, std::max(least, std::min(segment_bytes_max(), wanted)), syncing);
+    const std::uint64_t wanted = options_.segment_bytes_after(std::max(written_.offset, kSegmentHeaderBytes + queued));
+    const SegmentHeader header = {.id = head_.id,
+                                  .segment = head_.newest + 1,
+                                  .epoch = epoch(),
+                                  .first = written_.number,
+                                  .gap_from = head_.is_sealed ? head_.end.number : written_.number,
+                                  .time_before_ns = written_.time_ns,
+                                  .bytes_before = head_.total_bytes,
+                                  .bytes = std::max(least, wanted)};
+    auto bytes = make_draft(disk, draft_path(path()), header, least, syncing);
     if (!bytes) {
         static_cast<void>(disk.remove(draft_path(path())));  // it may hold a part of the room
     }
@@ -405,6 +444,7 @@ Outcome<void> Writer::adopt_draft(std::uint64_t bytes) {
     head_.newest_bytes = bytes;
     head_.total_bytes += bytes;
     written_.offset = synced_.offset = kSegmentHeaderBytes;
+    newest_since_ns_ = 0;
     unfinished_.head = true;
     return {};
 }
@@ -498,7 +538,8 @@ Outcome<void> Writer::retain(std::uint64_t now_ns, std::uint64_t keep_from, cons
 Outcome<void> Writer::apply_retention(std::uint64_t now_ns, std::uint64_t keep_from, const TimeSlice& slice) {
     const ClockMonitor::Status clock = folder_.clock().check();
     BOWLINE_TRY(follow_clock(now_ns, clock));
-    if (written_.offset > kSegmentHeaderBytes && retention_.should_seal(newest_since_ns_, now_ns)) {
+    if ((written_.offset > kSegmentHeaderBytes || newest_since_ns_ != 0) &&
+        retention_.should_seal(newest_since_ns_, now_ns)) {
         BOWLINE_TRY(seal(written_.offset));
     }
     bool has_retired_all = false;

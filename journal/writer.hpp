@@ -50,6 +50,11 @@ struct WriterOptions {
     bool is_first_of_name = false;
     /// Without a seat, write() closes its files and does not sync them. sync() then syncs the whole file system.
     bool may_sync_in_group = false;
+
+    /// `segment_bytes`, as far as the format and `retain_bytes` allow.
+    [[nodiscard]] std::uint64_t segment_bytes_max() const;
+    /// The size of the segment after one of which so much is used.
+    [[nodiscard]] std::uint64_t segment_bytes_after(std::uint64_t used_bytes) const;
 };
 
 /// What Writer::open() has found.
@@ -141,6 +146,12 @@ public:
     [[nodiscard]] bool needs_preparing(std::uint64_t bytes, bool has_send_times) const;
     /// Whether the newest segment is more than half full, and the next one would be larger.
     [[nodiscard]] bool will_outgrow_segment() const;
+    /// Whether the newest segment is nearly full, and retention would keep it beside the next one. `also_if_sealed`: a
+    /// sealed segment that has batches counts as full, and so does the missing one of a recorder's new log.
+    [[nodiscard]] bool should_roll_early(bool also_if_sealed) const;
+    /// Starts the next segment now, so that no write() has to. If the disk has no room for its full size, the log stays
+    /// as it is. `has_send_times`: the records will have timestamps.
+    Outcome<void> roll_early(std::uint64_t now_ns, bool has_send_times);
 
 private:
     friend class WriterGroup;
@@ -199,11 +210,10 @@ private:
     /// Durably ends the newest segment, and gives back the room beyond `used_bytes`.
     Outcome<void> seal(std::optional<std::uint64_t> used_bytes);
     void add_epoch(std::uint64_t epoch, std::uint64_t first);
-    Outcome<void> roll(std::span<const Queued> batches);
-    [[nodiscard]] std::uint64_t segment_bytes_max() const;
+    /// `least` and `queued`: as for draft_segment().
+    Outcome<void> roll(std::uint64_t least, std::uint64_t queued, bool has_send_times);
     /// Makes the next segment under a temporary name, for at least `least` bytes of batches. Returns its size.
     Outcome<std::uint64_t> draft_segment(std::uint64_t least, std::uint64_t queued, Syncing syncing);
-    Outcome<std::uint64_t> make_draft(std::uint64_t least, std::uint64_t wanted, Syncing syncing);
     /// Makes the durable draft the newest segment. The head is then unfinished.
     Outcome<void> adopt_draft(std::uint64_t bytes);
     /// With Syncing::in_group, as HeadFile::store().
@@ -247,7 +257,8 @@ private:
     bool was_written_ = false;     ///< since the last retain()
     std::uint64_t active_ns_ = 0;  ///< of the last retain() that found it so
     Retention retention_;
-    std::uint64_t newest_since_ns_ = 0;  ///< the time of the newest segment's first batch
+    /// The time of the newest segment's first batch. Without one: since when it has been waiting for that, or 0.
+    std::uint64_t newest_since_ns_ = 0;
     /// The sum of the measured clock steps that this log has recorded, or that came before it was opened.
     std::int64_t jumped_ns_ = folder_.clock().check().jumped_ns;
 };

@@ -92,7 +92,7 @@ WriterGroup::Members WriterGroup::add_segments(std::span<const Need> needs) {
         const Writer& writer = *need.writer;
         const Writer::Unfinished& unfinished = writer.unfinished_;
         // A segment of the full size gives up at most a quarter of its room. With more left, the Writer fills it first.
-        const bool may_end = writer.head_.newest_bytes < writer.segment_bytes_max() ||
+        const bool may_end = writer.head_.newest_bytes < writer.options_.segment_bytes_max() ||
                              writer.written_.offset > writer.head_.newest_bytes / 4 * 3;
         const bool is_due = writer.head_.is_sealed || writer.will_outgrow_segment() ||
                             (may_end && writer.needs_preparing(need.bytes, false));

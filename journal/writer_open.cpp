@@ -169,7 +169,7 @@ Outcome<bool> Writer::can_go_on_in_newest() {
     }
     const auto first = segment->probe(kSegmentHeaderBytes);
     BOWLINE_TRY(first);
-    newest_since_ns_ = first->header.time_ns;
+    newest_since_ns_ = head_.end.offset == kSegmentHeaderBytes ? options_.now_ns : first->header.time_ns;
     if (segment->has_read_error()) {
         return false;
     }

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <utility>
 
 #include "os/wall_clock.hpp"
 
@@ -45,7 +46,8 @@ DiskSchedule::Pass DiskSchedule::run() {
         on_news_();
     }
     pass.has_written = has_written_;
-    pass.has_more = has_more_to_tend_ || journal_.retention().has_more();
+    const bool has_more_to_roll = !has_written_ && !journal_.has_jobs() && roll_early();
+    pass.has_more = has_more_to_roll || has_more_to_tend_ || journal_.retention().has_more();
     return pass;
 }
 
@@ -59,6 +61,7 @@ bool DiskSchedule::has_work(const Appender& appender, topics::JournalLink& link,
 
 void DiskSchedule::note_written(const Appender& appender) {
     has_more_to_tend_ = has_more_to_tend_ || appender.has_more_to_tend();
+    may_roll_early_ = may_roll_early_ || appender.should_roll_early(false);
     has_written_ = true;
 }
 
@@ -139,9 +142,40 @@ void DiskSchedule::tend() {
                 serve_urgent();
             }
         });
+        may_roll_early_ = true;  // retention may have sealed a segment
         on_news_();
     }
     tended_at_ = clock_.now();
+}
+
+bool DiskSchedule::roll_early() {
+    // So many tasks run at once. A node with more logs may have many idle ones, which should cost it nothing.
+    constexpr std::size_t kLogsMax = 16;
+    const std::size_t published = journal_.published();
+    const bool has_new_log = std::exchange(published_, published) != published;
+    if ((!std::exchange(may_roll_early_, false) && !has_new_log) || !journal_.has_awaited_logs()) {
+        return false;
+    }
+    const bool also_if_sealed = journal_.awaited_logs() <= kLogsMax;
+    urgent_.clear();
+    journal_.for_each_appender([&](Appender& appender, topics::JournalLink& link) {
+        if (!appender.should_roll_early(also_if_sealed)) {
+            return;
+        }
+        if (urgent_.size() < kLogsMax) {
+            urgent_.emplace_back(&appender, &link);
+        } else {
+            may_roll_early_ = true;
+        }
+    });
+    runner_->run(urgent_.size(), [this](std::size_t index) { urgent_[index].first->roll_early(journal_time_ns()); });
+    for (const auto& [appender, link] : urgent_) {
+        has_more_to_tend_ = has_more_to_tend_ || appender->has_more_to_tend();
+    }
+    if (!urgent_.empty()) {
+        on_news_();
+    }
+    return may_roll_early_;
 }
 
 }  // namespace bowline::engine

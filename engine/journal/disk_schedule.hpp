@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -22,7 +23,7 @@ public:
     /// What one pass over the logs has found.
     struct Pass {
         bool has_written = false;
-        bool has_more = false;  ///< of retention
+        bool has_more = false;  ///< of retention, or segments to start
         bool awaits_round = false;
         protocol::Time deadline;
     };
@@ -32,7 +33,8 @@ public:
     DiskSchedule(topics::journaling::Journal& journal, const Clock& clock, std::function<void()> on_news)
         : journal_(journal), clock_(clock), on_news_(std::move(on_news)) {}
 
-    /// Writes, syncs and closes what is due, runs the jobs, and takes a step of retention.
+    /// Writes, syncs and closes what is due, runs the jobs, and takes a step of retention. If nothing is due, it starts
+    /// the segments that urgent messages would otherwise have to wait for.
     Pass run();
 
 private:
@@ -46,6 +48,8 @@ private:
     /// Call after each step of other work. It may end a replica's Appender.
     void serve_urgent();
     void tend();
+    /// Returns whether it has left some logs to the next call.
+    bool roll_early();
 
     topics::journaling::Journal& journal_;
     const Clock& clock_;
@@ -57,6 +61,8 @@ private:
     protocol::Time urgent_at_;  ///< until then, serve_urgent() does nothing
     bool has_written_ = false;  ///< in this pass
     bool has_more_to_tend_ = false;
+    bool may_roll_early_ = false;  ///< some log may need that
+    std::size_t published_ = 0;    ///< Journal::published() at the last look for such logs
 };
 
 }  // namespace bowline::engine

@@ -28,7 +28,8 @@ void promise(bool is_kept, const char* what, std::uint64_t number = 0) {
 
 class History {
 public:
-    History(std::uint64_t seed, std::optional<std::uint64_t> cut_at) : random_(seed), disk_(seed), cut_at_(cut_at) {
+    History(std::uint64_t seed, std::optional<std::uint64_t> cut_at, Rolling rolling)
+        : random_(seed), disk_(seed), cut_at_(cut_at), rolling_(rolling) {
         options_.name = {"orders", "gateway"};
         options_.is_recorder = seed % 3 == 0;
         options_.segment_bytes = std::uint64_t{512} << random_.below(6);
@@ -46,6 +47,9 @@ public:
                     disk_.crash_after(*cut_at_ - disk_.changes(), Crash::power_cut);
                 }
                 writer_ ? act() : start();
+                if (rolling_ == Rolling::early && writer_ && writer_->should_roll_early(true)) {
+                    roll_early();
+                }
                 if (cut_at_ && disk_.changes() > *cut_at_) {
                     steps = std::min(steps, step + 5);  // enough to recover, write, and recover again
                 }
@@ -130,6 +134,19 @@ private:
             }
         } else if (went_well(written)) {
             promise(writer_->written() == end(), "not all is written");
+        }
+    }
+
+    void roll_early() {
+        const auto rolled = writer_->roll_early(now_ns_, random_.below(2) == 0);
+        if (rolled.is(Fault::Kind::full)) {
+            promise(!writer_->fault(), "a full disk has ended the writer");
+            if (disk_.is_down()) {
+                stop();
+            }
+        } else if (went_well(rolled)) {
+            promise(!writer_->should_roll_early(true), "an empty segment is to be followed by another");
+            ++result_.early_rolls;
         }
     }
 
@@ -340,6 +357,7 @@ private:
     protocol::Random random_;
     sim::SimDisk disk_;
     std::optional<std::uint64_t> cut_at_;
+    Rolling rolling_;
     WriterOptions options_;
     Harm harm_ = Harm::none;
     std::unique_ptr<Folder> folder_;
@@ -363,8 +381,8 @@ private:
 
 }  // namespace
 
-HistoryResult run_history(std::uint64_t seed, int steps, std::optional<std::uint64_t> cut_at) {
-    return History(seed, cut_at).run(steps);
+HistoryResult run_history(std::uint64_t seed, int steps, std::optional<std::uint64_t> cut_at, Rolling rolling) {
+    return History(seed, cut_at, rolling).run(steps);
 }
 
 std::string first_failing_history(std::uint64_t seeds) {

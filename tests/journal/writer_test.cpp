@@ -206,6 +206,113 @@ TEST_F(Writing, AnIdleLogTakesLittleRoomAndABusyOneGrowsItsSegments) {
     EXPECT_EQ(desk.writer->figures().segments, 3U);
 }
 
+struct RollingEarly : Writing {
+    void fill_segment() {
+        while (!desk.writer->should_roll_early(false)) {
+            desk.put(1, 1);
+            ASSERT_EQ(desk.writer->figures().segments, 1U);
+        }
+    }
+};
+
+TEST_F(RollingEarly, ANewLogGetsItsSegmentAndItsVersionWithFourSyncs) {
+    desk.options.is_recorder = true;
+    desk.start();
+    EXPECT_FALSE(desk.writer->should_roll_early(false));
+    ASSERT_TRUE(desk.writer->should_roll_early(true));
+    const std::uint64_t before = disk.syncs();
+    sure(desk.writer->roll_early(1, true));
+    EXPECT_EQ(disk.syncs() - before, 4U);
+    EXPECT_FALSE(desk.writer->needs_preparing(60'000, true));
+    EXPECT_TRUE(sure(verify(disk, desk.path)).is_sound());
+    desk.put(1, 2);
+    EXPECT_EQ(disk.syncs() - before, 5U);
+    EXPECT_EQ(desk.story(), "1-2");
+}
+
+// Retention by size would never remove that segment.
+TEST_F(RollingEarly, APublisherThatHasSentNothingGetsNoSegment) {
+    desk.start();
+    EXPECT_FALSE(desk.writer->should_roll_early(true));
+}
+
+TEST_F(RollingEarly, AnIdleLogDoesNotGrowWithItsEpochs) {
+    desk.start();
+    desk.put(1, 2);
+    for (int crashes = 0; crashes < 5; ++crashes) {
+        desk.start();
+        if (desk.writer->should_roll_early(true)) {
+            sure(desk.writer->roll_early(1, false));
+        }
+    }
+    EXPECT_EQ(desk.writer->figures().segments, 2U);
+    desk.put(1, 2);
+    EXPECT_EQ(desk.story(), "1-4");
+}
+
+TEST_F(RollingEarly, AFullDiskLeavesTheRestOfTheSegmentInUse) {
+    desk.start();
+    fill_segment();
+    const std::uint64_t used = disk.used();
+    disk.set_capacity(used + 100'000);  // less than the next segment's size
+    EXPECT_TRUE(desk.writer->roll_early(1, false).is(Fault::Kind::full));
+    EXPECT_EQ(disk.used(), used);
+    desk.put(1, 1);
+    EXPECT_EQ(desk.writer->figures().segments, 1U);
+}
+
+TEST_F(RollingEarly, ARemovedSegmentIsStillNoticed) {
+    desk.start();
+    fill_segment();
+    sure(disk.remove(desk.segment(1)));
+    EXPECT_TRUE(desk.writer->roll_early(1, false).is(Fault::Kind::foreign));
+    EXPECT_TRUE(desk.writer->fault());
+}
+
+TEST_F(RollingEarly, RetentionBySizeNeverLeavesOnlyAnEmptySegment) {
+    desk.options.segment_bytes = 2048;
+    for (const std::uint64_t retain_bytes : {4095U, 4096U}) {
+        desk.options.retain_bytes = retain_bytes;
+        desk.options.name.topic += 's';
+        desk.start();
+        std::uint64_t early_rolls = 0;
+        for (int i = 0; i < 100; ++i) {
+            desk.put(1, 1);
+            if (desk.writer->should_roll_early(true)) {
+                sure(desk.writer->roll_early(0, false));
+                ++early_rolls;
+            }
+            sure(desk.writer->retain(0));
+            ASSERT_LT(desk.writer->figures().first, desk.writer->end());
+            ASSERT_LE(desk.writer->figures().bytes, retain_bytes);
+        }
+        EXPECT_EQ(early_rolls != 0, retain_bytes == 4096);
+    }
+}
+
+TEST_F(RollingEarly, RetentionByAgeRemovesASegmentThatStaysEmpty) {
+    desk.options.retain_age_ns = 1000;
+    desk.options.now_ns = 511;
+    for (const bool restarts : {false, true}) {
+        desk.options.name.topic += 's';
+        desk.start();
+        desk.put(1, 4);
+        sure(desk.writer->retain(511));
+        ASSERT_TRUE(desk.writer->should_roll_early(true));
+        sure(desk.writer->roll_early(511, false));
+        if (restarts) {
+            desk.close();
+            desk.start();
+        }
+        sure(desk.writer->retain(1010));
+        EXPECT_EQ(desk.story(), "1-4");
+        EXPECT_FALSE(desk.writer->needs_preparing(100, false));
+        sure(desk.writer->retain(1012));
+        EXPECT_EQ(desk.writer->figures().bytes, 0U);
+        EXPECT_FALSE(desk.writer->should_roll_early(true));
+    }
+}
+
 TEST_F(Writing, RetentionBySizeKeepsWhatIsHeldAndTellsTheReader) {
     desk.options.segment_bytes = 2048;
     desk.options.retain_bytes = 3 * 2048;

@@ -154,8 +154,25 @@ bool Appender::sync() {
     return true;
 }
 
+bool Appender::should_roll_early(bool also_if_sealed) const {
+    const bool awaits_leader = link_.user.is_replica && writer_->epoch() == kNoLeaderYet;
+    return link_.requests.awaits_each_sync && writer_->should_roll_early(also_if_sealed) && !awaits_leader &&
+           !has_failed_to_roll_ && !obstacle_ && !link_.requests.is_closed && !link_.requests.is_ending &&
+           !pacing_.is_stopping;
+}
+
+void Appender::roll_early(std::uint64_t wall_ns) {
+    const journal::Outcome<void> rolled = writer_->roll_early(wall_ns, log_.is_stamped());
+    has_failed_to_roll_ = !rolled;
+    if (rolled) {
+        tend(wall_ns);
+    } else if (writer_->fault()) {
+        check(rolled);
+    }
+}
+
 void Appender::tend(std::uint64_t wall_ns) {
-    has_more_to_tend_ = false;
+    has_more_to_tend_ = has_failed_to_roll_ = false;
     if (link_.state != State::failed) {
         // Retention that has to wait does not hold up the messages. The next call tries again.
         const journal::Outcome<void> retained =

@@ -16,6 +16,9 @@
 
 namespace bowline::topics::journaling {
 
+/// The epoch of a replica's log until it has had a leader.
+inline constexpr std::uint64_t kNoLeaderYet = 1;
+
 /// What all Appenders of a node go by.
 struct Pacing {
     Delays delays;
@@ -56,6 +59,11 @@ public:
     void write(protocol::Time now, std::uint64_t wall_ns);
     /// Follows write(). Returns whether it has tried to sync.
     bool sync_if_due() { return (obstacle_ || rounds_.owes_sync(marks())) && sync(); }
+    /// Whether somebody waits for each sync, and the next messages would soon have to wait for a new segment too.
+    /// `also_if_sealed`: see Writer::should_roll_early().
+    [[nodiscard]] bool should_roll_early(bool also_if_sealed) const;
+    /// Starts that segment. If the disk is full or busy, nobody is told, and it is not tried again before tend().
+    void roll_early(std::uint64_t wall_ns);
     /// Retention. About once a second, and soon again if it has more.
     void tend(std::uint64_t wall_ns);
     [[nodiscard]] bool has_more_to_tend() const { return has_more_to_tend_; }
@@ -105,6 +113,7 @@ private:
     std::optional<journal::Fault> obstacle_;  ///< the last fault that may pass, until a write succeeds
     protocol::Time blocked_since_ = protocol::Time::never();
     bool has_more_to_tend_ = false;
+    bool has_failed_to_roll_ = false;
     bool is_sync_blocked_ = false;  ///< the next sync waits for `retry_at_` too
     std::uint64_t skipped_to_ = 1;  ///< the end of the last gap, which the Writer may not have recorded yet
 };

@@ -24,8 +24,6 @@
 
 namespace bowline::topics::journaling {
 
-/// The epoch of a replica's log until it has had a leader.
-inline constexpr std::uint64_t kNoLeaderYet = 1;
 inline constexpr std::size_t kRestoredAtOnceBytes = std::size_t{32} << 20U;
 
 struct JournalSettings {
@@ -110,6 +108,7 @@ public:
     [[nodiscard]] bool has_jobs() const { return pacing_.has_jobs; }
     /// Whether it has logs of which each sync is awaited.
     [[nodiscard]] bool has_awaited_logs() const { return awaited_count_ != 0; }
+    [[nodiscard]] std::size_t awaited_logs() const { return awaited_count_; }
     /// Whether this thread has to find urgent messages by itself, because has_urgent_work() does not tell of them.
     [[nodiscard]] bool must_watch_logs() const {
         return pacing_.delays.write == protocol::Duration() || awaited_count_ > kAwaitedLogsMax;

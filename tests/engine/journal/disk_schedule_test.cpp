@@ -10,6 +10,7 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/check.hpp"
 #include "tests/topics/replicas/lone_replica.hpp"
 
 namespace bowline::topics::replicas::test {
@@ -66,19 +67,34 @@ struct ScheduledLogs {
             files.replay(it.now, [](auto&&...) {});
         }
     }
-    /// Each log begins that epoch, and stores a message in it.
-    void follow(std::uint64_t epoch) {
+    void begin(std::uint64_t epoch) {
         for (ReplicaLog& log : logs) {
             log.change({{epoch, log.next()}});
         }
         settle();
-        const auto word = protocol::topics::RecordWord::of(8, false, true);
+    }
+    /// Each log stores a message. Returns the rounds of syncs that those have waited for.
+    std::uint64_t store(std::size_t length) {
+        const auto word = protocol::topics::RecordWord::of(length, false, true);
         for (const ReplicaLog& log : logs) {
-            ASSERT_TRUE(log.is_ready() && it.node.publishing.writer.reserve(log.stage(), word) != nullptr);
+            BOWLINE_CHECK(log.is_ready() && it.node.publishing.writer.reserve(log.stage(), word) != nullptr);
             it.node.publishing.writer.commit_record(log.stage(), word, std::nullopt);
         }
+        const std::uint64_t before = disk.rounds();
+        schedule.run();
+        const std::uint64_t rounds = disk.rounds() - before;
+        for (const ReplicaLog& log : logs) {
+            EXPECT_EQ(log.stage().journal->synced, log.next() - 1);
+        }
         settle();
+        return rounds;
     }
+    /// Each log begins that epoch, and stores a message in it.
+    void follow(std::uint64_t epoch) {
+        begin(epoch);
+        store(8);
+    }
+    [[nodiscard]] std::uint64_t segments() const { return logs.front().stage().journal->write_figures.segments; }
 
     LoneReplica it;
     RoundCountingDisk disk;
@@ -105,6 +121,42 @@ TEST(DiskSchedule, SixtyFourTopicsFailOverInAsFewRoundsOfSyncsAsOne) {
             EXPECT_EQ(log.stored(), 2U);
         }
     }
+}
+
+TEST(DiskSchedule, AMessageAfterAPauseWaitsForOneSyncAlsoInANewLogEpochOrSegment) {
+    for (const std::uint64_t count : {1U, 3U}) {
+        ScheduledLogs node(count);
+        EXPECT_EQ(node.segments(), 0U);  // its epoch is not known yet
+        node.begin(LoneReplica::kEpoch);
+        for (int message = 0; message != 80; ++message) {
+            ASSERT_EQ(node.store(1000), 1U) << message;
+        }
+        EXPECT_EQ(node.segments(), 2U);
+        node.begin(LoneReplica::kEpoch + 1);
+        EXPECT_EQ(node.store(1000), 1U);
+        EXPECT_EQ(node.segments(), 3U);
+    }
+}
+
+TEST(DiskSchedule, ManyIdleTopicsGetNoSegments) {
+    ScheduledLogs node(17);
+    const std::uint64_t used = node.disk.used();
+    node.begin(LoneReplica::kEpoch);
+    EXPECT_EQ(node.disk.used(), used);
+}
+
+TEST(DiskSchedule, ADiskWithoutRoomForTheNextSegmentIsNotFullYet) {
+    ScheduledLogs node(1);
+    node.begin(LoneReplica::kEpoch);
+    node.disk.set_capacity(node.disk.used());
+    for (int message = 0; message != 60; ++message) {  // so many fit
+        ASSERT_EQ(node.store(1000), 1U) << message;
+    }
+    EXPECT_EQ(node.segments(), 1U);
+    EXPECT_EQ(node.logs.front().stage().journal->state, JournalLink::State::writing);
+    node.disk.set_capacity(UINT64_MAX);
+    node.store(1000);
+    EXPECT_EQ(node.segments(), 2U);
 }
 
 }  // namespace
