@@ -127,14 +127,15 @@ public:
     [[nodiscard]] std::uint64_t seen() const { return consumer_.head_seen; }
     [[nodiscard]] std::uint64_t taken() const { return consumer_.tail.load(std::memory_order_relaxed); }
 
-    /// Whether there is a message. Also polls where it will lie, so that a short one comes from the producer's core
-    /// together with the head, not after it.
-    [[nodiscard]] bool poll() const {
-        const std::uint64_t tail = consumer_.tail.load(std::memory_order_relaxed);
-        __builtin_prefetch(consumer_.space.at(tail + consumer_.shift));
-        __builtin_prefetch(consumer_.space.at(tail + consumer_.shift + processor::kLineBytesMin));
-        return head_.load(std::memory_order_acquire) != tail;
+    /// Total bytes that have been committed. Also polls where the next message will lie, so that a short one comes from
+    /// the producer's core together with the head, not after it.
+    [[nodiscard]] std::uint64_t poll_committed() const {
+        __builtin_prefetch(consumer_.space.at(taken() + consumer_.shift));
+        __builtin_prefetch(consumer_.space.at(taken() + consumer_.shift + processor::kLineBytesMin));
+        return head_.load(std::memory_order_acquire);
     }
+    /// Likewise whether there is a message.
+    [[nodiscard]] bool poll() const { return poll_committed() != taken(); }
 
     [[nodiscard]] bool empty() const {
         return head_.load(std::memory_order_acquire) == consumer_.tail.load(std::memory_order_acquire);

@@ -16,7 +16,8 @@ namespace bowline::dataplane {
 /// bell again. On x86 a send can miss that request (see processor::load_request()), so the inbox is polled for one more
 /// review, as a LinkPoller does with a link.
 ///
-/// `Inboxes` has `has_news(peer)`, `on_doorbell(peer)` and `ask_for_bell(peer, asks)`. Thread: the worker's.
+/// `Inboxes` has `on_doorbell(peer)`, `ask_for_bell(peer, asks)`, and `committed(peer)`, which each send changes. So
+/// messages that only wait for room are no news. Thread: the worker's.
 class WatchedInboxes {
 public:
     static constexpr std::size_t kMost = 4;
@@ -60,6 +61,7 @@ private:
     struct Watch {
         PeerIndex peer = kNoPeer;
         State state = State::active;
+        std::uint64_t committed = 0;  ///< at the last poll
     };
 
     [[nodiscard]] std::span<Watch> watches() { return {watches_.data(), count_}; }
@@ -73,7 +75,8 @@ private:
     }
     template <typename Inboxes>
     static void poll(Inboxes& inboxes, Watch& watch) {
-        if (inboxes.has_news(watch.peer)) {
+        if (const std::uint64_t committed = inboxes.committed(watch.peer); committed != watch.committed) {
+            watch.committed = committed;
             note_activity(inboxes, watch);
             inboxes.on_doorbell(watch.peer);
         }

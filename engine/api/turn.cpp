@@ -80,7 +80,7 @@ bool is_overdue(const Turn* turn) {
 [[gnu::hot]] bool end_turn(EngineState* state) { return OwnersPoll::end({&state->owner}); }
 
 [[gnu::hot]] Turn* begin_dry_turn(Owner& owner) {
-    // A poll with further reasons runs other code. This reason changes only what its end returns.
+    // A real poll with further reasons runs other code. To follow it there, the dry one gets a reason without effect.
     constexpr polling::Reason kAny = polling::Reason::stop;
     const polling::Reasons& real = owner.state->owner.batch.reasons;
     if (const bool has_further = real.any() && !real.has_only(polling::Reason::topics);

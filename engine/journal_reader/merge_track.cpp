@@ -10,7 +10,7 @@ namespace bowline::engine::journal_reader {
 
 namespace {
 
-/// What a track that keeps its file reads at a time. So little is still in the cache when it is used.
+/// What a track that keeps its file reads at a time. It is small enough to be in the cache when it is used.
 constexpr std::size_t kOpenFileAheadBytes = std::size_t{64} << 10U;
 
 }  // namespace

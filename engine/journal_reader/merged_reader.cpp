@@ -157,7 +157,7 @@ struct detail::MergedReaderState {
     std::vector<JournalLog> logs;
     std::vector<Track> tracks;                       ///< one for each of `logs`
     std::optional<std::vector<std::uint64_t>> keys;  ///< sorted
-    engine::journal_reader::Tournament turns;        ///< the tracks are sorted by name, which so breaks a tie
+    engine::journal_reader::Tournament turns;        ///< the tracks are sorted by name, which breaks a tie
     std::vector<std::uint32_t> unplaced;             ///< the tracks that must read before their turn is known
     std::vector<std::byte> scratch;
     engine::journal_reader::BatchBuilder builder;

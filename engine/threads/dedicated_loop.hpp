@@ -72,7 +72,9 @@ private:
 
     /// For WatchedInboxes.
     struct Inboxes {
-        [[nodiscard]] bool has_news(PeerIndex peer) const { return worker.has_news(peer); }
+        [[nodiscard]] std::uint64_t committed(PeerIndex peer) const {
+            return worker.peer(peer).inbox->ring().poll_committed();
+        }
         void on_doorbell(PeerIndex peer) const { worker.on_doorbell(peer); }
         void ask_for_bell(PeerIndex peer, bool asks) const { worker.peer(peer).inbox->ask_for_bell(asks); }
 

@@ -218,11 +218,15 @@ private:
     }
     /// Between two polls. A thread that sleeps gains nothing by it.
     [[gnu::noinline]] void keep_warm() {
+        if (dry_run_->would_delay_topics()) {
+            return;
+        }
         const auto& worker = seated_.worker;
         const dataplane::PeerIndex latest = worker.latest_peer();
         const WarmTimer::Traffic traffic{.packets = worker.counters().rx_packets + worker.counters().tx_packets,
                                          .has_sent = stream_of(sampled_.peer).next_message != sampled_.next_message,
-                                         .had_topics = std::exchange(had_topic_messages, false)};
+                                         .had_topics = std::exchange(had_topic_messages, false),
+                                         .had_datagrams = dry_run_->take_had_datagrams()};
         sampled_.peer = latest != dataplane::kNoPeer ? latest : sampled_.peer;
         sampled_.next_message = stream_of(sampled_.peer).next_message;
         const std::optional<WarmPath> path = warm_timer_.on_due(now, traffic, [&](WarmPath it) {

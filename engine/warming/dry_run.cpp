@@ -212,7 +212,14 @@ void DryRun::add_ingest(const dataplane::ingest::Format& format) {
 
 bool DryRun::has(WarmPath path) const { return topics_ != nullptr && topics_->has(path); }
 
+bool DryRun::would_delay_topics() const { return topics_ != nullptr && topics_->has_real_published(); }
+
+bool DryRun::take_had_datagrams() { return topics_ != nullptr && topics_->take_had_real_datagrams(); }
+
 bool DryRun::run(WarmPath path) {
+    // The acknowledgements of the last run leave and arrive first, or the message would not be alone in its burst.
+    poll(false);
+    poll(false);
     topics_->send(path);
     // On a link, the first poll only sends.
     const bool has_arrived = poll(false) != 0 || poll(false) != 0;

@@ -85,6 +85,10 @@ public:
     /// After add_topics(), for a node with live ingests.
     void add_ingest(const dataplane::ingest::Format& format);
     [[nodiscard]] bool has(WarmPath path) const;
+    /// The real topics have a message that the poll has yet to send.
+    [[nodiscard]] bool would_delay_topics() const;
+    /// Whether a real ingest has had a datagram since the last call.
+    [[nodiscard]] bool take_had_datagrams();
     [[nodiscard]] Way way_of_topics() const { return has_device_ ? Way::packets : Way::log; }
     /// Takes one message along a path that it has(). False if that has not arrived.
     bool run(WarmPath path);

@@ -1,6 +1,7 @@
 #include "engine/warming/dry_topics.hpp"
 
 #include <array>
+#include <utility>
 
 #include "dataplane/touch.hpp"
 #include "engine/topics/topics.hpp"
@@ -10,7 +11,14 @@ namespace bowline::engine {
 
 bool DryTopics::has(WarmPath path) const {
     return path == WarmPath::ingest ? line_.is_open
-                                    : is_topic_open_ && parts_.real.schedulers.front()->counters().rx_packets != 0;
+                                    : is_topic_open_ && topics::WarmingCalls(parts_.real.manager).uses_topics();
+}
+
+bool DryTopics::has_real_published() const { return parts_.real.poll.has_published(); }
+
+bool DryTopics::take_had_real_datagrams() {
+    const std::uint64_t all = line_.is_open ? parts_.real.schedulers.front()->ingest_inbox->arrivals().pushed() : 0;
+    return std::exchange(line_.real_datagrams, all) != all;
 }
 
 void DryTopics::send(WarmPath path) {

@@ -45,6 +45,8 @@ public:
 
     /// Whether it has the path, and the real node uses it.
     [[nodiscard]] bool has(WarmPath path) const;
+    [[nodiscard]] bool has_real_published() const;
+    [[nodiscard]] bool take_had_real_datagrams();
     /// Polls of the DryRun come between these two.
     void send(WarmPath path);
     void finish(WarmPath path);
@@ -56,6 +58,7 @@ private:
         protocol::wire::HeaderTemplate headers;
         DryDatagram datagram;
         bool is_open = false;
+        std::uint64_t real_datagrams = 0;  ///< at the last take_had_real_datagrams()
     };
 
     Answer share(dataplane::PeerIndex peer, topics::TopicId topic, std::uint64_t epoch) override;

@@ -65,8 +65,10 @@ DryTopics::DryTopics(const Parts& parts, std::unique_ptr<OwnLogs> logs)
 
 DryTopics::~DryTopics() = default;
 
-topics::Neighbours::Answer DryTopics::share(dataplane::PeerIndex /*peer*/, topics::TopicId topic,
-                                            std::uint64_t /*epoch*/) {
+topics::Neighbours::Answer DryTopics::share(dataplane::PeerIndex peer, topics::TopicId topic, std::uint64_t /*epoch*/) {
+    if (peer == parts_.peer && parts_.loop != nullptr) {
+        return {};  // so the topic comes in packets
+    }
     const topics::Topic& own = *poll_.publisher_calls().at(topic);
     return {topics::SharedLog{own.writer.view(), &logs_->activity_ring(), nullptr}};
 }
@@ -88,7 +90,7 @@ topics::Topic* DryTopics::publish(const char* name, bool has_timestamps, datapla
     return &topic;
 }
 
-void DryTopics::add_topic(const FirstRuns& first_runs) {
+void DryTopics::add_topic(const FirstRuns& first_runs) try {
     const os::PrefaultScope prefaulting(parts_.real.prefaults);
     if (topics::Topic* const topic = publish("topic", false, parts_.peer)) {
         // NOLINTNEXTLINE(modernize-make-unique): clang 14 cannot initialize an aggregate from parentheses
@@ -96,9 +98,11 @@ void DryTopics::add_topic(const FirstRuns& first_runs) {
             .engine = *parts_.owner.state, .topics = parts_.real, .poll = poll_, .topic = topic, .shown = topic});
         is_topic_open_ = first_runs();
     }
+} catch (const std::bad_alloc&) {
+    is_topic_open_ = false;
 }
 
-void DryTopics::add_ingest(const dataplane::ingest::Format& real_format, const FirstRuns& first_runs) {
+void DryTopics::add_ingest(const dataplane::ingest::Format& real_format, const FirstRuns& first_runs) try {
     const os::PrefaultScope prefaulting(parts_.real.prefaults);
     const dataplane::WorkerConfig& node = parts_.setup.node;
     dataplane::LargeBuffer memory(dataplane::ingest::Arbiter::bytes_for(1, kDryReorderBytes));
@@ -128,6 +132,8 @@ void DryTopics::add_ingest(const dataplane::ingest::Format& real_format, const F
     calls.begin(std::move(host), std::move(made));
     scheduler_.ingest_inbox = line_.inbox;
     line_.is_open = first_runs();
+} catch (const std::bad_alloc&) {
+    line_.is_open = false;
 }
 
 }  // namespace bowline::engine

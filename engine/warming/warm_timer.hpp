@@ -13,7 +13,8 @@ namespace bowline::engine {
 enum class WarmPath : std::uint8_t { unicast, topics, ingest };
 
 /// When an engine makes a dry run, and of which path. The paths take turns, so that a message waits for at most one of
-/// them. A path that has had a message is left out, since that has kept it warm.
+/// them. A send to a peer or a datagram has kept its path warm, which is then left out. That of topics never is,
+/// since messages may flow in only one of its directions.
 ///
 /// Thread: the owner. Pure.
 class WarmTimer {
@@ -26,6 +27,7 @@ public:
         std::uint64_t packets = 0;  ///< all that have moved so far
         bool has_sent = false;      ///< to a peer
         bool had_topics = false;    ///< messages, also of ingests
+        bool had_datagrams = false;
     };
 
     /// Never due.
@@ -48,7 +50,9 @@ public:
         skipped_ = 0;
         for (std::size_t tries = 0; tries != kPaths; ++tries) {
             latest_ = static_cast<WarmPath>((static_cast<std::size_t>(latest_) + 1) % kPaths);
-            if (!(latest_ == WarmPath::unicast ? traffic.has_sent : traffic.had_topics) && is_in_use(latest_)) {
+            const bool is_warm =
+                latest_ == WarmPath::unicast ? traffic.has_sent : latest_ == WarmPath::ingest && traffic.had_datagrams;
+            if (!is_warm && is_in_use(latest_)) {
                 return latest_;
             }
         }

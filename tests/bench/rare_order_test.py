@@ -11,7 +11,7 @@ import tempfile
 from bounds import judge, save_counts
 
 # Code and data together, for the release build of g++ 12.
-BOUNDS = {"ingest-flowing": 25, "ingest-silent": 50, "topic-flowing": 25, "topic-silent": 50}
+BOUNDS = {"ingest-flowing": 25, "ingest-silent": 35, "topic-flowing": 25, "topic-silent": 35}
 
 
 def misses(program):

@@ -1,6 +1,7 @@
 #include "dataplane/watched_inboxes.hpp"
 
 #include <cstdint>
+#include <map>
 #include <set>
 
 #include <gtest/gtest.h>
@@ -10,14 +11,23 @@ namespace {
 
 class WatchedInboxesTest : public testing::Test {
 public:
-    [[nodiscard]] bool has_news(PeerIndex peer) const { return news_.contains(peer); }
-    void on_doorbell(PeerIndex peer) { news_.erase(peer); }
+    [[nodiscard]] std::uint64_t committed(PeerIndex peer) { return sent_[peer]; }
+    void on_doorbell(PeerIndex peer) {
+        news_.erase(peer);
+        ++bells_;
+    }
     void ask_for_bell(PeerIndex peer, bool asks) { asks ? void(silent_.erase(peer)) : void(silent_.insert(peer)); }
 
 protected:
     using Peers = std::set<PeerIndex>;
     static constexpr PeerIndex kNewcomer = WatchedInboxes::kMost;
 
+    void send(const Peers& peers) {
+        for (const PeerIndex peer : peers) {
+            ++sent_[peer];
+            news_.insert(peer);
+        }
+    }
     void fill() {
         for (PeerIndex peer = 0; peer <= kNewcomer; ++peer) {
             watched_.on_active(*this, peer);
@@ -25,7 +35,7 @@ protected:
     }
     /// All but peer 0 have a message in each.
     void busy_turn() {
-        news_.insert({1, 2, 3});
+        send({1, 2, 3});
         watched_.on_active(*this, kNewcomer);
         watched_.turn(*this, kNoPeer);
     }
@@ -37,6 +47,8 @@ protected:
     }
 
     WatchedInboxes watched_;
+    std::map<PeerIndex, std::uint64_t> sent_;
+    int bells_ = 0;
     Peers news_;
     Peers silent_;  ///< they do not ring
 };
@@ -44,17 +56,19 @@ protected:
 TEST_F(WatchedInboxesTest, PeersThatDoNotRingArePolled) {
     fill();
     EXPECT_EQ(silent_, (Peers{0, 1, 2, 3}));
-    news_ = {0, 2, 3, kNewcomer};
+    send({0, 2, 3, kNewcomer});
     watched_.turn(*this, 3);
     EXPECT_EQ(news_, (Peers{3, kNewcomer}));
 }
 
 TEST_F(WatchedInboxesTest, AQuietPeerKeepsItsPlaceWhileNoOtherNeedsIt) {
     watched_.on_active(*this, 0);
+    send({0});
     for (std::uint32_t turns = 0; turns != 4 * WatchedInboxes::kTurnsPerReview; ++turns) {
         watched_.turn(*this, kNoPeer);
     }
     EXPECT_EQ(silent_, Peers{0});
+    EXPECT_EQ(bells_, 1) << "although the message may still be waiting for room";
 }
 
 TEST_F(WatchedInboxesTest, AQuietPeerGivesWayToABusyOne) {
@@ -72,7 +86,7 @@ TEST_F(WatchedInboxesTest, ASendThatHasMissedTheRequestIsFoundForAWholeReview) {
     for (std::uint32_t turns = 1; turns != WatchedInboxes::kTurnsPerReview; ++turns) {
         busy_turn();
     }
-    news_.insert(0);
+    send({0});
     busy_turn();
     EXPECT_EQ(news_, Peers());
     EXPECT_EQ(silent_, (Peers{0, 1, 2, 3}));

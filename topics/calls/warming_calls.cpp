@@ -21,6 +21,13 @@ void touch_log(const Topic& topic) {
 
 }  // namespace
 
+bool WarmingCalls::uses_topics() const {
+    const FeedTable& feeds = manager_.subscribing().feeds;
+    const std::size_t ingests = manager_.ingests() != nullptr ? manager_.ingests()->all().size() : 0;
+    return manager_.publishing().table.topics().size() > ingests ||
+           feeds.size() > feeds.source(manager_.context().self()).by_name.size();
+}
+
 void WarmingCalls::touch_poll() const {
     const TopicContext& node = manager_.context();
     touch(node.items.data(), sizeof(Item));

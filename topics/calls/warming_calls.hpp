@@ -12,6 +12,8 @@ class WarmingCalls {
 public:
     explicit WarmingCalls(TopicManager& manager) : manager_(manager) {}
 
+    /// Whether the node publishes a topic that is not an ingest's, or has read one of another node.
+    [[nodiscard]] bool uses_topics() const;
     /// Needs an inline worker, and a live ingest.
     void touch_ingest(std::size_t turn) const;
     /// Needs an inline worker.

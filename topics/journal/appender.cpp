@@ -74,6 +74,7 @@ void Appender::write(Time now, std::uint64_t wall_ns) {
         wait_for_disk(now);
     }
     if (writer_->figures().segments != link_.write_figures.segments) {
+        has_failed_to_roll_ = false;
         tend(wall_ns);  // in a flood, a second is too long for that
     }
     show();
@@ -172,7 +173,7 @@ void Appender::roll_early(std::uint64_t wall_ns) {
 }
 
 void Appender::tend(std::uint64_t wall_ns) {
-    has_more_to_tend_ = has_failed_to_roll_ = false;
+    has_more_to_tend_ = false;
     if (link_.state != State::failed) {
         // Retention that has to wait does not hold up the messages. The next call tries again.
         const journal::Outcome<void> retained =

@@ -113,9 +113,9 @@ private:
     std::optional<journal::Fault> obstacle_;  ///< the last fault that may pass, until a write succeeds
     protocol::Time blocked_since_ = protocol::Time::never();
     bool has_more_to_tend_ = false;
-    bool has_failed_to_roll_ = false;
-    bool is_sync_blocked_ = false;  ///< the next sync waits for `retry_at_` too
-    std::uint64_t skipped_to_ = 1;  ///< the end of the last gap, which the Writer may not have recorded yet
+    bool has_failed_to_roll_ = false;  ///< early. Each try may fill the disk for a moment, so the next write rolls
+    bool is_sync_blocked_ = false;     ///< the next sync waits for `retry_at_` too
+    std::uint64_t skipped_to_ = 1;     ///< the end of the last gap, which the Writer may not have recorded yet
 };
 
 }  // namespace bowline::topics::journaling

@@ -22,6 +22,7 @@ constexpr Duration kQuietAfter = Duration::us(50);
 
 /// Returns whether the topic has had a message since the last look.
 bool look_at(Time now, Topic& topic) {
+    topic.writer.settle_keys();  // for the figures
     const std::uint64_t next = topic.writer.next_number();
     const std::uint64_t before = topic.gate.note_look(next);
     if (before == next) {
@@ -109,7 +110,6 @@ void Activity::find_quiet(Time now) {
 
 /// Its cursors get one more look, to tell what they have filtered out.
 void Activity::deactivate(Topic& topic) {
-    topic.writer.settle_keys();  // for the figures
     topic.writer.retire();
     ready_.notify(topic.id, topic.gate.awaiting());
     if (topic.gate.is_quiet()) {

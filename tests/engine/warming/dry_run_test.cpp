@@ -188,7 +188,8 @@ TEST(WarmTimer, ThePathsWithoutMessagesTakeTurns) {
     EXPECT_EQ(runs_with({}, 0, false), (Runs{{WarmPath::unicast, 120}}));
     EXPECT_EQ(runs_with({}, 0, true), (Runs{{WarmPath::unicast, 40}, {WarmPath::topics, 40}, {WarmPath::ingest, 40}}));
     EXPECT_EQ(runs_with({}, 1, false), (Runs{{WarmPath::unicast, 30}}));
-    EXPECT_EQ(runs_with({.had_topics = true}, 1, true), (Runs{{WarmPath::unicast, 30}}));
+    EXPECT_EQ(runs_with({.had_topics = true, .had_datagrams = true}, 1, true),
+              (Runs{{WarmPath::unicast, 15}, {WarmPath::topics, 15}}));
     EXPECT_EQ(runs_with({.has_sent = true}, 0, true), (Runs{{WarmPath::topics, 15}, {WarmPath::ingest, 15}}));
     EXPECT_EQ(runs_with({.has_sent = true}, 1, false), Runs());
 }
