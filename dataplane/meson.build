@@ -104,7 +104,8 @@ capture_reader_sources = files('capture/capture_input.cpp', 'capture/capture_rea
   'capture/ip_reassembly.cpp', 'capture/packet_source.cpp', 'capture/pcap_source.cpp', 'capture/pcapng_source.cpp',
   'capture/udp_payload.cpp')
 capture_reader_lib = static_library('bowline-capture-reader',
-  capture_reader_sources, files('capture/capture_files.cpp', 'capture/merged_source.cpp'),
+  capture_reader_sources,
+  files('capture/capture_files.cpp', 'capture/interleaved_source.cpp', 'capture/merged_source.cpp'),
   override_options: hot,
   kwargs: transports_options + {'dependencies': [protocol, os_dep, fmt, zlib, zstd]})
 

@@ -7,11 +7,21 @@
 #include <utility>
 #include <vector>
 
+#include "dataplane/capture/interleaved_source.hpp"
 #include "protocol/check.hpp"
 
 namespace bowline::dataplane {
 
 namespace {
+
+Result<std::unique_ptr<PacketSource>> open_by_time(std::unique_ptr<CaptureInput> input, const CaptureFile& file,
+                                                   bool may_be_empty = false) {
+    Result<std::unique_ptr<PacketSource>> source = open_packets(std::move(input), may_be_empty);
+    if (!source || *source == nullptr) {
+        return source;
+    }
+    return interleave(*std::move(source), file.is_pipe);
+}
 
 class MergedSource final : public PacketSource {
 public:
@@ -24,7 +34,7 @@ public:
             waiting_.emplace(kAtOnce, Waiting{file, *std::move(input)});
             return {};
         }
-        const Result<std::unique_ptr<PacketSource>> source = open_packets(*std::move(input), has_several_);
+        const Result<std::unique_ptr<PacketSource>> source = open_by_time(*std::move(input), file, has_several_);
         BOWLINE_TRY(source);
         if (*source == nullptr) {
             return {};
@@ -87,7 +97,7 @@ private:
         const CaptureFile& file = waiting.file;
         Opened input = file.is_pipe ? Opened(std::move(waiting.pipe)) : open_capture_file(file, wait_);
         BOWLINE_TRY(input);
-        Result<std::unique_ptr<PacketSource>> source = open_packets(*std::move(input));
+        Result<std::unique_ptr<PacketSource>> source = open_by_time(*std::move(input), file);
         BOWLINE_TRY(source);
         playing_.push_back({*std::move(source), begun_++});
         const Result<std::optional<std::int64_t>> time_ns = advance_last();
@@ -112,7 +122,7 @@ Result<std::unique_ptr<PacketSource>> open_merged(std::span<const CaptureFile> f
     if (files.size() == 1 && !files.front().is_pipe) {  // it stays open, so a program may delete it after the start
         Result<std::unique_ptr<CaptureInput>> input = open_capture_file(files.front(), wait);
         BOWLINE_TRY(input);
-        return open_packets(*std::move(input));
+        return open_by_time(*std::move(input), files.front());
     }
     auto source = std::make_unique<MergedSource>(wait, files.size() > 1);
     for (const CaptureFile& file : files) {

@@ -9,8 +9,9 @@
 
 namespace bowline::dataplane {
 
-/// The packets of `files`, merged by time. Each file keeps its own order, and a tie goes to the file that began first.
-/// A file is open only from the time of its first packet to that of its last. The first error ends all.
+/// The packets of `files`, merged by time. Each interface of a file keeps its own order, and a tie goes to the file
+/// that began first. A file is open only from the time of its first packet to that of its last. The first error ends
+/// all.
 ///
 /// This call reads the first packet of each regular file, and fails if one is no capture. One of several may be empty.
 /// It opens the pipes, but does not read them. `wait` outlives the source.

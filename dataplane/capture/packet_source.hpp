@@ -16,6 +16,8 @@ struct CapturedPacket {
     int link = 0;                      ///< a LINKTYPE_ number
     bool whole = true;                 ///< false if the snapshot length cut it short
     std::span<const std::byte> bytes;  ///< valid until the next packet is read
+    std::uint32_t interface = 0;       ///< on which it was captured, counted from 0
+    std::uint32_t interfaces = 1;      ///< how many the file has described so far
 };
 
 /// The packets of a capture. Errors name the file.

@@ -164,8 +164,9 @@ Result<std::optional<CapturedPacket>> PcapngSource::packet(std::uint64_t type) {
     if (captured > body_end() - data_at) {
         return damaged("is too short for its packet");
     }
-    return std::optional(
-        CapturedPacket{time_ns_, interface.link, captured >= original, block_.subspan(data_at, captured)});
+    return std::optional(CapturedPacket{time_ns_, interface.link, captured >= original,
+                                        block_.subspan(data_at, captured), static_cast<std::uint32_t>(number),
+                                        static_cast<std::uint32_t>(interfaces_.size())});
 }
 
 Result<std::optional<CapturedPacket>> PcapngSource::next() {

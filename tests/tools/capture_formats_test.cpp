@@ -227,6 +227,22 @@ TEST(MergedCaptures, AFileThatIsOverwrittenBeforeItsTurnIsAnError) {
     EXPECT_NE((*source)->next().error().message.find("ring1': the file has been overwritten"), std::string::npos);
 }
 
+TEST(MergedCaptures, TheInterfacesOfAFileAreMergedByTimeBeforeItsError) {
+    const ScratchFolder folder;
+    std::ofstream(folder / "day") << section() + interface(kRawIp) + interface(kRawIp) + interface(kRawIp) +
+                                         packet(1, 2, "b") + packet(1, 9'000'000, "d") + packet(1, 4, "e") +
+                                         packet(0, 1, "a") + packet(0, 3, "c") + "cut";
+    const dataplane::PipeWait wait;
+    const auto source = open_merged(*dataplane::find_capture_files(Strings({folder / "day"})), wait);
+    ASSERT_TRUE(source);
+    for (const char due : std::string("abcde")) {
+        const auto read = (*source)->next();
+        ASSERT_TRUE(read && read->has_value());
+        EXPECT_EQ(read->value_or(dataplane::CapturedPacket()).bytes[0], static_cast<std::byte>(due));
+    }
+    EXPECT_NE((*source)->next().error().message.find("is truncated"), std::string::npos);
+}
+
 TEST(MergedCaptures, APipeWithoutAWriterIsReportedAndCanBeStopped) {
     const ScratchFolder folder;
     const std::string fifo = folder / "fifo";
