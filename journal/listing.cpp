@@ -275,7 +275,8 @@ void count_notices(Bytes records, Verdict& verdict) {
         }
         for (const protocol::topics::Notice& notice : protocol::topics::Notices::of(records.data())) {
             const bool is_gap = notice.kind == protocol::topics::Notice::Kind::gap;
-            ++(is_gap ? verdict.ingest_gaps : verdict.ingest_restarts);
+            verdict.ingest_gaps += is_gap ? 1 : 0;
+            verdict.ingest_restarts += notice.kind == protocol::topics::Notice::Kind::restart ? 1 : 0;
             verdict.ingest_missed += is_gap ? notice.last - notice.first + 1 : 0;
         }
     }
