@@ -367,6 +367,15 @@ groups:
           summary: "{{ $labels.instance }} has never heard a line of {{ $labels.topic }}."
           runbook: docs/operate/MONITORING.md#bowlineingestdeaf
 
+      - alert: BowlineIngestLastSource
+        expr: bowline_ingest_topic_sources_left <= 1
+        for: 30s
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.instance }} has at most one working source for {{ $labels.topic }}."
+          runbook: docs/operate/MONITORING.md#bowlineingestlastsource
+
       - alert: BowlineIngestGap
         expr: increase(bowline_ingest_topic_gaps_total[5m]) > 0 or increase(bowline_omitted_ingest_gaps_total[5m]) > 0
         labels:

@@ -50,7 +50,11 @@ namespace bowline::protocol {
     TOPIC_EVENT(ingest_failed, "IngestFailed", ingest_failed)                      \
     TOPIC_EVENT(topic_incomplete, "TopicIncomplete", incomplete)                   \
     TOPIC_EVENT(snapshot_stored, "SnapshotStored", snapshot_stored)                \
-    TOPIC_EVENT(snapshot_discarded, "SnapshotDiscarded", snapshot_discarded)
+    TOPIC_EVENT(snapshot_discarded, "SnapshotDiscarded", snapshot_discarded)       \
+    TOPIC_EVENT(feed_started, "FeedStarted", feed_started)                         \
+    TOPIC_EVENT(feed_overlap, "FeedOverlap", feed_overlap)                         \
+    TOPIC_EVENT(feed_incomplete, "FeedIncomplete", feed_incomplete)                \
+    TOPIC_EVENT(feed_silent, "FeedSilent", feed_silent)
 
 /// The public `Event::Kind`, for the layers that cannot include it.
 #define BOWLINE_ENUMERATOR(name, ...) name,

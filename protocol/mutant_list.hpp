@@ -439,6 +439,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r46_notices_unrecorded,   ///< a recorder leaves them out of its copy
     r46_journal_ignored,      ///< a restarted ingest begins with the first number that it receives
     r46_unknown_start_untold, ///< one that cannot read its journal's last datagram says nothing of that
+    r46_first_number_untold,  ///< one that has no journal to go on from does not say where it begins
     // R47: a slot's next user
     r47_frees_unreported,  ///< a slot is freed while messages to its peer are neither handled nor reported
     r47_frees_unread,      ///< or while the application has not had all of the peer's messages and events
@@ -493,6 +494,14 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     ingest_gap_before_retransmission,  ///< a hole that all lines have passed does not wait for a retransmission
     ingest_requests_unpaced,  ///< requests ignore `request_rate`
     ingest_requests_once,  ///< a request that gets no answer is not repeated
+    ingest_overlap_whole,  ///< a datagram is published with the messages that were delivered before
+    ingest_copies_restart,  ///< late copies of a run's first datagrams are taken for a restart
+    ingest_heartbeat_twice,  ///< a heartbeat that one line brings twice is published twice
+    ingest_open_loss_untold,  ///< a run that is first heard at a high number has no gap for its beginning
+    ingest_night_ignored,  ///< a higher number continues a run, even after a night
+    ingest_stale_send_time,  ///< the send times of the usual datagrams are not noted
+    ingest_return_ignored,  ///< a line that returns in a later run stays in its own, if its numbers fit there
+    ingest_source_not_awaited,  ///< a hole waits no longer for another node's topic than for a line
     // Bonds (docs/PROTOCOL.md)
     bond_only_listens,          ///< a member that receives counts as working, although it cannot send
     bond_silence_switches,      ///< the backup takes over although nobody has answered there

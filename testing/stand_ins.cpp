@@ -8,6 +8,7 @@
 
 #include "dataplane/device/device_spec.hpp"
 #include "engine/config/device.hpp"
+#include "engine/config/ingest.hpp"
 #include "engine/config/multicast.hpp"
 #include "engine/errors.hpp"
 #include "topics/replicas/frames.hpp"
@@ -54,12 +55,12 @@ Result<void> replace_lines(IngestConfig& ingest, Links& links) {
     }
     for (std::vector<std::string>* const lines : {&ingest.lines, &ingest.retransmission_lines}) {
         for (std::string& line : *lines) {
-            line = links.add_line(line).to_string(0);
+            line = engine::is_source(line) ? line : links.add_line(line).to_string(0);
         }
     }
     ingest.request_servers.clear();
     ingest.request_rate = IngestConfig().request_rate;
-    if (ingest.retransmission_lines.empty()) {
+    if (ingest.retransmission_lines.empty() && std::ranges::none_of(ingest.lines, engine::is_source)) {
         ingest.retransmission_wait_ns = IngestConfig().retransmission_wait_ns;
     }
     return {};

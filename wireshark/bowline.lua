@@ -36,7 +36,7 @@ local topic_kinds = {
     [45] = "snapshot_list", [46] = "snapshot_request", [47] = "snapshot_piece",
     [48] = "submitter_skip", [49] = "submitter_stop", [50] = "results_differ", [51] = "recalled",
     [52] = "clock_request", [53] = "position", [54] = "inquiry", [55] = "serve", [56] = "clock", [57] = "closed",
-    [58] = "answered", [59] = "predecessor",
+    [58] = "answered", [59] = "predecessor", [60] = "silence",
 }
 local T_OFFER, T_START, T_OPEN, T_CLOSE = 2, 3, 8, 10 -- a subscriber sends the kinds from T_OPEN to T_CLOSE
 

@@ -3,19 +3,25 @@
 #include <algorithm>
 #include <atomic>
 
+#include "dataplane/ingest/format_traits.hpp"
+#include "dataplane/ingest/framing.hpp"
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
 
 namespace bowline::dataplane::ingest {
 
 Arbiter::Arbiter(const Settings& settings, std::span<std::byte> memory, IngestCounters& counters)
-    : counters_(counters),
-      waiting_(memory.subspan(counters.lines.size() * kDatagramMax)),
-      runs_({settings.format, settings.wait, counters.lines.size() - settings.retransmission_lines}, memory, progress_,
-            waiting_, counters),
+    : send_time_end_(send_time_end(settings.format)),
+      counters_(counters),
+      waiting_(memory.subspan(bytes_for(counters.lines.size(), 0))),
+      runs_({settings.format, settings.wait, counters.lines.size() - settings.retransmission_lines},
+            memory.subspan(kDatagramMax), progress_, waiting_, counters),
       wait_(settings.wait),
-      retransmission_wait_(std::max(settings.wait, settings.retransmission_wait)) {
-    BOWLINE_CHECK(settings.retransmission_lines <= counters.lines.size());
+      retransmission_wait_(std::max(settings.wait, settings.retransmission_wait)),
+      heartbeats_(settings.format, counters.lines.size()),
+      sources_(settings.source_lines, retransmission_wait_),
+      trimmed_(memory.first(kDatagramMax)) {
+    BOWLINE_CHECK(settings.source_lines + settings.retransmission_lines <= counters.lines.size());
 }
 
 void Arbiter::resume(const Datagram& last, std::uint64_t next) {
@@ -24,6 +30,9 @@ void Arbiter::resume(const Datagram& last, std::uint64_t next) {
     progress_.run = runs_.newest();
     progress_.place = {last.header.session, protocol::mutated("ingest_resume_repeats") ? last.header.number : next};
     counters_.next.store(next, std::memory_order_relaxed);
+    if (last.header.is_heartbeat() && ends_session(runs_.facts().format, last.bytes)) {
+        heartbeats_.on_published(last, progress_.run);
+    }
 }
 
 [[gnu::flatten]] bool Arbiter::on_datagram(const Datagram& datagram) {
@@ -35,7 +44,7 @@ void Arbiter::resume(const Datagram& last, std::uint64_t next) {
         return on_any_datagram(datagram);
     }
     // The slower line's copy.
-    line.continue_with(header);
+    continue_line(line, datagram);
     line.heard_at = datagram.at;
     counters_.duplicates.add();
     lead_.on_copy(datagram, counters_);
@@ -54,6 +63,10 @@ void Arbiter::resume(const Datagram& last, std::uint64_t next) {
         is_new ? store(datagram, 0) : counters_.duplicates.add();  // in no run, it goes before all that waits
         return false;
     }
+    if (header.is_heartbeat() && heartbeats_.is_doubled(datagram) && !protocol::mutated("ingest_heartbeat_twice")) {
+        counters_.duplicates.add();
+        return false;
+    }
     const Run run = runs_.find(datagram);
     if (run == 0) {
         return false;
@@ -65,7 +78,7 @@ void Arbiter::resume(const Datagram& last, std::uint64_t next) {
         }
         return false;
     }
-    if (run == progress_.run && header.number <= progress_.place.next && !header.is_heartbeat() && waiting_.empty()) {
+    if (run == progress_.run && header.number == progress_.place.next && !header.is_heartbeat() && waiting_.empty()) {
         return true;
     }
     store(datagram, run);
@@ -76,11 +89,12 @@ bool Arbiter::may_fill_hole(const Datagram& retransmission) const {
     const Header& header = retransmission.header;
     if (progress_.run == 0 || header.is_heartbeat() || header.session != progress_.place.session ||
         progress_.has_passed(header, progress_.run) ||
-        std::max(header.number, progress_.place.next) >= runs_.high_of(progress_.run)) {
+        std::max(header.number, progress_.place.next) >= runs_.facts().high_of(progress_.run)) {
         return false;
     }
     // Once the numbers have begun anew in the same session, only a regular line knows which run it repeats.
-    return runs_.line(retransmission.line).run() == progress_.run || !runs_.has_restarted_in_session();
+    return runs_.line(retransmission.line).run() == progress_.run ||
+           runs_.facts().history.after(progress_.run, progress_.place.session) == nullptr;
 }
 
 [[gnu::noinline]] void Arbiter::store(const Datagram& datagram, Run run) {
@@ -96,27 +110,50 @@ void Arbiter::on_published(const Datagram& datagram) {
         return;
     }
     if (header.is_heartbeat()) [[unlikely]] {
-        runs_.line(datagram.line).count_heartbeat(header.number);
-        ++heartbeats_;
+        heartbeats_.on_published(datagram, progress_.run);
+        progress_.heartbeat_at = std::max(progress_.heartbeat_at, datagram.at);
         return;
-    }
-    if (header.number != progress_.place.next) [[unlikely]] {
-        counters_.overlaps.add();
     }
     move_past(datagram);
 }
 
+void Arbiter::on_source_heard(std::uint16_t line, protocol::Time at) {
+    note_sources_behind(at);
+    sources_.on_heard(line, at);
+}
+
+void Arbiter::note_sources_behind(protocol::Time at) {
+    for (std::size_t source = 0; source != sources_.size(); ++source) {
+        if (const LineTracker& line = runs_.line(source);
+            line.run() < progress_.run || (line.run() == progress_.run && line.high() < progress_.place.next)) {
+            sources_.on_behind(source, at);
+        }
+    }
+}
+
+bool Arbiter::has_passed(const LineTracker& line, const ReorderBuffer::Entry& lowest) const {
+    return line.run() > progress_.run ||
+           (lowest.run == progress_.run && line.run() == progress_.run && line.latest() > progress_.place.next);
+}
+
 /// A single line may reorder, and nothing shows that, so it never passes a hole.
 bool Arbiter::have_all_passed(const ReorderBuffer::Entry& lowest) const {
-    const bool is_hole = lowest.run == progress_.run;
-    const auto has_passed = [&](const LineTracker& line) {
-        return line.run() > progress_.run ||
-               (is_hole && line.run() == progress_.run && line.latest() > progress_.place.next);
-    };
+    const auto is_past = [&](const LineTracker& line) { return has_passed(line, lowest); };
     if (protocol::mutated("ingest_one_line_passes")) {
-        return std::ranges::any_of(runs_.regular_lines(), has_passed);
+        return std::ranges::any_of(runs_.regular_lines(), is_past);
     }
-    return (!is_hole || runs_.regular_lines().size() > 1) && std::ranges::all_of(runs_.regular_lines(), has_passed);
+    return (lowest.run != progress_.run || runs_.regular_lines().size() > 1) &&
+           std::ranges::all_of(runs_.regular_lines(), is_past);
+}
+
+protocol::Time Arbiter::sources_deadline(const ReorderBuffer::Entry& lowest) const {
+    protocol::Time deadline = protocol::Time::at_ns(-1);
+    for (std::size_t source = 0; source != sources_.size() && progress_.run != 0; ++source) {
+        if (!has_passed(runs_.line(source), lowest) && !protocol::mutated("ingest_source_not_awaited")) {
+            deadline = std::max(deadline, sources_.until(source, waiting_.oldest().at));
+        }
+    }
+    return deadline;
 }
 
 void Arbiter::begin_run(std::uint64_t first) {
@@ -126,22 +163,38 @@ void Arbiter::begin_run(std::uint64_t first) {
     counters_.next.store(first, std::memory_order_relaxed);
     progress_.run = lowest.run;
     progress_.gap_end = 0;
-    heartbeats_ = 0;
 }
 
 bool Arbiter::drop_if_known(const ReorderBuffer::Entry& lowest) {
     const Header& header = lowest.header;
-    LineTracker& line = runs_.line(lowest.line);
-    // Heartbeats have no number of their own, so a line's third at one place is the other lines' third.
-    if (lowest.run == progress_.run && header.number == progress_.place.next && header.is_heartbeat() &&
-        line.heartbeats_at(header.number) < heartbeats_) {
-        line.count_heartbeat(header.number);
-    } else if (!progress_.has_passed(header, lowest.run)) {
+    const bool is_due_heartbeat =
+        lowest.run == progress_.run && header.number == progress_.place.next && header.is_heartbeat();
+    if (is_due_heartbeat ? !heartbeats_.take_if_copy(lowest.datagram(), lowest.run)
+                         : !progress_.has_passed(header, lowest.run)) {
         return false;
     }
     counters_.duplicates.add();
     waiting_.remove_lowest();
     return true;
+}
+
+Arbiter::Step Arbiter::publish_step(const ReorderBuffer::Entry& lowest) const {
+    const Datagram whole = lowest.datagram();
+    const std::uint64_t first = whole.header.is_unsequenced ? whole.header.number : progress_.place.next;
+    const std::optional<Datagram> rest = whole.header.number != first && !protocol::mutated("ingest_overlap_whole")
+                                             ? trimmed(runs_.facts().format, whole, first, trimmed_)
+                                             : std::nullopt;
+    return {.kind = Step::Kind::publish, .datagram = rest.value_or(whole), .first = first};
+}
+
+Arbiter::Step Arbiter::restart_step(const ReorderBuffer::Entry& lowest) const {
+    const RunFacts& facts = runs_.facts();
+    const RunHistory::Record* const record = facts.history.find(lowest.run);
+    return {.kind = Step::Kind::restart,
+            .first = runs_.first_number(lowest.run, lowest.header),
+            .last = std::max<std::uint64_t>(progress_.place.next, 1) - 1,
+            .is_end_unseen = marks_its_ends(facts.format) ? !heartbeats_.has_ended(progress_.run, progress_.place.next)
+                                                          : record != nullptr && record->began_unseen};
 }
 
 bool Arbiter::is_over(protocol::Duration wait, protocol::Time now) const {
@@ -160,10 +213,10 @@ Arbiter::Step Arbiter::poll(protocol::Time now) {
             continue;
         }
         if (header.is_unsequenced || (lowest.run == progress_.run && header.number <= progress_.place.next)) {
-            return {.kind = Step::Kind::publish, .datagram = lowest.datagram()};
+            return publish_step(lowest);
         }
         if (!have_all_passed(lowest) && !(progress_.run == 0 && header.number <= 1)) {
-            if (!is_over(wait_, now)) {
+            if (!is_over(wait_, now) || (sources_deadline(lowest) > now && !waiting_.is_nearly_full())) {
                 break;
             }
             const ReorderBuffer::Entry& oldest = waiting_.oldest();
@@ -183,9 +236,7 @@ Arbiter::Step Arbiter::poll(protocol::Time now) {
             return {.kind = Step::Kind::gap, .first = progress_.place.next, .last = header.number - 1};
         }
         if (progress_.run != 0) {
-            return {.kind = Step::Kind::restart,
-                    .first = runs_.first_number(lowest.run, header),
-                    .last = std::max<std::uint64_t>(progress_.place.next, 1) - 1};
+            return restart_step(lowest);
         }
         begin_run(header.number);  // what came before this node listened is no gap
     }
@@ -205,9 +256,14 @@ std::optional<Arbiter::Hole> Arbiter::hole(protocol::Time now) const {
 }
 
 protocol::Time Arbiter::deadline() const {
-    return waiting_.empty()
-               ? runs_.deadline()
-               : earlier(runs_.deadline(), waiting_.oldest().at + (hole(polled_at_) ? retransmission_wait_ : wait_));
+    if (waiting_.empty()) {
+        return runs_.deadline();
+    }
+    const bool is_requested = hole(polled_at_).has_value();
+    const bool will_be_requested =
+        !is_requested && has_retransmission_lines() && waiting_.lowest().run == progress_.run;
+    const protocol::Time due = waiting_.oldest().at + (is_requested ? retransmission_wait_ : wait_);
+    return earlier(runs_.deadline(), will_be_requested ? due : std::max(due, sources_deadline(waiting_.lowest())));
 }
 
 void Arbiter::take(const Step& step) {
@@ -215,6 +271,9 @@ void Arbiter::take(const Step& step) {
         case Step::Kind::none:
             break;
         case Step::Kind::publish:
+            if (waiting_.lowest().header.number != step.first) {
+                counters_.overlaps.add();
+            }
             on_published(step.datagram);
             waiting_.remove_lowest();
             break;
@@ -224,11 +283,14 @@ void Arbiter::take(const Step& step) {
             progress_.left = progress_.place;
             progress_.place.next = progress_.gap_end = step.last + 1;
             counters_.next.store(progress_.place.next, std::memory_order_relaxed);
-            heartbeats_ = 0;
+            if (!waiting_.empty()) {
+                note_sources_behind(waiting_.oldest().at);
+            }
             break;
         case Step::Kind::restart:
             counters_.restarts.add();
             begin_run(step.first);
+            note_sources_behind(waiting_.oldest().at);
             break;
     }
 }
@@ -242,7 +304,7 @@ Arbiter::Step Arbiter::give_up(const Step& publish) {
     }
     return {.kind = Step::Kind::gap,
             .first = progress_.place.next,
-            .last = std::max(header.end(), runs_.high_of(progress_.run)) - 1};
+            .last = std::max(header.end(), runs_.facts().high_of(progress_.run)) - 1};
 }
 
 void Arbiter::check_invariants() const {

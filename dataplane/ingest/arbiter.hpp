@@ -7,22 +7,25 @@
 
 #include "dataplane/ingest/counters.hpp"
 #include "dataplane/ingest/datagram.hpp"
+#include "dataplane/ingest/heartbeat_filter.hpp"
 #include "dataplane/ingest/lead_meter.hpp"
 #include "dataplane/ingest/line_tracker.hpp"
 #include "dataplane/ingest/progress.hpp"
 #include "dataplane/ingest/reorder_buffer.hpp"
 #include "dataplane/ingest/run_finder.hpp"
+#include "dataplane/ingest/source_wait.hpp"
 #include "dataplane/ingest/unsequenced_filter.hpp"
 #include "protocol/time.hpp"
+#include "protocol/wire/bytes.hpp"
 
 namespace bowline::dataplane::ingest {
 
 /// Merges the lines of one feed into one sequence, in which each of the exchange's numbers is in a datagram or in a
 /// gap.
 ///
-/// The first copy of a datagram wins. Those behind a hole wait until it is filled, until every line has passed it, or
-/// until the oldest of them has waited its time. A new run of numbers waits in the same way for the rest of the old
-/// one. docs/reference/details/FEED_FORMATS.md has the rules.
+/// The first copy of a message wins, so a datagram may lose those at its beginning. Datagrams behind a hole wait until
+/// it is filled, until every line has passed it, or until the oldest of them has waited its time. A new run of numbers
+/// waits in the same way for the rest of the old one. docs/reference/details/FEED_FORMATS.md has the rules.
 ///
 /// Thread: one. Pure; allocates only in the constructor.
 class Arbiter {
@@ -30,9 +33,11 @@ public:
     struct Settings {
         protocol::Duration wait = {};
         /// How long a hole waits in all, from when it was seen, if there are retransmission lines. At least `wait`.
+        /// It is also the patience of the SourceWait.
         protocol::Duration retransmission_wait = {};
         std::size_t retransmission_lines = 0;  ///< the last of the counters' lines, which can only fill holes
         Format format = {};                    ///< for what headers do not have, such as the send time
+        std::size_t source_lines = 0;          ///< the first of the counters' lines, which are other ingests' topics
     };
     /// Numbers that only a retransmission can still bring.
     struct Hole {
@@ -43,7 +48,9 @@ public:
     struct Step {
         enum class Kind : std::uint8_t {
             none,
-            publish,  ///< `datagram`, whose bytes are valid until take()
+            /// `datagram`, whose bytes are valid until take(). Its numbers before `first` are not new, which happens
+            /// only if it cannot be trimmed().
+            publish,
             gap,      ///< the numbers `first` to `last` are given up
             restart,  ///< a run begins with `first`. The one before has ended with `last`
         };
@@ -52,10 +59,11 @@ public:
         Datagram datagram = {};
         std::uint64_t first = 0;
         std::uint64_t last = 0;
+        bool is_end_unseen = false;  ///< with `restart`: there is a reason to think that numbers after `last` are lost
     };
 
     [[nodiscard]] static std::size_t bytes_for(std::size_t lines, std::size_t buffer_bytes) {
-        return lines * kDatagramMax + buffer_bytes;
+        return kDatagramMax + RunFinder::bytes_for(lines) + buffer_bytes;
     }
     /// `memory`: bytes_for() the lines of `counters`, aligned to a cache line. Both outlive this.
     Arbiter(const Settings& settings, std::span<std::byte> memory, IngestCounters& counters);
@@ -75,7 +83,7 @@ public:
             header.is_heartbeat() || !waiting_.empty()) [[unlikely]] {
             return false;
         }
-        line.continue_with(header);
+        continue_line(line, datagram);
         move_past(datagram);
         return true;
     }
@@ -83,6 +91,8 @@ public:
     /// and poll() may have steps.
     [[nodiscard]] bool on_datagram(const Datagram& datagram);
     void on_published(const Datagram& datagram);
+    /// Call after each datagram of a source, whatever has become of it.
+    void on_source_heard(std::uint16_t line, protocol::Time at);
     /// It cannot be published now. poll() offers it again.
     void keep(const Datagram& datagram) { store(datagram, progress_.run); }
 
@@ -109,14 +119,25 @@ private:
     [[nodiscard]] bool may_fill_hole(const Datagram& retransmission) const;
     void store(const Datagram& datagram, Run run);
     [[nodiscard]] bool drop_if_known(const ReorderBuffer::Entry& lowest);
+    [[nodiscard]] Step publish_step(const ReorderBuffer::Entry& lowest) const;
+    [[nodiscard]] Step restart_step(const ReorderBuffer::Entry& lowest) const;
     [[nodiscard]] bool has_retransmission_lines() const {
         return runs_.regular_lines().size() != counters_.lines.size();
     }
     [[nodiscard]] bool is_over(protocol::Duration wait, protocol::Time now) const;
+    [[nodiscard]] bool has_passed(const LineTracker& line, const ReorderBuffer::Entry& lowest) const;
     [[nodiscard]] bool have_all_passed(const ReorderBuffer::Entry& lowest) const;
+    /// When the wait for the sources that have not passed ends.
+    [[nodiscard]] protocol::Time sources_deadline(const ReorderBuffer::Entry& lowest) const;
+    void note_sources_behind(protocol::Time at);
+    void continue_line(LineTracker& line, const Datagram& datagram) const {
+        line.continue_with(datagram.header);
+        if (datagram.bytes.size() >= send_time_end_) {
+            line.keep_send_time(protocol::wire::load_le64(datagram.bytes.data() + send_time_end_ - 8));
+        }
+    }
     void move_past(const Datagram& datagram) {
         progress_.place.next = datagram.header.end();
-        heartbeats_ = 0;
         if (progress_.at < datagram.at) {
             progress_.at = datagram.at;
         }
@@ -126,7 +147,7 @@ private:
     void begin_run(std::uint64_t first);
 
     Progress progress_;
-    std::uint32_t heartbeats_ = 0;  ///< published since the last progress
+    const std::size_t send_time_end_;
     IngestCounters& counters_;
     LeadMeter lead_;
     ReorderBuffer waiting_;
@@ -135,6 +156,9 @@ private:
     const protocol::Duration retransmission_wait_;
     protocol::Time polled_at_;
     UnsequencedFilter unsequenced_;
+    HeartbeatFilter heartbeats_;
+    SourceWait sources_;
+    const std::span<std::byte> trimmed_;  ///< the bytes of the datagram that poll() has trimmed last
 };
 
 }  // namespace bowline::dataplane::ingest

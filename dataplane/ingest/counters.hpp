@@ -17,6 +17,7 @@ struct LineCounters {
     Count malformed;                       ///< short, too long, or with a wrong checksum
     std::atomic<std::int64_t> lead_ns{0};  ///< how far it has lately been ahead of another line; negative: behind
     std::atomic<std::int64_t> heard_at_ns{0};
+    std::atomic<bool> is_down{false};  ///< it is another ingest's topic, which is not being read
 };
 
 /// Likewise.
@@ -25,13 +26,15 @@ struct IngestCounters {
 
     std::vector<LineCounters> lines;
     Count duplicates;  ///< also those that came after their numbers had been given up
-    Count overlaps;    ///< published, although they began with numbers that had been published before
+    Count overlaps;    ///< published, and began with numbers that were not new
     Count gaps;
     Count missed;  ///< the numbers in those gaps
     Count restarts;
     Count wild;     ///< dropped, because the line did not go on from their number or session
     Count dropped;  ///< for lack of room
     std::atomic<std::uint64_t> next{0};
+    /// `dropped`, and what the workers and the device have dropped. The thread that adds those up writes it.
+    std::atomic<std::uint64_t> dropped_by_node{0};
 };
 
 }  // namespace bowline::dataplane::ingest

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -22,8 +23,8 @@ inline constexpr std::uint64_t kLowNumbers = 64;
 /// How late a copy of a datagram may come.
 inline constexpr protocol::Duration kCopyWithin = protocol::Duration::s(1);
 
-/// FNV-1a, and never 0.
-[[nodiscard]] std::uint32_t fingerprint_of(std::span<const std::byte> bytes);
+/// A hash of its bytes, which is never 0. The lowest byte is that of its count.
+[[nodiscard]] std::uint32_t fingerprint_of(const Datagram& datagram);
 
 /// A datagram's numbers, and when the exchange sent it. Within a run, both rise together.
 struct Mark {
@@ -32,9 +33,15 @@ struct Mark {
     std::uint64_t sent_ns = 0;  ///< 0: unknown
 
     [[nodiscard]] bool is_after(const Mark& other) const { return other.sent_ns != 0 && sent_ns > other.sent_ns; }
-    /// Whether the numbers have gone back since `other`, by more than a wrong number or clock would explain.
+    /// The same by more than two senders' clocks would explain.
+    [[nodiscard]] bool is_long_after(const Mark& other, protocol::Duration time = kCopyWithin) const {
+        return is_after(other) && sent_ns - other.sent_ns > static_cast<std::uint64_t>(time.ns());
+    }
+    /// Whether the numbers have gone back since `other`. If it was sent only just after that, they must have gone back
+    /// by more than a wrong number or clock would explain.
     [[nodiscard]] bool begins_anew_after(const Mark& other) const {
-        return is_after(other) && number + (number < kLowNumbers ? 0 : kReorderMax) < other.end;
+        return (is_long_after(other) && number < other.number) ||
+               (is_after(other) && number + (number < kLowNumbers ? 0 : kReorderMax) < other.end);
     }
 };
 
@@ -59,8 +66,7 @@ public:
     [[nodiscard]] std::uint64_t latest() const { return latest_; }
     /// The largest end of a datagram in this run; 0 if it has had none.
     [[nodiscard]] std::uint64_t high() const { return high_; }
-    [[nodiscard]] bool is_below_high() const { return latest_end_ < high_; }
-    /// The first and the highest datagram that advance() has had in this run. One that skips far does not count.
+    /// Its first and its highest datagram in this run. One that skips far does not count. See update_top().
     [[nodiscard]] const Mark& first() const { return first_; }
     [[nodiscard]] const Mark& top() const { return top_; }
 
@@ -78,23 +84,27 @@ public:
         latest_end_ = high_ = header.end();
         below_high_ = 0;
     }
-    /// Whether the datagram goes back to the first numbers, and is no late copy of one that had them.
-    [[nodiscard]] bool starts_over(const Datagram& datagram) const {
-        return datagram.header.number < kLowNumbers &&
-               ((datagram.header.number < latest_ && datagram.at > low_until_) ||
-                (fingerprint_at(datagram) != 0 && !is_copy(datagram)));
+    /// After that: the bytes of the datagram's send time, which are decoded only when they are needed.
+    void keep_send_time(std::uint64_t word) { kept_send_time_ = word; }
+    /// Makes that datagram the top(). False if there is none since the last call.
+    bool update_top(const Format& format);
+    /// Whether the line has gone beyond those numbers, and not by its last skip.
+    [[nodiscard]] bool has_had(const Header& header) const {
+        return header.number < high_ && header.end() <= high_ &&
+               (header.number < skip_.first || header.number >= skip_.second);
+    }
+    /// Whether the datagram goes back to the first numbers, too late for a network to have delayed it.
+    [[nodiscard]] bool returns_to_low_numbers(const Datagram& datagram) const {
+        return datagram.header.number < std::min(kLowNumbers, latest_) && datagram.at > low_until_;
     }
     /// Whether the line has had the same bytes in this run. It knows that only of the first numbers.
     [[nodiscard]] bool is_copy(const Datagram& datagram) const;
+    /// Whether it has had other bytes with that number. With `of_same_count`, not if those had more or fewer messages.
+    [[nodiscard]] bool contradicts(const Datagram& datagram, bool of_same_count) const;
     /// Whether the line has once had `number`, but has since gone on steadily, or far, below it. It then forgets that.
     [[nodiscard]] bool has_withdrawn(std::uint64_t number);
     /// Forgets the latest datagram, if it has skipped far and this one goes on from before it.
     void forget_skip(const Header& header);
-    /// Counts a heartbeat. Those that state the same number are counted from 1.
-    void count_heartbeat(std::uint64_t number) { heartbeats_ = {number, heartbeats_at(number) + 1}; }
-    [[nodiscard]] std::uint32_t heartbeats_at(std::uint64_t number) const {
-        return number == heartbeats_.first ? heartbeats_.second : 0;
-    }
 
     // — the datagram in doubt —
 
@@ -103,13 +113,11 @@ public:
     [[nodiscard]] const Datagram& held() const { return held_; }
     void hold(const Datagram& datagram, Doubt doubt);
     void release() { doubt_ = Doubt::none; }
-    /// Whether the datagram goes on from the one that is held. `its`: the doubt about the datagram itself.
-    [[nodiscard]] bool confirms(const Datagram& datagram, Doubt its) const;
+    /// Whether the datagram goes on from the one that is held. `is_doubted`: it does not fit the line either.
+    [[nodiscard]] bool confirms(const Datagram& datagram, bool is_doubted) const;
 
-    /// While is_below_high(): since when, but not from before the ingest's last progress.
-    protocol::Time useless_since;
     protocol::Time heard_at;  ///< not counting the datagrams of Arbiter::take_if_next()
-    /// When it was first heard, if that was with a low number long after its run had passed those.
+    /// When it began or returned with numbers that its run had passed long before, and which may be of a later run.
     std::optional<protocol::Time> early_at;
     std::uint64_t plain_from = kLowNumbers;  ///< is_continued_by() no lower number
 
@@ -128,9 +136,9 @@ private:
     std::uint64_t high_ = 0;
     Mark first_;
     Mark top_;
-    std::pair<std::uint64_t, std::uint64_t> skip_;        ///< the last far one: from and to
-    std::pair<std::uint64_t, std::uint32_t> heartbeats_;  ///< the number that they state, and how many
-    protocol::Time low_until_;                            ///< until then, a low number may be a late copy
+    std::pair<std::uint64_t, std::uint64_t> skip_;  ///< the last one: from and to
+    std::uint64_t kept_send_time_ = 0;
+    protocol::Time low_until_;  ///< until then, a low number may be a late copy
     Datagram held_;
     std::span<std::byte> slot_;
     LineCounters* counters_;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 
 #include "dataplane/ingest/datagram.hpp"
@@ -17,10 +18,13 @@ struct Progress {
 
     Run run = 0;
     Place place;
-    protocol::Time at;          ///< when the latest datagram that has moved `place` was read
-    Place left;                 ///< where the last gap or restart has left the numbers, in case they return
-    std::uint64_t gap_end = 0;  ///< the number after the last gap of this run; 0: none
+    protocol::Time at;            ///< when the latest datagram that has moved `place` was read
+    protocol::Time heartbeat_at;  ///< likewise, the latest heartbeat that was published
+    Place left;                   ///< where the last gap or restart has left the numbers, in case they return
+    std::uint64_t gap_end = 0;    ///< the number after the last gap of this run; 0: none
 
+    /// Since when nothing has been published.
+    [[nodiscard]] protocol::Time quiet_since() const { return std::max(at, heartbeat_at); }
     /// Whether a datagram of the run `its` has nothing new.
     [[nodiscard]] bool has_passed(const Header& header, Run its) const {
         if (its != run) {

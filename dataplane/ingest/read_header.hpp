@@ -113,6 +113,7 @@ inline std::optional<Header> read_pitch(std::span<const std::byte> datagram) {
 
 /// NYSE XDP and Pillar, little-endian: the size, DeliveryFlag at 2, the count at 3, and the first message's number
 /// at 4. A reset is known by its message's type, because a failover gives it the same flag as the packets after it.
+/// A refresh channel has numbers like any other.
 inline std::optional<Header> read_xdp(std::span<const std::byte> datagram) {
     constexpr std::size_t kBytes = 16;
     const std::byte* const at = datagram.data();
@@ -122,7 +123,7 @@ inline std::optional<Header> read_xdp(std::span<const std::byte> datagram) {
     }
     const std::uint8_t flag = load_u8(at + 2);
     const std::uint32_t number = load_le32(at + 4);
-    if (number == 0 || (flag >= 17 && flag <= 21)) {  // the flags of a refresh, and Message Unavailable
+    if (number == 0 || flag == 21) {  // Message Unavailable has the number of what was requested
         return kUnsequenced;
     }
     return Header{.number = number,

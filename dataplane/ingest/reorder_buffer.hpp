@@ -40,6 +40,7 @@ public:
     }
     /// False if there is no room.
     [[nodiscard]] bool add(const Datagram& datagram, Run run);
+    void clear() { count_ = head_ = tail_ = 0; }
 
     // These need an entry.
 

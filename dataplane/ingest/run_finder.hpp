@@ -2,26 +2,25 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <optional>
 #include <span>
-#include <vector>
 
 #include "dataplane/ingest/counters.hpp"
 #include "dataplane/ingest/datagram.hpp"
 #include "dataplane/ingest/line_tracker.hpp"
 #include "dataplane/ingest/progress.hpp"
 #include "dataplane/ingest/reorder_buffer.hpp"
-#include "dataplane/ingest/resume_point.hpp"
-#include "dataplane/ingest/run_history.hpp"
+#include "dataplane/ingest/replay_detector.hpp"
+#include "dataplane/ingest/restart_rules.hpp"
+#include "dataplane/ingest/run_facts.hpp"
 #include "protocol/time.hpp"
 
 namespace bowline::dataplane::ingest {
 
 /// Follows the lines of an Arbiter, and decides to which run each datagram belongs.
 ///
-/// A line leaves its run when its own session changes or its own numbers go back. It then enters a run that another
-/// line has begun, if there is one, so only the fastest line begins a run. A datagram that does not fit its line is
-/// held, and goes to the ReorderBuffer once it is believed.
+/// The joining rules move a line into a run that another line has begun, so only the fastest line begins a run. The
+/// restart rules then say whether the datagram fits there. One that does not is held, and goes to the ReorderBuffer
+/// once it is believed.
 ///
 /// Thread: one. Pure; allocates only in the constructor.
 class RunFinder {
@@ -32,8 +31,11 @@ public:
         std::size_t regular_lines = 0;  ///< the first of the counters' lines. The others stay in no run
     };
 
-    /// `slots` has kDatagramMax bytes for each line. All but `settings` outlive this.
-    RunFinder(const Settings& settings, std::span<std::byte> slots, const Progress& progress, ReorderBuffer& waiting,
+    [[nodiscard]] static std::size_t bytes_for(std::size_t lines) {
+        return ReplayDetector::kBytes + lines * kDatagramMax;
+    }
+    /// `memory`: bytes_for() the lines of `counters`, aligned to a cache line. All but `settings` outlive this.
+    RunFinder(const Settings& settings, std::span<std::byte> memory, const Progress& progress, ReorderBuffer& waiting,
               IngestCounters& counters);
     /// Begins the first run with the last datagram of an earlier process.
     void resume(const Datagram& last);
@@ -45,18 +47,11 @@ public:
     [[nodiscard]] protocol::Time deadline() const { return lone_due_; }
     [[nodiscard]] bool is_holding() const { return held_ != 0; }
 
-    [[nodiscard]] LineTracker& line(std::size_t index) { return lines_[index]; }
-    [[nodiscard]] const LineTracker& line(std::size_t index) const { return lines_[index]; }
-    [[nodiscard]] std::span<const LineTracker> regular_lines() const {
-        return {lines_.data(), settings_.regular_lines};
-    }
-    [[nodiscard]] Run newest() const { return history_.newest(); }
-    /// The end of the numbers that are known to exist.
-    [[nodiscard]] std::uint64_t high_of(Run run) const;
-    /// Whether the session that is being published has a later run.
-    [[nodiscard]] bool has_restarted_in_session() const {
-        return history_.after(progress_.run, progress_.place.session) != nullptr;
-    }
+    [[nodiscard]] LineTracker& line(std::size_t index) { return facts_.lines[index]; }
+    [[nodiscard]] const LineTracker& line(std::size_t index) const { return facts_.lines[index]; }
+    [[nodiscard]] std::span<const LineTracker> regular_lines() const { return {facts_.lines.data(), regular_lines_}; }
+    [[nodiscard]] const RunFacts& facts() const { return facts_; }
+    [[nodiscard]] Run newest() const { return facts_.history.newest(); }
     /// With which number the next run to be published has begun, if `lowest` is the lowest datagram that has arrived.
     [[nodiscard]] std::uint64_t first_number(Run run, const Header& lowest) const;
 
@@ -65,41 +60,33 @@ public:
 private:
     using Doubt = LineTracker::Doubt;
 
-    [[nodiscard]] Mark mark_of(const Datagram& datagram) const;
-    [[nodiscard]] bool are_others_silent(const LineTracker& line, protocol::Time now) const;
-    [[nodiscard]] bool is_looping() const;
-    [[nodiscard]] bool ends_resumed_run(const Datagram& datagram) const;
-    [[nodiscard]] bool goes_by_send_time(const LineTracker& line, const Mark& mark) const;
-    [[nodiscard]] Run run_of_old_sender(const LineTracker& line, const Datagram& datagram) const;
-    [[nodiscard]] Run known_run(const LineTracker& line, const Datagram& datagram);
-    [[nodiscard]] Run follow_others(const LineTracker& line, const Datagram& datagram) const;
-    void enter(LineTracker& line, Run run, const Datagram& datagram);
-    void advance(LineTracker& line, const Datagram& datagram);
-    Run open_run(const LineTracker& line, const Datagram& first);
+    /// Takes note of what the arbiter's shortcuts have left in the lines.
+    void update_tops();
+    [[nodiscard]] Run known_run(const Datagram& datagram);
+    /// find() for a datagram that is not in doubt.
+    [[nodiscard]] Run place(const RunCase& it, Verdict verdict);
+    [[nodiscard]] Run begin_replay(const Datagram& datagram);
+    void enter(Run run, const Datagram& datagram);
+    void advance(const Datagram& datagram);
+    Run open_run(const Datagram& first, bool is_replay = false);
 
-    [[nodiscard]] Doubt doubt_about(const LineTracker& line, const Datagram& datagram) const;
-    [[nodiscard]] bool is_new_by_send_time(const LineTracker& line, const Datagram& datagram) const;
-    [[nodiscard]] bool goes_back(const LineTracker& line, const Datagram& datagram) const;
-    [[nodiscard]] bool disproves_progress(const LineTracker& line, const Datagram& datagram) const;
-    [[nodiscard]] bool outlives_newest(const LineTracker& line, const Datagram& datagram) const;
-
-    void judge_held(LineTracker& line, const Datagram& next);
+    void hold(const RunCase& it, Doubt doubt);
+    void judge_held(const Datagram& next);
     [[nodiscard]] bool needs_no_second(const LineTracker& line, bool is_last) const;
     void believe(LineTracker& line, protocol::Time at);
     void accept_held(LineTracker& line, protocol::Time at);
+    /// Moves its line on, and has it wait from `at` on.
+    void accept(Datagram datagram, protocol::Time at);
     void drop_held(LineTracker& line, bool is_copy);
 
-    std::vector<LineTracker> lines_;
+    RunFacts facts_;
     std::size_t held_ = 0;
-    RunHistory history_;
-    const Settings settings_;
-    const Progress& progress_;
+    const std::size_t regular_lines_;
     ReorderBuffer& waiting_;
     IngestCounters& counters_;
     protocol::Time lone_due_ = protocol::Time::never();  ///< a held datagram may be believed without a second
-    std::optional<ResumePoint> resumed_;                 ///< until a line has got there, or another run has begun
     Run resumed_run_ = 0;
-    bool have_same_send_times_ = false;  ///< two lines of a format with loops have shown that
+    ReplayDetector replays_;
 };
 
 }  // namespace bowline::dataplane::ingest

@@ -30,6 +30,12 @@ const RunHistory::Record* RunHistory::after(Run run, std::uint64_t session) cons
     return found != records_.end() ? &*found : nullptr;
 }
 
+const RunHistory::Record* RunHistory::before(Run run, std::uint64_t session) const {
+    const auto found = std::find_if(records_.rbegin(), records_.rend(),
+                                    [&](const Record& it) { return it.run < run && it.session == session; });
+    return found != records_.rend() ? &*found : nullptr;
+}
+
 void RunHistory::add(const Record& record) {
     if (records_.size() == kRecordsMax) {
         records_.erase(records_.begin());
@@ -72,7 +78,7 @@ bool RunHistory::has(const Mark& mark) const {
 
 Run RunHistory::for_new_line(const Datagram& datagram, const Mark& mark, std::uint64_t high) const {
     // Several runs may begin with the same bytes. Too early a one cannot lead to a false restart.
-    const std::uint32_t fingerprint = fingerprint_of(datagram.bytes);
+    const std::uint32_t fingerprint = fingerprint_of(datagram);
     if (back().fingerprint != fingerprint ||
         (high > mark.end + kReorderMax && datagram.at > back().began_at + kCopyWithin)) {
         for (const Record& record : records_) {
@@ -131,6 +137,13 @@ Run RunHistory::for_restarted_line(const LineTracker& line, const Datagram& data
         }
     }
     return run;
+}
+
+Run RunHistory::begun_before(const Datagram& datagram, const Mark& mark) const {
+    const auto found = std::find_if(records_.rbegin(), records_.rend(), [&](const Record& it) {
+        return it.session == datagram.header.session && it.first.sent_ns != 0 && !it.first.is_after(mark);
+    });
+    return found != records_.rend() ? found->run : 0;
 }
 
 Run RunHistory::by_send_time(const Datagram& datagram, const Mark& mark) {

@@ -15,6 +15,10 @@ inline constexpr std::uint64_t kLagMax = 1'000'000;
 inline constexpr protocol::Duration kLagTimeMax = protocol::Duration::s(60);
 /// Used instead where it takes more than one fault for the numbers to begin anew unnoticed.
 inline constexpr protocol::Duration kOvernight = protocol::Duration::s(3600);
+/// After a pause this long, not even a higher number is taken to be of the same run.
+inline constexpr protocol::Duration kNight = protocol::Duration::s(14'400);
+/// A feed that has nothing new for this long, although a line brings datagrams, may have been led astray.
+inline constexpr protocol::Duration kUselessMax = protocol::Duration::s(2);
 
 /// The latest runs that any line has reached, so that a line that comes later finds its place among them.
 ///
@@ -31,6 +35,7 @@ public:
         protocol::Time began_at = {};
         protocol::Time ended_at = protocol::Time::never();
         bool began_unseen = false;  ///< while the node was down
+        bool is_replay = false;     ///< it repeats datagrams of earlier runs
     };
 
     /// Stands for any run before those that have a record.
@@ -39,11 +44,13 @@ public:
     RunHistory() { records_.reserve(kRecordsMax); }
 
     [[nodiscard]] Run newest() const { return newest_; }
-    /// Null if there is none. Like the next three, valid until a run is added.
+    /// Null if there is none. Like the next four, valid until a run is added.
     [[nodiscard]] const Record* find(Run run) const;
     [[nodiscard]] const Record* before(Run run) const;
     /// The first run after `run` with that session, or null.
     [[nodiscard]] const Record* after(Run run, std::uint64_t session) const;
+    /// The last run before `run` with that session, or null.
+    [[nodiscard]] const Record* before(Run run, std::uint64_t session) const;
     /// Needs a run.
     [[nodiscard]] const Record& back() const { return records_.back(); }
 
@@ -61,6 +68,8 @@ public:
     /// For a line that has left its run: the next, unless it has been silent for long enough to miss that one.
     [[nodiscard]] Run for_restarted_line(const LineTracker& line, const Datagram& datagram, const Mark& mark,
                                          protocol::Duration wait) const;
+    /// The latest run of its session that began before it was sent.
+    [[nodiscard]] Run begun_before(const Datagram& datagram, const Mark& mark) const;
     /// For lines that all carry the same send times. Adds a run that the faster lines have missed altogether.
     [[nodiscard]] Run by_send_time(const Datagram& datagram, const Mark& mark);
 

@@ -40,6 +40,9 @@ std::string describe_loss(const Event& event) {
             return say("submissions {first} to {last} are not in topic '{topic}'");
         case Kind::ingest_gap:
             return say("the exchange's numbers {first} to {last} are missing from topic '{topic}'");
+        case Kind::feed_incomplete:
+            return say(event.first != 0 ? "the exchange's numbers from {first} on may be missing from topic '{topic}'"
+                                        : "up to {last} datagrams may be missing from topic '{topic}'");
         default:
             return {};
     }

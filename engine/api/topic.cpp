@@ -463,20 +463,18 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
 
 Result<SendResult> Publisher::send_with_ingest_events(std::span<const std::byte> bytes,
                                                       std::span<const Event> events) try {
-    using protocol::topics::Notice;
     using protocol::topics::Notices;
     Notices notices;
     for (const Event& event : events) {
-        if (event.kind == Event::Kind::ingest_restarted) {
-            notices.add({Notice::Kind::restart, event.first, event.last});
-        } else if (event.kind == Event::Kind::ingest_gap && event.first <= event.last) {
-            notices.add({Notice::Kind::gap, event.first, event.last});
+        const auto kind = static_cast<protocol::EventKind>(event.kind);
+        if (const auto notice = protocol::topics::notice_of(kind, event.first, event.last)) {
+            notices.add(*notice);
         }
     }
     if (notices.empty() || notices.size() != events.size()) {
-        return Error{
-            Error::Kind::misuse,
-            "give 1 to 4 events, each an ingest_restarted, or an ingest_gap whose first is not above its last"};
+        return Error{Error::Kind::misuse,
+                     "give 1 to 4 events, each an ingest_restarted, a feed_started, a feed_incomplete, or an "
+                     "ingest_gap or feed_overlap whose first is not above its last"};
     }
     if (state_ != nullptr && !state_->takes_notices) {
         return Error{

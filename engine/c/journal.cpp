@@ -18,6 +18,7 @@ using bowline::c_abi::status_of;
 static_assert(BOWLINE_JOURNAL_STATE_UNREADABLE == static_cast<int>(bowline::JournalLog::State::unreadable));
 static_assert(BOWLINE_ENTRY_RESTARTED == static_cast<int>(bowline::JournalEntry::Kind::restarted));
 static_assert(BOWLINE_ENTRY_INGEST_RESTARTED == static_cast<int>(bowline::JournalEntry::Kind::ingest_restarted));
+static_assert(BOWLINE_ENTRY_FEED_INCOMPLETE == static_cast<int>(bowline::JournalEntry::Kind::feed_incomplete));
 static_assert(BOWLINE_CAUSE_FOREIGN == static_cast<int>(bowline::JournalEntry::Cause::foreign));
 static_assert(BOWLINE_JOURNAL_HAS_KEY == bowline::JournalBatch::kHasKey);
 static_assert(BOWLINE_JOURNAL_HAS_SEND_TIME == bowline::JournalBatch::kHasSendTime);
@@ -214,6 +215,11 @@ bowline_status bowline_journal_reader_seek_time(bowline_journal_reader* reader, 
     return seek_reader(reader, std::chrono::system_clock::time_point(std::chrono::nanoseconds(time_ns)));
 }
 
+bowline_status bowline_journal_reader_report_feed_events(bowline_journal_reader* reader) {
+    BOWLINE_RETURN_IF_NULL(reader);
+    return status_of(reader->reader.report_feed_events());
+}
+
 bowline_status bowline_journal_reader_report_ingest_events(bowline_journal_reader* reader) {
     BOWLINE_RETURN_IF_NULL(reader);
     return status_of(reader->reader.report_ingest_events());
@@ -276,6 +282,11 @@ bowline_status bowline_merged_reader_seek(bowline_merged_reader* reader, uint64_
 
 bowline_status bowline_merged_reader_seek_time(bowline_merged_reader* reader, int64_t time_ns) {
     return seek_reader(reader, std::chrono::system_clock::time_point(std::chrono::nanoseconds(time_ns)));
+}
+
+bowline_status bowline_merged_reader_report_feed_events(bowline_merged_reader* reader) {
+    BOWLINE_RETURN_IF_NULL(reader);
+    return status_of(reader->reader.report_feed_events());
 }
 
 bowline_status bowline_merged_reader_report_ingest_events(bowline_merged_reader* reader) {

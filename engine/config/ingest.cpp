@@ -133,10 +133,10 @@ bool have_same_input(const IngestConfig& a, const IngestConfig& b) {
 
 FeedProblem fault_of_lines(std::span<const IngestConfig> earlier, const IngestConfig& ingest,
                            const std::vector<std::string>& lines) {
-    if (lines.empty()) {
+    if (ingest.lines.empty()) {
         return R"(is missing: list where the feed arrives, such as ["233.54.12.111:26477"])";
     }
-    std::size_t count = lines.size() + ingest.request_servers.size();
+    std::size_t count = lines.size() + sources_of(ingest).size() + ingest.request_servers.size();
     for (const IngestConfig& other : earlier) {
         count += share_a_node(other, ingest)
                      ? other.lines.size() + other.retransmission_lines.size() + other.request_servers.size()
@@ -298,7 +298,8 @@ FeedProblem fault_on_node(const Config& config, const IngestConfig& ingest) {
             return "the line " + quoted_excerpt(text) + ' ' + *fault;
         }
     }
-    return fault_of_way_to_servers(config, ingest);
+    FeedProblem fault = fault_of_sources_on_node(config, ingest);
+    return fault ? fault : fault_of_way_to_servers(config, ingest);
 }
 
 }  // namespace
@@ -343,7 +344,12 @@ std::optional<IngestFault> fault_of_ingest(std::span<const IngestConfig> earlier
     if (std::optional<IngestFault> fault = fault_of_format(ingest)) {
         return fault;
     }
-    if (FeedProblem fault = fault_of_lines(earlier, ingest, ingest.lines)) {
+    if (std::optional<IngestFault> fault = fault_of_sources(ingest)) {
+        return fault;
+    }
+    std::vector<std::string> regular = ingest.lines;
+    std::erase_if(regular, is_source);
+    if (FeedProblem fault = fault_of_lines(earlier, ingest, regular)) {
         return IngestFault{"lines", *std::move(fault)};
     }
     if (FeedProblem fault = fault_of_lines(earlier, ingest, written_lines(ingest))) {

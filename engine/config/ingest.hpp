@@ -23,6 +23,8 @@ struct IngestFault {
     std::string text;
 };
 
+/// Whether the line is a *source*, which is written `TOPIC@NODE`: the topic of that node's ingest.
+inline bool is_source(std::string_view line) { return line.find('@') != std::string_view::npos; }
 /// Parses `ADDRESS:PORT` with its options.
 Result<dataplane::ingest::Line> parse_line(std::string_view text);
 /// Checks an ingest by itself, and against the `earlier` ones.
@@ -36,7 +38,7 @@ std::vector<IngestConfig> own_ingests(const Config& config);
 std::vector<std::string> captures_of(const IngestConfig& ingest);
 /// These two need a valid configuration.
 dataplane::ingest::Format format_of(const IngestConfig& ingest);
-/// The lines of own_ingests() that have no capture, in order.
+/// The lines of own_ingests() that have no capture, in order, without the sources.
 std::vector<dataplane::ingest::Line> live_lines(const Config& config);
 
 /// Each change needs a restart.

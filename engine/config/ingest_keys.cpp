@@ -70,7 +70,8 @@ constexpr std::array kIngestKeys = {
               "Where a datagram has its sequence number, its count and its session."},
     IngestKey{"lines", add_to_ingest_list<&IngestConfig::lines>, "a list such as [\"233.54.12.111:26477\"]", "required",
               "Where the copies of the feed arrive: a group or this node's address, and a port. `/source=ADDRESS`, "
-              "`/vlan=ID`, `/interface=NAME` and `/address=ADDRESS` may follow."},
+              "`/vlan=ID`, `/interface=NAME` and `/address=ADDRESS` may follow. A line can also be "
+              "[another node's ingest](details/INGEST.md#sources), as `TOPIC@NODE`."},
     IngestKey{"wait", set_ingest_wait<&IngestConfig::wait_ns>, "a duration of 0 to 1s, such as \"5ms\"", "`10ms`",
               "How long later datagrams wait for a missing one."},
     IngestKey{"request_servers", add_to_ingest_list<&IngestConfig::request_servers>,
@@ -83,7 +84,8 @@ constexpr std::array kIngestKeys = {
               "Where retransmissions arrive, written like `lines`. Their datagrams only fill holes."},
     IngestKey{"retransmission_wait", set_ingest_wait<&IngestConfig::retransmission_wait_ns>,
               "a duration of up to 10s, such as \"500ms\"", "`200ms`",
-              "How long later datagrams wait for a retransmission. It includes `wait`."},
+              "How long later datagrams wait for a retransmission, or for a source that is silent. It includes "
+              "`wait`."},
     IngestKey{"number", set_ingest_text<&IngestConfig::number>, "OFFSET:WIDTH:ORDER, such as \"10:8:big\"", "none",
               "The sequence number of a `custom` format. The order is `big` or `little`. If `:from1` follows, a "
               "datagram with the number 0 is outside the sequence."},

@@ -6,9 +6,12 @@
 
 #include "engine/config/address.hpp"
 #include "engine/config/device.hpp"
+#include "engine/config/keys.hpp"
 #include "engine/config/multicast.hpp"
+#include "engine/config/permissions.hpp"
 #include "protocol/printable.hpp"
 #include "protocol/time.hpp"
+#include "protocol/topics/names.hpp"
 
 namespace bowline::engine {
 
@@ -66,8 +69,19 @@ dataplane::ingest::Line line_for_answers(const Config& config, const IngestConfi
 
 }  // namespace
 
+std::vector<SourceName> sources_of(const IngestConfig& ingest) {
+    std::vector<SourceName> sources;
+    for (const std::string& text : ingest.lines) {
+        if (const std::size_t at = text.rfind('@'); is_source(text)) {
+            sources.push_back({text.substr(0, at), text.substr(at + 1)});
+        }
+    }
+    return sources;
+}
+
 std::vector<std::string> written_lines(const IngestConfig& ingest) {
     std::vector<std::string> lines = ingest.lines;
+    std::erase_if(lines, is_source);
     lines.insert(lines.end(), ingest.retransmission_lines.begin(), ingest.retransmission_lines.end());
     return lines;
 }
@@ -101,6 +115,51 @@ std::vector<IpAddress> request_hosts(const Config& config) {
     return {hosts.begin(), hosts.end()};
 }
 
+std::optional<IngestFault> fault_of_sources(const IngestConfig& ingest) {
+    for (const auto& [topic, node] : sources_of(ingest)) {
+        const std::string line = "'" + protocol::excerpt(topic + '@' + node) + "' ";
+        const char* const fault = protocol::topics::fault_of_name(topic);
+        if (fault != nullptr || !is_legal_name(node)) {
+            return IngestFault{"lines", line + "is no source: " +
+                                            (fault != nullptr ? std::string("its topic ") + fault
+                                                              : "a node's name must follow the @") +
+                                            "; write it as in itch@feed1"};
+        }
+        if (format_of(ingest).kind == dataplane::ingest::Format::Kind::none) {
+            return IngestFault{"format",
+                               "'none' recognizes no copies, so it cannot merge sources: give the feed's "
+                               "format, or subscribe to the source's topic"};
+        }
+        if (!ingest.capture.empty()) {
+            return IngestFault{"lines", line + "is a node's topic, which no capture has: leave out one of the two"};
+        }
+    }
+    return std::nullopt;
+}
+
+std::optional<std::string> fault_of_sources_on_node(const Config& config, const IngestConfig& ingest) {
+    const std::vector<IngestConfig> own = own_ingests(config);
+    for (const auto& [topic, node] : sources_of(ingest)) {
+        const std::string text = topic + '@' + node;
+        const std::string source = "the source '" + text + "' ";
+        std::ptrdiff_t uses = 0;
+        for (const IngestConfig& other : own) {
+            uses += std::ranges::count(other.lines, text);
+        }
+        if (uses > 1) {
+            return source + "is given twice: a datagram goes to one line, so keep only one";
+        }
+        if (node == config.name && topic == ingest.topic) {
+            return source + "is this ingest itself: give the merged topic another name";
+        }
+        if (!permissions_of(config.permissions).may_subscribe(config.name, topic)) {
+            return source + "may not be read by this node; add '" + config.name +
+                   "' to `subscribe` in the first [[permission]] that matches it, or add such a rule";
+        }
+    }
+    return std::nullopt;
+}
+
 std::optional<IngestFault> fault_of_retransmissions(const IngestConfig& ingest) {
     using Kind = dataplane::ingest::Format::Kind;
     const bool asks = !ingest.request_servers.empty();
@@ -129,12 +188,16 @@ std::optional<IngestFault> fault_of_retransmissions(const IngestConfig& ingest) 
                            asks ? "must be 1 to 100000" : "is only for 'request_servers': leave it out"};
     }
     const std::int64_t wait_ns = ingest.retransmission_wait_ns;
-    if (const bool waits = asks || !ingest.retransmission_lines.empty();
-        waits ? wait_ns <= ingest.wait_ns || wait_ns > protocol::Duration::s(10).ns()
-              : wait_ns != IngestConfig().retransmission_wait_ns) {
+    const bool waits = asks || !ingest.retransmission_lines.empty();
+    if (!waits && wait_ns == IngestConfig().retransmission_wait_ns) {
+        return std::nullopt;
+    }
+    if (!waits && sources_of(ingest).empty()) {
         return IngestFault{"retransmission_wait",
-                           waits ? "must be longer than 'wait', which it includes, and at most 10s"
-                                 : "is only for 'request_servers' or 'retransmission_lines': leave it out"};
+                           "is only for 'request_servers', 'retransmission_lines' or sources: leave it out"};
+    }
+    if (wait_ns <= ingest.wait_ns || wait_ns > protocol::Duration::s(10).ns()) {
+        return IngestFault{"retransmission_wait", "must be longer than 'wait', which it includes, and at most 10s"};
     }
     return std::nullopt;
 }

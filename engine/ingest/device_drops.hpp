@@ -24,7 +24,7 @@ public:
     }
 
     void add_to(topics::IngestFigures& figures) const {
-        if (!figures.capture.empty()) {
+        if (!figures.capture.empty() || figures.lines.back().is_source) {  // sources come first, and lose nothing
             return;
         }
         const std::lock_guard lock(mutex_);

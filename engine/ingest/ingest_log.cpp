@@ -1,10 +1,12 @@
 #include "engine/ingest/ingest_log.hpp"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include <fmt/format.h>
 
+#include "engine/observe/ingest_health.hpp"
 #include "os/memory_limit.hpp"
 
 namespace bowline::engine {
@@ -54,8 +56,10 @@ void IngestLog::look() {
         tell_reports(*ingests_.all()[i], all[i], told_[i]);
         tell_lines(all[i], told_[i]);
         tell_deafness(all[i], told_[i]);
+        tell_sources(all[i], told_[i]);
         tell_drops(all[i], told_[i]);
         tell_wrong_format(all[i], told_[i]);
+        ingests_.all()[i]->counters().dropped_by_node = all[i].dropped + all[i].device_dropped;
     }
 }
 
@@ -120,6 +124,18 @@ void IngestLog::tell_deafness(const topics::IngestFigures& figures, Told& told) 
                          is_deaf ? "has heard none of its lines yet: if the exchange is sending, check their "
                                    "addresses, interfaces and VLANs, and run 'bowline doctor'"
                                  : "hears a line now"));
+    }
+}
+
+void IngestLog::tell_sources(const topics::IngestFigures& figures, Told& told) {
+    const std::optional<std::size_t> left = sources_left(figures);
+    const bool lacks = left && *left <= 1 && clock_.now() - began_at_ > kDeadAfter;
+    if (!is_ending_ && std::exchange(told.lacks_sources, lacks) != lacks) {
+        log_(control::LogLevel::warning,
+             fmt::format("ingest '{}' {}", figures.topic,
+                         lacks ? "has at most one working source: 'bowline ctl ingests' shows which is down or "
+                                 "silent, so check that its node runs, is a peer of this one and hears its lines"
+                               : "has several working sources again"));
     }
 }
 

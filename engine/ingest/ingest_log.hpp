@@ -13,7 +13,8 @@
 namespace bowline::engine {
 
 /// A thread that writes the ingests' gaps and silent lines to the diagnostic log, so that no poll waits for that. It
-/// looks a few times a second, which also limits the lines, and once more when it ends.
+/// looks a few times a second, which also limits the lines, and once more when it ends. It also tells each ingest how
+/// many of its datagrams the node has dropped.
 class IngestLog {
 public:
     /// The first four outlive this, which keeps `drops` up to date. Throws as os::start_thread() does.
@@ -38,6 +39,7 @@ private:
         std::vector<bool> is_silent;  ///< by line
         bool is_deaf = false;
         bool doubts_format = false;
+        bool lacks_sources = false;
     };
 
     void look();
@@ -45,6 +47,7 @@ private:
     void tell_wrong_format(const topics::IngestFigures& figures, Told& told);
     void tell_lines(const topics::IngestFigures& figures, Told& told);
     void tell_deafness(const topics::IngestFigures& figures, Told& told);
+    void tell_sources(const topics::IngestFigures& figures, Told& told);
     void tell_drops(const topics::IngestFigures& figures, Told& told);
     [[nodiscard]] bool is_news(std::uint64_t count, Growth& told) const;
 
@@ -53,6 +56,7 @@ private:
     const dataplane::Transport& transport_;
     DeviceDrops& drops_;
     const control::LogSink log_;
+    const protocol::Time began_at_ = clock_.now();
     Growth device_dropped_;
     std::vector<Told> told_;
     bool is_ending_ = false;

@@ -1,8 +1,10 @@
 #pragma once
 
+#include <array>
 #include <cinttypes>
 #include <cstddef>
 #include <cstdio>
+#include <optional>
 #include <utility>
 
 #include "bowline/journal.hpp"
@@ -14,17 +16,22 @@ namespace bowline::engine::journal_reader {
 /// first gap on standard error, since a reader has no diagnostic log.
 class IngestEvents {
 public:
+    /// Only gaps and restarts, which are all that a program for 0.6.0 knows.
     void report() { is_wanted_ = true; }
+    void report_all() { is_wanted_ = wants_all_ = true; }
     /// Whether an entry comes before the record's message.
     [[nodiscard]] bool is_due(const std::byte* record) {
-        return Notices::are_in(record) && (is_wanted_ ? has_untaken(record) : warn_of_gap(record));
+        return Notices::are_in(record) && (is_wanted_ ? next_wanted(record).has_value() : warn_of_gap(record));
     }
     /// Needs is_due(). Turns the entry of the record's message into that of the event before it, which keeps the epoch,
     /// the times and the log.
     [[gnu::cold, gnu::noinline]] void take(const std::byte* record, JournalEntry& entry) {
+        using Kind = JournalEntry::Kind;
+        constexpr std::array kKinds = {Kind::ingest_gap, Kind::ingest_restarted, Kind::feed_started, Kind::feed_overlap,
+                                       Kind::feed_incomplete};
+        taken_ = next_wanted(record).value_or(0);
         const protocol::topics::Notice notice = Notices::of(record).begin()[taken_++];
-        entry.kind = notice.kind == protocol::topics::Notice::Kind::gap ? JournalEntry::Kind::ingest_gap
-                                                                        : JournalEntry::Kind::ingest_restarted;
+        entry.kind = kKinds[static_cast<std::size_t>(notice.kind) - 1];
         entry.number = notice.first;
         entry.last = notice.last;
         entry.bytes = {};
@@ -35,8 +42,15 @@ public:
 private:
     using Notices = protocol::topics::Notices;
 
-    [[gnu::cold, gnu::noinline]] [[nodiscard]] bool has_untaken(const std::byte* record) const {
-        return taken_ < Notices::of(record).size();
+    /// Its place among the record's notices.
+    [[nodiscard, gnu::cold, gnu::noinline]] std::optional<std::size_t> next_wanted(const std::byte* record) const {
+        const Notices notices = Notices::of(record);
+        for (std::size_t place = taken_; place < notices.size(); ++place) {
+            if (wants_all_ || notices.begin()[place].kind <= protocol::topics::Notice::Kind::restart) {
+                return place;
+            }
+        }
+        return std::nullopt;
     }
     /// Returns false.
     [[gnu::cold, gnu::noinline]] bool warn_of_gap(const std::byte* record) {
@@ -53,6 +67,7 @@ private:
     }
 
     bool is_wanted_ = false;
+    bool wants_all_ = false;
     bool has_warned_ = false;
     std::size_t taken_ = 0;
 };

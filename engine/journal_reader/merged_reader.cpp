@@ -321,6 +321,16 @@ Result<void> MergedJournalReader::seek(std::uint64_t number) try {
     return os::no_memory();
 }
 
+Result<void> MergedJournalReader::report_feed_events() try {
+    if (state_ == nullptr) {
+        return moved_merge_error();
+    }
+    state_->ingest_events.report_all();
+    return {};
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
 Result<void> MergedJournalReader::report_ingest_events() try {
     if (state_ == nullptr) {
         return moved_merge_error();

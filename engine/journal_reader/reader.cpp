@@ -317,6 +317,16 @@ Result<void> JournalReader::seek(std::chrono::system_clock::time_point time) try
     return os::no_memory();
 }
 
+Result<void> JournalReader::report_feed_events() try {
+    if (state_ == nullptr) {
+        return moved_reader_error();
+    }
+    state_->ingest_events.report_all();
+    return {};
+} catch (const std::bad_alloc&) {
+    return os::no_memory();
+}
+
 Result<void> JournalReader::report_ingest_events() try {
     if (state_ == nullptr) {
         return moved_reader_error();

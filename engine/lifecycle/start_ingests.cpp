@@ -13,6 +13,7 @@
 #include <fmt/format.h>
 
 #include "dataplane/device/bond_options.hpp"
+#include "dataplane/ingest/format_traits.hpp"
 #include "dataplane/udp/line_sockets.hpp"
 #include "dataplane/udp/socket.hpp"
 #include "dataplane/udp/udp_transport.hpp"
@@ -83,7 +84,8 @@ private:
     Result<topics::Topic*> publish(const IngestConfig& ingest, topics::FeedTail& tail);
     void add_inboxes();
     [[nodiscard]] topics::IngestSettings::Retransmissions retransmissions_of(const IngestConfig& ingest,
-                                                                             const IngestLines& lines) const;
+                                                                             const IngestLines& lines,
+                                                                             std::size_t sources) const;
     void send_requests(const control::LogSink& log);
 
     detail::EngineState& engine_;
@@ -137,10 +139,17 @@ Result<void> IngestStart::add(const IngestConfig& ingest) {
                                     .capture = protocol::joined(files, ", "),
                                     .lines = {}};
     const IngestLines lines = lines_of(config_, ingest);
-    settings.retransmissions = retransmissions_of(ingest, lines);
+    const std::vector<SourceName> sources = sources_of(ingest);
+    const std::size_t line_count = sources.size() + lines.all.size();
+    settings.retransmissions = retransmissions_of(ingest, lines, sources.size());
+    settings.sources = sources.size();
+    settings.silence = dataplane::ingest::silence_of(settings.format);
+    for (const SourceName& source : sources) {
+        settings.lines.push_back(source.topic + '@' + source.node);
+    }
     dataplane::LargeBuffer memory;
     if (settings.format.kind != dataplane::ingest::Format::Kind::none) {
-        memory = dataplane::LargeBuffer(dataplane::ingest::Arbiter::bytes_for(lines.all.size(), ingest.buffer_bytes));
+        memory = dataplane::LargeBuffer(dataplane::ingest::Arbiter::bytes_for(line_count, ingest.buffer_bytes));
         if (memory.bytes().empty()) {
             return Error{Error::Kind::system,
                          std::string("no address space for its 'buffer': ") + os::kRaiseMemoryLimit};
@@ -160,8 +169,12 @@ Result<void> IngestStart::add(const IngestConfig& ingest) {
     topics::Ingest* const added = parts_.ingests.back().get();
     added->go_on_from(std::move(tail));
     (ingest.capture.empty() ? parts_.live : captures_.at(files).ingests).push_back(added);
-    for (std::size_t line = 0; line < lines.all.size(); ++line) {
+    for (std::size_t line = 0; line < line_count; ++line) {
         parts_.lines.push_back({added, static_cast<std::uint16_t>(line)});
+        if (line < sources.size()) {
+            parts_.sources.push_back(
+                calls_.make_source(engine_.clock.now(), sources[line].node, sources[line].topic, parts_.lines.back()));
+        }
     }
     if (!lines.servers.empty()) {
         askers_.emplace_back(added, lines);
@@ -170,15 +183,16 @@ Result<void> IngestStart::add(const IngestConfig& ingest) {
 }
 
 topics::IngestSettings::Retransmissions IngestStart::retransmissions_of(const IngestConfig& ingest,
-                                                                        const IngestLines& lines) const {
+                                                                        const IngestLines& lines,
+                                                                        std::size_t sources) const {
     dataplane::ingest::Requester::Settings requests{.rate = ingest.request_rate};
     for (const IngestLines::Server& server : lines.servers) {
-        requests.servers.push_back(server.line);
+        requests.servers.push_back(static_cast<std::uint16_t>(sources + server.line));
     }
     if (config_.prefault == Config::Prefault::off) {  // or a poll must make no system call
         requests.wake = [&control = *engine_.control] { control.wake(); };
     }
-    return {.lines = lines.all.size() - ingest.lines.size(),
+    return {.lines = sources + lines.all.size() - ingest.lines.size(),
             .wait = protocol::Duration::ns(ingest.retransmission_wait_ns),
             .requests = std::move(requests)};
 }

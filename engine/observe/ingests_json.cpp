@@ -18,7 +18,9 @@ nlohmann::ordered_json ingests_answer(const TopicsReport& report) {
                              {"lead_ns", line.lead_ns},
                              {"silent_ns", line.silent_ns},
                              {"device_dropped", line.device_dropped},
-                             {"for_retransmissions", line.is_for_retransmissions}});
+                             {"for_retransmissions", line.is_for_retransmissions},
+                             {"source", line.is_source},
+                             {"down", line.is_down}});
         }
         ingests.push_back({{"topic", ingest.topic},
                            {"format", ingest.format},

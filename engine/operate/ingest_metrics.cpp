@@ -2,6 +2,7 @@
 
 #include <array>
 #include <cstdint>
+#include <utility>
 
 #include "engine/observe/ingest_health.hpp"
 #include "engine/operate/known_metric.hpp"
@@ -43,6 +44,10 @@ constexpr std::array kIngestMetrics = {
     IngestMetric{"bowline_ingest_topic_failed", "1 if the ingest's capture is incomplete.", MetricType::Gauge,
                  [](const IngestFigures& it) { return it.failure.empty() ? 0.0 : 1.0; }},
 };
+
+constexpr auto kSourcesLeft =
+    IngestMetric{"bowline_ingest_topic_sources_left", "How many sources of the ingest work; only if it has several.",
+                 MetricType::Gauge, [](const IngestFigures& it) { return number(sources_left(it).value_or(0)); }};
 
 constexpr std::array kIngestLineMetrics = {
     IngestLineMetric{"bowline_ingest_line_packets_total", "Datagrams received on the line.", MetricType::Counter,
@@ -106,6 +111,19 @@ void add_each_ingest(std::vector<prometheus::MetricFamily>& families, const std:
     }
 }
 
+/// Each ingest that has several sources gets its series, whatever the limit.
+void add_sources(std::vector<prometheus::MetricFamily>& families, const std::vector<IngestFigures>& ingests) {
+    prometheus::MetricFamily family{kSourcesLeft.name, kSourcesLeft.help, kSourcesLeft.type, {}};
+    for (const IngestFigures& ingest : ingests) {
+        if (sources_left(ingest)) {
+            family.metric.push_back(valued(kSourcesLeft.type, kSourcesLeft.value(ingest), {{"topic", ingest.topic}}));
+        }
+    }
+    if (!family.metric.empty()) {
+        families.push_back(std::move(family));
+    }
+}
+
 }  // namespace
 
 std::size_t add_ingest_metrics(std::vector<prometheus::MetricFamily>& families,
@@ -132,6 +150,7 @@ std::size_t add_ingest_metrics(std::vector<prometheus::MetricFamily>& families,
         }
     }
     add_each_ingest(families, shown);
+    add_sources(families, ingests);
     if (omitted_series != 0) {
         for (const OmittedIngestsMetric& known : kOmittedIngestsMetrics) {
             families.push_back({known.name,

@@ -14,8 +14,8 @@ using TopicItem = topics::Item;
 Event event_of(const TopicItem& item, detail::PeerState& peer, topics::NameId topic) {
     const bool is_ready = item.kind == TopicItem::Kind::submitter_ready;
     const bool is_uncertain =
-        item.kind == TopicItem::Kind::unsubmitted || (is_ready && item.second != 0) ||
-        (item.kind == TopicItem::Kind::incomplete && item.second == 0) ||
+        item.kind == TopicItem::Kind::unsubmitted || item.kind == TopicItem::Kind::feed_incomplete ||
+        (is_ready && item.second != 0) || (item.kind == TopicItem::Kind::incomplete && item.second == 0) ||
         ((item.kind == TopicItem::Kind::values_complete || item.kind == TopicItem::Kind::snapshot_discarded) &&
          item.size != 0);
     return {.kind = static_cast<Event::Kind>(item.event_kind()),

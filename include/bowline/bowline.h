@@ -292,7 +292,18 @@ typedef enum bowline_event_kind {
     /** This node's replica has stored the program's snapshot at the number `first` in the epoch `last`. */
     BOWLINE_EVENT_SNAPSHOT_STORED = 37,
     /** Such a snapshot is not going to be stored. With BOWLINE_UNCERTAIN, the engine is stopping while it writes it. */
-    BOWLINE_EVENT_SNAPSHOT_DISCARDED = 38
+    BOWLINE_EVENT_SNAPSHOT_DISCARDED = 38,
+    /** The ingest for the topic begins with the exchange's number `first`, and reports no gap for earlier ones. */
+    BOWLINE_EVENT_FEED_STARTED = 39,
+    /** The topic's next message begins with the exchange's messages `first` to `last`, which are not new. */
+    BOWLINE_EVENT_FEED_OVERLAP = 40,
+    /**
+     * Datagrams may be missing from the topic: the exchange's numbers from `first` on, before the restart that follows.
+     * If `first` is 0, the ingest's node has lately dropped `last` datagrams, which may have had no number.
+     */
+    BOWLINE_EVENT_FEED_INCOMPLETE = 41,
+    /** The lines of the ingest for the topic have fallen silent. `first` is the exchange's next number, or 0. */
+    BOWLINE_EVENT_FEED_SILENT = 42
 } bowline_event_kind;
 
 /** What the sender knows about a message that was reported to it as possibly lost. */

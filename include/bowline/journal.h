@@ -89,7 +89,11 @@ typedef enum bowline_entry_kind {
     /** The topic's ingest has missed the exchange's numbers `number` to `last`. Only for a reader that has asked. */
     BOWLINE_ENTRY_INGEST_GAP = 5,
     /** The exchange's numbers begin anew with `number`, after `last`. Only for a reader that has asked. */
-    BOWLINE_ENTRY_INGEST_RESTARTED = 6
+    BOWLINE_ENTRY_INGEST_RESTARTED = 6,
+    /** Like BOWLINE_EVENT_FEED_STARTED, with `number` as its `first`. Only for a reader that has asked. */
+    BOWLINE_ENTRY_FEED_STARTED = 7,
+    BOWLINE_ENTRY_FEED_OVERLAP = 8,   /**< likewise, BOWLINE_EVENT_FEED_OVERLAP */
+    BOWLINE_ENTRY_FEED_INCOMPLETE = 9 /**< likewise, BOWLINE_EVENT_FEED_INCOMPLETE */
 } bowline_entry_kind;
 
 /** Why messages cannot be read. */
@@ -195,6 +199,11 @@ bowline_status bowline_journal_reader_seek_time(bowline_journal_reader* reader, 
  * among the messages. Call this if you read an exchange's feed.
  */
 bowline_status bowline_journal_reader_report_ingest_events(bowline_journal_reader* reader);
+/**
+ * Like bowline_journal_reader_report_ingest_events(), and the reader also returns BOWLINE_ENTRY_FEED_STARTED,
+ * BOWLINE_ENTRY_FEED_OVERLAP and BOWLINE_ENTRY_FEED_INCOMPLETE.
+ */
+bowline_status bowline_journal_reader_report_feed_events(bowline_journal_reader* reader);
 /** Calls `on_log` once, with the current journal log as it was when the reader opened it. */
 bowline_status bowline_journal_reader_log(const bowline_journal_reader* reader, bowline_on_journal_log on_log,
                                           void* context);
@@ -229,6 +238,8 @@ bowline_status bowline_merged_reader_seek(bowline_merged_reader* reader, uint64_
 bowline_status bowline_merged_reader_seek_time(bowline_merged_reader* reader, int64_t time_ns);
 /** Like bowline_journal_reader_report_ingest_events(). */
 bowline_status bowline_merged_reader_report_ingest_events(bowline_merged_reader* reader);
+/** Like bowline_journal_reader_report_feed_events(). */
+bowline_status bowline_merged_reader_report_feed_events(bowline_merged_reader* reader);
 /** Calls `on_log` for each journal log of the reader, in the order of `log_index`. */
 bowline_status bowline_merged_reader_logs(const bowline_merged_reader* reader, bowline_on_journal_log on_log,
                                           void* context);

@@ -77,6 +77,11 @@ struct [[gnu::abi_tag("v2")]] JournalEntry {
         ingest_gap,
         /// The exchange's numbers begin anew with `number`, after `last`. Only after report_ingest_events().
         ingest_restarted,
+        /// This and the next two are the events of the same names, with `number` as their `first`. They come only after
+        /// report_feed_events().
+        feed_started,
+        feed_overlap,     ///< see `feed_started`
+        feed_incomplete,  ///< see `feed_started`
     };
     /// Why messages cannot be read.
     enum class Cause : std::uint8_t {
@@ -199,6 +204,8 @@ public:
     /// From now on, the reader also returns the entries `ingest_gap` and `ingest_restarted`, at their place among the
     /// messages. Call this if you read an exchange's feed.
     Result<void> report_ingest_events();
+    /// Like report_ingest_events(), and the reader also returns `feed_started`, `feed_overlap` and `feed_incomplete`.
+    Result<void> report_feed_events();
 
     /// Describes the journal log as it was when the reader opened it. A `restarted` entry replaces the description.
     [[nodiscard]] const JournalLog& log() const;

@@ -81,6 +81,8 @@ public:
 
     /// See JournalReader::report_ingest_events().
     Result<void> report_ingest_events();
+    /// See JournalReader::report_feed_events().
+    Result<void> report_feed_events();
 
     /// The journal logs, sorted by topic, publisher and age.
     [[nodiscard]] const std::vector<JournalLog>& logs() const;

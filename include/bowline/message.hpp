@@ -240,6 +240,20 @@ struct Event {
         /// Such a snapshot is not going to be stored. The diagnostic log says why, from the level `info` on. If
         /// `certainty` is `uncertain`, the engine is stopping while it writes the snapshot, which may yet succeed.
         snapshot_discarded,
+        /// The ingest for topic() begins with the exchange's number `first`, and has no earlier ones in a journal. It
+        /// reports no gap for those. This event and the next two come like `ingest_gap`.
+        feed_started,
+        /// The next message of topic() begins with the exchange's messages `first` to `last`, which are not new. Skip
+        /// them. The event comes only if the ingest cannot remove them, as with the formats `opra` and `custom`.
+        feed_overlap,
+        /// Datagrams whose numbers are unknown may be missing from topic(). If an `ingest_restarted` follows, they are
+        /// the old numbers from `first` on. If `first` is 0, the ingest's node has lately dropped `last` datagrams,
+        /// which may have had no number. `certainty` is `uncertain`.
+        feed_incomplete,
+        /// No line of the ingest for topic() has brought anything for a while, not even a heartbeat. `first` is the
+        /// exchange's next number, or 0 if that is unknown. The event comes once, and the next message ends the
+        /// silence. Journals do not store it.
+        feed_silent,
     };
     /// Why a peer is down.
     enum class Down : std::uint8_t {

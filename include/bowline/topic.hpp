@@ -363,8 +363,8 @@ public:
     /// this message, as it would from an ingest. Only their `kind`, `first` and `last` are used. They count as 96
     /// bytes of the message.
     ///
-    /// Fails unless they are one to four events `ingest_gap` or `ingest_restarted`, and the topic has
-    /// PublishOptions::timestamps and is not replicated.
+    /// Fails unless they are one to four events `ingest_gap`, `ingest_restarted`, `feed_started`, `feed_overlap` or
+    /// `feed_incomplete`, and the topic has PublishOptions::timestamps and is not replicated.
     Result<SendResult> send_with_ingest_events(std::span<const std::byte> bytes, std::span<const Event> events);
     /// Leaves out the next `count` numbers, for a program that relays or replays messages of which some are missing.
     /// Subscribers get a `topic_gap`. The result's `number` is the last one that is left out.

@@ -300,6 +300,20 @@ struct SourceFrame {
     }
 };
 
+/// The lines of the topic's ingest have fallen silent.
+struct SilenceFrame {
+    TopicId topic = 0;
+    std::uint64_t next = 0;            ///< the topic's next number
+    std::uint64_t exchanges_next = 0;  ///< 0: unknown
+
+    [[nodiscard]] static SilenceFrame decode(const Frame& frame) {
+        return {.topic = frame.topic, .next = frame.a, .exchanges_next = frame.b};
+    }
+    [[nodiscard]] FrameHeader header() const {
+        return {.kind = FrameKind::silence, .topic = topic, .a = next, .b = exchanges_next};
+    }
+};
+
 /// How far a subscriber has got.
 struct ProgressFrame {
     TopicId topic = 0;

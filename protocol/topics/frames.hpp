@@ -92,6 +92,8 @@ enum class FrameKind : std::uint8_t {
     closed = 57,
     answered = 58,
     predecessor = 59,
+    // From the publisher of an ingest's topic.
+    silence = 60,
 };
 
 /// Numbers lie below this, so that counting on from one never wraps.

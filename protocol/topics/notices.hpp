@@ -4,23 +4,38 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
+#include "protocol/event_kinds.hpp"
 #include "protocol/topics/frames.hpp"
 #include "protocol/topics/records.hpp"
 #include "protocol/wire/bytes.hpp"
 
 namespace bowline::protocol::topics {
 
-/// A gap or a restart in an exchange's numbers.
+/// What an ingest says about the exchange's numbers. Each kind becomes an event, whose `first` and `last` it has.
 struct Notice {
-    enum class Kind : std::uint8_t { gap = 1, restart = 2 };
+    enum class Kind : std::uint8_t { gap = 1, restart = 2, start = 3, overlap = 4, incomplete = 5 };
 
     Kind kind = Kind::gap;
-    std::uint64_t first = 0;  ///< of a restart: the first of the new numbers
-    std::uint64_t last = 0;   ///< of a restart: the last of the old ones
+    std::uint64_t first = 0;
+    std::uint64_t last = 0;
 
+    [[nodiscard]] bool is_valid() const {
+        const bool is_range = kind == Kind::gap || kind == Kind::overlap;
+        return kind >= Kind::gap && kind <= Kind::incomplete && (!is_range || first <= last);
+    }
     bool operator==(const Notice&) const = default;
 };
+
+/// Nothing if no notice becomes an event of that kind.
+[[nodiscard]] inline std::optional<Notice> notice_of(EventKind event, std::uint64_t first, std::uint64_t last) {
+    constexpr std::array kEvents = {EventKind::ingest_gap, EventKind::ingest_restarted, EventKind::feed_started,
+                                    EventKind::feed_overlap, EventKind::feed_incomplete};
+    const auto* const found = std::find(kEvents.begin(), kEvents.end(), event);
+    const Notice notice{static_cast<Notice::Kind>(found - kEvents.begin() + 1), first, last};
+    return notice.is_valid() ? std::optional(notice) : std::nullopt;
+}
 
 /// The notices that come before one message (R46). They lie in its record, as a Submission without a name. So they use
 /// up no number, go wherever the record goes, and mean nothing to a release that does not know them. Pure.
@@ -40,7 +55,7 @@ public:
             const auto kind = static_cast<Notice::Kind>(wire::load_u8(at + kKindsOffset + i));
             const Notice notice{kind, wire::load_le64(at + kNumbersOffset + 16 * i),
                                 wire::load_le64(at + kNumbersOffset + 16 * i + 8)};
-            if (kind == Notice::Kind::restart || (kind == Notice::Kind::gap && notice.first <= notice.last)) {
+            if (notice.is_valid()) {
                 found.add(notice);
             }
         }

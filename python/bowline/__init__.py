@@ -9,8 +9,8 @@ from ._group import Group
 from ._health import Health
 from ._items import Down, Event, EventKind, Fragment, Item, Message, Request, TopicEvent, TopicMessage
 from ._journal_batch import JournalBatch
-from ._journal_items import (GapCause, JournalGap, JournalIngestGap, JournalIngestRestarted, JournalItem,
-                             JournalMessage, JournalRestarted, JournalRewound)
+from ._journal_items import (GapCause, JournalFeedEvent, JournalGap, JournalIngestGap, JournalIngestRestarted,
+                             JournalItem, JournalMessage, JournalRestarted, JournalRewound)
 from ._journal_logs import JournalEpoch, JournalLog, JournalState, list_journal
 from ._journal_merge import MergedGap, MergedJournalReader, MergedMessage, MergedRewound
 from ._journal_reader import JournalReader
@@ -32,7 +32,7 @@ from ._watermarks import PublisherStatus, SubmitterStatus
 
 __all__ = ["BackPressured", "Change", "Claim", "Closed", "Config", "ConfigurationError", "Down", "Engine", "Error",
            "Event", "EventKind", "Excluded", "Fragment", "GapCause", "Group", "Health",
-           "Item", "JournalEpoch", "JournalFailed", "JournalIngestGap", "JournalIngestRestarted",
+           "Item", "JournalEpoch", "JournalFailed", "JournalFeedEvent", "JournalIngestGap", "JournalIngestRestarted",
            "JournalBatch", "MergedGap", "MergedJournalReader", "MergedMessage", "MergedRewound",
            "JournalGap", "JournalItem", "JournalLog", "JournalMessage", "JournalReader", "JournalRestarted",
            "JournalRewound", "ListedJournal", "ListedNode", "ListedRole", "ListedState", "ListedSubscriber",

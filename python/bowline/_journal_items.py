@@ -9,11 +9,14 @@ from ctypes import c_char_p, c_int64, c_size_t, c_uint32, c_uint64, c_void_p
 from datetime import datetime
 from typing import NamedTuple
 
+from ._items import EventKind
 from ._journal_logs import JournalLog
 from ._library import bytes_at
 from ._times import datetime_of
 
 END, MESSAGE, GAP, RESTARTED, INGEST_GAP, INGEST_RESTARTED = 0, 1, 2, 4, 5, 6  # kinds of entries
+_FEED_EVENTS = {7: EventKind.FEED_STARTED, 8: EventKind.FEED_OVERLAP, 9: EventKind.FEED_INCOMPLETE}
+INGEST_EVENTS = INGEST_GAP, INGEST_RESTARTED, *_FEED_EVENTS
 
 
 class GapCause(enum.Enum):
@@ -115,7 +118,16 @@ class JournalIngestRestarted(NamedTuple):
     log: JournalLog
 
 
-IngestEvent = JournalIngestGap | JournalIngestRestarted
+class JournalFeedEvent(NamedTuple):
+    """The event FEED_STARTED, FEED_OVERLAP or FEED_INCOMPLETE of the topic's ingest. Only with `report_feed_events`."""
+
+    kind: EventKind
+    first: int
+    last: int
+    log: JournalLog
+
+
+IngestEvent = JournalIngestGap | JournalIngestRestarted | JournalFeedEvent
 JournalItem = JournalMessage | JournalGap | JournalRewound | JournalRestarted | IngestEvent
 
 
@@ -151,6 +163,8 @@ class EntryStruct(ctypes.Structure):
                               self.stamped_time() if self.has_send_time else self.time_ns)
 
     def ingest_event(self, log: JournalLog) -> IngestEvent:
+        if self.kind in _FEED_EVENTS:
+            return JournalFeedEvent(_FEED_EVENTS[self.kind], self.number, self.last, log)
         if self.kind == INGEST_GAP:
             return JournalIngestGap(self.number, self.last, log)
         return JournalIngestRestarted(self.number, self.last, log)

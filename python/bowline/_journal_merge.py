@@ -10,7 +10,7 @@ from typing import NamedTuple
 
 from ._gather import gather
 from ._journal_batch import DEFAULT_MESSAGES, JournalBatch
-from ._journal_items import GAP, INGEST_GAP, INGEST_RESTARTED, GapCause, IngestEvent
+from ._journal_items import GAP, INGEST_EVENTS, GapCause, IngestEvent
 from ._journal_logs import JournalLog, LogStruct, log_of
 from ._journal_reading import Reading
 from ._library import c_string, check, library, new_handle
@@ -86,12 +86,13 @@ class MergedJournalReader(Reading[MergedMessage, _Report]):
 
     def __init__(self, source: str | os.PathLike[str] | Iterable[JournalLog], pattern: str | None = None, /, *,
                  keys: Iterable[Key] | None = None, start: int | datetime | None = None,
-                 report_ingest_events: bool = False) -> None:
+                 report_ingest_events: bool = False, report_feed_events: bool = False) -> None:
         """Takes a folder and a pattern of topics, by default all of them, or some logs of list_journal().
 
         With `keys`, which are numbers or symbols, messages that have another message key are passed over. `start` is
         as for seek(). Raises ConfigurationError if there is no such folder, or if no topic matches.
         With `report_ingest_events`, an exchange's feed also gives JournalIngestGap and JournalIngestRestarted.
+        With `report_feed_events`, it gives those and JournalFeedEvent.
         """
         wanted = [] if keys is None else [*map(as_key, several_keys(keys))]
         array = None if keys is None else (c_uint64 * (len(wanted) + 1))(*wanted)  # an empty one is not NULL
@@ -110,6 +111,8 @@ class MergedJournalReader(Reading[MergedMessage, _Report]):
         self.logs = tuple(gather(self._library.bowline_merged_reader_logs, handle, LogStruct, log_of))
         if report_ingest_events:
             check(self._library.bowline_merged_reader_report_ingest_events(handle))
+        if report_feed_events:
+            check(self._library.bowline_merged_reader_report_feed_events(handle))
         if start is not None:
             self.seek(start)
 
@@ -144,6 +147,6 @@ class MergedJournalReader(Reading[MergedMessage, _Report]):
 
     def _report(self, handle: c_void_p) -> _Report:
         entry, log = self._entry, self.logs[self._entry.log_index]
-        if entry.kind in (INGEST_GAP, INGEST_RESTARTED):
+        if entry.kind in INGEST_EVENTS:
             return entry.ingest_event(log)
         return MergedGap(*entry.gap(), log) if entry.kind == GAP else MergedRewound(entry.number, entry.last, log)

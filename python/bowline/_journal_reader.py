@@ -12,7 +12,7 @@ from ._deadline import Deadline
 from ._gather import gather
 from ._interrupts import MAY_DROP_RESULTS, watched_tuple
 from ._journal_batch import DEFAULT_MESSAGES, JournalBatch
-from ._journal_items import (END, GAP, INGEST_GAP, INGEST_RESTARTED, RESTARTED, IngestEvent, JournalGap, JournalItem,
+from ._journal_items import (END, GAP, INGEST_EVENTS, RESTARTED, IngestEvent, JournalGap, JournalItem,
                              JournalMessage, JournalRestarted, JournalRewound)
 from ._journal_logs import JournalLog, LogStruct, log_of
 from ._journal_reading import Reading
@@ -34,12 +34,13 @@ class JournalReader(Reading[JournalMessage, _Report]):
 
     def __init__(self, source: str | os.PathLike[str] | JournalLog, topic: str | None = None, /, *,
                  publisher: str | None = None, start: int | datetime | None = None,
-                 report_ingest_events: bool = False) -> None:
+                 report_ingest_events: bool = False, report_feed_events: bool = False) -> None:
         """Takes a folder and a topic, of which it opens the newest log, or one of list_journal().
 
         Only a reader of a folder and a topic continues in a recorder's next log, after a JournalRestarted.
         `publisher` is needed if several have the topic. `start` is as for seek(), and None is the oldest message.
         With `report_ingest_events`, an exchange's feed also gives JournalIngestGap and JournalIngestRestarted.
+        With `report_feed_events`, it gives those and JournalFeedEvent.
         Raises ConfigurationError if there is no such folder or log.
         """
         self._library, handle = library(), new_handle("journal_reader_close")
@@ -54,6 +55,8 @@ class JournalReader(Reading[JournalMessage, _Report]):
         self.log = gather(self._library.bowline_journal_reader_log, handle, LogStruct, log_of)[0]  # as it was then
         if report_ingest_events:
             check(self._library.bowline_journal_reader_report_ingest_events(handle))
+        if report_feed_events:
+            check(self._library.bowline_journal_reader_report_feed_events(handle))
         if start is not None:
             self.seek(start)
 
@@ -121,7 +124,7 @@ class JournalReader(Reading[JournalMessage, _Report]):
 
     def _report(self, handle: c_void_p) -> _Report:
         entry = self._entry
-        if entry.kind in (INGEST_GAP, INGEST_RESTARTED):
+        if entry.kind in INGEST_EVENTS:
             return entry.ingest_event(self.log)
         if entry.kind == RESTARTED:
             self.log = gather(self._library.bowline_journal_reader_log, handle, LogStruct, log_of)[0]

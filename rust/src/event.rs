@@ -93,6 +93,15 @@ library_enum! {
         SnapshotStored = 37,
         /// Such a snapshot is not going to be stored. If it is uncertain, the engine is stopping while it writes it.
         SnapshotDiscarded = 38,
+        /// The topic's ingest begins with the exchange's number `first`, and reports no gap for earlier ones.
+        FeedStarted = 39,
+        /// The topic's next message begins with the exchange's messages `first` to `last`, which are not new.
+        FeedOverlap = 40,
+        /// The exchange's numbers from `first` on may be missing before the restart that follows. If `first` is 0, the
+        /// ingest's node has lately dropped `last` datagrams, which may have had no number.
+        FeedIncomplete = 41,
+        /// The lines of the topic's ingest have fallen silent. `first` is the exchange's next number, or 0.
+        FeedSilent = 42,
     }
 }
 

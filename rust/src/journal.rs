@@ -163,6 +163,26 @@ pub enum Entry<'a> {
         /// The first of the new ones.
         next: u64,
     },
+    /// The topic's ingest has begun. See [`JournalReader::report_feed_events`].
+    #[non_exhaustive]
+    FeedStarted {
+        /// The exchange's first number that the topic has.
+        first: u64,
+    },
+    /// The next message begins with some that are not new. See [`JournalReader::report_feed_events`].
+    #[non_exhaustive]
+    FeedOverlap {
+        /// The exchange's numbers of those.
+        numbers: RangeInclusive<u64>,
+    },
+    /// Datagrams whose numbers are unknown may be missing. See [`JournalReader::report_feed_events`].
+    #[non_exhaustive]
+    FeedIncomplete {
+        /// The first number that may be missing before the restart that follows, or 0.
+        first: u64,
+        /// If `first` is 0: how many datagrams the ingest's node has dropped.
+        dropped: u64,
+    },
 }
 
 /// Returns the entry that `call` reads, and the index of its log.
@@ -197,6 +217,9 @@ unsafe fn read_entry<'a>(
         4 => Entry::Restarted { last: raw.last, next: raw.number },
         5 => Entry::IngestGap { numbers: raw.number..=raw.last },
         6 => Entry::IngestRestarted { last: raw.last, next: raw.number },
+        7 => Entry::FeedStarted { first: raw.number },
+        8 => Entry::FeedOverlap { numbers: raw.number..=raw.last },
+        9 => Entry::FeedIncomplete { first: raw.number, dropped: raw.last },
         kind => {
             return Err(Error::new(
                 ErrorKind::Internal,
@@ -267,6 +290,13 @@ impl JournalReader {
         check(unsafe { sys::bowline_journal_reader_report_ingest_events(self.raw.get()) })
     }
 
+    /// Like [`Self::report_ingest_events`], and it also reads [`Entry::FeedStarted`], [`Entry::FeedOverlap`] and
+    /// [`Entry::FeedIncomplete`].
+    pub fn report_feed_events(&mut self) -> Result<()> {
+        // SAFETY: the handle is valid.
+        check(unsafe { sys::bowline_journal_reader_report_feed_events(self.raw.get()) })
+    }
+
     /// The current log, as it was when the reader opened it.
     pub fn log(&self) -> Result<JournalLog> {
         // SAFETY: the handle is valid.
@@ -328,6 +358,13 @@ impl MergedJournalReader {
     pub fn report_ingest_events(&mut self) -> Result<()> {
         // SAFETY: the handle is valid.
         check(unsafe { sys::bowline_merged_reader_report_ingest_events(self.raw.get()) })
+    }
+
+    /// Like [`Self::report_ingest_events`], and it also reads [`Entry::FeedStarted`], [`Entry::FeedOverlap`] and
+    /// [`Entry::FeedIncomplete`].
+    pub fn report_feed_events(&mut self) -> Result<()> {
+        // SAFETY: the handle is valid.
+        check(unsafe { sys::bowline_merged_reader_report_feed_events(self.raw.get()) })
     }
 
     /// The logs that are being read.

@@ -632,6 +632,7 @@ extern "C" {
         timeout_ns: i64,
         entry: *mut bowline_journal_entry,
     ) -> u32;
+    pub fn bowline_journal_reader_report_feed_events(reader: *mut bowline_journal_reader) -> u32;
     pub fn bowline_journal_reader_report_ingest_events(reader: *mut bowline_journal_reader) -> u32;
     pub fn bowline_journal_reader_seek(reader: *mut bowline_journal_reader, number: u64) -> u32;
     pub fn bowline_journal_reader_seek_time(reader: *mut bowline_journal_reader, time_ns: i64) -> u32;
@@ -649,6 +650,7 @@ extern "C" {
     ) -> u32;
     pub fn bowline_merged_reader_close(reader: *mut bowline_merged_reader);
     pub fn bowline_merged_reader_next(reader: *mut bowline_merged_reader, entry: *mut bowline_journal_entry) -> u32;
+    pub fn bowline_merged_reader_report_feed_events(reader: *mut bowline_merged_reader) -> u32;
     pub fn bowline_merged_reader_report_ingest_events(reader: *mut bowline_merged_reader) -> u32;
     pub fn bowline_merged_reader_seek(reader: *mut bowline_merged_reader, number: u64) -> u32;
     pub fn bowline_merged_reader_seek_time(reader: *mut bowline_merged_reader, time_ns: i64) -> u32;

@@ -100,6 +100,13 @@ fn an_ingest_reports_the_gap_of_the_exchange() {
     merged.seek(3).unwrap();
     merged.report_ingest_events().unwrap();
     assert!(matches!(merged.read(), Ok(Some((0, Entry::IngestGap { .. })))));
+
+    reader.seek(1).unwrap();
+    reader.report_feed_events().unwrap();
+    assert!(matches!(reader.read(), Ok(Some(Entry::FeedStarted { first: 1, .. }))));
+    merged.seek(1).unwrap();
+    merged.report_feed_events().unwrap();
+    assert!(matches!(merged.read(), Ok(Some((0, Entry::FeedStarted { first: 1, .. })))));
 }
 
 #[test]

@@ -1,5 +1,6 @@
 #include "sim/ingest/ingest_oracle.hpp"
 
+#include <algorithm>
 #include <memory>
 #include <span>
 #include <utility>
@@ -34,8 +35,12 @@ void IngestOracle::on_record(std::uint64_t number, const std::byte* record) {
 }
 
 std::string IngestOracle::check(const ExchangeNumbers& numbers, const protocol::topics::Notices& notices) const {
+    using Kind = protocol::topics::Notice::Kind;
     if (!last_) {
-        return {};
+        const bool tells_first = std::ranges::any_of(notices, [&](const protocol::topics::Notice& it) {
+            return (it.kind == Kind::start || it.kind == Kind::restart) && it.first == numbers.first;
+        });
+        return tells_first ? "" : "and nothing says that the feed begins there";
     }
     if (may_lack_last_) {  // it may then report too much, but never too little
         const bool skips = std::pair(numbers.session, numbers.first) > std::pair(last_->session, last_->end);
@@ -44,7 +49,10 @@ std::string IngestOracle::check(const ExchangeNumbers& numbers, const protocol::
     std::uint64_t next = last_->end;
     bool has_restarted = false;
     for (const protocol::topics::Notice& notice : notices) {
-        const bool is_gap = notice.kind == protocol::topics::Notice::Kind::gap;
+        if (notice.kind == Kind::incomplete && notice.first == next) {
+            continue;  // the Exchange marks the end of no session
+        }
+        const bool is_gap = notice.kind == Kind::gap;
         if (is_gap ? notice.first != next : notice.first != 1 || notice.last + 1 != next) {
             return fmt::format("after a {} with {} and {}, where {} is due", is_gap ? "gap" : "restart", notice.first,
                                notice.last, next);
@@ -68,9 +76,10 @@ void IngestOracle::on_idle(const ExchangeNumbers& newest) {
 }
 
 std::string IngestOracle::on_item(const LogRecord& log, protocol::topics::Notices& told, const topics::Item& item) {
-    using Kind = protocol::topics::Notice::Kind;
     if (item.is_notice()) {
-        told.add({item.kind == topics::Item::Kind::ingest_gap ? Kind::gap : Kind::restart, item.number, item.second});
+        if (const auto notice = protocol::topics::notice_of(item.event_kind(), item.number, item.second)) {
+            told.add(*notice);
+        }
         return {};
     }
     const auto sent = item.is_message() ? log.messages.find(item.number) : log.messages.end();

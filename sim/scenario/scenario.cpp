@@ -156,6 +156,8 @@ std::vector<EventKind> expectable_events() {
     std::erase(events, EventKind::ingest_failed);    // it concerns captures, and a scenario plays none
     std::erase(events, EventKind::snapshot_stored);  // a scenario's services do not report these two
     std::erase(events, EventKind::snapshot_discarded);
+    std::erase(events, EventKind::feed_overlap);  // a scenario's ingest removes overlaps, and watches for no silence
+    std::erase(events, EventKind::feed_silent);
     return events;
 }
 

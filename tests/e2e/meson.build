@@ -53,6 +53,7 @@ e2e_folders = {
     'ingest_queues': 400,
     'nassau': 300,
     'retransmissions': 200,
+    'sources': 300,
   },
   'install': {
     'clang': 600,

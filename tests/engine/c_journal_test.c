@@ -163,6 +163,7 @@ static int64_t the_stop_syncs_the_rest(void) {
     CHECK_OK(bowline_journal_reader_log(reader, open_listed, NULL));
     CHECK_OK(bowline_journal_reader_seek_time(reader, between));
     CHECK_OK(bowline_journal_reader_report_ingest_events(reader));
+    CHECK_OK(bowline_journal_reader_report_feed_events(reader));
     CHECK(next_of(reader, 0).number == 3);
     CHECK_REFUSED(bowline_journal_reader_seek(reader, 0), BOWLINE_MISUSE, "from 1");
     bowline_journal_reader_close(reader);
@@ -225,6 +226,7 @@ static void batches_and_a_merge_give_the_same_messages(void) {
     CHECK_OK(bowline_merged_reader_next_batch(merged, 1, &batch, &entry));
     CHECK(batch.count == 1 && batch.numbers[0] == 2 && batch.log_indices[0] == 0);
     CHECK_OK(bowline_merged_reader_report_ingest_events(merged));
+    CHECK_OK(bowline_merged_reader_report_feed_events(merged));
     CHECK_OK(bowline_merged_reader_seek_time(merged, INT64_MAX));
     CHECK_OK(bowline_merged_reader_next_batch(merged, 1, &batch, &entry));
     CHECK(batch.count == 0 && entry.kind == BOWLINE_ENTRY_END);

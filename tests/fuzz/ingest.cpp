@@ -2,8 +2,8 @@
 // the time before it, and a byte with its size. A third or later line carries retransmissions. If the first byte is
 // odd, the first numbered datagram is the last of a journal.
 //
-// No header reader reads beyond its datagram. Each of the exchange's numbers is in one published datagram or in a gap,
-// in order. Error messages are printable.
+// Neither a header's reader nor the framing reads beyond a datagram. Each of the exchange's numbers is in one published
+// datagram or in a gap, in order, and any repeat is marked. Error messages are printable.
 
 #include "engine/config/ingest.hpp"
 
@@ -17,6 +17,7 @@
 
 #include "../dataplane/ingest/arbitration.hpp"
 #include "bowline/config.hpp"
+#include "dataplane/ingest/framing.hpp"
 #include "dataplane/ingest/read_header.hpp"
 #include "protocol/printable.hpp"
 #include "target.hpp"
@@ -28,7 +29,7 @@ namespace {
 void check_decisions(const std::vector<test::Arbitration::Decision>& decisions, std::optional<std::uint64_t> next) {
     for (const test::Arbitration::Decision& it : decisions) {
         if (it.kind == Arbiter::Step::Kind::publish) {
-            BOWLINE_CHECK(!next || (it.first <= *next && (it.first == it.last ? it.last == *next : it.last > *next)));
+            BOWLINE_CHECK(!next || (it.first + it.repeated == *next && (it.first == it.last || it.last > *next)));
         } else if (it.kind == Arbiter::Step::Kind::gap) {
             BOWLINE_CHECK(next == it.first && it.first <= it.last);
         }
@@ -37,12 +38,31 @@ void check_decisions(const std::vector<test::Arbitration::Decision>& decisions, 
     }
 }
 
+/// Cutting at two places in turn gives what cutting at the second gives.
+void try_framing(const Format& format, const Datagram& whole, std::size_t choice) {
+    const std::uint64_t first = whole.header.number + 1 + choice % (whole.header.count - 1);
+    std::vector<std::byte> once(whole.bytes.size());
+    const std::optional<Datagram> rest = trimmed(format, whole, first, once);
+    if (!rest) {
+        return;
+    }
+    BOWLINE_CHECK(rest->bytes.size() < whole.bytes.size() && rest->header.session == whole.header.session);
+    if (first + 1 != whole.header.end()) {
+        std::vector<std::byte> twice(rest->bytes.size());
+        std::vector<std::byte> direct(whole.bytes.size());
+        const std::optional<Datagram> one = trimmed(format, *rest, first + 1, twice);
+        const std::optional<Datagram> other = trimmed(format, whole, first + 1, direct);
+        BOWLINE_CHECK(!one || (other && std::ranges::equal(one->bytes, other->bytes)));
+    }
+}
+
 void try_datagrams(const IngestConfig& ingest, std::span<const std::byte> rest) {
     const protocol::Duration wait = protocol::Duration::ns(ingest.wait_ns);
     const Format format = engine::format_of(ingest);
     const std::size_t lines = ingest.lines.size();
-    test::Arbitration arbitration(lines, {wait, wait * 4, lines - std::min<std::size_t>(lines, 2), format},
-                                  ReorderBuffer::kBytesMin);
+    const std::size_t regular = std::min<std::size_t>(lines, 2);
+    const std::size_t sources = engine::is_source(ingest.lines.front()) ? regular : 0;
+    test::Arbitration arbitration(lines, {wait, wait * 4, lines - regular, format, sources}, ReorderBuffer::kBytesMin);
     bool is_resuming = !rest.empty() && std::to_integer<int>(rest[0]) % 2 != 0;
     std::optional<std::uint64_t> resumed_at;
     while (rest.size() >= 2) {
@@ -58,6 +78,9 @@ void try_datagrams(const IngestConfig& ingest, std::span<const std::byte> rest) 
         }
         BOWLINE_CHECK(header->number <= kNumberMax && header->count <= std::max<std::size_t>(datagram.size(), 1));
         BOWLINE_CHECK(!header->is_unsequenced || header->end() == 0);
+        if (header->count > 1) {
+            try_framing(format, {datagram, *header, arbitration.now}, choice);
+        }
         if (is_resuming && !header->is_unsequenced) {
             is_resuming = false;
             resumed_at = header->end() + choice % 3;
@@ -66,6 +89,10 @@ void try_datagrams(const IngestConfig& ingest, std::span<const std::byte> rest) 
             continue;
         }
         arbitration.receive_bytes(static_cast<std::uint16_t>(choice % lines), *header, datagram);
+        if (choice % lines < sources) {
+            arbitration.arbiter().on_source_heard(static_cast<std::uint16_t>(choice % lines), arbitration.now);
+            arbitration.serve();
+        }
         const std::optional<Arbiter::Hole> hole = arbitration.arbiter().hole(arbitration.now);
         BOWLINE_CHECK(!hole || (hole->first <= hole->last &&
                                 read_header(format, hole->next).value_or(Header()).number == hole->last + 1));

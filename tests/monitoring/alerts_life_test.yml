@@ -162,6 +162,7 @@ tests:
       - {series: 'bowline_ingest_line_silence_seconds{instance="feed",topic="itch",line="r"}', values: 0+15x120}
       - {series: 'bowline_ingest_line_for_retransmissions{instance="feed",topic="itch",line="r"}', values: 1x120}
       - {series: 'bowline_ingest_topic_live{instance="feed",topic="itch"}', values: 1x120}
+      - {series: 'bowline_ingest_topic_sources_left{instance="desk",topic="itch"}', values: 0 1 2x118}
       - {series: 'bowline_ingest_topic_gaps_total{instance="feed",topic="itch"}', values: 0x120}
     promql_expr_test:
       - expr: group by (alertname, instance) (last_over_time(ALERTS{alertstate="firing"}[1h]))

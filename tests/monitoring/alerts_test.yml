@@ -644,6 +644,21 @@ tests:
               summary: "feed has never heard a line of itch."
               runbook: docs/operate/MONITORING.md#bowlineingestdeaf
 
+  - name: BowlineIngestLastSource
+    interval: 15s
+    input_series:
+      - {series: 'bowline_ingest_topic_sources_left{instance="desk",topic="itch"}', values: 2x4 1x8}
+      - {series: 'bowline_ingest_topic_sources_left{instance="desk",topic="pitch"}', values: 3x4 2x8}
+    alert_rule_test:
+      - {eval_time: 1m, alertname: BowlineIngestLastSource, exp_alerts: []}
+      - eval_time: 3m
+        alertname: BowlineIngestLastSource
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: desk, topic: itch}
+            exp_annotations:
+              summary: "desk has at most one working source for itch."
+              runbook: docs/operate/MONITORING.md#bowlineingestlastsource
+
   - name: BowlineIngestGap
     interval: 15s
     input_series:

@@ -20,7 +20,8 @@ NOT_ON_THIS_DESK = {"bowline_etcd_connected"}
 # Only a node with an ingest has these. The tests in tests/e2e/ingest/ read them.
 NOT_ON_THIS_DESK |= {"bowline_ingest_line_silence_seconds", "bowline_ingest_line_packets_total",
                      "bowline_ingest_line_malformed_total", "bowline_ingest_line_for_retransmissions",
-                     "bowline_ingest_topic_gaps_total", "bowline_ingest_topic_live"}
+                     "bowline_ingest_topic_gaps_total", "bowline_ingest_topic_live",
+                     "bowline_ingest_topic_sources_left"}
 # Only a node with very many ingests has these. tests/engine/operate/topic_metrics_test.cpp reads them.
 NOT_ON_THIS_DESK |= {"bowline_omitted_ingest_gaps_total", "bowline_omitted_ingests_deaf",
                      "bowline_omitted_ingest_dead_lines"}

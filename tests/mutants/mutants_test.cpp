@@ -15,8 +15,8 @@
 
 #include "../control/address_drills.hpp"
 #include "../dataplane/bond/network.hpp"
-#include "../dataplane/ingest/arbitration.hpp"
 #include "../dataplane/ingest/requesting.hpp"
+#include "../dataplane/ingest/trading_days.hpp"
 #include "../engine/replicas/origin_drill.hpp"
 #include "../journal/histories.hpp"
 #include "../sim/inbox_drill.hpp"
@@ -212,6 +212,7 @@ TEST(Mutants, NothingIsNoticedWhereNothingIsBroken) {
     }
     EXPECT_EQ(lying_source_that_notices(Mutant::none), "");
     EXPECT_EQ(journal::test::first_failing_history(kHistories), "");
+    EXPECT_EQ(dataplane::ingest::test::first_failing_feed(100), "");
 }
 
 // The three bugs in the original protocols that motivated this engine, each caught by its own scenario.

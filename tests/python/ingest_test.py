@@ -166,7 +166,7 @@ class Ingest(unittest.TestCase):
         self.played_feed(DATAGRAMS[:5], keys="wait_for=1", cut=3, on_host=False)
         desk = self.subscribe(self.node("desk"))
         self.until(lambda: "TOPIC_ENDED" in self.kinds(desk))
-        self.assertEqual(self.kinds(desk), ["TOPIC_STARTED", "INGEST_FAILED", "TOPIC_ENDED"])
+        self.assertEqual(self.kinds(desk), ["TOPIC_STARTED", "FEED_STARTED", "INGEST_FAILED", "TOPIC_ENDED"])
 
     def test_journal_readers_get_them_if_they_ask(self):
         self.play(DATAGRAMS)
@@ -180,6 +180,32 @@ class Ingest(unittest.TestCase):
                 self.assertEqual(next(iter(asking)).log.topic, "x")
                 asking.seek(101)
                 self.assertEqual(story_of(asking.batches(most)), DAY[100:])
+
+    def test_the_events_of_a_feed_reach_subscribers_journals_recordings_and_replays(self):
+        def told(items):
+            return [(it.kind.name, it.first, it.last) for it in items if hasattr(it, "kind") and "FEED" in it.kind.name]
+        due = [("FEED_STARTED", 7, 0), ("FEED_OVERLAP", 8, 9)]
+        self.played_feed([b"\0\7\3", b"\0\x08\3"], keys="number=0:2:big count=2:1 wait_for=1", kind="custom")
+        copy = self.folder / "copy"
+        said = self.command("sub", "x", "--until-end", "--json", "--journal", copy, *self.as_desk())[1]
+        self.assertRegex(said, b'(?s)"feed_started".*"first":7,.*"feed_overlap".*"first":8,"last":9')
+        self.stop(*self.items)
+        for reader in bowline.JournalReader, bowline.MergedJournalReader:
+            self.assertEqual(told(reader(copy, "x", report_feed_events=True)), due)
+            self.assertEqual(len([*reader(copy, "x", report_ingest_events=True)]), 2)
+        backtest = self.node("backtest", True)
+        backtest.subscribe("x")
+        self.command("pub", "x", "--replay", copy, "--speed", "max", "--wait-for", 1, *self.as_desk())
+        self.until(lambda: told(self.items[backtest]) == due)
+
+    def test_a_session_whose_end_has_not_come_may_be_incomplete(self):
+        end = b"SESSION001" + struct.pack(">QH", 3, 0xFFFF)
+        self.play([mold(1), mold(2), end, mold(1, 2), mold(2, 2), mold(1, 3), mold(2, 3)])
+        entries = [it for it in bowline.JournalReader(self.journal, "x", report_feed_events=True)
+                   if not hasattr(it, "data")]
+        self.assertEqual([(getattr(it, "kind", type(it)), it.first) for it in entries],
+                         [(bowline.EventKind.FEED_STARTED, 1), (bowline.JournalIngestRestarted, 1),
+                          (bowline.EventKind.FEED_INCOMPLETE, 3), (bowline.JournalIngestRestarted, 1)])
 
     def test_the_commands_report_record_and_replay_them(self):
         self.played_feed(DATAGRAMS, keys="wait_for=1")

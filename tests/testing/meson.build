@@ -3,7 +3,8 @@ as_users_test = {'override_options': unoptimized, 'implicit_include_directories'
 world_tests = executable('world-tests',
   files('../../examples/tutorial/orders_test.cpp', 'planted_bugs_test.cpp', 'reload_test.cpp', 'world_test.cpp',
     'abort_test.cpp', 'crash_points_test.cpp', 'faults_test.cpp', 'machines_test.cpp', 'operators_test.cpp',
-    'slow_links_test.cpp', 'closed_topics_test.cpp', '../../examples/tutorial/tally_test.cpp'),
+    'slow_links_test.cpp', 'closed_topics_test.cpp', 'feed_sources_test.cpp',
+    '../../examples/tutorial/tally_test.cpp'),
   dependencies: [testing_dep, gtest, gmock],
   cpp_args: '-DBOWLINE_EXAMPLES="' + meson.project_source_root() / 'examples' + '"',
   kwargs: as_users_test)
@@ -15,6 +16,8 @@ unperturbed = ['MALLOC_PERTURB_=0']
 test('world', world_tests, args: '--gtest_filter=World.*:TwoNodes.*:Reloading.*', suite: ['unit', 'tsan-api'], timeout: 300)
 test('world-faults', world_tests, env: unperturbed, suite: 'unit', timeout: 300,
   args: '--gtest_filter=WorldDeathTest.*:PartialFault.*:SlowLink.*:CrashInStep.*:TwoEngines.*:Operator.*:ClosedTopics.*')
+test('world-feed-sources', world_tests, args: '--gtest_filter=FeedSources.*:SourceSeeds.*', env: unperturbed,
+  suite: 'unit', timeout: 300)
 test('world-from-c', executable('c-world-test', 'c_world_test.c', dependencies: testing_dep))
 test('world-planted-bugs', world_tests, args: '--gtest_filter=PlantedBug.*', env: unperturbed, suite: 'explore',
   timeout: 300)

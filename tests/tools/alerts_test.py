@@ -57,7 +57,9 @@ def answers(turn, ill):
                                      "dropped": rising, "results_missing": rising, "results_differ": rising,
                                      "timed": turn, "timed_ns": either(51, 50) * 10**6 * turn}]},
         "ingests": {"ingests": [{"topic": "itch", "capture": "", "gaps": rising, "lines": [heard, silent]},
-                                {"topic": "deaf", "capture": either("", "-"), "lines": [{"line": "c"}]}]},
+                                {"topic": "deaf", "capture": either("", "-"), "lines": [{"line": "c"}]},
+                                {"topic": "merged", "capture": "", "lines": [
+                                    {**heard, "source": True, "down": down} for down in (False, ill)]}]},
     }
 
 

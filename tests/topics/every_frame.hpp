@@ -173,6 +173,8 @@ template <typename Typed>
             return recode_as<protocol::topics::AnsweredFrame>(frame);
         case FrameKind::predecessor:
             return recode_as<protocol::topics::PredecessorFrame>(frame);
+        case FrameKind::silence:
+            return recode_as<protocol::topics::SilenceFrame>(frame);
     }
     return std::nullopt;
 }

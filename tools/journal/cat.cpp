@@ -71,7 +71,7 @@ public:
     }
 
     Result<void> run() {
-        Result<void> well = reader_.report_ingest_events();
+        Result<void> well = reader_.report_feed_events();
         while (well && !is_done_) {
             const Result<void> filled = fill_batch();
             well = write_batch();  // also what was read before a failure

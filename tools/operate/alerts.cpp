@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <map>
+#include <optional>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -73,7 +74,9 @@ topics::IngestFigures lines_of_ingest(const Json& ingest) {
                                  .packets = count(line, "packets"),
                                  .malformed = count(line, "malformed"),
                                  .silent_ns = static_cast<std::int64_t>(count(line, "silent_ns")),
-                                 .is_for_retransmissions = cell(line, "for_retransmissions") == "yes"});
+                                 .is_for_retransmissions = cell(line, "for_retransmissions") == "yes",
+                                 .is_source = cell(line, "source") == "yes",
+                                 .is_down = cell(line, "down") == "yes"});
     }
     return figures;
 }
@@ -310,6 +313,10 @@ private:
                         fmt::format("the line {} has been silent for {}", line.address, time_text(line.silent_ns)),
                         "check its cable, and whether the switch lists this node for the group");
                 }
+            }
+            if (const std::optional<std::size_t> left = engine::sources_left(ingest); left && *left <= 1) {
+                add("BowlineIngestLastSource", check, *left == 1 ? "only one of its sources works" : "no source works",
+                    "`bowline ctl ingests` shows which is down or silent: check that node and its lines");
             }
             add_if_counted("BowlineIngestGap", check, it, "gaps", "gaps",
                            "`bowline ctl ingests` shows where the messages were lost");

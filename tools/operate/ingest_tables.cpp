@@ -15,6 +15,12 @@ std::string ingests_text(const nlohmann::ordered_json& answer) {
         return (is_negative ? "-" : "") +
                engine::duration_text(static_cast<std::int64_t>(is_negative ? 0 - bits : bits));
     };
+    const auto use_of = [](const nlohmann::ordered_json& line) -> std::string {
+        if (cell(line, "source") == "yes") {
+            return cell(line, "down") == "yes" ? "source-down" : "source";
+        }
+        return cell(line, "for_retransmissions") == "yes" ? "retransmissions" : "feed";
+    };
     Table ingests({"TOPIC", "FORMAT", "INPUT", "NEXT", "GAPS", "MISSED", "RESTARTS", "DUPLICATES", "WILD", "DROPPED",
                    "OVERFLOW", "REQUESTS"});
     Table lines({"TOPIC", "LINE", "PACKETS", "WINS", "LOST", "MALFORMED", "LEAD", "SILENT", "OVERFLOW", "USE"});
@@ -35,8 +41,7 @@ std::string ingests_text(const nlohmann::ordered_json& answer) {
             lines.add({cell(it, "topic"), cell(line, "line"), cell(line, "packets"), cell(line, "wins"),
                        cell(line, "lost"), cell(line, "malformed"),
                        count(line, "lead_ns") != 0 ? signed_time(line, "lead_ns") : "", signed_time(line, "silent_ns"),
-                       cell(line, "device_dropped"),
-                       cell(line, "for_retransmissions") == "yes" ? "retransmissions" : "feed"});
+                       cell(line, "device_dropped"), use_of(line)});
         }
     }
     return ingests.empty() ? "this node has no ingest\n" : ingests.text() + '\n' + lines.text() + failures;

@@ -20,6 +20,7 @@
 #include "protocol/printable.hpp"
 #include "tools/output/shell_word.hpp"
 #include "tools/output/standard_error.hpp"
+#include "tools/traffic/ingest_tally.hpp"
 
 namespace bowline::tools {
 
@@ -155,7 +156,7 @@ void NodePrinter::on_event(const Event& event) {
     }
     const bool loss = event.kind == Event::Kind::undelivered || event.kind == Event::Kind::gap ||
                       event.kind == Event::Kind::ingest_gap;
-    if (loss || event.kind == Event::Kind::ingest_restarted) {
+    if (loss || is_about_feed(event)) {
         fields["first"] = event.first;
         fields["last"] = event.last;
     }
@@ -168,8 +169,9 @@ void NodePrinter::on_event(const Event& event) {
     if (event.kind == Event::Kind::undelivered) {
         fields["certainty"] = to_string(event.certainty);
     }
-    print(Event::name_of(event.kind), loss || event.kind == Event::Kind::leader_down ? "warning" : "info",
-          describe(event), fields);
+    const bool is_warning = loss || event.kind == Event::Kind::leader_down || event.kind == Event::Kind::feed_silent ||
+                            event.kind == Event::Kind::feed_incomplete;
+    print(Event::name_of(event.kind), is_warning ? "warning" : "info", describe(event), fields);
 }
 
 // The engine only keeps the newest view, so the changes are those up to that one.

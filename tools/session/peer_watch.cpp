@@ -131,6 +131,18 @@ std::string describe(const Event& event) {
             return fmt::format("the initial values of '{}' from '{}' have come", topic, name);
         case Event::Kind::ingest_gap:
             return fmt::format("the exchange's numbers {}..{} are missing from '{}'", event.first, event.last, topic);
+        case Event::Kind::feed_started:
+            return fmt::format("'{}' begins with the exchange's number {}", topic, event.first);
+        case Event::Kind::feed_overlap:
+            return fmt::format("the next message of '{}' repeats the exchange's numbers {}..{}", topic, event.first,
+                               event.last);
+        case Event::Kind::feed_incomplete:
+            return event.first != 0
+                       ? fmt::format("the exchange's numbers from {} on may be missing from '{}'", event.first, topic)
+                       : fmt::format("'{}' has dropped {} datagrams that may be missing from '{}'", name, event.last,
+                                     topic);
+        case Event::Kind::feed_silent:
+            return fmt::format("the feed of '{}' is silent", topic);
         case Event::Kind::ingest_restarted:
             return fmt::format("the exchange's numbers in '{}' begin anew with {}, after {}", topic, event.first,
                                event.last);

@@ -7,14 +7,30 @@
 
 namespace bowline::tools {
 
+bool is_about_feed(const Event& event) {
+    using enum Event::Kind;
+    return event.kind == ingest_gap || event.kind == ingest_restarted || event.kind == feed_started ||
+           event.kind == feed_overlap || event.kind == feed_incomplete || event.kind == feed_silent;
+}
+
 std::optional<Event> ingest_event_of(const JournalEntry& entry) {
-    const bool is_gap = entry.kind == JournalEntry::Kind::ingest_gap;
-    if (!is_gap && entry.kind != JournalEntry::Kind::ingest_restarted) {
-        return std::nullopt;
+    const auto event = [&entry](Event::Kind kind) {
+        return Event{.kind = kind, .first = entry.number, .last = entry.last};
+    };
+    switch (entry.kind) {
+        case JournalEntry::Kind::ingest_gap:
+            return event(Event::Kind::ingest_gap);
+        case JournalEntry::Kind::ingest_restarted:
+            return event(Event::Kind::ingest_restarted);
+        case JournalEntry::Kind::feed_started:
+            return event(Event::Kind::feed_started);
+        case JournalEntry::Kind::feed_overlap:
+            return event(Event::Kind::feed_overlap);
+        case JournalEntry::Kind::feed_incomplete:
+            return event(Event::Kind::feed_incomplete);
+        default:
+            return std::nullopt;
     }
-    return Event{.kind = is_gap ? Event::Kind::ingest_gap : Event::Kind::ingest_restarted,
-                 .first = entry.number,
-                 .last = entry.last};
 }
 
 std::string describe_ingest_failure(const Event& event) {
@@ -35,9 +51,25 @@ std::string IngestTally::add(const Event& event, std::string_view publisher, std
         return line.as_event();
     }
     const std::string name = printable(fmt::format("'{}' from '{}'", topic, publisher));
-    return is_gap ? fmt::format("ingest gap: {} lacks the exchange's numbers {}..{}", name, event.first, event.last)
-                  : fmt::format("ingest restarted: the exchange's numbers in {} begin anew with {}, after {}", name,
-                                event.first, event.last);
+    switch (event.kind) {
+        case Event::Kind::ingest_gap:
+            return fmt::format("ingest gap: {} lacks the exchange's numbers {}..{}", name, event.first, event.last);
+        case Event::Kind::ingest_restarted:
+            return fmt::format("ingest restarted: the exchange's numbers in {} begin anew with {}, after {}", name,
+                               event.first, event.last);
+        case Event::Kind::feed_started:
+            return fmt::format("feed started: {} begins with the exchange's number {}", name, event.first);
+        case Event::Kind::feed_overlap:
+            return fmt::format("feed overlap: the next message of {} repeats the exchange's numbers {}..{}", name,
+                               event.first, event.last);
+        case Event::Kind::feed_incomplete:
+            return event.first != 0
+                       ? fmt::format("feed incomplete: {} may lack the exchange's numbers from {} on", name,
+                                     event.first)
+                       : fmt::format("feed incomplete: {} may lack {} datagrams that were dropped", name, event.last);
+        default:
+            return fmt::format("feed silent: no line of {} brings anything", name);
+    }
 }
 
 }  // namespace bowline::tools

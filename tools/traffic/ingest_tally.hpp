@@ -10,12 +10,14 @@
 
 namespace bowline::tools {
 
-/// Nothing unless the entry is a gap or a restart of an exchange's feed.
+/// Whether its numbers are an exchange's.
+bool is_about_feed(const Event& event);
+/// Nothing unless the entry is such an event.
 std::optional<Event> ingest_event_of(const JournalEntry& entry);
 /// The error with which a command ends after the event `ingest_failed`.
 std::string describe_ingest_failure(const Event& event);
 
-/// The gaps and restarts of exchanges' feeds that a command has met. They are no failure of the command.
+/// The events of exchanges' feeds that a command has met. They are no failure of the command.
 struct IngestTally {
     /// Counts it, and returns its line for standard error, without the newline.
     std::string add(const Event& event, std::string_view publisher, std::string_view topic, bool json);

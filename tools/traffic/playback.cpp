@@ -111,7 +111,7 @@ Result<MergedJournalReader> Playback::open_reader(std::vector<JournalLog> logs) 
     if (!reader) {
         return reader;
     }
-    if (const Result<void> asked = reader->report_ingest_events(); !asked) {
+    if (const Result<void> asked = reader->report_feed_events(); !asked) {
         return asked.error();
     }
     const Result<void> placed = options_->from_time          ? reader->seek(*options_->from_time)

@@ -187,7 +187,7 @@ public:
             ++open_topics_;
         } else if (event.kind == Event::Kind::topic_ended) {
             --open_topics_;
-        } else if (event.kind == Event::Kind::ingest_gap || event.kind == Event::Kind::ingest_restarted) {
+        } else if (is_about_feed(event)) {
             say("bowline record: {}\n", IngestTally().add(event, event.peer.name(), event.topic(), false));
         } else if (event.kind == Event::Kind::ingest_failed) {
             ingest_failure_ = describe_ingest_failure(event);

@@ -177,9 +177,10 @@ void TopicFeed::on_event(const Event& event) {
         report_.leadership(event);
     } else if (event.kind == Kind::initial_values_complete) {
         report_.values_complete(event);
-    } else if (event.kind == Kind::ingest_gap || event.kind == Kind::ingest_restarted) {
+    } else if (is_about_feed(event)) {
         if (!is_skipping(event)) {
-            report_.ingest_notice(event, event.peer.name() == own_name_);
+            const bool is_in_log = event.kind == Kind::ingest_gap || event.kind == Kind::ingest_restarted;
+            report_.ingest_notice(event, is_in_log && event.peer.name() == own_name_);
         }
     } else if (event.kind == Kind::ingest_failed) {
         report_.ingest_failed(event);

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -28,9 +29,20 @@ public:
         setup.bell_bit = static_cast<std::uint8_t>(News::ingests);
         return std::make_unique<dataplane::ingest::Inbox>(setup);
     }
+    /// Subscribes to that node's topic, before the application can subscribe to any. `to` has had its FeedTail.
+    [[nodiscard]] IngestSource make_source(Time now, std::string node, std::string topic, IngestLine to) const {
+        Interest interest{
+            .pattern = std::move(topic), .positions = {}, .wants_replay = true, .source = std::move(node)};
+        if (const std::int64_t until_ns = to.ingest->journaled_until_ns(); until_ns > 0) {
+            interest.from_first = true;
+            interest.since = until_ns - IngestSources::kResumeBefore.ns();
+        }
+        return {to, manager_.subscribe(now, std::move(interest))};
+    }
     /// Once, before the first poll.
     void begin(Ingests::Host host, Ingests::Parts parts) const {
-        manager_.begin_ingests(std::make_unique<Ingests>(node_, std::move(host), std::move(parts)));
+        manager_.begin_ingests(
+            std::make_unique<Ingests>(node_, manager_.subscribing(), std::move(host), std::move(parts)));
     }
 
     /// Any thread: a player has more datagrams.

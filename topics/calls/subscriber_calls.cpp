@@ -52,7 +52,7 @@ bool has_last_part(std::span<const std::byte> frames, protocol::topics::TopicId 
 
 const std::string* SubscriberCalls::find_rival(const Interest& interest) const {
     for (const auto& [id, other] : all()) {
-        if ((interest.selects() || other.selects()) && !manager_.is_cancelled(id) &&
+        if ((interest.selects() || other.selects()) && other.source.empty() && !manager_.is_cancelled(id) &&
             protocol::topics::overlaps(interest.pattern, other.pattern)) {
             return &other.pattern;
         }

@@ -35,7 +35,9 @@ void Inquiries::ask_for_missed(PeerIndex peer) {
     }
     Round& round = round_of(peer);
     for (const auto& [id, interest] : subscriptions_.all()) {
-        round.due.insert(id);
+        if (interest.source.empty()) {  // an ingest asks its sources for no closed topic
+            round.due.insert(id);
+        }
     }
     round.wants_round = round.has_missed = true;
     busy_.insert(peer);
@@ -283,7 +285,7 @@ bool Inquiries::on_closed(PeerIndex peer, const protocol::topics::ClosedFrame& f
     }
     Round& round = found->second;
     const std::uint64_t subscription = *round.asking.begin();
-    if (subscriptions_.reader_of(frame.name) != subscription || is_offered(peer, frame.name) ||
+    if (subscriptions_.reader_of(node_.name_of(peer), frame.name) != subscription || is_offered(peer, frame.name) ||
         node_.guard.judge(peer, node_.self(), frame.name, false) != Denial::none) {
         return true;
     }

@@ -128,7 +128,7 @@ void Tails::on_ended(PeerIndex peer, std::string_view topic, std::uint64_t subsc
 
 /// With a journal, the start tells what has become of the position.
 void Tails::on_offer(PeerIndex peer, const Offer& offer, std::uint64_t subscription) {
-    if (!node_.inquires) {
+    if (!node_.inquires || subscriptions_.is_of_ingest(subscription)) {
         return;
     }
     const std::optional<Place> place = find(peer, offer.name, subscription);

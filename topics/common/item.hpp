@@ -46,10 +46,15 @@ struct Item {
 #undef BOWLINE_NO_ITEM
 
     [[nodiscard]] static Kind kind_of(const protocol::topics::Notice& notice) {
-        return notice.kind == protocol::topics::Notice::Kind::gap ? Kind::ingest_gap : Kind::ingest_restarted;
+        constexpr std::array kKinds = {Kind::ingest_gap, Kind::ingest_restarted, Kind::feed_started, Kind::feed_overlap,
+                                       Kind::feed_incomplete};
+        return kKinds[static_cast<std::size_t>(notice.kind) - 1];
     }
     /// Its numbers are an exchange's.
-    [[nodiscard]] bool is_notice() const { return kind == Kind::ingest_gap || kind == Kind::ingest_restarted; }
+    [[nodiscard]] bool is_notice() const {
+        return kind == Kind::ingest_gap || kind == Kind::ingest_restarted ||
+               (kind >= Kind::feed_started && kind <= Kind::feed_silent);
+    }
     [[nodiscard]] bool is_message() const { return kind <= Kind::keyed_message; }
     [[nodiscard]] bool has_records() const { return kind <= Kind::initial_value; }
     [[nodiscard]] protocol::EventKind event_kind() const {

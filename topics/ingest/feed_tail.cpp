@@ -24,6 +24,7 @@ void follow_record(FeedTail& tail, const std::byte* record, const dataplane::ing
             tail.next = notice.last + 1;
         }
     }
+    tail.last_stamp_ns = protocol::topics::stamp_of(record).value_or(0);
     const protocol::topics::RecordWord word = protocol::topics::word_of(record);
     const std::span bytes(record + word.message_offset(), word.length());
     const std::optional<dataplane::ingest::Header> header = dataplane::ingest::read_header(format, bytes);
@@ -31,7 +32,7 @@ void follow_record(FeedTail& tail, const std::byte* record, const dataplane::ing
         tail.state = FeedTail::State::found;
         tail.lacks_later = false;
         tail.datagram.assign(bytes.begin(), bytes.end());
-        tail.stamp_ns = protocol::topics::stamp_of(record).value_or(0);
+        tail.stamp_ns = tail.last_stamp_ns;
         tail.next = header->end();
     }
 }

@@ -14,7 +14,8 @@ namespace bowline::topics {
 /// Where an earlier process has left a feed in the journal (R46).
 struct FeedTail {
     enum class State : std::uint8_t {
-        none,  ///< there is nothing to go on from
+        none,   ///< there is nothing to go on from
+        empty,  ///< the same, and the ingest has yet to say where it begins
         found,
         unknown,  ///< the topic has had messages, but none that can be read has a number of the exchange
     };
@@ -23,7 +24,8 @@ struct FeedTail {
     bool lacks_later = false;              ///< the journal lacks later messages, which subscribers may have had
     std::vector<std::byte> datagram = {};  ///< the last that has a number
     std::int64_t stamp_ns = 0;
-    std::uint64_t next = 0;  ///< the exchange's
+    std::uint64_t next = 0;          ///< the exchange's
+    std::int64_t last_stamp_ns = 0;  ///< of the last message, which may have no number; 0: there is none
 };
 
 /// Searches the journal log at `path` backwards from the number `end`. Returns only faults that may pass.

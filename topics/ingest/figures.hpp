@@ -18,6 +18,8 @@ struct IngestFigures {
         std::int64_t silent_ns = 0;        ///< since its last packet, or since the start
         std::uint64_t device_dropped = 0;  ///< datagrams for which its socket had no room
         bool is_for_retransmissions = false;
+        bool is_source = false;  ///< it is another ingest's topic
+        bool is_down = false;    ///< that topic is not being read
     };
 
     std::string topic;

@@ -21,12 +21,6 @@ protocol::topics::RecordWord word_of_datagram(std::size_t size) {
     return protocol::topics::RecordWord::of(static_cast<std::uint16_t>(size), false, true);
 }
 
-protocol::topics::Notice notice_of(const dataplane::ingest::Arbiter::Step& step) {
-    using Kind = protocol::topics::Notice::Kind;
-    return {step.kind == dataplane::ingest::Arbiter::Step::Kind::gap ? Kind::gap : Kind::restart, step.first,
-            step.last};
-}
-
 }  // namespace
 
 Ingest::Ingest(Time now, TopicContext& node, MessageWriter& writer, Topic& topic, IngestSettings settings,
@@ -42,7 +36,8 @@ Ingest::Ingest(Time now, TopicContext& node, MessageWriter& writer, Topic& topic
         arbiter_.emplace(dataplane::ingest::Arbiter::Settings{.wait = settings_.wait,
                                                               .retransmission_wait = settings_.retransmissions.wait,
                                                               .retransmission_lines = settings_.retransmissions.lines,
-                                                              .format = settings_.format},
+                                                              .format = settings_.format,
+                                                              .source_lines = settings_.sources},
                          memory_.bytes(), counters_);
     }
     if (const IngestSettings::Retransmissions& it = settings_.retransmissions; !it.requests.servers.empty()) {
@@ -50,6 +45,13 @@ Ingest::Ingest(Time now, TopicContext& node, MessageWriter& writer, Topic& topic
     }
     for (dataplane::ingest::LineCounters& line : counters_.lines) {
         line.heard_at_ns = now.ns();
+    }
+}
+
+void Ingest::go_on_from(FeedTail tail) {
+    tail_ = std::move(tail);
+    if (tail_.state == FeedTail::State::none && arbiter_) {
+        tail_.state = FeedTail::State::empty;
     }
 }
 
@@ -84,9 +86,14 @@ bool Ingest::on_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_
     return false;
 }
 
+[[gnu::flatten]] void Ingest::on_source_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_t line) {
+    on_datagram(arrival, line, arrival.at, Phase::before_reading);
+    arbiter_->on_source_heard(line, arrival.at);
+}
+
 [[gnu::noinline]] bool Ingest::arbitrate(const dataplane::ingest::Datagram& datagram, Phase phase) {
     if (!arbiter_) {
-        (publish(datagram) ? counters_.lines[datagram.line].wins : counters_.dropped).add();
+        (publish(datagram, datagram.header.number) ? counters_.lines[datagram.line].wins : counters_.dropped).add();
         return false;
     }
     if (tail_.state == FeedTail::State::found) [[unlikely]] {
@@ -96,7 +103,7 @@ bool Ingest::on_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_
         if (arbiter_->has_waiting()) {
             serve(Time::at_ns(-1), phase);  // the device may have more, so no wait is over yet
         }
-    } else if (publish(datagram)) [[likely]] {
+    } else if (publish(datagram, datagram.header.number)) [[likely]] {
         arbiter_->on_published(datagram);
         return false;
     } else {
@@ -154,19 +161,23 @@ inline bool Ingest::add_item(Feed& feed, const std::byte* record, std::size_t by
     return true;
 }
 
-[[gnu::flatten]] bool Ingest::publish(const dataplane::ingest::Datagram& datagram) {
-    if (!datagram.header.is_unsequenced) {
+[[gnu::flatten]] bool Ingest::publish(const dataplane::ingest::Datagram& datagram, std::uint64_t first) {
+    if (datagram.header.is_unsequenced) {
+        has_unsequenced_ = true;
+    } else {
         tail_.lacks_later = false;
-        const FeedTail::State before = std::exchange(tail_.state, FeedTail::State::none);
-        if (before == FeedTail::State::unknown && !protocol::mutated("r46_unknown_start_untold")) [[unlikely]] {
-            counters_.restarts.add();
-            report({protocol::topics::Notice::Kind::restart, datagram.header.number, 0}, !is_read_here());
+        if (tail_.state != FeedTail::State::none) [[unlikely]] {
+            report_beginning(std::exchange(tail_.state, FeedTail::State::none), datagram.header.number);
         }
     }
-    const std::size_t size = datagram.bytes.size() + notices_.bytes();
+    const bool overlaps = datagram.header.number != first;
+    const std::size_t size = datagram.bytes.size() + (overlaps ? protocol::topics::Notices::kBytes : notices_.bytes());
     if (!topic_.writer.has_room(word_of_datagram(size)) &&
         (is_next_segment_read() || writer_.make_room(topic_, size, std::nullopt) != Refusal::none)) {
         return false;
+    }
+    if (overlaps) [[unlikely]] {
+        report({protocol::topics::Notice::Kind::overlap, datagram.header.number, first - 1}, false);
     }
     if (notices_.empty()) [[likely]] {
         append(datagram.bytes, datagram.stamp_ns, false);
@@ -203,7 +214,7 @@ inline bool Ingest::add_item(Feed& feed, const std::byte* record, std::size_t by
             return;
         }
         if (step.kind == Step::Kind::publish) {
-            is_blocked_ = !publish(step.datagram);
+            is_blocked_ = !publish(step.datagram, step.first);
         } else if (!is_read_here()) {
             // A frame of the node to itself may be opening a subscription, which would then get the event twice.
             is_blocked_ = node_.items.size() >= kUnreadItemsMax;
@@ -214,7 +225,7 @@ inline bool Ingest::add_item(Feed& feed, const std::byte* record, std::size_t by
             return;
         }
         if (step.kind != Step::Kind::publish) {
-            report(notice_of(step), !is_read_here());
+            report(step, !is_read_here());
         }
         arbiter_->take(step);
     }
@@ -225,11 +236,11 @@ void Ingest::stop() {
     is_blocked_ = owes_event_ = false;
     while (arbiter_ && arbiter_->has_waiting()) {
         Step step = arbiter_->poll(Time::never());
-        if (step.kind == Step::Kind::publish && !publish(step.datagram)) {
+        if (step.kind == Step::Kind::publish && !publish(step.datagram, step.first)) {
             step = arbiter_->give_up(step);
         }
         if (step.kind == Step::Kind::gap || step.kind == Step::Kind::restart) {
-            report(notice_of(step), true);  // the subscriptions have ended
+            report(step, true);  // the subscriptions have ended
         }
         arbiter_->take(step);
     }
@@ -238,6 +249,38 @@ void Ingest::stop() {
 bool Ingest::is_read_here() const {
     const auto own = topic_.subscribers.find(node_.self());
     return own != topic_.subscribers.end() && own->second.is_listed;
+}
+
+[[gnu::noinline]] void Ingest::report_beginning(FeedTail::State tail, std::uint64_t first) {
+    if (tail == FeedTail::State::unknown && !protocol::mutated("r46_unknown_start_untold")) {
+        counters_.restarts.add();
+        report({protocol::topics::Notice::Kind::restart, first, 0}, !is_read_here());
+    } else if (tail == FeedTail::State::empty && !protocol::mutated("r46_first_number_untold")) {
+        // A frame of the node to itself may be opening a subscription, which would then get the event twice.
+        report({protocol::topics::Notice::Kind::start, first, 0}, !is_read_here() && !node_.outbox.has_own());
+    }
+}
+
+void Ingest::report(const dataplane::ingest::Arbiter::Step& step, bool adds_event) {
+    using Kind = protocol::topics::Notice::Kind;
+    if (step.is_end_unseen) {
+        report({Kind::incomplete, step.last + 1, 0}, adds_event);
+    }
+    report(
+        {step.kind == dataplane::ingest::Arbiter::Step::Kind::gap ? Kind::gap : Kind::restart, step.first, step.last},
+        adds_event);
+}
+
+bool Ingest::report_drops(std::uint64_t count) {
+    if (arbiter_ && !has_unsequenced_) {
+        return true;
+    }
+    if (!notices_.empty()) {
+        return false;
+    }
+    report({protocol::topics::Notice::Kind::incomplete, 0, count}, !is_read_here());
+    topic_.writer.end_segment();  // see serve()
+    return true;
 }
 
 [[gnu::noinline]] void Ingest::report(const protocol::topics::Notice& notice, bool adds_event) {
@@ -251,8 +294,10 @@ bool Ingest::is_read_here() const {
                                .peer = node_.self(),
                                .kind = Item::kind_of(notice)});
     }
-    static_cast<void>(
-        reports_.try_push({notice.kind == protocol::topics::Notice::Kind::gap, notice.first, notice.last}));
+    if (const bool is_gap = notice.kind == protocol::topics::Notice::Kind::gap;
+        is_gap || notice.kind == protocol::topics::Notice::Kind::restart) {
+        static_cast<void>(reports_.try_push({is_gap, notice.first, notice.last}));
+    }
 }
 
 void Ingest::fail(std::string why) {
@@ -298,6 +343,8 @@ IngestFigures Ingest::figures(Time now) const {
                                  .silent_ns = std::max<std::int64_t>(now.ns() - line.heard_at_ns, 0)});
         figures.lines.back().is_for_retransmissions =
             figures.lines.size() + settings_.retransmissions.lines > counters_.lines.size();
+        figures.lines.back().is_source = figures.lines.size() <= settings_.sources;
+        figures.lines.back().is_down = line.is_down;
     }
     figures.failure = has_failed_ ? failure_ : "";
     return figures;

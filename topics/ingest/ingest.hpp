@@ -42,10 +42,12 @@ struct IngestSettings {
     std::vector<std::string> lines;
 
     Retransmissions retransmissions = {};
+    std::size_t sources = 0;  ///< the first of the lines, which are other ingests' topics
+    Duration silence = {};    ///< after which subscribers are told that the lines bring nothing; 0: never
 };
 
-/// Publishes the datagrams of one feed on its topic, in the order that its Arbiter gives them. Gaps and restarts
-/// become Notices in the record of the next datagram (R46).
+/// Publishes the datagrams of one feed on its topic, in the order that its Arbiter gives them. What it has to
+/// say about the exchange's numbers becomes Notices in the record of the next datagram (R46).
 ///
 /// Thread: the application's, unless noted. Pure; allocates only in the constructor.
 class Ingest {
@@ -68,17 +70,24 @@ public:
            dataplane::LargeBuffer memory);
 
     /// Before the first datagram.
-    void go_on_from(FeedTail tail) { tail_ = std::move(tail); }
+    void go_on_from(FeedTail tail);
+    /// Until then: when the journal's last datagram had arrived; 0 if there is none.
+    [[nodiscard]] std::int64_t journaled_until_ns() const { return tail_.last_stamp_ns; }
 
     /// `arrival` has a timestamp. `line` is counted within this ingest. `heard_at` is by the node's clock, which a
     /// capture's times are not. Returns whether it has left something waiting.
     bool on_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_t line, const Time& heard_at, Phase phase);
+    /// The same for a line that is another ingest's topic.
+    void on_source_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_t line);
     /// Publishes and reports what has waited long enough at `now`.
     void serve(Time now, Phase phase);
     /// Publishes all that waits. What the topic has no room for is reported as a gap.
     void stop();
     /// Reports that its capture is incomplete. At most once, before the topic is closed.
     void fail(std::string why);
+    /// Reports that the node has dropped so many datagrams, if their loss may show as no gap. False if it has to be
+    /// called again, because other notices are waiting.
+    [[nodiscard]] bool report_drops(std::uint64_t count);
     /// By the clock of the datagrams.
     [[nodiscard]] Time deadline() const {
         return earlier(arbiter_ ? arbiter_->deadline() : Time::never(),
@@ -92,6 +101,11 @@ public:
     /// Whether a datagram of that size would be published or kept, and not dropped.
     [[nodiscard]] bool has_room_for(std::size_t size);
     [[nodiscard]] bool has_subscribers() const;
+    /// Whether this node's application gets the notices with the messages. Otherwise it needs events of its own.
+    [[nodiscard]] bool is_read_here() const;
+    [[nodiscard]] const IngestSettings& settings() const { return settings_; }
+    /// Any thread.
+    [[nodiscard]] dataplane::ingest::IngestCounters& counters() { return counters_; }
     /// Any thread.
     [[nodiscard]] const dataplane::ingest::Format& format() const { return settings_.format; }
     [[nodiscard]] Topic& topic() const { return topic_; }
@@ -119,13 +133,16 @@ private:
     /// Needs room.
     void append(std::span<const std::byte> bytes, const std::int64_t& stamp_ns, bool may_add_item);
     [[nodiscard]] bool add_item(Feed& feed, const std::byte* record, std::size_t bytes);
-    bool publish(const dataplane::ingest::Datagram& datagram);
+    /// Its numbers before `first` are not new.
+    bool publish(const dataplane::ingest::Datagram& datagram, std::uint64_t first);
     /// Whether items that wait for the application point into the part of the log that its next segment replaces.
     [[nodiscard]] bool is_next_segment_read() const;
     /// Tells the arbiter of `tail_`, before it gets its `first` datagram.
     void resume(const dataplane::ingest::Datagram& first);
-    /// Whether this node's application gets the notices with the messages. Otherwise it needs events of its own.
-    [[nodiscard]] bool is_read_here() const;
+    /// For the first datagram with a number, unless it goes on from the journal.
+    void report_beginning(FeedTail::State tail, std::uint64_t first);
+    /// For a gap or a restart.
+    void report(const dataplane::ingest::Arbiter::Step& step, bool adds_event);
     void report(const protocol::topics::Notice& notice, bool adds_event);
 
     TopicContext& node_;
@@ -135,6 +152,7 @@ private:
     const std::size_t datagram_max_;
     bool is_blocked_ = false;
     bool owes_event_ = false;
+    bool has_unsequenced_ = false;  ///< it has published such a datagram
     std::atomic<bool> has_ended_{false};
     dataplane::ingest::IngestCounters counters_;
     dataplane::LargeBuffer memory_;

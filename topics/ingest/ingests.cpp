@@ -10,11 +10,25 @@ constexpr std::size_t kCrowd = 8;
 constexpr std::size_t kReadAtOnce = dataplane::topics::kSegments / 2;
 /// For how many such polls in a row a wait is extended.
 constexpr std::uint32_t kPollsPutOffMax = 64;
+constexpr Duration kLookEvery = Duration::s(1);
 
 }  // namespace
 
 void take_inline_arrivals(Ingests& ingests, Time now, bool is_reading) {
     ingests.take_inline_arrivals(now, is_reading);
+}
+
+Ingests::Ingests(TopicContext& node, Subscribing& subscribing, Host host, Parts parts)
+    : node_(node),
+      host_(std::move(host)),
+      parts_(std::move(parts)),
+      sources_(node, subscribing, parts_.sources, host_.wall_ns),
+      watch_(node, parts_.live) {
+    waiting_.reserve(parts_.live.size());
+    if (!sources_.empty() || !watch_.empty()) {
+        look_at_ = Time();
+        node_.agenda.advance(Task::ingests, look_at_);
+    }
 }
 
 void Ingests::take_arrivals(Time now) {
@@ -55,6 +69,17 @@ void Ingests::take_arrivals(Time now) {
     });
 }
 
+[[gnu::noinline]] bool Ingests::take_sources(Time now) {
+    if (!sources_.collect()) {
+        return false;
+    }
+    if (!is_stopping_) {
+        sources_.deliver(now, [&](Ingest& ingest) { note_waiting(ingest, now); });
+        host_.on_published();
+    }
+    return true;
+}
+
 [[gnu::noinline]] void Ingests::note_waiting(Ingest& ingest, Time now) {
     node_.agenda.advance(Task::ingests, due_of(ingest, now));
     if (!is_waiting_[ingest.topic().id]) {
@@ -69,10 +94,11 @@ void Ingests::serve(Time now) {
     }
     const bool puts_off = crowded_at_ == now && polls_put_off_ < kPollsPutOffMax;
     polls_put_off_ = puts_off ? polls_put_off_ + 1 : 0;
-    Time due = play_captures(now);
+    Time due = earlier(play_captures(now), look_if_due(now));
     for (Ingest* const ingest : waiting_) {
         if (ingest->has_waiting()) {
-            ingest->serve(puts_off ? Time::at_ns(-1) : now, Ingest::Phase::after_reading);
+            const bool has_unread = puts_off || (unread_at_ == now && ingest->settings().sources != 0);
+            ingest->serve(has_unread ? Time::at_ns(-1) : now, Ingest::Phase::after_reading);
             due = earlier(due, due_of(*ingest, now));
         }
         is_waiting_[ingest->topic().id] = ingest->has_waiting();
@@ -80,6 +106,15 @@ void Ingests::serve(Time now) {
     std::erase_if(waiting_, [](const Ingest* ingest) { return !ingest->has_waiting(); });
     node_.agenda.advance(Task::ingests, due);
     host_.on_published();
+}
+
+Time Ingests::look_if_due(Time now) {
+    if (look_at_ <= now) {
+        look_at_ = now + kLookEvery;
+        sources_.look();
+        watch_.look(now);
+    }
+    return look_at_;
 }
 
 Time Ingests::play_captures(Time now) {

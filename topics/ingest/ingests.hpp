@@ -13,9 +13,11 @@
 #include "dataplane/touch.hpp"
 #include "topics/common/context.hpp"
 #include "topics/ingest/capture_player.hpp"
+#include "topics/ingest/feed_watch.hpp"
 #include "topics/ingest/figures.hpp"
 #include "topics/ingest/ingest.hpp"
 #include "topics/ingest/inline_arrivals.hpp"
+#include "topics/ingest/sources.hpp"
 
 namespace bowline::topics {
 
@@ -37,12 +39,10 @@ public:
         std::vector<Ingest*> live;                                       ///< those that no player has
         std::vector<std::unique_ptr<dataplane::ingest::Inbox>> inboxes;  ///< by worker; none without live ingests
         std::vector<std::unique_ptr<CapturePlayer>> players;
+        std::vector<IngestSource> sources;  ///< in the order of `lines`
     };
 
-    Ingests(TopicContext& node, Host host, Parts parts)
-        : node_(node), host_(std::move(host)), parts_(std::move(parts)) {
-        waiting_.reserve(parts_.live.size());
-    }
+    Ingests(TopicContext& node, Subscribing& subscribing, Host host, Parts parts);
 
     /// Before a poll reads the topics: publishes what has arrived.
     void take_arrivals(Time now);
@@ -54,7 +54,13 @@ public:
                       is_reading ? Ingest::Phase::reading : Ingest::Phase::before_reading);
         }
     }
-    /// After that: ends the waits that are over, reports gaps, and plays captures.
+    /// Whether each poll must call take_sources(), after it has added items and before it hands any out.
+    [[nodiscard]] bool has_sources() const { return !sources_.empty(); }
+    /// Publishes what the sources have brought, and removes their items. Returns whether there were any.
+    [[nodiscard]] bool take_sources(Time now);
+    /// This poll reads no topic, because the application has not had the last items.
+    void on_unread(Time now) { unread_at_ = now; }
+    /// After the reading: ends the waits that are over, reports gaps and silence, and plays captures.
     void serve(Time now);
     /// Publishes and reports what waits, and takes nothing more.
     void begin_stop();
@@ -79,6 +85,7 @@ private:
     void take_from(dataplane::ingest::Inbox& inbox, Time now, Ingest::Phase phase);
     void note_waiting(Ingest& ingest, Time now);
     Time play_captures(Time now);
+    Time look_if_due(Time now);
 
     TopicContext& node_;
     const Host host_;
@@ -88,6 +95,10 @@ private:
     Time crowded_at_ = Time::never();  ///< the latest poll that may have left datagrams in the device
     std::uint32_t polls_put_off_ = 0;
     bool is_stopping_ = false;
+    IngestSources sources_;
+    FeedWatch watch_;
+    Time unread_at_ = Time::never();
+    Time look_at_ = Time::never();  ///< at the sources and the FeedWatch
 };
 
 }  // namespace bowline::topics

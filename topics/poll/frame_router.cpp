@@ -188,8 +188,10 @@ bool FrameRouter::to_submitter(PeerIndex peer, const Frame& frame) {
             return to_submitter<replicas::ResignedFrame>(peer, frame);
         case FrameKind::results_differ:
             return to_submitter<replicas::ResultsDifferFrame>(peer, frame);
+        case FrameKind::silence:
+            subscribing_.on_silence(peer, protocol::topics::SilenceFrame::decode(frame));
     }
-    return true;  // of a later release
+    return true;  // also for a kind of a later release
 }
 
 bool FrameRouter::on_permission(Time now, PeerIndex peer, const Frame& frame) {

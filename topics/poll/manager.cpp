@@ -117,6 +117,9 @@ void TopicManager::begin_ingests(std::unique_ptr<Ingests> ingests) {
     for (Ingest* const ingest : ingests_->live()) {
         subscribing_.shared_logs.read_in_place(ingest->topic().id, ingest->reader);
     }
+    if (ingests_->has_sources()) {
+        node_.agenda.set(Task::selecting, Time());
+    }
     shown_ingests_.store(ingests_.get(), std::memory_order_release);
 }
 
@@ -146,6 +149,9 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
     if (!node_.has_items()) {
         release();
         return false;
+    }
+    if (ingests_ != nullptr) {
+        ingests_->on_unread(now);
     }
     if (replication_ != nullptr) {
         mailboxes_.read_past_items(now);
@@ -212,6 +218,19 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
 
 [[gnu::noinline]] void TopicManager::serve_deadlines(Time now) {
     Agenda& agenda = node_.agenda;
+    const bool has_sources = ingests_ != nullptr && ingests_->has_sources();
+    // This node's subscription gets a merged datagram in the poll that has read it from the source.
+    const auto serve_sources = [&] {
+        while (has_sources && ingests_->take_sources(now)) {
+            if (!node_.has_items()) {
+                release();
+            }
+            if (subscribing_.shared_logs.has_own_news()) {
+                subscribing_.shared_logs.take_own_news();
+            }
+        }
+    };
+    serve_sources();  // before an ingest's wait can end
     if (agenda.deadline() <= now) {
         if (agenda.is_due(Task::topics, now)) {
             if (const std::unique_lock lock(node_.lock, std::try_to_lock); lock) {
@@ -245,12 +264,13 @@ std::span<const Item> TopicManager::collect(Time now, std::size_t limit) {
         publishing_.activity.find_quiet(now);
     }
     const bool selects = subscribing_.needs_every_poll();
-    if (selects != agenda.is_due(Task::selecting, now)) {
-        agenda.set(Task::selecting, selects ? Time() : Time::never());
+    if (const bool stays_due = selects || has_sources; stays_due != agenda.is_due(Task::selecting, now)) {
+        agenda.set(Task::selecting, stays_due ? Time() : Time::never());
     }
     if (selects) {
         serve_selections(now);
     }
+    serve_sources();
 }
 
 /// A poll goes on reading while all that it finds is filtered out, and while it has messages to conflate. So a program

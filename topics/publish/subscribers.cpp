@@ -95,6 +95,7 @@ void Subscribers::on_new_stream(Time now, PeerIndex peer, bool has_restarted) {
         const auto found = topic.subscribers.find(peer);
         if (found != topic.subscribers.end()) {
             found->second.key_set = 0;
+            found->second.told_silence = 0;
         }
         // The subscriber of a replicated topic may have moved to another replica meanwhile.
         if ((!has_restarted && topic.settings.role == Role::plain) || found == topic.subscribers.end()) {

@@ -73,6 +73,7 @@ struct Subscriber {
     // The `values_end` for the request that is being answered.
     std::uint64_t values_end = 1;
     bool lacks_values = false;
+    std::uint32_t told_silence = 0;  ///< on its present stream; see FeedWatch
 };
 
 /// A topic's journal, as the topic is made with it.

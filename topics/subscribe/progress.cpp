@@ -155,7 +155,7 @@ std::vector<Position> Progress::positions(std::uint64_t id) const {
     for (const Feed& feed : feeds_.all()) {
         // A program may give one list to all its subscriptions. None of them may return an outdated entry of it.
         const std::pair<std::string_view, std::string_view> log(node_.name_of(feed.publisher), feed.name);
-        if (feed.subscription() != 0 &&
+        if (feed.subscription() != 0 && !subscriptions_.is_of_ingest(feed.subscription()) &&
             (protocol::topics::matches(interest.pattern, feed.name) || known.contains(log))) {
             if (std::optional<Position> position = position_of(feed)) {
                 known[log] = *std::move(position);
@@ -188,8 +188,9 @@ void Progress::hold_until_stored(std::uint64_t id) {
 }
 
 void Progress::choose_what_to_report(Feed& feed) {
-    const bool reports_stored =
-        subscriptions_.holds_until_stored(feed.name) && !protocol::mutated("r17_unstored_released");
+    const bool reports_stored = subscriptions_.holds_until_stored(feed.name) &&
+                                !subscriptions_.is_of_ingest(feed.subscription()) &&
+                                !protocol::mutated("r17_unstored_released");
     if (feed.progress.reports_stored() != reports_stored) {
         feed.progress.on_holders_changed(reports_stored);
         feed.position.on_stored(feed.progress.handled());

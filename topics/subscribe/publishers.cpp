@@ -92,7 +92,8 @@ void Publishers::consider(PeerIndex peer, TopicId topic) {
     if (offer.is_replicated && node_.guard.judge(peer, node_.self(), offer.name, true) != Denial::publisher) {
         denials_.know_as_replicated(offer.name);
     }
-    const std::uint64_t subscription = subscriptions_.reader_of(offer.name);
+    const std::uint64_t subscription = offer.is_replicated ? subscriptions_.reader_of(offer.name)
+                                                           : subscriptions_.reader_of(node_.name_of(peer), offer.name);
     if (subscription == 0) {
         // Its close may have gone down with the last stream (R16).
         if (const Feed* const feed = feeds_.feed_of(peer, topic);

@@ -110,6 +110,13 @@ void Subscribing::leave() {
     }
 }
 
+void Subscribing::on_silence(PeerIndex peer, const protocol::topics::SilenceFrame& frame) {
+    if (const Feed* const feed = feeds.feed_of(peer, frame.topic);
+        feed != nullptr && feed->state() == Feed::State::open && feed->next() == frame.next) {
+        node_.items.push_back(feed->event(Item::Kind::feed_silent, frame.exchanges_next, 0));
+    }
+}
+
 void Subscribing::on_deadline(Time now) {
     feeds.budget.refill(now);
     opener.set_poll_time(now);

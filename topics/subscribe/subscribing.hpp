@@ -60,6 +60,8 @@ public:
         }
         return intake.take(feed, frame);
     }
+    /// Adds the event, unless the feed has not got there, or has had a later message.
+    void on_silence(PeerIndex peer, const protocol::topics::SilenceFrame& frame);
     /// Adds items for what is new in the logs in this process's memory. It may use the first `bytes` of `copies`.
     void read_logs(std::vector<std::byte>& copies, std::size_t bytes) {
         if (shared_logs.has_own_news()) [[unlikely]] {

@@ -8,9 +8,19 @@
 namespace bowline::topics {
 
 std::uint64_t Subscriptions::earliest_for(std::string_view name) const {
-    const auto found = std::ranges::find_if(
-        all_, [&](const auto& entry) { return protocol::topics::matches(entry.second.pattern, name); });
+    const auto found = std::find_if(all_.upper_bound(last_of_ingest_), all_.end(), [&](const auto& entry) {
+        return protocol::topics::matches(entry.second.pattern, name);
+    });
     return found != all_.end() ? found->first : 0;
+}
+
+std::uint64_t Subscriptions::reader_of(std::string_view publisher, std::string_view name) const {
+    for (auto it = all_.begin(); it != all_.end() && is_of_ingest(it->first) && !has_left_; ++it) {
+        if (it->second.source == publisher && it->second.pattern == name) {
+            return it->first;
+        }
+    }
+    return reader_of(name);
 }
 
 bool Subscriptions::holds_until_stored(std::string_view name) const {
@@ -25,6 +35,10 @@ bool Subscriptions::reports_values(std::uint64_t id) const {
 }
 
 const Interest& Subscriptions::add(std::uint64_t id, Interest interest) {
+    if (!interest.source.empty()) {
+        BOWLINE_CHECK(all_.upper_bound(last_of_ingest_) == all_.end());
+        last_of_ingest_ = id;
+    }
     for (Position& it : std::exchange(interest.positions, {})) {
         interest.resumes_with.insert(it.publisher);
         interest.given.try_emplace({std::move(it.publisher), std::move(it.topic)}, GivenPosition{it.epoch, it.next});

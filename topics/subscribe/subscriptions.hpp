@@ -55,6 +55,8 @@ struct Interest {
     /// The publishers of its `positions`, until each has said which topics were closed since.
     std::set<std::string, std::less<>> resumes_with = {};
     std::set<std::string, std::less<>> answered_by = {};  ///< the publishers that have answered for `wants_closed`
+    /// Set if an ingest has made it, for that publisher's topic alone. The application gets nothing of that feed.
+    std::string source = {};
     std::optional<PeerIndex> only_from = {};              ///< it ignores the offers of other publishers
 
     [[nodiscard]] bool selects() const { return keys || conflate_after != Duration(); }
@@ -80,10 +82,13 @@ public:
     void leave() { has_left_ = true; }
     [[nodiscard]] bool has_left() const { return has_left_; }
 
-    /// The subscription that a topic of that name follows; 0: none.
+    /// The application's subscription that a topic of that name follows; 0: none.
     [[nodiscard]] std::uint64_t earliest_for(std::string_view name) const;
     /// The same, but 0 once the node is stopping.
     [[nodiscard]] std::uint64_t reader_of(std::string_view name) const { return has_left_ ? 0 : earliest_for(name); }
+    /// The same for one publisher's topic, which may be an ingest's source.
+    [[nodiscard]] std::uint64_t reader_of(std::string_view publisher, std::string_view name) const;
+    [[nodiscard]] bool is_of_ingest(std::uint64_t id) const { return id != 0 && id <= last_of_ingest_; }
     /// Whether any subscription that matches the name has Interest::holds_until_stored.
     [[nodiscard]] bool holds_until_stored(std::string_view name) const;
     [[nodiscard]] bool reports_values(std::uint64_t id) const;
@@ -101,6 +106,7 @@ public:
 private:
     std::map<std::uint64_t, Interest> all_;
     std::uint64_t last_serial_ = 0;
+    std::uint64_t last_of_ingest_ = 0;  ///< those come before all of the application's
     bool has_left_ = false;
 };
 

@@ -581,6 +581,14 @@ final class Tests {
                 }
             }
         }
+        try (JournalReader reader = JournalReader.open(journal, "x");
+             MergedJournalReader merged = MergedJournalReader.open(journal, ">")) {
+            reader.reportFeedEvents();
+            merged.reportFeedEvents();
+            for (final JournalEntry entry : List.of(reader.next(), merged.next())) {
+                expect(entry.kind() + " " + entry.number(), "FEED_STARTED 1");
+            }
+        }
     }
 
     void testTheOptionsOfTopicsArrive() {

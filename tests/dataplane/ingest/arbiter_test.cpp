@@ -6,11 +6,15 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include <gtest/gtest.h>
 
 #include "arbitration.hpp"
+#include "dataplane/ingest/read_header.hpp"
+#include "encoded.hpp"
 #include "protocol/time.hpp"
+#include "trading_days.hpp"
 
 namespace bowline::dataplane::ingest::test {
 namespace {
@@ -42,6 +46,22 @@ public:
     void send_timed(std::uint16_t line, const Header& header, std::uint64_t sent_ns) {
         run_until(now + protocol::Duration::us(10));
         receive_bytes(line, header, timed_bytes(header.number, sent_ns));
+    }
+    void send_encoded(std::uint16_t line, Format::Kind kind, const Contents& contents) {
+        run_until(now + protocol::Duration::us(10));
+        const std::vector<std::byte> bytes = Encoder::encode(kind, contents);
+        receive_bytes(line, read_header({kind}, bytes).value_or(Header()), bytes);
+    }
+    /// One message in each. They are sent a millisecond apart, from `second` on.
+    void send_day(Format::Kind kind, std::uint64_t first, std::uint64_t last, std::uint64_t second) {
+        for (std::uint64_t number = first; number <= last; ++number) {
+            send_encoded(kA, kind, {.number = number, .sent_ns = (second * 1000 + number) * 1'000'000, .day = second});
+        }
+    }
+    /// news() without the datagrams.
+    std::string events() {
+        std::erase_if(decisions, [](const Decision& it) { return it.kind == Arbiter::Step::Kind::publish; });
+        return news();
     }
     void resume(const Header& last, std::uint64_t next, std::int64_t age_s, std::uint64_t sent_ns = 0) {
         arbiter().resume({timed_bytes(last.number, sent_ns), last, now, (now - protocol::Duration::s(age_s)).ns()},
@@ -118,19 +138,43 @@ TEST(Arbiter, HeartbeatsArePublishedOnceAndShowALostTail) {
     Lines lines(2);
     lines.send(kA, {1});
     for (const std::uint64_t number : {2U, 2U, 4U}) {
-        lines.receive(kA, {.number = number, .count = 0}, 0);
-        lines.receive(kB, {.number = number, .count = 0}, 0);
+        lines.pause(1000);
+        for (const std::uint16_t line : {kA, kA, kB, kB}) {  // as on a bond
+            lines.receive(line, {.number = number, .count = 0}, number);
+        }
     }
     EXPECT_EQ(lines.news(), "1 2+ 2+ gap(2,3) 4+");
 }
 
-TEST(Arbiter, AnOverlappingDatagramIsPublishedWhole) {
+TEST(Arbiter, TheHeartbeatsOfALineThatHasMissedManyComeThroughWhenItIsAlone) {
     Lines lines(2);
-    lines.receive(kA, {.number = 1, .count = 3}, 1);
-    lines.receive(kB, {.number = 1, .count = 2}, 2);
-    lines.receive(kB, {.number = 3, .count = 3}, 3);
-    EXPECT_EQ(lines.news(), "1-3 3-5");
-    EXPECT_EQ(lines.counters.overlaps.get(), 1U);
+    lines.send(kA, {1});
+    for (int second = 0; second < 106; ++second) {
+        lines.pause(1000);
+        lines.receive(second < 100 ? kA : kB, {.number = 2, .count = 0}, 0);
+    }
+    EXPECT_EQ(lines.counters.lines[kB].wins.get(), 3U);
+}
+
+TEST(Arbiter, AnOverlapIsRemovedIfTheMessagesHaveLengthsAndOtherwiseMarked) {
+    for (const Format::Kind kind : {Format::Kind::pitch, Format::Kind::opra}) {
+        Lines lines(2, reading(kind));
+        lines.send_encoded(kA, kind, {.number = 1, .count = 3});
+        lines.send_encoded(kB, kind, {.number = 1, .count = 2});
+        lines.send_encoded(kB, kind, {.number = 3, .count = 3});
+        EXPECT_EQ(lines.decisions.back().repeated, kind == Format::Kind::opra ? 1U : 0U);
+        EXPECT_EQ(lines.news(), kind == Format::Kind::opra ? "1-3 3-5" : "1-3 4-5");
+        EXPECT_EQ(lines.counters.overlaps.get(), 1U);
+    }
+}
+
+TEST(Arbiter, ARetransmissionThatIsWiderThanItsHoleRepeatsNothing) {
+    constexpr Format::Kind kMold = Format::Kind::moldudp64;
+    Lines lines(3, {protocol::Duration::ms(10), protocol::Duration::ms(100), 1, {kMold}});
+    lines.send_encoded(kA, kMold, {.number = 1, .count = 3});
+    lines.send_encoded(kA, kMold, {.number = 6, .count = 4});
+    lines.send_encoded(kAgain, kMold, {.number = 2, .count = 6});
+    EXPECT_EQ(lines.news(), "1-3 4-7 8-9");
 }
 
 TEST(Arbiter, ANewSessionWaitsForTheRestOfTheOldOne) {
@@ -169,11 +213,90 @@ TEST(Arbiter, TellsARestartFromCopiesByTheBytesOrByTheTime) {
     lines.send(kA, {1, 2, 3}, 0, 1);
     EXPECT_EQ(lines.news(), "restart(1,4) 1 2 3");
     lines.pause(2000);
-    lines.send(kA, {1}, 0, 1);
+    lines.send(kA, {1, 2}, 0, 1);
     lines.pause(20);
     EXPECT_EQ(lines.news(), "");
-    lines.send(kA, {2}, 0, 1);
-    EXPECT_EQ(lines.news(), "restart(1,3) 1 2");
+}
+
+TEST(Arbiter, ASessionOrASendTimeProvesCopiesAtAnyDistance) {
+    for (const Format::Kind kind : {Format::Kind::moldudp64, Format::Kind::xdp}) {
+        Lines lines(1, reading(kind));
+        lines.send_day(kind, 5'000'000, 5'000'100, 1);
+        for (const std::uint64_t first : {1U, 11U, 500U, 4'999'000U}) {
+            lines.pause(5000);
+            lines.send_day(kind, first, first + 9, 1);
+        }
+        lines.send_day(kind, 5'000'101, 5'000'110, 1);
+        lines.finish();
+        EXPECT_EQ(lines.decisions.size(), 111U);
+        EXPECT_EQ(lines.events(), "");
+    }
+}
+
+TEST(Arbiter, CopiesCostAWaitingDatagramNothing) {
+    Lines lines(1);
+    lines.send_range(kA, 1, 300);
+    lines.decisions.clear();
+    lines.send(kA, {302, 100, 101});
+    lines.pause(10);
+    EXPECT_EQ(lines.news(), "gap(301,301) 302");
+}
+
+TEST(Arbiter, ARunThatIsFirstHeardAtAHighNumberHasAGapFromOne) {
+    Lines lines(1, reading(Format::Kind::moldudp64));
+    lines.send(kA, {1, 2}, 7);
+    lines.send(kA, {12'001, 12'002}, 8);
+    lines.pause(10);
+    EXPECT_EQ(lines.events(), "restart(1,2) gap(1,12000)");
+}
+
+TEST(Arbiter, AShortRunWhoseBeginningIsLostIsKnownByItsSendTimes) {
+    Lines lines(1, reading(Format::Kind::xdp));
+    lines.send_day(Format::Kind::xdp, 1, 90, 1);
+    lines.send_day(Format::Kind::xdp, 100, 500, 1);
+    lines.pause(20);
+    lines.decisions.clear();
+    for (const std::uint64_t second : {10U, 20U}) {
+        lines.send_day(Format::Kind::xdp, 95, 120, second);
+        lines.pause(20);
+    }
+    EXPECT_EQ(lines.events(), "restart(1,500) gap(1,94) restart(1,120) gap(1,94)");
+}
+
+TEST(Arbiter, ARestartSaysWhetherTheEndOfTheSessionHasCome) {
+    for (const Format::Kind kind : {Format::Kind::moldudp64, Format::Kind::memx}) {
+        for (const bool has_end : {true, false}) {
+            Lines lines(1, reading(kind));
+            lines.send_encoded(kA, kind, {.number = 1});
+            lines.send_encoded(kA, kind, {.number = 2, .count = 0});
+            lines.send_encoded(kA, kind, {.number = 2, .count = 0, .is_end = has_end});
+            lines.decisions.clear();
+            lines.send_encoded(kA, kind, {.session = 2, .number = 1});
+            lines.pause(10);
+            EXPECT_EQ(lines.decisions.at(0).is_end_unseen, !has_end);
+            EXPECT_EQ(lines.news(), "restart(1,1) 1");
+        }
+    }
+}
+
+TEST(Arbiter, AHoleWaitsForASourceThatDeliversAndNotForOneThatHasDied) {
+    Lines lines(
+        2, {.wait = protocol::Duration::ms(10), .retransmission_wait = protocol::Duration::ms(200), .source_lines = 2});
+    const auto send = [&lines](std::uint16_t source, std::uint64_t number, std::int64_t pause_ms) {
+        lines.send(source, {number});
+        lines.arbiter().on_source_heard(source, lines.now);
+        lines.pause(pause_ms);
+    };
+    for (const std::uint64_t number : {1U, 2U, 3U, 5U}) {
+        send(kA, number, 0);
+    }
+    for (const std::uint64_t number : {1U, 2U, 3U, 4U}) {
+        send(kB, number, 150);
+    }
+    EXPECT_EQ(lines.news(), "1 2 3 4 5");
+    send(kA, 6, 300);
+    send(kA, 8, 10);
+    EXPECT_EQ(lines.news(), "6 gap(7,7) 8");
 }
 
 TEST(Arbiter, AResetIsNoGapAndARetransmissionNoRestart) {
@@ -248,7 +371,7 @@ TEST(Arbiter, ReturnsFromWildNumbersThatItHasBelieved) {
         near.send(kA, {number});
     }
     near.pause(10);
-    EXPECT_EQ(near.news(), "100 gap(101,139) 140 restart(101,140) gap(101,103) 104 105");
+    EXPECT_EQ(near.news(), "100 gap(101,139) 140 restart(101,140) 101 102 103 104 105");
 }
 
 TEST(Arbiter, AFullBufferEndsTheWaitEarly) {
@@ -492,6 +615,22 @@ TEST(Arbiter, ResumesInANewRun) {
     EXPECT_EQ(news_of(Format::Kind::mdp3, 0, 600, 400), "");
     EXPECT_EQ(news_of(Format::Kind::pitch, 0, 600, 0), anew);
     EXPECT_EQ(news_of(Format::Kind::pitch, 0, 1, 0), "");
+}
+
+TEST(Arbiter, AHigherNumberAfterANightIsANewRunUnlessASessionSaysOtherwise) {
+    const auto news_of = [](Format::Kind kind, std::int64_t age_s, std::uint64_t sent_s) {
+        Lines lines(1, reading(kind));
+        lines.resume({.number = 300}, 301, age_s, 1);
+        lines.send_timed(kA, {.number = 501}, sent_s * 1'000'000'000);
+        lines.send_timed(kA, {.number = 502}, sent_s * 1'000'000'000);
+        lines.pause(10);
+        return lines.events();
+    };
+    EXPECT_EQ(news_of(Format::Kind::eobi, 1, 86'400), "restart(1,300) gap(1,500)");
+    EXPECT_EQ(news_of(Format::Kind::eobi, 86'400, 600), "gap(301,500)");
+    EXPECT_EQ(news_of(Format::Kind::pitch, 86'400, 0), "restart(1,300) gap(1,500)");
+    EXPECT_EQ(news_of(Format::Kind::pitch, 600, 0), "gap(301,500)");
+    EXPECT_EQ(news_of(Format::Kind::moldudp64, 86'400, 0), "gap(301,500)");
 }
 
 TEST(Arbiter, NumbersThatNeverReachTheResumedOnesAreANewRun) {

@@ -28,6 +28,9 @@ public:
         std::uint64_t last = 0;   ///< likewise: its end
         std::uint64_t mark = 0;   ///< that the datagram was sent with
         protocol::Time at;
+        std::uint64_t repeated = 0;  ///< of a datagram's numbers, as the arbiter has marked them
+        std::vector<std::byte> bytes = {};
+        bool is_end_unseen = false;
     };
 
     explicit Arbitration(std::size_t lines, protocol::Duration wait = protocol::Duration::ms(10),
@@ -85,8 +88,9 @@ public:
     void serve() {
         for (Arbiter::Step step = arbiter_.poll(now); step.kind != Arbiter::Step::Kind::none && !is_blocked;
              step = arbiter_.poll(now)) {
-            step.kind == Arbiter::Step::Kind::publish ? note(step.datagram)
-                                                      : decisions.push_back({step.kind, step.first, step.last, 0, now});
+            step.kind == Arbiter::Step::Kind::publish
+                ? note(step.datagram, step.first - step.datagram.header.number)
+                : decisions.push_back({step.kind, step.first, step.last, 0, now, 0, {}, step.is_end_unseen});
             arbiter_.take(step);
         }
         arbiter_.check_invariants();
@@ -99,14 +103,20 @@ public:
     bool is_blocked = false;  ///< the topic takes nothing
 
 private:
-    void note(const Datagram& datagram) {
+    void note(const Datagram& datagram, std::uint64_t repeated = 0) {
         std::uint64_t mark = 0;
         const std::span<const std::byte> end = datagram.bytes.last(std::min(sizeof mark, datagram.bytes.size()));
         std::ranges::copy(end, std::as_writable_bytes(std::span(&mark, 1)).begin());
         if (datagram.header.is_unsequenced) {
             return unsequenced.push_back(mark);
         }
-        decisions.push_back({Arbiter::Step::Kind::publish, datagram.header.number, datagram.header.end(), mark, now});
+        decisions.push_back({Arbiter::Step::Kind::publish,
+                             datagram.header.number,
+                             datagram.header.end(),
+                             mark,
+                             now,
+                             repeated,
+                             {datagram.bytes.begin(), datagram.bytes.end()}});
     }
 
     LargeBuffer memory_;
@@ -212,9 +222,8 @@ private:
         if (decision.mark == kWild || decision.mark >> 48U != run) {
             return "a wild datagram, or one of another run, is published";
         }
-        if (decision.first > next ||
-            (decision.first == decision.last ? decision.first != next : decision.last <= next)) {
-            return "a datagram is out of order, or published twice";
+        if (decision.first + decision.repeated != next || (decision.first != decision.last && decision.last <= next)) {
+            return "a datagram is out of order, or repeats numbers without a mark";
         }
         if (decision.last > next && decision.at > first_arrivals_.at({run, next}) + kWait) {
             return "a datagram has waited too long";
@@ -363,7 +372,7 @@ private:
 
     [[nodiscard]] std::string follow(const std::vector<Arbitration::Decision>& decisions) const {
         std::size_t index = journaled_;
-        const Packet* before = &packets_[std::max<std::size_t>(index, 1) - 1];
+        const Packet* before = index != 0 ? &packets_[index - 1] : packets_.data();
         std::uint64_t next = index != 0 ? before->header.end() : before->header.number;
         unsigned restarts = 0;
         const auto skips_due = [&](std::size_t end) {
@@ -405,18 +414,5 @@ private:
     std::size_t journaled_ = 0;  ///< the packets that an earlier process has published
     std::size_t up_from_ = 0;    ///< the packet at whose time the node starts
 };
-
-/// Empty if the seeds up to `last` all pass.
-inline std::string first_failing_feed(std::uint64_t last) {
-    for (std::uint64_t seed = 1; seed <= last; ++seed) {
-        if (const std::string fault = RandomFeed(seed).check(); !fault.empty()) {
-            return "seed " + std::to_string(seed) + ": " + fault;
-        }
-        if (const std::string fault = TroubledFeed(seed).check(); !fault.empty()) {
-            return "troubled seed " + std::to_string(seed) + ": " + fault;
-        }
-    }
-    return "";
-}
 
 }  // namespace bowline::dataplane::ingest::test

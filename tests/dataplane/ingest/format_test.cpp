@@ -99,6 +99,7 @@ TEST(IngestFormat, Xdp) {
     EXPECT_EQ(numbers_in(xdp, "1400 0a 01 01000000" + time + "04000100"), "1+1 reset");
     EXPECT_EQ(numbers_in(xdp, "1400 0a 01 02000000" + time + "04000300"), "2+1");
     EXPECT_EQ(numbers_in(xdp, "1400 0f 01 02010000" + time + "04006400"), "258+1 again");
+    EXPECT_EQ(numbers_in(xdp, "1400 13 01 02010000" + time + "04002300"), "258+1") << "a refresh";
     EXPECT_EQ(numbers_in(xdp, "1400 15 01 02010000" + time + "04001f00"), "unsequenced");
     EXPECT_EQ(numbers_in(xdp, "1000 0b 01 02010000" + time), "malformed");
 }

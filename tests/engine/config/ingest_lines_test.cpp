@@ -44,6 +44,27 @@ TEST(IngestLines, OnABondALineMayHaveItsMemberAndAddress) {
     expect("udp", "233.0.0.1:1/address=10.8.0.1", "leave it out");
 }
 
+TEST(IngestLines, ASourceIsATopicOfANode) {
+    const auto expect = [](const std::string& keys, const char* wanted) {
+        Config config{.name = "desk", .device = "host"};
+        const Result<void> set = config.set("ingest", "x " + keys);
+        const Result<void> valid = set ? config.validate() : set;
+        const std::string said = valid ? "accepted" : valid.error().message;
+        EXPECT_NE(said.find(wanted), std::string::npos) << said;
+    };
+    expect("format=pitch lines=x@feed1,y@desk wait=1s", "accepted");
+    expect("format=pitch lines=x@feed1,x@feed2 retransmission_wait=1s", "accepted");
+    expect("format=pitch lines=x@feed1 retransmission_wait=1ms", "must be longer than 'wait'");
+    expect("format=pitch lines=x@feed1,x@feed1", "is given twice");
+    expect("format=pitch lines=x@desk", "is this ingest itself");
+    expect("format=pitch lines=x@", "a node's name must follow");
+    expect("format=pitch lines=x.*@feed1", "is no source: its topic");
+    expect("format=none lines=x@feed1", "cannot merge sources");
+    expect("format=pitch lines=x@feed1 capture=day.pcap", "which no capture has");
+    expect("format=pitch lines=x@feed1 retransmission_lines=x@feed2", "is no line");
+    expect("format=pitch lines=x@feed1,233.0.0.1:1", "needs a network");
+}
+
 TEST(IngestLines, ATableAndItsTextFormAgree) {
     const Result<Config> file = Config::parse(
         "name = 'feed'\ndevice = 'udp'\n[[ingest]]\ntopic = 'x'\nformat = 'moldudp64'\nlines = ['233.0.0.1:1']\n"

@@ -91,6 +91,33 @@ TEST(TopicMetrics, IngestsBeyondTheLimitShareWhatTheAlertsNeed) {
     EXPECT_EQ(series.at("bowline_omitted_ingest_dead_lines * *"), 1);
 }
 
+TEST(TopicMetrics, ASourceIsLeftUnlessItIsDownOrSilentBesideAnother) {
+    using Line = topics::IngestFigures::Line;
+    constexpr std::int64_t kHour = 3'600'000'000'000;
+    const Line up{.address = "a", .is_source = true};
+    const Line silent{.address = "b", .silent_ns = kHour, .is_source = true};
+    const Line down{.address = "c", .is_source = true, .is_down = true};
+    const Line own{.address = "d"};
+    TopicsReport report;
+    for (const std::vector<Line>& lines :
+         std::vector<std::vector<Line>>{{silent, silent}, {up, silent}, {up, down}, {up, own, own}, {up}, {own, own}}) {
+        topics::IngestFigures& ingest = report.ingests.emplace_back();
+        ingest.topic = "t." + std::to_string(report.ingests.size());
+        ingest.lines = lines;
+        for (Line& line : ingest.lines) {
+            line.address += std::to_string(&line - ingest.lines.data());
+        }
+    }
+    TopicMetrics metrics({});
+    const Scrape series = scrape(metrics, report);
+    const std::string name = "bowline_ingest_topic_sources_left t.";
+    EXPECT_EQ(series.at(name + "1"), 2);
+    EXPECT_EQ(series.at(name + "2"), 1);
+    EXPECT_EQ(series.at(name + "3"), 1);
+    EXPECT_EQ(series.at(name + "4"), 2);
+    EXPECT_FALSE(series.contains(name + "5") || series.contains(name + "6"));
+}
+
 TEST(TopicMetrics, ASubscriberThatHasLongGoneHasNoSeries) {
     TopicMetrics metrics({});
     scrape(metrics, node_with(1, 1, 0));

@@ -40,10 +40,7 @@ public:
         if (datagram->session != place.session || datagram->first > place.next) {
             fail("the exchange's numbers are left out without an event", message.number());
         } else if (datagram->first < place.next) {
-            fail(end > place.next && feature_.exchange.frames_lines_differently()
-                     ? "a datagram of the other line begins by repeating messages"
-                     : "the exchange's numbers are repeated",
-                 message.number());
+            fail("the exchange's numbers are repeated", message.number());
         }
         for (; passed_ + 1 < datagram->first; ++passed_) {
             flow_.on_lost(passed_ + 1);

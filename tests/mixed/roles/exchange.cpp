@@ -33,7 +33,7 @@ Exchange::Exchange(Run& run, Random random, const std::string& topic)
       loss_percent_(random_.pick({0U, 5U, 25U})) {
     if (random_.percent(75)) {
         ingest_.lines.emplace_back("233.252.0.2:5000");
-        frames_lines_differently_ = ingest_.format == "pitch" && random_.percent(50);
+        frames_lines_differently_ = random_.percent(50);
     }
     if (random_.percent(30)) {
         ingest_.retransmission_lines = {"233.252.0.3:5000"};
@@ -69,7 +69,8 @@ void Exchange::send_burst() {
         send_on(line, frames_lines_differently_ ? frame(first, next_id_) : datagrams);
     }
     for (const std::string& line : ingest_.retransmission_lines) {
-        send_on(line, {datagrams.begin(), datagrams.end() - 1});
+        const std::vector<Datagram> again = frame(first, next_id_);  // they may be wider than a hole
+        send_on(line, {again.begin(), again.end() - 1});
     }
     run_.at(run_.now() + random_.between(10ms, 150ms), [this] { send_burst(); });
 }
@@ -98,6 +99,10 @@ void Exchange::send_on(const std::string& line, std::vector<Datagram> datagrams)
     for (const Datagram& datagram : datagrams) {
         const std::string& bytes = sent_.emplace(encode(datagram), datagram).first->first;
         run_.world().send_datagram(line, std::as_bytes(std::span(bytes)));
+        for (Datagram rest = datagram; rest.count > 1;) {
+            rest = {rest.session, rest.first + 1, rest.count - 1};
+            sent_.emplace(encode(rest), rest);
+        }
         for (Flow* const flow : flows) {
             for (std::uint64_t id = datagram.first; id < datagram.first + datagram.count; ++id) {
                 flow->on_sent(id);

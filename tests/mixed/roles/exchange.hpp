@@ -16,8 +16,9 @@ struct Datagram {
     std::uint64_t count = 0;
 };
 
-/// Sends a feed in MoldUDP64 or PITCH on one or two lines, which lose, repeat and reorder datagrams. It may retransmit
-/// what they have lost, and begin new sessions. It is no node, so no fault hits it.
+/// Sends a feed in MoldUDP64 or PITCH on one or two lines, which lose, repeat and reorder datagrams, and may frame
+/// the messages differently. It may retransmit what they have lost, and begin new sessions. It is no node, so no fault
+/// hits it.
 class Exchange {
 public:
     Exchange(Run& run, Random random, const std::string& topic);
@@ -25,9 +26,7 @@ public:
     [[nodiscard]] const IngestConfig& ingest() const { return ingest_; }
     /// How long the ingest may wait at a hole.
     [[nodiscard]] Duration longest_hole() const;
-    /// Whether two datagrams can have only some messages in common.
-    [[nodiscard]] bool frames_lines_differently() const { return frames_lines_differently_; }
-    /// Returns null if it has not sent these bytes.
+    /// Returns null unless it has sent these bytes, or they are such a datagram without its first messages.
     [[nodiscard]] const Datagram* find(std::string_view bytes) const;
     /// The id of a session's message with the exchange's number `number`.
     [[nodiscard]] std::uint64_t id_of(std::uint64_t session, std::uint64_t number) const;

@@ -267,10 +267,13 @@ struct FrameSamples {
             layout_of(frames::PredecessorFrame{topic, x, y, x, early, late}, {59, 0, topic, x, y, {x, x / 4, y / 4}}),
         };
     }
+    [[nodiscard]] std::vector<FrameLayout> of_ingests() const {
+        return {layout_of(protocol::topics::SilenceFrame{topic, x, y}, {60, 0, topic, x, y})};
+    }
     [[nodiscard]] std::vector<FrameLayout> all() const {
         std::vector<FrameLayout> layouts;
         for (const auto& some : {of_messages(), of_feeds(), of_permissions_and_lists(), of_replicas(), of_submitters(),
-                                 of_closed_topics()}) {
+                                 of_closed_topics(), of_ingests()}) {
             layouts.insert(layouts.end(), some.begin(), some.end());
         }
         return layouts;

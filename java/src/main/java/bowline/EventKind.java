@@ -145,6 +145,17 @@ public enum EventKind {
     SNAPSHOT_STORED,
     /** Such a snapshot is not going to be stored. If it is uncertain, the engine is stopping while it writes it. */
     SNAPSHOT_DISCARDED,
+    /** The topic's ingest begins with the exchange's number {@code first}, and reports no gap for earlier ones. */
+    FEED_STARTED,
+    /** The next message begins with the exchange's messages {@code first} to {@code last}, which are not new. */
+    FEED_OVERLAP,
+    /**
+     * The exchange's numbers from {@code first} on may be missing before the restart that follows. If that is 0, the
+     * ingest's node has lately dropped {@code last} datagrams, which may have had no number.
+     */
+    FEED_INCOMPLETE,
+    /** The lines of the topic's ingest have fallen silent. {@code first} is the exchange's next number, or 0. */
+    FEED_SILENT,
     /** A kind that is newer than this jar. */
     UNKNOWN
 }

@@ -40,6 +40,12 @@ public final class JournalEntry extends Payload {
         INGEST_GAP,
         /** The exchange's numbers begin anew with {@code number}, after {@code last}. Needs the same call. */
         INGEST_RESTARTED,
+        /** Like the event of that name, with {@code number} as its first. Needs {@code reportFeedEvents()}. */
+        FEED_STARTED,
+        /** Like the event of that name. Needs the same call. */
+        FEED_OVERLAP,
+        /** Like the event of that name. Needs the same call. */
+        FEED_INCOMPLETE,
         /** A kind that is newer than this jar. */
         UNKNOWN
     }

@@ -83,6 +83,11 @@ public final class JournalReader implements AutoCloseable {
         Native.check(Native.readerReportIngestEvents(reading.enter()));
     }
 
+    /** Like {@link #reportIngestEvents}, and it also returns the entries whose kinds begin with {@code FEED_}. */
+    public void reportFeedEvents() {
+        Native.check(Native.readerReportFeedEvents(reading.enter()));
+    }
+
     /** Closes the files. A second close does nothing. */
     @Override
     public void close() {

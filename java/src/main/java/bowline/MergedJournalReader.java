@@ -45,6 +45,11 @@ public final class MergedJournalReader implements AutoCloseable {
         Native.check(Native.mergedReportIngestEvents(reading.enter()));
     }
 
+    /** Like {@link #reportIngestEvents}, and it also returns the entries whose kinds begin with {@code FEED_}. */
+    public void reportFeedEvents() {
+        Native.check(Native.mergedReportFeedEvents(reading.enter()));
+    }
+
     /** Closes the files. A second close does nothing. */
     @Override
     public void close() {

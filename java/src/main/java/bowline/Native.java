@@ -174,10 +174,12 @@ final class Native {
     static native long readerSeek(long reader, long number);
     static native long readerSeekTime(long reader, long time);
     static native long readerReportIngestEvents(long reader);
+    static native long readerReportFeedEvents(long reader);
     static native long readerClose(long reader);
     static native long mergedNext(long reader, long entry);
     static native long mergedSeekTime(long reader, long time);
     static native long mergedReportIngestEvents(long reader);
+    static native long mergedReportFeedEvents(long reader);
     static native long mergedClose(long reader);
     static native long engineMembers(long handle, LongConsumer each);
     static native long engineHealth(long handle, LongConsumer each);

@@ -1,0 +1,248 @@
+// An ingest whose lines are other nodes' ingests, and what the readers of any ingest are told besides its gaps.
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <set>
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+
+#include "programs.hpp"
+
+namespace bowline::testing {
+namespace {
+
+/// Keeps the exchange's numbers of the topic `itch`, and a line for each event about them.
+struct ItchReader {
+    void on_message(const Message& message) {
+        EXPECT_EQ(message.topic(), "itch");
+        for (std::string_view rest = message.text().substr(20); !rest.empty(); rest.remove_prefix(8)) {
+            numbers.push_back(std::stoull(std::string(rest.substr(2, 6))));
+        }
+    }
+    void on_event(const Event& event) {
+        const std::string name = event.name();
+        if (name.starts_with("ingest_") || name.starts_with("feed_") || event.kind == Kind::topic_gap) {
+            events.push_back(name + " " + std::to_string(event.first) + "-" + std::to_string(event.last));
+        }
+    }
+
+    std::vector<std::uint64_t> numbers;
+    std::vector<std::string> events;
+};
+
+ItchReader read_itch(Engine& engine) {
+    EXPECT_TRUE(engine.subscribe(">", {.from = From::first}));
+    return {};
+}
+
+std::vector<std::uint64_t> itch_numbers(std::uint64_t first, std::uint64_t last) {
+    std::vector<std::uint64_t> all;
+    for (; first <= last; ++first) {
+        all.push_back(first);
+    }
+    return all;
+}
+
+/// The nodes `feed1` and `feed2` each have a line of one MoldUDP64 feed. `desk` merges them. All three name their
+/// topic `itch`.
+struct TwoHandlers {
+    explicit TwoHandlers(std::uint64_t seed = 1) : world({.seed = seed}) {}
+
+    static Config itch_node(const std::string& name, const std::string& lines, bool has_journal) {
+        Config config{
+            .name = name, .device = "udp", .address = name == "desk" ? "10.0.0.3" : "10.0.0." + name.substr(4)};
+        for (const auto& [peer, address] :
+             {std::pair("feed1", "10.0.0.1"), {"feed2", "10.0.0.2"}, {"desk", "10.0.0.3"}}) {
+            if ((name == "desk") != (peer == std::string("desk"))) {
+                config.peers.push_back({.name = peer, .address = address});
+            }
+        }
+        EXPECT_TRUE(lines.empty() || config.set("ingest", "itch format=moldudp64 lines=" + lines));
+        return has_journal ? with_journal(config) : config;
+    }
+    static std::string line_of(int handler) { return "233.0.0." + std::to_string(handler) + ":5000"; }
+
+    void start(bool have_journals = false, const std::string& desks_lines = "itch@feed1,itch@feed2") {
+        world.start(itch_node("feed1", line_of(1), have_journals));
+        world.start(itch_node("feed2", line_of(2), have_journals));
+        desk = world.start(itch_node("desk", desks_lines, have_journals), read_itch);
+        world.run_for(1s);
+    }
+    void send_to(int handler, std::uint64_t first, std::uint64_t count) {
+        std::string bytes = "SESSION001";
+        for (unsigned shift = 64; shift != 0; shift -= 8) {
+            bytes += static_cast<char>(first >> (shift - 8));
+        }
+        bytes += {'\0', static_cast<char>(count)};
+        for (std::uint64_t number = first; number != first + count; ++number) {
+            bytes += std::string{'\0', '\6'} + std::to_string(1'000'000 + number).substr(1);
+        }
+        world.send_datagram(line_of(handler), std::as_bytes(std::span(bytes)));
+    }
+    /// A message each millisecond, to both.
+    void send(std::uint64_t first, std::uint64_t last) {
+        for (; first <= last; ++first) {
+            send_to(1, first, 1);
+            send_to(2, first, 1);
+            world.run_for(1ms);
+        }
+    }
+    std::string lines_of_desk() { return world.ctl("desk", R"({"command":"ingests"})"); }
+
+    World world;
+    Node<ItchReader> desk;
+};
+
+struct FeedSources : TwoHandlers, ::testing::Test {};
+
+TEST_F(FeedSources, TheDeathOfOneCostsNoTimeAndIsShown) {
+    start();
+    send(1, 100);
+    EXPECT_THAT(lines_of_desk(), ::testing::Not(::testing::HasSubstr(R"("down":true)")));
+    world.crash("feed1");
+    for (std::uint64_t number = 101; number <= 500; ++number) {
+        send(number, number);
+        ASSERT_EQ(desk->numbers.size(), number) << "within a millisecond";
+    }
+    send(502, 523);  // each of the two ingests waits 10 ms
+    EXPECT_THAT(desk->events, ::testing::ElementsAre("feed_started 1-0", "ingest_gap 501-501"));
+    world.run_for(1min);
+    EXPECT_THAT(lines_of_desk(), ::testing::HasSubstr(R"("source":true,"down":true)"));
+}
+
+TEST_F(FeedSources, AHoleOfOneWaitsForTheOtherWhileThatIsPaused) {
+    start();
+    send(1, 10);
+    world.pause("feed2");
+    send_to(2, 11, 1);
+    send(12, 150);
+    world.resume("feed2");
+    world.run_for(100ms);
+    EXPECT_EQ(desk->numbers, itch_numbers(1, 150));
+}
+
+TEST_F(FeedSources, ARestartedMergerGetsFromItsSourcesWhatItHasMissed) {
+    start(true);
+    send(1, 2000);
+    world.crash("desk");
+    send(2001, 2500);
+    world.restart("desk");
+    world.run_for(2s);
+    send(2501, 2510);
+    EXPECT_EQ(desk->numbers, itch_numbers(1, 2510));
+    EXPECT_THAT(desk->events, ::testing::ElementsAre("feed_started 1-0"));
+}
+
+TEST_F(FeedSources, AnIngestCanHaveALineOfItsOwnBesideASource) {
+    world.start(itch_node("feed1", line_of(1), false));
+    desk = world.start(itch_node("desk", line_of(2) + ",itch@feed1", false), read_itch);
+    world.run_for(1s);
+    for (std::uint64_t number = 1; number <= 200; ++number) {
+        send_to(number % 3 == 0 ? 1 : 2, number, 1);
+        world.run_for(1ms);
+    }
+    world.run_for(20ms);  // `feed1` waits at each of its holes
+    EXPECT_EQ(desk->numbers, itch_numbers(1, 200));
+}
+
+TEST_F(FeedSources, EachReaderIsToldOfEachSilenceOnce) {
+    const auto handler = world.start(itch_node("feed1", line_of(1), false), [](Engine&) { return ItchReader(); });
+    const auto own = world.start(itch_node("feed2", line_of(2), false), read_itch);
+    world.run_for(1s);
+    send(700, 720);
+    world.run_for(4s);
+    EXPECT_THAT(own->events, ::testing::ElementsAre("feed_started 700-0"));
+    world.run_for(4s);
+    EXPECT_THAT(own->events, ::testing::ElementsAre("feed_started 700-0", "feed_silent 721-0"));
+    world.crash("feed2");
+    desk = world.start(itch_node("desk", "", false), read_itch);
+    world.run_for(1min);
+    send_to(1, 721, 1);
+    world.run_for(1min);
+    const auto told = ::testing::ElementsAre("feed_started 700-0", "feed_silent 721-0", "feed_silent 722-0");
+    EXPECT_THAT(handler->events, told) << "it does not subscribe";
+    EXPECT_THAT(desk->events, told) << "it has joined during the first silence";
+}
+
+TEST_F(FeedSources, TheDropsOfDatagramsWithoutNumbersAreReported) {
+    Config config = itch_node("feed1", "", true);
+    ASSERT_TRUE(config.set("ingest", "raw format=none history=64KiB lines=" + line_of(1)));
+    const auto handler = world.start(config, reader_of("raw"));
+    world.run_for(1s);
+    world.set_disk_full("feed1");
+    constexpr std::uint64_t kSent = 400;
+    for (std::uint64_t sent = 0; sent != kSent; ++sent) {
+        if (sent + 1 == kSent) {
+            world.set_disk_full("feed1", false);
+            world.run_for(10s);
+        }
+        send_to(1, 1, 100);
+        world.run_for(1ms);
+    }
+    std::uint64_t dropped = 0;
+    for (const Event& event : handler->events) {
+        dropped += event.kind == Kind::feed_incomplete && event.first == 0 ? event.last : 0;
+    }
+    EXPECT_GT(dropped, 0U);
+    EXPECT_EQ(handler->texts.size() + dropped, kSent);
+}
+
+/// Each handler's line has its own framing and losses, and the links lose packets. The handlers are killed in turn.
+TEST(SourceSeeds, GiveEachMessageOnceAndAGapOnlyWhereAllHaveOne) {
+    for (const std::uint64_t seed : seeds(30)) {
+        TwoHandlers nodes(seed);
+        World& world = nodes.world;
+        nodes.start(seed % 2 == 0);
+        for (const char* const handler : {"feed1", "feed2"}) {
+            world.set_link(handler, "desk", {.loss = 0.01, .delay = 1us * (10 + world.random() % 2000)});
+        }
+        std::set<std::uint64_t> due;  // what a handler has had that was not about to die or just starting
+        std::uint64_t next = 1;
+        const auto play = [&](int bursts, int unreliable) {
+            for (; bursts != 0; --bursts, next += 12) {
+                for (const int handler : {1, 2}) {
+                    for (std::uint64_t first = next, count = 0; first != next + 12; first += count) {
+                        count = std::min(1 + world.random() % 5, next + 12 - first);
+                        if (first == 1 || first + count == next + 12 || world.random() % 5 != 0) {
+                            nodes.send_to(handler, first, count);
+                            const auto numbers = itch_numbers(first, handler != unreliable ? first + count - 1 : 0);
+                            due.insert(numbers.begin(), numbers.end());
+                        }
+                    }
+                }
+                world.run_for(50ms);
+            }
+        };
+        for (const int victim : {1, 2, 1}) {
+            const std::string name = "feed" + std::to_string(victim);
+            play(10, 0);
+            play(5, victim);
+            world.random() % 2 == 0 ? world.crash(name) : world.cut_power(name);
+            play(static_cast<int>(world.random() % 20), victim);
+            world.restart(name);
+            play(40, victim);
+        }
+        world.run_for(1s);
+
+        std::vector<std::uint64_t> accounted = nodes.desk->numbers;
+        EXPECT_TRUE(std::ranges::is_sorted(accounted)) << world.report();
+        EXPECT_TRUE(std::ranges::includes(accounted, due)) << world.report();
+        for (const std::string& event : std::span(nodes.desk->events).subspan(1)) {
+            ASSERT_THAT(event, ::testing::StartsWith("ingest_gap ")) << world.report();
+            const auto gap =
+                itch_numbers(std::stoull(event.substr(11)), std::stoull(event.substr(event.find('-') + 1)));
+            accounted.insert(accounted.end(), gap.begin(), gap.end());
+        }
+        std::ranges::sort(accounted);
+        EXPECT_EQ(accounted, itch_numbers(1, next - 1)) << world.report();
+    }
+}
+
+}  // namespace
+}  // namespace bowline::testing
