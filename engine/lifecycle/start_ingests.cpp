@@ -321,7 +321,8 @@ Result<void> start_ingests(detail::EngineState& engine, const control::LogSink& 
     }
     start.finish(log);
     const auto live = std::ranges::find_if(ingests, [](const IngestConfig& it) { return it.capture.empty(); });
-    if (DryRun* const dry_run = engine.runtime->workers->dry_run(); dry_run != nullptr && live != ingests.end()) {
+    if (DryRun* const dry_run = engine.runtime->workers->dry_run();
+        dry_run != nullptr && !live_lines(engine.config).empty()) {
         dry_run->add_ingest(format_of(*live));
     }
     return {};

@@ -14,7 +14,7 @@ public:
 
     /// Whether the node publishes a topic that is not an ingest's, or has read one of another node.
     [[nodiscard]] bool uses_topics() const;
-    /// Needs an inline worker, and a live ingest.
+    /// Needs an inline worker, and an ingest with a line on the network.
     void touch_ingest(std::size_t turn) const;
     /// Needs an inline worker.
     void touch_topics(std::size_t turn) const;
