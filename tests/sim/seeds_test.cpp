@@ -20,7 +20,7 @@ std::uint64_t hash_of_seeds(std::uint64_t first, std::uint64_t count) {
 
 // After a change to a planner, put the new numbers here, and run the stage `optimized`.
 TEST(Seeds, ASeedIsTheSameScenarioWithEveryCompiler) {
-    EXPECT_EQ(hash_of_seeds(1, 500), 17385383226435553821U);
+    EXPECT_EQ(hash_of_seeds(1, 500), 11516090568950015173U);
     EXPECT_EQ(hash_of_seeds(kFirstReplicaSeed, 100), 12490260861704222776U);
     EXPECT_EQ(hash_of_seeds(kFirstOperatorSeed, 100), 14911716947134568099U);
 }

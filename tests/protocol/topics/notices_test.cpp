@@ -46,7 +46,7 @@ TEST_F(NoticesTest, ASubmissionAnUnknownKindAndAnEmptyGapAreNone) {
     record[kAt + Submission::kNameOffset] = std::byte{'a'};
     EXPECT_TRUE(Notices::of(record.data()).empty());
     record[kAt + Submission::kNameOffset] = {};
-    record[kAt + 24] = std::byte{3};
+    record[kAt + 24] = std::byte{99};
     EXPECT_EQ(Notices::of(record.data()).size(), 1U);
     record[kAt + 48] = std::byte{5};
     EXPECT_TRUE(Notices::of(record.data()).empty());
