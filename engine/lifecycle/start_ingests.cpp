@@ -289,6 +289,18 @@ void warn_of_idle_ingests(const Config& config, const control::LogSink& log) {
                             ingest.topic, ingest.node));
         }
     }
+    const bool finds_peers = !config.etcd.empty() || !config.host.empty() || has_host_device(config);
+    for (const IngestConfig& ingest : own_ingests(config)) {
+        for (const SourceName& source : sources_of(ingest)) {
+            if (!finds_peers && source.node != config.name &&
+                std::ranges::count(config.peers, source.node, &PeerConfig::name) == 0) {
+                log(control::LogLevel::warning,
+                    protocol::printable(fmt::format("ingest '{}' has a source on '{}', which is neither this node nor "
+                                                    "a configured peer: write it as TOPIC@NODE, or add that peer",
+                                                    ingest.topic, source.node)));
+            }
+        }
+    }
     for (const dataplane::ingest::Line& line : live_lines(config)) {
         if (has_udp_device(config) && !line.ip.is_multicast() && dataplane::udp::machine_has(line.ip) == false) {
             log(control::LogLevel::warning,

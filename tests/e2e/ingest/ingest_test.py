@@ -301,6 +301,10 @@ class Capture(Nodes):
         self.start_feed("udp", ["x format=none lines=192.0.2.77:5000"])
         self.assertIn("the line 192.0.2.77:5000 is neither a multicast group nor an address", self.said("feed"))
 
+    def test_a_source_on_a_node_that_is_no_peer_gets_a_warning(self) -> None:
+        self.start_feed("udp", ["x format=moldudp64 lines=itch@fed2"])
+        self.assertIn("ingest 'x' has a source on 'fed2', which is neither this node nor", self.said("feed"))
+
     def test_a_message_has_the_time_of_its_capture(self) -> None:
         exchange.write_capture(self.work / "day.pcap.gz", [(123, frame(A, segment(1, 1)))], 10**18)
         self.assertEqual(self.play("speed=max", "--lines", "--times"), 0, self.said("feed"))
