@@ -157,6 +157,23 @@ TEST(DryRun, AnIngestsGoesTheWholeWayAndLeavesNoTrace) {
     }
 }
 
+TEST(DryRun, AnIngestThatHasOnlySourcesHasNone) {
+    Config config = config_of("a", "udp", "127.78.0.1/24");
+    config.port = free_port();
+    config.peers = {{"b", "127.78.0.2", ""}};
+    config.ingests = {{.topic = "feed", .format = "pitch", .lines = {"feed@b"}}};
+    Result<Engine> engine = Engine::start(config);
+    ASSERT_TRUE(engine && engine->subscribe(">"));
+    const Result<Publisher> topic = engine->publish("t");  // or no path of topics would be in use
+    ASSERT_TRUE(topic);
+    const engine::DryRun* const dry_run = detail::Access::state(*engine).runtime->workers->dry_run();
+    ASSERT_NE(dry_run, nullptr) << "warming is on";
+    EXPECT_FALSE(dry_run->has(engine::WarmPath::ingest));
+    EXPECT_TRUE(dry_messages_arrive(*engine, engine::WarmPath::topics));
+    EXPECT_TRUE(dry_runs_are_answered(*engine->peer("b"), 64));
+    engine->poll([](const Message& /*message*/) { ADD_FAILURE(); }, [](const Event& /*event*/) {});
+}
+
 using engine::WarmPath;
 
 /// How many dry runs of each path 120 intervals have.
