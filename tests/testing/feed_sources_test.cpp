@@ -193,6 +193,22 @@ TEST_F(FeedSources, TheDropsOfDatagramsWithoutNumbersAreReported) {
     EXPECT_EQ(handler->texts.size() + dropped, kSent);
 }
 
+TEST_F(FeedSources, ARefusalOfASourceIsNoEventAndOtherPeersAreNotAsked) {
+    const auto with_rule = [](Config config, const std::string& reader) {
+        config.permissions = {{.topics = "itch", .publish = {"*"}, .subscribe = {reader}}};
+        return config;
+    };
+    const auto source = world.start(with_rule(itch_node("feed1", line_of(1), false), "risk"), record);
+    const auto other = world.start(with_rule(itch_node("feed2", line_of(2), false), "risk"), record);
+    const auto merger = world.start(itch_node("desk", "itch@feed1", false), record);
+    world.run_for(2s);
+    EXPECT_EQ(merger->find(Kind::subscription_denied), nullptr);
+    EXPECT_THAT(lines_of_desk(), ::testing::HasSubstr(R"("source":true,"down":true)"));
+    EXPECT_THAT(world.report(), ::testing::HasSubstr("this node may not subscribe to 'itch'"));
+    EXPECT_NE(source->find(Kind::subscriber_denied), nullptr);
+    EXPECT_EQ(other->find(Kind::subscriber_denied), nullptr);
+}
+
 /// Each handler's line has its own framing and losses, and the links lose packets. The handlers are killed in turn.
 TEST(SourceSeeds, GiveEachMessageOnceAndAGapOnlyWhereAllHaveOne) {
     for (const std::uint64_t seed : seeds(30)) {

@@ -7,9 +7,18 @@
 
 namespace bowline::topics {
 
+namespace {
+
+/// An ingest's subscription asks nothing of any peer but its source.
+bool concerns(const TopicContext& node, const Interest* interest, PeerIndex peer) {
+    return interest == nullptr || interest->source.empty() || interest->source == node.name_of(peer);
+}
+
+}  // namespace
+
 void Denials::announce(std::uint64_t subscription, std::string_view pattern) {
     for (PeerIndex peer = 0; peer <= node_.self(); ++peer) {
-        if (feeds_.source(peer).wants_patterns) {
+        if (feeds_.source(peer).wants_patterns && concerns(node_, subscriptions_.find(subscription), peer)) {
             node_.guard.notify(peer, PatternFrame{.subscription = subscription, .pattern = pattern});
         }
     }
@@ -21,7 +30,9 @@ void Denials::announce(std::uint64_t subscription, std::string_view pattern) {
 void Denials::on_has_rules(PeerIndex peer) {
     if (!std::exchange(feeds_.source(peer).wants_patterns, true)) {
         for (const auto& [id, subscription] : subscriptions_.all()) {
-            node_.guard.notify(peer, PatternFrame{.subscription = id, .pattern = subscription.pattern});
+            if (concerns(node_, &subscription, peer)) {
+                node_.guard.notify(peer, PatternFrame{.subscription = id, .pattern = subscription.pattern});
+            }
         }
     }
 }
@@ -81,6 +92,7 @@ void Denials::deny_name(PeerIndex peer, std::string_view name, Denial denial, st
         feeds_.note_idle(*feed);
     } else {
         feeds_.report_full(peer, name);
+        keep_from_program(subscription);
     }
 }
 
@@ -142,6 +154,13 @@ void Denials::report_denied(Feed& feed, Denial denial, std::uint64_t subscriptio
              .peer = feed.peer(),
              .kind = denial == Denial::publisher ? Item::Kind::publisher_denied : Item::Kind::subscription_denied},
             feed.name, decider, is_replicated, feed.is_replicated ? "replicate" : "publish");
+        keep_from_program(subscription);
+    }
+}
+
+void Denials::keep_from_program(std::uint64_t subscription) {
+    if (subscriptions_.is_of_ingest(subscription)) {
+        node_.items.pop_back();
     }
 }
 

@@ -34,6 +34,8 @@ public:
     [[nodiscard]] const std::pmr::set<std::pmr::string, std::less<>>& replicated_names() const {
         return replicated_names_;
     }
+    /// Takes back the refusal that has just been reported, if that subscription is an ingest's. The log has named it.
+    void keep_from_program(std::uint64_t subscription);
     void check_invariants() const;
 
 private:

@@ -126,6 +126,7 @@ void Publishers::refuse(PeerIndex peer, TopicId topic) {
     const Offer& offer = feeds_.source(peer).offers[topic];
     if (std::exchange(refused_[{peer, topic}], offer.epoch) != offer.epoch) {
         feeds_.report_full(peer, offer.name);
+        denials_.keep_from_program(offer.is_replicated ? 0 : subscriptions_.reader_of(node_.name_of(peer), offer.name));
         node_.outbox.send(peer, CloseFrame{.topic = topic, .feeds_max = feeds_.limits.feeds});
     }
     feeds_.look_soon();
