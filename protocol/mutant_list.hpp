@@ -501,6 +501,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     ingest_night_ignored,  ///< a higher number continues a run, even after a night
     ingest_stale_send_time,  ///< the send times of the usual datagrams are not noted
     ingest_return_ignored,  ///< a line that returns in a later run stays in its own, if its numbers fit there
+    ingest_source_backlog_restarts,  ///< what a source brings from before the journal's end can begin a run
     ingest_source_not_awaited,  ///< a hole waits no longer for another node's topic than for a line
     // Bonds (docs/PROTOCOL.md)
     bond_only_listens,          ///< a member that receives counts as working, although it cannot send

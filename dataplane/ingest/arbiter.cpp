@@ -20,6 +20,7 @@ Arbiter::Arbiter(const Settings& settings, std::span<std::byte> memory, IngestCo
       retransmission_wait_(std::max(settings.wait, settings.retransmission_wait)),
       heartbeats_(settings.format, counters.lines.size()),
       sources_(settings.source_lines, retransmission_wait_),
+      backlog_(settings.source_lines),
       trimmed_(memory.first(kDatagramMax)) {
     BOWLINE_CHECK(settings.source_lines + settings.retransmission_lines <= counters.lines.size());
 }
@@ -30,6 +31,7 @@ void Arbiter::resume(const Datagram& last, std::uint64_t next) {
     progress_.run = runs_.newest();
     progress_.place = {last.header.session, protocol::mutated("ingest_resume_repeats") ? last.header.number : next};
     counters_.next.store(next, std::memory_order_relaxed);
+    backlog_.resume({runs_.facts().mark_of(last), last.stamp_ns}, progress_.place);
     if (last.header.is_heartbeat() && ends_session(runs_.facts().format, last.bytes)) {
         heartbeats_.on_published(last, progress_.run);
     }
@@ -115,6 +117,14 @@ void Arbiter::on_published(const Datagram& datagram) {
         return;
     }
     move_past(datagram);
+}
+
+bool Arbiter::passes_over(const Datagram& datagram) {
+    const bool is_old = backlog_.is_old({runs_.facts(), datagram});
+    if (is_old) {
+        counters_.duplicates.add();
+    }
+    return is_old;
 }
 
 void Arbiter::on_source_heard(std::uint16_t line, protocol::Time at) {

@@ -13,6 +13,7 @@
 #include "dataplane/ingest/progress.hpp"
 #include "dataplane/ingest/reorder_buffer.hpp"
 #include "dataplane/ingest/run_finder.hpp"
+#include "dataplane/ingest/source_backlog.hpp"
 #include "dataplane/ingest/source_wait.hpp"
 #include "dataplane/ingest/unsequenced_filter.hpp"
 #include "protocol/time.hpp"
@@ -91,6 +92,8 @@ public:
     /// and poll() may have steps.
     [[nodiscard]] bool on_datagram(const Datagram& datagram);
     void on_published(const Datagram& datagram);
+    /// Call before each datagram of a source. True if it is from the past, and has been counted as a duplicate.
+    [[nodiscard]] bool passes_over(const Datagram& datagram);
     /// Call after each datagram of a source, whatever has become of it.
     void on_source_heard(std::uint16_t line, protocol::Time at);
     /// It cannot be published now. poll() offers it again.
@@ -158,6 +161,7 @@ private:
     UnsequencedFilter unsequenced_;
     HeartbeatFilter heartbeats_;
     SourceWait sources_;
+    SourceBacklog backlog_;
     const std::span<std::byte> trimmed_;  ///< the bytes of the datagram that poll() has trimmed last
 };
 

@@ -13,6 +13,8 @@ namespace bowline::dataplane::ingest {
 /// Where nothing else tells, a line is taken to lag by no more numbers, and no more time, than this.
 inline constexpr std::uint64_t kLagMax = 1'000'000;
 inline constexpr protocol::Duration kLagTimeMax = protocol::Duration::s(60);
+/// The clocks of the machines whose ingests are merged differ by no more than this.
+inline constexpr protocol::Duration kClockSkewMax = protocol::Duration::s(1);
 /// Used instead where it takes more than one fault for the numbers to begin anew unnoticed.
 inline constexpr protocol::Duration kOvernight = protocol::Duration::s(3600);
 /// After a pause this long, not even a higher number is taken to be of the same run.

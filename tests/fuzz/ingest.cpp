@@ -88,10 +88,11 @@ void try_datagrams(const IngestConfig& ingest, std::span<const std::byte> rest) 
                                          *resumed_at);
             continue;
         }
-        arbitration.receive_bytes(static_cast<std::uint16_t>(choice % lines), *header, datagram);
-        if (choice % lines < sources) {
-            arbitration.arbiter().on_source_heard(static_cast<std::uint16_t>(choice % lines), arbitration.now);
+        if (const auto line = static_cast<std::uint16_t>(choice % lines); line < sources) {
+            arbitration.receive_from_source(line, *header, datagram, arbitration.now.ns());
             arbitration.serve();
+        } else {
+            arbitration.receive_bytes(line, *header, datagram);
         }
         const std::optional<Arbiter::Hole> hole = arbitration.arbiter().hole(arbitration.now);
         BOWLINE_CHECK(!hole || (hole->first <= hole->last &&

@@ -209,6 +209,95 @@ TEST_F(FeedSources, ARefusalOfASourceIsNoEventAndOtherPeersAreNotAsked) {
     EXPECT_EQ(other->find(Kind::subscriber_denied), nullptr);
 }
 
+/// Keeps each datagram of the topic `cboe` as its number, or as its text if it is unsequenced, and the events among
+/// them.
+struct PitchReader {
+    void on_message(const Message& message) {
+        const std::string_view text = message.text();
+        std::uint32_t number = 0;
+        for (std::size_t at = 8; at-- != 4;) {
+            number = number << 8U | static_cast<unsigned char>(text[at]);
+        }
+        seen.push_back(number == 0 ? std::string(text.substr(8)) : std::to_string(number) + (text[2] == 0 ? "+" : ""));
+    }
+    void on_event(const Event& event) {
+        if (const std::string name = event.name();
+            name.starts_with("ingest_") || event.kind == Kind::feed_incomplete || event.kind == Kind::topic_gap) {
+            seen.push_back(name + " " + std::to_string(event.first) + "-" + std::to_string(event.last));
+        }
+    }
+
+    std::vector<std::string> seen;
+};
+
+/// The same nodes with a feed that has neither send times nor ends of sessions, but unsequenced datagrams.
+struct PitchSources : TwoHandlers, ::testing::Test {
+    static Config pitch_node(const std::string& name, const std::string& keys, bool has_journal) {
+        Config config = itch_node(name, "", has_journal);
+        EXPECT_TRUE(config.set("ingest", "cboe format=pitch lines=" + keys));
+        return config;
+    }
+    void start_handler(int handler, bool has_journal, const std::string& keys = "") {
+        world.start(pitch_node("feed" + std::to_string(handler), line_of(handler) + keys, has_journal));
+    }
+    void start_desk(bool has_journal, const std::string& keys = "cboe@feed1,cboe@feed2") {
+        reader = world.start(pitch_node("desk", keys, has_journal), [](Engine& engine) {
+            EXPECT_TRUE(engine.subscribe("cboe", {.from = From::first}));
+            return PitchReader();
+        });
+        world.run_for(1s);
+    }
+    /// The second handler gets it a little later. With `is_due`, the reader is expected to get it next.
+    void bring(std::uint32_t number, std::uint8_t count, const std::string& body, bool is_due = true) {
+        const std::size_t size = 8 + body.size();
+        std::string bytes = {static_cast<char>(size), static_cast<char>(size >> 8U), static_cast<char>(count), '\1'};
+        for (unsigned shift = 0; shift != 32; shift += 8) {
+            bytes += static_cast<char>(number >> shift);
+        }
+        bytes += body;
+        for (const int handler : {1, 2}) {
+            world.send_datagram(line_of(handler), std::as_bytes(std::span(bytes)));
+            world.run_for(200us);
+        }
+        if (is_due) {
+            due.push_back(number == 0 ? body : std::to_string(number) + (count == 0 ? "+" : ""));
+        }
+    }
+    /// Datagrams of so many messages, for the numbers from `first` to before `end`.
+    void bring_numbers(std::uint32_t first, std::uint32_t end, std::uint8_t count = 1, bool is_due = true) {
+        for (; first < end; first += count) {
+            bring(first, count, std::string(std::size_t{2} * count, '\2'), is_due);
+        }
+    }
+
+    /// Empty if the reader has got just what is due.
+    [[nodiscard]] std::string first_difference() const {
+        const auto [seen, expected] = std::ranges::mismatch(reader->seen, due);
+        const std::string got = seen != reader->seen.end() ? *seen : "nothing";
+        return seen == reader->seen.end() && expected == due.end()
+                   ? ""
+                   : got + " in place of " + (expected != due.end() ? *expected : "nothing");
+    }
+
+    Node<PitchReader> reader;
+    std::vector<std::string> due;
+};
+
+TEST_F(PitchSources, AMergerThatRestartsInAnOpeningBurstRepeatsNothing) {
+    start_handler(1, true);
+    start_handler(2, true);
+    start_desk(true);
+    bring_numbers(1, 20'001, 200);
+    world.run_for(2s);
+    bring_numbers(20'001, 50'001, 200);
+    world.run_for(200ms);
+    world.crash("desk");
+    bring_numbers(50'001, 52'001, 200);
+    world.restart("desk");
+    world.run_for(2s);
+    EXPECT_EQ(first_difference(), "");
+}
+
 /// Each handler's line has its own framing and losses, and the links lose packets. The handlers are killed in turn.
 TEST(SourceSeeds, GiveEachMessageOnceAndAGapOnlyWhereAllHaveOne) {
     for (const std::uint64_t seed : seeds(30)) {

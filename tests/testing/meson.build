@@ -16,7 +16,7 @@ unperturbed = ['MALLOC_PERTURB_=0']
 test('world', world_tests, args: '--gtest_filter=World.*:TwoNodes.*:Reloading.*', suite: ['unit', 'tsan-api'], timeout: 300)
 test('world-faults', world_tests, env: unperturbed, suite: 'unit', timeout: 300,
   args: '--gtest_filter=WorldDeathTest.*:PartialFault.*:SlowLink.*:CrashInStep.*:TwoEngines.*:Operator.*:ClosedTopics.*')
-test('world-feed-sources', world_tests, args: '--gtest_filter=FeedSources.*:SourceSeeds.*', env: unperturbed,
+test('world-feed-sources', world_tests, args: '--gtest_filter=FeedSources.*:PitchSources.*:SourceSeeds.*', env: unperturbed,
   suite: 'unit', timeout: 300)
 test('world-from-c', executable('c-world-test', 'c_world_test.c', dependencies: testing_dep))
 test('world-planted-bugs', world_tests, args: '--gtest_filter=PlantedBug.*', env: unperturbed, suite: 'explore',

@@ -33,9 +33,9 @@ public:
     [[nodiscard]] IngestSource make_source(Time now, std::string node, std::string topic, IngestLine to) const {
         Interest interest{
             .pattern = std::move(topic), .positions = {}, .wants_replay = true, .source = std::move(node)};
-        if (const std::int64_t until_ns = to.ingest->journaled_until_ns(); until_ns > 0) {
+        if (const std::int64_t from_ns = to.ingest->sources_from_ns(); from_ns != 0) {
             interest.from_first = true;
-            interest.since = until_ns - IngestSources::kResumeBefore.ns();
+            interest.since = from_ns;
         }
         return {to, manager_.subscribe(now, std::move(interest))};
     }

@@ -6,6 +6,7 @@
 #include <span>
 
 #include "dataplane/ingest/read_header.hpp"
+#include "dataplane/ingest/run_history.hpp"
 #include "journal/reader.hpp"
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
@@ -60,6 +61,17 @@ journal::Outcome<std::uint64_t> follow_to(std::uint64_t end, journal::Reader& re
 }
 
 }  // namespace
+
+/// Only the last datagram with a number shows a source's place among the runs. So it is read again, unless the later
+/// ones are too young to be mistaken for its predecessors.
+std::int64_t FeedTail::sources_from_ns() const {
+    constexpr std::int64_t kSkewNs = dataplane::ingest::kClockSkewMax.ns();
+    if (last_stamp_ns <= 3 * kSkewNs) {
+        return last_stamp_ns > 0 ? 1 : 0;
+    }
+    return (datagram.empty() ? last_stamp_ns : std::clamp(stamp_ns, last_stamp_ns - 2 * kSkewNs, last_stamp_ns)) -
+           kSkewNs;
+}
 
 journal::Outcome<FeedTail> read_feed_tail(journal::Disk& disk, const std::string& path, std::uint64_t end,
                                           const dataplane::ingest::Format& format) {

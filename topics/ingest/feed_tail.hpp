@@ -20,6 +20,9 @@ struct FeedTail {
         unknown,  ///< the topic has had messages, but none that can be read has a number of the exchange
     };
 
+    /// From which time of arrival on the ingest reads its sources again; 0 if the journal is empty.
+    [[nodiscard]] std::int64_t sources_from_ns() const;
+
     State state = State::none;
     bool lacks_later = false;              ///< the journal lacks later messages, which subscribers may have had
     std::vector<std::byte> datagram = {};  ///< the last that has a number

@@ -87,8 +87,27 @@ bool Ingest::on_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_
 }
 
 [[gnu::flatten]] void Ingest::on_source_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_t line) {
-    on_datagram(arrival, line, arrival.at, Phase::before_reading);
+    if (passes_over(arrival, line)) {
+        counters_.lines[line].packets.add();
+        counters_.lines[line].heard_at_ns.store(arrival.at.ns(), std::memory_order_relaxed);
+    } else {
+        on_datagram(arrival, line, arrival.at, Phase::before_reading);
+    }
     arbiter_->on_source_heard(line, arrival.at);
+}
+
+[[gnu::flatten, gnu::noinline]] bool Ingest::passes_over(const dataplane::ingest::Arrival& arrival,
+                                                         std::uint16_t line) {
+    const std::span bytes(arrival.bytes, arrival.size);
+    const std::optional<dataplane::ingest::Header> header = dataplane::ingest::read_header(settings_.format, bytes);
+    if (!header) {
+        return false;
+    }
+    const dataplane::ingest::Datagram datagram{bytes, *header, arrival.at, arrival.stamp_ns, line};
+    if (tail_.state == FeedTail::State::found) {
+        resume(datagram);
+    }
+    return arbiter_->passes_over(datagram);
 }
 
 [[gnu::noinline]] bool Ingest::arbitrate(const dataplane::ingest::Datagram& datagram, Phase phase) {

@@ -71,8 +71,8 @@ public:
 
     /// Before the first datagram.
     void go_on_from(FeedTail tail);
-    /// Until then: when the journal's last datagram had arrived; 0 if there is none.
-    [[nodiscard]] std::int64_t journaled_until_ns() const { return tail_.last_stamp_ns; }
+    /// See FeedTail.
+    [[nodiscard]] std::int64_t sources_from_ns() const { return tail_.sources_from_ns(); }
 
     /// `arrival` has a timestamp. `line` is counted within this ingest. `heard_at` is by the node's clock, which a
     /// capture's times are not. Returns whether it has left something waiting.
@@ -130,6 +130,8 @@ public:
 private:
     /// on_datagram() for one that is not simply the next, or finds no room.
     bool arbitrate(const dataplane::ingest::Datagram& datagram, Phase phase);
+    /// Whether a source's datagram is from the past.
+    bool passes_over(const dataplane::ingest::Arrival& arrival, std::uint16_t line);
     /// Needs room.
     void append(std::span<const std::byte> bytes, const std::int64_t& stamp_ns, bool may_add_item);
     [[nodiscard]] bool add_item(Feed& feed, const std::byte* record, std::size_t bytes);

@@ -12,7 +12,7 @@ IngestSources::IngestSources(TopicContext& node, Subscribing& subscribing, std::
     : node_(node), subscribing_(subscribing), wall_ns_(wall_ns) {
     for (const IngestSource& source : sources) {
         const std::size_t first = sources_.size() - source.to.line;
-        sources_.push_back({source, 0, first, source.to.ingest->journaled_until_ns() - kResumeBefore.ns()});
+        sources_.push_back({source, 0, first, source.to.ingest->sources_from_ns()});
     }
     if (!empty()) {
         collected_.resize(node.items.capacity());  // which touches its room

@@ -23,10 +23,6 @@ struct IngestSource {
 /// Thread: the application's. Pure; allocates only in the constructor.
 class IngestSources {
 public:
-    /// An ingest that goes on from a journal reads its sources from so long before that journal's end. Their machines
-    /// have different clocks.
-    static constexpr Duration kResumeBefore = Duration::s(1);
-
     /// `sources` are in the order of their subscriptions. None of their ingests has had a datagram.
     IngestSources(TopicContext& node, Subscribing& subscribing, std::span<const IngestSource> sources,
                   std::int64_t (*wall_ns)());

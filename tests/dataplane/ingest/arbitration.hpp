@@ -58,7 +58,18 @@ public:
         receive_bytes(line, header, bytes);
     }
     void receive_bytes(std::uint16_t line, const Header& header, std::span<const std::byte> bytes) {
-        const Datagram datagram{bytes, header, now, now.ns(), line};
+        receive_datagram({bytes, header, now, now.ns(), line});
+    }
+    /// `stamp_ns`: when it has arrived at the source.
+    void receive_from_source(std::uint16_t line, const Header& header, std::span<const std::byte> bytes,
+                             std::int64_t stamp_ns) {
+        if (const Datagram datagram{bytes, header, now, stamp_ns, line}; !arbiter_.passes_over(datagram)) {
+            receive_datagram(datagram);
+        }
+        arbiter_.on_source_heard(line, now);
+    }
+    void receive_datagram(const Datagram& datagram) {
+        const std::uint16_t line = datagram.line;
         if (!is_blocked && arbiter_.take_if_next(datagram)) {
             counters.lines[line].wins.add();
             return note(datagram);

@@ -14,6 +14,7 @@
 #include "dataplane/ingest/read_header.hpp"
 #include "encoded.hpp"
 #include "protocol/random.hpp"
+#include "source_backlogs.hpp"
 
 namespace bowline::dataplane::ingest::test {
 
@@ -43,10 +44,9 @@ public:
         for (const Arrival& arrival : arrivals_) {
             const std::vector<std::byte> bytes = Encoder::encode(format_.kind, arrival.contents);
             arbitration.run_until(arrival.at);
-            arbitration.receive_bytes(arrival.line, read_header(format_, bytes).value_or(Header()), bytes);
-            if (are_sources_) {
-                arbitration.arbiter().on_source_heard(arrival.line, arrival.at);
-            }
+            const Header header = read_header(format_, bytes).value_or(Header());
+            are_sources_ ? arbitration.receive_from_source(arrival.line, header, bytes, arrival.at.ns())
+                         : arbitration.receive_bytes(arrival.line, header, bytes);
         }
         arbitration.run_until(arbitration.now + kPatience * 2);
         Place place;
@@ -212,6 +212,9 @@ inline std::string first_failing_feed(std::uint64_t last) {
         }
         if (const std::string fault = TradingDays(seed).check(); !fault.empty()) {
             return "days of seed " + std::to_string(seed) + ": " + fault;
+        }
+        if (const std::string fault = SourceBacklogs(seed).check(); !fault.empty()) {
+            return "backlogs of seed " + std::to_string(seed) + ": " + fault;
         }
     }
     return "";

@@ -1,0 +1,116 @@
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <initializer_list>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "arbitration.hpp"
+#include "dataplane/ingest/format_traits.hpp"
+#include "protocol/random.hpp"
+
+namespace bowline::dataplane::ingest::test {
+
+/// One seed's feed, with a restart and an opening burst, as two sources have stored it. Their clocks differ. The merger
+/// is given datagrams from the past, and must publish each of the others once, without a gap.
+class SourceBacklogs {
+public:
+    explicit SourceBacklogs(std::uint64_t seed) : random_(seed), format_{kKinds[seed % kKinds.size()]} {
+        skew_ns_ = one_of({-900'000, 100, 900'000}) * std::int64_t{1000};
+        add(160, 1, 500);
+        at_ = at_ + protocol::Duration::ms(one_of({10, 300, 5000}));
+        restart_ = packets_.size();
+        next_ = 1;
+        add(250, 200, 1);
+        add(one_of({6U, 60U, 180U}), 1, 500);
+        add(20, 1, 500);
+    }
+
+    /// The oracle. Returns the first promise that the arbiter breaks, or nothing.
+    [[nodiscard]] std::string check() { return check_restarted_merger(); }
+
+private:
+    static constexpr std::array kKinds = {Format::Kind::pitch, Format::Kind::miax, Format::Kind::moldudp64,
+                                          Format::Kind::eobi, Format::Kind::custom};
+    static constexpr protocol::Duration kWait = protocol::Duration::ms(10);
+    static constexpr protocol::Duration kPatience = protocol::Duration::ms(200);
+
+    struct Packet {
+        protocol::Time at;
+        Header header;
+    };
+
+    template <typename T>
+    T one_of(std::initializer_list<T> choices) {
+        return choices.begin()[random_.below(choices.size())];
+    }
+    void add(std::size_t packets, std::uint32_t count, std::int64_t apart_ms) {
+        const bool has_sessions = marks_its_ends(format_);
+        for (; packets != 0; --packets, next_ += count) {
+            at_ = at_ + protocol::Duration::ms(apart_ms);
+            packets_.push_back(
+                {at_, {.session = has_sessions && restart_ != 0 ? 2U : 1U, .number = next_, .count = count}});
+        }
+    }
+    [[nodiscard]] Arbiter::Settings settings() const { return {kWait, kPatience, 0, format_, 2}; }
+    [[nodiscard]] std::vector<std::byte> bytes_of(std::size_t packet) const {
+        return Arbitration::timed_bytes(packet, static_cast<std::uint64_t>(packets_[packet].at.ns()));
+    }
+    [[nodiscard]] std::int64_t stamp_of(std::uint16_t source, std::size_t packet) const {
+        return packets_[packet].at.ns() + (source == 1 ? skew_ns_ : 0);
+    }
+    void deliver(Arbitration& merger, std::uint16_t source, std::size_t packet) const {
+        merger.run_until(std::max(merger.now + protocol::Duration::us(1), packets_[packet].at));
+        merger.receive_from_source(source, packets_[packet].header, bytes_of(packet), stamp_of(source, packet));
+    }
+
+    /// The first source has brought what the journal has. One or both are read again, from a second before its end.
+    [[nodiscard]] std::string check_restarted_merger() {
+        const std::size_t last = one_of(
+            {restart_ - 2 + random_.below(6), restart_ + random_.below(250), random_.below(packets_.size() - 10)});
+        Arbitration merger(2, settings());
+        merger.now = packets_[last].at + protocol::Duration::s(one_of({1, 100, 20'000}));
+        merger.arbiter().resume({bytes_of(last), packets_[last].header, merger.now, stamp_of(0, last)},
+                                packets_[last].header.end());
+        const std::int64_t from_ns = stamp_of(0, last) - kClockSkewMax.ns();
+        const auto first = static_cast<std::uint16_t>(random_.below(2));
+        const std::size_t lag = one_of({std::size_t{0}, std::size_t{40}, packets_.size()});
+        for (std::size_t packet = 0; packet != packets_.size() + lag; ++packet) {
+            for (const auto& [source, its] : {std::pair(first, packet), {first == 0 ? 1 : 0, packet - lag}}) {
+                if (its < packets_.size() && stamp_of(source, its) >= from_ns) {
+                    deliver(merger, source, its);
+                }
+            }
+        }
+        return follow(merger, last + 1);
+    }
+
+    [[nodiscard]] std::string follow(Arbitration& merger, std::size_t first) const {
+        merger.run_until(merger.now + kPatience * 2);
+        auto decision = merger.decisions.begin();
+        const auto takes = [&](Arbiter::Step::Kind kind, std::uint64_t mark) {
+            return decision != merger.decisions.end() && decision->kind == kind && (decision++)->mark == mark;
+        };
+        for (std::size_t packet = first; packet != packets_.size(); ++packet) {
+            if ((packet == restart_ && !takes(Arbiter::Step::Kind::restart, 0)) ||
+                !takes(Arbiter::Step::Kind::publish, packet)) {
+                return "something else comes in the place of packet " + std::to_string(packet);
+            }
+        }
+        return decision == merger.decisions.end() ? "" : "something follows the last packet";
+    }
+
+    protocol::Random random_;
+    Format format_;
+    std::int64_t skew_ns_ = 0;  ///< of the second source's clock
+    std::vector<Packet> packets_;
+    std::size_t restart_ = 0;  ///< the first packet of the second run
+    protocol::Time at_ = protocol::Time() + protocol::Duration::s(100);
+    std::uint64_t next_ = 900'000;
+};
+
+}  // namespace bowline::dataplane::ingest::test
