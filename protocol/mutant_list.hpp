@@ -502,6 +502,9 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     ingest_stale_send_time,  ///< the send times of the usual datagrams are not noted
     ingest_return_ignored,  ///< a line that returns in a later run stays in its own, if its numbers fit there
     ingest_source_backlog_restarts,  ///< what a source brings from before the journal's end can begin a run
+    ingest_unsequenced_after_resume,  ///< a restarted merger publishes the journal's last unsequenced datagrams again
+    ingest_unsequenced_forgotten,  ///< a source's copy of an unsequenced datagram that is forgotten is published
+    ingest_heartbeat_from_backlog,  ///< a source's old heartbeats are published again
     ingest_source_not_awaited,  ///< a hole waits no longer for another node's topic than for a line
     // Bonds (docs/PROTOCOL.md)
     bond_only_listens,          ///< a member that receives counts as working, although it cannot send

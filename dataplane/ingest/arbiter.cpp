@@ -18,7 +18,8 @@ Arbiter::Arbiter(const Settings& settings, std::span<std::byte> memory, IngestCo
             memory.subspan(kDatagramMax), progress_, waiting_, counters),
       wait_(settings.wait),
       retransmission_wait_(std::max(settings.wait, settings.retransmission_wait)),
-      heartbeats_(settings.format, counters.lines.size()),
+      unsequenced_(settings.source_lines),
+      heartbeats_(settings.format, counters.lines.size(), settings.source_lines),
       sources_(settings.source_lines, retransmission_wait_),
       backlog_(settings.source_lines),
       trimmed_(memory.first(kDatagramMax)) {
@@ -32,8 +33,8 @@ void Arbiter::resume(const Datagram& last, std::uint64_t next) {
     progress_.place = {last.header.session, protocol::mutated("ingest_resume_repeats") ? last.header.number : next};
     counters_.next.store(next, std::memory_order_relaxed);
     backlog_.resume({runs_.facts().mark_of(last), last.stamp_ns}, progress_.place);
-    if (last.header.is_heartbeat() && ends_session(runs_.facts().format, last.bytes)) {
-        heartbeats_.on_published(last, progress_.run);
+    if (last.header.is_heartbeat()) {
+        heartbeats_.resume(last, progress_.run);
     }
 }
 

@@ -74,6 +74,10 @@ public:
     /// Goes on where an earlier process has stopped. Before any datagram. `last`: the last datagram that it published,
     /// apart from unsequenced ones, with its `stamp_ns` of then and the `at` of now. `next`: the number it expected.
     void resume(const Datagram& last, std::uint64_t next);
+    /// Likewise, with sources: see UnsequencedFilter::resume().
+    void resume_unsequenced(std::span<const UnsequencedFilter::Journaled> journaled, std::int64_t from_ns) {
+        unsequenced_.resume(journaled, from_ns);
+    }
 
     /// on_datagram() and on_published() for a datagram that continues both its line and the sequence, while nothing
     /// waits. The caller publishes it, and counts the line's win. False, with nothing changed, for any other.

@@ -111,7 +111,8 @@ Result<topics::Topic*> IngestStart::publish(const IngestConfig& ingest, topics::
     settings.has_timestamps = true;
     const auto read_tail = [&](journal::Disk& disk, const std::string& path,
                                std::uint64_t end) -> journal::Outcome<void> {
-        const journal::Outcome<topics::FeedTail> found = topics::read_feed_tail(disk, path, end, format_of(ingest));
+        const journal::Outcome<topics::FeedTail> found =
+            topics::read_feed_tail(disk, path, end, format_of(ingest), !sources_of(ingest).empty());
         BOWLINE_TRY(found);
         tail = *found;
         return {};

@@ -298,6 +298,42 @@ TEST_F(PitchSources, AMergerThatRestartsInAnOpeningBurstRepeatsNothing) {
     EXPECT_EQ(first_difference(), "");
 }
 
+TEST_F(PitchSources, ARestartedMergerRepeatsNoDatagramWithoutANumber) {
+    start_handler(1, true);
+    start_handler(2, true);
+    start_desk(true);
+    bring_numbers(1, 10);
+    bring(0, 1, "first definition");
+    bring(10, 0, "");
+    bring(0, 1, "second definition");
+    world.run_for(200ms);
+    world.crash("feed1");  // the other's copies have arrived later than those in the journal
+    world.crash("desk");
+    bring(0, 1, "third definition");
+    world.restart("desk");
+    world.run_for(2s);
+    bring(10, 0, "");
+    world.run_for(1s);
+    EXPECT_EQ(first_difference(), "");
+}
+
+TEST_F(PitchSources, AReturningSourceRepeatsNoDatagramWithoutANumber) {
+    start_handler(1, true);
+    start_handler(2, true);
+    start_desk(false);
+    bring_numbers(1, 10);
+    world.partition({"feed2"}, {"desk"});
+    for (int definition = 0; definition != 5000; ++definition) {
+        bring(0, 1, "definition " + std::to_string(definition));
+    }
+    world.run_for(40s);
+    world.crash("feed1");
+    bring(0, 1, "only the second has this");
+    world.heal();
+    world.run_for(20s);
+    EXPECT_EQ(first_difference(), "");
+}
+
 /// Each handler's line has its own framing and losses, and the links lose packets. The handlers are killed in turn.
 TEST(SourceSeeds, GiveEachMessageOnceAndAGapOnlyWhereAllHaveOne) {
     for (const std::uint64_t seed : seeds(30)) {

@@ -60,6 +60,41 @@ journal::Outcome<std::uint64_t> follow_to(std::uint64_t end, journal::Reader& re
     return messages;
 }
 
+/// Searches backwards from `end`, until it has all that a source with a fast clock can bring again.
+journal::Outcome<void> read_unsequenced(std::uint64_t end, journal::Reader& reader, FeedTail& tail,
+                                        const dataplane::ingest::Format& format) {
+    const std::int64_t wanted_ns =
+        std::max<std::int64_t>(tail.sources_from_ns() - dataplane::ingest::kClockSkewMax.ns(), 0);
+    std::vector<std::byte> buffer;
+    tail.unsequenced_from_ns = tail.last_stamp_ns;
+    for (std::uint64_t from = end;
+         from > reader.head().first && end - from < kSearchedMessagesMax && tail.unsequenced_from_ns >= wanted_ns;) {
+        from -= std::min(from - reader.head().first, end - from + 1);
+        tail.unsequenced.clear();
+        for (reader.seek(from); reader.position() < end;) {
+            const journal::Outcome<journal::Item> item = reader.next_growing(buffer);
+            if (item.may_pass()) {
+                return item.fault();
+            }
+            if (!item || (item->kind != journal::Item::Kind::batch && item->kind != journal::Item::Kind::gap)) {
+                break;
+            }
+            for (journal::Bytes rest = item->records; !rest.empty();) {
+                const protocol::topics::RecordWord word = protocol::topics::word_of(rest.data());
+                const std::span bytes(rest.data() + word.message_offset(), word.length());
+                const std::int64_t stamp_ns = protocol::topics::stamp_of(rest.data()).value_or(0);
+                tail.unsequenced_from_ns = std::min(tail.unsequenced_from_ns, stamp_ns);
+                if (const auto header = dataplane::ingest::read_header(format, bytes);
+                    header && header->is_unsequenced && stamp_ns >= wanted_ns) {
+                    tail.unsequenced.push_back({dataplane::ingest::UnsequencedFilter::hash_of(bytes), stamp_ns});
+                }
+                rest = rest.subspan(word.size());
+            }
+        }
+    }
+    return {};
+}
+
 }  // namespace
 
 /// Only the last datagram with a number shows a source's place among the runs. So it is read again, unless the later
@@ -74,7 +109,7 @@ std::int64_t FeedTail::sources_from_ns() const {
 }
 
 journal::Outcome<FeedTail> read_feed_tail(journal::Disk& disk, const std::string& path, std::uint64_t end,
-                                          const dataplane::ingest::Format& format) {
+                                          const dataplane::ingest::Format& format, bool has_sources) {
     if (end == 1 || format.kind == dataplane::ingest::Format::Kind::none || protocol::mutated("r46_journal_ignored")) {
         return FeedTail();
     }
@@ -94,6 +129,9 @@ journal::Outcome<FeedTail> read_feed_tail(journal::Disk& disk, const std::string
             tail.lacks_later = tail.lacks_later || !messages;
             break;
         }
+    }
+    if (has_sources && format.has_unsequenced() && tail.last_stamp_ns > 0) {
+        BOWLINE_TRY(read_unsequenced(end, **reader, tail, format));
     }
     return tail;
 }

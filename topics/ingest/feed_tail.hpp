@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "dataplane/ingest/format.hpp"
+#include "dataplane/ingest/unsequenced_filter.hpp"
 #include "journal/disk.hpp"
 #include "journal/fault.hpp"
 
@@ -29,10 +30,13 @@ struct FeedTail {
     std::int64_t stamp_ns = 0;
     std::uint64_t next = 0;          ///< the exchange's
     std::int64_t last_stamp_ns = 0;  ///< of the last message, which may have no number; 0: there is none
+    /// With sources: the unsequenced datagrams that those may bring again, as far back as the journal can be read.
+    std::vector<dataplane::ingest::UnsequencedFilter::Journaled> unsequenced = {};
+    std::int64_t unsequenced_from_ns = 0;
 };
 
 /// Searches the journal log at `path` backwards from the number `end`. Returns only faults that may pass.
 journal::Outcome<FeedTail> read_feed_tail(journal::Disk& disk, const std::string& path, std::uint64_t end,
-                                          const dataplane::ingest::Format& format);
+                                          const dataplane::ingest::Format& format, bool has_sources = false);
 
 }  // namespace bowline::topics

@@ -50,6 +50,10 @@ Ingest::Ingest(Time now, TopicContext& node, MessageWriter& writer, Topic& topic
 
 void Ingest::go_on_from(FeedTail tail) {
     tail_ = std::move(tail);
+    if (settings_.sources != 0) {
+        has_unsequenced_ = !tail_.unsequenced.empty();
+        arbiter_->resume_unsequenced(std::exchange(tail_.unsequenced, {}), tail_.unsequenced_from_ns);
+    }
     if (tail_.state == FeedTail::State::none && arbiter_) {
         tail_.state = FeedTail::State::empty;
     }
