@@ -505,6 +505,8 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     ingest_unsequenced_after_resume,  ///< a restarted merger publishes the journal's last unsequenced datagrams again
     ingest_unsequenced_forgotten,  ///< a source's copy of an unsequenced datagram that is forgotten is published
     ingest_heartbeat_from_backlog,  ///< a source's old heartbeats are published again
+    ingest_source_night,  ///< a source that is read hours late is taken for a new day
+    ingest_source_joins_early,  ///< a source that has been passed over is read on before the last restart
     ingest_source_not_awaited,  ///< a hole waits no longer for another node's topic than for a line
     // Bonds (docs/PROTOCOL.md)
     bond_only_listens,          ///< a member that receives counts as working, although it cannot send

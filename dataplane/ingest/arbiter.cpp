@@ -14,7 +14,8 @@ Arbiter::Arbiter(const Settings& settings, std::span<std::byte> memory, IngestCo
     : send_time_end_(send_time_end(settings.format)),
       counters_(counters),
       waiting_(memory.subspan(bytes_for(counters.lines.size(), 0))),
-      runs_({settings.format, settings.wait, counters.lines.size() - settings.retransmission_lines},
+      runs_({settings.format, settings.wait, counters.lines.size() - settings.retransmission_lines,
+             settings.source_lines},
             memory.subspan(kDatagramMax), progress_, waiting_, counters),
       wait_(settings.wait),
       retransmission_wait_(std::max(settings.wait, settings.retransmission_wait)),
@@ -32,6 +33,7 @@ void Arbiter::resume(const Datagram& last, std::uint64_t next) {
     progress_.run = runs_.newest();
     progress_.place = {last.header.session, protocol::mutated("ingest_resume_repeats") ? last.header.number : next};
     counters_.next.store(next, std::memory_order_relaxed);
+    progress_.stamp_ns = last.stamp_ns;
     backlog_.resume({runs_.facts().mark_of(last), last.stamp_ns}, progress_.place);
     if (last.header.is_heartbeat()) {
         heartbeats_.resume(last, progress_.run);
@@ -115,13 +117,14 @@ void Arbiter::on_published(const Datagram& datagram) {
     if (header.is_heartbeat()) [[unlikely]] {
         heartbeats_.on_published(datagram, progress_.run);
         progress_.heartbeat_at = std::max(progress_.heartbeat_at, datagram.at);
+        progress_.stamp_ns = datagram.stamp_ns;
         return;
     }
     move_past(datagram);
 }
 
-bool Arbiter::passes_over(const Datagram& datagram) {
-    const bool is_old = backlog_.is_old({runs_.facts(), datagram});
+bool Arbiter::passes_over(const Datagram& datagram, std::int64_t wall_ns) {
+    const bool is_old = backlog_.is_old({runs_.facts(), datagram}, wall_ns);
     if (is_old) {
         counters_.duplicates.add();
     }
@@ -300,6 +303,7 @@ void Arbiter::take(const Step& step) {
             break;
         case Step::Kind::restart:
             counters_.restarts.add();
+            backlog_.on_restart(waiting_.lowest().stamp_ns);
             begin_run(step.first);
             note_sources_behind(waiting_.oldest().at);
             break;

@@ -74,6 +74,8 @@ public:
     /// Goes on where an earlier process has stopped. Before any datagram. `last`: the last datagram that it published,
     /// apart from unsequenced ones, with its `stamp_ns` of then and the `at` of now. `next`: the number it expected.
     void resume(const Datagram& last, std::uint64_t next);
+    /// Likewise: the sources' datagrams that have arrived before this are passed over.
+    void read_sources_from(std::int64_t stamp_ns) { backlog_.read_from(stamp_ns); }
     /// Likewise, with sources: see UnsequencedFilter::resume().
     void resume_unsequenced(std::span<const UnsequencedFilter::Journaled> journaled, std::int64_t from_ns) {
         unsequenced_.resume(journaled, from_ns);
@@ -97,7 +99,8 @@ public:
     [[nodiscard]] bool on_datagram(const Datagram& datagram);
     void on_published(const Datagram& datagram);
     /// Call before each datagram of a source. True if it is from the past, and has been counted as a duplicate.
-    [[nodiscard]] bool passes_over(const Datagram& datagram);
+    /// `wall_ns`: the present, since 1970.
+    [[nodiscard]] bool passes_over(const Datagram& datagram, std::int64_t wall_ns);
     /// Call after each datagram of a source, whatever has become of it.
     void on_source_heard(std::uint16_t line, protocol::Time at);
     /// It cannot be published now. poll() offers it again.
@@ -148,6 +151,7 @@ private:
         if (progress_.at < datagram.at) {
             progress_.at = datagram.at;
         }
+        progress_.stamp_ns = datagram.stamp_ns;
         lead_.on_published(datagram);
         counters_.next.store(progress_.place.next, std::memory_order_relaxed);
     }

@@ -20,6 +20,7 @@ struct Progress {
     Place place;
     protocol::Time at;            ///< when the latest datagram that has moved `place` was read
     protocol::Time heartbeat_at;  ///< likewise, the latest heartbeat that was published
+    std::int64_t stamp_ns = 0;    ///< when the last one of either kind had arrived
     Place left;                   ///< where the last gap or restart has left the numbers, in case they return
     std::uint64_t gap_end = 0;    ///< the number after the last gap of this run; 0: none
 

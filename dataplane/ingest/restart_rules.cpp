@@ -28,7 +28,8 @@ bool may_be_proved_old(const RunCase& it) {
 
 /// For how long nothing has been published, and no run has begun.
 protocol::Duration quiet_time(const RunCase& it) {
-    return it.datagram.at - std::max(it.facts.progress.quiet_since(), it.facts.history.back().began_at);
+    return it.facts.pause_before(it.datagram,
+                                 std::max(it.facts.progress.quiet_since(), it.facts.history.back().began_at));
 }
 
 // — by the session —

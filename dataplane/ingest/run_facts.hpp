@@ -1,6 +1,7 @@
 #pragma once
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -11,6 +12,7 @@
 #include "dataplane/ingest/progress.hpp"
 #include "dataplane/ingest/resume_point.hpp"
 #include "dataplane/ingest/run_history.hpp"
+#include "protocol/mutant.hpp"
 #include "protocol/time.hpp"
 
 namespace bowline::dataplane::ingest {
@@ -42,6 +44,15 @@ struct RunFacts {
                    now - std::max(other.heard_at, progress.at) > kUselessMax;
         });
     }
+    /// For how long the feed has paused before the datagram, if nothing was published after `since`. A source's
+    /// datagram may have arrived long before it is read.
+    [[nodiscard]] protocol::Duration pause_before(const Datagram& datagram, protocol::Time since) const {
+        if (datagram.line >= source_lines || protocol::mutated("ingest_source_night")) {
+            return datagram.at - since;
+        }
+        return std::min(datagram.at - since,
+                        protocol::Duration::ns(datagram.stamp_ns - std::max<std::int64_t>(progress.stamp_ns, 0)));
+    }
     /// Whether the last two runs look like the loops of a snapshot channel.
     [[nodiscard]] bool is_looping() const {
         const RunHistory::Record* const before = history.before(history.newest());
@@ -65,6 +76,7 @@ struct RunFacts {
     RunHistory history = {};
     const Format format;
     const protocol::Duration wait;
+    const std::size_t source_lines;  ///< the first of the lines
     const Progress& progress;
     std::optional<ResumePoint> resumed = {};  ///< until a line has got there, or another run has begun
     bool have_same_send_times = false;        ///< two lines of a format with loops have shown that

@@ -18,7 +18,10 @@ bool is_doubt(Verdict verdict) { return verdict == Verdict::restart || verdict =
 
 RunFinder::RunFinder(const Settings& settings, std::span<std::byte> memory, const Progress& progress,
                      ReorderBuffer& waiting, IngestCounters& counters)
-    : facts_{.format = settings.format, .wait = settings.wait, .progress = progress},
+    : facts_{.format = settings.format,
+             .wait = settings.wait,
+             .source_lines = settings.source_lines,
+             .progress = progress},
       regular_lines_(settings.regular_lines),
       waiting_(waiting),
       counters_(counters),
@@ -151,7 +154,7 @@ Run RunFinder::place(const RunCase& it, Verdict verdict) {
         return 0;
     }
     if (!is_copy) {
-        if (is_passed && datagram.at - std::max(line.heard_at, progress.quiet_since()) > kLagTimeMax) {
+        if (is_passed && facts_.pause_before(datagram, std::max(line.heard_at, progress.quiet_since())) > kLagTimeMax) {
             line.early_at = datagram.at;
         }
         advance(datagram);

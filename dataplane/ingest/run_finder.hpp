@@ -29,6 +29,7 @@ public:
         Format format;
         protocol::Duration wait;
         std::size_t regular_lines = 0;  ///< the first of the counters' lines. The others stay in no run
+        std::size_t source_lines = 0;   ///< the first of those
     };
 
     [[nodiscard]] static std::size_t bytes_for(std::size_t lines) {

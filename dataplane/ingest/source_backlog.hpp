@@ -1,7 +1,9 @@
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <vector>
 
 #include "dataplane/ingest/run_facts.hpp"
@@ -17,6 +19,8 @@ class SourceBacklog {
 public:
     explicit SourceBacklog(std::size_t sources) : sources_(sources) {}
 
+    /// All that has arrived before this is passed over.
+    void read_from(std::int64_t stamp_ns) { from_ns_ = stamp_ns; }
     /// The journal's last datagram with a number, and the number that was expected after it.
     void resume(const ResumePoint& journal, Progress::Place place) {
         journal_ = journal;
@@ -25,10 +29,23 @@ public:
             source.stage = Stage::unheard;
         }
     }
-    /// For each datagram of a source, in order: whether it is to be passed over.
-    [[nodiscard]] bool is_old(const RunCase& it) {
+    /// A restart is being published. The new run's first datagram has arrived then.
+    void on_restart(std::int64_t stamp_ns) { restarted_ns_ = std::max<std::int64_t>(stamp_ns, 0); }
+    /// For each datagram of a source, in order: whether it is to be passed over. Its stamp is not negative.
+    /// `wall_ns` is the present, which keeps a source with a wrong clock from shutting the others out.
+    [[nodiscard]] bool is_old(const RunCase& it, std::int64_t wall_ns) {
         Source& source = sources_[it.datagram.line];
-        if (source.stage != Stage::beyond && !it.header.is_unsequenced) {
+        const std::int64_t published_ns = std::max<std::int64_t>(std::min(it.facts.progress.stamp_ns, wall_ns), 0);
+        const bool is_stale = it.datagram.stamp_ns < std::max(from_ns_, published_ns - kLagTimeMax.ns());
+        if (it.header.is_unsequenced) {
+            return is_stale;
+        }
+        if (is_stale || (source.skipped && is_before_restart(it, *source.skipped))) {
+            source.skipped = it.header;
+            return true;
+        }
+        source.skipped.reset();
+        if (source.stage != Stage::beyond) {
             source.stage = stage_at(it, source.stage);
             return source.stage != Stage::beyond && !protocol::mutated("ingest_source_backlog_restarts");
         }
@@ -40,7 +57,18 @@ private:
     enum class Stage : std::uint8_t { unheard, in_earlier_run, behind, beyond };
     struct Source {
         Stage stage = Stage::beyond;
+        std::optional<Header> skipped = {};  ///< its last datagram with a number, if that was too old
     };
+
+    /// A line that skips ahead joins the newest run, so a source is passed over until it has got there too.
+    [[nodiscard]] bool is_before_restart(const RunCase& it, const Header& skipped) const {
+        if (!restarted_ns_ || it.datagram.stamp_ns - kClockSkewMax.ns() > *restarted_ns_ ||
+            protocol::mutated("ingest_source_joins_early")) {
+            return false;
+        }
+        return it.datagram.stamp_ns < *restarted_ns_ - kClockSkewMax.ns() ||
+               (it.header.session == skipped.session && it.header.number >= skipped.number);
+    }
 
     [[nodiscard]] Stage stage_at(const RunCase& it, Stage before) const {
         const Mark& last = journal_.last;
@@ -69,6 +97,8 @@ private:
     std::vector<Source> sources_;
     ResumePoint journal_;
     Progress::Place resumed_at_;
+    std::int64_t from_ns_ = 0;
+    std::optional<std::int64_t> restarted_ns_;
 };
 
 }  // namespace bowline::dataplane::ingest

@@ -334,6 +334,24 @@ TEST_F(PitchSources, AReturningSourceRepeatsNoDatagramWithoutANumber) {
     EXPECT_EQ(first_difference(), "");
 }
 
+TEST_F(PitchSources, ASourceThatReturnsHoursLaterBeginsNoNewDay) {
+    start_handler(1, true);
+    start_desk(false, line_of(2) + ",cboe@feed1");
+    bring_numbers(1, 100);
+    world.partition({"feed1"}, {"desk"});
+    bring(0, 1, "definition");
+    for (std::uint32_t number = 100; number != 1300; number += 100) {
+        world.run_for(10s);
+        bring_numbers(number, number + 100, 10);
+    }
+    world.run_for(61min);
+    world.heal();
+    world.run_for(20s);
+    EXPECT_THAT(lines_of_desk(), ::testing::HasSubstr(R"("duplicates":220)")) << "all of the source has been read";
+    bring_numbers(1300, 1310);
+    EXPECT_EQ(first_difference(), "");
+}
+
 /// Each handler's line has its own framing and losses, and the links lose packets. The handlers are killed in turn.
 TEST(SourceSeeds, GiveEachMessageOnceAndAGapOnlyWhereAllHaveOne) {
     for (const std::uint64_t seed : seeds(30)) {

@@ -51,6 +51,7 @@ Ingest::Ingest(Time now, TopicContext& node, MessageWriter& writer, Topic& topic
 void Ingest::go_on_from(FeedTail tail) {
     tail_ = std::move(tail);
     if (settings_.sources != 0) {
+        arbiter_->read_sources_from(tail_.sources_from_ns());
         has_unsequenced_ = !tail_.unsequenced.empty();
         arbiter_->resume_unsequenced(std::exchange(tail_.unsequenced, {}), tail_.unsequenced_from_ns);
     }
@@ -90,8 +91,9 @@ bool Ingest::on_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_
     return false;
 }
 
-[[gnu::flatten]] void Ingest::on_source_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_t line) {
-    if (passes_over(arrival, line)) {
+[[gnu::flatten]] void Ingest::on_source_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_t line,
+                                                 std::int64_t wall_ns) {
+    if (passes_over(arrival, line, wall_ns)) {
         counters_.lines[line].packets.add();
         counters_.lines[line].heard_at_ns.store(arrival.at.ns(), std::memory_order_relaxed);
     } else {
@@ -100,8 +102,8 @@ bool Ingest::on_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_
     arbiter_->on_source_heard(line, arrival.at);
 }
 
-[[gnu::flatten, gnu::noinline]] bool Ingest::passes_over(const dataplane::ingest::Arrival& arrival,
-                                                         std::uint16_t line) {
+[[gnu::flatten, gnu::noinline]] bool Ingest::passes_over(const dataplane::ingest::Arrival& arrival, std::uint16_t line,
+                                                         std::int64_t wall_ns) {
     const std::span bytes(arrival.bytes, arrival.size);
     const std::optional<dataplane::ingest::Header> header = dataplane::ingest::read_header(settings_.format, bytes);
     if (!header) {
@@ -111,7 +113,7 @@ bool Ingest::on_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_
     if (tail_.state == FeedTail::State::found) {
         resume(datagram);
     }
-    return arbiter_->passes_over(datagram);
+    return arbiter_->passes_over(datagram, wall_ns);
 }
 
 [[gnu::noinline]] bool Ingest::arbitrate(const dataplane::ingest::Datagram& datagram, Phase phase) {

@@ -77,8 +77,8 @@ public:
     /// `arrival` has a timestamp. `line` is counted within this ingest. `heard_at` is by the node's clock, which a
     /// capture's times are not. Returns whether it has left something waiting.
     bool on_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_t line, const Time& heard_at, Phase phase);
-    /// The same for a line that is another ingest's topic.
-    void on_source_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_t line);
+    /// The same for a line that is another ingest's topic. The stamp is not negative.
+    void on_source_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_t line, std::int64_t wall_ns);
     /// Publishes and reports what has waited long enough at `now`.
     void serve(Time now, Phase phase);
     /// Publishes all that waits. What the topic has no room for is reported as a gap.
@@ -131,7 +131,7 @@ private:
     /// on_datagram() for one that is not simply the next, or finds no room.
     bool arbitrate(const dataplane::ingest::Datagram& datagram, Phase phase);
     /// Whether a source's datagram is from the past.
-    bool passes_over(const dataplane::ingest::Arrival& arrival, std::uint16_t line);
+    bool passes_over(const dataplane::ingest::Arrival& arrival, std::uint16_t line, std::int64_t wall_ns);
     /// Needs room.
     void append(std::span<const std::byte> bytes, const std::int64_t& stamp_ns, bool may_add_item);
     [[nodiscard]] bool add_item(Feed& feed, const std::byte* record, std::size_t bytes);

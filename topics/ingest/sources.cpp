@@ -11,8 +11,7 @@ IngestSources::IngestSources(TopicContext& node, Subscribing& subscribing, std::
                              std::int64_t (*wall_ns)())
     : node_(node), subscribing_(subscribing), wall_ns_(wall_ns) {
     for (const IngestSource& source : sources) {
-        const std::size_t first = sources_.size() - source.to.line;
-        sources_.push_back({source, 0, first, source.to.ingest->sources_from_ns()});
+        sources_.push_back({source});
     }
     if (!empty()) {
         collected_.resize(node.items.capacity());  // which touches its room
@@ -45,21 +44,14 @@ Ingest& IngestSources::deliver(Time now, const Item& item) {
     source.label = item.label;
     if (item.is_message()) {
         const std::int64_t wall_ns = wall_ns_();
-        std::int64_t& floor_ns = sources_[source.first].floor_ns;
         const std::byte* record = item.bytes;
         for (std::uint32_t left = item.count; left != 0; --left) {
             const protocol::topics::RecordWord word = protocol::topics::word_of(record);
-            const std::int64_t stamp_ns = protocol::topics::stamp_of(record).value_or(wall_ns);
-            if (stamp_ns >= floor_ns) {
-                ingest.on_source_datagram(
-                    {.bytes = record + word.message_offset(), .at = now, .stamp_ns = stamp_ns, .size = word.length()},
-                    source.to.line);
-                // A backlog from much earlier fills no hole, and the arbiter could take it for a new run.
-                if (!ingest.has_waiting()) {
-                    const std::int64_t reached_ns = std::clamp<std::int64_t>(stamp_ns, 0, wall_ns);
-                    floor_ns = std::max(floor_ns, reached_ns - dataplane::ingest::kLagTimeMax.ns());
-                }
-            }
+            const std::int64_t stamp_ns =
+                std::max<std::int64_t>(protocol::topics::stamp_of(record).value_or(wall_ns), 0);
+            ingest.on_source_datagram(
+                {.bytes = record + word.message_offset(), .at = now, .stamp_ns = stamp_ns, .size = word.length()},
+                source.to.line, wall_ns);
             record += word.size();
         }
     } else {

@@ -44,9 +44,7 @@ public:
 
 private:
     struct Source : IngestSource {
-        Label label = 0;            ///< of its feed, when that last had an item
-        std::size_t first = 0;      ///< the first source of its ingest, which has the next field for all
-        std::int64_t floor_ns = 0;  ///< datagrams that arrived before this are passed over
+        Label label = 0;  ///< of its feed, when that last had an item
     };
 
     Ingest& deliver(Time now, const Item& item);

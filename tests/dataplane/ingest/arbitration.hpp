@@ -63,7 +63,7 @@ public:
     /// `stamp_ns`: when it has arrived at the source.
     void receive_from_source(std::uint16_t line, const Header& header, std::span<const std::byte> bytes,
                              std::int64_t stamp_ns) {
-        if (const Datagram datagram{bytes, header, now, stamp_ns, line}; !arbiter_.passes_over(datagram)) {
+        if (const Datagram datagram{bytes, header, now, stamp_ns, line}; !arbiter_.passes_over(datagram, now.ns())) {
             receive_datagram(datagram);
         }
         arbiter_.on_source_heard(line, now);

@@ -121,7 +121,7 @@ private:
                 deliver(merger, 1, packet);
             }
         }
-        merger.run_until(merger.now + protocol::Duration::s(one_of({1, 40})));
+        merger.run_until(merger.now + protocol::Duration::s(one_of({1, 40, 4000, 20'000})));
         for (std::size_t packet = away_from; packet != packets_.size(); ++packet) {
             deliver(merger, 1, packet);
         }
