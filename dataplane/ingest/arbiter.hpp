@@ -103,6 +103,13 @@ public:
     [[nodiscard]] bool passes_over(const Datagram& datagram, std::int64_t wall_ns);
     /// Call after each datagram of a source, whatever has become of it.
     void on_source_heard(std::uint16_t line, protocol::Time at);
+    /// A source is not being read, which is not its fault.
+    void on_source_unread(std::uint16_t line, protocol::Time at) { sources_.on_unread(line, at); }
+    /// Whether the line has passed a hole that still waits for a source.
+    [[nodiscard]] bool is_ahead(std::uint16_t line, protocol::Time now) const {
+        return !waiting_.empty() && has_passed(runs_.line(line), waiting_.lowest()) &&
+               sources_deadline(waiting_.lowest()) > now;
+    }
     /// It cannot be published now. poll() offers it again.
     void keep(const Datagram& datagram) { store(datagram, progress_.run); }
 
@@ -119,6 +126,7 @@ public:
     [[nodiscard]] bool has_waiting() const { return !waiting_.empty() || runs_.is_holding(); }
     /// The next datagrams are dropped unless steps are taken.
     [[nodiscard]] bool is_nearly_full() const { return waiting_.is_nearly_full(); }
+    [[nodiscard]] bool is_half_full() const { return waiting_.is_half_full(); }
     /// When poll() has a step, if it has none now, or when there is a hole() that was none at the last poll().
     [[nodiscard]] protocol::Time deadline() const;
 

@@ -38,6 +38,7 @@ public:
     [[nodiscard]] bool is_nearly_full() const {
         return ring_.size() - (head_ - tail_) < 3 * (sizeof(Entry) + kDatagramMax);
     }
+    [[nodiscard]] bool is_half_full() const { return head_ - tail_ > ring_.size() / 2; }
     /// False if there is no room.
     [[nodiscard]] bool add(const Datagram& datagram, Run run);
     void clear() { count_ = head_ = tail_ = 0; }

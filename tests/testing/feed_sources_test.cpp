@@ -256,7 +256,9 @@ struct PitchSources : TwoHandlers, ::testing::Test {
         }
         bytes += body;
         for (const int handler : {1, 2}) {
-            world.send_datagram(line_of(handler), std::as_bytes(std::span(bytes)));
+            if (handler != deaf_handler) {
+                world.send_datagram(line_of(handler), std::as_bytes(std::span(bytes)));
+            }
             world.run_for(200us);
         }
         if (is_due) {
@@ -281,6 +283,7 @@ struct PitchSources : TwoHandlers, ::testing::Test {
 
     Node<PitchReader> reader;
     std::vector<std::string> due;
+    int deaf_handler = 0;  ///< its line loses everything
 };
 
 TEST_F(PitchSources, AMergerThatRestartsInAnOpeningBurstRepeatsNothing) {
@@ -350,6 +353,102 @@ TEST_F(PitchSources, ASourceThatReturnsHoursLaterBeginsNoNewDay) {
     EXPECT_THAT(lines_of_desk(), ::testing::HasSubstr(R"("duplicates":220)")) << "all of the source has been read";
     bring_numbers(1300, 1310);
     EXPECT_EQ(first_difference(), "");
+}
+
+TEST_F(PitchSources, AMergerWhoseJournalIsSlowerThanItsSourcesHasNoGap) {
+    start_handler(1, true);
+    start_handler(2, true);
+    start_desk(true, "cboe@feed1,cboe@feed2 history=64KiB buffer=64KiB");
+    bring_numbers(1, 10);
+    world.run_for(200ms);
+    world.crash("desk");
+    bring_numbers(10, 300'010, 200);
+    world.restart("desk");
+    world.begin_fault({.kind = BOWLINE_FAULT_SLOW_DISK, .nodes = {"desk"}, .time = 100ms});
+    world.run_for(5s);
+    world.heal();  // the reader has fallen behind, and reads the journal
+    world.run_for(1s);
+    EXPECT_EQ(first_difference(), "");
+    EXPECT_THAT(lines_of_desk(), ::testing::HasSubstr(R"("dropped":0)"));
+}
+
+/// The first source has holes that only the second can fill, and the merger's disk is full now and then.
+TEST_F(PitchSources, AFullDiskOfTheMergerLosesNothingThatASourceHas) {
+    start_handler(1, true);
+    start_handler(2, true);
+    start_desk(true, "cboe@feed1,cboe@feed2 history=64KiB buffer=64KiB");
+    world.set_link("feed2", "desk", {.delay = 20ms});
+    std::uint32_t number = 1;
+    for (const auto full_for : {100ms, 15'000ms, 1000ms}) {
+        bring_numbers(number, number + 200, 200);
+        number += 200;
+        world.run_for(100ms);
+        world.set_disk_full("desk");
+        for (int datagram = 1; datagram <= 600; ++datagram, number += 200) {
+            deaf_handler = datagram % 7 == 0 ? 1 : 0;
+            bring_numbers(number, number + 200, 200);
+            world.run_for(1ms);
+        }
+        world.run_for(full_for);
+        EXPECT_THAT(lines_of_desk(), ::testing::Not(::testing::HasSubstr(R"("down":true)")));
+        world.set_disk_full("desk", false);
+        world.run_for(15s);
+    }
+    EXPECT_EQ(first_difference(), "");
+}
+
+TEST_F(PitchSources, AHoleWaitsForASourceWhoseBacklogIsPassedOver) {
+    start_handler(1, true);
+    start_handler(2, true);
+    start_desk(false);
+    bring_numbers(1, 10);
+    world.partition({"feed2"}, {"desk"});
+    bring_numbers(10, 300'010, 200);
+    world.run_for(70s);
+    bring_numbers(300'010, 300'020);
+    world.heal();
+    world.set_link("feed2", "desk", {.delay = 1ms});
+    world.begin_fault(
+        {.kind = BOWLINE_FAULT_SLOW_LINK, .nodes = {"feed2"}, .bits_per_second = 2'000'000, .buffer_bytes = 20'000});
+    for (int left = 3000; lines_of_desk().find(R"("down":true)") != std::string::npos; world.run_for(10ms)) {
+        ASSERT_NE(--left, 0) << "the backlog does not begin";
+    }
+    deaf_handler = 1;
+    bring_numbers(300'020, 300'021);
+    deaf_handler = 0;
+    bring_numbers(300'021, 300'030);
+    world.run_for(10s);
+    EXPECT_EQ(first_difference(), "");
+}
+
+/// While the merger's disk is full, its sources restart or are cut off. One of them is an ingest of its own node.
+TEST_F(PitchSources, ASourceThatIsNotBeingReadMayRestartOrBeOnTheSameNode) {
+    start_handler(1, true);
+    Config config = pitch_node("desk", "cboe@feed1,own@desk history=64KiB buffer=64KiB", true);
+    config.ingests.push_back({.topic = "own", .format = "pitch", .lines = {line_of(2)}});
+    reader = world.start(config, [](Engine& engine) {
+        EXPECT_TRUE(engine.subscribe("cboe", {.from = From::first}));
+        return PitchReader();
+    });
+    world.run_for(1s);
+    bring_numbers(1, 201, 200);
+    std::uint32_t number = 201;
+    for (int round = 0; round != 4; ++round, number += 120'000) {
+        world.run_for(1s);
+        world.set_disk_full("desk");
+        deaf_handler = round == 0 ? 1 : 2;
+        bring_numbers(number, number + 120'000, 200);
+        world.run_for(1s);
+        if (round == 3) {
+            world.partition({"feed1"}, {"desk"});
+        } else if (round != 0) {
+            round == 1 ? world.crash("feed1") : world.stop("feed1");
+        }
+        world.run_for(10s);
+        world.heal();
+        world.run_for(20s);
+        ASSERT_EQ(first_difference(), "") << round;
+    }
 }
 
 /// Each handler's line has its own framing and losses, and the links lose packets. The handlers are killed in turn.

@@ -38,7 +38,9 @@ void FeedWatch::look(Time now) {
 
 /// After a pause of the process, the first look may come before a worker has read the device.
 void FeedWatch::look_for_silence(Time now, Watched& it) {
-    if (const std::uint64_t heard = well_formed_on_regular_lines(*it.ingest); std::exchange(it.heard, heard) != heard) {
+    const bool leaves_sources_unread = it.ingest->settings().sources != 0 && it.ingest->is_blocked();
+    if (const std::uint64_t heard = well_formed_on_regular_lines(*it.ingest);
+        std::exchange(it.heard, heard) != heard || leaves_sources_unread) {
         it.heard_at = now;
         it.was_quiet = it.is_silent = false;
         return;

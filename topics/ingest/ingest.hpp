@@ -96,6 +96,12 @@ public:
     [[nodiscard]] bool has_waiting() const { return arbiter_ && arbiter_->has_waiting(); }
     /// It has something to publish, and the topic or the application has no room. Only serve() tries again.
     [[nodiscard]] bool is_blocked() const { return is_blocked_; }
+    /// Whether that source should keep its next datagrams, which could only fill the buffer.
+    [[nodiscard]] bool is_congested_by(std::uint16_t line, Time now) const {
+        return arbiter_->is_half_full() && (is_blocked_ || arbiter_->is_ahead(line, now));
+    }
+    /// It is not being read for that reason.
+    void on_source_unread(std::uint16_t line, Time now) { arbiter_->on_source_unread(line, now); }
     /// It has left an event for a serve() after the reading.
     [[nodiscard]] bool owes_event() const { return owes_event_; }
     /// Whether a datagram of that size would be published or kept, and not dropped.

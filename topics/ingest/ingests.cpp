@@ -95,6 +95,7 @@ void Ingests::serve(Time now) {
     const bool puts_off = crowded_at_ == now && polls_put_off_ < kPollsPutOffMax;
     polls_put_off_ = puts_off ? polls_put_off_ + 1 : 0;
     Time due = earlier(play_captures(now), look_if_due(now));
+    due = earlier(due, sources_.read_on(now));
     for (Ingest* const ingest : waiting_) {
         if (ingest->has_waiting()) {
             const bool has_unread = puts_off || (unread_at_ == now && ingest->settings().sources != 0);

@@ -20,6 +20,8 @@ struct IngestSource {
 /// Gives ingests the messages of their sources. A source is read like any topic, whichever way it comes. Its items are
 /// taken away before the application gets any, and each message becomes a datagram of the line.
 ///
+/// A source that would fill its ingest's buffer keeps its messages, and the node's other topics are read meanwhile.
+///
 /// Thread: the application's. Pure; allocates only in the constructor.
 class IngestSources {
 public:
@@ -33,21 +35,28 @@ public:
     /// Hands those to their ingests, and calls `on_waiting(ingest)` for each that they leave with something waiting.
     template <typename OnWaiting>
     void deliver(Time now, OnWaiting&& on_waiting) {
-        for (const Item& item : collected_) {
-            if (Ingest& ingest = deliver(now, item); ingest.has_waiting()) {
-                on_waiting(ingest);
+        for (std::span rest(collected_); !rest.empty(); rest = rest.subspan(1)) {
+            if (Ingest* const ingest = rest.front().label != 0 ? &deliver_first(now, rest) : nullptr;
+                ingest != nullptr && ingest->has_waiting()) {
+                on_waiting(*ingest);
             }
         }
     }
+    /// Reads on where an ingest has room again. Call before the ingests are served. Returns when to call it again.
+    [[nodiscard]] Time read_on(Time now);
     /// Brings LineCounters::is_down up to date.
     void look();
 
 private:
     struct Source : IngestSource {
-        Label label = 0;  ///< of its feed, when that last had an item
+        Label label = 0;         ///< of its feed, when that last had an item
+        bool is_paused = false;  ///< its feed is closed until its ingest has room
     };
 
-    Ingest& deliver(Time now, const Item& item);
+    Ingest& deliver_first(Time now, std::span<Item> items);
+    /// Closes the feed, so that it goes on with its first message that is not handled, and clears the label of its
+    /// `items`. False if it cannot.
+    bool pause(Source& source, std::span<Item> items);
     void look_at(const Source& source) const;
 
     TopicContext& node_;
