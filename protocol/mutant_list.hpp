@@ -507,6 +507,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     ingest_heartbeat_from_backlog,  ///< a source's old heartbeats are published again
     ingest_source_night,  ///< a source that is read hours late is taken for a new day
     ingest_source_joins_early,  ///< a source that has been passed over is read on before the last restart
+    ingest_source_break_untold,  ///< nothing says that every source may lack the end of a run
     ingest_source_not_awaited,  ///< a hole waits no longer for another node's topic than for a line
     // Bonds (docs/PROTOCOL.md)
     bond_only_listens,          ///< a member that receives counts as working, although it cannot send

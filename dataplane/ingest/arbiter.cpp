@@ -23,6 +23,7 @@ Arbiter::Arbiter(const Settings& settings, std::span<std::byte> memory, IngestCo
       heartbeats_(settings.format, counters.lines.size(), settings.source_lines),
       sources_(settings.source_lines, retransmission_wait_),
       backlog_(settings.source_lines),
+      ends_(settings.source_lines),
       trimmed_(memory.first(kDatagramMax)) {
     BOWLINE_CHECK(settings.source_lines + settings.retransmission_lines <= counters.lines.size());
 }
@@ -134,6 +135,7 @@ bool Arbiter::passes_over(const Datagram& datagram, std::int64_t wall_ns) {
 void Arbiter::on_source_heard(std::uint16_t line, protocol::Time at) {
     note_sources_behind(at);
     sources_.on_heard(line, at);
+    ends_.on_heard(line, runs_.line(line), progress_.run);
 }
 
 void Arbiter::note_sources_behind(protocol::Time at) {
@@ -201,14 +203,32 @@ Arbiter::Step Arbiter::publish_step(const ReorderBuffer::Entry& lowest) const {
     return {.kind = Step::Kind::publish, .datagram = rest.value_or(whole), .first = first};
 }
 
-Arbiter::Step Arbiter::restart_step(const ReorderBuffer::Entry& lowest) const {
+bool Arbiter::is_end_unseen(Run next) const {
     const RunFacts& facts = runs_.facts();
-    const RunHistory::Record* const record = facts.history.find(lowest.run);
+    if (marks_its_ends(facts.format)) {
+        return !heartbeats_.has_ended(progress_.run, progress_.place.next);
+    }
+    const RunHistory::Record* const record = facts.history.find(next);
+    const bool was_down = record != nullptr && record->began_unseen;
+    bool is_unseen = was_down;
+    for (std::size_t line = 0; line != runs_.regular_lines().size(); ++line) {
+        if (runs_.line(line).run() > progress_.run) {
+            if (line < sources_.size()
+                    ? !ends_.lacks_end(line, progress_.run) || protocol::mutated("ingest_source_break_untold")
+                    : !was_down) {
+                return false;
+            }
+            is_unseen = true;
+        }
+    }
+    return is_unseen;
+}
+
+Arbiter::Step Arbiter::restart_step(const ReorderBuffer::Entry& lowest) const {
     return {.kind = Step::Kind::restart,
             .first = runs_.first_number(lowest.run, lowest.header),
             .last = std::max<std::uint64_t>(progress_.place.next, 1) - 1,
-            .is_end_unseen = marks_its_ends(facts.format) ? !heartbeats_.has_ended(progress_.run, progress_.place.next)
-                                                          : record != nullptr && record->began_unseen};
+            .is_end_unseen = is_end_unseen(lowest.run)};
 }
 
 bool Arbiter::is_over(protocol::Duration wait, protocol::Time now) const {

@@ -14,6 +14,7 @@
 #include "dataplane/ingest/reorder_buffer.hpp"
 #include "dataplane/ingest/run_finder.hpp"
 #include "dataplane/ingest/source_backlog.hpp"
+#include "dataplane/ingest/source_ends.hpp"
 #include "dataplane/ingest/source_wait.hpp"
 #include "dataplane/ingest/unsequenced_filter.hpp"
 #include "protocol/time.hpp"
@@ -103,6 +104,8 @@ public:
     [[nodiscard]] bool passes_over(const Datagram& datagram, std::int64_t wall_ns);
     /// Call after each datagram of a source, whatever has become of it.
     void on_source_heard(std::uint16_t line, protocol::Time at);
+    /// Datagrams may be missing before the source's next one, for another reason than its lines.
+    void on_source_break(std::uint16_t line) { ends_.on_break(line, runs_.line(line), progress_.run); }
     /// A source is not being read, which is not its fault.
     void on_source_unread(std::uint16_t line, protocol::Time at) { sources_.on_unread(line, at); }
     /// Whether the line has passed a hole that still waits for a source.
@@ -139,6 +142,8 @@ private:
     [[nodiscard]] bool drop_if_known(const ReorderBuffer::Entry& lowest);
     [[nodiscard]] Step publish_step(const ReorderBuffer::Entry& lowest) const;
     [[nodiscard]] Step restart_step(const ReorderBuffer::Entry& lowest) const;
+    /// Whether the run that is being published may have had more, before the run `next` began.
+    [[nodiscard]] bool is_end_unseen(Run next) const;
     [[nodiscard]] bool has_retransmission_lines() const {
         return runs_.regular_lines().size() != counters_.lines.size();
     }
@@ -178,6 +183,7 @@ private:
     HeartbeatFilter heartbeats_;
     SourceWait sources_;
     SourceBacklog backlog_;
+    SourceEnds ends_;
     const std::span<std::byte> trimmed_;  ///< the bytes of the datagram that poll() has trimmed last
 };
 

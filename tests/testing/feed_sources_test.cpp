@@ -451,6 +451,87 @@ TEST_F(PitchSources, ASourceThatIsNotBeingReadMayRestartOrBeOnTheSameNode) {
     }
 }
 
+TEST_F(PitchSources, TheDropsOfASourceAreReportedUnlessAnotherIsWhole) {
+    const auto handler = world.start(pitch_node("feed1", line_of(1) + " history=64KiB buffer=64KiB", true), record);
+    start_handler(2, false);
+    start_desk(false);
+    std::uint32_t number = 1;
+    int definitions = 0;
+    const auto overflow_first = [&] {
+        bring(0, 1, "definition " + std::to_string(++definitions));
+        world.set_disk_full("feed1");
+        for (int left = 400; left != 0; --left) {
+            bring(0, 1, std::to_string(++definitions) + std::string(800, '.'));
+        }
+        world.set_disk_full("feed1", false);
+        for (int second = 0; second != 20; ++second, ++number) {
+            bring_numbers(number, number + 1);
+            world.run_for(1s);
+        }
+    };
+    overflow_first();
+    ASSERT_NE(handler->find(Kind::feed_incomplete), nullptr);
+    EXPECT_EQ(first_difference(), "");
+
+    world.crash("feed2");
+    world.run_for(1min);
+    reader->seen.clear();
+    due.clear();
+    overflow_first();
+    std::size_t accounted = 0;
+    for (const std::string& it : reader->seen) {
+        accounted += it.starts_with("feed_incomplete 0-") ? std::stoull(it.substr(18)) : 1;
+    }
+    EXPECT_LT(reader->seen.size(), due.size());
+    EXPECT_EQ(accounted, due.size());
+}
+
+TEST_F(PitchSources, AGapInTheTopicOfTheLastSourceIsReported) {
+    start_handler(1, false, " history=64KiB");
+    start_desk(false, "cboe@feed1");
+    deaf_handler = 2;
+    bring_numbers(1, 100);
+    world.partition({"feed1"}, {"desk"});
+    world.run_for(1min);
+    bring_numbers(100, 110, 1, false);
+    for (int left = 400; left != 0; --left) {
+        bring(0, 1, std::to_string(left) + std::string(800, '.'), false);
+    }
+    world.heal();
+    world.run_for(20s);
+    due.insert(due.end(), {"feed_incomplete 0-410", "feed_incomplete 100-0", "ingest_restarted 1-99"});
+    bring(1, 1, "\2b");
+    bring(2, 1, "\2b");
+    world.run_for(1s);
+    EXPECT_EQ(first_difference(), "");
+}
+
+TEST_F(PitchSources, ASourceThatWasDownAtARestartIsReportedUnlessAnotherWasUp) {
+    start_handler(1, true);
+    start_handler(2, true);
+    start_desk(false);
+    bring_numbers(1, 100);
+    for (const bool is_last_source : {false, true}) {
+        world.run_for(5s);
+        world.crash("feed1");
+        world.run_for(2min);
+        world.restart("feed1");
+        world.run_for(5s);
+        if (is_last_source) {
+            due.emplace_back("feed_incomplete 100-0");
+        }
+        due.emplace_back("ingest_restarted 1-99");
+        for (std::uint32_t number = 1; number != 100; ++number) {
+            bring(number, 1, is_last_source ? "\2c" : "\2b");
+        }
+        world.run_for(1s);
+        EXPECT_EQ(first_difference(), "");
+        if (!is_last_source) {
+            world.crash("feed2");
+        }
+    }
+}
+
 /// Each handler's line has its own framing and losses, and the links lose packets. The handlers are killed in turn.
 TEST(SourceSeeds, GiveEachMessageOnceAndAGapOnlyWhereAllHaveOne) {
     for (const std::uint64_t seed : seeds(30)) {

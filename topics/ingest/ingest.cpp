@@ -296,10 +296,9 @@ void Ingest::report(const dataplane::ingest::Arbiter::Step& step, bool adds_even
         adds_event);
 }
 
-bool Ingest::report_drops(std::uint64_t count) {
-    if (arbiter_ && !has_unsequenced_) {
-        return true;
-    }
+bool Ingest::report_drops(std::uint64_t count) { return (arbiter_ && !has_unsequenced_) || report_missing(count); }
+
+bool Ingest::report_missing(std::uint64_t count) {
     if (!notices_.empty()) {
         return false;
     }

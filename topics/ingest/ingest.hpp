@@ -88,6 +88,10 @@ public:
     /// Reports that the node has dropped so many datagrams, if their loss may show as no gap. False if it has to be
     /// called again, because other notices are waiting.
     [[nodiscard]] bool report_drops(std::uint64_t count);
+    /// The same without that condition.
+    [[nodiscard]] bool report_missing(std::uint64_t count);
+    /// See Arbiter::on_source_break().
+    void on_source_break(std::uint16_t line) { arbiter_->on_source_break(line); }
     /// By the clock of the datagrams.
     [[nodiscard]] Time deadline() const {
         return earlier(arbiter_ ? arbiter_->deadline() : Time::never(),

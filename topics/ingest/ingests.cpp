@@ -112,7 +112,7 @@ void Ingests::serve(Time now) {
 Time Ingests::look_if_due(Time now) {
     if (look_at_ <= now) {
         look_at_ = now + kLookEvery;
-        sources_.look();
+        sources_.look(now);
         watch_.look(now);
     }
     return look_at_;
@@ -139,6 +139,7 @@ Time Ingests::play_captures(Time now) {
 void Ingests::begin_stop() {
     take_arrivals(node_.clock.now(Time()));
     is_stopping_ = true;
+    sources_.stop();
     for (Ingest* const ingest : parts_.live) {
         ingest->stop();
     }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <mutex>
+#include <optional>
 
 #include "protocol/topics/records.hpp"
 #include "topics/ingest/capture_player.hpp"
@@ -18,8 +19,11 @@ IngestSources::IngestSources(TopicContext& node, Subscribing& subscribing, std::
     if (!empty()) {
         collected_.resize(node.items.capacity());  // which touches its room
         collected_.clear();
+        started_ns_ = wall_ns_();
     }
-    look();
+    for (const Source& source : sources_) {
+        look_at(source);
+    }
 }
 
 bool IngestSources::collect() {
@@ -38,7 +42,6 @@ bool IngestSources::collect() {
     return !collected_.empty();
 }
 
-/// The source's own events are passed over: its datagrams show the arbiter the same.
 Ingest& IngestSources::deliver_first(Time now, std::span<Item> items) {
     const Item item = items.front();
     Feed& feed = subscribing_.feeds.at(item.label);
@@ -46,6 +49,7 @@ Ingest& IngestSources::deliver_first(Time now, std::span<Item> items) {
     Ingest& ingest = *source.to.ingest;
     source.label = item.label;
     if (!item.is_message()) {
+        on_event(source, item);
         look_at(source);
         subscribing_.progress.on_handled(now, item, item.count);
         return ingest;
@@ -58,6 +62,11 @@ Ingest& IngestSources::deliver_first(Time now, std::span<Item> items) {
         }
         const protocol::topics::RecordWord word = protocol::topics::word_of(record);
         const std::int64_t stamp_ns = std::max<std::int64_t>(protocol::topics::stamp_of(record).value_or(wall_ns), 0);
+        const bool had_loss = source.losses.loss().has_value();
+        source.losses.on_datagram(now, stamp_ns, wall_ns, ingest.sources_from_ns());
+        if (!had_loss && source.losses.loss()) {
+            judge_loss(now, source);
+        }
         ingest.on_source_datagram(
             {.bytes = record + word.message_offset(), .at = now, .stamp_ns = stamp_ns, .size = word.length()},
             source.to.line, wall_ns);
@@ -119,9 +128,75 @@ Time IngestSources::read_on(Time now) {
     return due;
 }
 
-void IngestSources::look() {
-    for (const Source& source : sources_) {
+/// The source's datagrams show the arbiter its gaps, restarts and overlaps, but not these.
+void IngestSources::on_event(Source& source, const Item& event) {
+    Ingest& ingest = *source.to.ingest;
+    const bool is_incomplete = event.kind == Item::Kind::feed_incomplete;
+    if (is_incomplete && event.number == 0) {
+        source.losses.on_missing(event.second, true);
+    } else if (event.kind == Item::Kind::gap) {
+        source.losses.on_missing(ingest.format().has_unsequenced() ? event.second - event.number + 1 : 0, false);
+        ingest.on_source_break(source.to.line);
+    } else if (is_incomplete || event.kind == Item::Kind::started || event.kind == Item::Kind::feed_started ||
+               (event.kind == Item::Kind::ingest_restarted && event.second == 0)) {
+        source.losses.on_started();
+        ingest.on_source_break(source.to.line);
+    }
+}
+
+void IngestSources::judge_loss(Time now, Source& source) {
+    using Cover = SourceLosses::Cover;
+    const std::optional<SourceLosses::Loss> loss = source.losses.loss();
+    if (!loss) {
+        return;
+    }
+    Ingest& ingest = *source.to.ingest;
+    Cover cover = cover_by_own_lines(now, ingest, *loss);
+    for (const Source& other : sources_) {
+        if (other.to.ingest == &ingest && &other != &source) {
+            cover = std::max(cover, other.losses.cover_for(*loss, now, ingest.counters().lines[other.to.line].is_down));
+        }
+    }
+    if (cover == Cover::whole || (cover == Cover::none && ingest.report_missing(loss->count))) {
+        source.losses.on_settled();
+    }
+}
+
+/// The ingest reports their drops in any case.
+SourceLosses::Cover IngestSources::cover_by_own_lines(Time now, Ingest& ingest, const SourceLosses::Loss& loss) const {
+    const IngestSettings& settings = ingest.settings();
+    const std::span lines = std::span(ingest.counters().lines)
+                                .first(settings.lines.size() - settings.retransmissions.lines)
+                                .subspan(settings.sources);
+    if (lines.empty() || started_ns_ - dataplane::ingest::kClockSkewMax.ns() > loss.from_ns) {
+        return SourceLosses::Cover::none;
+    }
+    const auto is_alive = [&](const dataplane::ingest::LineCounters& line) {
+        return line.packets.get() != 0 && line.heard_at_ns >= (loss.seen_at - dataplane::ingest::kClockSkewMax).ns();
+    };
+    if (std::ranges::any_of(lines, is_alive)) {
+        return SourceLosses::Cover::whole;
+    }
+    return now - loss.seen_at < SourceLosses::kKnownWithin ? SourceLosses::Cover::undecided : SourceLosses::Cover::none;
+}
+
+void IngestSources::look(Time now) {
+    for (Source& source : sources_) {
         look_at(source);
+        if (source.to.ingest->counters().lines[source.to.line].is_down) {
+            source.losses.on_down(now, wall_ns_());
+        }
+    }
+    for (Source& source : sources_) {
+        judge_loss(now, source);
+    }
+}
+
+void IngestSources::stop() {
+    for (const Source& source : sources_) {
+        if (const std::optional<SourceLosses::Loss>& loss = source.losses.loss()) {
+            static_cast<void>(source.to.ingest->report_missing(loss->count));
+        }
     }
 }
 

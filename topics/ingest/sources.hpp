@@ -7,6 +7,7 @@
 
 #include "topics/common/context.hpp"
 #include "topics/ingest/ingest.hpp"
+#include "topics/ingest/source_losses.hpp"
 #include "topics/subscribe/subscribing.hpp"
 
 namespace bowline::topics {
@@ -44,24 +45,33 @@ public:
     }
     /// Reads on where an ingest has room again. Call before the ingests are served. Returns when to call it again.
     [[nodiscard]] Time read_on(Time now);
-    /// Brings LineCounters::is_down up to date.
-    void look();
+    /// Brings LineCounters::is_down up to date, and reports the losses that no other line has covered.
+    void look(Time now);
+    /// Reports the losses that are still in doubt.
+    void stop();
 
 private:
     struct Source : IngestSource {
         Label label = 0;         ///< of its feed, when that last had an item
         bool is_paused = false;  ///< its feed is closed until its ingest has room
+        SourceLosses losses = {};
     };
 
     Ingest& deliver_first(Time now, std::span<Item> items);
     /// Closes the feed, so that it goes on with its first message that is not handled, and clears the label of its
     /// `items`. False if it cannot.
     bool pause(Source& source, std::span<Item> items);
+    static void on_event(Source& source, const Item& event);
+    /// Reports or forgets the source's loss, unless it is too early to tell.
+    void judge_loss(Time now, Source& source);
+    [[nodiscard]] SourceLosses::Cover cover_by_own_lines(Time now, Ingest& ingest,
+                                                         const SourceLosses::Loss& loss) const;
     void look_at(const Source& source) const;
 
     TopicContext& node_;
     Subscribing& subscribing_;
     std::int64_t (*const wall_ns_)();
+    std::int64_t started_ns_ = 0;  ///< since 1970
     std::vector<Source> sources_;
     std::vector<Item> collected_;
 };

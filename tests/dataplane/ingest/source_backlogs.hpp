@@ -35,7 +35,8 @@ public:
 
     /// The oracle. Returns the first promise that the arbiter breaks, or nothing.
     [[nodiscard]] std::string check() {
-        return random_.below(2) == 0 ? check_restarted_merger() : check_returning_source();
+        const std::uint64_t trouble = random_.below(5);
+        return trouble == 0 ? check_breaks() : trouble % 2 == 0 ? check_restarted_merger() : check_returning_source();
     }
 
 private:
@@ -126,6 +127,28 @@ private:
             deliver(merger, 1, packet);
         }
         return follow(merger, 0);
+    }
+
+    /// Each source has a break at the restart, has one earlier, or dies before it.
+    [[nodiscard]] std::string check_breaks() {
+        const std::array breaks_at = {one_of({restart_, restart_ - 20}), one_of({restart_, restart_ - 20})};
+        const std::size_t second_dead_from = one_of({restart_ - 5, packets_.size()});
+        Arbitration merger(2, settings());
+        for (std::size_t packet = 0; packet != packets_.size(); ++packet) {
+            for (std::uint16_t source = 0; source != (packet < second_dead_from ? 2 : 1); ++source) {
+                if (packet == breaks_at[source]) {
+                    merger.arbiter().on_source_break(source);
+                }
+                deliver(merger, source, packet);
+            }
+        }
+        const bool is_seen = breaks_at[0] != restart_ || (breaks_at[1] != restart_ && second_dead_from > restart_);
+        if (std::string fault = follow(merger, 0); !fault.empty() || marks_its_ends(format_)) {
+            return fault;
+        }
+        return std::ranges::any_of(merger.decisions, &Arbitration::Decision::is_end_unseen) == is_seen
+                   ? "the end of the run is wrongly reported as seen or unseen"
+                   : "";
     }
 
     [[nodiscard]] std::string follow(Arbitration& merger, std::size_t first) const {
