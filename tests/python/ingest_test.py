@@ -198,6 +198,19 @@ class Ingest(unittest.TestCase):
         self.command("pub", "x", "--replay", copy, "--speed", "max", "--wait-for", 1, *self.as_desk())
         self.until(lambda: told(self.items[backtest]) == due)
 
+    def test_the_ingests_program_learns_once_of_a_start_before_its_first_poll(self):
+        for start in None, "now", "first":
+            feed = self.node("feed", ingest=["x format=moldudp64 lines=%s:%d" % self.line])
+            if start:
+                feed.subscribe("x", start=start)
+            self.send([mold(100), mold(101)])
+            self.until(lambda: "FEED_STARTED" in self.kinds(feed))
+            self.send([mold(105)])
+            self.until(lambda: "INGEST_GAP" in self.kinds(feed))
+            self.assertEqual([it.first for it in self.items[feed]
+                              if getattr(it, "kind", None) == bowline.EventKind.FEED_STARTED], [100], start)
+            self.stop(feed)
+
     def test_a_session_whose_end_has_not_come_may_be_incomplete(self):
         end = b"SESSION001" + struct.pack(">QH", 3, 0xFFFF)
         self.play([mold(1), mold(2), end, mold(1, 2), mold(2, 2), mold(1, 3), mold(2, 3)])

@@ -130,12 +130,12 @@ bool Ingest::on_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_
         }
     } else if (publish(datagram, datagram.header.number)) [[likely]] {
         arbiter_->on_published(datagram);
-        return false;
+        return owed_start_.has_value();
     } else {
         arbiter_->keep(datagram);
         is_blocked_ = true;
     }
-    return arbiter_->has_waiting();
+    return has_waiting();
 }
 
 /// A capture that does not begin after the journal's end is played whole, as a new run of numbers.
@@ -227,6 +227,9 @@ inline bool Ingest::add_item(Feed& feed, const std::byte* record, std::size_t by
 [[gnu::noinline]] void Ingest::serve(Time now, Phase phase) {
     using Step = dataplane::ingest::Arbiter::Step;
     is_blocked_ = owes_event_ = false;
+    if (phase == Phase::after_reading && !node_.outbox.has_own()) {
+        report_owed_start();
+    }
     while (arbiter_) {
         const Step step = arbiter_->poll(now);
         if (step.kind == Step::Kind::none) {
@@ -283,6 +286,17 @@ bool Ingest::is_read_here() const {
     } else if (tail == FeedTail::State::empty && !protocol::mutated("r46_first_number_untold")) {
         // A frame of the node to itself may be opening a subscription, which would then get the event twice.
         report({protocol::topics::Notice::Kind::start, first, 0}, !is_read_here() && !node_.outbox.has_own());
+        if (arbiter_ && !is_read_here() && node_.outbox.has_own()) {
+            owed_start_ = {first, topic_.writer.next_number()};
+        }
+    }
+}
+
+void Ingest::report_owed_start() {
+    const std::optional<OwedStart> start = std::exchange(owed_start_, std::nullopt);
+    if (start && (!is_read_here() || topic_.subscribers.at(node_.self()).reading.first > start->message)) {
+        node_.items.push_back(
+            {.number = start->first, .label = topic_.label, .peer = node_.self(), .kind = Item::Kind::feed_started});
     }
 }
 

@@ -97,7 +97,7 @@ public:
         return earlier(arbiter_ ? arbiter_->deadline() : Time::never(),
                        requester_ ? requester_->deadline() : Time::never());
     }
-    [[nodiscard]] bool has_waiting() const { return arbiter_ && arbiter_->has_waiting(); }
+    [[nodiscard]] bool has_waiting() const { return arbiter_ && (arbiter_->has_waiting() || owed_start_); }
     /// It has something to publish, and the topic or the application has no room. Only serve() tries again.
     [[nodiscard]] bool is_blocked() const { return is_blocked_; }
     /// Whether that source should keep its next datagrams, which could only fill the buffer.
@@ -107,7 +107,7 @@ public:
     /// It is not being read for that reason.
     void on_source_unread(std::uint16_t line, Time now) { arbiter_->on_source_unread(line, now); }
     /// It has left an event for a serve() after the reading.
-    [[nodiscard]] bool owes_event() const { return owes_event_; }
+    [[nodiscard]] bool owes_event() const { return owes_event_ || owed_start_; }
     /// Whether a datagram of that size would be published or kept, and not dropped.
     [[nodiscard]] bool has_room_for(std::size_t size);
     [[nodiscard]] bool has_subscribers() const;
@@ -138,6 +138,12 @@ public:
     Feed* reader = nullptr;
 
 private:
+    /// The beginning of the feed, while it is not known whether the application gets it with that message of the topic.
+    struct OwedStart {
+        std::uint64_t first;
+        std::uint64_t message;
+    };
+
     /// on_datagram() for one that is not simply the next, or finds no room.
     bool arbitrate(const dataplane::ingest::Datagram& datagram, Phase phase);
     /// Whether a source's datagram is from the past.
@@ -153,6 +159,7 @@ private:
     void resume(const dataplane::ingest::Datagram& first);
     /// For the first datagram with a number, unless it goes on from the journal.
     void report_beginning(FeedTail::State tail, std::uint64_t first);
+    void report_owed_start();
     /// For a gap or a restart.
     void report(const dataplane::ingest::Arbiter::Step& step, bool adds_event);
     void report(const protocol::topics::Notice& notice, bool adds_event);
@@ -173,6 +180,7 @@ private:
     dataplane::SpscRing<Report> reports_{16};
     protocol::topics::Notices notices_;  ///< for the next message
     FeedTail tail_;                      ///< until the first numbered datagram is published
+    std::optional<OwedStart> owed_start_;
     std::string failure_;
     std::atomic<bool> has_failed_{false};  ///< any thread may read `failure_`
 };

@@ -57,7 +57,7 @@ struct Interest {
     std::set<std::string, std::less<>> answered_by = {};  ///< the publishers that have answered for `wants_closed`
     /// Set if an ingest has made it, for that publisher's topic alone. The application gets nothing of that feed.
     std::string source = {};
-    std::optional<PeerIndex> only_from = {};              ///< it ignores the offers of other publishers
+    std::optional<PeerIndex> only_from = {};  ///< it ignores the offers of other publishers
 
     [[nodiscard]] bool selects() const { return keys || conflate_after != Duration(); }
 };
