@@ -36,6 +36,7 @@ constexpr std::uint32_t kFlagRecorded = 4;
 constexpr std::uint32_t kFlagDeliversSynced = 8;
 constexpr std::uint32_t kFlagStepped = 16;
 constexpr std::uint32_t kFlagEnded = 32;
+constexpr std::uint32_t kFlagFailed = 64;
 constexpr unsigned kStampShift = 8;
 constexpr std::size_t kHeadFixedBytes = 160;
 constexpr std::size_t kEpochBytes = 32;
@@ -219,6 +220,7 @@ std::vector<std::byte> encode(const Head& head) {
                                      (head.publishing.delivers_synced ? kFlagDeliversSynced : 0) |
                                      (head.is_recorded ? kFlagRecorded : 0) |
                                      (head.publishing.has_ended ? kFlagEnded : 0) |
+                                     (head.publishing.has_failed ? kFlagFailed : 0) |
                                      (head.clock_steps.empty() ? 0 : kFlagStepped) | head.stamp << kStampShift);
     std::byte* at =
         put_words(&bytes[kWordsAt],
@@ -247,6 +249,7 @@ Outcome<Head> decode_head(Bytes bytes) {
     head.is_sealed = (flags & kFlagSealed) != 0;
     head.is_recorded = (flags & kFlagRecorded) != 0;
     head.publishing.has_ended = (flags & kFlagEnded) != 0;
+    head.publishing.has_failed = (flags & kFlagFailed) != 0 && head.publishing.has_ended && !head.is_open;
     head.stamp = flags >> kStampShift;
     head.has_send_times = load_le32(&bytes[kVersionAt]) > kFirstFormatVersion;
     std::uint64_t epochs = 0;

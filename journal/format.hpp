@@ -75,10 +75,11 @@ struct Head {
     std::vector<Epoch> epochs;
     /// In a recording: the publisher's epochs that the log has not reached yet. Their `segment` and `serial` are 0.
     std::vector<Epoch> announced;
-    /// Of the last writer, if that was a publisher.
+    /// Of the last writer, if that was a publisher. A recorder notes only an end with `has_failed`.
     struct {
         bool delivers_synced = false;  ///< it delivers only synced messages
         bool has_ended = false;        ///< it has closed the topic. Only without `is_open`
+        bool has_failed = false;       ///< the topic's ingest has played an incomplete capture. Only with `has_ended`
     } publishing;
     std::vector<ClockStep> clock_steps;  ///< oldest first
     bool has_send_times = false;         ///< records may have a timestamp, so the head has format version 2

@@ -26,6 +26,7 @@ struct LogInfo {
     std::uint64_t id = 0;
     LogState state = LogState::closed;
     bool is_recorded = false;  ///< its last writer was a recorder
+    bool has_failed = false;   ///< see Head
     std::vector<Epoch> epochs;
     std::uint64_t first = 0;
     std::uint64_t end = 0;     ///< as a Reader finds it

@@ -573,7 +573,7 @@ Outcome<void> Writer::begin_closing(Syncing syncing) {
     return {};
 }
 
-Outcome<void> Writer::close(bool has_ended) {
+Outcome<void> Writer::close(bool has_ended, bool has_failed) {
     if (!head_.is_open && !fault_) {
         return {};
     }
@@ -581,9 +581,10 @@ Outcome<void> Writer::close(bool has_ended) {
     BOWLINE_TRY(sync());
     BOWLINE_TRY(note(begin_closing(Syncing::alone)));
     head_.publishing.has_ended = has_ended;
+    head_.publishing.has_failed = has_ended && has_failed;
     if (const auto stored = note(store_head()); !stored) {
         head_.is_open = true;
-        head_.publishing.has_ended = false;
+        head_.publishing.has_ended = head_.publishing.has_failed = false;
         head_.stamp = 0;
         return stored;
     }

@@ -119,8 +119,8 @@ public:
     Outcome<void> retain(std::uint64_t now_ns, std::uint64_t keep_from = UINT64_MAX, const TimeSlice& slice = {});
     /// Writes, syncs, and marks the end as clean. A publisher must first append or skip every number that it has given
     /// out, since the next writer goes on at end() in the same epoch. After a fault that may pass it is still open.
-    /// `has_ended`: see Head.
-    Outcome<void> close(bool has_ended = false);
+    /// `has_ended` and `has_failed`: see Head.
+    Outcome<void> close(bool has_ended = false, bool has_failed = false);
     /// Gives up the descriptors until the next write, unless something is not synced.
     void release_files();
 

@@ -224,7 +224,7 @@ Outcome<void> Writer::recover() {
         add_epoch(unused_epoch(head_, options_.epoch, random), end_);
     }
     head_.is_open = true;
-    head_.publishing.has_ended = false;
+    head_.publishing.has_ended = head_.publishing.has_failed = false;
     head_.is_recorded = options_.is_recorder;
     head_.publishing.delivers_synced = options_.delivers_synced;
     // A segment is never written again after an unclean end: whatever lies behind the cut stays, and stays dead.

@@ -198,6 +198,8 @@ void JournalRecorder::on_event(const Event& event, std::uint64_t first_wanted) {
             state_->recorder.on_gap({event.peer.name(), topic}, event.last + 1);
         } else if (event.kind == Event::Kind::topic_incomplete && event.last != 0) {
             state_->recorder.on_lost_end({event.peer.name(), topic}, event.first, event.last + 1);
+        } else if (event.kind == Event::Kind::ingest_failed) {
+            state_->recorder.on_failed({event.peer.name(), topic});
         } else if (!topic.empty() && event.kind == Event::Kind::topic_ended) {
             state_->recorder.on_ended({event.peer.name(), topic});
         } else if (event.kind == Event::Kind::peer_down) {

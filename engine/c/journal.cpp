@@ -19,6 +19,7 @@ static_assert(BOWLINE_JOURNAL_STATE_UNREADABLE == static_cast<int>(bowline::Jour
 static_assert(BOWLINE_ENTRY_RESTARTED == static_cast<int>(bowline::JournalEntry::Kind::restarted));
 static_assert(BOWLINE_ENTRY_INGEST_RESTARTED == static_cast<int>(bowline::JournalEntry::Kind::ingest_restarted));
 static_assert(BOWLINE_ENTRY_FEED_INCOMPLETE == static_cast<int>(bowline::JournalEntry::Kind::feed_incomplete));
+static_assert(BOWLINE_ENTRY_INGEST_FAILED == static_cast<int>(bowline::JournalEntry::Kind::ingest_failed));
 static_assert(BOWLINE_CAUSE_FOREIGN == static_cast<int>(bowline::JournalEntry::Cause::foreign));
 static_assert(BOWLINE_JOURNAL_HAS_KEY == bowline::JournalBatch::kHasKey);
 static_assert(BOWLINE_JOURNAL_HAS_SEND_TIME == bowline::JournalBatch::kHasSendTime);

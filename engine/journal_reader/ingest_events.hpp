@@ -13,7 +13,7 @@
 namespace bowline::engine::journal_reader {
 
 /// Makes entries of the Notices in a reader's next record, if the program has asked for them. Otherwise it names the
-/// first gap on standard error, since a reader has no diagnostic log.
+/// first gap and the first failure on standard error, since a reader has no diagnostic log.
 class IngestEvents {
 public:
     /// Only gaps and restarts, which are all that a program for 0.6.0 knows.
@@ -35,6 +35,16 @@ public:
         entry.number = notice.first;
         entry.last = notice.last;
         entry.bytes = {};
+    }
+    /// The reader has reached the end of a log whose ingest has failed. Returns whether that becomes an entry.
+    [[nodiscard, gnu::cold, gnu::noinline]] bool on_failure() {
+        if (!wants_all_ && !std::exchange(has_warned_of_failure_, true)) {
+            static_cast<void>(
+                std::fputs("bowline: warning: a journal ends early, because the capture that its ingest has played was "
+                           "incomplete; call report_feed_events\n",
+                           stderr));
+        }
+        return wants_all_;
     }
     /// The reader has moved to another record.
     void on_moved() { taken_ = 0; }
@@ -69,6 +79,7 @@ private:
     bool is_wanted_ = false;
     bool wants_all_ = false;
     bool has_warned_ = false;
+    bool has_warned_of_failure_ = false;
     std::size_t taken_ = 0;
 };
 

@@ -16,7 +16,10 @@ constexpr std::size_t kOpenFileAheadBytes = std::size_t{64} << 10U;
 }  // namespace
 
 MergeTrack::MergeTrack(const JournalLog& log, std::unique_ptr<journal::Reader> reader, Budget budget)
-    : log_(&log), reader_(std::move(reader)), budget_(budget) {
+    : log_(&log),
+      reader_(std::move(reader)),
+      budget_(budget),
+      has_failed_(reader_->head().publishing.has_failed && reader_->head().next == log.newest + 1) {
     reader_->respect_delivery();
     seek(log.oldest);
 }
@@ -28,6 +31,7 @@ void MergeTrack::seek(std::uint64_t number) {
     record_ = nullptr;
     resize_window(0);
     unread_ = number;
+    owes_failure_ = has_failed_ && number <= log_->newest + 1;
 }
 
 journal::Outcome<std::uint64_t> MergeTrack::number_at(std::int64_t time_ns) {
@@ -141,6 +145,11 @@ journal::Outcome<void> MergeTrack::fill(std::vector<std::byte>& scratch) {
     return {};  // the next call meets a fault again
 }
 
+void MergeTrack::add_failure() {
+    runs_.push_back({.kind = journal::Item::Kind::end, .epoch = reader_->epochs().back().id});
+    enter_run();
+}
+
 [[gnu::noinline]] void MergeTrack::skip_other_keys(std::span<const std::uint64_t> keys) {
     for (; record_ != nullptr; pop()) {
         const std::optional<std::uint64_t> key = protocol::topics::key_of(record_);
@@ -168,6 +177,11 @@ journal::Outcome<void> MergeTrack::fill(std::vector<std::byte>& scratch) {
 
 [[gnu::cold, gnu::noinline]] void MergeTrack::describe_loss(JournalEntry& entry) const {
     const journal::Item& run = runs_[run_];
+    if (run.kind == journal::Item::Kind::end) {
+        entry.kind = JournalEntry::Kind::ingest_failed;
+        entry.epoch = run.epoch;
+        return;
+    }
     const bool is_gap = run.kind == journal::Item::Kind::gap;
     entry.kind = is_gap ? JournalEntry::Kind::gap : JournalEntry::Kind::rewound;
     entry.cause = is_gap ? cause_of(run.cause) : JournalEntry::Cause::none;

@@ -6,6 +6,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "bowline/journal.hpp"
@@ -41,6 +42,10 @@ public:
     [[nodiscard]] bool has_item() const { return record_ != nullptr || run_ < runs_.size(); }
     /// Refills an empty window. If it stays empty, the log has ended. After a fault the call may be repeated.
     journal::Outcome<void> fill(std::vector<std::byte>& scratch);
+    /// Once the log has ended: whether its ingest has failed. It is true once after each seek().
+    [[nodiscard]] bool take_failure() { return std::exchange(owes_failure_, false); }
+    /// Makes that the next item.
+    void add_failure();
 
     /// The next item's record, or null if it is not a message.
     [[nodiscard]] const std::byte* record() const { return record_; }
@@ -90,6 +95,8 @@ private:
     const JournalLog* log_;
     std::unique_ptr<journal::Reader> reader_;
     Budget budget_;
+    bool has_failed_;  // at the end that it had when it was listed
+    bool owes_failure_ = false;
     std::optional<journal::Timeline> timeline_;
     std::uint64_t unread_ = 0;         // the number after the window
     std::vector<journal::Item> runs_;  // their `records` are in `window_`

@@ -90,6 +90,9 @@ struct detail::MergedReaderState {
             if (const journal::Outcome<void> filled = track.fill(scratch); !filled) {
                 return engine::system_error(filled.fault().message);
             }
+            if (!track.has_item() && track.take_failure() && ingest_events.on_failure()) {
+                track.add_failure();
+            }
             if (!track.has_item() && !continues_topic(++index)) {
                 unplaced.pop_back();
             }

@@ -143,6 +143,11 @@ struct detail::JournalReaderState {
         } else if (item.kind == journal::Item::Kind::rewound) {
             entry.kind = JournalEntry::Kind::rewound;
             entry.last = reached - 1;
+        } else if (const journal::Head& head = reader->head(); head.publishing.has_failed && item.first == head.next &&
+                                                               std::exchange(failed_at, head.next) != head.next &&
+                                                               ingest_events.on_failure()) {
+            entry.kind = JournalEntry::Kind::ingest_failed;
+            entry.number = 0;
         }
         nap = entry.kind == JournalEntry::Kind::end ? nap : kJournalNapMin;
         return entry;
@@ -208,6 +213,7 @@ struct detail::JournalReaderState {
     void seek(std::uint64_t to) {
         rest = {};
         pending.reset();
+        failed_at = 0;
         ingest_events.on_moved();
         reader->seek(to);
     }
@@ -222,6 +228,7 @@ struct detail::JournalReaderState {
     std::span<const std::byte> rest;      ///< of its records
     std::uint64_t number = 0;             ///< of the first of those
     std::optional<JournalEntry> pending;  ///< what has ended the last batch
+    std::uint64_t failed_at = 0;          ///< the end at which it has met a failure of the ingest since the last seek
     engine::journal_reader::BatchBuilder builder;
     engine::journal_reader::IngestEvents ingest_events;
     std::chrono::nanoseconds nap = kJournalNapMin;

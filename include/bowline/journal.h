@@ -92,8 +92,9 @@ typedef enum bowline_entry_kind {
     BOWLINE_ENTRY_INGEST_RESTARTED = 6,
     /** Like BOWLINE_EVENT_FEED_STARTED, with `number` as its `first`. Only for a reader that has asked. */
     BOWLINE_ENTRY_FEED_STARTED = 7,
-    BOWLINE_ENTRY_FEED_OVERLAP = 8,   /**< likewise, BOWLINE_EVENT_FEED_OVERLAP */
-    BOWLINE_ENTRY_FEED_INCOMPLETE = 9 /**< likewise, BOWLINE_EVENT_FEED_INCOMPLETE */
+    BOWLINE_ENTRY_FEED_OVERLAP = 8,    /**< likewise, BOWLINE_EVENT_FEED_OVERLAP */
+    BOWLINE_ENTRY_FEED_INCOMPLETE = 9, /**< likewise, BOWLINE_EVENT_FEED_INCOMPLETE */
+    BOWLINE_ENTRY_INGEST_FAILED = 10   /**< likewise, BOWLINE_EVENT_INGEST_FAILED, at the end of the journal log */
 } bowline_entry_kind;
 
 /** Why messages cannot be read. */
@@ -201,7 +202,7 @@ bowline_status bowline_journal_reader_seek_time(bowline_journal_reader* reader, 
 bowline_status bowline_journal_reader_report_ingest_events(bowline_journal_reader* reader);
 /**
  * Like bowline_journal_reader_report_ingest_events(), and the reader also returns BOWLINE_ENTRY_FEED_STARTED,
- * BOWLINE_ENTRY_FEED_OVERLAP and BOWLINE_ENTRY_FEED_INCOMPLETE.
+ * BOWLINE_ENTRY_FEED_OVERLAP, BOWLINE_ENTRY_FEED_INCOMPLETE and BOWLINE_ENTRY_INGEST_FAILED.
  */
 bowline_status bowline_journal_reader_report_feed_events(bowline_journal_reader* reader);
 /** Calls `on_log` once, with the current journal log as it was when the reader opened it. */

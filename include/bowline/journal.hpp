@@ -82,6 +82,9 @@ struct [[gnu::abi_tag("v2")]] JournalEntry {
         feed_started,
         feed_overlap,     ///< see `feed_started`
         feed_incomplete,  ///< see `feed_started`
+        /// The journal log ends here, and the capture that its ingest has played was incomplete. `number` and `last`
+        /// are 0. Only after report_feed_events().
+        ingest_failed,
     };
     /// Why messages cannot be read.
     enum class Cause : std::uint8_t {
@@ -204,7 +207,8 @@ public:
     /// From now on, the reader also returns the entries `ingest_gap` and `ingest_restarted`, at their place among the
     /// messages. Call this if you read an exchange's feed.
     Result<void> report_ingest_events();
-    /// Like report_ingest_events(), and the reader also returns `feed_started`, `feed_overlap` and `feed_incomplete`.
+    /// Like report_ingest_events(), and the reader also returns `feed_started`, `feed_overlap`, `feed_incomplete`
+    /// and `ingest_failed`.
     Result<void> report_feed_events();
 
     /// Describes the journal log as it was when the reader opened it. A `restarted` entry replaces the description.

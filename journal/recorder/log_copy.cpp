@@ -9,8 +9,9 @@
 
 namespace bowline::journal {
 
-Outcome<void> LogCopy::resume(std::uint64_t id, std::uint64_t now_ns) {
+Outcome<void> LogCopy::resume(std::uint64_t id, std::uint64_t now_ns, bool has_failed) {
     options_.is_first_of_name = false;
+    has_failed_ = has_failed;
     return open(id, {.first = 1, .end = 1}, now_ns);
 }
 
@@ -20,7 +21,7 @@ void LogCopy::resume_later(End closed) {
 }
 
 Outcome<void> LogCopy::suspend() {
-    BOWLINE_TRY(writer_->close());
+    BOWLINE_TRY(close());
     suspended_ = written_end();
     writer_.reset();
     return {};
@@ -111,7 +112,7 @@ std::vector<LogCopy::Range> LogCopy::leave_out() {
         if (step.kind == Step::Kind::messages && step.first < step.end) {
             ranges.emplace_back(step.first, step.end);
         }
-        if (step.kind == Step::Kind::start) {
+        if (step.kind == Step::Kind::start || step.kind == Step::Kind::failure) {
             queue_.push_back(std::move(step));
         } else {
             skip_to(step.end);
@@ -159,7 +160,7 @@ Outcome<void> LogCopy::begin(const Step& start, std::uint64_t now_ns) {
         return writer_->write();  // which creates the log, if the group has not
     }
     if (writer_ && start.first == 1 && writer_->end() > 1 && !protocol::mutated("r28_restart_overwrites")) {
-        BOWLINE_TRY(writer_->close());
+        BOWLINE_TRY(close());
         writer_.reset();
     }
     if (!writer_) {
@@ -226,6 +227,9 @@ Outcome<void> LogCopy::write(std::uint64_t now_ns) {
         Step& step = queue_.front();
         if (step.kind == Step::Kind::start) {
             BOWLINE_TRY(begin(step, now_ns));
+        }
+        has_failed_ = step.kind == Step::Kind::failure;
+        if (step.kind == Step::Kind::start || has_failed_) {
             continue;
         }
         if (step.kind == Step::Kind::messages) {

@@ -41,9 +41,13 @@ public:
         : folder_(folder), options_(std::move(options)), entropy_(std::move(entropy)) {}
 
     /// Goes on with the folder's log `id`, which it recovers.
-    Outcome<void> resume(std::uint64_t id, std::uint64_t now_ns);
+    Outcome<void> resume(std::uint64_t id, std::uint64_t now_ns, bool has_failed = false);
     /// The same for a log that needs no recovery. It is opened when there is something to write.
     void resume_later(End closed);
+    /// Closes the log. Needs writer().
+    Outcome<void> close() { return writer_->close(has_failed_, has_failed_); }
+    /// Whether close() will store that the topic's ingest has failed.
+    [[nodiscard]] bool has_failed() const { return has_failed_; }
     /// Closes the log and frees its Writer, until there is more to write. Needs writer().
     Outcome<void> suspend();
     [[nodiscard]] bool is_suspended() const { return suspended_.has_value(); }
@@ -62,6 +66,8 @@ public:
              std::optional<std::int64_t> sent_ns = std::nullopt, const protocol::topics::Submission& submission = {},
              const protocol::topics::Notices& notices = {});
     void skip_to(std::uint64_t number);
+    /// After start(): the topic's ingest has failed, and the topic ends here.
+    void add_failure() { queue_.push_back({.kind = Step::Kind::failure}); }
 
     /// If the queue starts the topic's first log, opens a Writer for it, and leaves the files to a WriterGroup.
     void open_for_group(std::uint64_t now_ns);
@@ -85,7 +91,7 @@ public:
 
 private:
     struct Step {
-        enum class Kind : std::uint8_t { start, messages, gap };
+        enum class Kind : std::uint8_t { start, messages, gap, failure };
         Kind kind = Kind::start;
         std::uint64_t first = 0;
         std::uint64_t end = 0;           ///< of a start: the first number if it makes a log
@@ -111,6 +117,7 @@ private:
     std::unique_ptr<Writer> writer_;
     std::optional<End> suspended_;
     bool has_written_messages_ = false;  ///< since the last sync()
+    bool has_failed_ = false;            ///< since the last start that was written
     std::deque<Step> queue_;
 };
 

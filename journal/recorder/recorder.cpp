@@ -59,7 +59,7 @@ Outcome<void> Recorder::open(Disk& disk, const std::string& path) {
         if (log.state == LogState::closed && needs_no_recovery(disk, log.path)) {
             topic.copy->resume_later({log.id, log.epochs.back().id, log.end});
         } else {
-            BOWLINE_TRY(topic.copy->resume(log.id, options_.read_clocks().wall_ns));
+            BOWLINE_TRY(topic.copy->resume(log.id, options_.read_clocks().wall_ns, log.has_failed));
         }
     }
     return {};
@@ -187,6 +187,13 @@ void Recorder::on_lost_end(Source source, std::uint64_t first, std::uint64_t end
     if (topic.received.next == first) {
         on_gap(source, end);
         on_ended(source);
+    }
+}
+
+void Recorder::on_failed(Source source) {
+    if (const auto found = topics_.find(source);
+        is_recording() && found != topics_.end() && found->second->copy && found->second->received.next != 0) {
+        queue_of(*found->second).add_failure();
     }
 }
 
@@ -465,7 +472,7 @@ Outcome<bool> Recorder::put_away_ended() {
             topic.closes_at_ns <= now_ns && !topic.awaits_sync && !(topic.copy && topic.copy->has_queue());
         if (is_over && topic.copy && topic.copy->writer() != nullptr) {
             ended.push_back(&topic);
-            if (Writer* const writer = member_of(topic)) {
+            if (Writer* const writer = member_of(topic); writer != nullptr && !topic.copy->has_failed()) {
                 members.push_back(writer);
             }
         } else if (is_over && !topic.is_unreleased && !topic.left_out &&
@@ -533,7 +540,7 @@ Outcome<void> Recorder::close() {
     Outcome<void> closed = fault_ ? *fault_ : Outcome<void>();
     std::vector<Writer*> members;
     for (const auto& [source, topic] : topics_) {
-        if (Writer* const writer = member_of(*topic)) {
+        if (Writer* const writer = member_of(*topic); writer != nullptr && !topic->copy->has_failed()) {
             members.push_back(writer);
         }
     }
@@ -543,8 +550,8 @@ Outcome<void> Recorder::close() {
     for (const auto& [source, topic] : topics_) {
         report_left_out(*topic);
         note_change(*topic);
-        if (Writer* const writer = topic->copy ? topic->copy->writer() : nullptr) {
-            const Outcome<void> done = writer->close();
+        if (topic->copy && topic->copy->writer() != nullptr) {
+            const Outcome<void> done = topic->copy->close();
             closed = closed ? done : closed;
         }
     }

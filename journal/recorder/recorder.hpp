@@ -80,6 +80,8 @@ public:
     void on_gap(Source source, std::uint64_t end);
     /// A topic's last messages are lost. That is a gap if its log goes up to `first`, even without on_started().
     void on_lost_end(Source source, std::uint64_t first, std::uint64_t end);
+    /// The topic's ingest has failed. That is stored when its log is closed.
+    void on_failed(Source source);
     void on_ended(Source source);
     void on_publisher_down(std::string_view name);
     /// Ends the recording: nothing more is queued, written or reported as stored. The first fault stays.

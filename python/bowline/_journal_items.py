@@ -15,7 +15,8 @@ from ._library import bytes_at
 from ._times import datetime_of
 
 END, MESSAGE, GAP, RESTARTED, INGEST_GAP, INGEST_RESTARTED = 0, 1, 2, 4, 5, 6  # kinds of entries
-_FEED_EVENTS = {7: EventKind.FEED_STARTED, 8: EventKind.FEED_OVERLAP, 9: EventKind.FEED_INCOMPLETE}
+_FEED_EVENTS = {7: EventKind.FEED_STARTED, 8: EventKind.FEED_OVERLAP, 9: EventKind.FEED_INCOMPLETE,
+                10: EventKind.INGEST_FAILED}
 INGEST_EVENTS = INGEST_GAP, INGEST_RESTARTED, *_FEED_EVENTS
 
 
@@ -119,7 +120,7 @@ class JournalIngestRestarted(NamedTuple):
 
 
 class JournalFeedEvent(NamedTuple):
-    """The event FEED_STARTED, FEED_OVERLAP or FEED_INCOMPLETE of the topic's ingest. Only with `report_feed_events`."""
+    """The ingest's FEED_STARTED, FEED_OVERLAP, FEED_INCOMPLETE or INGEST_FAILED. Only with `report_feed_events`."""
 
     kind: EventKind
     first: int

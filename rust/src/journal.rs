@@ -183,6 +183,9 @@ pub enum Entry<'a> {
         /// If `first` is 0: how many datagrams the ingest's node has dropped.
         dropped: u64,
     },
+    /// The log ends here, and the capture that its ingest has played was incomplete. See
+    /// [`JournalReader::report_feed_events`].
+    IngestFailed,
 }
 
 /// Returns the entry that `call` reads, and the index of its log.
@@ -220,6 +223,7 @@ unsafe fn read_entry<'a>(
         7 => Entry::FeedStarted { first: raw.number },
         8 => Entry::FeedOverlap { numbers: raw.number..=raw.last },
         9 => Entry::FeedIncomplete { first: raw.number, dropped: raw.last },
+        10 => Entry::IngestFailed,
         kind => {
             return Err(Error::new(
                 ErrorKind::Internal,
@@ -290,8 +294,8 @@ impl JournalReader {
         check(unsafe { sys::bowline_journal_reader_report_ingest_events(self.raw.get()) })
     }
 
-    /// Like [`Self::report_ingest_events`], and it also reads [`Entry::FeedStarted`], [`Entry::FeedOverlap`] and
-    /// [`Entry::FeedIncomplete`].
+    /// Like [`Self::report_ingest_events`], and it also reads [`Entry::FeedStarted`], [`Entry::FeedOverlap`],
+    /// [`Entry::FeedIncomplete`] and [`Entry::IngestFailed`].
     pub fn report_feed_events(&mut self) -> Result<()> {
         // SAFETY: the handle is valid.
         check(unsafe { sys::bowline_journal_reader_report_feed_events(self.raw.get()) })
@@ -360,8 +364,8 @@ impl MergedJournalReader {
         check(unsafe { sys::bowline_merged_reader_report_ingest_events(self.raw.get()) })
     }
 
-    /// Like [`Self::report_ingest_events`], and it also reads [`Entry::FeedStarted`], [`Entry::FeedOverlap`] and
-    /// [`Entry::FeedIncomplete`].
+    /// Like [`Self::report_ingest_events`], and it also reads [`Entry::FeedStarted`], [`Entry::FeedOverlap`],
+    /// [`Entry::FeedIncomplete`] and [`Entry::IngestFailed`].
     pub fn report_feed_events(&mut self) -> Result<()> {
         // SAFETY: the handle is valid.
         check(unsafe { sys::bowline_merged_reader_report_feed_events(self.raw.get()) })

@@ -94,6 +94,7 @@ public:
             next_ <= logs()[0].newest && !was_rewound_) {
             say("messages {}..{} are left out, because they are not known to be synced yet\n", next_, logs()[0].newest);
         }
+        well = well ? ingests_.verdict() : well;
         if (well && gaps_ != 0) {
             return system_error(
                 fmt::format("missed {} messages, in {} {}", missed_, gaps_, gaps_ == 1 ? "gap" : "gaps"));

@@ -2,6 +2,7 @@
 
 #include <fmt/core.h>
 
+#include "tools/cli/errors.hpp"
 #include "tools/output/json_object.hpp"
 #include "tools/support/text.hpp"
 
@@ -28,6 +29,8 @@ std::optional<Event> ingest_event_of(const JournalEntry& entry) {
             return event(Event::Kind::feed_overlap);
         case JournalEntry::Kind::feed_incomplete:
             return event(Event::Kind::feed_incomplete);
+        case JournalEntry::Kind::ingest_failed:
+            return event(Event::Kind::ingest_failed);
         default:
             return std::nullopt;
     }
@@ -42,6 +45,7 @@ std::string IngestTally::add(const Event& event, std::string_view publisher, std
     const bool is_gap = event.kind == Event::Kind::ingest_gap;
     gaps += is_gap ? 1 : 0;
     missed += is_gap ? event.last - event.first + 1 : 0;
+    has_failed = has_failed || event.kind == Event::Kind::ingest_failed;
     if (json) {
         const JsonObject line = {{"event", event.name()},
                                  {"publisher", publisher},
@@ -67,9 +71,16 @@ std::string IngestTally::add(const Event& event, std::string_view publisher, std
                        ? fmt::format("feed incomplete: {} may lack the exchange's numbers from {} on", name,
                                      event.first)
                        : fmt::format("feed incomplete: {} may lack {} datagrams that were dropped", name, event.last);
+        case Event::Kind::ingest_failed:
+            return fmt::format("ingest failed: the capture that was played on {} was incomplete", name);
         default:
             return fmt::format("feed silent: no line of {} brings anything", name);
     }
+}
+
+Result<void> IngestTally::verdict() const {
+    return has_failed ? system_error("the journal ends early, because an ingest has played an incomplete capture")
+                      : Result<void>();
 }
 
 }  // namespace bowline::tools

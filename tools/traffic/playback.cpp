@@ -140,7 +140,7 @@ Result<void> Playback::measure(JournalLog& log, const Deadline& deadline) {
             return {};
         }
         if (ingest_event_of(batch->entry)) {
-            needs.has_ingest_events = true;
+            needs.has_ingest_events = needs.has_ingest_events || batch->entry.kind != JournalEntry::Kind::ingest_failed;
             continue;
         }
         last = batch->size() != 0 ? batch->numbers.back() : batch->entry.last;
@@ -230,8 +230,13 @@ Result<std::vector<std::uint64_t>> Playback::play(Publication& publication, std:
             }
         } else if (const auto event = ingest_event_of(batch->entry)) {
             const JournalLog& log = reader->logs()[batch->entry.log_index];
-            say("{}\n", IngestTally().add(*event, log.publisher, log.topic, json));
-            if (!publication.topics()[places[batch->entry.log_index]].submits()) {
+            say("{}\n", ingests_.add(*event, log.publisher, log.topic, json));
+            using enum Event::Kind;
+            if (publication.topics()[places[batch->entry.log_index]].submits()) {
+                untold_ += event->kind == ingest_gap || event->kind == feed_incomplete || event->kind == feed_overlap
+                               ? 1U
+                               : 0U;
+            } else if (event->kind != ingest_failed) {
                 ingest_events_.push_back(*event);
             }
         }
@@ -253,7 +258,13 @@ Result<std::vector<std::uint64_t>> Playback::play(Publication& publication, std:
 }
 
 Result<void> Playback::verdict() const {
-    return missed_ == 0 ? Result<void>()
+    if (missed_ == 0 && untold_ != 0) {
+        return system_error(fmt::format(
+            "subscribers are not told of {} of the feed's gaps or overlaps, because a replicated topic cannot carry "
+            "them: replay without --submit, or have subscribers check the exchange's numbers",
+            untold_));
+    }
+    return missed_ == 0 ? ingests_.verdict()
                         : system_error(fmt::format("the journal lacks {} messages, which were not replayed", missed_));
 }
 

@@ -14,6 +14,7 @@
 #include "tools/cli/command_line.hpp"
 #include "tools/session/deadline.hpp"
 #include "tools/support/text.hpp"
+#include "tools/traffic/ingest_tally.hpp"
 #include "tools/traffic/publication.hpp"
 
 namespace bowline::tools {
@@ -47,7 +48,7 @@ public:
     /// `publication` has some of those, from `first_topic` on. Returns the bytes of each. Gaps are told on standard
     /// error, and passed on to the subscribers.
     Result<std::vector<std::uint64_t>> play(Publication& publication, std::size_t first_topic, bool json);
-    /// Fails if there was a gap.
+    /// Fails if there was a gap, if an ingest has failed, or if subscribers were not told of an ingest's gap.
     [[nodiscard]] Result<void> verdict() const;
 
 private:
@@ -70,6 +71,8 @@ private:
     std::unordered_set<std::string> topics_out_of_keys_;
     std::uint64_t missed_ = 0;
     std::vector<Event> ingest_events_;  // of the next message
+    IngestTally ingests_;
+    std::uint64_t untold_ = 0;  // gaps and overlaps of feeds that were submitted
 };
 
 }  // namespace bowline::tools

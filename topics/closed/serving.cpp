@@ -156,6 +156,7 @@ bool Serving::begin(Time now, Request& request, const journal::Head& head) {
     request.label = request.topic->label;
     request.served_at = now;
     request.topic->closing.is_abandoned = true;  // no handle of the program refers to it
+    request.topic->closing.flags = head.publishing.has_failed ? protocol::topics::kEndFailed : std::uint8_t{0};
     offers_.on_added(now, *request.topic, request.topic->id == ids_used);
     table_.close(*request.topic);
     return true;

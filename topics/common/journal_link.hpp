@@ -79,6 +79,7 @@ public:
         /// The topic is closed. Each of the journal's threads finishes its part, and then counts `threads` down.
         std::atomic<bool> is_ending{false};
         std::atomic<bool> is_closed{false};     ///< the topic takes no more messages. It comes before `is_ending`
+        std::atomic<bool> has_failed{false};    ///< see kEndFailed. It comes before `is_closed`
         std::atomic<std::uint64_t> sync_to{0};  ///< somebody waits until this number is synced
         std::atomic<std::uint64_t> seen_to{0};  ///< the last number that the program has seen as not synced
     };

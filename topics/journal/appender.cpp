@@ -187,7 +187,7 @@ void Appender::tend(std::uint64_t wall_ns) {
 }
 
 journal::Outcome<void> Appender::close_files() {
-    return writer_->close(link_.requests.is_closed && !link_.user.is_replica);
+    return writer_->close(link_.requests.is_closed && !link_.user.is_replica, link_.requests.has_failed);
 }
 
 journal::Outcome<void> Appender::try_close(std::uint64_t wall_ns) {

@@ -91,7 +91,7 @@ journal::Outcome<journal::Head> Journal::load_closed(const std::string& path, st
     const journal::Outcome<std::unique_ptr<journal::Writer>> writer = journal::Writer::open(*folder_, options);
     BOWLINE_TRY(writer);
     report_recovery(head->name.topic, **writer);
-    BOWLINE_TRY((*writer)->close(head->publishing.has_ended));
+    BOWLINE_TRY((*writer)->close(head->publishing.has_ended, head->publishing.has_failed));
     return journal::HeadFile(disk(), path).load();
 }
 

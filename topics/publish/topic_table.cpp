@@ -73,6 +73,7 @@ void TopicTable::close(Topic& topic) {
         topic.front().writer.end_segment();  // so that the next send looks at that
         topic.closing.keep_journal = topic.journal != nullptr ? topic.journal->weak_from_this().lock() : nullptr;
         if (topic.journal != nullptr) {
+            topic.journal->requests.has_failed = (topic.closing.flags & protocol::topics::kEndFailed) != 0;
             topic.journal->requests.is_closed = true;
         }
         closing_.push_back(&topic);

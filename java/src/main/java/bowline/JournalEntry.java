@@ -46,6 +46,8 @@ public final class JournalEntry extends Payload {
         FEED_OVERLAP,
         /** Like the event of that name. Needs the same call. */
         FEED_INCOMPLETE,
+        /** Like the event of that name, at the end of the journal log. Needs the same call. */
+        INGEST_FAILED,
         /** A kind that is newer than this jar. */
         UNKNOWN
     }
