@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <array>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -13,6 +14,7 @@
 #include "bowline/topic.hpp"
 #include "engine/c/handler.hpp"
 #include "engine/c/handles.hpp"
+#include "protocol/topics/notices.hpp"
 
 using bowline::c_abi::check_owner;
 using bowline::c_abi::check_running;
@@ -151,6 +153,38 @@ bowline_status bowline_publisher_send_keyed(bowline_publisher* publisher, uint64
 bowline_status bowline_publisher_retire_key(bowline_publisher* publisher, uint64_t key, const void* data, size_t length,
                                             uint64_t* number) {
     return publish_message<true>(publisher, key, data, length, number);
+}
+
+bowline_status bowline_publisher_send_with_ingest_events(bowline_publisher* publisher, const void* data, size_t length,
+                                                         const bowline_event* const* events, size_t count,
+                                                         uint64_t* number) {
+    set_number(number, 0);
+    BOWLINE_RETURN_IF_NULL(publisher);
+    if ((data == nullptr && length > 0) || (events == nullptr && count > 0)) {
+        return fail_null(events == nullptr && count > 0 ? "events" : "data");
+    }
+    return guarded([&] {
+        std::array<bowline::Event, 5> copies{};  // one too many, so that the call refuses more
+        const std::span given = std::span(copies).first(std::min(count, copies.size()));
+        for (std::size_t i = 0; i != given.size(); ++i) {
+            if (events[i] == nullptr) {
+                return fail_null("an event");
+            }
+            if (events[i]->kind <= BOWLINE_EVENT_FEED_INCOMPLETE) {  // otherwise it keeps a kind that is refused
+                given[i].kind = static_cast<bowline::Event::Kind>(events[i]->kind);
+            }
+            given[i].first = events[i]->first;
+            given[i].last = events[i]->last;
+        }
+        const bowline::Result<bowline::SendResult> sent =
+            publisher->publisher.send_with_ingest_events({static_cast<const std::byte*>(data), length}, given);
+        BOWLINE_RETURN_UNLESS_OK(status_of(sent));
+        if (sent->status != bowline::SendStatus::wrong_thread) {  // otherwise the claim is another thread's
+            publisher->claim.reset();
+        }
+        set_number(number, sent->number);
+        return status_in_topic(*publisher, sent->status, length + bowline::protocol::topics::Notices::kBytes);
+    });
 }
 
 bowline_status bowline_publisher_try_claim(bowline_publisher* publisher, size_t length, void** data) {

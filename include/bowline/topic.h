@@ -109,6 +109,14 @@ bowline_status bowline_publisher_send_keyed(bowline_publisher* publisher, uint64
 bowline_status bowline_publisher_retire_key(bowline_publisher* publisher, uint64_t key, const void* data, size_t length,
                                             uint64_t* number);
 /**
+ * Like bowline_publisher_send(), for a program that relays or replays an exchange's feed. Every reader gets the `count`
+ * events right before this message. Only their `kind`, `first` and `last` are read. Returns BOWLINE_MISUSE for events
+ * or a topic that Publisher::send_with_ingest_events does not take.
+ */
+bowline_status bowline_publisher_send_with_ingest_events(bowline_publisher* publisher, const void* data, size_t length,
+                                                         const bowline_event* const* events, size_t count,
+                                                         uint64_t* number);
+/**
  * Reserves `length` bytes in the topic log. Write the message at `*data`, then call bowline_publisher_commit(). The
  * call fails like bowline_publisher_send(), and then sets `*data` to NULL.
  *

@@ -119,6 +119,7 @@ SIGNATURES: dict[str, list[Any]] = {
     "publisher_send": [c_int, c_void_p, c_char_p, c_size_t, c_void_p],
     "publisher_send_keyed": [c_int, c_void_p, c_uint64, c_char_p, c_size_t, c_void_p],
     "publisher_retire_key": [c_int, c_void_p, c_uint64, c_char_p, c_size_t, c_void_p],
+    "publisher_send_with_ingest_events": [c_int, c_void_p, c_char_p, c_size_t, c_void_p, c_size_t, c_void_p],
     "publisher_send_batch": [c_int, c_void_p, c_char_p, c_void_p, c_size_t, c_void_p, c_void_p],
     "publisher_try_claim": [c_int, c_void_p, c_size_t, c_void_p],
     "publisher_try_claim_keyed": [c_int, c_void_p, c_uint64, c_size_t, c_void_p],

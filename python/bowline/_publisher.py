@@ -14,6 +14,8 @@ from ._claim import Claim
 from ._deadline import Deadline
 from ._errors import BackPressured, Error, JournalFailed
 from ._gather import gather
+from ._items import Event, EventKind
+from ._journal_items import IngestEvent, JournalIngestGap, JournalIngestRestarted
 from ._library import (BACK_PRESSURED, Data, as_bytes, as_choice, as_duration, as_unsigned, c_string, c_strings, check,
                        in_range)
 from ._members import read_view
@@ -45,6 +47,17 @@ class PublishOptions(ctypes.Structure):
 class _Subscriber(ctypes.Structure):
     _fields_ = [("size", c_size_t), ("peer", c_void_p), ("handled", c_uint64), ("up", c_uint32), ("holds", c_uint32),
                 ("shares_log", c_uint32)]
+
+
+class _Event(ctypes.Structure):
+    _fields_ = [("size", c_size_t), ("peer", c_void_p), ("first", c_uint64), ("last", c_uint64), ("kind", c_uint32),
+                ("certainty", c_uint32), ("down", c_uint32), ("reserved", c_uint32)]
+
+
+def _struct_of(event: Event | IngestEvent) -> _Event:
+    kind = (EventKind.INGEST_GAP if isinstance(event, JournalIngestGap) else
+            EventKind.INGEST_RESTARTED if isinstance(event, JournalIngestRestarted) else event.kind)
+    return _Event(kind=kind.value, first=as_unsigned("first", event.first), last=as_unsigned("last", event.last))
 
 
 def publish_options(history_bytes: int | None, hold_for: Iterable[str], hold_for_all: bool, hold_limit: float | None,
@@ -126,6 +139,25 @@ class Publisher(Outlet):
     async def retire_key_async(self, key: Key, last_message: Data, timeout: float | None = None) -> int:
         """Like retire_key(), and waits for room like send_async()."""
         return await self._send_in_turn(partial(self.retire_key, key, as_bytes(last_message)), timeout)
+
+    def send_with_ingest_events(self, data: Data, events: Iterable[Event | IngestEvent],
+                                timeout: float | None = 0) -> int:
+        """Like send(), to relay an exchange's feed. Every reader gets `events` right before this message.
+
+        They are one to four of INGEST_GAP, INGEST_RESTARTED, FEED_STARTED, FEED_OVERLAP and FEED_INCOMPLETE, from a
+        poll or a journal. The topic must have timestamps, and must not be replicated.
+        """
+        node, payload, number, given = self._node, as_bytes(data), c_uint64(), list(events)
+        pointers = [ctypes.pointer(_struct_of(it)) for it in given]
+        status = node.library.bowline_publisher_send_with_ingest_events(
+            node.enter_peer(self._handle), payload, len(payload), (ctypes.POINTER(_Event) * len(given))(*pointers),
+            len(given), byref(number))
+        if status == BACK_PRESSURED and timeout != 0:
+            with self._awaiting_room():
+                return _waiting.with_room(
+                    node, partial(self.send_with_ingest_events, payload, given), Deadline(timeout))
+        check(status)
+        return number.value
 
     async def _send_in_turn(self, send: partial[int], timeout: float | None) -> int:
         driver = self._node.drive()

@@ -45,13 +45,19 @@ macro_rules! library_enum {
     ($(#[$about:meta])* $name:ident, $name_of:path, { $($(#[$text:meta])* $variant:ident = $value:literal,)* }) => {
         library_enum! { @declare $(#[$about])* $name, { $($(#[$text])* $variant = $value,)* } }
 
+        impl $name {
+            pub(crate) fn to_raw(self) -> u32 {
+                match self {
+                    $(Self::$variant => $value,)*
+                    Self::Unknown(value) => value,
+                }
+            }
+        }
+
         /// Writes the name that the manual and the `bowline` command use.
         impl std::fmt::Display for $name {
             fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-                let value = match *self {
-                    $(Self::$variant => $value,)*
-                    Self::Unknown(value) => value,
-                };
+                let value = self.to_raw();
                 // SAFETY: the function takes any value, and returns a static string.
                 f.pad(unsafe { crate::convert::name($name_of(value)) })
             }

@@ -5,7 +5,7 @@ use std::{fmt, mem, ptr};
 use crate::convert::{self, c_string, create, numbered};
 use crate::error::{check, Error, Result};
 use crate::node::Node;
-use crate::{sys, Peer, PublishOptions, Sender};
+use crate::{sys, EventKind, Peer, PublishOptions, Sender};
 
 /// A handle of one of this node's topics. It is cheap to clone, and dropping it does not close the topic.
 ///
@@ -127,6 +127,28 @@ impl Publisher {
         // SAFETY: the library copies the bytes.
         numbered(|out| unsafe {
             sys::bowline_publisher_retire_key(self.raw, key, bytes.as_ptr().cast(), bytes.len(), out)
+        })
+    }
+
+    /// Like [`send`](Self::send), to relay an exchange's feed. Every reader gets `events` right before this message.
+    ///
+    /// Each is the `kind`, `first` and `last` of an [`Event`](crate::Event). There must be one to four of `IngestGap`,
+    /// `IngestRestarted`, `FeedStarted`, `FeedOverlap` and `FeedIncomplete`. The topic must have timestamps, and must
+    /// not be replicated.
+    pub fn send_with_ingest_events(&self, message: impl AsRef<[u8]>, events: &[(EventKind, u64, u64)]) -> Result<u64> {
+        let bytes = message.as_ref();
+        self.node.check_no_claim()?;
+        let to_struct = |&(kind, first, last): &(EventKind, u64, u64)| {
+            // SAFETY: the struct has only numbers and a raw pointer.
+            let empty: sys::bowline_event = unsafe { mem::zeroed() };
+            sys::bowline_event { kind: kind.to_raw(), first, last, ..empty }
+        };
+        let raw: Vec<_> = events.iter().map(to_struct).collect();
+        let pointers: Vec<*const sys::bowline_event> = raw.iter().map(|it| it as *const _).collect();
+        // SAFETY: the library copies the bytes and the events.
+        numbered(|out| unsafe {
+            let (data, events) = (bytes.as_ptr().cast(), pointers.as_ptr());
+            sys::bowline_publisher_send_with_ingest_events(self.raw, data, bytes.len(), events, pointers.len(), out)
         })
     }
 

@@ -476,6 +476,14 @@ extern "C" {
         length: usize,
         number: *mut u64,
     ) -> u32;
+    pub fn bowline_publisher_send_with_ingest_events(
+        publisher: *mut bowline_publisher,
+        data: *const c_void,
+        length: usize,
+        events: *const *const bowline_event,
+        count: usize,
+        number: *mut u64,
+    ) -> u32;
     pub fn bowline_publisher_try_claim(publisher: *mut bowline_publisher, length: usize, data: *mut *mut c_void)
         -> u32;
     pub fn bowline_publisher_try_claim_keyed(

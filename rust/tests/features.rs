@@ -110,6 +110,37 @@ fn an_ingest_reports_the_gap_of_the_exchange() {
 }
 
 #[test]
+fn a_program_relays_an_ingests_gap() {
+    let folder = Folder::new();
+    let engine = folder.start("a", &[]);
+    let topic = engine.publish_with("t", &PublishOptions::new().timestamps(true)).unwrap();
+    let _subscription = engine.subscribe("t").unwrap();
+    await_event(&engine, EventKind::TopicStarted);
+    assert_eq!(kind(topic.send_with_ingest_events("", &[(EventKind::PeerUp, 3, 4)])), ErrorKind::Misuse);
+    assert_eq!(topic.send_with_ingest_events("five", &[(EventKind::IngestGap, 3, 4)]), Ok(1));
+    assert_eq!(await_event(&engine, EventKind::IngestGap), (3, 4));
+}
+
+#[test]
+fn a_journal_keeps_that_its_capture_was_incomplete() {
+    let folder = Folder::new();
+    let capture = folder.0.join("cut.pcap");
+    let whole = std::fs::read(concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/bindings/gap.pcap")).unwrap();
+    std::fs::write(&capture, &whole[..whole.len() - 1]).unwrap();
+    let ingest = format!("x format=custom number=0:2:big lines=233.1.1.1:5000 capture={}", capture.display());
+    let journal = folder.0.join("feed");
+    let engine = folder.start("a", &[("ingest", &ingest), ("journal", journal.to_str().unwrap())]);
+    await_event(&engine, EventKind::IngestFailed);
+    drop(engine);
+
+    let mut reader = JournalReader::open(&journal, "x", None).unwrap();
+    reader.seek(3).unwrap();
+    reader.report_feed_events().unwrap();
+    assert!(matches!(reader.read(), Ok(Some(Entry::IngestFailed))));
+    assert!(matches!(reader.read(), Ok(None)));
+}
+
+#[test]
 fn keys_come_and_go() {
     let folder = Folder::new();
     let engine = folder.start("a", &[]);

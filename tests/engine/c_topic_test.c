@@ -673,6 +673,22 @@ static void a_topics_message_is_neither_request_nor_reply(void) {
     bowline_requests_destroy(requests);
 }
 
+static void an_ingests_events_are_relayed(void) {
+    const bowline_publish_options options = {.size = sizeof options, .timestamps = 1};
+    bowline_publisher* publisher = joined(&options, NULL);
+    const bowline_event gap = {.kind = BOWLINE_EVENT_INGEST_GAP, .first = 3, .last = 4};
+    const bowline_event unknown = {.kind = 256 + BOWLINE_EVENT_INGEST_GAP};
+    const bowline_event* const events[] = {&gap, &unknown, NULL};
+    uint64_t number = 0;
+    CHECK(bowline_publisher_send_with_ingest_events(publisher, "x", 1, events, 2, &number) == BOWLINE_MISUSE);
+    CHECK(bowline_publisher_send_with_ingest_events(publisher, "x", 1, events, 3, &number) == BOWLINE_INVALID_ARGUMENT);
+    CHECK(bowline_publisher_send_with_ingest_events(publisher, "x", 1, NULL, 1, &number) == BOWLINE_INVALID_ARGUMENT);
+    CHECK(bowline_publisher_send_with_ingest_events(publisher, "x", 1, events, 1, &number) == BOWLINE_OK);
+    CHECK(number == 1);
+    POLL_UNTIL(b.count == 1);
+    CHECK(has_had(&b, BOWLINE_EVENT_INGEST_GAP));
+}
+
 static void wrong_arguments_are_refused(void) {
     const char* const no_name[] = {NULL};
     const bowline_topic_position no_topic = {"a", NULL, 1, 1};
@@ -805,6 +821,7 @@ int main(void) {
     run(a_hold_expires, "inline");
     run(only_stored_positions_count_as_handled, "inline");
     run(a_topics_message_is_neither_request_nor_reply, "inline");
+    run(an_ingests_events_are_relayed, "inline");
     run(wrong_arguments_are_refused, "inline");
     run(calls_at_the_wrong_time_or_place_are_refused, "inline");
     run(a_slow_subscriber_gets_conflated_messages, "inline");

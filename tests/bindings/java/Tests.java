@@ -591,6 +591,17 @@ final class Tests {
         }
     }
 
+    void testAProgramRelaysTheGapOfAnIngest() {
+        final Publisher topic = a.engine.publish("relayed", new PublishOptions().timestamps(true));
+        b.engine.subscribe("relayed");
+        Node.until(() -> b.has(EventKind.TOPIC_STARTED), a, b);
+        final Event gap = new Event(EventKind.INGEST_GAP, null, null, 3, 4, false, Event.Down.NONE);
+        expect(topic.sendWithIngestEvents(new byte[1], List.of(gap)), 1L);
+        Node.until(() -> b.has(EventKind.INGEST_GAP), a, b);
+        final Event told = b.events(EventKind.INGEST_GAP).get(0);
+        expect(List.of(told.first(), told.last()), List.of(3L, 4L));
+    }
+
     void testTheOptionsOfTopicsArrive() {
         final long began = System.currentTimeMillis() * 1_000_000;
         final Publisher topic = a.engine.publish("md", new PublishOptions().historyBytes(1 << 16).holdFor("b")

@@ -58,6 +58,23 @@ METHOD(symbolKeyOfString, jstring symbol) {
     return (jlong)key;
 }
 
+/* `words` has the kind, first and last of each event. The library refuses a fifth, so no more are passed. */
+METHOD(publisherSendWithIngestEvents, jlong topic, jlong data, jlong length, jlongArray words) {
+    bowline_event events[5] = {0};
+    const bowline_event* pointers[5] = {0};
+    size_t count = 0;
+    for (; count != 5 && (jsize)(3 * count) < (*env)->GetArrayLength(env, words); ++count) {
+        jlong fields[3] = {0};
+        (*env)->GetLongArrayRegion(env, words, (jsize)(3 * count), 3, fields);
+        events[count] = (bowline_event){.kind = (uint32_t)fields[0], .first = U(fields[1]), .last = U(fields[2])};
+        pointers[count] = &events[count];
+    }
+    uint64_t number = 0;
+    const bowline_status status =
+        bowline_publisher_send_with_ingest_events(P(topic), P(data), U(length), pointers, count, &number);
+    return status == BOWLINE_OK ? (jlong)number : -(jlong)status;
+}
+
 METHOD(logQueueCreate, jlong config) {
     bowline_log_queue* queue = NULL;
     bowline_status status = bowline_log_queue_create(&queue);

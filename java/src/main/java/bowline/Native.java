@@ -59,6 +59,7 @@ final class Native {
     static native long publisherSend(long topic, long data, long length);
     static native long publisherSendKeyed(long topic, long key, long data, long length);
     static native long publisherRetireKey(long topic, long key, long data, long length);
+    static native long publisherSendWithIngestEvents(long topic, long data, long length, long[] events);
     static native long publisherTryClaim(long topic, long length);
     static native long publisherTryClaimKeyed(long topic, long key, long length);
     static native long publisherCommit(long topic);

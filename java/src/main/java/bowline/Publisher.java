@@ -3,6 +3,7 @@ package bowline;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Optional;
+import java.util.stream.LongStream;
 
 /** A topic of this node, or its way to submit to a replicated topic. */
 public final class Publisher extends Outlet implements AutoCloseable {
@@ -78,6 +79,21 @@ public final class Publisher extends Outlet implements AutoCloseable {
         engine.enter();
         final long address = staging.addressOf(lastMessage, 0, lastMessage.length);
         return sent(Native.publisherRetireKey(handle, key, address, lastMessage.length));
+    }
+
+    /**
+     * Like {@link #send(byte[])}, to relay an exchange's feed. Every reader gets the events right before this message.
+     * Only their kind, first and last are used.
+     *
+     * <p>There must be one to four of INGEST_GAP, INGEST_RESTARTED, FEED_STARTED, FEED_OVERLAP and FEED_INCOMPLETE. The
+     * topic must have timestamps, and must not be replicated.
+     */
+    public long sendWithIngestEvents(byte[] bytes, List<Event> events) {
+        final long[] words =
+            events.stream().flatMapToLong(it -> LongStream.of(it.kind().ordinal(), it.first(), it.last())).toArray();
+        engine.enter();
+        final long address = staging.addressOf(bytes, 0, bytes.length);
+        return sent(Native.publisherSendWithIngestEvents(handle, address, bytes.length, words));
     }
 
     /** Like {@link #tryClaim(int)}, with a message key. */
