@@ -440,6 +440,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r46_journal_ignored,      ///< a restarted ingest begins with the first number that it receives
     r46_unknown_start_untold, ///< one that cannot read its journal's last datagram says nothing of that
     r46_first_number_untold,  ///< one that has no journal to go on from does not say where it begins
+    r46_stop_loss_untold,     ///< one that stops does not tell its subscribers what its topic had no room for
     // R47: a slot's next user
     r47_frees_unreported,  ///< a slot is freed while messages to its peer are neither handled nor reported
     r47_frees_unread,      ///< or while the application has not had all of the peer's messages and events
@@ -491,6 +492,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     ingest_unsequenced_twice,  ///< each line's copy of an unsequenced datagram is published
     ingest_ends_holding,  ///< a datagram that is held at the end is neither published nor reported
     ingest_resume_repeats,  ///< after a restart of the node, the journal's numbers are published again
+    ingest_damage_repeats,  ///< so are those that the journal has lost, if a late line brings them
     ingest_gap_before_retransmission,  ///< a hole that all lines have passed does not wait for a retransmission
     ingest_requests_unpaced,  ///< requests ignore `request_rate`
     ingest_requests_once,  ///< a request that gets no answer is not repeated

@@ -24,11 +24,12 @@ Arbiter::Arbiter(const Settings& settings, std::span<std::byte> memory, IngestCo
       sources_(settings.source_lines, retransmission_wait_),
       backlog_(settings.source_lines),
       ends_(settings.source_lines),
+      floor_(counters.lines.size() - settings.retransmission_lines),
       trimmed_(memory.first(kDatagramMax)) {
     BOWLINE_CHECK(settings.source_lines + settings.retransmission_lines <= counters.lines.size());
 }
 
-void Arbiter::resume(const Datagram& last, std::uint64_t next) {
+void Arbiter::resume(const Datagram& last, std::uint64_t next, bool lacks_later) {
     BOWLINE_CHECK(runs_.newest() == 0);
     runs_.resume(last);
     progress_.run = runs_.newest();
@@ -38,6 +39,9 @@ void Arbiter::resume(const Datagram& last, std::uint64_t next) {
     backlog_.resume({runs_.facts().mark_of(last), last.stamp_ns}, progress_.place);
     if (last.header.is_heartbeat()) {
         heartbeats_.resume(last, progress_.run);
+    }
+    if (lacks_later && !protocol::mutated("ingest_damage_repeats")) {
+        floor_.begin_search();
     }
 }
 
@@ -73,8 +77,15 @@ void Arbiter::resume(const Datagram& last, std::uint64_t next) {
         counters_.duplicates.add();
         return false;
     }
+    if (floor_.is_sought()) {
+        floor_.on_datagram(datagram);
+    }
     const Run run = runs_.find(datagram);
     if (run == 0) {
+        return false;
+    }
+    if (floor_.is_sought()) {
+        store(datagram, run);  // even a known one, so that take_if_next() takes none
         return false;
     }
     if (progress_.has_passed(header, run)) {
@@ -181,12 +192,21 @@ void Arbiter::begin_run(std::uint64_t first) {
     progress_.gap_end = 0;
 }
 
+bool Arbiter::find_floor(protocol::Time now) {
+    if (!ResumeFloor::are_heard(runs_.regular_lines()) && !is_over(std::max(wait_, ResumeFloor::kWait), now)) {
+        return false;
+    }
+    floor_.end_search(runs_.regular_lines());
+    return true;
+}
+
 bool Arbiter::drop_if_known(const ReorderBuffer::Entry& lowest) {
     const Header& header = lowest.header;
     const bool is_due_heartbeat =
         lowest.run == progress_.run && header.number == progress_.place.next && header.is_heartbeat();
-    if (is_due_heartbeat ? !heartbeats_.take_if_copy(lowest.datagram(), lowest.run)
-                         : !progress_.has_passed(header, lowest.run)) {
+    if (!floor_.is_above(lowest.run, header) &&
+        (is_due_heartbeat ? !heartbeats_.take_if_copy(lowest.datagram(), lowest.run)
+                          : !progress_.has_passed(header, lowest.run))) {
         return false;
     }
     counters_.duplicates.add();
@@ -243,6 +263,9 @@ Arbiter::Step Arbiter::poll(protocol::Time now) {
     while (!waiting_.empty()) {
         const ReorderBuffer::Entry& lowest = waiting_.lowest();
         const Header& header = lowest.header;
+        if (floor_.is_sought() && !header.is_unsequenced && !find_floor(now)) {
+            break;
+        }
         if (!header.is_unsequenced && drop_if_known(lowest)) {
             continue;
         }
@@ -292,6 +315,9 @@ std::optional<Arbiter::Hole> Arbiter::hole(protocol::Time now) const {
 protocol::Time Arbiter::deadline() const {
     if (waiting_.empty()) {
         return runs_.deadline();
+    }
+    if (floor_.is_sought()) {
+        return earlier(runs_.deadline(), waiting_.oldest().at + std::max(wait_, ResumeFloor::kWait));
     }
     const bool is_requested = hole(polled_at_).has_value();
     const bool will_be_requested =

@@ -12,6 +12,7 @@
 #include "dataplane/ingest/line_tracker.hpp"
 #include "dataplane/ingest/progress.hpp"
 #include "dataplane/ingest/reorder_buffer.hpp"
+#include "dataplane/ingest/resume_floor.hpp"
 #include "dataplane/ingest/run_finder.hpp"
 #include "dataplane/ingest/source_backlog.hpp"
 #include "dataplane/ingest/source_ends.hpp"
@@ -74,7 +75,8 @@ public:
 
     /// Goes on where an earlier process has stopped. Before any datagram. `last`: the last datagram that it published,
     /// apart from unsequenced ones, with its `stamp_ns` of then and the `at` of now. `next`: the number it expected.
-    void resume(const Datagram& last, std::uint64_t next);
+    /// `lacks_later`: it has published more, which the journal does not have.
+    void resume(const Datagram& last, std::uint64_t next, bool lacks_later = false);
     /// Likewise: the sources' datagrams that have arrived before this are passed over.
     void read_sources_from(std::int64_t stamp_ns) { backlog_.read_from(stamp_ns); }
     /// Likewise, with sources: see UnsequencedFilter::resume().
@@ -121,7 +123,7 @@ public:
     [[nodiscard]] Step poll(protocol::Time now);
     void take(const Step& step);
     /// Replaces take() for a datagram that will never be published. Returns the gap that stands for it and for all that
-    /// waits in its run, which is then to be taken. A heartbeat needs none.
+    /// waits in its run, which is then to be taken. A heartbeat or an unsequenced datagram has none.
     [[nodiscard]] Step give_up(const Step& publish);
     /// The lowest hole, if the regular lines will not fill it any more and it still waits. Ask after poll().
     [[nodiscard]] std::optional<Hole> hole(protocol::Time now) const;
@@ -130,6 +132,8 @@ public:
     /// The next datagrams are dropped unless steps are taken.
     [[nodiscard]] bool is_nearly_full() const { return waiting_.is_nearly_full(); }
     [[nodiscard]] bool is_half_full() const { return waiting_.is_half_full(); }
+    /// Two more datagrams may make it is_nearly_full().
+    [[nodiscard]] bool is_mostly_full() const { return waiting_.is_nearly_full(2); }
     /// When poll() has a step, if it has none now, or when there is a hole() that was none at the last poll().
     [[nodiscard]] protocol::Time deadline() const;
 
@@ -139,6 +143,8 @@ private:
     [[nodiscard]] bool on_any_datagram(const Datagram& datagram);
     [[nodiscard]] bool may_fill_hole(const Datagram& retransmission) const;
     void store(const Datagram& datagram, Run run);
+    /// Ends the search of the ResumeFloor, unless that is to go on.
+    [[nodiscard]] bool find_floor(protocol::Time now);
     [[nodiscard]] bool drop_if_known(const ReorderBuffer::Entry& lowest);
     [[nodiscard]] Step publish_step(const ReorderBuffer::Entry& lowest) const;
     [[nodiscard]] Step restart_step(const ReorderBuffer::Entry& lowest) const;
@@ -184,6 +190,7 @@ private:
     SourceWait sources_;
     SourceBacklog backlog_;
     SourceEnds ends_;
+    ResumeFloor floor_;
     const std::span<std::byte> trimmed_;  ///< the bytes of the datagram that poll() has trimmed last
 };
 

@@ -34,9 +34,9 @@ public:
     explicit ReorderBuffer(std::span<std::byte> memory);
 
     [[nodiscard]] bool empty() const { return count_ == 0; }
-    /// Unless it is, the next two datagrams fit.
-    [[nodiscard]] bool is_nearly_full() const {
-        return ring_.size() - (head_ - tail_) < 3 * (sizeof(Entry) + kDatagramMax);
+    /// Unless it is, the next two datagrams fit, and `more` besides.
+    [[nodiscard]] bool is_nearly_full(std::size_t more = 0) const {
+        return ring_.size() - (head_ - tail_) < (3 + more) * (sizeof(Entry) + kDatagramMax);
     }
     [[nodiscard]] bool is_half_full() const { return head_ - tail_ > ring_.size() / 2; }
     /// False if there is no room.

@@ -22,6 +22,13 @@ public:
     };
 
     explicit HeldCursor(const LogView& log) : log_(log), number_(log.first_number(0)) {}
+    /// It begins before the oldest message that the log still has. For the thread that writes the log.
+    [[nodiscard]] static HeldCursor at_oldest(const LogView& log) {
+        HeldCursor cursor(log);
+        cursor.segment_ = log.header().tail.load(std::memory_order_acquire) / log.shape().segment_bytes();
+        cursor.number_ = log.first_number(cursor.segment_);
+        return cursor;
+    }
 
     [[nodiscard]] std::uint64_t number() const { return number_; }
     /// The next records below `end`, which is at most the log's next number. Only a single one takes over `bytes_max`.

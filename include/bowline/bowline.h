@@ -298,7 +298,7 @@ typedef enum bowline_event_kind {
     /** The topic's next message begins with the exchange's messages `first` to `last`, which are not new. */
     BOWLINE_EVENT_FEED_OVERLAP = 40,
     /**
-     * Datagrams may be missing from the topic: the exchange's numbers from `first` on, before the restart that follows.
+     * Datagrams may be missing from the topic: the exchange's numbers from `first` on, before a restart or a stop.
      * If `first` is 0, the ingest's node has lately dropped `last` datagrams, which may have had no number.
      */
     BOWLINE_EVENT_FEED_INCOMPLETE = 41,

@@ -246,9 +246,9 @@ struct Event {
         /// The next message of topic() begins with the exchange's messages `first` to `last`, which are not new. Skip
         /// them. The event comes only if the ingest cannot remove them, as with the formats `opra` and `custom`.
         feed_overlap,
-        /// Datagrams whose numbers are unknown may be missing from topic(). If an `ingest_restarted` follows, they are
-        /// the old numbers from `first` on. If `first` is 0, the ingest's node has lately dropped `last` datagrams,
-        /// which may have had no number. `certainty` is `uncertain`.
+        /// Datagrams whose numbers are unknown may be missing from topic(). If an `ingest_restarted` follows, or the
+        /// ingest has stopped, they are the numbers from `first` on. If `first` is 0, the ingest's node has lately
+        /// dropped `last` datagrams, which may have had no number. `certainty` is `uncertain`.
         feed_incomplete,
         /// No line of the ingest for topic() has brought anything for a while, not even a heartbeat. `first` is the
         /// exchange's next number, or 0 if that is unknown. The event comes once, and the next message ends the

@@ -80,6 +80,12 @@ struct RecalledFrame {
     [[nodiscard]] FrameHeader header() const { return {.kind = FrameKind::recalled, .topic = log}; }
 };
 
+/// What the topic of an ingest lacks at a stop, because it had no room (R46).
+struct Unpublished {
+    std::uint64_t first = 0;    ///< the exchange's first number that it lacks; 0: none
+    std::uint64_t dropped = 0;  ///< datagrams that may have had no number
+};
+
 inline constexpr std::uint8_t kAskGoesOn = 1;
 
 /// The publisher is stopping, and wants progress promptly.
@@ -88,9 +94,14 @@ struct AskFrame {
     std::uint64_t end = 0;      ///< the number after its last
     bool wants_answer = false;  ///< an `end_ack`, which a replica gets in any case
     bool goes_on = false;       ///< it is not stopping, and wants only that answer. Needs kHelloInquiries
+    Unpublished unpublished = {};
 
     [[nodiscard]] static AskFrame decode(const Frame& frame) {
-        return {.topic = frame.topic, .end = frame.a, .wants_answer = frame.b == 1, .goes_on = frame.has(kAskGoesOn)};
+        return {.topic = frame.topic,
+                .end = frame.a,
+                .wants_answer = frame.b == 1,
+                .goes_on = frame.has(kAskGoesOn),
+                .unpublished = {word_in(frame, 0), word_in(frame, 1)}};
     }
     [[nodiscard]] FrameHeader header() const {
         return {.kind = FrameKind::ask,
@@ -98,6 +109,11 @@ struct AskFrame {
                 .topic = topic,
                 .a = end,
                 .b = wants_answer ? 1U : 0U};
+    }
+    void write_body(BodyWriter& out) const {
+        if (unpublished.first != 0 || unpublished.dropped != 0) {
+            out.add_words(unpublished.first, unpublished.dropped);
+        }
     }
 };
 

@@ -329,6 +329,7 @@ struct ProgressFrame {
 };
 
 inline constexpr std::uint8_t kCloseNoRoom = 1;
+inline constexpr std::uint8_t kClosePause = 2;
 
 /// A subscriber stops reading a topic, or has no room to begin.
 struct CloseFrame {
@@ -336,16 +337,19 @@ struct CloseFrame {
     std::uint64_t serial = 0;
     std::uint64_t handled = 0;
     std::optional<std::uint64_t> feeds_max = {};  ///< the limit that it has reached, in place of `serial`
+    bool is_pause = false;  ///< it stays a subscriber, and will open again. That needs kHelloInquiries
 
     [[nodiscard]] static CloseFrame decode(const Frame& frame) {
         return {.topic = frame.topic,
                 .serial = frame.a,
                 .handled = frame.b,
-                .feeds_max = frame.has(kCloseNoRoom) ? std::optional(frame.a) : std::nullopt};
+                .feeds_max = frame.has(kCloseNoRoom) ? std::optional(frame.a) : std::nullopt,
+                .is_pause = frame.has(kClosePause)};
     }
     [[nodiscard]] FrameHeader header() const {
         return {.kind = FrameKind::close,
-                .flags = flag_if(feeds_max.has_value(), kCloseNoRoom),
+                .flags = static_cast<std::uint8_t>(flag_if(feeds_max.has_value(), kCloseNoRoom) |
+                                                   flag_if(is_pause, kClosePause)),
                 .topic = topic,
                 .a = feeds_max.value_or(serial),
                 .b = handled};

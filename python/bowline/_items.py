@@ -60,7 +60,7 @@ class EventKind(enum.Enum):
     SNAPSHOT_DISCARDED = 38  # such a snapshot is not going to be stored; if uncertain, it is written during the stop
     FEED_STARTED = 39  # the topic's ingest begins with the exchange's number `first`, and has no earlier ones
     FEED_OVERLAP = 40  # the next message begins with the exchange's messages `first` to `last`, which are not new
-    FEED_INCOMPLETE = 41  # numbers from `first` on may be missing before a restart; if 0, `last` datagrams were dropped
+    FEED_INCOMPLETE = 41  # numbers from `first` on may be missing; if that is 0, `last` datagrams were dropped
     FEED_SILENT = 42  # the ingest's lines have fallen silent; `first` is the exchange's next number, or 0
     UNKNOWN = -1  # from a library that is newer than this package
 

@@ -77,7 +77,8 @@ void IngestOracle::on_idle(const ExchangeNumbers& newest) {
 
 std::string IngestOracle::on_item(const LogRecord& log, protocol::topics::Notices& told, const topics::Item& item) {
     if (item.is_notice()) {
-        if (const auto notice = protocol::topics::notice_of(item.event_kind(), item.number, item.second)) {
+        if (const auto notice = protocol::topics::notice_of(item.event_kind(), item.number, item.second);
+            notice && item.size == 0) {
             told.add(*notice);
         }
         return {};

@@ -85,7 +85,7 @@ void try_datagrams(const IngestConfig& ingest, std::span<const std::byte> rest) 
             is_resuming = false;
             resumed_at = header->end() + choice % 3;
             arbitration.arbiter().resume({datagram, *header, arbitration.now, -(std::int64_t{1} << (choice / 5))},
-                                         *resumed_at);
+                                         *resumed_at, choice % 4 == 3);
             continue;
         }
         if (const auto line = static_cast<std::uint16_t>(choice % lines); line < sources) {

@@ -79,7 +79,7 @@ class Ingest(unittest.TestCase):
         ingest = "x format=moldudp64 history=64KiB lines=%s:%d" % self.line
         return self.node("feed", journal=self.journal, ingest=[ingest], **settings)
 
-    def played_feed(self, datagrams, second=0, keys="", cut=0, on_host=True, kind="moldudp64"):
+    def played_feed(self, datagrams, second=0, keys="", cut=0, on_host=True, kind="moldudp64", journal=True):
         content = struct.pack("<IHH4I", 0xA1B2C3D4, 2, 4, 0, 0, 65535, 101)
         for index, it in enumerate(datagrams):
             packet = struct.pack(">BBHIBBH8B4H", 0x45, 0, 28 + len(it), 0, 9, 17, 0, 10, 0, 0, 9, 239, 1, 1, 1,
@@ -87,7 +87,7 @@ class Ingest(unittest.TestCase):
             content += struct.pack("<4I", 1_700_000_000 + second, 1000 * index, len(packet), len(packet)) + packet
         (self.folder / "day.pcap").write_bytes(content[:len(content) - cut])
         ingest = f"x format={kind} lines=239.1.1.1:5000 capture={self.folder}/day.pcap speed=max {keys}"
-        return self.node("feed", on_host, journal=self.journal, ingest=[ingest])
+        return self.node("feed", on_host, ingest=[ingest], **({"journal": self.journal} if journal else {}))
 
     def until(self, condition):
         deadline = time.monotonic() + PATIENCE
@@ -124,14 +124,14 @@ class Ingest(unittest.TestCase):
     def stored(self, folder=None):
         return story_of(bowline.JournalReader(folder or self.journal, "x", report_ingest_events=True))
 
-    def command(self, *words, program="BOWLINE"):
+    def command(self, *words, program="BOWLINE", status=0):
         """Returns its output and its errors."""
         with tempfile.TemporaryFile() as out, tempfile.TemporaryFile() as errors:
             process = subprocess.Popen([os.environ[program], *map(str, words)], stdout=out, stderr=errors)
             self.addCleanup(process.kill)
             self.until(lambda: process.poll() is not None) if self.items else process.wait(PATIENCE)
             said = [os.pread(it.fileno(), 1 << 20, 0) for it in (out, errors)]
-        self.assertEqual(process.returncode, 0, said[1])
+        self.assertEqual(process.returncode, status, said[1])
         return said
 
     def as_desk(self, on_host=True):
@@ -167,6 +167,103 @@ class Ingest(unittest.TestCase):
         desk = self.subscribe(self.node("desk"))
         self.until(lambda: "TOPIC_ENDED" in self.kinds(desk))
         self.assertEqual(self.kinds(desk), ["TOPIC_STARTED", "FEED_STARTED", "INGEST_FAILED", "TOPIC_ENDED"])
+
+    def test_journals_and_recordings_keep_that_the_capture_was_incomplete(self):
+        def ends(items):
+            return [getattr(it, "kind", None) == bowline.EventKind.INGEST_FAILED for it in items][-2:]
+        feed = self.played_feed(DATAGRAMS[:5], keys="wait_for=1", cut=3)
+        copy = self.folder / "copy"
+        self.command("sub", "x", "--until-end", "--journal", copy, *self.as_desk(), status=1)
+        self.until(lambda: "TOPIC_CLOSED" in self.kinds(feed))
+        self.stop(feed)
+        for folder in self.journal, copy:
+            for kind in bowline.JournalReader, bowline.MergedJournalReader:
+                self.assertEqual(len([*kind(folder, "x", report_ingest_events=True)]), 4)
+                reader = kind(folder, "x", report_feed_events=True)
+                self.assertEqual(ends(reader), [False, True])
+                self.assertEqual([*reader], [])
+                reader.seek(2)
+                self.assertEqual(ends(reader.batches(100)), [False, True])
+            out, said = self.command("journal", "cat", folder, "x", status=1)
+            self.assertEqual(out, b"".join(DATAGRAMS[:4]))
+            self.assertIn(b"ingest failed: the capture that was played on 'x' from 'feed' was incomplete", said)
+        self.assertIn(b"the journal ends early",
+                      self.command("pub", "x", "--replay", copy, "--speed", "max", *self.as_desk(), status=1)[1])
+
+        server = self.node("feed", journal=self.journal)
+        server.publish("other")
+        desk = self.node("desk")
+        desk.subscribe("x", start="first", include_closed_topics=True)
+        self.until(lambda: "TOPIC_ENDED" in self.kinds(desk))
+        self.assertEqual(self.kinds(desk)[-2:], ["INGEST_FAILED", "TOPIC_ENDED"])
+        self.stop(server)
+        self.stop(desk)
+
+        self.play([mold(6)], second=1)
+        self.assertIn(b"numbers 5..5", self.command("journal", "cat", self.journal, "x")[1])
+
+    def test_a_program_relays_them(self):
+        self.play(DATAGRAMS)
+        desk = self.node("desk", True)
+        topic, events = desk.publish("x", timestamps=True), []
+        self.subscribe(desk)
+        for it in bowline.JournalReader(self.journal, "x", report_feed_events=True):
+            if not hasattr(it, "data"):
+                events.append(it)
+            elif events:
+                topic.send_with_ingest_events(it.data, events)
+                events = []
+            else:
+                topic.send(it.data)
+        self.expect(desk, DAY)
+        gap = next(it for it in self.items[desk] if getattr(it, "kind", None) == bowline.EventKind.INGEST_GAP)
+        for wrong in [], [gap] * 5, [gap] * 6, [gap._replace(kind=bowline.EventKind.FEED_SILENT)]:
+            self.assertRaisesRegex(bowline.Error, "give 1 to 4", topic.send_with_ingest_events, b"", wrong)
+        self.assertRaises(bowline.TooLarge, topic.send_with_ingest_events, bytes(topic.message_max), [gap])
+        self.assertRaisesRegex(bowline.Error, "timestamps", desk.publish("y").send_with_ingest_events, b"", [gap])
+
+    def test_a_replay_that_submits_fails_because_it_cannot_pass_them_on(self):
+        self.play(DATAGRAMS)
+        for name in "r1", "r2":
+            self.node(name, True, journal=self.folder / name, replicas="x=r1,r2", failover_after="1min")
+        words = "pub", "x", "--replay", self.journal, "--speed", "max", "--submit", *self.as_desk()
+        self.assertIn(b"subscribers are not told of 4 of the feed's gaps", self.command(*words, status=1)[1])
+
+    def test_a_capture_at_full_speed_waits_for_a_merger(self):
+        """The merger waits for its journal, because its topic and its buffer are far smaller than the capture."""
+        day = [mold(number, size=900) for number in range(1, 3001)]
+        for on_host in True, False:
+            merged = self.folder / f"merged-{on_host}"
+            feed = self.played_feed(day, keys="wait_for=1 history=1MiB", on_host=on_host, journal=False)
+            desk = self.node("desk", on_host, journal=merged,
+                             ingest=["x format=moldudp64 history=64KiB buffer=64KiB lines=x@feed"])
+            self.until(lambda: "TOPIC_CLOSED" in self.kinds(feed))
+            self.assertEqual(self.kinds(feed).count("SUBSCRIBER_JOINED"), 1)
+            self.until(lambda: self.stored(merged)[-1:] == day[-1:])
+            self.assertEqual(self.stored(merged), day)
+            self.stop(feed)
+            self.stop(desk)
+
+    def test_a_late_line_repeats_nothing_that_a_damaged_journal_has_lost(self):
+        with socket.socket(type=socket.SOCK_DGRAM) as spare:
+            spare.bind(("127.0.0.1", 0))
+            late = spare.getsockname()
+        settings = {"journal": self.journal, "ingest": ["x format=moldudp64 lines=%s:%d,%s:%d" % (*self.line, *late)]}
+        for numbers in range(100, 110), range(110, 120):
+            feed = self.subscribe(self.node("feed", **settings))
+            self.send(map(mold, numbers))
+            self.expect(feed, [*map(mold, numbers)])
+            self.stop(feed)
+        for segment in self.journal.glob("*/*.seg"):
+            content = segment.read_bytes()
+            for number in range(110, 120):
+                content = content.replace(mold(number), mold(0))
+            segment.write_bytes(content)
+        feed = self.subscribe(self.node("feed", **settings))
+        for number in range(108, 122):
+            self.exchange.sendto(mold(number), late)
+        self.send([mold(120), mold(121)])
+        self.expect(feed, [("gap", 110, 119), mold(120), mold(121)])
 
     def test_journal_readers_get_them_if_they_ask(self):
         self.play(DATAGRAMS)

@@ -29,6 +29,7 @@ inline constexpr Label kOwnLabel = 1U << 31U;  ///< plus a count of its topics f
 /// - `submitter_ready`: `second` is 1 if the submitter may have been forgotten.
 /// - `values_complete`: `size` is 1 if some values may be missing.
 /// - `snapshot_discarded`: `size` is 1 if it may be stored after all.
+/// - `feed_incomplete`: `size` is 1 if it comes from the ingest's stop, and so belongs to no message.
 struct Item {
 #define BOWLINE_NO_ITEM(name, title)
 #define BOWLINE_ITEM_KIND(name, title, item) item,

@@ -101,6 +101,9 @@ journal::Outcome<void> read_unsequenced(std::uint64_t end, journal::Reader& read
 /// ones are too young to be mistaken for its predecessors.
 std::int64_t FeedTail::sources_from_ns() const {
     constexpr std::int64_t kSkewNs = dataplane::ingest::kClockSkewMax.ns();
+    if (lacks_later) {  // they would bring again what subscribers have had
+        return 0;
+    }
     if (last_stamp_ns <= 3 * kSkewNs) {
         return last_stamp_ns > 0 ? 1 : 0;
     }
@@ -130,7 +133,7 @@ journal::Outcome<FeedTail> read_feed_tail(journal::Disk& disk, const std::string
             break;
         }
     }
-    if (has_sources && format.has_unsequenced() && tail.last_stamp_ns > 0) {
+    if (has_sources && format.has_unsequenced() && tail.last_stamp_ns > 0 && !tail.lacks_later) {
         BOWLINE_TRY(read_unsequenced(end, **reader, tail, format));
     }
     return tail;

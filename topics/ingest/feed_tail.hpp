@@ -21,7 +21,7 @@ struct FeedTail {
         unknown,  ///< the topic has had messages, but none that can be read has a number of the exchange
     };
 
-    /// From which time of arrival on the ingest reads its sources again; 0 if the journal is empty.
+    /// From which time of arrival on the ingest reads its sources again. 0 if the journal is empty or `lacks_later`.
     [[nodiscard]] std::int64_t sources_from_ns() const;
 
     State state = State::none;

@@ -1,5 +1,6 @@
 #include "topics/ingest/feed_watch.hpp"
 
+#include <algorithm>
 #include <cstddef>
 #include <utility>
 
@@ -32,6 +33,16 @@ void FeedWatch::look(Time now) {
         if (const std::uint64_t drops = it.ingest->counters().dropped_by_node.load(std::memory_order_relaxed);
             drops > it.told_drops && it.ingest->report_drops(drops - it.told_drops)) {
             it.told_drops = drops;
+        }
+    }
+}
+
+void FeedWatch::stop() {
+    for (const Watched& it : watched_) {
+        const dataplane::ingest::IngestCounters& counters = it.ingest->counters();
+        const std::uint64_t drops = std::max(counters.dropped_by_node.load(), counters.dropped.get());
+        if (it.ingest->may_hide_drops() && drops > it.told_drops) {
+            it.ingest->report_missing_at_stop(drops - it.told_drops);
         }
     }
 }

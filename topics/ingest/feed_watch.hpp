@@ -20,6 +20,8 @@ public:
 
     [[nodiscard]] bool empty() const { return watched_.empty(); }
     void look(Time now);
+    /// Reports the drops that it has not reported yet.
+    void stop();
 
 private:
     struct Watched {

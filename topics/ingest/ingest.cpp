@@ -6,6 +6,7 @@
 
 #include "dataplane/copy_message.hpp"
 #include "dataplane/ingest/read_header.hpp"
+#include "dataplane/topics/held_cursor.hpp"
 #include "protocol/mutant.hpp"
 
 namespace bowline::topics {
@@ -138,12 +139,12 @@ bool Ingest::on_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_
     return has_waiting();
 }
 
-/// A capture that does not begin after the journal's end is played whole, as a new run of numbers.
+/// A capture that is not known to begin after the journal's end is played whole, as a new run of numbers.
 [[gnu::noinline]] void Ingest::resume(const dataplane::ingest::Datagram& first) {
     const std::optional<dataplane::ingest::Header> header =
         dataplane::ingest::read_header(settings_.format, tail_.datagram);
-    if (header && (settings_.capture.empty() || first.stamp_ns > tail_.stamp_ns)) {
-        arbiter_->resume({tail_.datagram, *header, first.at, tail_.stamp_ns}, tail_.next);
+    if (header && (settings_.capture.empty() || (first.stamp_ns > tail_.stamp_ns && !tail_.lacks_later))) {
+        arbiter_->resume({tail_.datagram, *header, first.at, tail_.stamp_ns}, tail_.next, tail_.lacks_later);
         tail_.state = FeedTail::State::none;
     } else {
         tail_.state = FeedTail::State::unknown;
@@ -259,18 +260,50 @@ inline bool Ingest::add_item(Feed& feed, const std::byte* record, std::size_t by
     }
 }
 
+void Ingest::report_unread(std::uint64_t first) {
+    const auto add_events = [this](const protocol::topics::Notices& notices) {
+        for (const protocol::topics::Notice& notice : notices) {
+            if (notice.kind != protocol::topics::Notice::Kind::overlap) {
+                add_event(notice);
+            }
+        }
+    };
+    const std::uint64_t end = topic_.writer.next_number();
+    for (auto cursor = dataplane::topics::HeldCursor::at_oldest(topic_.writer.view());
+         first < end && cursor.number() < end;) {
+        if (cursor.number() < first) {
+            cursor.take(first, SIZE_MAX);
+        } else {
+            add_events(protocol::topics::Notices::of(cursor.take(end, 0).records.data()));
+        }
+    }
+    add_events(notices_);
+}
+
 void Ingest::stop() {
     using Step = dataplane::ingest::Arbiter::Step;
+    using Kind = protocol::topics::Notice::Kind;
     is_blocked_ = owes_event_ = false;
+    std::uint64_t unsequenced = 0;  // that are given up
     while (arbiter_ && arbiter_->has_waiting()) {
         Step step = arbiter_->poll(Time::never());
         if (step.kind == Step::Kind::publish && !publish(step.datagram, step.first)) {
+            unsequenced += step.datagram.header.is_unsequenced ? 1U : 0U;
             step = arbiter_->give_up(step);
         }
         if (step.kind == Step::Kind::gap || step.kind == Step::Kind::restart) {
             report(step, true);  // the subscriptions have ended
         }
         arbiter_->take(step);
+    }
+    report_missing_at_stop(unsequenced);
+    protocol::topics::Unpublished& unpublished = topic_.closing.unpublished;
+    for (const protocol::topics::Notice& notice : std::exchange(notices_, {})) {
+        if (notice.kind == Kind::incomplete && notice.first == 0) {
+            unpublished.dropped += notice.last;
+        } else if (unpublished.first == 0) {
+            unpublished.first = notice.kind == Kind::restart ? notice.last + 1 : notice.first;
+        }
     }
 }
 
@@ -310,7 +343,7 @@ void Ingest::report(const dataplane::ingest::Arbiter::Step& step, bool adds_even
         adds_event);
 }
 
-bool Ingest::report_drops(std::uint64_t count) { return (arbiter_ && !has_unsequenced_) || report_missing(count); }
+bool Ingest::report_drops(std::uint64_t count) { return !may_hide_drops() || report_missing(count); }
 
 bool Ingest::report_missing(std::uint64_t count) {
     if (!notices_.empty()) {
@@ -321,16 +354,27 @@ bool Ingest::report_missing(std::uint64_t count) {
     return true;
 }
 
+void Ingest::report_missing_at_stop(std::uint64_t count) {
+    if (count != 0) {
+        topic_.closing.unpublished.dropped += count;
+        add_event({protocol::topics::Notice::Kind::incomplete, 0, count});
+    }
+}
+
+[[gnu::noinline]] void Ingest::add_event(const protocol::topics::Notice& notice) {
+    node_.items.push_back({.number = notice.first,
+                           .second = notice.last,
+                           .label = topic_.label,
+                           .peer = node_.self(),
+                           .kind = Item::kind_of(notice)});
+}
+
 [[gnu::noinline]] void Ingest::report(const protocol::topics::Notice& notice, bool adds_event) {
     if (!protocol::mutated("r46_notices_stay_local")) {
         notices_.add(notice);
     }
     if (adds_event) {
-        node_.items.push_back({.number = notice.first,
-                               .second = notice.last,
-                               .label = topic_.label,
-                               .peer = node_.self(),
-                               .kind = Item::kind_of(notice)});
+        add_event(notice);
     }
     if (const bool is_gap = notice.kind == protocol::topics::Notice::Kind::gap;
         is_gap || notice.kind == protocol::topics::Notice::Kind::restart) {

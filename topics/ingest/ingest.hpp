@@ -81,7 +81,9 @@ public:
     void on_source_datagram(const dataplane::ingest::Arrival& arrival, std::uint16_t line, std::int64_t wall_ns);
     /// Publishes and reports what has waited long enough at `now`.
     void serve(Time now, Phase phase);
-    /// Publishes all that waits. What the topic has no room for is reported as a gap.
+    /// Before stop(): gives the application the events that it would have got with the messages from that number on.
+    void report_unread(std::uint64_t first);
+    /// Publishes all that waits. What the topic has no room for is reported as a gap, and in Topic::Closing.
     void stop();
     /// Reports that its capture is incomplete. At most once, before the topic is closed.
     void fail(std::string why);
@@ -90,6 +92,10 @@ public:
     [[nodiscard]] bool report_drops(std::uint64_t count);
     /// The same without that condition.
     [[nodiscard]] bool report_missing(std::uint64_t count);
+    /// The same when no datagram will follow.
+    void report_missing_at_stop(std::uint64_t count);
+    /// Whether a dropped datagram may have had no number.
+    [[nodiscard]] bool may_hide_drops() const { return !arbiter_ || has_unsequenced_; }
     /// See Arbiter::on_source_break().
     void on_source_break(std::uint16_t line) { arbiter_->on_source_break(line); }
     /// By the clock of the datagrams.
@@ -100,9 +106,11 @@ public:
     [[nodiscard]] bool has_waiting() const { return arbiter_ && (arbiter_->has_waiting() || owed_start_); }
     /// It has something to publish, and the topic or the application has no room. Only serve() tries again.
     [[nodiscard]] bool is_blocked() const { return is_blocked_; }
-    /// Whether that source should keep its next datagrams, which could only fill the buffer.
-    [[nodiscard]] bool is_congested_by(std::uint16_t line, Time now) const {
-        return arbiter_->is_half_full() && (is_blocked_ || arbiter_->is_ahead(line, now));
+    /// Whether that source should keep its next datagrams, which could only fill the buffer. One that
+    /// `is_stopping` cannot keep them for long, so it may use most of the buffer.
+    [[nodiscard]] bool is_congested_by(std::uint16_t line, Time now, bool is_stopping) const {
+        return arbiter_->is_half_full() && (!is_stopping || arbiter_->is_mostly_full()) &&
+               (is_blocked_ || arbiter_->is_ahead(line, now));
     }
     /// It is not being read for that reason.
     void on_source_unread(std::uint16_t line, Time now) { arbiter_->on_source_unread(line, now); }
@@ -163,6 +171,7 @@ private:
     /// For a gap or a restart.
     void report(const dataplane::ingest::Arbiter::Step& step, bool adds_event);
     void report(const protocol::topics::Notice& notice, bool adds_event);
+    void add_event(const protocol::topics::Notice& notice);
 
     TopicContext& node_;
     MessageWriter& writer_;

@@ -23,7 +23,8 @@ Ingests::Ingests(TopicContext& node, Subscribing& subscribing, Host host, Parts 
       host_(std::move(host)),
       parts_(std::move(parts)),
       sources_(node, subscribing, parts_.sources, host_.wall_ns),
-      watch_(node, parts_.live) {
+      watch_(node, parts_.live),
+      feeds_(subscribing.feeds) {
     waiting_.reserve(parts_.live.size());
     if (!sources_.empty() || !watch_.empty()) {
         look_at_ = Time();
@@ -136,10 +137,30 @@ Time Ingests::play_captures(Time now) {
     return due;
 }
 
+void Ingests::keep_events() {
+    for (const Ingest* const ingest : parts_.live) {
+        const Feed* const feed = feeds_.feed_of(node_.self(), ingest->topic().id);
+        for (Item& item : std::span(node_.items).subspan(node_.first_item)) {
+            if (feed != nullptr && item.label == feed->label && item.is_notice() &&
+                item.kind != Item::Kind::feed_overlap) {
+                item.label = ingest->topic().label;
+            }
+        }
+    }
+}
+
 void Ingests::begin_stop() {
     take_arrivals(node_.clock.now(Time()));
     is_stopping_ = true;
+    for (Ingest* const ingest : parts_.live) {
+        if (const Topic& topic = ingest->topic(); ingest->is_read_here()) {
+            const Feed* const feed = feeds_.feed_of(node_.self(), topic.id);
+            ingest->report_unread(
+                std::max(feed != nullptr ? feed->next() : 0, topic.subscribers.at(node_.self()).reading.first));
+        }
+    }
     sources_.stop();
+    watch_.stop();
     for (Ingest* const ingest : parts_.live) {
         ingest->stop();
     }

@@ -62,6 +62,8 @@ public:
     void on_unread(Time now) { unread_at_ = now; }
     /// After the reading: ends the waits that are over, reports gaps and silence, and plays captures.
     void serve(Time now);
+    /// Before a stop removes the items of the subscriptions: keeps the events of the live ingests among them.
+    void keep_events();
     /// Publishes and reports what waits, and takes nothing more.
     void begin_stop();
 
@@ -97,6 +99,7 @@ private:
     bool is_stopping_ = false;
     IngestSources sources_;
     FeedWatch watch_;
+    FeedTable& feeds_;
     Time unread_at_ = Time::never();
     Time look_at_ = Time::never();  ///< at the sources and the FeedWatch
 };

@@ -10,6 +10,12 @@
 
 namespace bowline::topics {
 
+namespace {
+
+bool is_stopping(const Feed& feed) { return feed.end.stops_at() != 0 && feed.end.closes_at() == 0; }
+
+}  // namespace
+
 IngestSources::IngestSources(TopicContext& node, Subscribing& subscribing, std::span<const IngestSource> sources,
                              std::int64_t (*wall_ns)())
     : node_(node), subscribing_(subscribing), wall_ns_(wall_ns) {
@@ -57,7 +63,7 @@ Ingest& IngestSources::deliver_first(Time now, std::span<Item> items) {
     const std::int64_t wall_ns = wall_ns_();
     const std::byte* record = item.bytes;
     for (std::uint64_t number = item.number; number != item.number + item.count; ++number) {
-        if (ingest.is_congested_by(source.to.line, now) && pause(source, items)) {
+        if (ingest.is_congested_by(source.to.line, now, is_stopping(feed)) && pause(source, items)) {
             break;
         }
         const protocol::topics::RecordWord word = protocol::topics::word_of(record);
@@ -76,13 +82,14 @@ Ingest& IngestSources::deliver_first(Time now, std::span<Item> items) {
     return ingest;
 }
 
-/// A publisher that waits for this node would take the close for leave to go on, or to stop.
+/// A publisher of version 0.6.0 that waits for this node would take the pause for leave to go on, or to stop.
 bool IngestSources::pause(Source& source, std::span<Item> items) {
     Feed& feed = subscribing_.feeds.at(source.label);
     const auto cannot_come_again = [&](const Item& item) {
         return item.label == feed.label && !item.is_message() && !item.is_notice() && item.kind != Item::Kind::gap;
     };
-    if (feed.state() != Feed::State::open || feed.progress.is_prompt() ||
+    if (feed.state() != Feed::State::open ||
+        (feed.progress.is_prompt() && !node_.outbox.has_said(feed.peer(), protocol::topics::kHelloInquiries)) ||
         std::ranges::any_of(items, cannot_come_again)) {
         return false;
     }
@@ -90,9 +97,7 @@ bool IngestSources::pause(Source& source, std::span<Item> items) {
     if (!lock) {
         return false;
     }
-    subscribing_.opener.close(feed);
-    feed.position.renew_serial(subscribing_.subscriptions.next_serial());
-    feed.continue_at(feed.progress.handled() + 1);
+    subscribing_.opener.pause(feed);
     for (Item& item : items) {
         item.label = item.label == feed.label ? 0 : item.label;
     }
@@ -108,15 +113,16 @@ Time IngestSources::read_on(Time now) {
         }
         Ingest& ingest = *source.to.ingest;
         ingest.on_source_unread(source.to.line, now);
+        Feed& feed = subscribing_.feeds.at(source.label);
+        const bool stops = is_stopping(feed);
         std::unique_lock lock(node_.lock, std::defer_lock);
-        if (ingest.is_blocked() || ingest.is_congested_by(source.to.line, now) || !lock.try_lock()) {
+        if ((ingest.is_blocked() && !stops) || ingest.is_congested_by(source.to.line, now, stops) || !lock.try_lock()) {
             due = now + kIngestRetry;
             continue;
         }
         source.is_paused = false;
         // Without an offer, the publisher's next one opens the feed.
-        if (Feed& feed = subscribing_.feeds.at(source.label);
-            feed.subscription() == source.subscription && feed.state() == Feed::State::closed) {
+        if (feed.subscription() == source.subscription && feed.state() == Feed::State::closed) {
             const auto& offers = subscribing_.feeds.source(feed.peer()).offers;
             if (feed.topic() < offers.size() && offers[feed.topic()].name == feed.name &&
                 !subscribing_.feeds.source(feed.peer()).has_stopped) {
@@ -195,7 +201,7 @@ void IngestSources::look(Time now) {
 void IngestSources::stop() {
     for (const Source& source : sources_) {
         if (const std::optional<SourceLosses::Loss>& loss = source.losses.loss()) {
-            static_cast<void>(source.to.ingest->report_missing(loss->count));
+            source.to.ingest->report_missing_at_stop(loss->count);
         }
     }
 }

@@ -58,8 +58,7 @@ private:
     };
 
     Ingest& deliver_first(Time now, std::span<Item> items);
-    /// Closes the feed, so that it goes on with its first message that is not handled, and clears the label of its
-    /// `items`. False if it cannot.
+    /// Pauses the feed, and clears the label of its `items`. False if it cannot.
     bool pause(Source& source, std::span<Item> items);
     static void on_event(Source& source, const Item& event);
     /// Reports or forgets the source's loss, unless it is too early to tell.

@@ -357,6 +357,9 @@ bool TopicManager::has_work() {
 void TopicManager::begin_stop() {
     const std::lock_guard lock(node_.lock);
     subscribing_.leave();
+    if (ingests_ != nullptr) {
+        ingests_->keep_events();
+    }
     node_.items.erase(std::remove_if(node_.items.begin() + static_cast<std::ptrdiff_t>(node_.first_item),
                                      node_.items.end(), [](const Item& item) { return item.label < kOwnLabel; }),
                       node_.items.end());

@@ -142,7 +142,8 @@ bool Offers::may_multicast(const Permissions& rules, const Topic& topic) const {
 }
 
 void Offers::ask(Topic& topic, PeerIndex peer) {
-    node_.outbox.send(peer, AskFrame{.topic = topic.id, .end = topic.writer.next_number()});
+    node_.outbox.send(
+        peer, AskFrame{.topic = topic.id, .end = topic.writer.next_number(), .unpublished = topic.closing.unpublished});
     if (topic.settings.role == Role::replicated && node_.outbox.has_said(peer, protocol::topics::kHelloAnswersAsk) &&
         !protocol::mutated("r39_last_replica_leaves")) {
         topic.peers.unaware.insert(peer);

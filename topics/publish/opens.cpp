@@ -97,7 +97,13 @@ bool Opens::on_close(Time now, PeerIndex peer, const CloseFrame& frame) {
         (topic == nullptr || topic->settings.role == Role::plain)) {
         return false;
     }
-    if (topic != nullptr) {
+    if (topic != nullptr && frame.is_pause) {
+        if (const auto found = topic->subscribers.find(peer);
+            found != topic->subscribers.end() && found->second.serial == frame.serial) {
+            found->second.listens_as.reset();
+            node_.outbox.halt(peer, topic->id);
+        }
+    } else if (topic != nullptr) {
         remove_subscriber(now, *topic, peer);
         if (frame.feeds_max) {
             node_.warn(

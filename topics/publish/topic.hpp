@@ -19,6 +19,7 @@
 #include "dataplane/topics/held_cursor.hpp"
 #include "dataplane/topics/log_writer.hpp"
 #include "protocol/time.hpp"
+#include "protocol/topics/data_frames.hpp"
 #include "topics/common/item.hpp"
 #include "topics/common/journal_link.hpp"
 #include "topics/publish/early_times.hpp"
@@ -115,11 +116,12 @@ struct Topic {
         std::pmr::set<std::size_t> joined_holders;  ///< the places in `hold_for` of those that have ever joined
     };
     struct Closing {
-        protocol::Time gone_at;                    ///< at the latest, once it is ending
-        std::uint64_t last = 0;                    ///< its last number, once it is not open
-        std::uint8_t flags = 0;                    ///< of its `end` frames
-        bool is_abandoned = false;                 ///< it is closed, and its replica does not look at it any more
-        std::shared_ptr<const void> keep_journal;  ///< until it is discarded
+        protocol::Time gone_at;                     ///< at the latest, once it is ending
+        std::uint64_t last = 0;                     ///< its last number, once it is not open
+        std::uint8_t flags = 0;                     ///< of its `end` frames
+        bool is_abandoned = false;                  ///< it is closed, and its replica does not look at it any more
+        std::shared_ptr<const void> keep_journal;   ///< until it is discarded
+        protocol::topics::Unpublished unpublished;  ///< by its ingest, once the node is stopping
     };
     /// The message that the application is writing.
     struct Claim {

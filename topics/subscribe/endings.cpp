@@ -1,6 +1,8 @@
 #include "topics/subscribe/endings.hpp"
 
 #include <algorithm>
+#include <cstdint>
+#include <vector>
 
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
@@ -14,6 +16,18 @@ bool awaits_keys(const Feed& feed) {
     return feed.selection() != nullptr && feed.state() != Feed::State::closed &&
            (!feed.selection()->additions.empty() || !feed.selection()->jobs.empty()) &&
            !protocol::mutated("r32_ends_before_values");
+}
+
+void tell_unpublished(const Feed& feed, std::vector<Item>& items) {
+    const auto tell = [&](std::uint64_t first, std::uint64_t dropped) {
+        if ((first != 0 || dropped != 0) && !protocol::mutated("r46_stop_loss_untold")) {
+            items.emplace_back(feed.event(Item::Kind::feed_incomplete, first, dropped)).size = 1;
+        }
+    };
+    if (feed.state() != Feed::State::closed && feed.has_started() && !feed.end.is_told()) {
+        tell(feed.end.unpublished().first, 0);
+        tell(0, feed.end.unpublished().dropped);
+    }
 }
 
 }  // namespace
@@ -65,6 +79,7 @@ bool Endings::on_end(PeerIndex peer, const EndFrame& frame) {
 void Endings::on_ask(PeerIndex peer, const AskFrame& frame) {
     if (Feed* const feed = feeds_.feed_of(peer, frame.topic)) {
         feed->end.on_stopping(std::min(frame.end, protocol::topics::kNumberLimit));
+        feed->end.set_unpublished(frame.unpublished);
         feed->progress.on_awaited();
         feeds_.look_soon();
     }
@@ -157,6 +172,7 @@ void Endings::end_log(Feed& feed) {
             feed.position.set_tail(Tail::known);
         }
     }
+    tell_unpublished(feed, node_.items);
     if (feed.end.closes_at() != 0 && feed.next() >= feed.end.closes_at() && !feed.end.is_told() &&
         feed.state() != Feed::State::closed) {
         tell_end(feed);

@@ -205,6 +205,18 @@ void Opener::close(Feed& feed) {
     drop(feed);
 }
 
+void Opener::pause(Feed& feed) {
+    channels_.leave_groups(feed);
+    if (feed.life.is_offered()) {
+        node_.outbox.send(
+            feed.peer(),
+            CloseFrame{
+                .topic = feed.topic(), .serial = feed.position.serial(), .handled = feed.released(), .is_pause = true});
+    }
+    drop(feed);
+    feed.continue_at(feed.progress.handled() + 1);
+}
+
 void Opener::drop(Feed& feed) {
     feed.life.on_closed();
     requests_.end_remote_filter(feed);

@@ -60,6 +60,9 @@ public:
 
     /// Tells the publisher, if its offer is valid.
     void close(Feed& feed);
+    /// Closes an open feed, so that its next open asks for the first message that is not handled. The publisher sends
+    /// nothing meanwhile, but waits for this node as for any subscriber.
+    void pause(Feed& feed);
     /// Closes the feed without a word to the publisher.
     void drop(Feed& feed);
     void leave_replica(Feed& feed);

@@ -121,6 +121,17 @@ TEST(Arbiter, AHoleWaitsUntilItIsFilledOrPassedOrTheTimeIsUp) {
     EXPECT_EQ(lines.counters.missed.get(), 3U);
 }
 
+TEST(Arbiter, AfterDamageASilentLineDelaysTheOtherOnlyOnce) {
+    Lines lines(2);
+    lines.arbiter().resume({Lines::timed_bytes(100, 0), {.number = 100}, lines.now, 1}, 101, true);
+    lines.send(kA, {150, 151});
+    lines.pause(1990);
+    EXPECT_EQ(lines.news(), "");
+    lines.pause(10);
+    lines.send(kA, {152});
+    EXPECT_EQ(lines.news(), "gap(101,149) 150 151 152");
+}
+
 TEST(Arbiter, OneLineMayReorder) {
     Lines lines(1);
     lines.send(kA, {1, 4, 3, 2, 2});

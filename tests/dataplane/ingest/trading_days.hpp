@@ -201,6 +201,43 @@ private:
     std::set<std::pair<std::uint64_t, std::uint64_t>> brought_;  ///< the days and numbers
 };
 
+/// The journal ends long before the last published datagram, and one line is still behind that. The line that is ahead
+/// may be heard much later. If it has restarted, it is heard first, or it would pass for the late one.
+inline std::string fault_after_damage(std::uint64_t seed) {
+    protocol::Random random(seed);
+    const std::uint64_t journaled = 100 + random.below(100);
+    const std::uint64_t ahead = journaled + 50 + random.below(100);  // the first number that was not published
+    const std::uint64_t session = 1 + random.below(2);
+    const std::uint64_t quiet = session == 1 ? random.below(1500) : 0;  // in milliseconds
+    const auto late = static_cast<std::uint16_t>(random.below(2));
+    std::uint64_t behind = journaled - 20 + random.below(50);
+    Arbitration lines(2);
+    lines.arbiter().resume({Arbitration::timed_bytes(journaled, 0), {.session = 1, .number = journaled}, lines.now, 1},
+                           journaled + 1, true);
+    for (std::uint64_t step = 0; step != quiet + 100; ++step) {
+        lines.run_until(lines.now + protocol::Duration::ms(1));
+        if ((step % 100 == 0 && session == 1) || (step > quiet + 1 && behind < ahead)) {
+            lines.receive(late, {.session = 1, .number = behind}, behind);
+            ++behind;
+        }
+        if (const std::uint64_t number = ahead + step - quiet; step >= quiet) {
+            lines.receive(late == 0 ? 1 : 0, {.session = session, .number = number}, number);
+        }
+    }
+    lines.finish();
+    std::uint64_t next = journaled + 1;
+    std::uint64_t published = 0;
+    for (const Arbitration::Decision& it : lines.decisions) {
+        const bool is_datagram = it.kind == Arbiter::Step::Kind::publish;
+        if (it.kind != Arbiter::Step::Kind::restart && (it.first != next || (is_datagram && it.first < ahead))) {
+            return "number " + std::to_string(it.first) + " is repeated or out of place";
+        }
+        next = is_datagram ? it.last : it.kind == Arbiter::Step::Kind::gap ? it.last + 1 : it.first;
+        published += is_datagram ? 1 : 0;
+    }
+    return published == 100 ? "" : "only " + std::to_string(published) + " datagrams are published";
+}
+
 /// Empty if the seeds up to `last` all pass.
 inline std::string first_failing_feed(std::uint64_t last) {
     for (std::uint64_t seed = 1; seed <= last; ++seed) {
@@ -212,6 +249,9 @@ inline std::string first_failing_feed(std::uint64_t last) {
         }
         if (const std::string fault = TradingDays(seed).check(); !fault.empty()) {
             return "days of seed " + std::to_string(seed) + ": " + fault;
+        }
+        if (const std::string fault = fault_after_damage(seed); !fault.empty()) {
+            return "damage of seed " + std::to_string(seed) + ": " + fault;
         }
         if (const std::string fault = SourceBacklogs(seed).check(); !fault.empty()) {
             return "backlogs of seed " + std::to_string(seed) + ": " + fault;

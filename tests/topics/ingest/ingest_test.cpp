@@ -36,6 +36,7 @@ TEST_F(IngestTest, AStopReportsWhatTheTopicHasNoRoomFor) {
     EXPECT_EQ(last_item.second, kDatagrams);
     EXPECT_EQ(ingest.figures(now).missed, kDatagrams + 1 - unpublished);
     EXPECT_FALSE(ingest.has_waiting());
+    EXPECT_EQ(topic.closing.unpublished.first, unpublished);
 }
 
 }  // namespace

@@ -115,6 +115,34 @@ TEST_F(OwnReaderTest, EachGapComesOnceRightBeforeTheNextDatagram) {
     EXPECT_GT(gaps, 100U);
 }
 
+TEST_F(OwnReaderTest, AStopReportsEachGapAmongTheUnreadMessagesOnce) {
+    catch_up();
+    std::vector<std::uint64_t> due;
+    std::vector<std::uint64_t> told;
+    const auto take = [&](std::size_t limit) {
+        node.now = node.now + Duration::s(100);
+        const std::span<const Item> items = node.manager.collect(node.now, limit);
+        for (const Item& item : items) {
+            if (item.kind == Item::Kind::ingest_gap) {
+                told.push_back(item.number);
+            }
+        }
+        node.manager.confirm(node.now, items.size());
+    };
+    for (int step = 0; step != 30; ++step) {  // the program reads less than arrives
+        for (int left = 20; left != 0; --left) {
+            arrive(++sent);
+        }
+        due.push_back(++sent);
+        take(3);
+    }
+    arrive(++sent);
+    take(1);
+    node.manager.begin_stop();
+    take(SIZE_MAX);
+    EXPECT_EQ(told, due);
+}
+
 TEST_F(OwnReaderTest, BurstsHolesShortPollsAndNewSubscriptionsLoseNothing) {
     protocol::Random random(80);
     catch_up();

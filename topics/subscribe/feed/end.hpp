@@ -4,6 +4,7 @@
 
 #include "protocol/check.hpp"
 #include "protocol/mutant.hpp"
+#include "protocol/topics/data_frames.hpp"
 #include "topics/subscribe/feed/part.hpp"
 
 namespace bowline::topics {
@@ -53,6 +54,8 @@ public:
     /// See kEndFailed.
     [[nodiscard]] bool has_failed() const { return has_failed_; }
     [[nodiscard]] bool owes_ack() const { return owes_ack_; }
+    /// As the publisher has said at its stop.
+    [[nodiscard]] protocol::topics::Unpublished unpublished() const { return unpublished_; }
 
     /// The feed begins another epoch or subscription.
     void on_begun() {
@@ -72,6 +75,7 @@ public:
         stops_at_ = end;
         become_certain();
     }
+    void set_unpublished(protocol::topics::Unpublished unpublished) { unpublished_ = unpublished; }
     /// The publisher has closed the topic before that number.
     void on_closing(std::uint64_t end, bool has_failed) {
         BOWLINE_DCHECK(end != 0);
@@ -125,11 +129,13 @@ private:
     void forget_farewell() { publisher_ = is_certain() ? Publisher::finishing : Publisher::present; }
     void forget_numbers() {
         stops_at_ = closes_at_ = 0;
+        unpublished_ = {};
         owes_ack_ = false;
     }
 
     std::uint64_t stops_at_ = 0;
     std::uint64_t closes_at_ = 0;
+    protocol::topics::Unpublished unpublished_;
     Stage stage_ = Stage::running;
     Publisher publisher_ = Publisher::present;
     Source source_ = Source::live;

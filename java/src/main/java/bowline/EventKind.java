@@ -150,7 +150,7 @@ public enum EventKind {
     /** The next message begins with the exchange's messages {@code first} to {@code last}, which are not new. */
     FEED_OVERLAP,
     /**
-     * The exchange's numbers from {@code first} on may be missing before the restart that follows. If that is 0, the
+     * The exchange's numbers from {@code first} on may be missing before a restart or a stop. If that is 0, the
      * ingest's node has lately dropped {@code last} datagrams, which may have had no number.
      */
     FEED_INCOMPLETE,
