@@ -311,7 +311,8 @@ Result<FeedLine> parse_line(std::string_view text) {
     const std::optional<PeerAddress> address = parse_peer_address(take_until(text, '/'));
     if (!address || !address->host.empty() || address->ip.is_unspecified() || address->port == 0) {
         return refusal(
-            "write a group or this node's address with a port, such as 233.54.12.111:26477 or [ff3e::1]:5000");
+            "write a group or this node's address with a port, such as 233.54.12.111:26477 or [ff3e::1]:5000. "
+            "In 'lines', another node's ingest is written TOPIC@NODE");
     }
     FeedLine line{.ip = address->ip, .port = address->port};
     while (!text.empty()) {

@@ -69,6 +69,12 @@ dataplane::ingest::Line line_for_answers(const Config& config, const IngestConfi
 
 }  // namespace
 
+bool may_meet(const Config& config, const SourceName& source) {
+    const bool finds_peers = !config.etcd.empty() || !config.host.empty() || has_host_device(config);
+    return finds_peers || source.node == config.name ||
+           std::ranges::count(config.peers, source.node, &PeerConfig::name) != 0;
+}
+
 std::vector<SourceName> sources_of(const IngestConfig& ingest) {
     std::vector<SourceName> sources;
     for (const std::string& text : ingest.lines) {

@@ -32,6 +32,8 @@ struct SourceName {
     std::string node;
 };
 
+/// False if the source is on a node that this one can never meet.
+[[nodiscard]] bool may_meet(const Config& config, const SourceName& source);
 /// Those of `lines` that are sources.
 std::vector<SourceName> sources_of(const IngestConfig& ingest);
 /// The other `lines`, and then `retransmission_lines`.

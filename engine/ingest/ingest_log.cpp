@@ -1,7 +1,7 @@
 #include "engine/ingest/ingest_log.hpp"
 
 #include <algorithm>
-#include <optional>
+#include <cstddef>
 #include <utility>
 
 #include <fmt/format.h>
@@ -106,9 +106,9 @@ void IngestLog::tell_lines(const topics::IngestFigures& figures, Told& told) {
                                least_ns < kDeadAfter.ns() / 5 && line.silent_ns > kDeadAfter.ns();
         if (told.is_silent[i] ? line.silent_ns < kDeadAfter.ns() : is_silent) {
             told.is_silent[i] = is_silent;
-            log_(control::LogLevel::warning,
-                 fmt::format("ingest '{}': the line {} {}", figures.topic, line.address,
-                             is_silent ? "is silent, while another is not" : "is heard again"));
+            log_(is_silent ? control::LogLevel::warning : control::LogLevel::info,
+                 fmt::format("ingest '{}': the {} {} {}", figures.topic, line.is_source ? "source" : "line",
+                             line.address, is_silent ? "is silent, while another is not" : "is heard again"));
         }
     }
 }
@@ -118,24 +118,35 @@ void IngestLog::tell_deafness(const topics::IngestFigures& figures, Told& told) 
                          std::ranges::all_of(figures.lines, [](const topics::IngestFigures::Line& line) {
                              return line.packets == 0 || line.is_for_retransmissions;
                          });
-    if (std::exchange(told.is_deaf, is_deaf) != is_deaf) {
+    if (std::exchange(told.is_deaf, is_deaf) == is_deaf) {
+        return;
+    }
+    if (is_deaf) {
         log_(control::LogLevel::warning,
-             fmt::format("ingest '{}' {}", figures.topic,
-                         is_deaf ? "has heard none of its lines yet: if the exchange is sending, check their "
-                                   "addresses, interfaces and VLANs, and run 'bowline doctor'"
-                                 : "hears a line now"));
+             fmt::format("ingest '{}' has heard none of its lines yet: if the exchange is sending, {}, and run "
+                         "'bowline doctor'",
+                         figures.topic, advice_for_deaf(figures)));
+    } else {
+        log_(control::LogLevel::info, fmt::format("ingest '{}' hears a line now", figures.topic));
     }
 }
 
 void IngestLog::tell_sources(const topics::IngestFigures& figures, Told& told) {
-    const std::optional<std::size_t> left = sources_left(figures);
-    const bool lacks = left && *left <= 1 && clock_.now() - began_at_ > kDeadAfter;
-    if (!is_ending_ && std::exchange(told.lacks_sources, lacks) != lacks) {
+    const SourceCounts counts = count_sources(figures);
+    const std::size_t working = std::min<std::size_t>(counts.working, 2);
+    const std::size_t before = std::min(told.sources, counts.all);
+    if (working == before || is_ending_ || clock_.now() - began_at_ <= kDeadAfter) {
+        return;
+    }
+    told.sources = working;
+    if (working > before) {
+        log_(control::LogLevel::info, fmt::format("ingest '{}' has {} again", figures.topic,
+                                                  working == 1 ? "a working source" : "several working sources"));
+    } else {
         log_(control::LogLevel::warning,
-             fmt::format("ingest '{}' {}", figures.topic,
-                         lacks ? "has at most one working source: 'bowline ctl ingests' shows which is down or "
-                                 "silent, so check that its node runs, is a peer of this one and hears its lines"
-                               : "has several working sources again"));
+             fmt::format("ingest '{}' has {} working source: 'bowline ctl ingests' shows which is down or silent, so "
+                         "check that its node runs, is a peer of this one and hears its lines",
+                         figures.topic, working == 1 ? "only one" : "no"));
     }
 }
 

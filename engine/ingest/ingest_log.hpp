@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <vector>
 
@@ -39,7 +40,7 @@ private:
         std::vector<bool> is_silent;  ///< by line
         bool is_deaf = false;
         bool doubts_format = false;
-        bool lacks_sources = false;
+        std::size_t sources = 2;  ///< that work, up to 2
     };
 
     void look();

@@ -290,11 +290,9 @@ void warn_of_idle_ingests(const Config& config, const control::LogSink& log) {
                             ingest.topic, ingest.node));
         }
     }
-    const bool finds_peers = !config.etcd.empty() || !config.host.empty() || has_host_device(config);
     for (const IngestConfig& ingest : own_ingests(config)) {
         for (const SourceName& source : sources_of(ingest)) {
-            if (!finds_peers && source.node != config.name &&
-                std::ranges::count(config.peers, source.node, &PeerConfig::name) == 0) {
+            if (!may_meet(config, source)) {
                 log(control::LogLevel::warning,
                     protocol::printable(fmt::format("ingest '{}' has a source on '{}', which is neither this node nor "
                                                     "a configured peer: write it as TOPIC@NODE, or add that peer",

@@ -28,9 +28,28 @@ namespace bowline::engine {
            });
 }
 
-/// For BowlineIngestLastSource: how many of its sources work. All its own lines count as one more. Nothing for an
-/// ingest that has only one. A feed is silent at night, so silence counts against a source only while another is heard.
-[[nodiscard]] inline std::optional<std::size_t> sources_left(const topics::IngestFigures& ingest) {
+/// What to check if it is_deaf().
+[[nodiscard]] inline const char* advice_for_deaf(const topics::IngestFigures& ingest) {
+    const auto is_own = [](const topics::IngestFigures::Line& it) {
+        return !it.is_source && !it.is_for_retransmissions;
+    };
+    if (std::ranges::none_of(ingest.lines, &topics::IngestFigures::Line::is_source)) {
+        return "check the lines' addresses, interfaces and VLANs";
+    }
+    return std::ranges::any_of(ingest.lines, is_own)
+               ? "check the lines' addresses, interfaces and VLANs, and that the sources' nodes run and are peers of "
+                 "this one"
+               : "check that the sources' nodes run, are peers of this one and hear their own lines";
+}
+
+struct SourceCounts {
+    std::size_t all = 0;
+    std::size_t working = 0;
+};
+
+/// All its own lines count as one source. A feed is silent at night, so silence counts against a source only while
+/// another is heard.
+[[nodiscard]] inline SourceCounts count_sources(const topics::IngestFigures& ingest) {
     using std::chrono::nanoseconds;
     nanoseconds least_silence = nanoseconds::max();
     for (const topics::IngestFigures::Line& line : ingest.lines) {
@@ -49,7 +68,13 @@ namespace bowline::engine {
             has_own = has_own.value_or(false) || works;
         }
     }
-    return sources + (has_own ? 1U : 0U) > 1 ? std::optional(left + (has_own.value_or(false) ? 1U : 0U)) : std::nullopt;
+    return {sources + (has_own ? 1U : 0U), left + (has_own.value_or(false) ? 1U : 0U)};
+}
+
+/// For BowlineIngestLastSource: how many of its sources work. Nothing for an ingest that has only one.
+[[nodiscard]] inline std::optional<std::size_t> sources_left(const topics::IngestFigures& ingest) {
+    const SourceCounts counts = count_sources(ingest);
+    return counts.all > 1 ? std::optional(counts.working) : std::nullopt;
 }
 
 }  // namespace bowline::engine

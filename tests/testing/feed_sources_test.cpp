@@ -451,6 +451,93 @@ TEST_F(PitchSources, ASourceThatIsNotBeingReadMayRestartOrBeOnTheSameNode) {
     }
 }
 
+/// The source has no journal. It is asked to stop while it is paused, and the merger has room again within its linger.
+TEST_F(PitchSources, ASourceThatStopsWaitsForAMergerThatHasNoRoom) {
+    start_handler(1, false);
+    start_desk(true, "cboe@feed1 history=64KiB buffer=64KiB");
+    deaf_handler = 2;
+    bring_numbers(1, 201, 200);
+    world.run_for(1s);
+    world.begin_fault({.kind = BOWLINE_FAULT_SLOW_DISK, .nodes = {"desk"}, .time = 20ms});
+    world.pause("desk");
+    bring_numbers(201, 240'201, 200);
+    world.resume("desk");
+    world.run_for(10ms);
+    ASSERT_LT(reader->seen.size(), due.size() / 2);
+    world.stop("feed1");
+    world.heal();
+    world.run_for(5s);
+    EXPECT_EQ(first_difference(), "");
+}
+
+/// Each source lacks datagrams that only the other has. They are paused often, also while their links lose packets and
+/// while one of them stops.
+TEST_F(PitchSources, PausesAtAnyMomentLoseAndRepeatNothing) {
+    start_handler(1, false);
+    start_handler(2, false);
+    start_desk(true, "cboe@feed1,cboe@feed2 history=64KiB buffer=64KiB");
+    bring_numbers(1, 201, 200);
+    std::uint32_t number = 201;
+    for (int round = 0; round != 20; ++round) {
+        world.run_for(3s);
+        for (const char* const handler : {"feed1", "feed2"}) {
+            world.set_link(handler, "desk", {.loss = 0.01, .delay = 1us * (10 + world.random() % 500)});
+        }
+        world.begin_fault(
+            {.kind = BOWLINE_FAULT_SLOW_DISK, .nodes = {"desk"}, .time = 1ms * (5 + world.random() % 20)});
+        for (std::uint64_t left = 400 + world.random() % 400; left != 0; --left, number += 200) {
+            deaf_handler = left > 1 && left % 9 < 2 ? static_cast<int>(1 + left % 9) : 0;
+            bring_numbers(number, number + 200, 200);
+        }
+        const std::string victim = round % 2 == 0 ? "feed1" : "feed2";
+        world.run_for(1ms * (world.random() % 50));
+        world.stop(victim);
+        world.heal();
+        world.run_for(10s);
+        ASSERT_EQ(first_difference(), "") << round;
+        bring_numbers(number, number + 200, 200);
+        number += 200;
+    }
+}
+
+TEST_F(PitchSources, AStopOnAFullDiskIsToldToOtherNodesAfterTheLastMessage) {
+    start_handler(1, true, " history=64KiB");
+    reader = world.start(itch_node("desk", "", false), [](Engine& engine) {
+        EXPECT_TRUE(engine.subscribe("cboe", {.from = From::first}));
+        return PitchReader();
+    });
+    world.run_for(1s);
+    deaf_handler = 2;
+    world.set_disk_full("feed1");
+    bring_numbers(1, 120'001, 200);
+    bring(0, 1, std::string(800, '.'));
+    world.run_for(1s);
+    const std::size_t published = reader->seen.size();
+    ASSERT_LT(published, 600U);
+    world.stop("feed1");
+    world.run_for(5s);
+    due.resize(published);
+    due.insert(due.end(), {"feed_incomplete " + std::to_string(published * 200 + 1) + "-0", "feed_incomplete 0-1"});
+    EXPECT_EQ(first_difference(), "");
+}
+
+TEST_F(PitchSources, TheLogSaysWhenTheLastSourceDiesAndGivesAdviceForSources) {
+    start_handler(1, false);
+    start_handler(2, false);
+    start_desk(false);
+    world.run_for(10s);
+    EXPECT_THAT(world.report(), ::testing::HasSubstr("is sending, check that the sources' nodes run"));
+    world.crash("feed1");
+    world.run_for(1min);
+    EXPECT_THAT(world.report(), ::testing::HasSubstr("has only one working source"));
+    world.crash("feed2");
+    world.run_for(1min);
+    EXPECT_THAT(world.report(), ::testing::HasSubstr("has no working source"));
+    world.restart("feed1");
+    world.run_for(1min);
+    EXPECT_THAT(world.report(), ::testing::Not(::testing::ContainsRegex("warning[^\n]*working source again")));
+}
+
 TEST_F(PitchSources, TheDropsOfASourceAreReportedUnlessAnotherIsWhole) {
     const auto handler = world.start(pitch_node("feed1", line_of(1) + " history=64KiB buffer=64KiB", true), record);
     start_handler(2, false);

@@ -305,13 +305,15 @@ private:
             const topics::IngestFigures ingest = lines_of_ingest(it.now);
             if (engine::is_deaf(ingest)) {
                 add("BowlineIngestDeaf", check, "no line has brought a well-formed datagram yet",
-                    "if the exchange is sending, check the lines' addresses, interfaces and VLANs, and the format");
+                    fmt::format("if the exchange is sending, check the format, and {}",
+                                engine::advice_for_deaf(ingest)));
             }
             for (const topics::IngestFigures::Line& line : ingest.lines) {
                 if (engine::is_dead_line(ingest, line)) {
                     add("BowlineIngestLineDead", check,
                         fmt::format("the line {} has been silent for {}", line.address, time_text(line.silent_ns)),
-                        "check its cable, and whether the switch lists this node for the group");
+                        line.is_source ? "check that its node runs, is a peer of this one and hears its own lines"
+                                       : "check its cable, and whether the switch lists this node for the group");
                 }
             }
             if (const std::optional<std::size_t> left = engine::sources_left(ingest); left && *left <= 1) {

@@ -22,6 +22,7 @@
 #include "dataplane/udp/routing_table.hpp"
 #include "engine/config/cpu_list.hpp"
 #include "engine/config/ingest.hpp"
+#include "engine/config/ingest_lines.hpp"
 #include "engine/config/multicast.hpp"
 #include "engine/config/security.hpp"
 #include "engine/lifecycle/sizing.hpp"
@@ -352,6 +353,38 @@ std::optional<engine::LiveSocket> find_running(const Config& config) {
     return std::nullopt;
 }
 
+/// The probe of the peers shows whether the nodes of the other sources answer.
+void look_at_configured_sources(const Config& config, Diagnosis& diagnosis) {
+    for (const IngestConfig& ingest : engine::own_ingests(config)) {
+        for (const engine::SourceName& source : engine::sources_of(ingest)) {
+            if (!engine::may_meet(config, source)) {
+                diagnosis.add({fmt::format("source {}@{}", source.topic, source.node), Verdict::unreachable,
+                               fmt::format("'{}' is neither this node nor a configured peer", source.node),
+                               "write the source as TOPIC@NODE, or add that peer"});
+            }
+        }
+    }
+}
+
+/// `answer`: that of a running node to `ingests`.
+void look_at_running_sources(const nlohmann::ordered_json& answer, Diagnosis& diagnosis) {
+    for (const nlohmann::ordered_json& ingest : list(answer, "ingests")) {
+        for (const nlohmann::ordered_json& line : list(ingest, "lines")) {
+            if (cell(line, "source") != "yes") {
+                continue;
+            }
+            const std::string check = "source " + cell(line, "line");
+            if (cell(line, "down") == "yes") {
+                diagnosis.add({check, Verdict::unreachable, "its topic is not being read",
+                               "check that its node runs, is a peer of this one, has an ingest for that topic and "
+                               "permits this node to read it"});
+            } else {
+                diagnosis.add({check, Verdict::good, "its topic is being read", ""});
+            }
+        }
+    }
+}
+
 /// A running node owns the device and knows its peers' state, so query it.
 void ask_running_node(const engine::LiveSocket& node, Diagnosis& diagnosis) {
     diagnosis.add(
@@ -376,6 +409,7 @@ void ask_running_node(const engine::LiveSocket& node, Diagnosis& diagnosis) {
             diagnosis.add({check, Verdict::good, "up", ""});
         }
     }
+    look_at_running_sources(section(second->answers, "ingests"), diagnosis);
     diagnosis.add(alerts);
 }
 
@@ -468,6 +502,9 @@ void look_at_node(const Config& config, const DoctorOptions& options, const Devi
     const bool is_host = spec.kind == DeviceKind::host;
     if (!running && (is_host || !config.host.empty())) {
         diagnosis.add(check_host_group(resolved, is_host ? spec.target : config.host));
+    }
+    if (!running) {
+        look_at_configured_sources(config, diagnosis);
     }
     if (running) {
         ask_running_node(*running, diagnosis);

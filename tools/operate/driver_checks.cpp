@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 
 #include "dataplane/dpdk/device.hpp"
+#include "engine/config/ingest.hpp"
 
 namespace bowline::tools {
 
@@ -18,17 +19,17 @@ Findings check_driver(const Config& config, const dataplane::Transport& transpor
                           : both                        ? "the device computes UDP checksums"
                                                         : "UDP checksums are computed in software",
                           ""}};
-    if (!config.ingests.empty() || config.rx_descriptors != 0) {
+    const bool has_lines = !engine::live_lines(config).empty();
+    if (has_lines || config.rx_descriptors != 0) {
         findings.push_back({"receive queue",
                             info.rx_descriptors < config.rx_descriptors ? Verdict::slows : Verdict::good,
                             fmt::format("has {} descriptors", info.rx_descriptors), ""});
     }
     if (!info.shared_interface.empty()) {
-        findings.push_back(
-            {"isolation", Verdict::good,
-             fmt::format("only UDP port {} {} taken from interface '{}'", config.port,
-                         config.ingests.empty() ? "is" : "and the ingests' lines are", info.shared_interface),
-             ""});
+        findings.push_back({"isolation", Verdict::good,
+                            fmt::format("only UDP port {} {} taken from interface '{}'", config.port,
+                                        !has_lines ? "is" : "and the ingests' lines are", info.shared_interface),
+                            ""});
     }
     return findings;
 }

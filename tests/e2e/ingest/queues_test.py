@@ -161,7 +161,7 @@ class Warnings(Nodes):
 
     def test_a_deaf_ingest_says_so_and_its_advice_helps(self) -> None:
         pathlib.Path("/proc/sys/net/ipv4/conf/all/rp_filter").write_text("1")
-        self.start_feed("udp", [f"x format=none lines={A}/source={SOURCE}/interface=own1"])
+        self.start_feed("udp", [f"x format=none lines={A}/source={SOURCE}/interface=own1"], "-o", "log_level=info")
         self.wires[1].send(frame(A, segment(1, 1)))
         self.until("the warning", lambda: "has heard none of its lines" in self.said("feed"))
         advice, = re.findall(r"sysctl -w .*rp_filter=\d", self.said("feed"))

@@ -47,6 +47,12 @@ class KilledInTurn(unittest.TestCase):
         words = [BOWLINE, "ctl", "--socket", str(self.work / f"{name}.sock"), "--json", command]
         return json.loads(subprocess.run(words, capture_output=True, check=False).stdout or "{}")
 
+    def diagnose(self, check: str, *options: str) -> str:
+        words = [BOWLINE, "doctor", "--json", "--name", "desk", "--device", "udp", "--address",
+                 f"127.0.0.1:{PORTS['desk']}", "-o", f"control_socket={self.work}/desk.sock", *options]
+        checks = json.loads(subprocess.run(words, capture_output=True, check=False).stdout)["checks"]
+        return " ".join(it["reason"] for it in checks if it["check"] == check)
+
     def said(self) -> str:
         return (self.work / "desk.err").read_text()
 
@@ -90,6 +96,7 @@ class KilledInTurn(unittest.TestCase):
             self.processes[name].wait()
             self.send(parts.pop(0))
             self.await_sources(1)
+            self.assertEqual(self.diagnose(f"source iex@{name}"), "its topic is not being read")
             self.start_handler(name)
         self.send(parts.pop(0))
 
@@ -101,6 +108,10 @@ class KilledInTurn(unittest.TestCase):
         ingest, = self.ctl("desk", "ingests")["ingests"]
         self.assertEqual((ingest["gaps"], ingest["restarts"], ingest["wild"]), (0, 0, 0))
         self.assertTrue(all(it["wins"] for it in ingest["lines"]), ingest)
+
+    def test_doctor_finds_a_source_on_an_unknown_node(self) -> None:
+        self.assertIn("nor a configured peer",
+                      self.diagnose("source iex@feed1", "-o", "ingest=iex format=iex-tp lines=iex@feed1"))
 
     def test_inline(self) -> None:
         self.check()

@@ -62,6 +62,7 @@ TEST(IngestLines, ASourceIsATopicOfANode) {
     expect("format=none lines=x@feed1", "cannot merge sources");
     expect("format=pitch lines=x@feed1 capture=day.pcap", "which no capture has");
     expect("format=pitch lines=x@feed1 retransmission_lines=x@feed2", "is no line");
+    expect("format=pitch lines=itch", "is written TOPIC@NODE");
     expect("format=pitch lines=x@feed1,233.0.0.1:1", "needs a network");
 }
 
