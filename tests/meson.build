@@ -34,6 +34,7 @@ subdir('testing')
 if curl.found() # most seeds have settings for etcd
   subdir('mixed')
   subdir('sick')
+  subdir('network')
 endif
 subdir('mutants')
 subdir('tools')

@@ -1,0 +1,82 @@
+// Senders flood a bottleneck.
+#include <algorithm>
+
+#include "tests/network/experiment.hpp"
+
+namespace bowline::network {
+namespace {
+
+/// The stream uses that share of the port, and sends little that does not arrive.
+void expect_full_port(Layout layout, double share) {
+    layout.message_bytes = kLargeMessage;
+    Experiment it(layout);
+    it.flood();
+    it.run_for(300ms);
+    const std::uint64_t before = it.counter("a1", "data_packets_sent");
+    expect_at_least("Mbit/s", it.goodput_in(200ms), share * kPayloadShare * static_cast<double>(layout.port / kMbit));
+    const auto sent = static_cast<double>(it.counter("a1", "data_packets_sent") - before);
+    expect_at_most("bytes sent for each that is delivered",
+                   sent / kPayloadShare / static_cast<double>(it.tally().messages.at("a1")), 1.5);
+}
+
+/// The second stream begins when the first one has filled the port.
+void expect_fair_shares(Layout layout) {
+    layout.fan = 2;
+    layout.message_bytes = kLargeMessage;
+    layout.round_trip = 1ms;
+    layout.port = 100 * kMbit;
+    Experiment it(layout);
+    it["a1"].floods = true;
+    it["a1"].send();
+    it.run_for(300ms);
+    it.flood();
+    it.run_for(1500ms);
+    expect_at_least("Mbit/s of both", it.goodput_in(1s), 85 * kPayloadShare);
+    auto messages = it.tally().messages;
+    const auto [less, more] = std::minmax(messages["a1"], messages["a2"]);
+    expect_at_least("share of the slower one", static_cast<double>(less) / static_cast<double>(less + more), 1.0 / 3);
+}
+
+BOWLINE_NETWORK_SUITE(Congestion);
+
+TEST_P(Congestion, Reordering) { expect_full_port({.run = GetParam(), .reordering = 100us, .port = kGbit}, 0.9); }
+TEST_P(Congestion, Jitter) { expect_full_port({.run = GetParam(), .port = kGbit, .jitter = 1ms}, 0.9); }
+TEST_P(Congestion, ShallowBuffer) {
+    expect_full_port({.run = GetParam(), .port = kGbit, .buffer_bytes = 64'000}, 0.85);
+}
+
+TEST_P(Congestion, Policer) {
+    expect_full_port({.run = GetParam(), .port = 100 * kMbit, .buffer_bytes = 0, .burst_bytes = 64'000}, 0.85);
+}
+
+TEST_P(Congestion, TwoStreamsShareAShallowBuffer) { expect_fair_shares({.run = GetParam(), .buffer_bytes = 64'000}); }
+TEST_P(Congestion, TwoStreamsShareADeepBuffer) { expect_fair_shares({.run = GetParam()}); }
+
+// The port alone takes 7.2 ms for these bursts.
+TEST_P(Congestion, Incast) {
+    Experiment it({.run = GetParam(),
+                   .fan = 32,
+                   .message_bytes = kLargeMessage,
+                   .round_trip = 20us,
+                   .port = 10 * kGbit,
+                   .buffer_bytes = 256'000});
+    it.send_burst(200);
+    expect_at_most("ms for all", it.finish().longest_wait_ms(), 9);
+}
+
+// The default `window` allows 152 Mbit/s.
+TEST_P(Congestion, ALongPathCarriesAWindowInEachRoundTrip) {
+    Experiment it({.run = GetParam(), .message_bytes = kLargeMessage, .round_trip = 70ms, .port = kGbit});
+    it.flood();
+    it.run_for(1s);
+    expect_at_least("Mbit/s", it.goodput_in(1400ms), 140);
+}
+
+TEST_P(Congestion, ALongPathCarriesAFastTopic) {
+    Experiment it({.run = GetParam(), .service = Service::topic, .message_bytes = kLargeMessage, .round_trip = 13ms});
+    it.send_at_rate(25'000);
+    expect_at_most("messages missed", static_cast<double>(it.measure(2400ms).missed), 0);
+}
+
+}  // namespace
+}  // namespace bowline::network
