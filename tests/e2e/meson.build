@@ -137,6 +137,7 @@ e2e_folders = {
     'udp_network': 400,
     'udp_released': 1800,
     'udp_routes': 120,
+    'udp_shared_link': 300,
   },
   'unicast': {
     'goodput_under_loss': 1200,
@@ -193,6 +194,7 @@ e2e_quick_part = {
     '-k', 'a_stream_across_new_keys'],
   'symbols': ['quick'],
   'topics': ['quick'],
+  'udp_shared_link': ['quick'],
   'virtio_user': ['unicast', '1', '1500'],
   'xdp_neighbours': ['privileges'],
   'xdp_sharing': ['sixteen_peers'],
