@@ -52,8 +52,10 @@ transports_options = {
 }
 transports_cold_lib = static_library('bowline-transports-cold',
   files(
+    'bond/arp_limiter.cpp',
     'bond/choice.cpp',
     'bond/monitor.cpp',
+    'bond/survey.cpp',
     'capture/capture.cpp',
     'capture/pcapng_writer.cpp',
     'device/bond_options.cpp',

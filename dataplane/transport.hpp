@@ -157,7 +157,8 @@ public:
     /// For a start, before any set_groups(): opens the device's own filters, if it has any, and waits for its driver.
     virtual void prepare_groups(std::span<const protocol::wire::Group> /*groups*/) {}
     /// Makes that member of a bond active and preferred. Empty: the backup. "auto" ends the preference.
-    virtual Result<void> switch_over(std::string_view /*member*/) {
+    /// `is_forced`: it stays active while it has a link, whatever the probes show.
+    virtual Result<void> switch_over(std::string_view /*member*/, bool /*is_forced*/) {
         return Error{Error::Kind::configuration,
                      "this node's device is no 'bond:', so it has nothing to switch over to"};
     }

@@ -520,6 +520,11 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     bond_backup_never_answers,  ///< a bond that is cut off leaves another bond's question on its backup unanswered
     bond_asks_other_network,    ///< a member that may be on an exchange's network is tried, and a proxy answers there
     bond_ignores_request,       ///< a request for the node's address does not show that a member is on its network
+    bond_one_answer_decides,    ///< a member that reaches one neighbour stays active, although the other reaches more
+    bond_asks_active_once,      ///< a neighbour that comes back during a survey counts only for the backup
+    bond_overrules_operator,    ///< the probes undo a forced switch-over
+    bond_limits_only_itself,    ///< the node's own ARP does not count towards the bond's limit
+    bond_replies_one_by_one,    ///< many hosts that ask for the node's address wait for a reply each
     // Those that only whole engines show, in tests/mixed/workload_test.py
     engine_names_unused_slot,  ///< after a reload, a submitter asks for the name of a slot that has never had one
     engine_added_key_dropped,  ///< a key that is added while its topic is closed never gets its initial value

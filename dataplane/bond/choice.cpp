@@ -21,6 +21,8 @@ constexpr std::uint64_t kRoundsBeforeDeadBackup = 8;
 constexpr std::int64_t kSlowRound = 5;
 /// While nobody answers, the backup gets one in so many questions.
 constexpr std::uint64_t kBackupShare = 4;
+/// The intervals from the end of one survey to the next.
+constexpr std::int64_t kSurveyPause = 100;
 constexpr Member kSecondMember = 1;
 constexpr std::uint64_t kRoundsBeforeSeparate = 12;
 
@@ -38,14 +40,18 @@ void Choice::follow_links(Time now, std::array<bool, kMembers> links) {
     if (links[0] != sides_[0].has_link || links[1] != sides_[1].has_link) {
         start_over(links);
     }
-    for (Side& side : sides_) {
-        const bool is_good = side.has_link && (side.path == Path::up || interval_.ns() == 0);
+    for (Member member = 0; member < kMembers; ++member) {
+        Side& side = sides_[member];
+        const bool is_good = side.has_link && (side.path == Path::up || interval_.ns() == 0 || is_forced(member));
         side.good_since = is_good ? earlier(side.good_since, now) : Time::never();
     }
     const Member backup = other(active_);
     const protocol::Duration delay = protocol::mutated("bond_returns_at_once") ? protocol::Duration() : up_delay_;
     if (!links[active_] && links[backup]) {
         switch_to(backup, Cause::link);
+    } else if (is_forced(backup) && now >= sides_[backup].good_since + delay) {
+        set_paths(Path::unknown, Path::unknown);
+        switch_to(backup, Cause::order);
     } else if (preferred() == backup && !misses_beacons() && now >= sides_[backup].good_since + delay) {
         switch_to(backup, Cause::preference);
     }
@@ -55,7 +61,8 @@ void Choice::follow_links(Time now, std::array<bool, kMembers> links) {
 void Choice::start_over(std::array<bool, kMembers> links) {
     sides_ = {Side{.has_link = links[0]}, Side{.has_link = links[1]}};
     is_in_round_ = false;
-    round_at_ = Time();
+    round_at_ = survey_at_ = Time();
+    is_surveying_ = false;
     forget_questions();
 }
 
@@ -68,7 +75,14 @@ std::optional<Choice::Question> Choice::begin_round(Time now, std::array<bool, k
         round_at_ = now + interval_ * (are_apart() ? kSlowRound : 1);
         return std::nullopt;
     }
-    const std::optional<Question> question = misses_beacons() ? std::optional(next_question()) : std::nullopt;
+    is_surveying_ = is_survey_due(now);
+    if (is_surveying_) {
+        round_at_ = now + interval_;
+        return std::nullopt;
+    }
+    // Without a backup, there is no hurry to find out that the active member has failed too.
+    const bool rests = path(other(active_)) == Path::down && !awaits_answer_ && rounds_ % 2 == 0;
+    const std::optional<Question> question = misses_beacons() && !rests ? std::optional(next_question()) : std::nullopt;
     const Path backup = path(other(active_));
     round_at_ = now + interval_ * (backup == Path::down || backup == Path::suspect ? kSlowRound : 1);
     return question;
@@ -84,6 +98,7 @@ void Choice::end_round(std::array<bool, kMembers> is_overrun) {
     }
     if (!misses_beacons()) {
         forget_questions();
+        survey_at_ = Time();
     } else if (awaits_answer_ && !is_overrun[active_]) {
         ++unanswered_;
     }
@@ -99,10 +114,25 @@ Choice::Question Choice::next_question() {
         }
         set_paths(Path::suspect, Path::suspect);
     }
-    const bool tries_backup = are_apart() && !is_backup_dead && unanswered_ >= missed_max_ &&
+    const bool tries_backup = are_apart() && !is_backup_dead && !is_forced(active_) && unanswered_ >= missed_max_ &&
                               (path(backup) != Path::suspect || unanswered_ % kBackupShare == 0);
+    const bool is_wide = tries_backup ? !has_tried_backup_ || path(backup) == Path::suspect : unanswered_ == 1;
     has_tried_backup_ = has_tried_backup_ || tries_backup;
-    return {.through = tries_backup ? backup : active_, .is_repeated = unanswered_ != 0};
+    return {.through = tries_backup ? backup : active_, .is_repeated = unanswered_ != 0, .is_wide = is_wide};
+}
+
+/// If beacons pass in one direction, the members are on one network, and the backup has no neighbours of its own.
+bool Choice::is_survey_due(Time now) const {
+    return now >= survey_at_ && std::min(sides_[0].missed, sides_[1].missed) > missed_max_ &&
+           path(other(active_)) == Path::down && !awaits_answer_ && !is_forced(active_) &&
+           !protocol::mutated("bond_one_answer_decides");
+}
+
+void Choice::end_survey(Time now, Member winner) {
+    switch_to(winner, Cause::reach);
+    set_paths(Path::up, Path::down);
+    is_surveying_ = false;
+    survey_at_ = now + interval_ * kSurveyPause;
 }
 
 void Choice::on_beacon(Member at) {
@@ -148,8 +178,29 @@ bool Choice::order(Member member) {
         return false;
     }
     ordered_ = member;
+    is_order_forced_ = false;
     switch_to(member, Cause::order);
     return true;
+}
+
+bool Choice::force(Member member) {
+    if (!sides_[member].has_link) {
+        return false;
+    }
+    if (path(member) == Path::down) {
+        set_paths(Path::unknown, Path::unknown);
+    }
+    ordered_ = member;
+    is_order_forced_ = !protocol::mutated("bond_overrules_operator");
+    is_surveying_ = false;
+    switch_to(member, Cause::order);
+    forget_questions();
+    return true;
+}
+
+void Choice::end_order() {
+    ordered_.reset();
+    is_order_forced_ = false;
 }
 
 std::uint64_t Choice::missed() const {
@@ -167,6 +218,8 @@ void Choice::set_paths(Path of_active, Path of_backup) {
 void Choice::switch_to(Member member, Cause cause) {
     if (std::exchange(active_, member) != member) {
         cause_ = cause;
+        is_surveying_ = false;
+        survey_at_ = Time();
         forget_questions();
     }
 }

@@ -20,15 +20,17 @@ enum class Path : std::uint8_t {
 ///
 /// In each round the members send each other a beacon. While both arrive, both paths work, and nobody else is asked.
 /// Otherwise neighbours are asked through the active member, and if they stay silent, through the backup. Silence never
-/// causes a switch-over: that takes an answer on the backup.
+/// causes a switch-over: that takes an answer on the backup. If the members do not hear each other at all, each may
+/// reach some of the neighbours, and a Survey compares them.
 ///
 /// Pure; one thread at a time.
 class Choice {
 public:
-    enum class Cause : std::uint8_t { link, path, preference, order };
+    enum class Cause : std::uint8_t { link, path, reach, preference, order };
     struct Question {
         Member through = 0;
         bool is_repeated = false;  ///< the previous one got no answer
+        bool is_wide = false;      ///< several neighbours are asked
     };
 
     explicit Choice(const Settings& settings);
@@ -46,9 +48,15 @@ public:
     /// The members are known not to be on separate networks.
     void note_one_network();
 
+    /// While this holds, the caller's Survey asks the questions of each round.
+    [[nodiscard]] bool is_surveying() const { return is_surveying_; }
+    void end_survey(protocol::Time now, Member winner);
+
     /// Makes the member active, and prefers it from now on. False if it is known not to work.
     [[nodiscard]] bool order(Member member);
-    void end_order() { ordered_.reset(); }
+    /// Makes the member active for as long as it has a link, whatever the probes show. False if it has none.
+    [[nodiscard]] bool force(Member member);
+    void end_order();
 
     [[nodiscard]] Member active() const { return active_; }
     /// Of the latest switch-over.
@@ -63,8 +71,8 @@ public:
     /// Nothing has shown otherwise for some seconds.
     [[nodiscard]] bool seems_separate() const;
     [[nodiscard]] bool misses_beacons() const { return missed() != 0; }
-    /// Neither the backup nor a neighbour answers the active member.
-    [[nodiscard]] bool seems_cut_off() const { return unanswered_ != 0; }
+    /// Neither the backup nor a neighbour answers the active member, and the bond is free to leave it.
+    [[nodiscard]] bool seeks_way_out() const { return unanswered_ != 0 && !is_forced(active_); }
     void check_invariants() const;
 
 private:
@@ -79,6 +87,8 @@ private:
     [[nodiscard]] bool probes() const { return interval_.ns() != 0 && sides_[0].has_link && sides_[1].has_link; }
     [[nodiscard]] std::uint64_t missed() const;
     [[nodiscard]] bool are_apart() const;
+    [[nodiscard]] bool is_forced(Member member) const { return is_order_forced_ && ordered_ == member; }
+    [[nodiscard]] bool is_survey_due(protocol::Time now) const;
     void start_over(std::array<bool, kMembers> links);
     void end_round(std::array<bool, kMembers> is_overrun);
     [[nodiscard]] Question next_question();
@@ -93,6 +103,7 @@ private:
     bool may_be_separate_;
     std::uint64_t rounds_ = 0;
     std::optional<Member> ordered_;
+    bool is_order_forced_ = false;
     std::array<Side, kMembers> sides_;
     Member active_;
     Cause cause_ = Cause::link;
@@ -101,6 +112,8 @@ private:
     bool awaits_answer_ = false;
     std::uint64_t unanswered_ = 0;  ///< rounds in a row
     bool has_tried_backup_ = false;
+    bool is_surveying_ = false;
+    protocol::Time survey_at_;
 };
 
 }  // namespace bowline::dataplane::bond

@@ -1,6 +1,7 @@
 #include "dataplane/bond/monitor.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <optional>
 
 #include "protocol/mutant.hpp"
@@ -20,12 +21,9 @@ static_assert(wire::kDiscoveryFrameMax <= sizeof(Frame::bytes));
 }  // namespace
 
 Monitor::Monitor(const Settings& settings, std::uint16_t vlan)
-    : choice_(settings),
-      vlan_(vlan),
-      presumed_home_(settings.primary.value_or(0)),
-      learns_targets_(settings.targets.empty()) {
+    : choice_(settings), vlan_(vlan), presumed_home_(settings.primary.value_or(0)), patience_(settings.missed_max) {
     for (const wire::IpAddress ip : settings.targets) {
-        targets_.push_back({.ip = ip});
+        targets_.push_back({.ip = ip, .is_given = true, .is_neighbour = false});
     }
 }
 
@@ -37,10 +35,7 @@ void Monitor::follow_links(protocol::Time now, std::array<Link, kMembers> links)
         const bool is_usable = links[member].is_up && choice_.path(member) != Path::down;
         // A kernel that shares our address may have given neighbours the backup's MAC address.
         if (std::exchange(was_usable_[member], is_usable) && !is_usable && member != active) {
-            for (const Claim& claim : claims_) {
-                send(active, wire::make_arp_announcement(macs_[active], claim.ip), wire::MacAddress::broadcast(),
-                     claim.vlan);
-            }
+            announce();
         }
     }
     if (choice_.path(other(active)) == Path::up) {
@@ -61,21 +56,68 @@ void Monitor::begin_round(protocol::Time now, std::array<bool, kMembers> is_over
         wire::encode_ethernet(macs_[other(member)], macs_[member], claims_.empty() ? vlan_ : claims_.front().vlan,
                               kEtherTypeBeacon, frames_.back().bytes.data());
     }
-    const std::size_t count = std::min(targets_.size(), !question ? 0 : question->is_repeated ? kTargetsAtOnce : 1);
-    for (std::size_t i = 0; i < count; ++i) {
-        ask(*question, targets_[i == 0 ? 0 : 1 + turn_++ % (targets_.size() - 1)]);
+    if (!choice_.is_surveying()) {
+        drop_survey();
+    } else if (!is_overrun[0] && !is_overrun[1]) {
+        continue_survey(now);
+    }
+    if (question && !targets_.empty()) {
+        ask(*question);
     }
 }
 
-void Monitor::ask(const Choice::Question& question, const Target& target) {
+void Monitor::ask(const Choice::Question& question) {
+    const Member through = question.through;
+    if (!question.is_repeated) {
+        return ask(through, targets_.front(), targets_.front().mac);
+    }
+    // A wide question begins with the one that was heard last, and the others take turns.
+    const std::size_t first = question.is_wide ? 1 : 0;
+    const std::size_t count = std::min(targets_.size(), question.is_wide ? kTargetsAtOnce : 1);
+    for (std::size_t i = 0; i < count; ++i) {
+        const std::size_t at = i < first ? 0 : first + turns_[through]++ % (targets_.size() - first);
+        ask(through, targets_[at], wire::MacAddress::broadcast());
+    }
+}
+
+void Monitor::continue_survey(protocol::Time now) {
+    const Member active = choice_.active();
+    if (!survey_) {
+        survey_.emplace(targets_, active, patience_);
+    }
+    for (const auto& [through, target] : survey_->begin_round()) {
+        ask(through, target, through == active ? wire::MacAddress::broadcast() : target.mac);
+    }
+    if (const std::optional<Member> winner = survey_->winner()) {
+        choice_.end_survey(now, *winner);
+        drop_survey();
+    }
+}
+
+void Monitor::drop_survey() {
+    if (survey_ && survey_->has_drawn_traffic_to(other(choice_.active()))) {
+        announce();
+    }
+    survey_.reset();
+}
+
+void Monitor::announce() {
+    const Member active = choice_.active();
+    for (const Claim& claim : claims_) {
+        send(active, wire::make_arp_announcement(macs_[active], claim.ip), wire::MacAddress::broadcast(), claim.vlan);
+        frames_.back().is_from_node = true;
+    }
+}
+
+void Monitor::ask(Member through, const Target& target, wire::MacAddress to) {
     auto claim = std::ranges::find(claims_, target.asker, &Claim::ip);
     if (claim == claims_.end()) {
         claim = std::ranges::find(claims_, target.ip.is_v6(), [](const Claim& it) { return it.ip.is_v6(); });
     }
     if (claim != claims_.end()) {
-        wire::Arp request = wire::make_arp_request(macs_[question.through], claim->ip, target.ip);
-        request.target_mac = macs_[other(question.through)];
-        send(question.through, request, question.is_repeated ? wire::MacAddress::broadcast() : target.mac, claim->vlan);
+        wire::Arp request = wire::make_arp_request(macs_[through], claim->ip, target.ip);
+        request.target_mac = macs_[other(through)];
+        send(through, request, to, claim->vlan);
     }
 }
 
@@ -104,10 +146,33 @@ void Monitor::on_sent(const wire::Arp& arp, std::uint16_t vlan) {
     if (std::ranges::count(claims_, arp.sender_ip, &Claim::ip) == 0 && claims_.size() < kClaimsMax) {
         claims_.push_back({arp.sender_ip, vlan});
     }
-    if (learns_targets_ && arp.operation == wire::ArpOperation::request && arp.target_ip != arp.sender_ip &&
-        std::ranges::count(targets_, arp.target_ip, &Target::ip) == 0) {
-        targets_.resize(std::min(targets_.size(), kTargetsMax - 1));
-        targets_.push_back({.ip = arp.target_ip, .asker = arp.sender_ip});
+    if (arp.operation != wire::ArpOperation::request || arp.target_ip == arp.sender_ip) {
+        return;
+    }
+    if (const auto known = std::ranges::find(targets_, arp.target_ip, &Target::ip); known != targets_.end()) {
+        known->is_neighbour = true;
+        return;
+    }
+    make_room_for_target();
+    targets_.push_back({.ip = arp.target_ip, .asker = arp.sender_ip});
+}
+
+void Monitor::note_heard(const Target& target) {
+    auto known = std::ranges::find(targets_, target.ip, &Target::ip);
+    if (known == targets_.end()) {
+        make_room_for_target();
+        known = targets_.insert(targets_.end(), target);
+    }
+    known->asker = target.asker;
+    known->mac = target.mac;
+    std::rotate(targets_.begin(), known, std::next(known));
+}
+
+/// The neighbour that was heard longest ago gives way. A given target never does.
+void Monitor::make_room_for_target() {
+    const auto is_learned = [](const Target& it) { return !it.is_given; };
+    if (static_cast<std::size_t>(std::ranges::count_if(targets_, is_learned)) == kTargetsMax) {
+        targets_.erase(std::prev(std::find_if(targets_.rbegin(), targets_.rend(), is_learned).base()));
     }
 }
 
@@ -122,18 +187,17 @@ void Monitor::on_received(Member at, const wire::Arp& arp, const wire::ParsedFra
         choice_.on_request(at);
     }
     // Two bonds that have lost the same switch would otherwise wait for each other.
-    if (is_request && at != choice_.active() && choice_.seems_cut_off() && choice_.path(at) != Path::down &&
+    if (is_request && at != choice_.active() && choice_.seeks_way_out() && choice_.path(at) != Path::down &&
         !protocol::mutated("bond_backup_never_answers")) {
         send(at, wire::make_arp_reply(arp, macs_[at]), arp.sender_mac, claim->vlan);
     }
-    if (std::erase_if(targets_, [&](const Target& it) { return it.ip == arp.sender_ip; }) == 0 && !learns_targets_) {
-        return;
-    }
-    targets_.resize(std::min(targets_.size(), kTargetsMax - 1));
-    targets_.insert(targets_.begin(), {.ip = arp.sender_ip, .asker = claim->ip, .mac = arp.sender_mac});
+    note_heard({.ip = arp.sender_ip, .asker = claim->ip, .mac = arp.sender_mac});
     if (!is_request && frame.dst_mac == macs_[at]) {
         is_proved_home_[at] = true;
         choice_.on_answer(at);
+        if (survey_) {
+            survey_->on_answer(at, arp.sender_ip);
+        }
     }
 }
 

@@ -3,12 +3,14 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <utility>
 #include <vector>
 
 #include "dataplane/bond/choice.hpp"
 #include "dataplane/bond/frames.hpp"
 #include "dataplane/bond/settings.hpp"
+#include "dataplane/bond/survey.hpp"
 #include "protocol/time.hpp"
 #include "protocol/wire/address.hpp"
 #include "protocol/wire/ethernet.hpp"
@@ -46,27 +48,30 @@ private:
         protocol::wire::IpAddress ip;
         std::uint16_t vlan = protocol::wire::kNoVlan;
     };
-    struct Target {
-        protocol::wire::IpAddress ip;
-        protocol::wire::IpAddress asker = {};  ///< the address of ours that it knows
-        protocol::wire::MacAddress mac = protocol::wire::MacAddress::broadcast();
-    };
 
     void on_sent(const protocol::wire::Arp& arp, std::uint16_t vlan);
     void on_received(Member at, const protocol::wire::Arp& arp, const protocol::wire::ParsedFrame& frame);
-    void ask(const Choice::Question& question, const Target& target);
+    /// Moves it to the front, and adds it if need be.
+    void note_heard(const Target& target);
+    void make_room_for_target();
+    void ask(const Choice::Question& question);
+    void continue_survey(protocol::Time now);
+    void drop_survey();
+    void ask(Member through, const Target& target, protocol::wire::MacAddress to);
+    void announce();
     void send(Member through, const protocol::wire::Arp& arp, protocol::wire::MacAddress to, std::uint16_t vlan);
 
     Choice choice_;
     std::uint16_t vlan_;
     Member presumed_home_;
-    bool learns_targets_;
+    std::uint32_t patience_;  ///< rounds
     std::array<protocol::wire::MacAddress, kMembers> macs_;
     std::array<bool, kMembers> is_proved_home_{};
     std::array<bool, kMembers> was_usable_{};
     std::vector<Claim> claims_;
     std::vector<Target> targets_;  ///< the one that was heard last comes first
-    std::size_t turn_ = 0;         ///< among the others
+    std::array<std::size_t, kMembers> turns_{};
+    std::optional<Survey> survey_;
     std::vector<Frame> frames_;
 };
 

@@ -38,6 +38,12 @@ std::string set_bond_option(const DeviceSpec& bond, bond::Settings& settings, co
         settings.missed_max = static_cast<std::uint32_t>(number);
         return number >= 1 && number <= 255 ? "" : "1 to 255";
     }
+    if (key == "arp_rate_max") {
+        settings.arp_rate_max = static_cast<std::uint32_t>(number);
+        return number == 0 || (number >= bond::kArpRateLeast && number <= 1000)
+                   ? ""
+                   : "0, or a number of packets from " + std::to_string(bond::kArpRateLeast) + " to 1000";
+    }
     const protocol::wire::IpAddress ip = protocol::wire::IpAddress::parse(value).value_or(protocol::wire::IpAddress());
     settings.targets.push_back(ip);
     return ip.is_unspecified() || ip.is_multicast() || ip.is_loopback() ? "the IP address of a neighbour" : "";
@@ -71,10 +77,11 @@ Result<bond::Settings> bond_settings(const DeviceSpec& bond) {
     bond::Settings settings;
     if (!bond.has_wire()) {
         settings.interval = {};  // no switch joins the members
+        settings.arp_rate_max = 0;
     }
     for (const auto& [key, value] : bond.options) {
         if (key != "primary" && key != "updelay" && key != "arp_interval" && key != "arp_missed_max" &&
-            key != "arp_ip_target") {
+            key != "arp_ip_target" && key != "arp_rate_max") {
             return refusal("a bond has no option '" + key + "'; it has " + std::string(kBondOptions));
         }
         if (key != "arp_ip_target" && bond.option(key) != &value) {

@@ -10,7 +10,8 @@
 
 namespace bowline::dataplane {
 
-inline constexpr std::string_view kBondOptions = "primary, updelay, arp_interval, arp_missed_max and arp_ip_target";
+inline constexpr std::string_view kBondOptions =
+    "primary, updelay, arp_interval, arp_missed_max, arp_ip_target and arp_rate_max";
 
 /// Moves the bond's own options from a member's text to `bond.options`, and returns the rest of that text.
 std::string take_bond_options(DeviceSpec& bond, std::string_view member);

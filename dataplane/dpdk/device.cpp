@@ -190,9 +190,9 @@ void Device::pair_copies(std::uint16_t udp_port) {
     }
 }
 
-Result<void> Device::switch_over(std::string_view member) {
+Result<void> Device::switch_over(std::string_view member, bool is_forced) {
     auto* const bonded = dynamic_cast<BondKeeper*>(state_->keeper.get());
-    return bonded != nullptr ? bonded->switch_over(member) : Transport::switch_over(member);
+    return bonded != nullptr ? bonded->switch_over(member, is_forced) : Transport::switch_over(member, is_forced);
 }
 
 Result<void> Device::set_tap(FrameTap* tap) {

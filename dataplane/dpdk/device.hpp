@@ -163,7 +163,7 @@ public:
     void prepare_groups(std::span<const protocol::wire::Group> groups) override;
     /// From now on, a bond passes one copy of each multicast datagram to that port. Any thread; takes no lock.
     void pair_copies(std::uint16_t udp_port);
-    Result<void> switch_over(std::string_view member) override;
+    Result<void> switch_over(std::string_view member, bool is_forced) override;
     /// See Transport::set_tap(). The tap stays when the port is reopened. While the driver is stuck it takes effect
     /// late.
     Result<void> set_tap(FrameTap* tap) override;

@@ -93,7 +93,8 @@ void ControlRequests::obey(Time now, ControlRequest& request, bool is_stopping) 
                 parts_.controller.forget(now, request.peer);
                 break;
             case Kind::switch_over:
-                if (const Result<void> switched = parts_.transport.switch_over(request.member); !switched) {
+                if (const Result<void> switched = parts_.transport.switch_over(request.member, request.is_forced);
+                    !switched) {
                     refused = switched.error();
                 }
                 link_.make_due(now);

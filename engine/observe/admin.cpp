@@ -114,8 +114,8 @@ Result<Report> Admin::rotate(std::string_view name) { return ask_of_peer(Control
 Result<Report> Admin::rekey(std::string_view name) { return ask_of_peer(ControlRequest::Kind::rekey, name); }
 Result<Report> Admin::forget(std::string_view name) { return ask_of_peer(ControlRequest::Kind::forget, name); }
 
-Result<Report> Admin::switch_over(std::string member) {
-    return ask({.kind = ControlRequest::Kind::switch_over, .member = std::move(member)});
+Result<Report> Admin::switch_over(std::string member, bool is_forced) {
+    return ask({.kind = ControlRequest::Kind::switch_over, .member = std::move(member), .is_forced = is_forced});
 }
 
 Result<void> Admin::command(topics::replicas::Command::Kind kind, const std::string& topic, const std::string& old_name,

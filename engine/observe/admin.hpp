@@ -75,7 +75,7 @@ public:
     Result<Report> rekey(std::string_view name);
     Result<Report> forget(std::string_view name);
     /// See Transport::switch_over().
-    Result<Report> switch_over(std::string member);
+    Result<Report> switch_over(std::string member, bool is_forced);
 
 private:
     Result<Report> ask(ControlRequest request);

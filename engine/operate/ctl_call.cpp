@@ -139,11 +139,12 @@ const char* shape_of(CtlArgument argument) {
 Result<CtlCall> read_names(const CtlCommand& command, const nlohmann::json& request) {
     CtlCall call{.command = std::string(command.name), .peer = {}, .members = {}, .after = {}};
     for (const auto& [key, value] : request.items()) {
-        if (key == "discard_better_copy" && command.name == "force-leader") {
+        const bool is_force = key == "force" && command.name == "switch-over";
+        if (is_force || (key == "discard_better_copy" && command.name == "force-leader")) {
             if (!value.is_boolean()) {
                 return usage_error(fmt::format("{}: '{}' must be true or false", call.command, key));
             }
-            value.get_to(call.discards_better_copy);
+            value.get_to(is_force ? call.is_forced : call.discards_better_copy);
             continue;
         }
         if (key != "command" && (key.empty() || std::ranges::count(command.fields, key) == 0)) {
@@ -216,6 +217,9 @@ std::string write_call(const CtlCall& call) {
     }
     if (call.discards_better_copy) {
         request["discard_better_copy"] = true;
+    }
+    if (call.is_forced) {
+        request["force"] = true;
     }
     for (const CtlCommand& command : kCommands) {
         if (command.name != call.command) {

@@ -25,6 +25,7 @@ struct CtlCall {
     std::optional<std::string> pattern = {};        ///< for `topics`
     std::map<std::string, std::string> names = {};  ///< by field, for CtlArgument::names
     bool discards_better_copy = false;              ///< for `force-leader`
+    bool is_forced = false;                         ///< for `switch-over`
 
     bool operator==(const CtlCall&) const = default;
 };

@@ -97,7 +97,8 @@ Result<Json> perform(Admin& admin, const RequestStop& request_stop, const CtlCal
         return replicas_answer(admin.topics());
     }
     if (call.command == "switch-over") {
-        return written(admin.switch_over(call.names.empty() ? "" : call.names.at("member")), bond_answer);
+        return written(admin.switch_over(call.names.empty() ? "" : call.names.at("member"), call.is_forced),
+                       bond_answer);
     }
     if (!call.names.empty()) {
         return order_replica(admin, call);

@@ -27,7 +27,7 @@ struct ControlRequest {
         rotate,        ///< uses `peer`
         rekey,         ///< uses `peer`
         forget,        ///< uses `peer`
-        switch_over,   ///< uses `member`
+        switch_over,   ///< uses `member` and `is_forced`
         view,          ///< control thread state only
         report,        ///< `view` plus worker statistics
         peek,          ///< `report`, read directly from an inline worker that does not run
@@ -39,6 +39,7 @@ struct ControlRequest {
     std::vector<control::PeerChange> changes{};
     std::optional<control::Keyring> keyring{};
     std::string member{};
+    bool is_forced = false;
     std::shared_ptr<Answer> answer{};                  ///< nullptr: no waiter; results arrive as events
     protocol::Time made_at = protocol::Time::never();  ///< when `peer` and `peers` still had their slots
 };

@@ -165,7 +165,8 @@ e2e_other_suite = {'install': 'packages', 'packages': 'packages', 'udp_released'
 # These scripts try many variants of one feature. They are slow, and the quick tests run them with these arguments.
 e2e_quick_part = {
   'bond': ['stream', 'a', 'b', 'af_xdp'],
-  'bond_paths': ['-k', 'on_af_xdp', '-k', 'operators_see', '-k', 'separate_networks', '-k', 'once_behind_share'],
+  'bond_paths': ['-k', 'on_af_xdp', '-k', 'operators_see', '-k', 'separate_networks', '-k', 'once_behind_share',
+    '-k', 'the_operator_insists', '-k', 'arp_stays_below'],
   'containers': ['quick'],
   'desk': ['quick'],
   'doctor': ['quick'],

@@ -14,7 +14,7 @@
 #include <gtest/gtest.h>
 
 #include "../control/address_drills.hpp"
-#include "../dataplane/bond/network.hpp"
+#include "../dataplane/bond/faults.hpp"
 #include "../dataplane/ingest/requesting.hpp"
 #include "../dataplane/ingest/trading_days.hpp"
 #include "../engine/replicas/origin_drill.hpp"

@@ -144,6 +144,10 @@ void bind(Command& command, CtlOptions& options) {
                     sub.add_flag("--discard-better-copy", options.call.discards_better_copy,
                                  "force this replica even if it is empty, or another one has a better copy");
                 }
+                if (known.name == "switch-over") {
+                    sub.add_flag("--force", options.call.is_forced,
+                                 "keep that member active while it has a link, whatever the probes show");
+                }
                 break;
         }
         sub.callback([&options, name = known.name] { options.call.command = name; });

@@ -13,10 +13,6 @@
 namespace bowline::dataplane::dpdk {
 namespace {
 
-protocol::Time bond_time() {
-    return protocol::Time::at_ns(std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count());
-}
-
 /// A needless store would take the cache line from the workers.
 template <typename T>
 void store_if_changed(std::atomic<T>& to, T value) {
@@ -26,7 +22,8 @@ void store_if_changed(std::atomic<T>& to, T value) {
 }
 
 constexpr std::array kPathNames = {"unknown", "up", "down", "suspect"};
-constexpr std::array kCauseTexts = {"", ", because only that reaches the network", ", which is preferred",
+constexpr std::array kCauseTexts = {"", ", because only that reaches the network",
+                                    ", because that reaches more of the network", ", which is preferred",
                                     " on an operator's order"};
 
 }  // namespace
@@ -46,12 +43,12 @@ Result<void> BondKeeper::open(const DeviceSpec& spec, const DeviceOptions& optio
     each.pool = members_[0].port().pool;
     each.mtu = members_[0].port().info.mtu;
     BOWLINE_TRY(members_[1].open(spec.members.back(), each));
-    BOWLINE_TRY(open_front(options));
+    BOWLINE_TRY(open_front(options, settings->arp_rate_max));
     follow_links(bond_time());
     return {};
 }
 
-Result<void> BondKeeper::open_front(const DeviceOptions& options) {
+Result<void> BondKeeper::open_front(const DeviceOptions& options, std::uint32_t arp_rate_max) {
     const DriverPort& first = members_[0].port();
     const DriverPort& second = members_[1].port();
     DeviceOptions plain;
@@ -62,7 +59,7 @@ Result<void> BondKeeper::open_front(const DeviceOptions& options) {
         queues_.emplace_back(state_,
                              std::array{BondQueue::Member{first.port_id, first.gates[queue].get()},
                                         BondQueue::Member{second.port_id, second.gates[queue].get()}},
-                             queue, first.pool);
+                             queue, first.pool, arp_rate_max);
     }
     for (BondQueue& queue : queues_) {
         queue_addresses_.push_back(&queue);
@@ -137,7 +134,22 @@ void BondKeeper::probe(protocol::Time now) {
         static_cast<void>(probes.try_push(frame));
         were_probes_out_ = false;
     }
+    follow_waiting_arp();
     publish();
+}
+
+/// An empty frame has the worker release what may leave by now.
+void BondKeeper::follow_waiting_arp() {
+    constexpr std::size_t kLongQueue = 64;
+    const std::size_t waiting = state_.waiting_arp.load(std::memory_order_relaxed);
+    if (SpscRing<bond::Frame>& probes = queues_.front().probes(); waiting != 0 && probes.empty()) {
+        static_cast<void>(probes.try_push(bond::Frame()));
+    }
+    if (waiting >= kLongQueue && !std::exchange(has_told_waiting_arp_, true)) {
+        tell(
+            "many ARP requests wait for the bond's limit on their rate, so finding a peer can take long. If the "
+            "switches allow more, raise the option arp_rate_max, or set it to 0");
+    }
 }
 
 /// A copy that waits in a member's queue is not late. So datagrams grow older only in small steps, and only when each
@@ -165,7 +177,7 @@ std::array<bool, bond::kMembers> BondKeeper::find_overruns() {
     return overruns;
 }
 
-Result<void> BondKeeper::switch_over(std::string_view name) {
+Result<void> BondKeeper::switch_over(std::string_view name, bool is_forced) {
     const std::lock_guard lock(mutex_);
     bond::Choice& choice = monitor_->choice();
     const std::optional<bond::Member> member =
@@ -176,10 +188,12 @@ Result<void> BondKeeper::switch_over(std::string_view name) {
     }
     if (!member) {
         choice.end_order();
-    } else if (!choice.order(*member)) {
-        return Error{Error::Kind::system, "member '" + spec_.members[*member].text +
-                                              (links_[*member].up ? "' does not reach the network" : "' has no link") +
-                                              ", so the node would be cut off: check its cable and its switch first"};
+    } else if (!(is_forced ? choice.force(*member) : choice.order(*member))) {
+        return Error{Error::Kind::system,
+                     "member '" + spec_.members[*member].text +
+                         (links_[*member].up ? "' does not reach the network" : "' has no link") +
+                         ", so the node would be cut off: check its cable and its switch first" +
+                         (links_[*member].up ? ". To use it whatever the probes show, add --force" : "")};
     }
     publish();
     return {};

@@ -43,12 +43,12 @@ public:
     [[nodiscard]] std::vector<std::string> take_news() override;
     [[nodiscard]] bool want_groups(std::span<const protocol::wire::Group> groups) override;
     /// See Transport::switch_over().
-    Result<void> switch_over(std::string_view name);
+    Result<void> switch_over(std::string_view name, bool is_forced);
     /// See Device::pair_copies().
     void pair_copies(std::uint16_t udp_port);
 
 private:
-    Result<void> open_front(const DeviceOptions& options);
+    Result<void> open_front(const DeviceOptions& options, std::uint32_t arp_rate_max);
     void follow_links(protocol::Time now);
     void probe(protocol::Time now);
     void age_copies(protocol::Time now);
@@ -56,6 +56,7 @@ private:
     // With the lock held.
     void publish();
     [[nodiscard]] bool follow_paths();
+    void follow_waiting_arp();
     void tell(std::string line);
 
     BondState state_;
@@ -74,6 +75,7 @@ private:
     std::array<LinkStatus, bond::kMembers> links_;
     std::array<bond::Path, bond::kMembers> told_paths_{};
     bool has_told_separate_ = false;
+    bool has_told_waiting_arp_ = false;
     std::uint64_t member_epochs_ = 0;  ///< their sum at the last look
     LinkStatus published_;
     std::vector<std::string> news_;

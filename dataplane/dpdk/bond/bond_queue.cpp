@@ -1,6 +1,7 @@
 #include "dataplane/dpdk/bond/bond_queue.hpp"
 
 #include <algorithm>
+#include <chrono>
 #include <cstring>
 #include <functional>
 #include <string_view>
@@ -19,6 +20,8 @@ namespace bowline::dataplane::dpdk {
 namespace {
 
 namespace wire = protocol::wire;
+
+constexpr std::size_t kArpFrameMax = 64;  // padded, and with a VLAN tag
 
 enum class BondTraffic : std::uint8_t { udp, resolution, query, report, beacon, other };
 
@@ -70,7 +73,18 @@ void clear_igmp_source(std::byte* frame) {
     }
 }
 
+bond::Frame frame_of(bond::Member member, bool is_from_node, std::span<const std::byte> bytes) {
+    bond::Frame frame{.member = member, .is_from_node = is_from_node};
+    frame.length = static_cast<std::uint16_t>(std::min(bytes.size(), frame.bytes.size()));
+    std::memcpy(frame.bytes.data(), bytes.data(), frame.length);
+    return frame;
+}
+
 }  // namespace
+
+protocol::Time bond_time() {
+    return protocol::Time::at_ns(std::chrono::nanoseconds(std::chrono::steady_clock::now().time_since_epoch()).count());
+}
 
 void BondQueue::serve(std::uint16_t port_id, void** queues) { use_own_bursts<BondQueue>(port_id, queues); }
 
@@ -187,13 +201,7 @@ inline bool BondQueue::is_first_copy(bond::Member member, std::span<const std::b
 }
 
 void BondQueue::show_keeper(bond::Member member, bool is_from_node, std::span<const std::byte> frame) {
-    if (bond::Frame* const copy = seen_.try_claim()) {
-        copy->member = member;
-        copy->is_from_node = is_from_node;
-        copy->length = static_cast<std::uint16_t>(std::min(frame.size(), copy->bytes.size()));
-        std::memcpy(copy->bytes.data(), frame.data(), copy->length);
-        seen_.publish();
-    }
+    static_cast<void>(seen_.try_push(frame_of(member, is_from_node, frame)));
 }
 
 // — sending —
@@ -211,7 +219,8 @@ void BondQueue::show_keeper(bond::Member member, bool is_from_node, std::span<co
 std::uint16_t BondQueue::send(rte_mbuf** packets, std::uint16_t count) {
     for (const rte_mbuf* const packet : std::span(packets, count)) {
         const std::byte* const frame = bytes_of_packet(packet).data();
-        if (is_for_many(frame) && traffic_of(frame) != BondTraffic::udp) [[unlikely]] {
+        if ((is_for_many(frame) || packet->data_len <= kArpFrameMax) && traffic_of(frame) != BondTraffic::udp)
+            [[unlikely]] {
             return send_singly({packets, count});
         }
     }
@@ -227,10 +236,12 @@ std::uint16_t BondQueue::send_singly(std::span<rte_mbuf*> packets) {
         if (traffic == BondTraffic::resolution) {
             show_keeper(active, true, frame);
         }
-        if (traffic == BondTraffic::report ? !send_report(frame) : send_through(active, &packet, 1) == 0) {
+        const bool is_held = traffic == BondTraffic::resolution && hold_arp(frame_of(active, true, frame));
+        if (!is_held &&
+            (traffic == BondTraffic::report ? !send_report(frame) : send_through(active, &packet, 1) == 0)) {
             break;
         }
-        if (traffic == BondTraffic::report) {
+        if (is_held || traffic == BondTraffic::report) {
             rte_pktmbuf_free(packet);
         }
         ++sent;
@@ -268,17 +279,27 @@ bool BondQueue::send_report(std::span<const std::byte> report) {
 
 /// A member that is merely busy takes a probe soon. One that does not has a dead path.
 void BondQueue::send_probes() {
+    using Verdict = bond::ArpLimiter::Verdict;
     constexpr std::uint32_t kPatienceMs = 20;
     const std::uint32_t now_ms = state_.now_ms.load(std::memory_order_relaxed);
     for (const bond::Frame* probe = nullptr; (probe = probes_.front()) != nullptr; probes_.pop()) {
-        if (probe->length == 0) {
+        if (probe->length == 0 || (probe->is_from_node && hold_arp(*probe))) {
+            continue;
+        }
+        const Verdict verdict = arp_limiter_.judge(*probe, bond_time());
+        if (verdict == Verdict::wait) {
+            return;
+        }
+        if (verdict == Verdict::drop) {
             continue;
         }
         rte_mbuf* const packet = copy_of(probe->view());
         if (packet == nullptr) {
             return;  // which holds up the rounds, too
         }
-        if (!send_or_free(probe->member, packet)) {
+        if (send_or_free(probe->member, packet)) {
+            arp_limiter_.on_sent(*probe, bond_time());
+        } else {
             refused_at_ms_ = refused_at_ms_.value_or(now_ms);
             if (now_ms - *refused_at_ms_ < kPatienceMs) {
                 return;
@@ -286,6 +307,26 @@ void BondQueue::send_probes() {
         }
     }
     refused_at_ms_.reset();
+    if (arp_limiter_.waiting() != 0) {
+        release_arp();
+    }
+}
+
+/// False if the frame is not limited.
+bool BondQueue::hold_arp(const bond::Frame& frame) {
+    if (!arp_limiter_.hold(frame, bond_time())) {
+        return false;
+    }
+    release_arp();
+    return true;
+}
+
+void BondQueue::release_arp() {
+    arp_limiter_.release(state_.active.load(std::memory_order_relaxed), bond_time(), [this](const bond::Frame& frame) {
+        rte_mbuf* const packet = copy_of(frame.view());
+        return packet != nullptr && send_or_free(frame.member, packet);
+    });
+    state_.waiting_arp.store(arp_limiter_.waiting(), std::memory_order_relaxed);
 }
 
 rte_mbuf* BondQueue::copy_of(std::span<const std::byte> frame) const {

@@ -7,16 +7,20 @@
 #include <optional>
 #include <span>
 
+#include "dataplane/bond/arp_limiter.hpp"
 #include "dataplane/bond/copy_filter.hpp"
 #include "dataplane/bond/frames.hpp"
 #include "dataplane/bond/settings.hpp"
 #include "dataplane/dpdk/device.hpp"
 #include "dataplane/spsc_ring.hpp"
 #include "processor/processor.hpp"
+#include "protocol/time.hpp"
 
 struct rte_mbuf;
 
 namespace bowline::dataplane::dpdk {
+
+[[nodiscard]] protocol::Time bond_time();
 
 /// What a bond's keeper and its workers share.
 struct BondState {
@@ -37,6 +41,7 @@ struct BondState {
 
     // From the workers.
     std::array<std::atomic<bool>, bond::kMembers> has_heard_beacon{};
+    std::atomic<std::size_t> waiting_arp{0};  ///< frames of the node, in the first queue's ArpLimiter
 };
 
 /// One worker's queue pair on each member of a bond. The node sends through the active member, and receives through
@@ -51,8 +56,14 @@ public:
         PortGate* gate;
     };
 
-    BondQueue(BondState& state, std::array<Member, bond::kMembers> members, std::uint16_t queue, rte_mempool* pool)
-        : state_(state), members_(members), queue_(queue), pool_(pool), probes_(queue == 0 ? kRingFrames : 1) {}
+    BondQueue(BondState& state, std::array<Member, bond::kMembers> members, std::uint16_t queue, rte_mempool* pool,
+              std::uint32_t arp_rate_max)
+        : state_(state),
+          members_(members),
+          queue_(queue),
+          pool_(pool),
+          probes_(queue == 0 ? kRingFrames : 1),
+          arp_limiter_(queue == 0 ? arp_rate_max : 0) {}
     /// See use_own_bursts(). `queues` points to objects of this class.
     static void serve(std::uint16_t port_id, void** queues);
 
@@ -78,6 +89,8 @@ private:
     [[gnu::cold, gnu::noinline]] std::uint16_t send_singly(std::span<rte_mbuf*> packets);
     [[gnu::cold]] bool send_report(std::span<const std::byte> report);
     [[gnu::cold, gnu::noinline]] void send_probes();
+    [[gnu::cold]] bool hold_arp(const bond::Frame& frame);
+    [[gnu::cold]] void release_arp();
     [[gnu::cold]] rte_mbuf* copy_of(std::span<const std::byte> frame) const;
     [[gnu::cold]] bool send_or_free(bond::Member member, rte_mbuf* packet);
 
@@ -89,6 +102,7 @@ private:
     std::optional<std::uint32_t> refused_at_ms_;  ///< when a member began to refuse the waiting probes
     SpscRing<bond::Frame> probes_;
     SpscRing<bond::Frame> seen_{kRingFrames};
+    bond::ArpLimiter arp_limiter_;  ///< the control thread's ARP takes the first queue, as the probes do
 };
 
 }  // namespace bowline::dataplane::dpdk

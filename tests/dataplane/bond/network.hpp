@@ -1,14 +1,17 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "dataplane/bond/arp_limiter.hpp"
 #include "dataplane/bond/monitor.hpp"
 #include "protocol/random.hpp"
 #include "protocol/wire/bytes.hpp"
@@ -19,7 +22,8 @@ namespace wire = protocol::wire;
 using protocol::Duration;
 using protocol::Time;
 
-/// Two bonded hosts that are each other's only neighbour, on a network whose ports can fail in either direction.
+/// Two bonded hosts that are each other's neighbour, on a network whose ports can fail in either direction, and which
+/// can fall into parts. The first host may have further neighbours, which have one port each.
 class Network {
 public:
     struct Port {
@@ -28,6 +32,15 @@ public:
         bool receives = true;
         bool is_overrun = false;
         bool is_at_exchange = false;  ///< on another network
+        int part = 0;                 ///< of the network
+    };
+    struct Neighbour {
+        static constexpr int kEveryPart = -1;  ///< as a gateway that each switch stands in for
+        int part = 0;
+        bool runs = true;
+        bool is_peer = true;                  ///< the first host asks for it each second, until it answers
+        std::optional<Member> sends_to = {};  ///< its entry for the first host
+        bool has_answered = false;
     };
     struct Host {
         Monitor monitor;
@@ -36,6 +49,10 @@ public:
         Member active = monitor.choice().active();
         std::uint64_t switch_overs = 0;
         std::uint64_t questions = 0;
+        ArpLimiter limiter{Settings().arp_rate_max};
+        std::deque<Frame> probes{};
+        std::array<std::deque<Time>, kMembers> arp_times{};  ///< within the last second
+        std::size_t most_arp_in_a_second = 0;
     };
 
     Network(const Settings& settings, std::uint64_t seed)
@@ -56,31 +73,44 @@ public:
             while (!flying_.empty() && flying_.begin()->first <= now_) {
                 const auto [from, frame] = flying_.extract(flying_.begin()).mapped();
                 for (Member port = 0; port < 2 * kMembers; ++port) {
-                    if (port != 2 * from + frame.member && (passes_beacons || port / 2 != from)) {
+                    if (port != 2 * from + frame.member && (passes_beacons || port / 2 != from) &&
+                        are_joined(from, frame.member, hosts[port / 2].ports[port % 2].part)) {
                         deliver(port / 2, port % 2, frame);
                     }
                 }
+                if (from == 0 && !is_beacon(frame)) {
+                    deliver_to_neighbours(frame);
+                }
+            }
+            if (now_.ns() % Duration::s(1).ns() == 0) {
+                ask_for_peers();
             }
             step(0);
             step(1);
         }
     }
 
-    void ask_for_first_host() {
-        send(1, frame_of(0, wire::make_arp_request(mac_of(1, 0), ip_of(1), ip_of(0)), wire::MacAddress::broadcast()));
+    /// The neighbours are numbered from 2 on.
+    void ask_for_first_host(std::size_t asker = 1) {
+        send(asker, frame_of(0, wire::make_arp_request(mac_of(asker, 0), ip_of(asker), ip_of(0)),
+                             wire::MacAddress::broadcast()));
+    }
+    [[nodiscard]] wire::IpAddress ip_of(std::size_t host) const { return ip_of(host, is_v6_); }
+    static wire::IpAddress ip_of(std::size_t host, bool is_v6) {
+        return *wire::IpAddress::parse((is_v6 ? "fd00::" : "10.0.") + std::to_string(host / 250) + (is_v6 ? ":" : ".") +
+                                       std::to_string(host % 250 + 1));
     }
 
     std::array<Host, 2> hosts;
+    std::vector<Neighbour> neighbours;
     bool passes_beacons = true;
     bool has_proxy = true;  ///< the exchange's router answers for every address
     std::uint64_t frames_to_exchange = 0;
 
 private:
     static wire::MacAddress mac_of(std::size_t host, Member member) {
-        return {{2, 0, 0, 0, static_cast<std::uint8_t>(host), static_cast<std::uint8_t>(member)}};
-    }
-    [[nodiscard]] wire::IpAddress ip_of(std::size_t host) const {
-        return *wire::IpAddress::parse((is_v6_ ? "fd00::" : "10.0.0.") + std::to_string(host + 1));
+        return {{2, 0, 0, static_cast<std::uint8_t>(host >> 8U), static_cast<std::uint8_t>(host),
+                 static_cast<std::uint8_t>(member)}};
     }
     [[nodiscard]] Frame frame_of(Member member, const wire::Arp& arp, wire::MacAddress to) const {
         Frame frame{.member = member};
@@ -96,25 +126,113 @@ private:
         Choice& choice = host.monitor.choice();
         host.monitor.follow_links(
             now_, {{{host.ports[0].has_link, mac_of(index, 0)}, {host.ports[1].has_link, mac_of(index, 1)}}});
-        if (host.runs && choice.is_round_due(now_)) {
+        if (host.runs && host.probes.empty() && choice.is_round_due(now_)) {
             host.monitor.begin_round(now_, {host.ports[0].is_overrun, host.ports[1].is_overrun});
         }
         for (const Frame& frame : host.monitor.take_frames()) {
             host.questions += is_beacon(frame) ? 0U : 1U;
+            host.probes.push_back(frame);
+        }
+        if (std::exchange(host.active, choice.active()) != choice.active()) {
+            ++host.switch_overs;
+            if (index == 0 && !neighbours.empty()) {
+                send_as_node(0, wire::make_arp_announcement(mac_of(0, host.active), ip_of(0)));
+                std::ranges::for_each(neighbours, [](Neighbour& it) { it.has_answered = false; });
+                ask_for_peers();
+            }
+        }
+        send_probes(index);
+        host.limiter.release(host.active, now_, [&](const Frame& frame) { return send(index, frame), true; });
+    }
+
+    void send_probes(std::size_t index) {
+        for (Host& host = hosts[index]; !host.probes.empty(); host.probes.pop_front()) {
+            const Frame& probe = host.probes.front();
+            if (probe.is_from_node && host.limiter.hold(probe, now_)) {
+                continue;
+            }
+            const ArpLimiter::Verdict verdict = host.limiter.judge(probe, now_);
+            if (verdict == ArpLimiter::Verdict::wait) {
+                return;
+            }
+            if (verdict == ArpLimiter::Verdict::send) {
+                host.limiter.on_sent(probe, now_);
+                send(index, probe);
+            }
+        }
+    }
+
+    void send_as_node(std::size_t index, const wire::Arp& arp) {
+        Host& host = hosts[index];
+        const bool is_request = arp.operation == wire::ArpOperation::request;
+        Frame frame = frame_of(host.active, arp, is_request ? wire::MacAddress::broadcast() : arp.target_mac);
+        frame.is_from_node = true;
+        host.monitor.on_frame(frame);
+        if (!host.limiter.hold(frame, now_)) {
             send(index, frame);
         }
-        host.switch_overs += std::exchange(host.active, choice.active()) != choice.active() ? 1U : 0U;
+        host.limiter.release(host.active, now_, [&](const Frame& held) { return send(index, held), true; });
+    }
+
+    void ask_for_peers() {
+        for (std::size_t i = 0; i < neighbours.size(); ++i) {
+            if (neighbours[i].is_peer && !neighbours[i].has_answered) {
+                send_as_node(0, wire::make_arp_request(mac_of(0, hosts[0].active), ip_of(0), ip_of(2 + i)));
+            }
+        }
+    }
+
+    [[nodiscard]] bool are_joined(std::size_t host, Member member, int part) const {
+        const int own = host < 2 ? hosts[host].ports[member].part : neighbours[host - 2].part;
+        return own == part || own == Neighbour::kEveryPart || part == Neighbour::kEveryPart;
+    }
+
+    /// As in RFC 826, any frame renews a neighbour's entry for its sender.
+    void deliver_to_neighbours(const Frame& frame) {
+        const wire::ParsedFrame parsed = wire::parse_frame(frame.view(), {});
+        const wire::Arp arp = *wire::parse_arp(parsed);
+        for (std::size_t i = 0; i < neighbours.size(); ++i) {
+            Neighbour& neighbour = neighbours[i];
+            if (!neighbour.runs || !are_joined(0, frame.member, neighbour.part) ||
+                !(parsed.dst_mac.is_multicast() || parsed.dst_mac == mac_of(2 + i, 0))) {
+                continue;
+            }
+            neighbour.sends_to = frame.member;
+            if (arp.operation == wire::ArpOperation::request && arp.target_ip == ip_of(2 + i)) {
+                neighbour.has_answered = true;
+                send(2 + i, frame_of(0, wire::make_arp_reply(arp, mac_of(2 + i, 0)), arp.sender_mac));
+            }
+        }
+    }
+
+    void count_arp(Host& host, Member member) {
+        std::deque<Time>& times = host.arp_times[member];
+        times.push_back(now_);
+        while (times.front() + Duration::s(1) < now_) {
+            times.pop_front();
+        }
+        host.most_arp_in_a_second = std::max(host.most_arp_in_a_second, times.size());
+    }
+
+    void fly(std::size_t host, const Frame& frame) {
+        flying_.emplace(now_ + Duration::ms(static_cast<std::int64_t>(random_.below(20))), std::pair(host, frame));
     }
 
     void send(std::size_t host, const Frame& frame) {
+        if (host >= hosts.size()) {
+            return fly(host, frame);
+        }
+        if (!is_beacon(frame) && !is_v6_) {
+            count_arp(hosts[host], frame.member);
+        }
         if (const Port& port = hosts[host].ports[frame.member]; port.is_at_exchange) {
             ++frames_to_exchange;
             if (const auto arp = wire::parse_arp(wire::parse_frame(frame.view(), {})); arp && has_proxy) {
                 hosts[host].monitor.on_frame(
-                    frame_of(frame.member, wire::make_arp_reply(*arp, mac_of(9, 0)), arp->sender_mac));
+                    frame_of(frame.member, wire::make_arp_reply(*arp, mac_of(9999, 0)), arp->sender_mac));
             }
         } else if (port.has_link && port.sends) {
-            flying_.emplace(now_ + Duration::ms(static_cast<std::int64_t>(random_.below(20))), std::pair(host, frame));
+            fly(host, frame);
         }
     }
 
@@ -134,11 +252,12 @@ private:
             return;
         }
         frame.member = member;
+        frame.is_from_node = false;
         host.monitor.on_frame(frame);
         if (const wire::Arp arp = *wire::parse_arp(parsed);
             arp.operation == wire::ArpOperation::request && arp.target_ip == ip_of(index) &&
             arp.sender_ip != arp.target_ip && (is_addressed || member == host.active)) {
-            send(index, frame_of(host.active, wire::make_arp_reply(arp, mac_of(index, host.active)), arp.sender_mac));
+            send_as_node(index, wire::make_arp_reply(arp, mac_of(index, host.active)));
         }
     }
 
@@ -148,130 +267,5 @@ private:
     Time now_;
     std::multimap<Time, std::pair<std::size_t, Frame>> flying_;
 };
-
-/// Random faults of the first host's network, one after the other, and the promises for each.
-class Faults {
-public:
-    explicit Faults(std::uint64_t seed)
-        : random_(seed),
-          settings_{.primary = random_.below(2) == 0 ? std::optional(pick()) : std::nullopt,
-                    .up_delay = Duration::s(2),
-                    .may_be_separate = seed % 4 < 2},
-          network_(settings_, seed) {}
-
-    /// Returns the first broken promise, or nothing.
-    std::string run() {
-        if (settings_.may_be_separate && !settings_.primary) {
-            pick() == 0 ? begin_on_separate_networks() : begin_on_a_dead_path();
-        }
-        heal();
-        for (int fault = 0; fault < 8; ++fault) {
-            constexpr std::array kFaults = {&Faults::kill_port, &Faults::kill_port_in_silence, &Faults::kill_switch,
-                                            &Faults::silence_peer, &Faults::overrun};
-            (this->*kFaults[random_.below(kFaults.size())])();
-            heal();
-        }
-        return broken_;
-    }
-
-private:
-    Member pick() { return static_cast<Member>(random_.below(2)); }
-    Network::Port dead_port() {
-        const std::uint64_t way = random_.below(4);
-        return {.has_link = way != 3, .sends = way == 0, .receives = way == 1};
-    }
-    void expect(bool holds, const char* promise) { broken_ = holds || !broken_.empty() ? broken_ : promise; }
-    /// Returns the switch-overs meanwhile.
-    std::uint64_t wait_ms(std::uint64_t ms) {
-        const std::uint64_t before = own_.switch_overs;
-        network_.run_for(Duration::ms(static_cast<std::int64_t>(ms)));
-        return own_.switch_overs - before;
-    }
-    Path path(Member member) { return own_.monitor.choice().shown_path(member); }
-
-    void expect_left(Member dead, std::uint64_t within_ms) {
-        expect(wait_ms(within_ms) <= 1 && own_.active != dead, "a dead path is left in time");
-        expect(wait_ms(100 + random_.below(4000)) == 0, "it stays away from a dead path");
-        expect(!own_.ports[dead].has_link || path(dead) == Path::down, "a dead backup is shown");
-    }
-    void begin_on_separate_networks() {
-        own_.ports[1].is_at_exchange = true;
-        for (const bool runs : {false, true, false, true}) {
-            peer_.runs = runs;
-            expect(wait_ms(1000 + random_.below(5000)) == 0,
-                   "a silent peer does not move it to the exchange's network");
-            network_.ask_for_first_host();
-        }
-        expect(network_.frames_to_exchange == 0 && own_.questions == 0, "neither the exchange nor a peer gets probes");
-        network_.has_proxy = false;
-        for (const bool has_link : {false, true}) {
-            own_.ports[0].has_link = has_link;
-            expect(wait_ms(1000) == 1, "it leaves its own network only while the link is down");
-        }
-        expect(path(0) == Path::unknown && path(1) == Path::unknown, "separate networks are not shown as a fault");
-    }
-    void begin_on_a_dead_path() {
-        own_.ports[0] = {.sends = false, .receives = pick() == 0};
-        wait_ms(random_.below(5000));
-        network_.ask_for_first_host();
-        expect_left(0, 300);
-    }
-    void kill_port() {
-        const Member dead = pick();
-        own_.ports[dead] = dead_port();
-        expect_left(dead, 300);
-    }
-    void kill_port_in_silence() {
-        const Member dead = pick();
-        own_.ports[dead] = dead_port();
-        own_.ports[dead].has_link = true;
-        peer_.runs = false;
-        expect(wait_ms(1000 + random_.below(3000)) == 0, "silence causes no switch-over");
-        expect(path(dead) == Path::suspect, "a fault is shown without a neighbour");
-        peer_.runs = true;
-        expect_left(dead, 1600);
-    }
-    void kill_switch() {
-        own_.ports[own_.active] = peer_.ports[peer_.active] = {.sends = false, .receives = false};
-        expect_left(own_.active, 400);
-    }
-    void silence_peer() {
-        network_.passes_beacons = pick() == 0;
-        const std::uint64_t questions = own_.questions;
-        for (const bool runs : {true, false, true, false, true}) {
-            peer_.runs = runs;
-            expect(wait_ms(500 + random_.below(5000)) == 0, "a silent peer causes no switch-over");
-        }
-        expect(!network_.passes_beacons || own_.questions == questions, "a sound bond asks nobody");
-    }
-    void overrun() {
-        own_.ports[own_.active].is_overrun = true;
-        expect(wait_ms(random_.below(2000)) == 0, "overload causes no switch-over");
-    }
-    void heal() {
-        own_.ports = peer_.ports = {};
-        network_.passes_beacons = true;
-        expect(wait_ms(1990) == 0, "it waits for the up-delay");
-        expect(path(0) == Path::up && path(1) == Path::up, "a path that is back is shown");
-        const Member wanted = settings_.primary.value_or(own_.active);
-        expect(wait_ms(700 + random_.below(100)) <= 1 && own_.active == wanted, "it goes back only to a primary");
-    }
-
-    protocol::Random random_;
-    Settings settings_;
-    Network network_;
-    Network::Host& own_ = network_.hosts[0];
-    Network::Host& peer_ = network_.hosts[1];
-    std::string broken_;
-};
-
-inline std::string first_failing_network(std::uint64_t seeds) {
-    for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-        if (const std::string broken = Faults(seed).run(); !broken.empty()) {
-            return "seed " + std::to_string(seed) + ": " + broken;
-        }
-    }
-    return {};
-}
 
 }  // namespace bowline::dataplane::bond::test

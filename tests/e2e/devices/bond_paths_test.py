@@ -5,6 +5,7 @@
 """
 
 import collections
+import contextlib
 import json
 import os
 import pathlib
@@ -30,6 +31,7 @@ PEER_BOWLINE = os.environ.get("OLD_BOWLINE", BOWLINE)
 PACKET, XDP = "bond:af_packet:a0+af_packet:a1", "bond:af_xdp:a0+af_xdp:a1"
 SMALL = "-o hugepages=off -o window=64 -o held_max=16 -o packet_pool=4096"
 A, B = "233.1.1.1:5000", "233.1.1.2:5000"
+SO_TIMESTAMP, SOL_PACKET, PACKET_IGNORE_OUTGOING = 29, 263, 23
 REQUEST_SERVER = """
 import socket
 server = socket.socket(type=socket.SOCK_DGRAM)
@@ -219,6 +221,69 @@ class Streams(Switches):
         run("ip link set port1 down")
         self.end()
 
+    def test_a_switch_that_answers_for_the_gateway_is_left_unless_the_operator_insists(self) -> None:
+        for name in "core", "switch0", "switch1", "a0", "a1":
+            pathlib.Path(f"/proc/sys/net/ipv4/conf/{name}/arp_ignore").write_text("1")
+        run("ip address add 10.9.0.254/24 dev switch0")
+        self.begin(PACKET + ",arp_ip_target=10.9.0.254", both="-o suspect_after=5min")
+        self.await_paths("UP up")
+        cut("up0")
+        cut("down0")
+        self.flows()
+        self.await_paths("down UP")
+        self.assertRegex(self.ctl("switch-over a0 --force"), r"af_packet:a0 +yes +yes")
+        self.await_paths("UP down")
+        self.ctl("switch-over auto")
+        self.await_paths("down UP")
+        self.assertIn("because that reaches more of the network", self.said())
+        self.flows()
+        self.times.clear()
+        self.end()
+
+    def test_arp_stays_below_the_switches_limit(self) -> None:
+        """From the start on, with 80 absent peers, 40 hosts that ask, and a core switch that is away for a while."""
+        wires = [socket.socket(socket.AF_PACKET, socket.SOCK_RAW, 0) for _ in range(2)]
+        for n, wire in enumerate(wires):
+            self.addCleanup(wire.close)
+            wire.setsockopt(socket.SOL_SOCKET, SO_TIMESTAMP, 1)
+            wire.setsockopt(SOL_PACKET, PACKET_IGNORE_OUTGOING, 1)
+            wire.bind((f"port{n}", 3))  # a socket for ARP alone would get nothing from a bridge's port
+        times: list[list[float]] = [[], []]
+
+        def capture() -> None:
+            with contextlib.suppress(OSError, ValueError):
+                while True:
+                    for wire in select.select(wires, [], [], 1)[0]:
+                        got, stamps, _, _ = wire.recvmsg(100, 100)
+                        if got[12:14] == b"\x08\x06":
+                            seconds, microseconds = struct.unpack("qq", stamps[0][2])
+                            times[wires.index(wire)].append(seconds + microseconds / 1e6)
+
+        threading.Thread(target=capture, daemon=True).start()
+        self.begin(PACKET, both="-o suspect_after=5min",
+                   own=" ".join(f"--peer absent{n}=10.9.0.{100 + n}" for n in range(80)))
+        self.await_paths("UP up")
+        for n in range(40):
+            run(f"{self.far} ip address add 10.9.0.{10 + n}/24 dev b0")
+        for n in range(40):
+            mac = bytes([2, 0, 0, 0, 1, n])
+            wires[0].send(b"\xff" * 6 + mac + bytes.fromhex("0806 0001 0800 0604 0001") + mac
+                          + bytes([10, 9, 0, 10 + n]) + bytes(6) + socket.inet_aton("10.9.0.1"))
+        run("ip link set core down")
+        self.await_paths("SUSPECT suspect")
+        run("ip link set core up")
+        self.await_paths("UP up")
+        self.flows()
+        self.times.clear()
+        cut("up0")
+        self.flows()
+        self.await_paths("down UP")
+        self.until("the log", lambda: "arp_rate_max" in self.said())
+        self.end()
+        for of_member in times:
+            most = max(sum(first <= it <= first + 1 for it in of_member) for first in of_member)
+            self.assertIn(most, range(5, 16))
+
     def test_operators_see_a_dead_backup_and_switch(self) -> None:
         self.begin(PACKET + ",primary=a1,updelay=200", own="-o metrics=127.0.0.1:9464")
         self.await_paths("up UP")
@@ -229,7 +294,7 @@ class Streams(Switches):
         self.assertIn(warning, self.bowline("doctor " + self.a_options))
         with urllib.request.build_opener(urllib.request.ProxyHandler({})).open("http://127.0.0.1:9464/metrics") as page:
             self.assertIn(b'bowline_bond_member_path_down{device="af_packet:a0"} 1', page.read())
-        self.assertIn("would be cut off", self.ctl("switch-over a0"))
+        self.assertRegex(self.ctl("switch-over a0"), "would be cut off.*--force")
         self.assertIn("name a0 or a1", self.ctl("switch-over a2"))
         self.assertIn("is no 'bond:'", self.ctl("switch-over", "b"))
         mend("down0")
