@@ -223,6 +223,11 @@ install_data('README.md', 'CHANGELOG.md', install_dir: docdir)
 install_subdir('docs', install_dir: docdir)
 install_subdir('examples', install_dir: docdir, exclude_files: ['meson.build', 'desk/.gitignore'],
   exclude_directories: ['desk/journals', 'desk/keys'])
+# What the pages link to and the examples need, in the same places as in the source tree.
+install_subdir('tests/scenarios', install_dir: docdir / 'tests')
+install_subdir('rust', install_dir: docdir, exclude_directories: ['target'], exclude_files: ['Cargo.lock'])
+install_data('monitoring/alerts.yml', run_command('tools/tasks/linked_files.py', check: true).stdout().split(),
+  install_dir: docdir, preserve_path: true)
 install_data('monitoring/alerts.yml', 'monitoring/dashboard.json',
   install_dir: get_option('datadir') / 'bowline' / 'monitoring')
 # Where Wireshark and tshark look for dissectors.

@@ -30,6 +30,9 @@ greet() {
     { says a '^message 1: hello from b$' && says b '^message 1: hello from a$'; } || fail "the two did not hear each other"
 }
 
+step "the manual's links and examples work from the prefix"
+python3 "$source_root/tests/e2e/install/manual_test.py" "$installed" || fail "the installed manual refers to the above"
+
 step "programs outside the tree: one in C++, one in C, with the shared library"
 cp -r "$installed/share/doc/bowline/examples" "$work/examples"
 cd "$work/examples"
