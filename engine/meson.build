@@ -261,7 +261,7 @@ cold_parts = [lifecycle_lib, services_lib, report_lib, config_lib, control_lib, 
   transports_cold_lib, capture_reader_lib, journal_cold_lib, os_lib, protocol_cold_lib]
 library_parts = hot_parts + [dedicated_lib, c_api_lib] + cold_parts
 library_deps = [dpdk, dpdk_drivers, fmt, crypto, curl, ipsec_mb, isal, libbpf, prometheus, spdlog, threads, zlib, zstd]
-shared_lib = shared_library('bowline', 'compat/released_layouts.cpp',
+shared_lib = shared_library('bowline', 'compat/released_layouts.cpp', 'compat/released_subscribers.cpp',
   include_directories: public_include,
   cpp_args: engine_args + isa_args,
   implicit_include_directories: false,

@@ -192,6 +192,7 @@ Outcome<LogInfo> describe(Disk& disk, const std::string& path) {
     info.state = view->is_crashed() ? LogState::crashed : head.is_open ? LogState::writing : LogState::closed;
     info.is_recorded = head.is_recorded;
     info.has_failed = head.publishing.has_failed;
+    info.has_ended = head.publishing.has_ended;
     info.epochs = head.epochs;
     info.first = head.first;
     info.end = view->end();

@@ -27,6 +27,7 @@ struct LogInfo {
     LogState state = LogState::closed;
     bool is_recorded = false;  ///< its last writer was a recorder
     bool has_failed = false;   ///< see Head
+    bool has_ended = false;    ///< its publisher has closed the topic, and has not merely stopped
     std::vector<Epoch> epochs;
     std::uint64_t first = 0;
     std::uint64_t end = 0;     ///< as a Reader finds it

@@ -40,7 +40,7 @@ bool is_temporary(int error) {
 }
 
 Fault system_fault(const char* verb, const std::string& path, int error) {
-    const auto fault = [&](Fault::Kind kind, const char* remedy) {
+    const auto fault = [&](Fault::Kind kind, const std::string& remedy) {
         return Fault{kind, std::string("cannot ") + verb + " the journal's " + protocol::printable(path) + ": " +
                                std::generic_category().message(error) + "; " + remedy};
     };
@@ -54,15 +54,17 @@ Fault system_fault(const char* verb, const std::string& path, int error) {
             return fault(Fault::Kind::absent, "check the path");
         case EACCES:
         case EPERM:
-        case EROFS:
             return fault(Fault::Kind::refused, "give this user that right, or choose another folder");
+        case EROFS:
+            return fault(Fault::Kind::refused, os::advice_on_disk(error).substr(2));
         case ENOTDIR:
         case EISDIR:
         case ELOOP:
         case ENAMETOOLONG:
             return fault(Fault::Kind::refused, "check the path");
-        case EMFILE:
         case ENFILE:
+            return fault(Fault::Kind::busy, "raise the system's limit on open files (fs.file-max)");
+        case EMFILE:
             return fault(Fault::Kind::busy, "raise the limit on descriptors (ulimit -n)");
         case EAGAIN:
             return fault(Fault::Kind::busy, "look in /proc/locks for a program that has a lease on the file");

@@ -74,7 +74,7 @@ groups:
     rules:
       # A node keeps listing a peer that has left for good, so this rule only looks at peers that were up recently.
       - alert: BowlinePeerDown
-        expr: bowline_peer_up == 0 and max_over_time(bowline_peer_up[15m]) == 1
+        expr: bowline_peer_up == 0 and max_over_time(bowline_peer_up[15m]) == 1 unless bowline_peer_stopped == 1
         for: 1m
         labels:
           severity: warning
@@ -114,8 +114,9 @@ groups:
   - name: bowline-topics
     rules:
       # Either messages are waiting and the subscriber handles none, or it has disappeared. A publisher that does not
-      # poll learns of no progress, so its figures are ignored. The series of a subscriber whose topics were closed, or
-      # have another leader, stay at 0. A restart ends them, so a node that has no topic, or only follows, is left out.
+      # poll learns of no progress, so its figures are ignored. The series of a subscriber whose topics were closed or
+      # have another leader, or that has cancelled, stay at 0. A restart ends them, so a node that has no topic, or only
+      # follows, is left out.
       - alert: BowlineSubscriberStopped
         expr: |
           (

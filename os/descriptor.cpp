@@ -97,7 +97,36 @@ std::string explain_errno(int error) {
         case EFBIG:
             return text + "; shared memory counts as a file: raise the limit (ulimit -f)";
         default:
-            return text;
+            return text + advice_on_disk(error);
+    }
+}
+
+std::string advice_on_disk(int error) {
+    switch (error) {
+        case EROFS:
+            return "; if it should not be read-only, check the disk and the kernel's log, and mount it again; "
+                   "otherwise choose another folder";
+        case EIO:
+        case EUCLEAN:
+            return "; check the disk and the kernel's log";
+        case EDQUOT:
+            return "; make room on that file system, or raise this user's quota";
+        default:
+            return "";
+    }
+}
+
+std::string explain_file_errno(int error) {
+    const std::string text = std::generic_category().message(error);
+    switch (error) {
+        case ENOSPC:
+            return text + "; make room on that file system";
+        case EFBIG:
+            return text + "; raise the limit on a file's size (ulimit -f)";
+        case EMFILE:
+            return text + "; raise the limit on descriptors (ulimit -n)";
+        default:
+            return text + advice_on_disk(error);
     }
 }
 

@@ -44,5 +44,9 @@ void leave_to_children(int fd);
 
 /// The text for an errno value, with the remedy if a limit has been reached.
 [[nodiscard]] std::string explain_errno(int error);
+/// The same for a call that has opened, read or written a file.
+[[nodiscard]] std::string explain_file_errno(int error);
+/// "; " and the remedy if the error is one of a disk or its file system. Otherwise empty.
+[[nodiscard]] std::string advice_on_disk(int error);
 
 }  // namespace bowline::os

@@ -164,6 +164,7 @@ local f = {
     topic_first = ProtoField.uint64("bowline.topic.first", "First message", base.DEC),
     topic_snapshot_end = ProtoField.uint64("bowline.topic.snapshot_end", "First message after the snapshot", base.DEC),
     topic_end = ProtoField.uint64("bowline.topic.end", "Number after the publisher's last", base.DEC),
+    topic_missed = ProtoField.uint64("bowline.topic.missed", "Messages that the subscriber has missed", base.DEC),
     topic_handled = ProtoField.uint64("bowline.topic.handled", "Last message that the application has had", base.DEC),
     topic_message = ProtoField.uint64("bowline.topic.message", "Message number", base.DEC),
     topic_key = ProtoField.uint64("bowline.topic.key", "Key", base.DEC),
@@ -962,6 +963,9 @@ local function add_progress(item, frame)
     item:add_le(f.topic_serial, frame.a)
     item:add_le(f.topic_handled, frame.b)
     frame.detail = "handled=" .. tostring(frame.b:le_uint64())
+    if frame.length >= 8 then
+        item:add_le(f.topic_missed, frame.tvb(frame.at, 8))
+    end
 end
 
 local function add_epochs(item, frame)
@@ -1031,12 +1035,16 @@ end
 function topic_bodies.list_subscriber(item, frame)
     item:add_le(f.list_serial, frame.a)
     item:add_le(f.topic_handled, frame.b)
-    local name = frame.length > 8 and frame.tvb:raw(frame.at + 8, frame.length - 8) or ""
+    local name_at = flag(frame.flags, 16) and 16 or 8
+    local name = frame.length > name_at and frame.tvb:raw(frame.at + name_at, frame.length - name_at) or ""
     if #name == 0 or #name > 63 or name:find("[^!-~]") then
         return "a subscriber's name is 1 to 63 printable characters without space"
     end
     item:add_le(f.list_lag, frame.tvb(frame.at, 8))
-    item:add(f.list_subscriber, frame.tvb(frame.at + 8, #name))
+    if name_at == 16 then
+        item:add_le(f.topic_missed, frame.tvb(frame.at + 8, 8))
+    end
+    item:add(f.list_subscriber, frame.tvb(frame.at + name_at, #name))
     frame.detail = name .. " lag=" .. tostring(frame.tvb(frame.at, 8):le_uint64())
 end
 

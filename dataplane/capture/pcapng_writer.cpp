@@ -124,7 +124,7 @@ int PcapngWriter::flush() {
 std::string PcapngWriter::explain(int error) {
     return std::generic_category().message(error) + (error == EFBIG    ? ": raise the node's limit (ulimit -f)"
                                                      : error == EMFILE ? ": raise the node's limit (ulimit -n)"
-                                                                       : "");
+                                                                       : os::advice_on_disk(error));
 }
 
 }  // namespace bowline::dataplane

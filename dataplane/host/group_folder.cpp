@@ -99,7 +99,9 @@ Error GroupFolder::failure(const std::string& what, int error) const {
         remedy = fs::is_symlink(path_, ignored) ? "; it is a symbolic link: create its target" : "; create its parent";
     } else if (error == EADDRINUSE) {
         remedy = "; another file has that name: remove it";
-    } else if (error == ENOSPC || error == EROFS || error == ENOTDIR) {
+    } else if (error == EROFS) {
+        remedy = ", as in host:/PATH";  // explain_errno() has advised another folder
+    } else if (error == ENOSPC || error == ENOTDIR) {
         remedy = "; name another folder, as in host:/PATH";
     }
     return {Error::Kind::system, "cannot " + what + " '" + path_ + "': " + os::explain_errno(error) + remedy};

@@ -45,6 +45,7 @@ void Batch::add_event(PeerState& peer, const PeerEvent& event) {
             out.kind = Event::Kind::peer_down;
             out.down = down_of(event.down);
             peer.up.store(false, std::memory_order_relaxed);
+            peer.has_stopped.store(out.down == Event::Down::stopped, std::memory_order_relaxed);
             break;
         case PeerEvent::Kind::undelivered:
         case PeerEvent::Kind::undelivered_ahead:

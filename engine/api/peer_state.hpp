@@ -35,8 +35,9 @@ struct alignas(processor::kLineBytesMax) PeerState {
     dataplane::PeerIndex index = 0;                                    ///< of its slot, unless `is_detached`
     std::atomic<dataplane::PeerIndex> next_index{dataplane::kNoPeer};  ///< of a slot that it has not been attached to
     std::atomic<bool> is_detached{false};
-    std::atomic<bool> up{false};  ///< as last reported to the application
-    void* c_handle = nullptr;     ///< if the engine was started through the C API
+    std::atomic<bool> up{false};           ///< as last reported to the application
+    std::atomic<bool> has_stopped{false};  ///< the last `peer_down` was for a clean shutdown
+    void* c_handle = nullptr;              ///< if the engine was started through the C API
     const std::string* name = nullptr;
     std::atomic<std::uint64_t> incarnation{0};     ///< as last reported to the application
     std::atomic<std::uint64_t> back_pressured{0};  ///< sends refused for lack of space; read by any thread

@@ -434,7 +434,7 @@ Result<Publisher> Engine::publish(std::string_view name, const PublishOptions& o
     }
     const topics::replicas::Terms terms{protocol::Duration::ns(options.expire_after.count()), options.service};
     const std::uint32_t stamp_bytes =
-        (options.submit ? !terms.is_plain() : options.timestamps) ? protocol::topics::RecordWord::kStampBytes : 0;
+        options.timestamps || (options.submit && !terms.is_plain()) ? protocol::topics::RecordWord::kStampBytes : 0;
     const Result<PublisherState*> made = (*topics)->publishers.publish(
         {.name = std::string(name),
          .settings = {.shape = {.history_bytes = static_cast<std::uint32_t>(options.history_bytes),
@@ -654,8 +654,8 @@ std::vector<SubscriberStatus> Publisher::subscribers() const try {
     }
     for (const auto& [peer, it] : state_->shown->subscribers) {
         if (it.is_listed) {
-            all.push_back(
-                {detail::Access::handle(state_->engine.peers[peer]), it.handled, it.is_up, it.holds, it.shares_log});
+            all.push_back({detail::Access::handle(state_->engine.peers[peer]), it.handled, it.is_up, it.holds,
+                           it.shares_log, it.missed});
         }
     }
     return all;
@@ -696,6 +696,14 @@ bool Message::retires_key() const {
 std::optional<std::chrono::system_clock::time_point> Message::send_time() const {
     const std::byte* const record = record_around(*peer_.state_, buffer_, data_);
     const std::optional<std::int64_t> stamp = record != nullptr ? protocol::topics::stamp_of(record) : std::nullopt;
+    return stamp ? std::optional(std::chrono::system_clock::time_point(std::chrono::nanoseconds(*stamp)))
+                 : std::nullopt;
+}
+
+std::optional<std::chrono::system_clock::time_point> Message::submission_time() const {
+    const std::byte* const record = record_around(*peer_.state_, buffer_, data_);
+    const std::optional<std::int64_t> stamp =
+        record != nullptr ? protocol::topics::submission_stamp_of(record) : std::nullopt;
     return stamp ? std::optional(std::chrono::system_clock::time_point(std::chrono::nanoseconds(*stamp)))
                  : std::nullopt;
 }

@@ -86,7 +86,7 @@ ListedTopic listed_topic(const ListAsking::Entry& entry) {
     topic.subscribers.reserve(entry.subscribers.size());
     for (const protocol::topics::SubscriberFigures& it : entry.subscribers) {
         topic.subscribers.push_back(
-            {std::string(it.name), it.handled, it.lag, it.is_up, it.holds, it.blocks, it.replays});
+            {std::string(it.name), it.handled, it.lag, it.is_up, it.holds, it.blocks, it.replays, it.missed});
     }
     std::ranges::sort(topic.subscribers, {}, &ListedSubscriber::name);
     return topic;

@@ -345,7 +345,8 @@ bowline_status bowline_publisher_subscribers(const bowline_publisher* publisher,
                                                    .up = known.up ? 1U : 0U,
                                                    .holds = known.holds ? 1U : 0U,
                                                    .shares_log = known.shares_log ? 1U : 0U,
-                                                   .reserved = 0};
+                                                   .reserved = 0,
+                                                   .missed = known.missed};
             on_subscriber(context, &out);
         }
         return BOWLINE_OK;

@@ -39,7 +39,8 @@ void call_with_listed_node(const bowline::ListedNode& node, bowline_on_listed_no
                              .up = it.up ? 1U : 0U,
                              .holds = it.holds ? 1U : 0U,
                              .blocks = it.blocks ? 1U : 0U,
-                             .replays = it.replays ? 1U : 0U});
+                             .replays = it.replays ? 1U : 0U,
+                             .missed = it.missed});
         }
         topics.add({.size = sizeof(bowline_listed_topic),
                     .name = topic.name.c_str(),

@@ -20,7 +20,6 @@
 #include "bowline/engine.hpp"
 #include "bowline/journal.hpp"
 #include "bowline/topic.hpp"
-#include "bowline/topic_list.hpp"
 #include "engine/config/device.hpp"
 #include "engine/config/nodes.hpp"
 #include "os/memory_limit.hpp"
@@ -753,56 +752,12 @@ struct OldSubmitterStatus {
     Peer leader;
 };
 
-/// Never changes.
-struct OldListedTopic {
-    std::string name;
-    std::uint64_t epoch;
-    std::uint64_t oldest;
-    std::uint64_t sent;
-    std::chrono::nanoseconds age;
-    ListedTopic::Journal journal;
-    std::uint64_t synced;
-    std::uint64_t journal_bytes;
-    std::vector<ListedSubscriber> subscribers;
-};
-
-/// Never changes.
-struct OldListedNode {
-    std::string name;
-    std::uint64_t incarnation;
-    ListedNode::State state;
-    std::vector<OldListedTopic> topics;
-};
-
 OldSubmitterStatus submitter_status(const Publisher& self) asm("_ZNK7bowline9Publisher16submitter_statusEv");
-Result<std::vector<OldListedNode>> listed_nodes(const Engine& engine) asm("_ZN7bowline10topic_listERKNS_6EngineE");
-const char* journal_name(ListedTopic::Journal journal) asm("_ZN7bowline9to_stringENS_11ListedTopic7JournalE");
-const char* state_name(ListedNode::State state) asm("_ZN7bowline9to_stringENS_10ListedNode5StateE");
 
 OldSubmitterStatus submitter_status(const Publisher& self) {
     const SubmitterStatus now = self.submitter_status();
     return {now.first, now.committed, now.leader};
 }
-
-Result<std::vector<OldListedNode>> listed_nodes(const Engine& engine) try {
-    const Result<std::vector<ListedNode>> nodes = topic_list(engine);
-    BOWLINE_TRY(nodes);
-    std::vector<OldListedNode> old_nodes;
-    for (const ListedNode& node : *nodes) {
-        old_nodes.push_back({node.name, node.incarnation, node.state, {}});
-        for (const ListedTopic& it : node.topics) {
-            old_nodes.back().topics.push_back({it.name, it.epoch, it.oldest, it.sent, it.age, it.journal, it.synced,
-                                               it.journal_bytes, it.subscribers});
-        }
-    }
-    return old_nodes;
-} catch (const std::bad_alloc&) {
-    return os::no_memory();
-}
-
-const char* journal_name(ListedTopic::Journal journal) { return to_string(journal); }
-
-const char* state_name(ListedNode::State state) { return to_string(state); }
 
 }  // namespace v4
 

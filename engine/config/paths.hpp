@@ -1,11 +1,13 @@
 #pragma once
 
+#include <optional>
 #include <string>
+#include <string_view>
 
 #include "bowline/config.hpp"
 
-// The files of keys and of etcd are read again while a node runs, when the program may be in another directory. Any
-// thread.
+// The settings that are paths. The files of keys and of etcd are read again while a node runs, when the program may be
+// in another directory. Any thread.
 
 namespace bowline::engine {
 
@@ -14,5 +16,11 @@ namespace bowline::engine {
 
 /// `config` with the relative paths of those files taken from `directory`, unless that is empty.
 [[nodiscard]] Config with_files_in(const std::string& directory, Config config);
+
+/// A text setting's value, in which os::with_home() has been applied to each path.
+[[nodiscard]] std::string with_home_in(std::string_view setting, std::string_view value);
+
+/// Refuses a path of a normalized configuration that os::with_home() has not expanded.
+[[nodiscard]] std::optional<std::string> check_paths(const Config& config);
 
 }  // namespace bowline::engine

@@ -8,20 +8,22 @@
 #include "engine/config/address.hpp"
 #include "engine/config/keys.hpp"
 #include "engine/config/nodes.hpp"
+#include "engine/config/paths.hpp"
+#include "os/home.hpp"
 #include "protocol/letter_case.hpp"
 
 namespace bowline::engine {
 
 std::string normalized_value(std::string_view setting, std::string_view value) {
     if (setting == "device") {
-        return dataplane::normalized_device(value);
+        return with_home_in(setting, dataplane::normalized_device(value));
     }
     if (const std::size_t scheme_end = value.find("://"); setting == "etcd" && scheme_end != std::string_view::npos) {
         return protocol::lower_case(value.substr(0, scheme_end)).append(value.substr(scheme_end));
     }
     const bool is_word = (setting == "control_socket" || setting == "metrics") &&
                          (protocol::same_word(value, "auto") || protocol::same_word(value, "none"));
-    return is_word ? protocol::lower_case(value) : std::string(value);
+    return is_word ? protocol::lower_case(value) : with_home_in(setting, value);
 }
 
 Config normalized(Config config) {
@@ -35,6 +37,12 @@ Config normalized(Config config) {
             for (std::string& element : config.*(*list)) {
                 element = normalized_value(key.name, element);
             }
+        }
+    }
+    for (IngestConfig& ingest : config.ingests) {
+        ingest.capture = os::with_home(ingest.capture);
+        for (std::string& capture : ingest.more_captures) {
+            capture = os::with_home(capture);
         }
     }
     const std::optional<AddressAndPort> both = parse_address_and_port(config.address);

@@ -61,6 +61,16 @@ std::string_view JournalEntry::submitter_node() const {
 
 std::uint64_t JournalEntry::submission_number() const { return submission_around(*this).number; }
 
+std::optional<std::chrono::system_clock::time_point> JournalEntry::submission_time() const {
+    if (!submission_around(*this).wait_ns) {
+        return std::nullopt;
+    }
+    const std::byte* const record =
+        bytes.data() - protocol::topics::RecordWord::of(0, key.has_value()).message_offset();
+    return std::chrono::system_clock::time_point(
+        std::chrono::nanoseconds(*protocol::topics::submission_stamp_of(record)));
+}
+
 bool JournalEntry::retires_key() const {
     return kind == Kind::message && key && send_time &&
            protocol::topics::retires_key(bytes.data() - protocol::topics::RecordWord::of(0, true).message_offset());

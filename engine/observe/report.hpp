@@ -25,6 +25,7 @@ struct PeerReport {
     bool associated = false;
     bool on_host = false;  ///< reached through shared memory
     bool from_etcd = false;
+    bool has_stopped = false;          ///< it is down because it has shut down cleanly
     bool proved = false;               ///< a session with the holder of `public_key` is in use
     std::string public_key;            ///< the one it must prove; empty: none
     std::uint64_t sessions = 0;        ///< key exchanges completed

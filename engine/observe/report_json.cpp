@@ -136,7 +136,8 @@ Json published_of(const TopicsReport::Published& topic) {
                                {"shares_log", subscriber.shares_log},
                                {"replays", subscriber.replays},
                                {"way", subscriber.way},
-                               {"repairs", subscriber.repairs}});
+                               {"repairs", subscriber.repairs},
+                               {"missed", subscriber.missed}});
     }
     return {{"name", topic.name},
             {"epoch", epoch_text(topic.epoch)},
@@ -236,7 +237,8 @@ Json peers_answer(const Report& report) {
                          {"sessions", peer.sessions},
                          {"delivered_message", connection.receive.handled_message},
                          {"timeouts", connection.send.counters.timeouts},
-                         {"spurious_retransmits", connection.send.counters.spurious}});
+                         {"spurious_retransmits", connection.send.counters.spurious},
+                         {"stopped", peer.has_stopped}});
     }
     answer["peers"] = std::move(peers);
     answer["answering"] = report.worker_answers;
@@ -390,7 +392,8 @@ Json topics_answer(const TopicsReport& report) {
             {"subscriptions", std::move(subscriptions)},
             {"feeds", std::move(feeds)},
             {"journals", array_of(report.journals, journal_of)},
-            {"multicast", report.multicast ? multicast_of(*report.multicast) : Json(nullptr)}};
+            {"multicast", report.multicast ? multicast_of(*report.multicast) : Json(nullptr)},
+            {"cancelled", report.cancelled}};
 }
 
 Json limits_answer(const TopicsReport& report) {

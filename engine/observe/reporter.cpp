@@ -181,6 +181,7 @@ Report Reporter::report(const dataplane::WorkerSnapshot* figures) const {
         peer.from_etcd = discovery != nullptr && discovery->membership().members().contains(peer.name);
         peer.back_pressured = peers.latest(i).back_pressured.load(std::memory_order_relaxed);
         peer.associated = controller.associated(index);
+        peer.has_stopped = !peer.associated && peers.latest(i).has_stopped.load(std::memory_order_relaxed);
         peer.incarnation = peer.associated ? controller.handshake(index).agreement().peer.incarnation : 0;
         if (const control::KeyExchange* const exchange = controller.key_exchange(index)) {
             peer.proved = exchange->has_session() && peer.associated;

@@ -20,6 +20,7 @@
 #include <sys/stat.h>
 
 #include "engine/errors.hpp"
+#include "os/descriptor.hpp"
 #include "os/obstacle.hpp"
 #include "os/run_path.hpp"
 #include "os/unix_socket.hpp"
@@ -38,7 +39,8 @@ constexpr std::size_t kAnswerBytesMax = std::size_t{256} << 20U;
 constexpr std::chrono::seconds kLockPatience{1};  // whoever holds a folder's lock for longer is not starting a node
 
 std::string words(int error) {
-    return std::generic_category().message(error) + (error == EMFILE ? " (raise the limit: ulimit -n)" : "");
+    return std::generic_category().message(error) +
+           (error == EMFILE ? " (raise the limit: ulimit -n)" : os::advice_on_disk(error));
 }
 
 std::string why_unchanged(const std::string& path, int error) {
@@ -379,7 +381,7 @@ Result<std::string> choose_node(const std::string& socket, const std::string& na
                                                      (name.empty() ? "--name NAME or " : "") + "--socket PATH"};
     }
     if (!sockets.empty()) {
-        return Error{Error::Kind::configuration,
+        return Error{Error::Kind::system,
                      fmt::format("no node '{}' listens here; found: {}. A node elsewhere "
                                  "needs --socket PATH, and another user's needs root. A command such as pub or sub "
                                  "listens only with the setting control_socket",

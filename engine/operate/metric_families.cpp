@@ -22,6 +22,8 @@ using PeerMetric = KnownMetric<PeerReport>;
 constexpr std::array kPeerMetrics = {
     PeerMetric{"bowline_peer_up", "Whether the application has been told that the peer is up.", MetricType::Gauge,
                [](const PeerReport& p) { return p.connection.up ? 1.0 : 0.0; }},
+    PeerMetric{"bowline_peer_stopped", "Whether the peer is down because it has shut down cleanly.", MetricType::Gauge,
+               [](const PeerReport& p) { return p.has_stopped ? 1.0 : 0.0; }},
     PeerMetric{"bowline_peer_in_view", "Whether the peer is a member of the current view.", MetricType::Gauge,
                [](const PeerReport& p) { return p.in_view ? 1.0 : 0.0; }},
     PeerMetric{"bowline_peer_messages_accepted_total", "Messages that send() has accepted for the peer.",

@@ -429,7 +429,7 @@ void TopicMetrics::add_overall_node(std::vector<MetricFamily>& families, const T
 }
 
 /// The series of a subscriber that has left a topic end, which raises an alert. If the topic has left the subscriber
-/// instead, they stay at 0, for longer than the alert looks back.
+/// instead, or the subscriber has cancelled, they stay at 0, for longer than the alert looks back.
 void TopicMetrics::add_overall_subscribers(std::vector<MetricFamily>& families, const TopicsReport& report,
                                            SeriesLimit::Time now) {
     std::erase_if(readers_, [now](const auto& entry) { return now - entry.second.seen > kReaderKept; });
@@ -449,6 +449,9 @@ void TopicMetrics::add_overall_subscribers(std::vector<MetricFamily>& families, 
     const std::set<std::string_view> kept = topics_that_keep_subscribers(report);
     for (auto& [peer, reader] : readers_) {
         std::erase_if(reader.topics, [&kept](const std::string& topic) { return !kept.contains(topic); });
+        if (!by_peer.contains(peer) && std::ranges::find(report.cancelled, peer) != report.cancelled.end()) {
+            reader.topics.clear();
+        }
         if (reader.topics.empty()) {
             by_peer.try_emplace(peer);
         }

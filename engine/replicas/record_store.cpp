@@ -105,8 +105,8 @@ private:
             error == EACCES || error == EPERM
                 ? fmt::format("; as root, give {} and its files the group and the permissions of {}", folder_,
                               group_folder_)
-            : error == ENOSPC || error == EDQUOT ? "; make room on that file system"
-                                                 : "";
+            : error == ENOSPC ? "; make room on that file system"
+                              : "";
         return system_error(
             protocol::printable(fmt::format("cannot write {}: {}{}", path, os::explain_errno(error), advice)));
     }

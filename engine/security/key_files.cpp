@@ -68,7 +68,7 @@ std::string advice_to_close(const struct stat& file) {
 
 std::string why_it_does_not_open(const std::string& path, Holds holds) {
     const int error = errno;
-    const std::string why = std::generic_category().message(error);
+    const std::string why = os::explain_file_errno(error);
     struct stat file {};
     if (error != EACCES) {
         return why;
@@ -196,7 +196,7 @@ Result<protocol::PublicKey> create_key_file(const std::string& path) {
     if (!fd) {
         return key_file_error(path, errno == EEXIST
                                         ? "exists already, and a key is never overwritten; name another file"
-                                        : std::generic_category().message(errno));
+                                        : os::explain_file_errno(errno));
     }
     protocol::Secret secret;
     system_entropy(secret.bytes);
@@ -206,7 +206,7 @@ Result<protocol::PublicKey> create_key_file(const std::string& path) {
     line.append(kSecretKeyPrefix).append(digits).append("\n");
     errno = ENOSPC;  // a short write sets none
     if (::write(fd.get(), line.data(), line.size()) != static_cast<ssize_t>(line.size()) || ::fsync(fd.get()) != 0) {
-        const Error error = system_error(key_file_error(path, std::generic_category().message(errno)).message);
+        const Error error = system_error(key_file_error(path, os::explain_file_errno(errno)).message);
         ::unlink(path.c_str());
         return error;
     }

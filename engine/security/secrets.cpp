@@ -38,7 +38,7 @@ Result<void> open_key_log(const std::string& path, const control::LogSink& log, 
         if (error == ELOOP) {
             return usage_error(about + "must not be a symbolic link; name the file itself");
         }
-        return usage_error(about + std::generic_category().message(error) +
+        return usage_error(about + os::explain_file_errno(error) +
                            protocol::printable(os::obstacle_to_opening(path, error)));
     }
     if (!S_ISREG(file.st_mode) || file.st_uid != geteuid() || (file.st_mode & (S_IRWXG | S_IRWXO)) != 0) {

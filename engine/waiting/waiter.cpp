@@ -1,6 +1,7 @@
 #include "engine/waiting/waiter.hpp"
 
 #include <cerrno>
+#include <string>
 #include <system_error>
 
 #include <sys/epoll.h>
@@ -9,6 +10,16 @@
 #include "os/epoll_wait.hpp"
 
 namespace bowline::engine {
+
+namespace {
+
+std::string explain_epoll_errno(int error) {
+    return std::generic_category().message(error) + (error == ENOSPC   ? "; raise fs.epoll.max_user_watches"
+                                                     : error == EMFILE ? "; raise the limit (ulimit -n)"
+                                                                       : "");
+}
+
+}  // namespace
 
 Result<void> Waiter::open(detail::PeerStates peers) {
     if (machine() != nullptr) {
@@ -22,8 +33,7 @@ Result<void> Waiter::open(detail::PeerStates peers) {
         opened = epoll_ && os::add_to_epoll(epoll_.get(), alarm()->fd()) && attach(epoll_.get());
     }
     if (!opened) {
-        return Error{Error::Kind::system, "cannot create a descriptor to wait for: " +
-                                              std::generic_category().message(errno) + "; raise the limit (ulimit -n)"};
+        return Error{Error::Kind::system, "cannot create a descriptor to wait for: " + explain_epoll_errno(errno)};
     }
     // The thread may be about to wait because of an earlier refusal.
     peers.for_attached([this](const detail::PeerState& peer) {
@@ -37,8 +47,7 @@ Result<void> Waiter::open(detail::PeerStates peers) {
 
 Result<void> Waiter::watch(Guest& guest) {
     if (machine() == nullptr && !os::add_to_epoll(epoll_.get(), guest.descriptor())) {
-        return Error{Error::Kind::system, "cannot wait for topics: " + std::generic_category().message(errno) +
-                                              "; raise fs.epoll.max_user_watches"};
+        return Error{Error::Kind::system, "cannot wait for topics: " + explain_epoll_errno(errno)};
     }
     guest_ = &guest;
     return {};

@@ -193,7 +193,10 @@ typedef enum bowline_event_kind {
     BOWLINE_EVENT_TOPIC_REFUSED = 7,
     /** The peer has subscribed to this node's topic, starting at message `first`. */
     BOWLINE_EVENT_SUBSCRIBER_JOINED = 8,
-    /** A subscriber has cancelled, stopped or gone down. It had handled all messages up to `last`. */
+    /**
+     * A subscriber has cancelled, stopped or gone down. It had handled all messages up to `last`, and had missed
+     * `first` of them in gaps.
+     */
     BOWLINE_EVENT_SUBSCRIBER_LEFT = 9,
     /**
      * A subscriber has blocked this node's topic for `hold_limit_ns`, and no longer applies back-pressure. It had

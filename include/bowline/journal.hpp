@@ -112,13 +112,15 @@ struct [[gnu::abi_tag("v2")]] JournalEntry {
     std::uint32_t log_index = 0;  ///< the journal log's place in MergedJournalReader::logs(); otherwise 0
 
     /// In a replicated topic, who has submitted the message, as in Message::submitter(); otherwise an empty string.
-    /// This and the next three functions read the reader's memory, so they need `bytes` to be valid and unchanged.
+    /// This and the next four functions read the reader's memory, so they need `bytes` to be valid and unchanged.
     [[nodiscard]] std::string_view submitter() const;
     /// For a service's result, the node that has sent it. The name is cut if it and the service's have more than 71
     /// characters together. It is empty for other messages, and if the leader or the recorder ran version 0.5.0.
     [[nodiscard]] std::string_view submitter_node() const;
     /// As in Message::submission_number(); 0 if there is no submitter.
     [[nodiscard]] std::uint64_t submission_number() const;
+    /// As in Message::submission_time().
+    [[nodiscard]] std::optional<std::chrono::system_clock::time_point> submission_time() const;
     /// As in Message::retires_key().
     [[nodiscard]] bool retires_key() const;
     /// The bytes as text.

@@ -73,6 +73,9 @@ public:
     /// The number that Publisher::send() has returned to that node; 0 if the topic is not replicated. For a service's
     /// result, see Publisher::set_cause().
     [[nodiscard]] std::uint64_t submission_number() const;
+    /// In a replicated topic, when the submitter has sent the message, by its own system clock. Only a submitter with
+    /// PublishOptions::timestamps or PublishOptions::expire_after gives this time, and a service gives none.
+    [[nodiscard]] std::optional<std::chrono::system_clock::time_point> submission_time() const;
     /// When the message arrived, by this machine's system clock. Returns `std::nullopt` unless the setting
     /// `arrival_times` is on. Call it on the thread that has polled.
     ///
@@ -145,7 +148,8 @@ struct Event {
         topic_refused,
         /// The peer has subscribed to this node's topic, starting at message `first`.
         subscriber_joined,
-        /// A subscriber has cancelled, stopped or gone down. It had handled all messages up to `last`.
+        /// A subscriber has cancelled, stopped or gone down. It had handled all messages up to `last`, and had missed
+        /// `first` of them in gaps.
         subscriber_left,
         /// A subscriber has blocked this node's topic for `hold_limit`, and no longer applies back-pressure. It had
         /// handled all messages up to `last`. The event also comes at a topic's close, for each known peer in

@@ -61,7 +61,7 @@ struct [[gnu::abi_tag("v3")]] PublishOptions {
     /// When subscribers get a message. `synced` requires the setting `journal`.
     Deliver deliver = Deliver::at_once;
     /// Whether each message carries the time at which it was sent. See Message::send_time(). The time takes 8 bytes of
-    /// the largest message.
+    /// the largest message. With `submit`, see Message::submission_time().
     bool timestamps = false;
     /// Whether the topic reads its whole journal to find the newest message for each message key. Otherwise a restarted
     /// publisher knows only the messages that it has sent itself. Engine::publish() reads a journal of up to 32 MiB.
@@ -152,7 +152,7 @@ struct SubscriptionStatus {
 };
 
 /// A subscriber as its publisher sees it.
-struct SubscriberStatus {
+struct [[gnu::abi_tag("v2")]] SubscriberStatus {
     /// The subscribing node.
     Peer peer = {};
     /// The subscriber has received every message up to this one, or a gap event for it. Subscribers report their
@@ -164,6 +164,9 @@ struct SubscriberStatus {
     bool holds = false;
     /// Whether the subscriber reads the topic log directly from this process's memory.
     bool shares_log = false;
+    /// How many messages the subscriber has missed in gaps since it began to read the topic. A subscriber of version
+    /// 0.6.0 or earlier does not report this.
+    std::uint64_t missed = 0;
 };
 
 /// The range of messages that a topic has, and how many of them are durable. `written` and `synced` also advance past

@@ -30,6 +30,7 @@ typedef struct bowline_listed_subscriber {
     uint32_t holds;   /**< 1 if it applies back-pressure instead of missing messages */
     uint32_t blocks;  /**< 1 if the publisher is waiting for it now */
     uint32_t replays; /**< 1 if it is being served from the journal */
+    uint64_t missed;  /**< how many messages it has missed in gaps since it began to read the topic */
 } bowline_listed_subscriber;
 
 /** The state of a listed topic's journal. */

@@ -16,20 +16,21 @@
 namespace bowline {
 
 /// A subscriber of a listed topic, as the publisher sees it.
-struct ListedSubscriber {
+struct [[gnu::abi_tag("v3")]] ListedSubscriber {
     std::string name = {};  ///< the name of the subscribing node
     /// The subscriber has received every message up to this one, or a gap event for it. Subscribers report their
     /// progress within 0.1 s.
     std::uint64_t handled = 0;
-    std::uint64_t lag = 0;  ///< how many messages have been published after `handled`
-    bool up = false;        ///< whether the subscriber responds
-    bool holds = false;     ///< whether the subscriber applies back-pressure instead of missing messages
-    bool blocks = false;    ///< whether the publisher is waiting for this subscriber now
-    bool replays = false;   ///< whether the subscriber is being served from the journal
+    std::uint64_t lag = 0;     ///< how many messages have been published after `handled`
+    bool up = false;           ///< whether the subscriber responds
+    bool holds = false;        ///< whether the subscriber applies back-pressure instead of missing messages
+    bool blocks = false;       ///< whether the publisher is waiting for this subscriber now
+    bool replays = false;      ///< whether the subscriber is being served from the journal
+    std::uint64_t missed = 0;  ///< see SubscriberStatus::missed
 };
 
 /// One topic of one publisher.
-struct [[gnu::abi_tag("v2")]] ListedTopic {
+struct [[gnu::abi_tag("v3")]] ListedTopic {
     /// The state of a topic's journal.
     enum class Journal : std::uint8_t {
         none,     ///< the topic has no journal
@@ -59,7 +60,7 @@ struct [[gnu::abi_tag("v2")]] ListedTopic {
 };
 
 /// What one node has answered.
-struct [[gnu::abi_tag("v2")]] ListedNode {
+struct [[gnu::abi_tag("v3")]] ListedNode {
     /// How far the node has answered.
     enum class State : std::uint8_t {
         answered,  ///< `topics` is complete; it is empty if the node publishes no matching topic

@@ -92,6 +92,10 @@ void LogCopy::add(std::uint64_t number, std::optional<std::uint64_t> key, std::s
         if (!submission.node.empty()) {
             std::ranges::copy(std::as_bytes(std::span(submission.node)), name + submission.name.size() + 1);
         }
+        if (submission.wait_ns) {
+            protocol::wire::store_le64(to + submission.bytes() - protocol::topics::Submission::kInputFromEnd,
+                                       protocol::topics::Submission::wait_word(0, *submission.wait_ns));
+        }
         if (submission.retires_key) {
             protocol::wire::store_le16(to + protocol::topics::Submission::kRetirementOffset,
                                        protocol::topics::Submission::kRetirement);

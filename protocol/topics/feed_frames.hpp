@@ -319,17 +319,24 @@ struct ProgressFrame {
     TopicId topic = 0;
     std::uint64_t serial = 0;  ///< of its `open`
     std::uint64_t handled = 0;
+    std::uint64_t missed = 0;  ///< messages in gaps, since it began to read this epoch
 
     [[nodiscard]] static ProgressFrame decode(const Frame& frame) {
-        return {.topic = frame.topic, .serial = frame.a, .handled = frame.b};
+        return {.topic = frame.topic, .serial = frame.a, .handled = frame.b, .missed = word_in(frame, 0)};
     }
     [[nodiscard]] FrameHeader header() const {
         return {.kind = FrameKind::progress, .topic = topic, .a = serial, .b = handled};
+    }
+    void write_body(BodyWriter& out) const {
+        if (missed != 0) {
+            out.add_words(missed);
+        }
     }
 };
 
 inline constexpr std::uint8_t kCloseNoRoom = 1;
 inline constexpr std::uint8_t kClosePause = 2;
+inline constexpr std::uint8_t kCloseCancelled = 4;
 
 /// A subscriber stops reading a topic, or has no room to begin.
 struct CloseFrame {
@@ -337,24 +344,32 @@ struct CloseFrame {
     std::uint64_t serial = 0;
     std::uint64_t handled = 0;
     std::optional<std::uint64_t> feeds_max = {};  ///< the limit that it has reached, in place of `serial`
-    bool is_pause = false;  ///< it stays a subscriber, and will open again. That needs kHelloInquiries
+    bool is_pause = false;      ///< it stays a subscriber, and will open again. That needs kHelloInquiries
+    std::uint64_t missed = 0;   ///< as in ProgressFrame
+    bool is_cancelled = false;  ///< its application has cancelled the subscription
 
     [[nodiscard]] static CloseFrame decode(const Frame& frame) {
         return {.topic = frame.topic,
                 .serial = frame.a,
                 .handled = frame.b,
                 .feeds_max = frame.has(kCloseNoRoom) ? std::optional(frame.a) : std::nullopt,
-                .is_pause = frame.has(kClosePause)};
+                .is_pause = frame.has(kClosePause),
+                .missed = word_in(frame, 0),
+                .is_cancelled = frame.has(kCloseCancelled)};
     }
     [[nodiscard]] FrameHeader header() const {
-        return {.kind = FrameKind::close,
-                .flags = static_cast<std::uint8_t>(flag_if(feeds_max.has_value(), kCloseNoRoom) |
-                                                   flag_if(is_pause, kClosePause)),
-                .topic = topic,
-                .a = feeds_max.value_or(serial),
-                .b = handled};
+        return {
+            .kind = FrameKind::close,
+            .flags = static_cast<std::uint8_t>(flag_if(feeds_max.has_value(), kCloseNoRoom) |
+                                               flag_if(is_pause, kClosePause) | flag_if(is_cancelled, kCloseCancelled)),
+            .topic = topic,
+            .a = feeds_max.value_or(serial),
+            .b = handled};
     }
-    [[nodiscard]] ProgressFrame progress() const { return {.topic = topic, .serial = serial, .handled = handled}; }
+    void write_body(BodyWriter& out) const { progress().write_body(out); }
+    [[nodiscard]] ProgressFrame progress() const {
+        return {.topic = topic, .serial = serial, .handled = handled, .missed = missed};
+    }
 };
 
 inline constexpr std::uint8_t kEndGone = 1;    ///< nothing more will be sent, and the topic's number may be reused

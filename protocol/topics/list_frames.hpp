@@ -14,13 +14,20 @@
 /// The frames in which a node lists its topics (PROTOCOL.md §12.8). See frame_codec.hpp.
 namespace bowline::protocol::topics {
 
+inline constexpr std::uint8_t kListWantsMissed = 1;
+
 /// Asks for the topics that match a pattern.
 struct ListFrame {
     std::uint64_t serial = 0;  ///< which each frame of the answer repeats
     std::string_view pattern = {};
+    bool wants_missed = false;  ///< the sender knows kListedMissed
 
-    [[nodiscard]] static ListFrame decode(const Frame& frame) { return {.serial = frame.a, .pattern = text_in(frame)}; }
-    [[nodiscard]] FrameHeader header() const { return {.kind = FrameKind::list, .a = serial}; }
+    [[nodiscard]] static ListFrame decode(const Frame& frame) {
+        return {.serial = frame.a, .pattern = text_in(frame), .wants_missed = frame.has(kListWantsMissed)};
+    }
+    [[nodiscard]] FrameHeader header() const {
+        return {.kind = FrameKind::list, .flags = flag_if(wants_missed, kListWantsMissed), .a = serial};
+    }
     void write_body(BodyWriter& out) const { out.add_text(pattern); }
     [[nodiscard]] bool is_valid() const { return fault_of_pattern(pattern) == nullptr; }
 };
@@ -109,6 +116,7 @@ struct SubscriberFigures {
     bool holds = false;
     bool blocks = false;
     bool replays = false;
+    std::uint64_t missed = 0;
     bool operator==(const SubscriberFigures&) const = default;
 };
 
@@ -116,6 +124,7 @@ inline constexpr std::uint8_t kListedUp = 1;
 inline constexpr std::uint8_t kListedHolds = 2;
 inline constexpr std::uint8_t kListedBlocks = 4;
 inline constexpr std::uint8_t kListedReplays = 8;
+inline constexpr std::uint8_t kListedMissed = 16;
 
 /// A subscriber of the last `list_topic`.
 struct ListSubscriberFrame {
@@ -128,33 +137,41 @@ struct ListSubscriberFrame {
     bool holds = false;
     bool blocks = false;
     bool replays = false;
+    std::uint64_t missed = 0;
 
     [[nodiscard]] static ListSubscriberFrame decode(const Frame& frame) {
         return {.topic = frame.topic,
                 .serial = frame.a,
-                .name = text_in(frame, 1),
+                .name = text_in(frame, frame.has(kListedMissed) ? 2 : 1),
                 .handled = frame.b,
                 .lag = word_in(frame, 0),
                 .is_up = frame.has(kListedUp),
                 .holds = frame.has(kListedHolds),
                 .blocks = frame.has(kListedBlocks),
-                .replays = frame.has(kListedReplays)};
+                .replays = frame.has(kListedReplays),
+                .missed = frame.has(kListedMissed) ? word_in(frame, 1) : 0};
     }
     [[nodiscard]] FrameHeader header() const {
         return {.kind = FrameKind::list_subscriber,
                 .flags = static_cast<std::uint8_t>(flag_if(is_up, kListedUp) | flag_if(holds, kListedHolds) |
-                                                   flag_if(blocks, kListedBlocks) | flag_if(replays, kListedReplays)),
+                                                   flag_if(blocks, kListedBlocks) | flag_if(replays, kListedReplays) |
+                                                   flag_if(missed != 0, kListedMissed)),
                 .topic = topic,
                 .a = serial,
                 .b = handled};
     }
     void write_body(BodyWriter& out) const {
         out.add_words(lag);
+        if (missed != 0) {
+            out.add_words(missed);
+        }
         out.add_text(name);
     }
-    [[nodiscard]] bool is_valid() const { return std::max(handled, lag) < kNumberLimit && wire::NodeName::make(name); }
+    [[nodiscard]] bool is_valid() const {
+        return std::max({handled, lag, missed}) < kNumberLimit && wire::NodeName::make(name);
+    }
     [[nodiscard]] SubscriberFigures figures() const {
-        return {std::pmr::string(name), handled, lag, is_up, holds, blocks, replays};
+        return {std::pmr::string(name), handled, lag, is_up, holds, blocks, replays, missed};
     }
 };
 

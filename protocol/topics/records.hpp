@@ -43,6 +43,17 @@ struct Submission {
     /// low byte ends the names.
     static constexpr std::uint16_t kInput = 0x0200;
     static constexpr std::size_t kInputFromEnd = 10;
+    /// Any other submission may have this u16 in that place, and `wait_ns` above it. It needs so many bytes behind the
+    /// name, because the name must be followed by two zeros.
+    static constexpr std::uint16_t kWait = 0x0300;
+    static constexpr std::size_t kWaitBytes = kInputFromEnd + 1;
+
+    /// The u64 for a message that was submitted and put in order at these times. 0 if they are over 39 hours apart.
+    [[nodiscard]] static constexpr std::uint64_t wait_word(std::int64_t submitted_ns, std::int64_t ordered_ns) {
+        constexpr std::uint64_t kLimit = std::uint64_t{1} << 47U;
+        const std::uint64_t wait = static_cast<std::uint64_t>(ordered_ns) - static_cast<std::uint64_t>(submitted_ns);
+        return wait + kLimit < 2 * kLimit ? wait << 16U | kWait : 0;
+    }
 
     /// `name_bytes` is at most 80. It includes the node, and the zero before that.
     [[nodiscard]] static constexpr std::uint32_t bytes_for(std::size_t name_bytes) {
@@ -54,7 +65,9 @@ struct Submission {
         if (retires_key) {
             return kBytesMax;
         }
-        return name.empty() ? 0 : bytes_for(name.size() + (node.empty() ? 0 : 1 + node.size()));
+        return name.empty()
+                   ? 0
+                   : bytes_for(name.size() + (node.empty() ? 0 : 1 + node.size()) + (wait_ns ? kWaitBytes : 0));
     }
 
     std::uint64_t number = 0;    ///< the submitter's own
@@ -62,6 +75,8 @@ struct Submission {
     std::string_view name;       ///< in the record
     std::string_view node = {};  ///< that has sent a service's result, cut to fit; otherwise empty
     bool retires_key = false;    ///< then it needs no name, and its topic need not be replicated
+    /// From the submitter's timestamp, if it has given one, to the leader's. Their clocks may differ.
+    std::optional<std::int64_t> wait_ns = {};
 };
 /// Where a record has that, or nullptr.
 [[nodiscard]] inline const std::byte* submission_in(const std::byte* record) {
@@ -93,7 +108,19 @@ struct Submission {
         found.node = padded.substr(from, padded.find('\0', from) - from);
     }
     found.retires_key = retires_key(record);
+    if (const std::uint64_t word = wire::load_le64(at + word_of(record).submission_bytes() - Submission::kInputFromEnd);
+        (word & 0xFFFFU) == Submission::kWait && !found.name.empty() && found.node.empty() &&
+        found.name.size() + Submission::kWaitBytes <= padded.size()) {
+        found.wait_ns = static_cast<std::int64_t>(word) >> 16U;
+    }
     return found;
+}
+/// When the submitter has sent the message, in ns since 1970.
+[[nodiscard]] inline std::optional<std::int64_t> submission_stamp_of(const std::byte* record) {
+    const std::optional<std::int64_t> wait_ns = submission_of(record).value_or(Submission()).wait_ns;
+    return wait_ns ? std::optional(static_cast<std::int64_t>(static_cast<std::uint64_t>(*stamp_of(record)) -
+                                                             static_cast<std::uint64_t>(*wait_ns)))
+                   : std::nullopt;
 }
 /// The same from the address of a message that is still in its record. Without a submission, the name is empty.
 [[nodiscard]] inline Submission submission_behind(const std::byte* message, bool is_keyed) {

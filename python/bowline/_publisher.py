@@ -14,6 +14,7 @@ from ._claim import Claim
 from ._deadline import Deadline
 from ._errors import BackPressured, Error, JournalFailed
 from ._gather import gather
+from ._grown import Grown
 from ._items import Event, EventKind
 from ._journal_items import IngestEvent, JournalIngestGap, JournalIngestRestarted
 from ._library import (BACK_PRESSURED, Data, as_bytes, as_choice, as_duration, as_unsigned, c_string, c_strings, check,
@@ -26,14 +27,18 @@ from ._symbols import KEYS_MOST, Key, as_key
 from ._watermarks import PublisherStatus, SubmitterStatus, read_journal_error, read_status, read_submitter_status
 
 
-class SubscriberStatus(NamedTuple):
-    """A subscriber as its publisher sees it."""
-
+class _SubscriberFields(NamedTuple):
     peer: Peer
     handled: int  # it has had every message up to this one, or a gap; told within 0.1 s
     up: bool  # one that is down is listed only while it holds
     holds: bool  # nothing is dropped from the log before it has had it
     shares_log: bool  # it reads the log in this process's memory
+
+
+class SubscriberStatus(Grown, _SubscriberFields):
+    """A subscriber as its publisher sees it."""
+
+    missed = 0  # messages in gaps, since it began to read the topic
 
 
 class PublishOptions(ctypes.Structure):
@@ -46,7 +51,7 @@ class PublishOptions(ctypes.Structure):
 
 class _Subscriber(ctypes.Structure):
     _fields_ = [("size", c_size_t), ("peer", c_void_p), ("handled", c_uint64), ("up", c_uint32), ("holds", c_uint32),
-                ("shares_log", c_uint32)]
+                ("shares_log", c_uint32), ("reserved", c_uint32), ("missed", c_uint64)]
 
 
 class _Event(ctypes.Structure):
@@ -297,9 +302,15 @@ class Publisher(Outlet):
 
     def subscribers(self) -> list[SubscriberStatus]:
         """As of the last poll."""
+        def status_of(it: _Subscriber) -> SubscriberStatus:
+            status = SubscriberStatus(self._peers[it.peer], it.handled, bool(it.up), bool(it.holds),
+                                      bool(it.shares_log))
+            if it.size > _Subscriber.missed.offset:
+                status.missed = it.missed
+            return status
+
         return gather(self._node.library.bowline_publisher_subscribers, self._node.enter_peer(self._handle),
-                      _Subscriber, lambda it: SubscriberStatus(self._peers[it.peer], it.handled, bool(it.up),
-                                                               bool(it.holds), bool(it.shares_log)))
+                      _Subscriber, status_of)
 
     def wait_for_subscribers(self, count: int = 1, timeout: float | None = None) -> None:
         """Waits until that many are up, or raises TimeoutError. Like a flush, it reads ahead of the program."""

@@ -39,9 +39,7 @@ class ListedState(enum.Enum):
     INVALID = 4  # its answer was malformed or too long, and was discarded
 
 
-class ListedSubscriber(NamedTuple):
-    """A subscriber of a listed topic, as the publisher sees it."""
-
+class _SubscriberFields(NamedTuple):
     name: str
     handled: int  # it has received every message up to this one, or a gap event for it
     lag: int  # how many messages have been published after `handled`
@@ -49,6 +47,12 @@ class ListedSubscriber(NamedTuple):
     holds: bool  # it applies back-pressure instead of missing messages
     blocks: bool  # the publisher is waiting for it now
     replays: bool  # it is being served from the journal
+
+
+class ListedSubscriber(Grown, _SubscriberFields):
+    """A subscriber of a listed topic, as the publisher sees it."""
+
+    missed = 0  # messages in gaps, since it began to read the topic
 
 
 class _TopicFields(NamedTuple):
@@ -80,7 +84,7 @@ class ListedNode(NamedTuple):
 
 class ListedSubscriberStruct(ctypes.Structure):
     _fields_ = [("size", c_size_t), ("name", c_char_p), ("handled", c_uint64), ("lag", c_uint64), ("up", c_uint32),
-                ("holds", c_uint32), ("blocks", c_uint32), ("replays", c_uint32)]
+                ("holds", c_uint32), ("blocks", c_uint32), ("replays", c_uint32), ("missed", c_uint64)]
 
 
 class ListedTopicStruct(ctypes.Structure):
@@ -97,8 +101,11 @@ class ListedNodeStruct(ctypes.Structure):
 
 
 def _subscriber_of(found: ListedSubscriberStruct) -> ListedSubscriber:
-    return ListedSubscriber(found.name.decode(), found.handled, found.lag, bool(found.up), bool(found.holds),
-                            bool(found.blocks), bool(found.replays))
+    listed = ListedSubscriber(found.name.decode(), found.handled, found.lag, bool(found.up), bool(found.holds),
+                              bool(found.blocks), bool(found.replays))
+    if found.size > ListedSubscriberStruct.missed.offset:
+        listed.missed = found.missed
+    return listed
 
 
 def _topic_of(found: ListedTopicStruct) -> ListedTopic:

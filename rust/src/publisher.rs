@@ -62,6 +62,8 @@ pub struct SubscriberStatus {
     pub holds: bool,
     /// Whether it reads the topic log directly from this process's memory.
     pub shares_log: bool,
+    /// How many messages it has missed in gaps since it began to read the topic.
+    pub missed: u64,
 }
 
 impl Publisher {
@@ -299,6 +301,7 @@ impl Publisher {
             up: it.up != 0,
             holds: it.holds != 0,
             shares_log: it.shares_log != 0,
+            missed: it.missed,
         };
         // SAFETY: the handle is valid.
         convert::list(

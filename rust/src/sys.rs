@@ -130,6 +130,7 @@ pub struct bowline_subscriber_status {
     pub holds: u32,
     pub shares_log: u32,
     pub reserved: u32,
+    pub missed: u64,
 }
 
 #[repr(C)]
@@ -272,6 +273,7 @@ pub struct bowline_listed_subscriber {
     pub holds: u32,
     pub blocks: u32,
     pub replays: u32,
+    pub missed: u64,
 }
 
 #[repr(C)]

@@ -66,6 +66,8 @@ pub struct ListedSubscriber {
     pub blocks: bool,
     /// Whether it is being served from the journal.
     pub replays: bool,
+    /// How many messages it has missed in gaps since it began to read the topic.
+    pub missed: u64,
 }
 
 /// One topic of one publisher. For a rate, divide the difference of `sent` in two lists by that of `age`.
@@ -120,6 +122,7 @@ unsafe fn copy_subscriber(raw: *const sys::bowline_listed_subscriber) -> ListedS
             holds: it.holds != 0,
             blocks: it.blocks != 0,
             replays: it.replays != 0,
+            missed: it.missed,
         }
     }
 }

@@ -363,7 +363,8 @@ TEST_F(RealFiles, ASmallDiskFillsAndIsRecoveredFullAndReadOnly) {
         ASSERT_EQ(mount(nullptr, scratch.c_str(), nullptr, MS_REMOUNT | MS_RDONLY, nullptr), 0);
         EXPECT_EQ(desk.try_start().fault().message,
                   "cannot write the journal's " + desk.folder_path +
-                      "/lock: Read-only file system; give this user that right, or choose another folder");
+                      "/lock: Read-only file system; if it should not be read-only, check the disk and the kernel's "
+                      "log, and mount it again; otherwise choose another folder");
         EXPECT_EQ(desk.story(), "1-" + std::to_string(end - 1) + " recorded:" + std::to_string(end) + '-' +
                                     std::to_string(end + 9) + ' ' + std::to_string(end + 10) + '-' +
                                     std::to_string(end + 59));

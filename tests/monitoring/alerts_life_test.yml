@@ -15,6 +15,7 @@ tests:
       - {series: 'bowline_etcd_revision{job="bowline",instance="feed"}', values: _ _ 0 0 7x95 stale}
       - {series: 'bowline_etcd_failures_total{job="bowline",instance="feed"}', values: _ _ 1x97 stale}
       - {series: 'bowline_peer_up{job="bowline",instance="feed",peer="risk"}', values: _ _ 0x7 1x88 0 stale}
+      - {series: 'bowline_peer_stopped{job="bowline",instance="feed",peer="risk"}', values: _ _ 0x96 1 stale}
       - series: 'bowline_peer_stalled{job="bowline",instance="feed",peer="risk",reason="no_answer"}'
         values: _ _ 1x8 0x88 stale
       - series: 'bowline_peer_sent_packets_total{job="bowline",instance="feed",peer="risk"}'

@@ -128,6 +128,10 @@ tests:
         values: 1x3 0 0 1x80
       - series: 'bowline_peer_up{job="bowline",instance="feed",peer="spare"}'
         values: 0x80
+      - series: 'bowline_peer_up{job="bowline",instance="feed",peer="ops"}'
+        values: 1x3 0x80
+      - series: 'bowline_peer_stopped{job="bowline",instance="feed",peer="ops"}'
+        values: 0x3 1x80
     alert_rule_test:
       - {eval_time: 1m45s, alertname: BowlinePeerDown, exp_alerts: []}
       - eval_time: 2m

@@ -222,7 +222,7 @@ class Monitoring(NodeTest):
         node = self.node()
         self.assertEqual(node.ask("topics"),
                          {"ok": True, "node": "a", "published": [], "subscriptions": [], "feeds": [], "journals": [],
-                          "multicast": None})
+                          "multicast": None, "cancelled": []})
         stat = ("stat", "--socket", node.socket, "--once", "--interval", "50ms")
         self.assertEqual(len(bowline(*stat).stdout.splitlines()), 1)
         self.assertEqual(list(json.loads(bowline(*stat, "--json").stdout)), ["node", "view", "peers"])

@@ -277,14 +277,16 @@ private:
     void look_at_subscribers() {
         const std::map<std::string, SubscriberSum> present = subscribers_in(now_);
         const std::set<std::string> kept = topics_that_keep_subscribers();
+        const Json& cancelled = list(answer("topics"), "cancelled");
         // A publisher that does not poll learns of no progress.
         const bool shows_progress =
             now_.time - before_.time >= kAlertSpan && cell(answer("peers"), "answering") != "no";
         for (const auto& [peer, was] : subscribers_in(before_)) {
             const auto it = present.find(peer);
             const bool is_gone = it == present.end() || !it->second.is_up;
-            if (is_gone ? kept.contains(was.topic)
-                        : shows_progress && was.lag != 0 && it->second.handled == was.handled) {
+            if (is_gone
+                    ? kept.contains(was.topic) && std::find(cancelled.begin(), cancelled.end(), peer) == cancelled.end()
+                    : shows_progress && was.lag != 0 && it->second.handled == was.handled) {
                 add("BowlineSubscriberStopped", "subscriber " + peer,
                     fmt::format("it {} '{}'", is_gone ? "no longer reads" : "handles none of the waiting messages of",
                                 was.topic),
@@ -331,6 +333,9 @@ private:
             const std::string check = "peer " + peer["name"];
             const std::string stall = peer["stalled"];
             const std::string why = stall == "-" ? "" : ", stalled: " + stall;
+            if (peer["up"] != "yes" && peer["stopped"] == "yes") {
+                continue;
+            }
             if (peer["up"] != "yes") {
                 add("BowlinePeerDown", check,
                     "down" + why +

@@ -21,11 +21,11 @@ using Json = nlohmann::ordered_json;
 std::string spaced(const Table& table) { return table.empty() ? "" : '\n' + table.text(); }
 
 std::string subscribers_text(const Json& answer) {
-    Table table({"TOPIC", "SUBSCRIBER", "UP", "HANDLED", "LAG", "HOLDS", "BLOCKS", "SHARED"});
+    Table table({"TOPIC", "SUBSCRIBER", "UP", "HANDLED", "LAG", "HOLDS", "BLOCKS", "SHARED", "MISSED"});
     for (const Json& topic : list(answer, "published")) {
         for (const Json& it : list(topic, "subscribers")) {
             table.add({cell(topic, "name"), cell(it, "peer"), cell(it, "up"), cell(it, "handled"), cell(it, "lag"),
-                       cell(it, "holds"), cell(it, "blocks"), cell(it, "shares_log")});
+                       cell(it, "holds"), cell(it, "blocks"), cell(it, "shares_log"), cell(it, "missed")});
         }
     }
     return spaced(table);

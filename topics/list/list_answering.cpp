@@ -34,6 +34,7 @@ bool ListAnswering::on_request(protocol::Time now, PeerIndex peer, const protoco
         drop(peer);
         answers_.emplace(peer, Answer{.serial = frame.serial,
                                       .pattern = std::pmr::string(frame.pattern, node_.memory),
+                                      .wants_missed = frame.wants_missed,
                                       .topic = 0,
                                       .label = 0,
                                       .next_subscriber = std::nullopt,
@@ -149,7 +150,8 @@ void ListAnswering::send_subscriber(PeerIndex peer, const Answer& answer, const 
                                 .is_up = subscriber.is_up,
                                 .holds = subscriber.holds,
                                 .blocks = subscriber.blocks,
-                                .replays = topic.journal != nullptr && topic.journal->is_replaying(reader)});
+                                .replays = topic.journal != nullptr && topic.journal->is_replaying(reader),
+                                .missed = answer.wants_missed ? subscriber.missed.load() : 0});
 }
 
 void ListAnswering::check_invariants() const {

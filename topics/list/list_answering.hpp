@@ -42,6 +42,7 @@ private:
     struct Answer {
         std::uint64_t serial = 0;
         std::pmr::string pattern;
+        bool wants_missed = false;
         std::size_t topic = 0;
         Label label = 0;                           ///< of that topic, once its first frames have been sent
         std::optional<PeerIndex> next_subscriber;  ///< nothing until the topic's figures have been sent

@@ -25,7 +25,7 @@ void ListAsking::request(std::string pattern) {
 
 void ListAsking::ask_if_due(PeerIndex peer, Source& source) {
     if (has_request() && source.lists.value_or(false) && source.asked == 0 && source.answer.state == State::pending) {
-        outbox_.send(peer, protocol::topics::ListFrame{.serial = serial_, .pattern = pattern_});
+        outbox_.send(peer, protocol::topics::ListFrame{.serial = serial_, .pattern = pattern_, .wants_missed = true});
         source.asked = serial_;
     }
 }

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <mutex>
+#include <string_view>
 
 #include "topics/common/context.hpp"
 #include "topics/poll/manager.hpp"
@@ -23,7 +24,8 @@ Figures::Published published_figures(const TopicContext& node, const Topic& topi
                                        .holds = it.holds,
                                        .blocks = it.blocks,
                                        .shares_log = it.shares_log,
-                                       .replays = topic.journal != nullptr && topic.journal->is_replaying(peer)});
+                                       .replays = topic.journal != nullptr && topic.journal->is_replaying(peer),
+                                       .missed = it.missed});
         if (context != nullptr && peer != node.self()) {
             figures.subscribers.back().way =
                 dataplane::multicast::name_of(context->peer_state(peer)->ways_out[topic.id]);
@@ -111,6 +113,9 @@ Figures figures_of(const TopicManager& manager) {
     const std::lock_guard lock(node.lock);
     for (const auto& [id, interest] : subscribing.subscriptions.all()) {
         figures.patterns.push_back(interest.pattern);
+    }
+    for (const std::string_view name : manager.publishing().subscribers.cancelled()) {
+        figures.cancelled.emplace_back(name);
     }
     figures.topics_taken = manager.publishing().table.ids_taken();
     figures.feeds_taken = subscribing.feeds.size();

@@ -27,6 +27,7 @@ struct Figures {
         bool replays = false;         ///< it is being served from the journal
         std::string way = "unicast";  ///< see dataplane::multicast::Way
         std::uint64_t repairs = 0;    ///< of packets that went to the group
+        std::uint64_t missed = 0;     ///< messages in its gaps, as it has last told
     };
     struct Published {
         std::string name;
@@ -67,6 +68,7 @@ struct Figures {
     std::uint64_t topics_taken = 0;
     std::uint64_t feeds_taken = 0;
     std::uint64_t subscribed_keys = 0;
+    std::vector<std::string> cancelled = {};  ///< see Subscribers::cancelled()
 };
 
 /// Any thread. It takes the figures' lock for one topic or feed at a time, so that polls get it in between.

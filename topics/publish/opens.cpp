@@ -105,6 +105,9 @@ bool Opens::on_close(Time now, PeerIndex peer, const CloseFrame& frame) {
         }
     } else if (topic != nullptr) {
         remove_subscriber(now, *topic, peer);
+        if (frame.is_cancelled) {
+            subscribers_.on_cancelled(peer);
+        }
         if (frame.feeds_max) {
             node_.warn(
                 fmt::format("topic '{}' is not read by '{}', because that node reads {} topics, which is its limit",

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "protocol/check.hpp"
@@ -15,6 +16,7 @@ void Subscribers::list(Topic& topic, PeerIndex peer, Subscriber& subscriber) {
     }
     if (!std::exchange(subscriber.is_listed, true)) {
         tell(Item::Kind::joined, topic, peer, subscriber);
+        std::erase(cancelled_, node_.name_of(peer));
         const std::vector<std::string>& names = topic.settings.hold_for;
         for (std::size_t place = 0; subscriber.is_named && place != names.size(); ++place) {
             if (names[place] == node_.name_of(peer)) {
@@ -41,7 +43,8 @@ void Subscribers::tell(Item::Kind kind, const Topic& topic, PeerIndex peer, cons
         return;  // the program does not know of it
     }
     const bool has_joined = kind == Item::Kind::joined;
-    node_.items.push_back({.number = has_joined ? subscriber.handled + 1 : 0,
+    const std::uint64_t missed = kind == Item::Kind::left ? subscriber.missed.load() : 0;
+    node_.items.push_back({.number = has_joined ? subscriber.handled + 1 : missed,
                            .second = has_joined ? 0 : subscriber.handled.load(),
                            .label = topic.label,
                            .peer = peer,
@@ -74,12 +77,25 @@ bool Subscribers::on_progress(PeerIndex peer, const ProgressFrame& frame) {
     if (protocol::mutated("r16_progress_revives") && !topic.subscribers.contains(peer)) {
         list(topic, peer, topic.subscribers[peer]);
     }
-    if (const auto found = topic.subscribers.find(peer); found != topic.subscribers.end() &&
-                                                         found->second.serial == frame.serial &&
-                                                         frame.handled > found->second.handled) {
-        take_progress(topic, found->second, frame.handled);
+    if (const auto found = topic.subscribers.find(peer);
+        found != topic.subscribers.end() && found->second.serial == frame.serial) {
+        found->second.missed.store(std::min(frame.missed, topic.writer.next_number() - 1), std::memory_order_relaxed);
+        if (frame.handled > found->second.handled) {
+            take_progress(topic, found->second, frame.handled);
+        }
     }
     return true;
+}
+
+void Subscribers::on_cancelled(PeerIndex peer) {
+    const std::string_view name = node_.name_of(peer);
+    const auto is_read = [peer](const Topic* topic) { return topic->subscribers.contains(peer); };
+    if (std::ranges::none_of(table_.topics(), is_read) && std::ranges::find(cancelled_, name) == cancelled_.end()) {
+        if (cancelled_.size() == kCancelledMax) {
+            cancelled_.pop_front();
+        }
+        cancelled_.emplace_back(name);
+    }
 }
 
 /// A holder goes on holding, since it or its successor will open again where it was.

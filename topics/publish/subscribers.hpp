@@ -1,7 +1,10 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <list>
 #include <set>
+#include <string>
 #include <utility>
 
 #include "topics/common/context.hpp"
@@ -22,6 +25,10 @@ public:
     void take_progress(const Topic& topic, Subscriber& subscriber, std::uint64_t handled);
     /// False for a frame that no subscriber sends.
     bool on_progress(PeerIndex peer, const ProgressFrame& frame);
+    /// The peer's application has cancelled a subscription.
+    void on_cancelled(PeerIndex peer);
+    /// The latest peers of which that is true, and which have not joined a topic since. No alert waits for them.
+    [[nodiscard]] const std::pmr::list<std::pmr::string>& cancelled() const { return cancelled_; }
     /// The peer's stream has been replaced: by that of another process if `has_restarted`.
     void on_new_stream(Time now, PeerIndex peer, bool has_restarted);
     void on_liveness(Time now, PeerIndex peer, bool is_up);
@@ -43,6 +50,8 @@ public:
     void check_invariants() const;
 
 private:
+    static constexpr std::size_t kCancelledMax = 256;
+
     void set_hold(const Topic& topic, Subscriber& subscriber, bool holds);
     void end_hold(const Topic& topic, Subscriber& subscriber);
     void tend_soon(Topic& topic);
@@ -52,6 +61,7 @@ private:
     TopicTable& table_;
     Offers& offers_;
     std::pmr::set<TopicId> held_{node_.memory};  ///< a hold may have to be timed
+    std::pmr::list<std::pmr::string> cancelled_{node_.memory};
     bool has_room_ = false;
 };
 

@@ -74,7 +74,8 @@ struct Subscriber {
     // The `values_end` for the request that is being answered.
     std::uint64_t values_end = 1;
     bool lacks_values = false;
-    std::uint32_t told_silence = 0;  ///< on its present stream; see FeedWatch
+    std::uint32_t told_silence = 0;        ///< on its present stream; see FeedWatch
+    std::atomic<std::uint64_t> missed{0};  ///< messages in its gaps, as it has last told
 };
 
 /// A topic's journal, as the topic is made with it.

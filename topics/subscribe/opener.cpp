@@ -197,9 +197,12 @@ bool Opener::continue_sharing(std::pmr::deque<Feed*>& waiting, WorkBudget& budge
 void Opener::close(Feed& feed) {
     channels_.leave_groups(feed);
     if (feed.life.is_offered()) {
-        node_.outbox.send(
-            feed.peer(),
-            CloseFrame{.topic = feed.topic(), .serial = feed.position.serial(), .handled = feed.released()});
+        node_.outbox.send(feed.peer(),
+                          CloseFrame{.topic = feed.topic(),
+                                     .serial = feed.position.serial(),
+                                     .handled = feed.released(),
+                                     .missed = feed.progress.missed(),
+                                     .is_cancelled = feed.subscription() == 0 && !subscriptions_.has_left()});
     }
     feed.on_offer_closed();
     drop(feed);

@@ -49,8 +49,11 @@ Time due_of(const Feed& feed, Time now) {
 
 void Progress::on_handled(Time now, const Item& item, std::size_t count) {
     Feed& feed = feeds_.at(item.label);
-    if (item.is_message() || item.kind == Item::Kind::gap) {
-        advance(now, feed, item.is_message() ? item.number + count - 1 : item.second);
+    if (item.is_message()) {
+        advance(now, feed, item.number + count - 1);
+    } else if (item.kind == Item::Kind::gap) {
+        feed.progress.on_missed(item.second + 1 - item.number);
+        advance(now, feed, item.second);
     } else if (item.kind == Item::Kind::started) {
         feed.position.unpin();
     } else if (item.kind == Item::Kind::rewound) {
@@ -99,9 +102,10 @@ void Progress::owe(Feed& feed) {
         return false;
     }
     feed.progress.on_told(now, progress);
-    node_.outbox.send(
-        feed.peer(),
-        ProgressFrame{.topic = feed.topic(), .serial = feed.position.serial(), .handled = feed.progress.told()});
+    node_.outbox.send(feed.peer(), ProgressFrame{.topic = feed.topic(),
+                                                 .serial = feed.position.serial(),
+                                                 .handled = feed.progress.told(),
+                                                 .missed = feed.progress.missed()});
     return true;
 }
 

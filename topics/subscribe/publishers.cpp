@@ -98,8 +98,10 @@ void Publishers::consider(PeerIndex peer, TopicId topic) {
         // Its close may have gone down with the last stream (R16).
         if (const Feed* const feed = feeds_.feed_of(peer, topic);
             feed != nullptr && !feed->keeps_hold_at_stop() && !protocol::mutated("r16_closes_once")) {
-            node_.outbox.send(
-                peer, CloseFrame{.topic = topic, .serial = feed->position.serial(), .handled = feed->released()});
+            node_.outbox.send(peer, CloseFrame{.topic = topic,
+                                               .serial = feed->position.serial(),
+                                               .handled = feed->released(),
+                                               .missed = feed->progress.missed()});
         } else if (feed == nullptr && feeds_.source(peer).owes_close[topic] && !subscriptions_.has_left()) {
             node_.outbox.send(peer, CloseFrame{.topic = topic});
         }

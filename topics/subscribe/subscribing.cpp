@@ -101,9 +101,10 @@ void Subscribing::leave() {
     closed.inquiries.leave();
     for (Feed& feed : feeds.all()) {
         if (feed.life.is_offered() && feed.keeps_hold_at_stop()) {
-            node_.outbox.send(
-                feed.peer(),
-                ProgressFrame{.topic = feed.topic(), .serial = feed.position.serial(), .handled = feed.released()});
+            node_.outbox.send(feed.peer(), ProgressFrame{.topic = feed.topic(),
+                                                         .serial = feed.position.serial(),
+                                                         .handled = feed.released(),
+                                                         .missed = feed.progress.missed()});
             feed.life.on_offer_void();  // so that no close is sent
         }
         opener.close(feed);

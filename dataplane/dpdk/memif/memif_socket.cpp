@@ -11,6 +11,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "os/descriptor.hpp"
 #include "os/obstacle.hpp"
 #include "os/unix_socket.hpp"
 
@@ -84,9 +85,10 @@ Result<MemifSocket> MemifSocket::claim(const std::string& path, MemifRole wanted
     if (lock == Lock::error) {
         const int error = errno;
         const std::string obstacle = os::obstacle_to_opening(path + ".lock", error);
-        return failed(Error::Kind::system, path,
-                      "cannot lock " + path + ".lock: " + std::strerror(error) +
-                          (obstacle.empty() ? ": choose a directory that this user may write to" : obstacle));
+        return failed(
+            Error::Kind::system, path,
+            "cannot lock " + path + ".lock: " + os::explain_file_errno(error) +
+                (error == ENOENT || error == ENOTDIR ? ": choose a directory that this user may write to" : obstacle));
     }
     if (lock == Lock::theirs) {
         const std::string holder = read_holder(file.get());
@@ -115,10 +117,12 @@ Result<MemifSocket> MemifSocket::claim(const std::string& path, MemifRole wanted
         if (unlink(path.c_str()) != 0) {
             const int error = errno;
             const std::string obstacle = os::obstacle_to_changing(path, error);
-            return failed(Error::Kind::system, path,
-                          std::string("a dead process left its socket and it cannot be removed: ") +
-                              std::strerror(error) +
-                              (obstacle.empty() ? ": remove it, or choose another path" : obstacle));
+            return failed(
+                Error::Kind::system, path,
+                std::string("a dead process left its socket and it cannot be removed: ") +
+                    os::explain_file_errno(error) +
+                    (obstacle.empty() && os::advice_on_disk(error).empty() ? ": remove it, or choose another path"
+                                                                           : obstacle));
         }
     }
     return socket;

@@ -60,7 +60,7 @@ start c in_group c sub 'md.>' --lines --from first -o "metrics=127.0.0.1:$port_c
 seq 10 >&3
 wait_for 30 "both to have all" holds a topics 'cursor == {
     name: {"peer": name, "up": True, "handled": 10, "lag": 0, "holds": name == "b", "blocks": False, "shares_log": True,
-           "replays": False, "way": "unicast", "repairs": 0}
+           "replays": False, "way": "unicast", "repairs": 0, "missed": 0}
     for name in "bc"}'
 
 step "the other is overrun, and shows what it has missed"
@@ -97,7 +97,7 @@ has_line "bowline_subscriber_blocks{$label,peer=\"b\"} 1"
 check_metrics "$work/shown"
 wait_for 20 "stat" stat_into shown
 sed -Ei 's/ b +(yes|no) / b /' "$work/shown" # b may be down by now
-has_line "$topic b 10000 $lag yes yes yes"
+has_line "$topic b 10000 $lag yes yes yes 0"
 wait_for 20 "stat --json" stat_into answer --json
 is_true "published['sent_per_s'] == 0 and cursor['b']['lag'] == $lag and 'feeds' not in answer" ||
     fail "stat --json: $(cat "$work/answer")"

@@ -36,9 +36,9 @@ TEST(TopicTables, ShowBothSides) {
               R"(TOPIC    EPOCH             OLDEST  SENT  HISTORY-BYTES  KEYS  REFUSED  SUBSCRIBERS
 md.{"\}  fedcba9876543210      11   900          65536     3        7            2
 
-TOPIC    SUBSCRIBER  UP   HANDLED  LAG  HOLDS  BLOCKS  SHARED
-md.{"\}  b           yes      900    0  no     no      yes
-md.{"\}  c           no        12  888  yes    yes     no
+TOPIC    SUBSCRIBER  UP   HANDLED  LAG  HOLDS  BLOCKS  SHARED  MISSED
+md.{"\}  b           yes      900    0  no     no      yes          0
+md.{"\}  c           no        12  888  yes    yes     no           0
 
 subscribed to fx.* news.>
 
@@ -176,8 +176,8 @@ TEST(TopicRates, AreBetweenTwoAnswersAboutTheSameLog) {
 TOPIC    SENT/S  REFUSED/S  SUBSCRIBERS
 md.{"\}     200         10            1
 
-TOPIC    SUBSCRIBER  UP   HANDLED  LAG  HOLDS  BLOCKS  SHARED
-md.{"\}  b           yes      900    0  no     no      yes
+TOPIC    SUBSCRIBER  UP   HANDLED  LAG  HOLDS  BLOCKS  SHARED  MISSED
+md.{"\}  b           yes      900    0  no     no      yes          0
 
 TOPIC   PUBLISHER  STATE  HANDLED/S  MISSED/S  MISSED  SHARED
 fx.eur  b          open          60        20      14  no

@@ -137,6 +137,13 @@ struct FrameSamples {
             layout_of(ProgressFrame{.topic = topic, .serial = x, .handled = y}, {9, 0, topic, x, y}),
             layout_of(CloseFrame{.topic = topic, .serial = x, .handled = y}, {10, 0, topic, x, y}),
             layout_of(CloseFrame{.topic = topic, .serial = x, .handled = y, .is_pause = true}, {10, 2, topic, x, y}),
+            layout_of(ProgressFrame{.topic = topic, .serial = x, .handled = y, .missed = 5}, {9, 0, topic, x, y, {5}}),
+            layout_of(CloseFrame{.topic = topic, .serial = x, .handled = y, .missed = 5, .is_cancelled = true},
+                      {10, 4, topic, x, y, {5}}),
+            layout_of(
+                protocol::topics::ListSubscriberFrame{
+                    .topic = topic, .serial = x, .name = text, .handled = y, .lag = w[0], .missed = 5},
+                {23, 16, topic, x, y, {w[0], 5}, text}),
             layout_of(CloseFrame{.topic = topic, .feeds_max = x}, {10, 1, topic, x}),
             layout_of(EpochsFrame{.topic = topic, .serial = x, .offset = y, .entries = two_words()},
                       {11, 0, topic, x, y, {w[0], w[1]}}),
@@ -425,7 +432,7 @@ TEST(FrameCodecs, MissingWordsAreZeroAndUnknownOnesAreIgnored) {
         {{3, 34, 0, 1, 2, {3, 4, 5}}, {3, 2, 0, 1, 2, {3}}},
         {{8, 64, 0, 1, 2, {3, 4, 5, 6}}, {8, 64, 0, 1, 2, {3, 4, 5}}},
         {{8, 64, 0, 1, 2, {3, 4, 5, 6, 7, 8}}, {8, 64, 0, 1, 2, {3, 4, 5, 6, 7}}},
-        {{9, 0, 0, 1, 2, {3}}, {9, 0, 0, 1, 2}},
+        {{9, 0, 0, 1, 2, {3, 4}}, {9, 0, 0, 1, 2, {3}}},
         {{13, 1, 0, 1, 2}, {13, 1, 0, 1, 2, {0}}},
         {{22, 0, 0, 1, 9, {1, 2, 3, 4}, "\2more"}, {22, 0, 0, 1, 9, {1, 2, 3, 4}, "\2"}},
         {{32, 0, 0, 1, 2, {1, 2, 3, 4, 5, 6, 7, 8, 9, 10}}, {32, 0, 0, 1, 2, {1, 2, 3, 4, 5, 6, 7, 8}}},

@@ -137,7 +137,10 @@ Submissions::Origin Submissions::origin_of(PeerIndex peer, const Client& client)
     const std::size_t besides = node_at + (client.causes.input != 0 ? Submission::kInputFromEnd : 0);
     const std::string_view node =
         node_.name_of(peer).substr(0, Submission::kBytesMax - Submission::kNameOffset - besides);
-    Origin origin{.size = Submission::bytes_for(besides + node.size()), .input = client.causes.input};
+    Origin origin{
+        .size = Submission::bytes_for(besides + node.size()),
+        .timed_size = client.terms.is_service() ? 0 : Submission::bytes_for(node.size() + Submission::kWaitBytes),
+        .input = client.causes.input};
     origin.store_input();
     protocol::wire::store_le64(
         &origin.bytes[8], client.causes.epoch != 0 ? run_for_epoch(client.service, client.causes.epoch) : client.run);
@@ -153,7 +156,8 @@ void Submissions::Origin::store_input() {
 }
 
 Submissions::Origin Submissions::Origin::retiring() const {
-    Origin marked{.size = Submission::kBytesMax, .input = input};
+    Origin marked{
+        .size = Submission::kBytesMax, .timed_size = timed_size != 0 ? Submission::kBytesMax : 0, .input = input};
     std::copy_n(bytes.begin(), size - (input != 0 ? Submission::kInputFromEnd : 0), marked.bytes.begin());
     marked.store_input();
     protocol::wire::store_le16(&marked.bytes[Submission::kRetirementOffset], Submission::kRetirement);
@@ -457,7 +461,9 @@ bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reade
             continue;
         }
         const auto store = [&](std::uint32_t message_bytes, const Origin& origin) __attribute__((always_inline)) {
-            const RecordWord word = RecordWord::of_submission(message_bytes, given.is_keyed(), origin.size);
+            const bool is_timed = given.is_stamped() && origin.timed_size != 0;
+            const std::uint32_t origin_size = is_timed ? origin.timed_size : origin.size;
+            const RecordWord word = RecordWord::of_submission(message_bytes, given.is_keyed(), origin_size);
             std::byte* const to =
                 stage != nullptr && step == Step::take ? node_.publishing.writer.reserve(*stage, word) : nullptr;
             if (to == nullptr) [[unlikely]] {
@@ -469,7 +475,12 @@ bool Submissions::append_run(PeerIndex peer, Client& client, RecordReader& reade
             dataplane::copy_message(to + RecordWord::kBytes, record + RecordWord::kBytes,
                                     trailer_at - RecordWord::kBytes);
             protocol::wire::store_le64(to + trailer_at, static_cast<std::uint64_t>(now_ns));
-            dataplane::copy_message(to + trailer_at + RecordWord::kStampBytes, origin.bytes.data(), origin.size);
+            dataplane::copy_message(to + trailer_at + RecordWord::kStampBytes, origin.bytes.data(), origin_size);
+            if (is_timed) {
+                protocol::wire::store_le64(
+                    to + trailer_at + RecordWord::kStampBytes + origin_size - Submission::kInputFromEnd,
+                    Submission::wait_word(*protocol::topics::stamp_of(record), now_ns));
+            }
             protocol::wire::store_le64(to + trailer_at + RecordWord::kStampBytes, number);
             node_.publishing.writer.commit_record(*stage, word, std::nullopt);
             if (is_result) {

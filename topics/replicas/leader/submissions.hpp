@@ -87,6 +87,7 @@ private:
 
         std::array<std::byte, protocol::topics::Submission::kBytesMax> bytes{};
         std::uint32_t size = 0;
+        std::uint32_t timed_size = 0;  ///< with room for the submitter's time; 0 for a service, which gives none
         std::uint64_t input = 0;
     };
     /// What a service's results are derived from.

@@ -27,9 +27,14 @@ public:
     [[nodiscard]] std::uint64_t seen() const { return seen_; }
     /// The size of the records that were read since it was told.
     [[nodiscard]] std::uint64_t untold_bytes() const { return untold_bytes_; }
+    /// The messages in the gaps that the application has had in this epoch.
+    [[nodiscard]] std::uint64_t missed() const { return missed_; }
 
     /// Both ends know that reading begins after that number.
-    void begin_after(std::uint64_t number) { handled_ = told_ = number; }
+    void begin_after(std::uint64_t number) {
+        handled_ = told_ = number;
+        missed_ = 0;
+    }
     /// The publisher has answered an open. What it was told before may have gone down with the last stream.
     void on_started(bool is_prompt) {
         is_prompt_ = is_prompt;
@@ -40,6 +45,7 @@ public:
     void on_holders_changed(bool reports_stored) { reports_stored_ = reports_stored; }
     void on_read(std::size_t bytes) { untold_bytes_ += bytes; }
     void on_handled(std::uint64_t number) { handled_.store(number, std::memory_order_relaxed); }
+    void on_missed(std::uint64_t count) { missed_ += count; }
     void on_owed() { is_owed_ = true; }
     void on_postponed(std::uint64_t released) { seen_ = released; }
     void on_told(Time now, std::uint64_t released) {
@@ -60,6 +66,7 @@ private:
     Time told_at_;
     std::uint64_t seen_ = 0;
     std::uint64_t untold_bytes_ = 0;
+    std::uint64_t missed_ = 0;
 };
 
 }  // namespace bowline::topics
