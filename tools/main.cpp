@@ -10,8 +10,8 @@ int main(int argc, char** argv) {
         bowline::dataplane::dpdk::abandon_slow_starts_when(stop_requested);
     }
     return run_program(
-        {add_cat,     add_pub,    add_sub,    add_topics,  add_journal, add_echo,  add_ping,    add_sink,
-         add_flood,   add_replay, add_record, add_bench,   add_node,    add_share, add_ctl,     add_stat,
-         add_capture, add_key,    add_doctor, add_devices, add_sim,     add_keys,  add_version, add_pages},
+        {add_cat,   add_pub,    add_sub,     add_topics, add_journal, add_request, add_echo, add_ping, add_sink,
+         add_flood, add_replay, add_record,  add_bench,  add_node,    add_share,   add_ctl,  add_stat, add_capture,
+         add_key,   add_doctor, add_devices, add_sim,    add_keys,    add_version, add_pages},
         argc, argv);
 }

@@ -365,7 +365,7 @@ Result<void> check_only(const BenchOptions& options) {
     for (const std::string& name : options.only) {
         const std::string word = protocol::lower_case(name);
         if (word != "journal" && word != "durable" && word != "cold-start" && word != "comparison" &&
-            word != "goodput" && word != "tick-to-trade" && word != "traffic" &&
+            word != "goodput" && word != "tick-to-trade" && word != "traffic" && word != "af_packet" &&
             std::ranges::none_of(kMedia, [&](Medium medium) { return word == name_of(medium); })) {
             return usage_error(
                 fmt::format("--only '{}': must be host, udp, memif, virtio, veth, af_xdp, bridge, journal, durable, "

@@ -33,7 +33,7 @@ void bind_bench(Command& command, BenchOptions& options) {
         .type_name("FOLDER");
     command
         .add_option("--only", options.only,
-                    "measure only these: host, udp, memif, virtio, veth (af_packet), af_xdp, bridge, journal, "
+                    "measure only these: host, udp, memif, virtio, veth or af_packet, af_xdp, bridge, journal, "
                     "durable, cold-start, comparison, goodput, tick-to-trade, traffic")
         .delimiter(',')
         .type_name("MEDIUM,...");

@@ -37,7 +37,9 @@ struct BenchOptions {
     }
     [[nodiscard]] bool names(std::string_view part) const { return protocol::find_word(only, part) != only.end(); }
     /// Whether the medium's own cases are measured.
-    [[nodiscard]] bool wants(Medium medium) const { return only.empty() || names(name_of(medium)); }
+    [[nodiscard]] bool wants(Medium medium) const {
+        return only.empty() || names(name_of(medium)) || (medium == Medium::veth && names("af_packet"));
+    }
     [[nodiscard]] bool wants_cold_start() const {
         return only.empty() ? !quick && !memif_only && !between_hosts() : names("cold-start");
     }

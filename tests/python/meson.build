@@ -12,7 +12,7 @@ if is_complete
     test('python-' + part, python, args: files(part + '_test.py'), env: environment,
       depends: [bowline, shared_lib, testing_lib], suite: 'dpdk', timeout: 180)
   endforeach
-  foreach part : ['advice', 'alerts', 'limits', 'symbols']
+  foreach part : ['advice', 'alerts', 'everyday', 'limits', 'symbols']
     test('command-' + part, python, args: files('../tools/' + part + '_test.py'), env: environment,
       depends: [bowline, shared_lib], suite: 'dpdk', timeout: 180)
   endforeach

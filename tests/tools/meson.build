@@ -80,6 +80,10 @@ test('obstacles', python, args: [files('obstacles_test.py'), bowline], suite: 'd
 test('journal-time', python, args: [files('journal_time_test.py'), bowline], suite: 'dpdk', timeout: 120,
   env: ['BOWLINE_LIBRARY=' + shared_lib.full_path(), 'PYTHONPATH=' + meson.project_source_root() / 'python',
     'PYTHONDONTWRITEBYTECODE=1'], depends: shared_lib)
+test('help-examples', python, args: [files('examples_test.py'), bowline], depends: whole_command, suite: 'dpdk',
+  timeout: 300)
+test('help-examples-bench', python, args: [files('examples_test.py'), bowline, 'bench'],
+  depends: [whole_command, bench_helpers], suite: ['dpdk', 'slow'], is_parallel: false, timeout: 600)
 test('pages', python, args: [files('pages_test.py'), bowline], suite: 'dpdk', timeout: 120)
 test('trial', python, args: [files('trial_test.py'), bowline, 'TrialTest'], depends: bowline_bench,
   suite: ['dpdk', 'small'], is_parallel: false, timeout: 120)

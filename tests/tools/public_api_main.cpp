@@ -5,7 +5,7 @@
 
 int main(int argc, char** argv) {
     using namespace bowline::tools;
-    return run_program(
-        {add_cat, add_pub, add_sub, add_topics, add_echo, add_ping, add_sink, add_flood, add_record, add_replay}, argc,
-        argv);
+    return run_program({add_cat, add_pub, add_sub, add_topics, add_request, add_echo, add_ping, add_sink, add_flood,
+                        add_record, add_replay},
+                       argc, argv);
 }

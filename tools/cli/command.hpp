@@ -16,6 +16,7 @@ using Run = std::function<Result<void>()>;
 void add_cat(Command& root, Run& chosen);
 void add_pub(Command& root, Run& chosen);
 void add_sub(Command& root, Run& chosen);
+void add_request(Command& root, Run& chosen);
 void add_topics(Command& root, Run& chosen);
 void add_journal(Command& root, Run& chosen);
 void add_echo(Command& root, Run& chosen);

@@ -3,12 +3,14 @@
 #include <algorithm>
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string_view>
 #include <type_traits>
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
+#include "os/home.hpp"
 #include "protocol/letter_case.hpp"
 #include "protocol/printable.hpp"
 #include "tools/cli/integer_option.hpp"
@@ -22,6 +24,13 @@ Option Option::required() {
 
 Option Option::type_name(const std::string& name) {
     option_->type_name(name);
+    if (name == "FILE" || name == "DIR" || name == "FOLDER" || name == "PATH") {
+        const auto expand = [](std::string& path) {
+            path = os::with_home(path);
+            return os::fault_of_path(path).value_or("");
+        };
+        option_->transform(CLI::Validator(expand, ""));
+    }
     return *this;
 }
 
@@ -234,8 +243,23 @@ Result<void> Program::parse(int argc, const char* const* argv) {
         })) {
         return refused(fmt::format("there is no subcommand '{}'", argv[1]));
     }
+    std::vector<const char*> words(argv, argv + argc);
+    if (argc > 1 && protocol::same_word(argv[1], "help") && (argc == 2 || argv[2][0] != '-')) {
+        words.erase(words.begin() + 1);
+        Command meant = root();
+        for (const char* const word : std::span(words).subspan(1)) {
+            const std::vector<Command> below = meant.subcommands();
+            const auto found = std::ranges::find_if(
+                below, [word](const Command& sub) { return protocol::same_word(sub.name(), word); });
+            if (found == below.end()) {
+                return refused(fmt::format("there is no subcommand '{}'", word));
+            }
+            meant = *found;
+        }
+        words.push_back("--help");
+    }
     try {
-        app_->parse(argc, argv);
+        app_->parse(static_cast<int>(words.size()), words.data());
     } catch (const CLI::ParseError& error) {
         if (error.get_exit_code() == static_cast<int>(CLI::ExitCodes::Success)) {
             app_->exit(error);  // --help, --version

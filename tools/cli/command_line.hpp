@@ -25,7 +25,8 @@ public:
     explicit Option(CLI::Option& option) : option_(&option) {}
 
     Option required();
-    /// Sets the value's name in --help.
+    /// Sets the value's name in --help. A FILE, DIR, FOLDER or PATH may begin with `~`, which a shell leaves in
+    /// `--a=~/b`.
     Option type_name(const std::string& name);
     /// Sets the default shown in --help: `text`, or the variable's current value.
     Option default_str(const std::string& text);
@@ -110,8 +111,8 @@ public:
     Program& operator=(const Program&) = delete;
 
     [[nodiscard]] Command root() const;
-    /// Parses the arguments and runs the selected commands' callbacks. --help and --version only print. Errors are
-    /// Kind::configuration.
+    /// Parses the arguments and runs the selected commands' callbacks. --help, `help` and --version only print. Errors
+    /// are Kind::configuration.
     Result<void> parse(int argc, const char* const* argv);
     /// `bowline cat`, or `bowline` when no subcommand was named.
     [[nodiscard]] std::string called() const;

@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <unistd.h>
 
+#include "os/descriptor.hpp"
 #include "tools/cli/errors.hpp"
 #include "tools/output/standard_error.hpp"
 
@@ -55,8 +56,10 @@ Error execute_helper(const std::string& subcommand) {
     arguments.insert(arguments.end(), program_arguments().begin() + 1, program_arguments().end());
     arguments.push_back(nullptr);
     execv(helper.c_str(), arguments.data());
-    return system_error(
-        fmt::format("cannot run {}: {}; install or build it again", helper, std::generic_category().message(errno)));
+    const int error = errno;
+    const bool is_damaged = error == ENOEXEC || error == ENOENT || error == ELIBBAD;
+    return system_error(fmt::format("cannot run {}: {}{}", helper, os::explain_file_errno(error),
+                                    is_damaged ? "; install or build it again" : ""));
 }
 
 int run_helper_program(const std::string& subcommand, AddCommand add, int argc, char** argv) {

@@ -1,10 +1,13 @@
 #include "tools/cli/options.hpp"
 
 #include <charconv>
+#include <chrono>
 
 #include <fmt/format.h>
+#include <unistd.h>
 
 #include "tools/cli/errors.hpp"
+#include "tools/session/node_kind.hpp"
 #include "tools/support/text.hpp"
 
 namespace bowline::tools {
@@ -46,6 +49,22 @@ Result<void> apply(Config& config, const CommonOptions& options) {
     return {};
 }
 
+/// Containers that share a host group can have the same process id, so the name also has some digits of the time.
+std::string made_up_name(const std::string& stem) {
+    static const auto kMicroseconds =
+        std::chrono::system_clock::now().time_since_epoch() / std::chrono::microseconds(1);
+    return fmt::format("{}-{}-{:04x}", stem, ::getpid(), kMicroseconds % 0x10000);
+}
+
+void apply_defaults(Config& config, const std::string& name_stem) {
+    if (config.device.empty() && config.address.empty() && config.peers.empty() && config.etcd.empty()) {
+        config.device = "host";
+    }
+    if (config.name.empty() && config.peers.empty() && discovers_in_host_group(config)) {
+        config.name = made_up_name(name_stem);
+    }
+}
+
 // Adds an option converted by `parse`, which returns nullopt for invalid text. `expected` describes valid input.
 template <typename Value, typename Parse>
 Option add_parsed(Command& command, const std::string& name, Value& value, const std::string& help, Parse parse,
@@ -65,12 +84,16 @@ Option add_parsed(Command& command, const std::string& name, Value& value, const
 }  // namespace
 
 Result<Config> CommonOptions::config() const {
-    Result<Config> config = config_file.empty() ? Result<Config>(Config()) : Config::load(config_file);
+    Result<Config> config =
+        config_file.empty() ? Result<Config>(Config()) : Config::load(config_file == "-" ? "/dev/stdin" : config_file);
     if (!config) {
         return config;
     }
     if (const Result<void> done = apply(*config, *this); !done) {
         return done.error();
+    }
+    if (!name_stem.empty()) {
+        apply_defaults(*config, name_stem);
     }
     if (const Result<void> valid = config->validate(); !valid) {
         const std::string where = config_file.empty() ? "" : config_file + ": ";
@@ -79,15 +102,29 @@ Result<Config> CommonOptions::config() const {
     return config;
 }
 
+bool CommonOptions::has_made_up_name(const Config& config) const { return config.name == made_up_name(name_stem); }
+
+void bind_common_with_defaults(Command& command, CommonOptions& options) {
+    options.name_stem = command.name();
+    bind_common(command, options);
+}
+
 void bind_common(Command& command, CommonOptions& options) {
+    const bool has_defaults = !options.name_stem.empty();
     const char* const group = "Engine";
     command.add_option("--config", options.config_file, "TOML file with this node's configuration")
         .type_name("FILE")
         .group(group);
-    command.add_option("--name", options.name, "this node's name").type_name("NAME").group(group);
+    command
+        .add_option(
+            "--name", options.name,
+            has_defaults ? "this node's name; on the device host, one is made up by default" : "this node's name")
+        .type_name("NAME")
+        .group(group);
     command
         .add_option("--device", options.device, "device to run on: udp, host, pci:ADDRESS, ... (see `bowline devices`)")
         .type_name("DEVICE")
+        .default_str(has_defaults ? "host" : "")
         .group(group);
     command
         .add_option("--address", options.address,

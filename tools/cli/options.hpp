@@ -22,12 +22,18 @@ struct CommonOptions {
     std::vector<std::string> overrides;  ///< KEY=VALUE
     std::optional<int> cpu;              ///< for the polling thread
     bool json = false;
+    /// If set, a node without any setting for its device and peers runs on `host`, and a missing name there is made up
+    /// from this word.
+    std::string name_stem = {};
 
     /// Builds and validates the configuration: applies the file, then the options, then the overrides.
     [[nodiscard]] Result<Config> config() const;
+    [[nodiscard]] bool has_made_up_name(const Config& config) const;
 };
 
 void bind_common(Command& command, CommonOptions& options);
+/// The same for a subcommand that needs none of these options. See CommonOptions::name_stem.
+void bind_common_with_defaults(Command& command, CommonOptions& options);
 /// Adds `--json`, for subcommands that print results.
 void bind_json(Command& command, bool& json);
 

@@ -1,9 +1,12 @@
 #include "tools/cli/program.hpp"
 
+#include <cerrno>
 #include <cstdio>
 #include <exception>
 #include <new>
 #include <string>
+#include <system_error>
+#include <vector>
 
 #include <fmt/format.h>
 #include <sys/resource.h>
@@ -11,7 +14,9 @@
 #include "os/memory_limit.hpp"
 #include "os/standard_descriptors.hpp"
 #include "protocol/printable.hpp"
+#include "tools/cli/examples.hpp"
 #include "tools/output/standard_error.hpp"
+#include "tools/output/standard_output.hpp"
 #include "tools/process/stop_flag.hpp"
 
 namespace bowline::tools {
@@ -51,7 +56,11 @@ int run(std::initializer_list<AddCommand> subcommands, int argc, char** argv) {
     for (const AddCommand add : subcommands) {
         add(root, chosen);
     }
+    Command help = root.add_subcommand("help", "print the options and examples of a subcommand");
+    std::vector<std::string> help_path;  // Program::parse() reads these words itself
+    help.add_option("SUBCOMMAND", help_path, "a subcommand, such as `sub` or `journal cat`");
     root.footer("Exit codes: 0 success, 1 failure, 2 wrong usage or configuration. Errors go to standard error.");
+    add_examples(root);
     if (const Result<void> read = program.parse(argc, argv); !read) {
         return fail(program, read.error().message, kUsage);
     }
@@ -66,7 +75,7 @@ int run(std::initializer_list<AddCommand> subcommands, int argc, char** argv) {
     }
     if (done) {
         // Unwritten output (a full disk, a closed pipe) is a failure.
-        return std::fflush(stdout) == 0 ? kDone : fail(program, "cannot write standard output", kFailed);
+        return std::fflush(stdout) == 0 ? kDone : fail(program, output_error(errno).message, kFailed);
     }
     return fail(program, done.error().message, done.error().kind == Error::Kind::configuration ? kUsage : kFailed);
 }
@@ -83,7 +92,11 @@ int run_program(std::initializer_list<AddCommand> subcommands, int argc, char** 
         say("bowline: out of memory: {}\n", os::kRaiseMemoryLimit);
         return 1;
     } catch (const std::exception& error) {
-        say("bowline: {}\n", protocol::printable(error.what()));
+        // fmt::print() throws if it cannot write.
+        const auto* const of_system = dynamic_cast<const std::system_error*>(&error);
+        if (of_system == nullptr || of_system->code() != std::errc::broken_pipe) {
+            say("bowline: {}\n", protocol::printable(error.what()));
+        }
         return 1;
     }
 }

@@ -1,5 +1,6 @@
 // `bowline journal cat`: the messages of a log, or of several in their merged order, to standard output.
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -21,9 +22,11 @@
 #include "bowline/topic.hpp"
 #include "tools/cli/errors.hpp"
 #include "tools/cli/options.hpp"
+#include "tools/journal/cat_range.hpp"
 #include "tools/journal/commands.hpp"
 #include "tools/output/json_object.hpp"
 #include "tools/output/standard_error.hpp"
+#include "tools/output/standard_output.hpp"
 #include "tools/process/stop_flag.hpp"
 #include "tools/session/deadline.hpp"
 #include "tools/session/nap.hpp"
@@ -31,6 +34,7 @@
 #include "tools/support/system.hpp"
 #include "tools/support/text.hpp"
 #include "tools/traffic/ingest_tally.hpp"
+#include "tools/traffic/message_json.hpp"
 #include "tools/traffic/output_stream.hpp"
 #include "tools/traffic/time_text.hpp"
 #include "tools/traffic/topic_text.hpp"
@@ -45,13 +49,14 @@ struct JournalCatOptions {
     std::vector<std::string> symbols;
     std::string publisher;
     std::string log;
-    std::uint64_t from_number = 0;  ///< 0: none
-    std::optional<std::chrono::system_clock::time_point> from_time;
+    JournalRange range;
     std::uint64_t count = 0;  ///< 0: no limit
     bool lines = false;
+    bool json_lines = false;
     bool label = false;
     bool timestamps = false;
     bool send_times = false;
+    bool submission_times = false;
     bool submitters = false;
     bool retirements = false;
     bool follow = false;
@@ -63,10 +68,14 @@ struct JournalCatOptions {
 template <typename Reader>
 class JournalPrinter {
 public:
-    JournalPrinter(Reader& reader, const JournalCatOptions& options)
-        : reader_(reader), options_(options), deadline_(options.timeout), output_(STDOUT_FILENO) {
+    JournalPrinter(Reader& reader, const JournalCatOptions& options, JournalBounds bounds)
+        : reader_(reader),
+          options_(options),
+          bounds_(std::move(bounds)),
+          deadline_(options.timeout),
+          output_(STDOUT_FILENO) {
         for (const JournalLog& log : logs()) {
-            names_.push_back(printable(log.publisher + ' ' + log.topic));
+            names_.push_back(journal_publisher_word(log) + ' ' + printable(log.topic));
         }
     }
 
@@ -91,7 +100,7 @@ public:
             say("{}\n", json_summary(summary));
         }
         if (well && !kIsMerged && !options_.json && !options_.follow && options_.count == 0 &&
-            next_ <= logs()[0].newest && !was_rewound_) {
+            !options_.range.until.is_given() && next_ <= logs()[0].newest && !was_rewound_) {
             say("messages {}..{} are left out, because they are not known to be synced yet\n", next_, logs()[0].newest);
         }
         well = well ? ingests_.verdict() : well;
@@ -131,22 +140,26 @@ private:
     Result<void> fill_batch() {
         constexpr std::size_t kBatchBytes = 64 * 1024;
         for (std::size_t taken = 0; !is_done_ && taken < kBatchBytes && batch_.size() < kBatchBytes; ++taken) {
-            const Result<JournalEntry> entry = read(options_.follow && taken == 0);
+            Result<JournalEntry> entry = read(options_.follow && taken == 0);
             if (!entry) {
                 return entry.error();
             }
             if (entry->kind == JournalEntry::Kind::end) {
                 next_ = entry->number;
-                is_done_ = !options_.follow;
+                is_done_ = !options_.follow || bounds_.is_over(entry->number);
                 break;
             }
-            if (entry->kind == JournalEntry::Kind::message) {
+            if (const JournalBounds::Place place = bounds_.place(*entry); place != JournalBounds::Place::inside) {
+                is_done_ = place == JournalBounds::Place::behind && bounds_.are_all_passed();
+                next_ = is_done_ && entry->kind == JournalEntry::Kind::message ? entry->number : next_;
+            } else if (entry->kind == JournalEntry::Kind::message) {
                 add(*entry);
             } else if (Result<void> written = write_batch(); !written) {  // so that a terminal shows both in order
                 return written;
             } else if (const auto event = ingest_event_of(*entry)) {
                 const JournalLog& log = logs()[entry->log_index];
                 say("{}\n", ingests_.add(*event, log.publisher, log.topic, options_.json));
+                batch_ += options_.json_lines ? IngestTally().add(*event, log.publisher, log.topic, true) + '\n' : "";
             } else if (entry->kind == JournalEntry::Kind::restarted) {
                 report_restart(*entry);
             } else {
@@ -157,11 +170,38 @@ private:
     }
 
     void add(const JournalEntry& message) {
+        options_.json_lines ? append_json(message) : append_plain(message);
+        bytes_ += message.bytes.size();
+        next_ = message.number + 1;
+        is_done_ = ++messages_ == options_.count;
+    }
+
+    void append_json(const JournalEntry& message) {
+        const JournalLog& log = logs()[message.log_index];
+        append_json_line(batch_, {.publisher = log.publisher,
+                                  .topic = log.topic,
+                                  .epoch = message.epoch,
+                                  .number = message.number,
+                                  .key = message.key,
+                                  .retires_key = message.retires_key(),
+                                  .submitter = message.submitter(),
+                                  .submission_number = message.submission_number(),
+                                  .submission_time = message.submission_time(),
+                                  .send_time = message.send_time,
+                                  .journal_time = message.time,
+                                  .bytes = message.text()});
+    }
+
+    void append_plain(const JournalEntry& message) {
         if (options_.timestamps) {
             batch_ += format_time(message.time) + ' ';
         }
         if (options_.send_times) {
             batch_ += (message.send_time ? format_time(*message.send_time) : "-") + ' ';
+        }
+        if (options_.submission_times) {
+            const auto time = message.submission_time();
+            batch_ += (time ? format_time(*time) : "-") + ' ';
         }
         if (options_.label) {
             const fmt::format_int number(message.number);
@@ -176,12 +216,9 @@ private:
             batch_ += message.retires_key() ? "retires " : "- ";
         }
         batch_ += message.text();
-        if (options_.lines) {
+        if (options_.lines || (is_on_terminal_ && !message.text().ends_with('\n'))) {
             batch_ += '\n';
         }
-        bytes_ += message.bytes.size();
-        next_ = message.number + 1;
-        is_done_ = ++messages_ == options_.count;
     }
 
     void report_restart(const JournalEntry& entry) {
@@ -223,6 +260,7 @@ private:
                 entry.number, entry.last, journal_log_text(log));
         }
         say("{}\n", options_.json ? json_event(line) : text);
+        batch_ += options_.json_lines ? json_event(line) + '\n' : "";
     }
 
     Result<void> write_batch() {
@@ -239,8 +277,7 @@ private:
                 return well;
             }
         }
-        return output_.error().empty() ? Result<void>()
-                                       : system_error("cannot write standard output: " + output_.error());
+        return output_.error().empty() ? Result<void>() : output_error(output_.error_number());
     }
 
     /// For what ends the command between two batches.
@@ -253,17 +290,19 @@ private:
         }
         // As in `cat --follow | head`, whose reader leaves while no message comes.
         if ((nap(-1, {STDOUT_FILENO, 0, 0}, {}) & (POLLERR | POLLHUP)) != 0) {
-            return system_error("cannot write standard output: its reader has gone");
+            return output_error(EPIPE);
         }
         return deadline_.check();
     }
 
     Reader& reader_;
     const JournalCatOptions& options_;
+    JournalBounds bounds_;
     std::vector<std::string> names_;  // of each log, for --label
     Deadline deadline_;
     OutputStream output_;
     std::string batch_;
+    const bool is_on_terminal_ = ::isatty(STDOUT_FILENO) != 0;
     bool is_done_ = false;
     bool was_rewound_ = false;
     std::uint64_t messages_ = 0;
@@ -307,14 +346,6 @@ Result<JournalReader> open_chosen_log(const JournalCatOptions& options) {
         say("reading the newest of {} logs of {}; --log chooses another\n", count, journal_log_text(log));
     }
     return options.follow ? std::move(newest) : JournalReader::open(log);
-}
-
-template <typename Reader>
-Result<void> print_from_start(Reader& reader, const JournalCatOptions& options) {
-    const Result<void> moved = options.from_time          ? reader.seek(*options.from_time)
-                               : options.from_number != 0 ? reader.seek(options.from_number)
-                                                          : Result<void>();
-    return moved ? JournalPrinter<Reader>(reader, options).run() : moved;
 }
 
 Result<std::vector<JournalLog>> choose_merged_logs(const JournalCatOptions& options) {
@@ -368,13 +399,25 @@ Result<void> print_merged(const JournalCatOptions& options) {
             say("warning: --key '{}' is taken as one symbol; for several, give one --key each\n", excerpt(text));
         }
     }
-    Result<MergedJournalReader> reader = MergedJournalReader::open(*std::move(logs), merge);
-    return reader ? print_from_start(*reader, options) : reader.error();
+    Result<MergedJournalReader> reader = MergedJournalReader::open(*logs, merge);
+    Result<JournalBounds> bounds = reader ? JournalBounds::seek(*reader, options.range) : reader.error();
+    if (bounds && options.range.last != 0) {
+        Result<MergedJournalReader> counter = MergedJournalReader::open(*std::move(logs), merge);
+        const Result<JournalBounds> placed = counter ? JournalBounds::seek(*counter, options.range) : counter.error();
+        if (Result<void> counted = placed ? bounds->count_back(*counter, options.range.last) : placed.error();
+            !counted) {
+            return counted;
+        }
+    }
+    return bounds ? JournalPrinter(*reader, options, *std::move(bounds)).run() : bounds.error();
 }
 
 Result<void> run_journal_cat(const JournalCatOptions& options) {
     if (was_closed(STDOUT_FILENO)) {
         return system_error("standard output is closed: redirect it to a file, a pipe or /dev/null");
+    }
+    if (options.range.from_time && options.range.until.time && *options.range.until.time < *options.range.from_time) {
+        return usage_error("--until is earlier than --from");
     }
     const std::string& topic = options.topics.front();
     const bool is_pattern = check_topic_pattern(topic) && !check_topic_name(topic);
@@ -385,19 +428,20 @@ Result<void> run_journal_cat(const JournalCatOptions& options) {
     if (!reader) {
         return reader.error();
     }
-    if (const JournalLog& log = reader->log(); !options.follow && options.from_number > log.newest + 1) {
+    if (const JournalLog& log = reader->log(); !options.follow && options.range.from_number > log.newest + 1) {
         return system_error(fmt::format("--from {}: {} ends with message {}; --follow waits for more",
-                                        options.from_number, journal_log_text(log), log.newest));
+                                        options.range.from_number, journal_log_text(log), log.newest));
     }
-    return print_from_start(*reader, options);
+    Result<JournalBounds> bounds = JournalBounds::seek(*reader, options.range);
+    return bounds ? JournalPrinter(*reader, options, *std::move(bounds)).run() : bounds.error();
 }
 
 std::string take_journal_from(const std::string& text, JournalCatOptions& options) {
     if (same_word(text, "now")) {
-        options.from_time = std::chrono::system_clock::time_point::max();
+        options.range.from_time = std::chrono::system_clock::time_point::max();
     } else if (const std::uint64_t number = parse_count(text).value_or(0); number != 0 && number <= INT64_MAX) {
-        options.from_number = number;
-    } else if (options.from_time = parse_time(text); !options.from_time && !same_word(text, "first")) {
+        options.range.from_number = number;
+    } else if (options.range.from_time = parse_time(text); !options.range.from_time && !same_word(text, "first")) {
         return fmt::format("must be first, now, a message's number from 1, or a time {}, not '{}'", kTimeExamples,
                            excerpt(text));
     }
@@ -411,12 +455,23 @@ void bind_journal_cat(Command& command, JournalCatOptions& options) {
     command.add_option("--key", options.symbols, "leave out the messages that have another message key; repeatable")
         .type_name("SYMBOL")
         .one_each_time();
-    command.add_option("--publisher", options.publisher, "the publisher to read, if several have a topic of this name")
+    const auto take_publisher = [&options](const std::string& name) {
+        options.publisher = name == "replica_log" ? "replica log" : name;  // see journal_publisher_word()
+        return std::string();
+    };
+    command
+        .add_option_function("--publisher", take_publisher,
+                             "the publisher to read, if several have a topic of this name")
         .type_name("NAME");
     command
         .add_option("--log", options.log, "read an older journal log of this topic; ID is in the LOG column of `list`")
         .type_name("ID");
-    const Option lines = command.add_flag("--lines", options.lines, "write a newline after each message");
+    const Option lines =
+        command.add_flag("--lines", options.lines, "write a newline after each message, as on a terminal");
+    command
+        .add_flag("--json-lines", options.json_lines,
+                  "write each message and each gap as a line of JSON, with topic, number, key and times")
+        .excludes(lines);
     command.add_flag("--label", options.label, "prefix each message with its publisher, topic and sequence number")
         .needs(lines);
     command
@@ -426,6 +481,10 @@ void bind_journal_cat(Command& command, JournalCatOptions& options) {
     command
         .add_flag("--send-times", options.send_times,
                   "prefix each message with its send time, or with - if it has none")
+        .needs(lines);
+    command
+        .add_flag("--submission-times", options.submission_times,
+                  "prefix each message with the time at which its submitter has sent it, or with -")
         .needs(lines);
     command
         .add_flag("--submitters", options.submitters,
@@ -438,9 +497,14 @@ void bind_journal_cat(Command& command, JournalCatOptions& options) {
     command
         .add_option_function(
             "--from", [&options](const std::string& text) { return take_journal_from(text, options); },
-            "the message at which to start")
+            "where to start. TIME is 09:30, '10min ago' or ISO 8601, and is compared with a message's send time, or "
+            "else with the time at which it was journaled")
         .type_name("first|now|NUMBER|TIME")
         .default_str("first");
+    options.range.until.bind(command);
+    command.add_option("--last", options.range.last, "start with the last N messages; with --until, those before that")
+        .type_name("N")
+        .positive();
     command.add_option("--count", options.count, "exit after this many messages").type_name("N").positive();
     command.add_flag("--follow", options.follow, "at the end of the journal log, wait for more messages");
     add_duration(command, "--timeout", options.timeout, "time limit for the whole command; 0: none");

@@ -16,6 +16,8 @@ void add_journal_cat(Command& journal, Run& chosen);
 
 /// The 16 hexadecimal digits of a log's id or an epoch.
 std::string journal_id_text(std::uint64_t id);
+/// The publisher's name as one word. That of a replica's journal log has a space.
+std::string journal_publisher_word(const JournalLog& log);
 /// `'orders' from 'desk'`, safe on a terminal.
 std::string journal_log_text(const JournalLog& log);
 /// `messages 3..7 of 'orders' from 'desk' are damaged in FILE`, safe on a terminal.

@@ -10,6 +10,8 @@
 
 #include "bowline/journal.hpp"
 #include "engine/observe/json_line.hpp"
+#include "journal/listing.hpp"
+#include "journal/posix_disk.hpp"
 #include "protocol/printable.hpp"
 #include "tools/cli/errors.hpp"
 #include "tools/cli/options.hpp"
@@ -34,6 +36,16 @@ std::string listed_time(std::chrono::system_clock::time_point time) {
     return since.count() == 0 ? "" : engine::json_time(since.count());
 }
 
+/// JournalLog::State::closed is about the files, and does not tell this from a mere stop.
+bool is_topic_closed(const JournalLog& log) {
+    if (log.state != JournalLog::State::closed) {
+        return false;
+    }
+    journal::PosixDisk disk;
+    const journal::Outcome<journal::LogInfo> info = journal::describe(disk, log.path);
+    return info && info->has_ended;
+}
+
 nlohmann::ordered_json json_of_listed(const JournalLog& log) {
     using Object = nlohmann::ordered_json;
     if (log.state == JournalLog::State::unreadable) {
@@ -55,7 +67,8 @@ nlohmann::ordered_json json_of_listed(const JournalLog& log) {
             {"newest_time", or_null(listed_time(log.newest_time))},
             {"bytes", log.bytes},
             {"epochs", epochs},
-            {"path", log.path}};
+            {"path", log.path},
+            {"topic_closed", is_topic_closed(log)}};
 }
 
 void print_log_table(const std::vector<JournalLog>& logs) {
@@ -66,8 +79,10 @@ void print_log_table(const std::vector<JournalLog>& logs) {
         {"TOPIC", "PUBLISHER", "STATE", "OLDEST", "NEWEST", "SYNCED", "FROM", "UNTIL", "SIZE", "EPOCHS", "LOG"});
     for (const JournalLog& log : logs) {
         if (log.state != JournalLog::State::unreadable) {
-            table.add({protocol::printable(log.topic), protocol::printable(log.publisher), to_string(log.state),
-                       std::to_string(log.oldest), std::to_string(log.newest), std::to_string(log.synced),
+            const bool has_stopped = log.state == JournalLog::State::closed && !is_topic_closed(log);
+            table.add({protocol::printable(log.topic), journal_publisher_word(log),
+                       has_stopped ? "stopped" : to_string(log.state), std::to_string(log.oldest),
+                       std::to_string(log.newest), std::to_string(log.synced),
                        to_the_second(listed_time(log.oldest_time)), to_the_second(listed_time(log.newest_time)),
                        human_bytes(static_cast<double>(log.bytes)), std::to_string(log.epochs.size()),
                        journal_id_text(log.id)});
@@ -102,6 +117,7 @@ void bind_journal_list(Command& command, JournalListOptions& options) {
     command.add_option("DIR", options.folder, "the journal directory").required();
     bind_json(command, options.json);
     command.footer(
+        "STATE is closed if the publisher has closed the topic, and stopped if the writer has only shut down.\n"
         "Exits with 1 if a journal log cannot be read at all. To check the messages themselves, use `verify`.");
 }
 

@@ -1,4 +1,5 @@
 // The words in which the subcommands of `bowline journal` name a journal log or a gap.
+#include <algorithm>
 #include <cstdint>
 #include <string>
 
@@ -33,6 +34,12 @@ const char* fate_of(JournalEntry::Cause cause) {
 }  // namespace
 
 std::string journal_id_text(std::uint64_t id) { return fmt::format("{:016x}", id); }
+
+std::string journal_publisher_word(const JournalLog& log) {
+    std::string word = printable(log.publisher);
+    std::ranges::replace(word, ' ', '_');
+    return word;
+}
 
 std::string journal_log_text(const JournalLog& log) {
     return printable(fmt::format("'{}' from '{}'", log.topic, log.publisher));

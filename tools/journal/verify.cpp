@@ -1,6 +1,7 @@
 // `bowline journal verify`: reads every message of a folder.
 #include <algorithm>
 #include <atomic>
+#include <cerrno>
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
@@ -28,6 +29,7 @@
 #include "tools/journal/commands.hpp"
 #include "tools/journal/in_parallel.hpp"
 #include "tools/output/progress.hpp"
+#include "tools/output/standard_output.hpp"
 #include "tools/process/stop_flag.hpp"
 #include "topics/replicas/snapshots/snapshot_file.hpp"
 
@@ -289,7 +291,7 @@ Result<void> run_journal_verify(const JournalVerifyOptions& options) {
     if (!is_sound) {
         return system_error(complaint_about(*selection, harmed, options.folder));
     }
-    return std::ferror(stdout) == 0 ? Result<void>() : system_error("cannot write standard output");
+    return std::ferror(stdout) == 0 ? Result<void>() : output_error(errno);
 }
 
 void bind_journal_verify(Command& command, JournalVerifyOptions& options) {

@@ -32,7 +32,11 @@ Result<void> run_show(const KeyOptions& options) {
 }
 
 void bind(Command& command, KeyOptions& options) {
-    command.add_option("FILE", options.file, "the file for the node's secret key").required();
+    command.add_option("FILE", options.file, "the file for the node's secret key")
+        .required()
+        .check([](const std::string& path) {
+            return path == "-" ? "a secret key is kept in a file: name one in place of -" : "";
+        });
     command
         .add_option("--name", options.name,
                     "print this node name before the public key, as a line for public_keys_file")

@@ -1,12 +1,15 @@
 #include "tools/manual/manual.hpp"
 
 #include <algorithm>
+#include <cstddef>
+#include <sstream>
 #include <vector>
 
 #include <fmt/format.h>
 
 #include "engine/config/keys.hpp"
 #include "protocol/joined.hpp"
+#include "tools/cli/examples.hpp"
 #include "tools/manual/roff.hpp"
 #include "tools/manual/without_links.hpp"
 
@@ -123,7 +126,7 @@ std::string flowing(std::string text) {
     return text;
 }
 
-std::string command_text(const Command& command, const std::string& path) {
+std::string command_text(const Command& command, const std::string& path, const std::string& parents_examples = {}) {
     const std::vector<Option> options = command.options();
     const auto is_engine = [](const Option& option) { return option.group_name() == kEngineGroup; };
     std::string synopsis;
@@ -137,11 +140,22 @@ std::string command_text(const Command& command, const std::string& path) {
     if (std::any_of(options.begin(), options.end(), is_engine)) {
         text += ".PP\nThis command also takes the engine options below.\n";
     }
-    if (const std::string footer = command.footer(); !footer.empty()) {
-        text += ".PP\n" + roff(flowing(footer)) + "\n";
+    const std::string footer = command.footer();
+    const std::size_t examples_at = std::min(footer.find(kExamplesHeading), footer.size());
+    if (examples_at != 0) {
+        text += ".PP\n" + roff(flowing(footer.substr(0, examples_at))) + "\n";
+    }
+    const std::string examples = footer.substr(examples_at);
+    if (examples != parents_examples) {
+        text += ".PP\n.nf\n";
+        std::istringstream lines(examples);
+        for (std::string line; std::getline(lines, line);) {
+            text += roff(line) + "\n";
+        }
+        text += ".fi\n";
     }
     for (const Command& sub : command.subcommands()) {
-        text += command_text(sub, path + " " + sub.name());
+        text += command_text(sub, path + " " + sub.name(), examples);
     }
     return text;
 }

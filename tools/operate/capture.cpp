@@ -1,11 +1,16 @@
+#include <array>
+#include <cerrno>
 #include <chrono>
+#include <cstdio>
 #include <filesystem>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include <fcntl.h>
 #include <fmt/format.h>
 #include <nlohmann/json.hpp>
+#include <unistd.h>
 
 #include "engine/observe/json_line.hpp"
 #include "engine/operate/capture_desk.hpp"
@@ -13,10 +18,13 @@
 #include "protocol/printable.hpp"
 #include "tools/cli/command.hpp"
 #include "tools/cli/options.hpp"
+#include "tools/operate/node_choice.hpp"
 #include "tools/operate/node_client.hpp"
 #include "tools/operate/unseal.hpp"
 #include "tools/output/json_object.hpp"
+#include "tools/output/standard_output.hpp"
 #include "tools/session/session.hpp"
+#include "tools/support/system.hpp"
 
 namespace bowline::tools {
 
@@ -30,8 +38,7 @@ constexpr std::chrono::milliseconds kBetweenFigures{100};
 
 struct CaptureOptions {
     std::string file;
-    std::string socket;
-    std::string node;
+    NodeChoice node;
     std::string peer;
     std::string key_log;
     std::vector<std::string> types;
@@ -49,13 +56,52 @@ Result<Json> ask(const std::string& socket, const Json& request) {
     return line ? read_answer(socket, *line) : Result<Json>(line.error());
 }
 
+/// For the file `-`. A node writes only to files, so this copies one to standard output while it grows.
+class CaptureRelay {
+public:
+    /// The node can write there, whichever user it runs as.
+    static std::string path_beside(const std::string& socket) {
+        return std::filesystem::absolute(socket).replace_filename(fmt::format("capture-{}.pcapng", ::getpid()));
+    }
+    /// Removes the file's name.
+    Result<void> open(const std::string& path) {
+        file_ = Descriptor(::open(path.c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW));
+        const int error = errno;
+        ::unlink(path.c_str());
+        return file_ ? Result<void>()
+                     : system_error(fmt::format("cannot read {}: {}", path, explain_file_errno(error)));
+    }
+    /// Copies what is new, and frees its space. Does nothing without a file.
+    Result<void> copy() {
+        std::array<char, 65'536> block{};
+        for (ssize_t got = 0; file_ && (got = ::read(file_.get(), block.data(), block.size())) != 0; copied_ += got) {
+            if (got < 0) {
+                return system_error("cannot read the capture: " + explain_file_errno(errno));
+            }
+            const auto size = static_cast<std::size_t>(got);
+            if (std::fwrite(block.data(), 1, size, stdout) != size || std::fflush(stdout) != 0) {
+                return output_error(errno);
+            }
+            ::fallocate(file_.get(), FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE, 0, copied_ + got);
+        }
+        return {};
+    }
+
+private:
+    Descriptor file_;
+    off_t copied_ = 0;
+};
+
 // Waits for a limit, a signal, or the node to end the capture. Polling keeps the capture alive.
-Result<void> wait(const CaptureOptions& options, const std::string& socket) {
+Result<void> wait(const CaptureOptions& options, const std::string& socket, CaptureRelay& relay) {
     const auto end = Clock::now() + std::chrono::nanoseconds(options.time.ns());
     while (!stop_requested()) {
         const Result<Json> figures = ask(socket, {{"command", "capture-figures"}});
         if (!figures) {
             return figures.error();
+        }
+        if (Result<void> copied = relay.copy(); !copied) {
+            return copied;
         }
         const bool enough = options.count != 0 && figures->value("packets", std::uint64_t{0}) >= options.count;
         const bool late = options.time.ns() != 0 && Clock::now() >= end;
@@ -79,14 +125,21 @@ Result<void> run(const CaptureOptions& options) {
         return types.error();
     }
     const bool unseals = !options.key_log.empty();
+    const bool is_relayed = options.file == "-";
+    if (is_relayed && (unseals || ::isatty(STDOUT_FILENO) != 0)) {
+        return usage_error(unseals ? "--key-log needs a file: name one in place of -"
+                                   : "standard output is a terminal: redirect it, or name a file in place of -");
+    }
     if (const Result<Unsealer> readable = unseals ? Unsealer::from_key_log(options.key_log) : Unsealer(); !readable) {
         return readable.error();
     }
-    const Result<std::string> socket = engine::choose_node(options.socket, options.node);
+    const Result<std::string> socket = options.node.find();
     if (!socket) {
         return socket.error();
     }
-    Json request = {{"command", "capture"}, {"file", std::filesystem::absolute(options.file).string()}};
+    const std::string file =
+        is_relayed ? CaptureRelay::path_beside(*socket) : std::filesystem::absolute(options.file).string();
+    Json request = {{"command", "capture"}, {"file", file}};
     if (!options.peer.empty()) {
         request["peer"] = options.peer;
     }
@@ -96,13 +149,18 @@ Result<void> run(const CaptureOptions& options) {
     if (const Result<Json> started = ask(*socket, request); !started) {
         return started.error();
     }
-    if (Result<void> waited = wait(options, *socket); !waited) {
-        return waited;
+    CaptureRelay relay;
+    Result<void> well = is_relayed ? relay.open(file) : Result<void>();
+    well = well ? wait(options, *socket, relay) : well;
+    if (!well && !is_relayed) {
+        return well;
     }
     const Result<Json> figures = ask(*socket, {{"command", "capture-stop"}});
-    if (!figures) {
-        return figures.error();
+    well = well ? relay.copy() : well;
+    if (!well || !figures) {
+        return well ? figures.error() : well;
     }
+    std::FILE* const report = is_relayed ? stderr : stdout;
     const std::string failure = figures->value("failure", "");
     if (!failure.empty()) {
         return system_error(fmt::format("the node cannot write '{}': {}", options.file, failure));
@@ -119,27 +177,27 @@ Result<void> run(const CaptureOptions& options) {
             line["unsealed"] = unsealer->unsealed();
             line["left_sealed"] = unsealer->left_sealed();
         }
-        fmt::print("{}\n", json_summary(line));
+        fmt::print(report, "{}\n", json_summary(line));
     } else {
-        fmt::print("{} packets are in {}\n", packets, protocol::printable(options.file));
+        fmt::print(report, "{} packets are in {}\n", packets,
+                   is_relayed ? "standard output" : protocol::printable(options.file));
         if (unseals) {
-            fmt::print("{} are decrypted, and {} stay sealed for lack of a key\n", unsealer->unsealed(),
+            fmt::print(report, "{} are decrypted, and {} stay sealed for lack of a key\n", unsealer->unsealed(),
                        unsealer->left_sealed());
         }
         if (missed != 0) {
-            fmt::print("{} more were missed because the file could not keep up\n", missed);
+            fmt::print(report, "{} more were missed because the file could not keep up\n", missed);
         }
     }
     return {};
 }
 
 void bind(Command& command, CaptureOptions& options) {
-    command.add_option("FILE", options.file, "the pcapng file for the node to write; overwritten if it exists")
+    command
+        .add_option("FILE", options.file,
+                    "the pcapng file for the node to write; overwritten if it exists; -: standard output")
         .required();
-    const Option socket = command.add_option("--socket", options.socket, "the node's control socket").type_name("PATH");
-    command.add_option("--name", options.node, "the node's name, if several run on this machine")
-        .type_name("NAME")
-        .excludes(socket);
+    options.node.bind(command);
     command.add_option("--peer", options.peer, "capture only packets to and from this peer").type_name("NAME");
     command
         .add_option("--type", options.types,

@@ -11,10 +11,10 @@
 #include "engine/observe/json_line.hpp"
 #include "engine/observe/report_json.hpp"
 #include "engine/operate/ctl_call.hpp"
-#include "engine/operate/ctl_socket.hpp"
 #include "tools/cli/command.hpp"
 #include "tools/cli/options.hpp"
 #include "tools/operate/ctl_text.hpp"
+#include "tools/operate/node_choice.hpp"
 #include "tools/operate/node_client.hpp"
 #include "tools/output/standard_error.hpp"
 #include "tools/process/stop_flag.hpp"
@@ -29,8 +29,7 @@ constexpr std::chrono::seconds kPatience{10};
 constexpr std::chrono::milliseconds kBetweenLooks{100};
 
 struct CtlOptions {
-    std::string socket;
-    std::string name;
+    NodeChoice node;
     bool json = false;
     bool follow = false;
     engine::CtlCall call;
@@ -61,7 +60,7 @@ Result<void> follow(const std::string& path, const CtlOptions& options) {
 }
 
 Result<void> run(const CtlOptions& options) {
-    const Result<std::string> path = engine::choose_node(options.socket, options.name);
+    const Result<std::string> path = options.node.find();
     if (!path) {
         return path.error();
     }
@@ -86,10 +85,7 @@ Result<void> run(const CtlOptions& options) {
 }
 
 void bind(Command& command, CtlOptions& options) {
-    const Option socket = command.add_option("--socket", options.socket, "the node's control socket").type_name("PATH");
-    command.add_option("--name", options.name, "the node's name, if several run on this machine")
-        .type_name("NAME")
-        .excludes(socket);
+    options.node.bind(command);
     bind_json(command, options.json);
     command.require_subcommand(1);
     for (const engine::CtlCommand& known : engine::control_commands()) {

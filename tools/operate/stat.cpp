@@ -14,13 +14,13 @@
 #include <unistd.h>
 
 #include "engine/observe/json_line.hpp"
-#include "engine/operate/ctl_socket.hpp"
 #include "os/local_time.hpp"
 #include "protocol/joined.hpp"
 #include "tools/cli/command.hpp"
 #include "tools/cli/options.hpp"
 #include "tools/operate/alerts.hpp"
 #include "tools/operate/answer_fields.hpp"
+#include "tools/operate/node_choice.hpp"
 #include "tools/operate/node_sample.hpp"
 #include "tools/operate/stat_rows.hpp"
 #include "tools/operate/stat_screen.hpp"
@@ -38,8 +38,7 @@ constexpr std::chrono::seconds kRefreshPatience{2};  // key presses can be delay
 constexpr std::chrono::seconds kPrintPatience{10};
 
 struct StatOptions {
-    std::string socket;
-    std::string name;
+    NodeChoice node;
     std::string sort = "name";
     Duration interval = Duration::s(1);
     bool once = false;
@@ -205,7 +204,7 @@ Result<void> run(const StatOptions& options) {
     if (!plain && (::isatty(STDOUT_FILENO) == 0 || ::isatty(STDIN_FILENO) == 0)) {
         return Error{Error::Kind::configuration, "this is no terminal: add --once or --json"};
     }
-    const Result<std::string> path = engine::choose_node(options.socket, options.name);
+    const Result<std::string> path = options.node.find();
     if (!path) {
         return path.error();
     }
@@ -214,10 +213,7 @@ Result<void> run(const StatOptions& options) {
 }
 
 void bind(Command& command, StatOptions& options) {
-    const Option socket = command.add_option("--socket", options.socket, "the node's control socket").type_name("PATH");
-    command.add_option("--name", options.name, "the node's name, if several run on this machine")
-        .type_name("NAME")
-        .excludes(socket);
+    options.node.bind(command);
     command.add_option("--sort", options.sort,
                        "sort by name, sent, received, rtt, loss, in-flight, back-pressure or stalled; largest first");
     add_duration(command, "--interval", options.interval, "sampling interval for rates");

@@ -13,6 +13,7 @@ using os::allowed_cpus;
 using os::confine_this_thread;
 using os::Descriptor;
 using os::explain_errno;
+using os::explain_file_errno;
 using os::start_thread;
 using os::try_allocating;
 using os::was_closed;

@@ -15,6 +15,7 @@ using protocol::Duration;
 using protocol::excerpt;
 using protocol::format_duration;
 using protocol::format_size;
+using protocol::is_printable;
 using protocol::joined;
 using protocol::kDurationUnitsHint;
 using protocol::kSizeUnitsHint;

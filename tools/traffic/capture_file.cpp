@@ -11,6 +11,7 @@
 #include "tools/session/disk_thread.hpp"
 #include "tools/support/bytes.hpp"
 #include "tools/support/ip.hpp"
+#include "tools/support/system.hpp"
 
 namespace bowline::tools {
 
@@ -90,7 +91,7 @@ private:
     Result<std::size_t> read_some(std::span<std::byte> into) override {
         const ssize_t got = is_on_disk_ ? read_from_disk(fd_, into) : ::read(fd_, into.data(), into.size());
         if (got < 0) {
-            return error(std::string("cannot be read: ") + std::strerror(errno));
+            return error(std::string("cannot be read: ") + explain_file_errno(errno));
         }
         return static_cast<std::size_t>(got);
     }
@@ -108,7 +109,7 @@ Result<CaptureReader> open_capture(const std::string& path) {
     UniqueFile file(path == "-" ? ::fdopen(::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0), "rb")
                                 : std::fopen(path.c_str(), "rbe"));
     if (file == nullptr) {
-        return capture_error(path, std::strerror(errno));
+        return capture_error(path, explain_file_errno(errno));
     }
     auto source = open_packets(std::make_unique<ReplayInput>(path, std::move(file)));
     if (!source) {
@@ -120,9 +121,10 @@ Result<CaptureReader> open_capture(const std::string& path) {
 // — writing —
 
 Result<CaptureWriter> CaptureWriter::create(const std::string& path) {
-    UniqueFile file(std::fopen(path.c_str(), "wbe"));
+    UniqueFile file(path == "-" ? ::fdopen(::fcntl(STDOUT_FILENO, F_DUPFD_CLOEXEC, 0), "wb")
+                                : std::fopen(path.c_str(), "wbe"));
     if (file == nullptr) {
-        return capture_error(path, std::strerror(errno));
+        return capture_error(path, explain_file_errno(errno));
     }
     CaptureWriter writer(path, std::move(file));
     writer.is_on_disk_ = is_on_disk(::fileno(writer.file_.get()));
@@ -198,7 +200,8 @@ Result<void> CaptureWriter::close() {
     if (std::fclose(file_.release()) != 0 && error_ == 0) {
         error_ = errno;
     }
-    return error_ == 0 ? Result<void>() : capture_error(path_, fmt::format("cannot write: {}", std::strerror(error_)));
+    return error_ == 0 ? Result<void>()
+                       : capture_error(path_, fmt::format("cannot write: {}", explain_file_errno(error_)));
 }
 
 }  // namespace bowline::tools

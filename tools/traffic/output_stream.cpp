@@ -43,7 +43,8 @@ std::size_t OutputStream::write_some(std::span<const std::byte> bytes) {
         } else if (errno == EAGAIN) {
             break;
         } else if (errno != EINTR) {
-            error_ = std::strerror(errno);
+            error_number_ = errno;
+            error_ = std::strerror(error_number_);
         }
     }
     written_ += done;

@@ -37,6 +37,7 @@ public:
     [[nodiscard]] std::uint64_t written() const { return written_; }
     /// The fatal write error, or empty.
     [[nodiscard]] const std::string& error() const { return error_; }
+    [[nodiscard]] int error_number() const { return error_number_; }
 
 private:
     std::size_t write_some(std::span<const std::byte> bytes);
@@ -47,6 +48,7 @@ private:
     std::size_t first_ = 0;
     std::uint64_t written_ = 0;
     std::string error_;
+    int error_number_ = 0;
 };
 
 }  // namespace bowline::tools

@@ -10,6 +10,7 @@
 #include "bowline/topic.hpp"
 #include "tools/cli/errors.hpp"
 #include "tools/cli/options.hpp"
+#include "tools/journal/commands.hpp"
 #include "tools/output/json_object.hpp"
 #include "tools/output/standard_error.hpp"
 #include "tools/process/stop_flag.hpp"
@@ -165,9 +166,7 @@ void Playback::report_gap(const JournalLog& log, const JournalEntry& gap, bool j
     missed_ += gap.last - gap.number + 1;
     const JsonObject line = {{"event", "topic_gap"}, {"publisher", log.publisher}, {"topic", log.topic},
                              {"first", gap.number},  {"last", gap.last},           {"cause", to_string(gap.cause)}};
-    say("{}\n", json ? line.as_event()
-                     : fmt::format("gap: messages {}..{} of '{}' from '{}': {}", gap.number, gap.last, log.topic,
-                                   log.publisher, to_string(gap.cause)));
+    say("{}\n", json ? line.as_event() : "gap: " + journal_gap_text(log, gap));
 }
 
 Result<void> Playback::send(Publication& publication, const Publisher& publisher, const JournalBatch& batch,

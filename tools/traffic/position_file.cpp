@@ -63,7 +63,7 @@ Error position_file_in_use(const std::string& path) {
 
 Error PositionFile::failure(std::string_view verb) const {
     const int error = errno;
-    return system_error(fmt::format("--position-file {}: cannot {} it: {}", path_, verb, explain_errno(error)));
+    return system_error(fmt::format("--position-file {}: cannot {} it: {}", path_, verb, explain_file_errno(error)));
 }
 
 Result<PositionFile> PositionFile::open(const std::string& path, int output) {
@@ -183,7 +183,7 @@ Result<void> PositionFile::take_back(const std::string& announcement) {
                          ::fstat(output_, &info) == 0 && from < info.st_size && info.st_size <= to;
     if (is_ours && (::ftruncate(output_, from) != 0 || ::lseek(output_, 0, SEEK_END) < 0 || !sync_data(output_))) {
         const int error = errno;
-        return system_error("cannot take an unfinished write back from standard output: " + explain_errno(error));
+        return system_error("cannot take an unfinished write back from standard output: " + explain_file_errno(error));
     }
     return write("");
 }
@@ -205,7 +205,7 @@ Result<void> PositionFile::save(std::vector<TopicPosition> positions) {
     return wait_for_disk([this] {
         if (guards_output() && !sync_data(output_)) {
             const int error = errno;
-            return Result<void>(system_error("cannot sync standard output: " + explain_errno(error)));
+            return Result<void>(system_error("cannot sync standard output: " + explain_file_errno(error)));
         }
         return write("");
     });

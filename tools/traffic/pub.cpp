@@ -27,7 +27,9 @@
 #include "tools/session/session.hpp"
 #include "tools/support/system.hpp"
 #include "tools/support/text.hpp"
+#include "tools/traffic/even_pace.hpp"
 #include "tools/traffic/input_blocks.hpp"
+#include "tools/traffic/message_sender.hpp"
 #include "tools/traffic/playback.hpp"
 #include "tools/traffic/playback_nodes.hpp"
 #include "tools/traffic/publication.hpp"
@@ -45,7 +47,9 @@ struct PubOptions {
     CommonOptions common;
     PublicationOptions publication;
     PlaybackOptions playback;
+    std::optional<std::string> message;  ///< nothing: read standard input
     bool has_topic = false;
+    bool json_lines = false;
     bool has_key_limits = false;
     bool lines = false;
     bool keyed = false;
@@ -53,31 +57,6 @@ struct PubOptions {
     std::string retire_on;   ///< empty: never
     std::uint64_t size = 0;  ///< bytes per block; 0: default
     double rate = 0;         ///< 0: as fast as it goes
-};
-
-/// Spaces messages evenly. Oversleeping is made up for, but a pause of the input does not earn a burst.
-class EvenPace {
-public:
-    using Seconds = std::chrono::duration<double>;
-
-    explicit EvenPace(double rate) : interval_(rate > 0 ? 1 / rate : 0) {}
-
-    /// Zero if the next message is due.
-    std::chrono::nanoseconds time_left() {
-        constexpr Seconds kCredit(0.01);
-        if (interval_ == Seconds::zero()) {
-            return {};
-        }
-        const Seconds now = std::chrono::steady_clock::now() - start_;
-        due_ = std::max(due_, now - kCredit);
-        return std::chrono::ceil<std::chrono::nanoseconds>(std::clamp<Seconds>(due_ - now, Seconds::zero(), kNapMax));
-    }
-    void count() { due_ += interval_; }
-
-private:
-    Seconds interval_;
-    Seconds due_{};
-    std::chrono::steady_clock::time_point start_ = std::chrono::steady_clock::now();
 };
 
 /// With the largest --history.
@@ -276,13 +255,15 @@ void print(const PublishedTopic& topic, const std::string& journal, bool json, s
             line.add({"first", topic.first()});
             line.add({"synced", status.synced});
         }
+        line.add({"missed_by", topic.incomplete()});
         say("{}\n", line.as_summary());
         return;
     }
     const bool is_safe = status.is_journaled && topic.journal_failure().empty();
-    say("published {} in {} messages on '{}': {:.3f} s; {} of {} subscribers have reached the end\n{}",
+    say("published {} in {} messages on '{}': {:.3f} s; {} of {} subscribers have reached the end{}\n{}",
         human_bytes(static_cast<double>(bytes)), topic.messages(), publisher.name(), seconds, topic.complete(),
-        topic.joined(), is_safe ? fmt::format("synced up to message {} in {}\n", status.synced, journal) : "");
+        topic.joined(), topic.losses_text(),
+        is_safe ? fmt::format("synced up to message {} in {}\n", status.synced, journal) : "");
 }
 
 /// For --stay, a signal is the usual end.
@@ -330,6 +311,16 @@ Result<void> publish_input(Engine& engine, Publication& publication, const PubOp
         }
         return std::vector{*bytes};
     });
+}
+
+Result<void> publish_messages(Publication& publication, const PubOptions& options) {
+    MessageSender sender(publication, options.rate, options.common.json);
+    const Result<void> done = publish(publication, options, [&]() -> Result<std::vector<std::uint64_t>> {
+        const Result<void> sent = options.json_lines ? sender.send_json_lines(options.publication)
+                                                     : sender.send_one(*options.message, options.keyed);
+        return sent ? Result(sender.bytes()) : sent.error();
+    });
+    return done ? sender.verdict() : done;
 }
 
 /// Replays as many topics, from `first` on, as can be published at once. Returns how many that were.
@@ -407,29 +398,33 @@ Result<void> run(const PubOptions& options) {
     if (options.playback.is_wanted) {
         return play_journal(options);
     }
-    if (!options.has_topic) {
+    if (!options.has_topic && !options.json_lines) {
         return usage_error("TOPIC is required");
     }
     const char* const with_lines = options.lines ? "" : ", and --keyed requires --lines";
-    if (options.has_key_limits && !options.keyed) {
+    if (options.has_key_limits && !options.keyed && !options.json_lines) {
         return usage_error(fmt::format("--keys-max and --keyed-message-max require --keyed or --replay{}", with_lines));
     }
-    if (options.publication.restore_latest && !options.keyed && !options.publication.submit) {
+    if (options.publication.restore_latest && !options.keyed && !options.json_lines && !options.publication.submit) {
         return usage_error(fmt::format("--restore-latest requires --keyed or --replay{}", with_lines));
     }
-    if (was_closed(STDIN_FILENO)) {
+    if (!options.message && was_closed(STDIN_FILENO)) {
         return system_error("standard input is closed: redirect it from a file or a pipe");
     }
-    Result<Session> session = start_publishing(options.common, options.publication);
+    PublicationOptions settings = options.publication;
+    settings.opens_topics_later = !options.has_topic;
+    Result<Session> session = start_publishing(options.common, settings);
     if (!session) {
         return session.error();
     }
-    Result<Publication> publication = Publication::open(*session, options.publication, options.common.json);
+    Result<Publication> publication = Publication::open(*session, settings, options.common.json);
     if (!publication) {
         return publication.error();
     }
     const DiskThread disk = keep_polling(session->engine);
-    return publication->stop(publish_input(session->engine, *publication, options));
+    return publication->stop(options.json_lines || options.message
+                                 ? publish_messages(*publication, options)
+                                 : publish_input(session->engine, *publication, options));
 }
 
 void bind(Command& command, PubOptions& options) {
@@ -449,12 +444,27 @@ void bind(Command& command, PubOptions& options) {
     command
         .add_option("TOPIC", publication.topic, "the topic's name, such as md.xnas; with --replay, an optional pattern")
         .check(notes(options.has_topic));
-    bind_common(command, options.common);
-    const Option replay = bind_playback(command, options.playback);
+    const auto take_message = [&options](const std::string& text) {
+        options.message = text;
+        return std::string();
+    };
+    const Option message =
+        command.add_option_function("MESSAGE", take_message, "one message to publish in place of standard input");
+    bind_common_with_defaults(command, options.common);
+    const Option replay = bind_playback(command, options.playback).excludes(message);
     const Option lines =
         command.add_flag("--lines", options.lines, "publish each line as one message, without its newline")
             .excludes(replay);
+    const Option json_lines = command
+                                  .add_flag("--json-lines", options.json_lines,
+                                            "publish what `sub` or `journal cat` has written with this option; without "
+                                            "TOPIC, each line names its topic")
+                                  .excludes(lines)
+                                  .excludes(replay)
+                                  .excludes(message);
     add_size(command, "--size", options.size, "maximum bytes per message")
+        .excludes(json_lines)
+        .excludes(message)
         .default_str("16KiB")
         .excludes(lines)
         .excludes(replay)
@@ -469,6 +479,7 @@ void bind(Command& command, PubOptions& options) {
         .add_option("--retire-on", options.retire_on,
                     "a line with this second field is the last of its message key, and frees that key")
         .type_name("WORD")
+        .excludes(message)
         .needs(keyed);
     command.add_option("--keys-max", publication.keys_max, "maximum number of distinct message keys, up to 2097152")
         .type_name("N")
@@ -497,8 +508,8 @@ void bind(Command& command, PubOptions& options) {
 }  // namespace
 
 void add_pub(Command& root, Run& chosen) {
-    add_command<PubOptions>(root, chosen, "pub", "publish standard input as a topic, for any number of subscribers",
-                            bind, run);
+    add_command<PubOptions>(root, chosen, "pub",
+                            "publish a message or standard input on a topic, for any number of subscribers", bind, run);
 }
 
 }  // namespace bowline::tools

@@ -174,7 +174,8 @@ Option add_speed(Command& command, double& speed, const std::string& help) {
 }
 
 Result<Session> start_publishing(const CommonOptions& common, const PublicationOptions& options) {
-    if (const Result<void> valid = options.replayed.empty() ? check_topic_name(options.topic) : Result<void>();
+    if (const Result<void> valid =
+            options.replayed.empty() && !options.opens_topics_later ? check_topic_name(options.topic) : Result<void>();
         !valid) {
         return valid.error();
     }
@@ -184,6 +185,10 @@ Result<Session> start_publishing(const CommonOptions& common, const PublicationO
     }
     if (const Result<void> fit = check_submitting(*config, options); !fit) {
         return fit.error();
+    }
+    if (!config->journal.empty() && common.has_made_up_name(*config)) {
+        return usage_error(
+            "a journal needs --name, because a publisher continues the topics that it has stored under its name");
     }
     if (options.deliver == Deliver::synced && config->journal.empty()) {
         return usage_error("--deliver synced needs a journal: name its folder with -o journal=DIR");
@@ -205,7 +210,8 @@ Publication::Publication(std::span<Session> sessions, const PublicationOptions& 
 
 Result<Publication> Publication::open(Session& session, const PublicationOptions& options, bool json) {
     const TopicNeeds topic{.name = options.topic};
-    return open({&session, 1}, options, json, {&topic, 1}, Deadline(options.timeout));
+    return open({&session, 1}, options, json, {&topic, options.opens_topics_later ? 0U : 1U},
+                Deadline(options.timeout));
 }
 
 Result<Publication> Publication::open(std::span<Session> sessions, const PublicationOptions& options, bool json,
@@ -229,23 +235,52 @@ Result<Publication> Publication::open(std::span<Session> sessions, const Publica
                                       .may_leave_out = session.config.journal_when_full == Config::WhenFull::gap &&
                                                        options.deliver == Deliver::at_once,
                                       .json = json,
-                                      .is_one_of_several = topics.size() > 1};
+                                      .is_one_of_several = topics.size() != 1};
     Publication publication(sessions, options, *descriptor, deadline);
-    const bool is_selective = submits_only_listed(session.config, options);
+    publication.settings_ = std::move(settings);
+    publication.watching_ = std::move(watching);
     for (const TopicNeeds& topic : topics) {
-        watching.submits = options.submit && (!is_selective || is_replicated(session.config, topic.name));
-        const PublishOptions own = enlarged_for(topic, settings);
-        Engine& node = sessions[publication.topics_.size() / kTopicsPerNode].engine;
-        const Result<Publisher> publisher =
-            node.publish(topic.name, watching.submits ? for_submitting(own, options.expire_after) : own);
-        if (!publisher) {
-            return publisher.error();
+        if (const Result<void> added = publication.add(topic); !added) {
+            return added.error();
         }
-        publication.places_.emplace(publisher->name(), publication.topics_.size());
-        publication.topics_.emplace_back(*publisher, watching);
     }
     publication.met_at_ = Clock::now();  // opening a journal may have taken long, and nobody was met meanwhile
     return publication;
+}
+
+Result<void> Publication::add(const TopicNeeds& topic) {
+    const Config& config = sessions_.front().config;
+    watching_.submits =
+        options_->submit && (!submits_only_listed(config, *options_) || is_replicated(config, topic.name));
+    const PublishOptions own = enlarged_for(topic, settings_);
+    Engine& node = sessions_[std::min(topics_.size() / kTopicsPerNode, sessions_.size() - 1)].engine;
+    const Result<Publisher> publisher =
+        node.publish(topic.name, watching_.submits ? for_submitting(own, options_->expire_after) : own);
+    if (!publisher) {
+        return publisher.error();
+    }
+    places_.emplace(publisher->name(), topics_.size());
+    topics_.emplace_back(*publisher, watching_);
+    return {};
+}
+
+Result<std::size_t> Publication::find_or_open(const std::string& name) {
+    if (const auto found = places_.find(name); found != places_.end()) {
+        return found->second;
+    }
+    const std::size_t readers = subscribers_up();
+    Result<void> well = add({.name = name});
+    if (well && (topics_.size() == 1 || topics_.back().submits())) {
+        met_at_ = Clock::now();
+        well = topics_.back().submits() ? await_leader(topics_.back()) : await_subscribers();
+    } else {
+        // Those who read the other topics are likely to want this one, and hold it only once they have joined.
+        const Clock::time_point until = Clock::now() + kMeetingTime;
+        while (well && topics_.back().joined() < readers && Clock::now() < until) {
+            well = turn(kNapMax);
+        }
+    }
+    return well ? Result(topics_.size() - 1) : well.error();
 }
 
 Result<void> Publication::turn(std::chrono::nanoseconds length, pollfd other) {

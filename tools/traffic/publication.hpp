@@ -49,7 +49,8 @@ struct PublicationOptions {
     bool timestamps = false;
     bool restore_latest = false;
     bool submit = false;
-    Duration expire_after;  ///< zero: never
+    Duration expire_after;            ///< zero: never
+    bool opens_topics_later = false;  ///< `topic` is not used; see Publication::find_or_open()
 };
 
 /// Adds --wait-for, --hold-for, --hold-limit, --history, --linger, --deliver, --submit and --expire-after, and returns
@@ -74,6 +75,9 @@ public:
     static Result<Publication> open(std::span<Session> sessions, const PublicationOptions& options, bool json,
                                     std::span<const TopicNeeds> topics, Deadline deadline);
 
+    /// Returns the topic's place in topics(). If it is new, opens it on the first session and waits for its
+    /// subscribers.
+    Result<std::size_t> find_or_open(const std::string& name);
     /// Waits for --wait-for; without it, briefly for those who are already running. A submitter waits for its leaders.
     Result<void> await_subscribers();
     /// Sleeps for up to `length`, until the engine has work or `other` is ready, and polls once.
@@ -101,6 +105,7 @@ public:
 private:
     Publication(std::span<Session> sessions, const PublicationOptions& options, int descriptor, Deadline deadline);
 
+    Result<void> add(const TopicNeeds& topic);
     Result<void> await_leader(PublishedTopic& topic);
     Result<void> await_meeting();
     Result<void> await_readers();
@@ -112,6 +117,8 @@ private:
     const PublicationOptions* options_;
     int descriptor_;  // of the first session
     Deadline deadline_;
+    PublishOptions settings_;
+    PublishedTopic::Settings watching_;
     std::vector<PublishedTopic> topics_;
     std::map<std::string_view, std::size_t> places_;  // in topics_, by name
     Clock::time_point met_at_ = Clock::now();         // the start, or the latest peer_up or subscriber_joined

@@ -61,6 +61,7 @@ void PublishedTopic::on_subscriber_event(const Event& event) {
     }
     Reader& reader = readers_[name];
     reader.handled = event.kind == Kind::subscriber_joined ? event.first - 1 : event.last;
+    reader.missed = std::max(reader.missed, event.kind == Kind::subscriber_left ? event.first : 0);
     if (event.kind != Kind::hold_expired) {
         reader.is_up = reader.is_there = event.kind == Kind::subscriber_joined;
     } else if (reader.handled < publisher_.status().sent && failure_.empty()) {
@@ -103,8 +104,11 @@ bool PublishedTopic::look() {
         const std::string name(status.peer.name());
         Reader& reader = readers_[name];
         has_moved = has_moved || (status.handled > reader.handled && holds_for(name, reader));
-        reader = {
-            .handled = status.handled, .is_there = true, .is_up = status.up, .ignored_before = reader.ignored_before};
+        reader = {.handled = status.handled,
+                  .is_there = true,
+                  .is_up = status.up,
+                  .ignored_before = reader.ignored_before,
+                  .missed = std::max(reader.missed, status.missed)};
     }
     return has_moved;
 }
@@ -120,8 +124,27 @@ bool PublishedTopic::holds_for(const std::string& name, const Reader& reader) co
 
 std::size_t PublishedTopic::complete() const {
     const std::uint64_t sent = publisher_.status().sent;
+    return static_cast<std::size_t>(std::ranges::count_if(
+        readers_, [&](const auto& entry) { return entry.second.handled == sent && missed_by(entry.second) == 0; }));
+}
+
+std::uint64_t PublishedTopic::missed_by(const Reader& reader) const {
+    return reader.missed - std::min(reader.missed, skipped_);
+}
+
+std::size_t PublishedTopic::incomplete() const {
     return static_cast<std::size_t>(
-        std::ranges::count_if(readers_, [&](const auto& entry) { return entry.second.handled == sent; }));
+        std::ranges::count_if(readers_, [this](const auto& entry) { return missed_by(entry.second) != 0; }));
+}
+
+std::string PublishedTopic::losses_text() const {
+    std::string text;
+    for (const auto& [name, reader] : readers_) {
+        if (const std::uint64_t missed = missed_by(reader); missed != 0) {
+            text += fmt::format("; '{}' has missed {} messages", name, missed);
+        }
+    }
+    return text;
 }
 
 bool PublishedTopic::is_being_read() const {

@@ -54,9 +54,12 @@ public:
     void tell_of_denial(const Event& event) const;
     /// Reads how far the subscribers are. Returns whether one for which the topic holds has moved on.
     bool look();
-    /// How many nodes have subscribed, and how many of them are known to have reached the last message.
+    /// How many nodes have subscribed, and how many of them are known to have reached the last message without a gap.
     [[nodiscard]] std::size_t joined() const { return readers_.size(); }
     [[nodiscard]] std::size_t complete() const;
+    /// How many have missed messages, apart from the numbers that were skipped. The text names them, behind a "; ".
+    [[nodiscard]] std::size_t incomplete() const;
+    [[nodiscard]] std::string losses_text() const;
     [[nodiscard]] bool knows(const std::string& subscriber) const { return readers_.contains(subscriber); }
     /// Whether one that is up has yet to reach the last message.
     [[nodiscard]] bool is_being_read() const;
@@ -83,8 +86,10 @@ private:
         bool is_there = false;
         bool is_up = false;
         std::uint64_t ignored_before = 0;
+        std::uint64_t missed = 0;
     };
 
+    [[nodiscard]] std::uint64_t missed_by(const Reader& reader) const;
     void tell_of_subscriber(const Event& event) const;
     void tell_of_journal(const Event& event) const;
     [[nodiscard]] bool is_named(const std::string& name) const;

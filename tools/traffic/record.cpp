@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <chrono>
 #include <cstdint>
+#include <cstdio>
 #include <optional>
 #include <span>
 #include <string>
@@ -56,19 +57,21 @@ struct Recording {
     }
 
     void print(const RecordOptions& options) const {
+        std::FILE* const report = options.file == "-" ? stderr : stdout;
         if (options.common.json) {
             JsonObject line = {{"messages", messages}, {"bytes", bytes}, {"cut", cut}};
             if (options.pattern) {
                 line.add({"missed", missed});
                 line.add({"rewound", rewound});
             }
-            fmt::print("{}\n", line.as_summary());
+            fmt::print(report, "{}\n", line.as_summary());
             return;
         }
-        fmt::print("{} messages of {} in total written to {}\n", messages, human_bytes(static_cast<double>(bytes)),
-                   printable(options.file));
+        fmt::print(report, "{} messages of {} in total written to {}\n", messages,
+                   human_bytes(static_cast<double>(bytes)),
+                   options.file == "-" ? "standard output" : printable(options.file));
         if (cut != 0) {
-            fmt::print("{} of them were longer than a UDP datagram and were truncated\n", cut);
+            fmt::print(report, "{} of them were longer than a UDP datagram and were truncated\n", cut);
         }
     }
 
@@ -280,7 +283,8 @@ Result<void> run(const RecordOptions& options) {
 }
 
 void bind(Command& command, RecordOptions& options) {
-    command.add_option("FILE", options.file, "the pcapng file to write; overwritten if it exists").required();
+    command.add_option("FILE", options.file, "the pcapng file to write; overwritten if it exists; -: standard output")
+        .required();
     Command source = command.add_option_group("Source", "give one of these options");
     source.add_option("--from", options.peer, "the peer whose messages to record").type_name("PEER");
     const auto take_pattern = [&options](const std::string& pattern) {

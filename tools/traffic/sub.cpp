@@ -1,5 +1,6 @@
 // `bowline sub`: topics to standard output, or into a journal.
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <climits>
 #include <cstddef>
@@ -18,16 +19,19 @@
 
 #include "bowline/topic.hpp"
 #include "tools/cli/command.hpp"
+#include "tools/output/standard_output.hpp"
 #include "tools/session/disk_thread.hpp"
 #include "tools/session/keep_polling.hpp"
 #include "tools/session/nap.hpp"
 #include "tools/session/session.hpp"
 #include "tools/support/system.hpp"
 #include "tools/traffic/fresh_batches.hpp"
+#include "tools/traffic/message_json.hpp"
 #include "tools/traffic/output_stream.hpp"
 #include "tools/traffic/pipe_positions.hpp"
 #include "tools/traffic/position_file.hpp"
 #include "tools/traffic/sub_options.hpp"
+#include "tools/traffic/sub_range.hpp"
 #include "tools/traffic/sub_record.hpp"
 #include "tools/traffic/time_text.hpp"
 #include "tools/traffic/topic_feed.hpp"
@@ -42,9 +46,26 @@ constexpr std::size_t kSubWholeBatchBytes = PIPE_BUF / 2;
 /// While the output is full, the engine still has to answer its peers.
 constexpr std::chrono::milliseconds kSubBlockedNap(2);
 
+MessageFields fields_of(const Message& message) {
+    return {.publisher = message.peer().name(),
+            .topic = message.topic(),
+            .epoch = message.epoch(),
+            .number = message.number(),
+            .key = message.key(),
+            .retires_key = message.retires_key(),
+            .is_initial_value = message.is_initial_value(),
+            .submitter = message.submitter(),
+            .submission_number = message.submission_number(),
+            .submission_time = message.submission_time(),
+            .send_time = message.send_time(),
+            .arrival_time = message.arrival_time(),
+            .bytes = message.text()};
+}
+
 /// The three fields of --times. An initial value was sent for others, so it has no latency.
 std::string times_of(const Message& message) {
-    const auto sent = message.send_time();
+    const auto submitted = message.submission_time();
+    const auto sent = submitted ? submitted : message.send_time();
     const auto arrived = message.arrival_time();
     const bool has_latency = sent && arrived && !message.is_initial_value();
     return (sent ? format_time(*sent) : "-") + ' ' + (arrived ? format_time(*arrived) : "-") + ' ' +
@@ -55,16 +76,20 @@ std::string times_of(const Message& message) {
 /// the publisher's log, and the subscriptions' positions are those of the output.
 class TopicPrinter {
 public:
-    TopicPrinter(Engine& engine, const SubOptions& options, Beginning beginning, PositionFile* file)
+    TopicPrinter(Engine& engine, const SubOptions& options, Beginning beginning, SubRange& range, PositionFile* file)
         : engine_(engine),
           options_(options),
           saves_starts_(file != nullptr && !beginning.is_resumed && beginning.number == 0),
           feed_(engine, options, std::move(beginning)),
+          range_(range),
           file_(file),
           output_(STDOUT_FILENO),
           batch_max_(file != nullptr && !file->guards_output()
                          ? kSubWholeBatchBytes
                          : std::max(kSubBatchBytes, output_.bytes_worth_collecting())) {
+        if (options.output.json_lines) {
+            feed_.report().copy_losses_to(batch_);
+        }
         if (options.conflates() && !is_on_disk(STDOUT_FILENO)) {
             output_.shrink_pipe();
             fresh_.emplace(std::chrono::nanoseconds(options.conflate_after.ns()), kSubWholeBatchBytes);
@@ -78,8 +103,9 @@ public:
             well = feed_.hold_until_stored();
             well = well ? save_positions() : well;
         }
-        while (well && (is_batch_open_ || !feed_.is_done())) {
+        while (well && (is_batch_open_ || !(feed_.is_done() || range_.is_reached()))) {
             well = is_batch_open_ ? await_output() : fresh_ ? take_fresh_batch() : take_batch();
+            well = well && !is_batch_open_ ? range_.look(feed_) : well;
         }
         const std::optional<std::vector<TopicPosition>> earlier = in_pipe_.before_lost_output(output_.written());
         if (earlier) {
@@ -88,36 +114,27 @@ public:
         }
         // After a failure the positions may be ahead of the output.
         const bool is_ahead = is_batch_open_ || earlier;
-        well = feed_.finish(well, is_ahead ? std::vector<TopicPosition>() : feed_.positions());
-        if (file_ != nullptr && !is_ahead) {
+        well = feed_.finish(well, is_ahead ? std::vector<TopicPosition>() : range_.clamp(feed_.positions()));
+        if (file_ == nullptr || !is_ahead) {
             feed_.leave();
         }
         return well;
     }
 
     void on_message(const Message& message) {
-        if (!feed_.take(message)) {
+        if (!range_.admits(message) || !feed_.take(message)) {
             return;
         }
-        if (options_.label) {
-            const fmt::format_int number(message.number());
-            batch_.append(message.peer().name()).append(" ").append(message.topic()).append(" ");
-            batch_.append(number.data(), number.size()).append(" ");
-        }
-        if (options_.times) {
-            batch_ += times_of(message);
-        }
-        batch_ += message.text();
-        if (options_.lines) {
-            batch_ += '\n';
-        }
+        options_.output.json_lines ? append_json_line(batch_, fields_of(message)) : append_plain(message);
         if (batch_.size() >= batch_max_) {
             engine_.break_poll();
         }
     }
 
     void on_event(const Event& event) {
-        feed_.on_event(event);
+        if (const std::optional<Event> part = range_.clip(event)) {
+            feed_.on_event(*part);
+        }
         has_lost_end_ = has_lost_end_ || event.kind == Event::Kind::topic_incomplete;
         if (file_ != nullptr && event.kind == Event::Kind::topic_started) {
             file_->gone_topics().on_started(std::string(event.peer.name()), std::string(event.topic()));
@@ -132,6 +149,21 @@ public:
 
 private:
     using Clock = std::chrono::steady_clock;
+
+    void append_plain(const Message& message) {
+        if (options_.output.label) {
+            const fmt::format_int number(message.number());
+            batch_.append(message.peer().name()).append(" ").append(message.topic()).append(" ");
+            batch_.append(number.data(), number.size()).append(" ");
+        }
+        if (options_.output.times) {
+            batch_ += times_of(message);
+        }
+        batch_ += message.text();
+        if (options_.output.lines || (is_on_terminal_ && !message.text().ends_with('\n'))) {
+            batch_ += '\n';
+        }
+    }
 
     /// Leaves the messages in the engine, which conflates them, until the output can take them.
     Result<void> take_fresh_batch() {
@@ -212,7 +244,7 @@ private:
 
     Result<void> close_batch() {
         if (!output_.error().empty()) {
-            return system_error("cannot write standard output: " + output_.error());
+            return output_error(output_.error_number());
         }
         if (output_.pending() != 0) {
             return {};
@@ -233,14 +265,16 @@ private:
         }
         // As in `sub | head`, whose reader leaves while no message comes.
         const bool is_closed = (*output & (POLLERR | POLLHUP)) != 0;
-        return is_closed ? system_error("cannot write standard output: its reader has gone") : Result<void>();
+        return is_closed ? output_error(EPIPE) : Result<void>();
     }
 
     Engine& engine_;
     const SubOptions& options_;
     bool saves_starts_;  // because the next run would begin elsewhere in a log that has no position
     TopicFeed feed_;
+    SubRange& range_;
     PositionFile* file_;
+    const bool is_on_terminal_ = ::isatty(STDOUT_FILENO) != 0;
     OutputStream output_;
     PipePositions in_pipe_{STDOUT_FILENO};
     std::size_t batch_max_;
@@ -289,10 +323,16 @@ Result<void> run(const SubOptions& options) {
     if (!config) {
         return config.error();
     }
-    if (Result<void> set = options.times ? config->set("arrival_times", "on") : Result<void>(); !set) {
+    if (Result<void> set =
+            options.output.times || options.output.json_lines ? config->set("arrival_times", "on") : Result<void>();
+        !set) {
         return set;
     }
     if (!options.journal.empty()) {
+        if (options.common.has_made_up_name(*config)) {
+            return usage_error(
+                "--journal needs --name, because a recorder must keep its name from one run to the next");
+        }
         return record_topics(options, *std::move(beginning), *std::move(config));
     }
     std::optional<PositionFile> file;
@@ -307,6 +347,10 @@ Result<void> run(const SubOptions& options) {
     if (!session) {
         return session.error();
     }
+    SubRange range(session->engine, options);
+    if (Result<void> prepared = range.prepare(*beginning); !prepared) {
+        return prepared;
+    }
     if (file) {
         beginning->go_on_from(under_own_name(file->positions(), session->config.name));
         if (file->has_been_saved()) {
@@ -317,7 +361,8 @@ Result<void> run(const SubOptions& options) {
             it.since = std::max(it.since, decltype(it.since)(std::chrono::nanoseconds(file->dropped_at_ns())));
         }
     }
-    Result<void> done = TopicPrinter(session->engine, options, *std::move(beginning), file ? &*file : nullptr).run();
+    Result<void> done =
+        TopicPrinter(session->engine, options, *std::move(beginning), range, file ? &*file : nullptr).run();
     session->config.replicas.empty() ? session->engine.stop()
                                      : session->engine.stop(IgnoringHandler(), linger_of(session->config));
     return done;

@@ -22,6 +22,11 @@ bool is_same_log(const TopicPosition& one, const TopicPosition& other) {
 }
 
 Result<Beginning> with_selection(Beginning beginning, const SubOptions& options) {
+    if (options.last != 0 && options.has_keys()) {
+        return usage_error(
+            "--last counts the messages of all symbols, so it excludes --key and --key-file; for the newest message of "
+            "each symbol, use --initial-values");
+    }
     if (options.initial_values && !options.has_keys()) {
         return usage_error(fmt::format(
             "--initial-values requires --key or --key-file; to begin with the newest message of every symbol, {}",
@@ -81,9 +86,10 @@ void bind_selection(Command& command, SubOptions& options, const Option& journal
 }  // namespace
 
 Result<Beginning> Beginning::of(const SubOptions& options) {
-    Beginning beginning{
-        .options = {.from = options.journal.empty() && !options.includes_closed ? From::now : From::first,
-                    .when_behind = options.when_behind}};
+    const bool ends_later = options.until.time && *options.until.time > std::chrono::system_clock::now();
+    const bool looks_back = !options.journal.empty() || options.includes_closed || options.last != 0 ||
+                            (options.until.is_given() && !ends_later);
+    Beginning beginning{.options = {.from = looks_back ? From::first : From::now, .when_behind = options.when_behind}};
     std::vector<TopicPosition>& positions = beginning.options.positions;
     unsigned general = 0;
     for (const std::string& text : options.from) {
@@ -115,6 +121,9 @@ Result<Beginning> Beginning::of(const SubOptions& options) {
             return usage_error(fmt::format("--from {}: {}", excerpt(text), fault));
         }
     }
+    if (options.until.time && beginning.options.from == From::time && *options.until.time < beginning.options.since) {
+        return usage_error("--until is earlier than --from");
+    }
     if (options.includes_closed && beginning.options.from == From::now) {
         return usage_error("--closed excludes --from now; give first, a number or a time");
     }
@@ -143,25 +152,36 @@ void bind_sub(Command& command, SubOptions& options) {
         .add_option("PATTERN", options.patterns,
                     "a topic name; `*` matches one part of a name, and a final `>` matches the rest")
         .required();
-    bind_common(command, options.common);
-    const Option lines = command.add_flag("--lines", options.lines, "write a newline after each message");
-    command.add_flag("--label", options.label, "prefix each message with its publisher, topic and sequence number")
+    bind_common_with_defaults(command, options.common);
+    const Option lines =
+        command.add_flag("--lines", options.output.lines, "write a newline after each message, as on a terminal");
+    const Option json_lines =
+        command
+            .add_flag("--json-lines", options.output.json_lines,
+                      "write each message and each gap as a line of JSON, with topic, number, key and times")
+            .excludes(lines);
+    command
+        .add_flag("--label", options.output.label, "prefix each message with its publisher, topic and sequence number")
         .needs(lines);
     command
-        .add_flag("--times", options.times,
+        .add_flag("--times", options.output.times,
                   "prefix each message with its send time, its arrival time and their difference in nanoseconds")
         .needs(lines);
-    command
-        .add_option("--from", options.from,
-                    "where to start. TIME is 09:30, '10min ago' or ISO 8601. Give one POSITION per topic log, as `sub` "
-                    "prints them when it exits")
-        .type_name("now|first|NUMBER|TIME|POSITION")
-        .default_str("now")
-        .one_each_time();
-    const Option file = command
-                            .add_option("--position-file", options.position_file,
-                                        "save the positions in this file, and resume from them")
-                            .type_name("FILE");
+    const Option from =
+        command
+            .add_option(
+                "--from", options.from,
+                "where to start. TIME is 09:30, '10min ago' or ISO 8601. Give one POSITION per topic log, as `sub` "
+                "prints them when it exits")
+            .type_name("now|first|NUMBER|TIME|POSITION")
+            .default_str("now")
+            .one_each_time();
+    const Option file =
+        command
+            .add_option("--position-file", options.position_file,
+                        "save the positions in this file, and resume from them")
+            .type_name("FILE")
+            .check([](const std::string& text) { return text == "-" ? "must name a file, not -" : ""; });
     const Option journal =
         command
             .add_option("--journal", options.journal,
@@ -169,6 +189,7 @@ void bind_sub(Command& command, SubOptions& options) {
             .type_name("DIR")
             .check([](const std::string& text) { return text.empty() ? "must name a folder" : std::string(); })
             .excludes(lines)
+            .excludes(json_lines)
             .excludes(file);
     const auto take_behind = [&options](const std::string& text) {
         const std::string word = lower_case(text);
@@ -184,15 +205,25 @@ void bind_sub(Command& command, SubOptions& options) {
                                  "messages; latest: get the newest message for each message key")
             .type_name("replay|gap|latest")
             .default_str("replay");
-    command.add_flag("--closed", options.includes_closed,
-                     "also read the topics in journals that were closed before this command started; it changes the "
-                     "default of --from to first");
+    const Option closed = command.add_flag(
+        "--closed", options.includes_closed,
+        "also read the topics in journals that were closed before this command started; it changes the "
+        "default of --from to first");
     bind_selection(command, options, journal, when_behind);
+    command
+        .add_option("--last", options.last,
+                    "start with the last N messages of each topic; with --until, those before that")
+        .type_name("N")
+        .positive()
+        .excludes(from)
+        .excludes(journal)
+        .excludes(closed);
+    options.until.bind(command).excludes(file).excludes(journal).excludes(closed);
     command.add_option("--count", options.count, "exit after this many messages").type_name("N").positive();
     command.add_flag("--until-end", options.until_end,
                      "exit when each topic that was being read is closed, or its publisher has stopped");
     add_duration(command, "--wait", options.wait,
-                 "with --until-end: how long to wait for a publisher or a leader that is down");
+                 "with --until-end, --until or --last: how long to wait for a publisher or a leader that is down");
     add_duration(command, "--timeout", options.timeout, "time limit for the whole command; 0: none");
     bind_json(command, options.common.json);
     command.footer(
@@ -200,7 +231,9 @@ void bind_sub(Command& command, SubOptions& options) {
         "the publisher rolled messages back, or if the publisher stopped while it still had messages to\n"
         "deliver. Messages that --key or --conflate-after leave out are counted, and are not a gap. A recorder\n"
         "(--journal) defaults to `--from first`, and uses the settings whose names begin with journal_.\n"
-        "A gap in an exchange's numbers is reported and counted too, but does not change the exit status.");
+        "A gap in an exchange's numbers is reported and counted too, but does not change the exit status.\n"
+        "--until now prints what is there and exits. Unless its time is still to come, --until defaults to\n"
+        "`--from first`.");
 }
 
 }  // namespace bowline::tools

@@ -8,8 +8,17 @@
 #include "bowline/topic.hpp"
 #include "tools/cli/command_line.hpp"
 #include "tools/cli/options.hpp"
+#include "tools/traffic/until.hpp"
 
 namespace bowline::tools {
+
+/// How `bowline sub` writes a message.
+struct SubOutput {
+    bool lines = false;
+    bool json_lines = false;
+    bool label = false;
+    bool times = false;
+};
 
 /// The command line of `bowline sub`.
 struct SubOptions {
@@ -24,9 +33,9 @@ struct SubOptions {
     std::string position_file;
     std::string journal;      ///< a recorder's folder
     std::uint64_t count = 0;  ///< 0: no limit
-    bool lines = false;
-    bool label = false;
-    bool times = false;
+    std::uint64_t last = 0;   ///< 0: as --from says
+    Until until;
+    SubOutput output;
     bool until_end = false;
     bool includes_closed = false;
     Duration wait = Duration::s(10);

@@ -31,6 +31,13 @@ std::string json_about_log(const char* name, const Event& event, const nlohmann:
 
 }  // namespace
 
+void SubReport::add_loss(const std::string& json_line, const std::string& text) {
+    lines_ += json_ ? json_line : text;
+    if (output_ != nullptr) {
+        *output_ += json_line;
+    }
+}
+
 void SubReport::started(const Event& event, std::uint64_t first, bool replaces) {
     const std::string epoch = fmt::format("{:016x}", event.last);
     lines_ += json_
@@ -42,17 +49,15 @@ void SubReport::started(const Event& event, std::uint64_t first, bool replaces) 
 void SubReport::gap(const Event& event, std::uint64_t first, std::uint64_t last) {
     ++gaps_;
     missed_ += last - first + 1;
-    lines_ +=
-        json_ ? json_about_log("topic_gap", event, {{"first", first}, {"last", last}})
-              : fmt::format("gap: messages {}..{} of '{}' from '{}'\n", first, last, event.topic(), event.peer.name());
+    add_loss(json_about_log("topic_gap", event, {{"first", first}, {"last", last}}),
+             fmt::format("gap: messages {}..{} of '{}' from '{}'\n", first, last, event.topic(), event.peer.name()));
 }
 
 void SubReport::rewound(const Event& event) {
     taken_back_ += event.last - event.first + 1;
-    lines_ +=
-        json_ ? json_about_log("topic_rewound", event, {{"first", event.first}, {"last", event.last}})
-              : fmt::format("rewound: messages {}..{} of '{}' from '{}' are lost there, and their numbers come again\n",
-                            event.first, event.last, event.topic(), event.peer.name());
+    add_loss(json_about_log("topic_rewound", event, {{"first", event.first}, {"last", event.last}}),
+             fmt::format("rewound: messages {}..{} of '{}' from '{}' are lost there, and their numbers come again\n",
+                         event.first, event.last, event.topic(), event.peer.name()));
 }
 
 void SubReport::deferred(const Event& event, std::uint64_t first) {
@@ -68,7 +73,7 @@ void SubReport::ended(const Event& event) {
 }
 
 void SubReport::incomplete(const Event& event) {
-    lines_ += json_ ? json_about_log(event.name(), event, {{"first", event.first}}) : describe(event) + '\n';
+    add_loss(json_about_log(event.name(), event, {{"first", event.first}}), describe(event) + '\n');
 }
 
 void SubReport::values_complete(const Event& event) {
@@ -86,6 +91,9 @@ void SubReport::ingest_failed(const Event& event) {
 void SubReport::ingest_notice(const Event& event, bool is_logged) {
     const std::string line = ingests_.add(event, event.peer.name(), event.topic(), json_);
     lines_ += json_ || !is_logged ? line + '\n' : "";
+    if (output_ != nullptr) {
+        *output_ += IngestTally().add(event, event.peer.name(), event.topic(), true) + '\n';
+    }
 }
 
 void SubReport::refused(const Event& event) {

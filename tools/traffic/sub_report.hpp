@@ -28,6 +28,10 @@ public:
 
     explicit SubReport(bool json) : json_(json) {}
 
+    /// From now on, whatever says that messages are missing or are taken back is also appended to `output`, as a line
+    /// of JSON.
+    void copy_losses_to(std::string& output) { output_ = &output; }
+
     /// `replaces`: an earlier log of this publisher and topic had been read.
     void started(const Event& event, std::uint64_t first, bool replaces);
     void gap(const Event& event, std::uint64_t first, std::uint64_t last);
@@ -59,7 +63,10 @@ public:
     [[nodiscard]] std::uint64_t taken_back() const { return taken_back_; }
 
 private:
+    void add_loss(const std::string& json_line, const std::string& text);
+
     bool json_;
+    std::string* output_ = nullptr;
     std::string lines_;
     std::uint64_t gaps_ = 0;
     std::uint64_t missed_ = 0;

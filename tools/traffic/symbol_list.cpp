@@ -78,7 +78,7 @@ Result<void> SymbolList::add_file(const std::string& path) {
     const auto refusal = [&](const std::string& why) {
         return usage_error(fmt::format("--key-file {}: {}", excerpt(path), why));
     };
-    const std::unique_ptr<std::FILE, CloseSymbolFile> file(std::fopen(path.c_str(), "re"));
+    const std::unique_ptr<std::FILE, CloseSymbolFile> file(std::fopen(path == "-" ? "/dev/stdin" : path.c_str(), "re"));
     if (!file) {
         return refusal("cannot read it: " + explain_errno(errno));
     }

@@ -51,7 +51,8 @@ nlohmann::ordered_json subscribers_json(const ListedTopic& topic) {
                         {"up", it.up},
                         {"holds", it.holds},
                         {"blocks", it.blocks},
-                        {"replays", it.replays}});
+                        {"replays", it.replays},
+                        {"missed", it.missed}});
     }
     return list;
 }
@@ -100,17 +101,25 @@ std::string TopicListReport::text(bool with_subscribers) const {
     if (has_replicas) {
         titles.insert(titles.end(), {"LEADER", "REPLICAS"});
     }
+    const bool has_losses = std::ranges::any_of(rows_, [](const Row& row) {
+        return std::ranges::any_of(row.topic->subscribers, [](const ListedSubscriber& it) { return it.missed != 0; });
+    });
+    if (has_losses) {
+        titles.insert(titles.end(), {"MAX-MISSED", "MISSED-BY"});
+    }
     Table table(std::move(titles));
     for (const Line& line : lines()) {
         const Row& row = *line.shown;
         const ListedTopic& topic = *row.topic;
         std::map<std::string, std::uint64_t> lags;  // two replicas can list a subscriber that is moving
         std::string replicas;
+        ListedSubscriber worst;
         for (const Row* const part : line.rows) {
             replicas += (replicas.empty() ? "" : ",") + part->node->name;
             for (const ListedSubscriber& it : part->topic->subscribers) {
                 std::uint64_t& lag = lags.emplace(it.name, it.lag).first->second;
                 lag = std::min(lag, it.lag);
+                worst = it.missed > worst.missed ? it : worst;
             }
         }
         const auto slowest = std::ranges::max_element(lags, {}, [](const auto& it) { return it.second; });
@@ -128,17 +137,21 @@ std::string TopicListReport::text(bool with_subscribers) const {
             cells.push_back(topic.role == ListedTopic::Role::leader ? row.node->name : "");
             cells.push_back(is_replicated(topic) ? replicas : "");
         }
+        if (has_losses) {
+            cells.insert(cells.end(), {std::to_string(worst.missed), worst.name});
+        }
         table.add(std::move(cells));
     }
     return table.empty() ? "" : table.text() + (with_subscribers ? subscribers_table() : "");
 }
 
 std::string TopicListReport::subscribers_table() const {
-    Table table({"TOPIC", "PUBLISHER", "SUBSCRIBER", "UP", "HANDLED", "LAG", "HOLDS", "BLOCKS", "REPLAYS"});
+    Table table({"TOPIC", "PUBLISHER", "SUBSCRIBER", "UP", "HANDLED", "LAG", "HOLDS", "BLOCKS", "REPLAYS", "MISSED"});
     for (const Row& row : rows_) {
         for (const ListedSubscriber& it : row.topic->subscribers) {
             table.add({row.topic->name, row.node->name, it.name, yes_or_no(it.up), std::to_string(it.handled),
-                       std::to_string(it.lag), yes_or_no(it.holds), yes_or_no(it.blocks), yes_or_no(it.replays)});
+                       std::to_string(it.lag), yes_or_no(it.holds), yes_or_no(it.blocks), yes_or_no(it.replays),
+                       std::to_string(it.missed)});
         }
     }
     return table.empty() ? "" : '\n' + table.text();

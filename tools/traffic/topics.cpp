@@ -1,5 +1,6 @@
 // `bowline topics`: the topics of all nodes, without reading them.
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <cstdio>
 #include <string>
@@ -12,6 +13,7 @@
 #include "bowline/topic_list.hpp"
 #include "tools/cli/command.hpp"
 #include "tools/output/standard_error.hpp"
+#include "tools/output/standard_output.hpp"
 #include "tools/session/nap.hpp"
 #include "tools/session/session.hpp"
 #include "tools/traffic/topic_list_report.hpp"
@@ -109,7 +111,7 @@ Result<void> print_topic_list(const TopicListReport& report, const TopicsOptions
         text = ::isatty(STDOUT_FILENO) != 0 ? kClearScreen + text : text + '\n';
     }
     if (std::fwrite(text.data(), 1, text.size(), stdout) != text.size() || std::fflush(stdout) != 0) {
-        return system_error("cannot write standard output");
+        return output_error(errno);
     }
     for (const std::string& problem : options.common.json ? std::vector<std::string>() : report.problems()) {
         say("bowline topics: {}\n", problem);
@@ -152,14 +154,15 @@ void bind_topics(Command& command, TopicsOptions& options) {
         .add_option("PATTERN", options.pattern,
                     "list only these topics; `*` matches one part of a name, and a final `>` matches the rest")
         .default_str(">");
-    bind_common(command, options.common);
+    bind_common_with_defaults(command, options.common);
     command.add_flag("--subscribers", options.subscribers, "also print a line for each subscriber of each topic");
     command.add_flag("--watch", options.watch, "print a new list after every interval, until interrupted");
     add_duration(command, "--interval", options.interval, "the time over which rates are measured");
     add_duration(command, "--timeout", options.timeout, "how long to wait for the peers to come up and to answer");
     bind_json(command, options.common.json);
     command.footer(
-        "The command joins as a node, so it needs a name of its own, and the publishers must accept it as a peer.\n"
+        "If subscribers have missed messages, the column MISSED-BY names the one that has missed most.\n"
+        "The command joins as a node, so the publishers must accept its name as that of a peer.\n"
         "It reads no messages, and is not a subscriber. Without --watch, it exits with 1 if topics may be\n"
         "missing because a peer is down, has not answered or runs version 0.3.0, or if it has found no peer.");
 }
@@ -167,7 +170,8 @@ void bind_topics(Command& command, TopicsOptions& options) {
 }  // namespace
 
 void add_topics(Command& root, Run& chosen) {
-    add_command<TopicsOptions>(root, chosen, "topics", "list the topics of all nodes, with rates, subscribers and lag",
+    add_command<TopicsOptions>(root, chosen, "topics",
+                               "list the topics of all nodes, with rates, subscribers, lag and missed messages",
                                bind_topics, run_topics);
 }
 

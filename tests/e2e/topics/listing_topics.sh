@@ -62,14 +62,15 @@ seq 3 >&4
 watched 'answer["complete"] and states == dict.fromkeys(["feed", "gateway", "idle", "screen"], "answered")
     and len(topics) == 2 and topics["orders"]["journal"]["synced"] == 3 and topics["orders"]["subscribers"] == []
     and topics[odd]["journal"] is None and topics[odd]["subscribers"] == [
-        {"name": "screen", "handled": 10, "lag": 0, "up": True, "holds": False, "blocks": False, "replays": False}]'
+        {"name": "screen", "handled": 10, "lag": 0, "up": True, "holds": False, "blocks": False, "replays": False,
+         "missed": 0}]'
 
 step "the tables, and a pattern"
 peers=(--peer feed --peer gateway --peer screen --peer idle --timeout 1min)
 list "${peers[@]}" --subscribers || fail "the list is incomplete: $(cat "$work/complaints")"
 has_line "$odd feed 10 0 1 0 - - -"
 has_line "orders gateway 3 0 0 - - writing 0"
-has_line "$odd feed screen yes 10 0 no no no"
+has_line "$odd feed screen yes 10 0 no no no 0"
 list "${peers[@]}" --json 'md.*' || fail "the list is incomplete: $(cat "$work/list")"
 is_true "$work/list" 'list(topics) == [odd] and answer["kind"] == "summary"' || fail "wrong: $(cat "$work/list")"
 

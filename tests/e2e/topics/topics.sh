@@ -77,7 +77,8 @@ fails late 1 "^gap: messages 7\.\."
 step "an output that is closed, full or not read ends sub"
 to_head() { (by_name "$@") | head -n 1; }
 start late to_head late sub md.xnas --lines --from $((total - 1))
-fails late 1 "cannot write standard output"
+fails late 1 '^received '
+! says late '^bowline sub: ' || fail "sub complains that its reader has left"
 to_full() { by_name "$@" >/dev/full; }
 start late to_full late sub md.xnas --from first --position-file "$work/full.place"
 fails late 1 "cannot write standard output: No space"
@@ -88,7 +89,8 @@ input=$work/ticks start feed by_name feed pub md.xnas --lines --stay --json
 # The shell reads byte by byte, so all but two lines stay in the pipe.
 to_two_lines() { (by_name "$@") | { read -r _ && read -r _; }; }
 start late to_two_lines late sub md.xnas --lines --from first --position-file "$work/pipe.place"
-fails late 1 "cannot write standard output"
+fails late 1 '^received '
+! says late '^bowline sub: ' || fail "sub complains that its reader has left"
 ! has_passed pipe 3 || fail "the position is ahead of what has left the pipe"
 subscribe_slowly stuck by_name stuck sub md.xnas --from first
 await_number stuck 1

@@ -39,9 +39,9 @@ TEST(TopicListReport, TheTableNamesTheSlowestSubscriber) {
               "TOPIC  PUBLISHER  SENT  MSGS/S  SUBSCRIBERS  MAX-LAG  SLOWEST  JOURNAL  UNSYNCED\n"
               "md     feed         10       -            2        8  slow     full            6\n"
               "\n"
-              "TOPIC  PUBLISHER  SUBSCRIBER  UP   HANDLED  LAG  HOLDS  BLOCKS  REPLAYS\n"
-              "md     feed       fast        yes        9    1  no     no      no\n"
-              "md     feed       slow        no         2    8  yes    no      no\n");
+              "TOPIC  PUBLISHER  SUBSCRIBER  UP   HANDLED  LAG  HOLDS  BLOCKS  REPLAYS  MISSED\n"
+              "md     feed       fast        yes        9    1  no     no      no            0\n"
+              "md     feed       slow        no         2    8  yes    no      no            0\n");
 }
 
 TEST(TopicListReport, EveryNodeWithoutAnAnswerIsNamedWithTheReason) {

@@ -1,0 +1,114 @@
+#include "tools/traffic/message_sender.hpp"
+
+#include <chrono>
+#include <optional>
+#include <span>
+#include <string_view>
+
+#include <fmt/format.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include "tools/cli/errors.hpp"
+#include "tools/output/json_object.hpp"
+#include "tools/output/standard_error.hpp"
+#include "tools/session/nap.hpp"
+#include "tools/traffic/input_blocks.hpp"
+#include "tools/traffic/topic_limits.hpp"
+#include "tools/traffic/topic_text.hpp"
+
+namespace bowline::tools {
+
+Result<void> MessageSender::send(std::size_t place, const ParsedLine& message, const char* source,
+                                 std::uint64_t number) {
+    const Publisher publisher = publication_.topics()[place].publisher();
+    const Result<SendStatus> status =
+        publication_.send_at(Publication::Clock::now() + pace_.time_to_next(), publisher, message.key,
+                             std::as_bytes(std::span(message.bytes)), {}, message.retires_key);
+    if (!status) {
+        return status.error();
+    }
+    if (*status != SendStatus::accepted) {
+        const bool fits_topic = message.bytes.size() <= publisher.message_max();
+        return system_error(
+            fmt::format("{} {} was refused: {}", source, number,
+                        *status == SendStatus::too_many_keys ? "the topic has no room for another key; raise --keys-max"
+                        : *status != SendStatus::too_large
+                            ? publisher.explain(*status, message.bytes.size())
+                            : fmt::format("its {} bytes are too many; raise {}", message.bytes.size(),
+                                          message.key && fits_topic ? "--keyed-message-max" : "--history")));
+    }
+    pace_.count();
+    bytes_.resize(publication_.topics().size());
+    bytes_[place] += message.bytes.size();
+    return {};
+}
+
+Result<void> MessageSender::send_one(const std::string& message, bool is_keyed) {
+    return send(0, {.bytes = message, .key = is_keyed ? std::optional(key_of_line(message)) : std::nullopt}, "message",
+                1);
+}
+
+Result<void> MessageSender::take_line(const ParsedLine& line, bool names_topic, std::uint64_t number) {
+    if (line.kind == ParsedLine::Kind::other) {
+        return {};
+    }
+    if (const Result<void> valid = names_topic ? check_topic_name(line.topic) : Result<void>(); !valid) {
+        return system_error(fmt::format("line {} of standard input: {}; correct its 'topic', or give TOPIC", number,
+                                        valid.error().message));
+    }
+    const Result<std::size_t> place = names_topic ? publication_.find_or_open(line.topic) : std::size_t{0};
+    if (!place) {
+        return place.error();
+    }
+    if (line.kind == ParsedLine::Kind::message) {
+        return send(*place, line, "line", number);
+    }
+    missed_ += line.missed;
+    const std::string_view topic = publication_.topics()[*place].publisher().name();
+    const JsonObject event = {{"event", "input_gap"}, {"topic", topic}, {"line", number}, {"missed", line.missed}};
+    say("{}\n",
+        json_ ? event.as_event()
+              : fmt::format("gap: line {} says that {} messages of '{}' are missing", number, line.missed, topic));
+    return publication_.skip(*place, line.missed);
+}
+
+Result<void> MessageSender::send_json_lines(const PublicationOptions& options) {
+    // JSON takes up to six bytes for one of the message.
+    const std::size_t line_max = 6 * topic_message_max(options.history) + 4096;
+    InputBlocks input(STDIN_FILENO, InputBlocks::Cut::lines, line_max,
+                      "too long for any message of this topic; raise --history");
+    const bool names_topic = publication_.topics().empty();
+    Result<void> well;
+    for (std::uint64_t number = 0; well;) {
+        const InputBlocks::State state = input.next();
+        if (state == InputBlocks::State::waiting) {
+            well = publication_.turn(kNapMax, {STDIN_FILENO, POLLIN, 0});
+            continue;
+        }
+        if (state != InputBlocks::State::ready) {
+            return state == InputBlocks::State::end ? well : system_error(input.error());
+        }
+        ++number;
+        const std::string_view text = without_padding(
+            {static_cast<const char*>(static_cast<const void*>(input.block().data())), input.block().size()});
+        const Result<ParsedLine> line = text.empty() ? ParsedLine() : parse_json_line(text);
+        well = line ? take_line(*line, names_topic, number)
+                    : system_error(fmt::format("line {} of standard input {}", number, line.error().message));
+        constexpr std::uint64_t kLinesPerTurn = 256;  // lines without a message would never poll
+        well = well && number % kLinesPerTurn == 0 ? publication_.turn() : well;
+    }
+    return well;
+}
+
+std::vector<std::uint64_t> MessageSender::bytes() const {
+    std::vector<std::uint64_t> all = bytes_;
+    all.resize(publication_.topics().size());
+    return all;
+}
+
+Result<void> MessageSender::verdict() const {
+    return missed_ == 0 ? Result<void>() : system_error(fmt::format("{} messages are missing from the input", missed_));
+}
+
+}  // namespace bowline::tools
