@@ -45,7 +45,8 @@ endif
 # Enforce layering: each layer has its own include path, with one symlink per layer it may use. Any other include fails
 # to resolve.
 layer_paths = {}
-foreach layer : ['processor', 'os', 'protocol', 'journal', 'dataplane', 'control', 'topics', 'poll', 'sim', 'engine', 'testing']
+foreach layer : ['processor', 'os', 'protocol', 'journal', 'dataplane', 'control', 'topics', 'poll', 'sim', 'engine', 'testing',
+  'python']
   dir = meson.current_build_dir() / 'layers' / layer
   run_command('sh', '-c', 'mkdir -p "$1" && ln -sfn "$2" "$1/$3"', 'sh', dir, meson.current_source_dir() / layer, layer,
     check: true)
@@ -158,6 +159,8 @@ if prometheus.found() and not (cpp.has_header('prometheus/civetweb.h', dependenc
     or cpp.has_header('civetweb.h', dependencies: prometheus, required: get_option('metrics')))
   prometheus = dependency('', required: false)
 endif
+python_headers = dependency('python3', version: '>=3.10', method: 'pkg-config', include_type: 'system',
+  required: get_option('python').disable_auto_if(meson.is_subproject()))
 
 # What is left out although no option says so. ./run shows missing.txt, and looks again while it is not empty.
 missing = []
@@ -172,6 +175,9 @@ foreach name, feature : {
     missing += feature[1]
   endif
 endforeach
+if not python_headers.found() and get_option('python').auto() and not meson.is_subproject()
+  missing += 'This build has no extension module for the Python package, which needs the headers of Python 3.10 or later.'
+endif
 
 has_command = get_option('command').enabled() or (get_option('command').auto() and not meson.is_subproject())
 has_tests = has_command and get_option('tests')
@@ -195,6 +201,7 @@ subdir('journal')
 subdir('dataplane')
 subdir('control')
 subdir('topics')
+subdir('python')
 subdir('engine')
 subdir('sim')
 subdir('testing')

@@ -270,7 +270,8 @@ shared_lib = shared_library('bowline', 'compat/released_layouts.cpp', 'compat/re
   # It stays after dlclose(): a name lookup that hangs outlives its engine, and DPDK's threads outlive them all.
   # The C API calls the exported C++ functions for each message, and does so without the procedure linkage table.
   link_args: ['-Wl,--version-script=' + library_map, '-Wl,-z,nodelete', '-Wl,-Bsymbolic-functions'],
-  link_depends: library_map,
+  # The module is not linked in. But whoever builds the library can then use the Python package from the tree with it.
+  link_depends: [library_map, python_module],
   dependencies: library_deps,
   version: soversion + '.0.0',
   soversion: soversion,

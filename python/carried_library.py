@@ -13,7 +13,7 @@ import shutil
 import subprocess
 
 TREE = pathlib.Path(__file__).resolve().parents[1]
-SMALL = ["-Ddpdk=disabled", "-Detcd=enabled", "-Dmetrics=disabled", "-Dcommand=disabled"]
+SMALL = ["-Ddpdk=disabled", "-Detcd=enabled", "-Dmetrics=disabled", "-Dcommand=disabled", "-Dpython=disabled"]
 # Every machine that takes a manylinux wheel has these, and a process can have only one of each.
 OF_THE_SYSTEM = re.compile(r"(ld-linux.*|lib(c|m|dl|rt|pthread|resolv|gcc_s|stdc\+\+|z))\.so")
 ADVICE = ("To build the library, run `./run deps` in the tree. For a wheel that uses an installed libbowline1, set "

@@ -1,4 +1,4 @@
-"""Puts the library into the wheel. pyproject.toml has the rest."""
+"""Puts the extension module and the library into the wheel. pyproject.toml has the rest."""
 
 import importlib
 import os
@@ -9,15 +9,14 @@ from typing import Any
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 import carried_library  # noqa: E402
+import native_module  # noqa: E402
 
 setuptools: Any = importlib.import_module("setuptools")  # it has no types
 LIBRARY = carried_library.Source()
+HAS_MODULE = LIBRARY.is_wanted or not native_module.lacking()  # otherwise it uses that of the installed library
 
 
 class Distribution(setuptools.Distribution):  # type: ignore[misc]
-    def has_ext_modules(self) -> bool:
-        return LIBRARY.is_wanted
-
     def get_command_class(self, command: str) -> Any:
         """The class of `bdist_wheel` has moved from one package to another, so it is not imported."""
         base = super().get_command_class(command)
@@ -33,13 +32,18 @@ class BuildPy:
         shutil.rmtree(package, ignore_errors=True)  # of an earlier build
         super().run()  # type: ignore[misc]
         if LIBRARY.is_wanted:
+            native_module.check_tools()  # before the long build
             carried_library.carry(LIBRARY.path(), package / "lib")
 
 
 class Wheel:
     def get_tag(self) -> tuple[str, str, str]:
-        """ctypes loads the library, so one wheel serves every Python."""
-        return "py3", "none", carried_library.platform_tag() if LIBRARY.is_wanted else "any"
+        """With the stable ABI, one wheel serves every Python."""
+        if not HAS_MODULE:
+            return "py3", "none", "any"
+        python, abi = ("cp310", "abi3") if native_module.HAS_STABLE_ABI else super().get_tag()[:2]  # type: ignore[misc]
+        return python, abi, carried_library.platform_tag()
 
 
-setuptools.setup(distclass=Distribution)
+setuptools.setup(distclass=Distribution,
+                 ext_modules=[setuptools.Extension(**native_module.description())] if HAS_MODULE else [])

@@ -14,6 +14,7 @@ from ._journal_items import (GapCause, JournalFeedEvent, JournalGap, JournalInge
 from ._journal_logs import JournalEpoch, JournalLog, JournalState, list_journal
 from ._journal_merge import MergedGap, MergedJournalReader, MergedMessage, MergedRewound
 from ._journal_reader import JournalReader
+from ._journal_table import journal_to_arrow, journal_to_pandas
 from ._library import library_path, steady_time_ns, system_time_ns, version
 from ._members import Member, View, ViewMember
 from ._peer import Peer
@@ -40,5 +41,5 @@ __all__ = ["BackPressured", "Change", "Claim", "Closed", "Config", "Configuratio
            "Report", "Request", "RequestFailed", "RequestTimedOut", "Sender", "SubscriberStatus", "Subscription",
            "TooLarge", "TooManyKeys", "TopicEvent", "TopicMessage", "TopicPosition", "View", "ViewMember", "Waker",
            "library_path", "Snapshot", "SubmitterStatus", "SubscriptionStatus", "symbol_key",
-           "steady_time_ns", "system_time_ns",
+           "steady_time_ns", "system_time_ns", "journal_to_arrow", "journal_to_pandas",
            "check_topic_name", "check_topic_pattern", "list_journal", "topic_matches", "version"]

@@ -6,7 +6,7 @@ from collections.abc import Callable
 
 from ._errors import RequestFailed
 
-REQUEST_MARK, REPLY_MARK = b"\xffBLQ", b"\xffBLR"
+REQUEST_MARK = b"\xffBLQ"
 HEADER_BYTES = 12
 
 
@@ -41,19 +41,11 @@ class Calls:
 
     def __init__(self) -> None:
         self.open: dict[int, Call] = {}
-        self.is_used = False  # until then the program gets even what looks like a reply
 
-    def add(self, call: Call) -> None:
-        self.is_used = True
-        self.open[call.id] = call
-
-    def on_message(self, peer: int, head: bytes, body: Callable[[], bytes]) -> bool:
-        """Whether it is a reply, even a late one."""
-        number = id_in(head, REPLY_MARK)
-        if number is not None and (call := self.open.get(number)) and call.peer == peer:
-            call.reply = body()
+    def on_reply(self, peer: int, call_id: int, body: bytes) -> None:
+        if (call := self.open.get(call_id)) and call.peer == peer:
+            call.reply = body
             self._end(call)
-        return number is not None
 
     def on_undelivered(self, peer: int, first: int, last: int, uncertain: bool) -> None:
         for call in [*self.open.values()]:

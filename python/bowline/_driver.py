@@ -7,12 +7,13 @@ import math
 from collections import OrderedDict
 from collections.abc import Callable
 from contextlib import suppress
-from ctypes import c_void_p
-from typing import Protocol, TypeVar
+from typing import TYPE_CHECKING, Protocol, TypeVar
 
 from ._deadline import TICK, Deadline
 from ._errors import CLOSED_ADVICE, BackPressured, Closed, Held
-from ._inbox import Inbox
+
+if TYPE_CHECKING:
+    from . import _native
 
 T = TypeVar("T")
 
@@ -20,8 +21,7 @@ T = TypeVar("T")
 class DrivenLane(Protocol):
     """What a Driver needs of the Lane that owns it."""
 
-    handle: c_void_p | None
-    inbox: Inbox
+    native: _native.Lane
     claims: set[int]
     has_ended_text: str
     longest_sleep: float
@@ -108,9 +108,9 @@ class Driver:
                 self._loop.add_reader(self._descriptor, self._on_readable)
                 self.is_watching = True
             except OSError:
-                if self._lane.handle is not None:
+                if self._lane.native.handle is not None:
                     raise
-            if self._lane.handle is None:  # a signal handler has stopped the engine meanwhile
+            if self._lane.native.handle is None:  # a signal handler has stopped the engine meanwhile
                 self.close()
 
     def wake(self) -> None:
@@ -125,12 +125,12 @@ class Driver:
             self._loop.call_soon_threadsafe(self._on_wake_due)
             self._is_wake_due = True
 
-    async def await_items(self, timeout: float) -> None:
-        """Returns after the next turn. With items unread it only lets the other tasks run."""
+    async def await_items(self, timeout: float, queue: int) -> None:
+        """Returns after the next turn. With items unread in `queue` it only lets the other tasks run."""
         reader = self.sleeper()
         self._readers.add(reader)
         try:
-            if self._lane.inbox.oldest():
+            if self._lane.native.has_unread(queue):
                 await asyncio.sleep(0)
             else:
                 await reader.sleep(timeout)
@@ -184,7 +184,7 @@ class Driver:
             self.turn()
 
     def _on_readable(self) -> None:
-        if self._lane.reads_ahead() or not self._lane.inbox.has_unread_messages():
+        if self._lane.reads_ahead() or not self._lane.native.has_unread_messages:
             self._turn_unless_stopped()
         elif self._readers:
             self.wake()

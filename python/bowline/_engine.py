@@ -2,9 +2,9 @@
 
 from __future__ import annotations
 
-import ctypes
 import itertools
 import os
+import sys
 from collections.abc import Iterable, Mapping
 from contextlib import suppress
 from ctypes import byref
@@ -15,7 +15,6 @@ from ._config import Change, Config, apply_config
 from ._deadline import TICK, Deadline
 from ._errors import Closed
 from ._group import Group
-from ._interrupts import MAY_DROP_RESULTS
 from ._health import Health, read_health
 from ._items import Down, Event, EventKind, Message
 from ._keys import Value
@@ -62,8 +61,6 @@ class Engine(Receiver):
         self._shared = Shared(new_node())
         self._node = node = self._shared.node
         super().__init__(node, Peers(self._shared))
-        self._handler = ctypes.c_void_p(node.library.bowline_batch_handler(node.inbox.batch))
-        self._heeds_stop = False
         self._publishers: list[Publisher] = []  # that a stop may have to wait for
         self._publishers_kept = 0
         try:
@@ -135,6 +132,8 @@ class Engine(Receiver):
                   include_closed_topics: bool = False) -> Subscription:
         """Has the messages of every topic that matches handed out, whoever publishes it, now or later.
 
+        They come from the engine, until you begin an `async for` over the subscription.
+
         In `pattern` a part `*` stands for one part, and a last part `>` for one or more. A log that is older than the
         subscription is read from its place in `positions`, else from `start`. A reader that is too slow is served from
         the publisher's journal. Without one, or with "gap", it gets a TOPIC_GAP; with "latest" it gets the newest
@@ -152,7 +151,7 @@ class Engine(Receiver):
         With `include_closed_topics`, it also gets the topics in journals that were closed before it was made. That
         needs another `start` than "now".
         """
-        return Subscription(self._shared, pattern, start, when_behind, positions, hold_until_stored, keys,
+        return Subscription(self._shared, self._peers, pattern, start, when_behind, positions, hold_until_stored, keys,
                             initial_values, conflate_after, report_initial_values, include_closed_topics)
 
     def save_snapshot(self, position: TopicPosition, state: Data) -> None:
@@ -197,8 +196,7 @@ class Engine(Receiver):
 
     def stop_requested(self) -> bool:
         """Whether an operator has said `bowline ctl stop`, which is refused until this, or a loop, has asked once."""
-        self._heeds_stop = True
-        return bool(self._node.library.bowline_engine_stop_requested(self._node.enter()))
+        return self._node.stop_requested()
 
     def reload(self, file: Config | str | os.PathLike[str] | None = None, /, *,
                peers: Mapping[str, str] | None = None, public_keys: Mapping[str, str | None] | None = None,
@@ -247,10 +245,8 @@ class Engine(Receiver):
 
         If a signal handler raises, the next stop() returns them.
         """
-        self._node.stop(self._handler, linger)
-        if MAY_DROP_RESULTS:
-            return self._watched_list(self._lane.inbox.unread()).result
-        return [*self._all_unread()]
+        self._node.stop(True, linger)
+        return self._reader[sys.maxsize]
 
     async def stop_async(self, linger: float = LINGER) -> list[Message | Event]:
         """Like stop(), while other tasks run. If it is cancelled, the engine goes on."""
@@ -270,10 +266,3 @@ class Engine(Receiver):
                     return min(left, LINGER) if self._publishers or node.readings else left
                 await node.drive().sleeper().sleep(min(left, TICK))
         return deadline.left()
-
-    def _begin_loop(self) -> None:
-        with suppress(Closed):
-            self.stop_requested()
-
-    def _is_asked_to_stop(self) -> bool:
-        return self._heeds_stop and self.stop_requested()

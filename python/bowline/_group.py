@@ -2,10 +2,10 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Iterable
 from typing import Protocol
 
-from ._interrupts import MAY_DROP_RESULTS
 from ._items import Event, Message
 from ._node import GroupLane, Node
 from ._peer import Peer
@@ -51,6 +51,4 @@ class Group(Receiver):
     def close(self) -> list[Message | Event]:
         """Returns the peers to the engine, with their unread items. Only those that were read ahead come from here."""
         self._group.close()
-        if MAY_DROP_RESULTS:
-            return self._watched_list(self._lane.inbox.unread()).result
-        return [*self._all_unread()]
+        return self._reader[sys.maxsize]

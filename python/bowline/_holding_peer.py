@@ -6,9 +6,7 @@ the program. So the package goes on refusing until a loop has drawn that report,
 
 from __future__ import annotations
 
-import copy
 from collections.abc import Callable, Iterable
-from operator import length_hint
 from typing import NoReturn, TypeVar
 
 from ._claim import Claim
@@ -37,10 +35,14 @@ class HoldingPeer(Peer):
 
         return Claim(self, size, try_claim, lib.bowline_peer_commit, lib.bowline_peer_abandon)
 
-    def _senders(self) -> tuple[Callable[..., int], Callable[..., int]]:
-        send, send_batch = super()._senders()
-        # The program's iterator may make a call that waits.
-        return lambda *arguments: BACK_PRESSURED if self._has_unread_report() else send(*arguments), send_batch
+    def _drawn_sender(self) -> Callable[[list[Data]], int]:
+        send = super()._drawn_sender()
+
+        def send_unless_held(drawn: list[Data]) -> int:
+            self._check_hold()  # the program's iterator may make a call that waits
+            return send(drawn)
+
+        return send_unless_held
 
     def _for_waiting(self, send: Callable[[], T]) -> Callable[[], T]:
         self._check_hold()
@@ -55,15 +57,15 @@ class HoldingPeer(Peer):
         try:
             return send()
         except BackPressured:
-            if not lane.holds_back or lane.probe_hold(self._handle) != BACK_PRESSURED:
+            if not lane.native.holds_back or lane.probe_hold(self._handle) != BACK_PRESSURED:
                 raise
         self._refuse()  # the report lies behind unread messages, so no turn collects it
 
     def _has_unread_report(self) -> bool:
         if (report := self._node.inbox.holds.get(self._handle)) is None:
             return False
-        found, position = report
-        return (length_hint(found[0]) != 0 and position in copy.copy(found[0])) or self._lane().is_in_list(found)
+        lane, serial = report
+        return lane.is_unread(serial) or (lane is self._lane().native and lane.is_in_list(serial))
 
     def _check_hold(self) -> None:
         if self._has_unread_report():

@@ -4,7 +4,7 @@ Python 3.14 runs handlers between an __enter__ that is written in C and the body
 
 Python 3.10 runs them after a function has returned and before its caller has stored the result. The exception then
 frees the result while the caller is still at the call instruction. A *watched* result notices that it is freed in this
-way, and has the call undone, so that the next call returns the same items.
+way, and has the call undone, so that the next call returns the same items. The extension module watches lists.
 """
 
 from __future__ import annotations
@@ -16,7 +16,7 @@ from functools import partial
 from itertools import chain, islice
 from opcode import opname
 from operator import attrgetter, eq
-from typing import Any, TypeVar, cast
+from typing import Any, TypeVar
 
 T = TypeVar("T", bound=tuple[Any, ...])
 
@@ -66,27 +66,9 @@ def _place_of_thread() -> Iterator[int]:
     return chain(map(id, islice(frames, 1)), map(attrgetter("f_lasti"), map(sys._getframe, [0])))
 
 
-class _WatchedList(_Watched, list[Any]):
-    def __reduce__(self) -> tuple[Any, ...]:
-        return list, ([*self],)
-
-
 class _WatchedInt(_Watched, int):
     def __reduce__(self) -> tuple[Any, ...]:
         return int, (int(self),)
-
-
-class PendingList(partial[list[Any]]):
-    """Reading `result` draws the items in one bytecode, which no signal handler follows."""
-
-    result = cast(list[Any], property(partial.__call__))
-
-
-def watched_list(items: Iterator[Any], depth: int, undo: Callable[[], object]) -> PendingList:
-    """`depth` is 1 if the caller of this function returns the list to the program."""
-    result = _WatchedList()
-    result.watch(depth + 1, undo)
-    return PendingList(result.__iadd__, items)
 
 
 def watched_tuple(result: T, undo: Callable[[], object]) -> T:

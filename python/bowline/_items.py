@@ -1,18 +1,12 @@
-"""What an engine hands to the program, and how a parcel becomes that."""
+"""What an engine hands to the program. The extension module makes these objects, without their __new__."""
 
 from __future__ import annotations
 
 import enum
-from collections import deque
-from collections.abc import Mapping
-from io import BytesIO
-from itertools import compress, count, repeat
 from typing import TYPE_CHECKING, Any, NamedTuple, TypeVar
 
 from ._calls import HEADER_BYTES, REQUEST_MARK, id_in
-from ._inbox import KEYED, UNKEYED, Parcel, has_only_messages, kinds_of
-from ._library import (BATCH_ITEM, DETAIL_WORDS, FIRST_FRAGMENT, INITIAL_VALUE, JOURNAL_FAILED, LATER_FRAGMENT,
-                       MESSAGE, PUBLICATION_DENIED, RETIRES_KEY, TOPIC_STARTED, Data)
+from ._library import Data
 
 if TYPE_CHECKING:
     from ._peer import Peer
@@ -69,9 +63,6 @@ class EventKind(enum.Enum):
         return cls.UNKNOWN
 
 
-_LAST_KIND: int = max(kind.value for kind in EventKind)
-
-
 class Down(enum.Enum):
     NONE = 0
     STOPPED = 1
@@ -79,6 +70,9 @@ class Down(enum.Enum):
     RESTARTED = 3
     GAVE_UP = 4
     EXCLUDED = 5
+
+
+KINDS, DOWNS = ({member.value: member for member in members} for members in (EventKind, Down))
 
 
 class Message(NamedTuple):
@@ -258,78 +252,4 @@ class TimedRequest(_Detailed, Request):
 
 Item = Message | Request | Event
 
-_new_tuple: Any = tuple.__new__  # Message() runs bytecode
-_FEW = 6  # items, for which a loop is quicker than setting up the columns
-
-
-def _in_columns(kind: type[Message], parcel: Parcel, peers: Mapping[int, Peer]) -> list[Any]:
-    """Column by column, so that no bytecode runs for each message."""
-    words, halves = memoryview(parcel[0]).cast("Q"), memoryview(parcel[0]).cast("I")
-    rows = zip(map(peers.__getitem__, words[0::5].tolist()), words[1::5].tolist(),
-               map(BytesIO(parcel[1]).read, halves[6::10].tolist()))
-    return [*map(_new_tuple, repeat(kind), rows)]
-
-
-def _of_topics(parcel: Parcel, peers: Mapping[int, Peer], topics: Mapping[int, str]) -> list[Any]:
-    messages, kinds = _in_columns(TopicMessage, parcel, peers), kinds_of(parcel[0])
-    words, halves = memoryview(parcel[0]).cast("Q"), memoryview(parcel[0]).cast("i")
-    deque(map(setattr, messages, repeat("topic"), map(topics.__getitem__, halves[7::10].tolist())), 0)
-    deque(map(setattr, messages, repeat("epoch"), words[4::5].tolist()), 0)
-    if KEYED in kinds:
-        has_key = kinds.replace(bytes([UNKEYED]), b"\0")
-        deque(map(setattr, compress(messages, has_key), repeat("key"), compress(words[2::5].tolist(), has_key)), 0)
-    return messages
-
-
-def _add_details(items: list[Any], details: bytes, names: Mapping[int, str]) -> None:
-    words = memoryview(details).cast("q")
-    sent, arrived, flags, numbers = (words[column::DETAIL_WORDS].tolist() for column in range(4))
-    for position in compress(count(), arrived):
-        if type(items[position]) is Message:
-            items[position] = _new_tuple(TimedMessage, items[position])
-    for name, times in ("send_time_ns", sent), ("arrival_time_ns", arrived):
-        deque(map(setattr, compress(items, times), repeat(name), filter(None, times)), 0)
-    if any(flags):
-        for message in compress(items, map(INITIAL_VALUE.__and__, flags)):
-            message.is_initial_value = True
-        for message in compress(items, map(RETIRES_KEY.__and__, flags)):
-            message.retires_key = True
-    if any(numbers):
-        submitters = map(names.__getitem__, compress(words[4::DETAIL_WORDS].tolist(), numbers))
-        deque(map(setattr, compress(items, numbers), repeat("submitter"), submitters), 0)
-        deque(map(setattr, compress(items, numbers), repeat("submission_number"), filter(None, numbers)), 0)
-
-
-def unpack(parcel: Parcel, peers: Mapping[int, Peer], topics: Mapping[int, str]) -> list[Any]:
-    """One item for each position."""
-    packed, payloads, positions, details = parcel
-    if details:
-        detailed = unpack((packed, payloads, positions, b""), peers, topics)
-        _add_details(detailed, details, topics)
-        return detailed
-    if len(packed) > _FEW * BATCH_ITEM.size:
-        if has_only_messages(packed):
-            return _in_columns(Message, parcel, peers)
-        if not kinds_of(packed).strip(bytes([UNKEYED, KEYED])):
-            return _of_topics(parcel, peers, topics)
-    read = BytesIO(payloads).read
-    items: list[Message | Event] = []
-    for handle, first, last, length, kind, certainty, down in BATCH_ITEM.iter_unpack(packed):
-        if kind == MESSAGE:
-            items.append(_new_tuple(Message, (peers[handle], first, read(length))))
-        elif kind < LATER_FRAGMENT:
-            items.append(TopicMessage(peers[handle], first, read(length), topics[kind], down << 32 | certainty,
-                                      last if kind & 0xff == KEYED else None))
-        elif TOPIC_STARTED <= kind <= JOURNAL_FAILED:
-            items.append(TopicEvent(peers[handle], EventKind(kind), first, last, topic=topics[down] if down else ""))
-        elif JOURNAL_FAILED < kind <= PUBLICATION_DENIED:
-            items.append(TopicEvent(peers[handle], EventKind(kind), first, 0, topic=topics[last]))
-        elif PUBLICATION_DENIED < kind <= _LAST_KIND:
-            items.append(TopicEvent(peers[handle], EventKind(kind), first, last, bool(down), topic=topics[certainty]))
-        elif kind < 0:
-            fragment = Fragment(peers[handle], first, read(length))
-            fragment.is_first, fragment.remaining = kind == FIRST_FRAGMENT, last
-            items.append(fragment)
-        else:
-            items.append(Event(peers[handle], EventKind(kind), first, last, bool(certainty), Down(down)))
-    return items
+_new_tuple: Any = tuple.__new__

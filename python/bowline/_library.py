@@ -8,17 +8,13 @@ import operator
 import os
 import struct
 from collections.abc import Iterable
-from ctypes import c_char_p, c_int, c_int64, c_size_t, c_uint32, c_uint64, c_void_p
+from ctypes import c_char_p, c_int, c_int64, c_size_t, c_uint64, c_void_p
 from typing import Any
 
 from ._errors import BY_STATUS, Error
 
-BATCH_ITEM = struct.Struct("PQQIiII")
-DETAIL_WORDS, INITIAL_VALUE, RETIRES_KEY = 5, 1, 8  # of a bowline_batch_detail, and two of its flags
-DETAIL_BYTES = 8 * DETAIL_WORDS
-MESSAGE, FIRST_FRAGMENT, PEER_DOWN, UNDELIVERED = -1, -2, 1, 2  # kinds of such items
-LATER_FRAGMENT = -3  # those below it are messages of topics
-TOPIC_STARTED, TOPIC_GAP, TOPIC_REWOUND, JOURNAL_FAILED, PUBLICATION_DENIED = 5, 6, 11, 15, 19
+MESSAGE, PEER_DOWN, UNDELIVERED = -1, 1, 2  # kinds of items
+TOPIC_STARTED, TOPIC_GAP, TOPIC_REWOUND = 5, 6, 11
 PEER_STATUS = struct.Struct("N9QqQ8x")
 
 BACK_PRESSURED, EXCLUDED, CLOSED, WRONG_THREAD = 1, 2, 3, 5  # statuses
@@ -31,13 +27,7 @@ Data = bytes | bytearray | memoryview
 bytes_at = ctypes.PYFUNCTYPE(ctypes.py_object)(("PyBytes_FromStringAndSize", ctypes.pythonapi))
 
 
-class BatchContent(ctypes.Structure):
-    _fields_ = [("size", c_size_t), ("items", c_void_p), ("count", c_size_t), ("payloads", c_void_p),
-                ("length", c_size_t), ("details", c_void_p), ("detail_count", c_size_t), ("entries", c_void_p),
-                ("entry_size", c_size_t)]
-
-
-# The result, then the arguments.
+# The result, then the arguments. python/native/library.hpp has the functions that send and poll.
 SIGNATURES: dict[str, list[Any]] = {
     "last_error": [c_char_p],
     "version": [c_char_p],
@@ -52,13 +42,7 @@ SIGNATURES: dict[str, list[Any]] = {
     "config_get": [c_int, c_void_p, c_char_p, c_char_p, c_size_t, c_void_p],
     "config_destroy": [None, c_void_p],
     "engine_start": [c_int, c_void_p, c_void_p],
-    "engine_collect": [c_int, c_void_p, c_void_p, c_size_t, c_void_p],
-    "engine_collect_unicast": [c_int, c_void_p, c_void_p, c_size_t, c_void_p],
-    "engine_confirm": [c_int, c_void_p],
-    "engine_put_back": [c_size_t, c_void_p, c_size_t],
-    "engine_wait": [c_int, c_void_p, c_int64, c_void_p],
     "engine_descriptor": [c_int, c_void_p, c_void_p],
-    "engine_stop": [c_int, c_void_p, c_void_p, c_int64],
     "engine_stop_requested": [c_int, c_void_p],
     "engine_open_waker": [c_int, c_void_p, c_void_p],
     "group_open_waker": [c_int, c_void_p, c_void_p],
@@ -79,10 +63,6 @@ SIGNATURES: dict[str, list[Any]] = {
     "view_member_at": [c_int, c_void_p, c_size_t, c_void_p],
     "view_free": [None, c_void_p],
     "engine_open_group": [c_int, c_void_p, c_void_p, c_size_t, c_void_p],
-    "group_collect": [c_int, c_void_p, c_void_p, c_size_t, c_void_p],
-    "group_confirm": [c_int, c_void_p],
-    "group_put_back": [c_size_t, c_void_p, c_size_t],
-    "group_wait": [c_int, c_void_p, c_int64, c_void_p],
     "group_descriptor": [c_int, c_void_p, c_void_p],
     "group_close": [c_int, c_void_p],
     "engine_install_view": [c_int, c_void_p, c_void_p, c_size_t],
@@ -92,13 +72,8 @@ SIGNATURES: dict[str, list[Any]] = {
     "counters_value": [c_uint64, c_void_p, c_size_t],
     "counters_free": [None, c_void_p],
     "peer_name": [c_char_p, c_void_p],
-    "peer_send": [c_int, c_void_p, c_char_p, c_size_t, c_void_p],
-    "peer_transmit": [c_int, c_void_p],
-    "peer_warm": [c_int, c_void_p, c_char_p, c_size_t],
-    "peer_send_batch": [c_int, c_void_p, c_char_p, c_void_p, c_size_t, c_void_p, c_void_p],
     "peer_withdraw": [c_int, c_void_p, c_uint64, c_void_p],
     "peer_get_status": [c_int, c_void_p, c_void_p],
-    "peer_answer": [c_int, c_void_p, c_uint64, c_char_p, c_size_t],
     "peer_try_claim": [c_int, c_void_p, c_size_t, c_void_p],
     "peer_commit": [c_int, c_void_p, c_void_p],
     "peer_abandon": [c_int, c_void_p],
@@ -108,24 +83,16 @@ SIGNATURES: dict[str, list[Any]] = {
     "peer_forget": [c_int, c_void_p],
     "peer_deliver_fragments": [c_int, c_void_p, c_int],
     "peer_open_sender": [c_int, c_void_p, c_size_t, c_void_p],
-    "sender_send_within": [c_int, c_void_p, c_char_p, c_size_t, c_int64, c_void_p],
-    "sender_send_keyed_within": [c_int, c_void_p, c_uint64, c_char_p, c_size_t, c_int64, c_void_p],
-    "sender_retire_key": [c_int, c_void_p, c_uint64, c_char_p, c_size_t, c_int64, c_void_p],
     "sender_take_report": [c_int, c_void_p, c_void_p, c_void_p, c_void_p],
     "sender_acknowledged": [c_uint64, c_void_p],
     "sender_handled": [c_uint64, c_void_p],
     "sender_close": [None, c_void_p],
     "engine_publish": [c_int, c_void_p, c_char_p, c_void_p, c_void_p],
-    "publisher_send": [c_int, c_void_p, c_char_p, c_size_t, c_void_p],
-    "publisher_send_keyed": [c_int, c_void_p, c_uint64, c_char_p, c_size_t, c_void_p],
-    "publisher_retire_key": [c_int, c_void_p, c_uint64, c_char_p, c_size_t, c_void_p],
     "publisher_send_with_ingest_events": [c_int, c_void_p, c_char_p, c_size_t, c_void_p, c_size_t, c_void_p],
-    "publisher_send_batch": [c_int, c_void_p, c_char_p, c_void_p, c_size_t, c_void_p, c_void_p],
     "publisher_try_claim": [c_int, c_void_p, c_size_t, c_void_p],
     "publisher_try_claim_keyed": [c_int, c_void_p, c_uint64, c_size_t, c_void_p],
     "publisher_commit": [c_int, c_void_p, c_void_p],
     "publisher_abandon": [c_int, c_void_p],
-    "publisher_transmit": [c_int, c_void_p],
     "publisher_request_sync": [c_int, c_void_p],
     "publisher_close": [c_int, c_void_p],
     "publisher_withdraw": [c_int, c_void_p, c_uint64, c_uint64],
@@ -187,24 +154,14 @@ SIGNATURES: dict[str, list[Any]] = {
     "log_queue_take": [c_int, c_void_p, c_void_p, c_void_p],
     "log_queue_close": [None, c_void_p],
     "log_queue_destroy": [None, c_void_p],
-    "batch_create": [c_int, c_void_p],
-    "batch_destroy": [None, c_void_p],
-    "batch_enable_details": [c_int, c_void_p],
-    "batch_handler": [c_void_p, c_void_p],
-    "batch_take": [c_int, c_void_p, c_void_p],
-    "batch_topic": [c_char_p, c_void_p, c_uint32],
 }
-# Each poll calls these, and passes nothing but objects of ctypes. Checking them would take as long as the call.
-UNCHECKED = {"engine_collect", "engine_confirm", "group_collect", "group_confirm", "batch_take"}
 
 
 def load(path: str, signatures: dict[str, list[Any]]) -> ctypes.CDLL:
     loaded = ctypes.CDLL(path)
     for name, (result, *arguments) in signatures.items():
         function = getattr(loaded, "bowline_" + name)
-        function.restype = result
-        if name not in UNCHECKED:
-            function.argtypes = arguments
+        function.restype, function.argtypes = result, arguments
     return loaded
 
 

@@ -11,13 +11,13 @@ import threading
 import time
 import weakref
 from collections.abc import Iterable
+from contextlib import suppress
 from ctypes import byref, c_void_p
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING
 
 from ._deadline import TICK, Deadline
 from ._errors import CLOSED_ADVICE, Closed, Error
-from ._inbox import Found
 from ._keys import has_value
 from ._lane import Lane
 from ._library import as_ns, c_string, c_strings, check, new_handle, system_time_ns
@@ -40,21 +40,20 @@ class Node(Lane):
     """The owner's lane."""
 
     def __init__(self) -> None:
-        super().__init__("engine", {})
+        self.groups: dict[int, GroupLane] = {}  # by peer
+        super().__init__("engine", {}, self.groups)
         self.owner = threading.get_ident()
         self.call_ids = itertools.count(system_time_ns())  # so that a late reply to an earlier engine matches nothing
         # The library frees the engine with the last reference to `handle` or to any of these. So a signal handler that
         # stops the engine cannot free what an interrupted call is about to use.
         self._peers: dict[int, _PeerHandle] = {}
-        self.groups: dict[int, GroupLane] = {}  # by peer
         self.readings: set[Reading] = set()  # of the subscriptions
-        self.has_arrival_times = False
+        self.heeds_stop = False  # the program has asked whether it is to stop
         self._publishers: dict[int, weakref.ref[object]] = {}
         self.last_words: dict[int, tuple[PublisherStatus, str, SubmitterStatus]] = {}  # of each publisher, at the stop
         self._unread: list[TopicPosition] = []  # where each log stood for the program, if it has ended without stop()
         self.user: weakref.ref[object] | None = None
         self.log: LogForwarder | None = None
-        self._stops: list[Any] = []  # what the steps of stop() have returned: a 0 once the library has stopped
 
     def start(self, config: c_void_p, user: object, logger: logging.Logger | None) -> None:
         """The engine ends with the last reference to `user`, with this thread or with the process."""
@@ -74,16 +73,33 @@ class Node(Lane):
         self._start_engine(config)
 
     def _start_engine(self, config: c_void_p) -> None:
-        self.has_arrival_times = has_value(config, "arrival_times", b"on")
-        if self.has_arrival_times:
-            self.inbox.enable_details()
         if has_value(config, "on_undelivered", b"hold"):
             self.inbox.probe_hold = self.probe_hold
         engine = self.handle = new_handle("engine_destroy")
         check(self.library.bowline_engine_start(config, byref(engine)))
 
     def conflates(self) -> bool:
-        return any(reading.conflates for reading in [*self.readings])
+        return any(reading.conflation for reading in [*self.readings])
+
+    def conflate_unread(self) -> None:
+        for reading in [*self.readings]:
+            if reading.conflation:
+                reading.conflation.run_if_due(self, self.queue_of(reading), reading.pattern)
+
+    def queue_of(self, reading: Reading) -> int:
+        """That of its own loop, or else 0."""
+        return reading.loop_queue if self.native.has_queue(reading.loop_queue) else 0
+
+    def stop_requested(self) -> bool:
+        self.heeds_stop = True
+        return bool(self.library.bowline_engine_stop_requested(self.enter()))
+
+    def begin_loop(self) -> None:
+        with suppress(Closed):
+            self.stop_requested()
+
+    def is_asked_to_stop(self) -> bool:
+        return self.heeds_stop and self.stop_requested()
 
     def enter_peer(self, peer: int) -> c_void_p:
         handle = self._peers.get(peer)
@@ -121,24 +137,19 @@ class Node(Lane):
             del self._publishers[publisher], self.names[publisher]
             self._peers.pop(publisher, None)
 
-    def stop(self, handler: c_void_p | None, linger: float, is_finished: bool = False) -> None:
-        """Without a handler, what is unread is not handed out any more. May be interrupted, and called again."""
-        inbox = self.inbox
-        if engine := self.handle:
+    def stop(self, hands_out: bool, linger: float, is_finished: bool = False) -> None:
+        """Unless it `hands_out`, what is unread is not handed out any more. May be interrupted, and called again."""
+        engine = self.handle  # which keeps the handles below alive
+        if engine:
             self.check_may_turn()
-            if 0 not in self._stops:
+            if not self.native.has_stopped:
                 self._close_groups()
                 self.end_driver()
-                if handler is None:
-                    self._settle(engine, is_finished)
+                if not hands_out:
+                    self._settle(is_finished)
                     self._unread = first_unread(self) if self.readings else []
-                unread = [] if handler else [positions for _, (_, _, positions, _) in inbox.unread()]
-                steps = [*(partial(positions.clear) for positions in unread),
-                         partial(setattr, inbox.in_batch, "value", 1 if handler else 0),
-                         partial(self.library.bowline_engine_stop, engine, handler, as_ns(linger))]
-                self._stops += map(partial.__call__, steps)  # in one bytecode
-                check(self._stops[-1])
-            for peer, _, _ in inbox.unread_items():  # their names go with the engine
+            self.native.stop(hands_out, as_ns(linger))
+            for peer in self.unread_peers():  # their names go with the engine
                 self.name_of(peer)
             for reading in [*self.readings]:
                 reading.outlive(self._unread)
@@ -147,7 +158,7 @@ class Node(Lane):
                 self.last_words[publisher] = read_status(it), read_journal_error(it), read_submitter_status(it)
         self.handle = self.user = None
         self._peers.clear()
-        inbox.calls.fail(self.has_ended_text)
+        self.inbox.calls.fail(self.has_ended_text)
         if self.log is not None and self in _running:
             self.log.finish()
         _running.discard(self)
@@ -155,7 +166,7 @@ class Node(Lane):
     def _close_groups(self) -> None:
         groups, deadline = {*self.groups.copy().values()}, Deadline(_GROUP_PATIENCE)
         for group in groups:
-            group.is_asked_to_close = True
+            group.native.is_asked_to_close = True
             if group.adopt():
                 group.end(False)
         while not all(group.has_closed for group in groups):
@@ -163,13 +174,15 @@ class Node(Lane):
                 raise Error("a group is open, and its thread does not poll it: close it there before the engine stops")
             time.sleep(TICK)
 
-    def _settle(self, engine: c_void_p, is_finished: bool) -> None:
+    def _settle(self, is_finished: bool) -> None:
         """A program may have left its loop over the last list at any item. Unconfirmed, the list is uncertain."""
-        if not self.is_listing:
-            self.put_back()
-        is_done = not self.is_listing or (not self.inbox.oldest() and (is_finished or self.inbox.count() <= 1))
+        native = self.native
+        if not native.is_listing:
+            native.put_back()
+        is_done = not native.is_listing or (native.is_empty and (is_finished or native.list_length <= 1))
         if is_done:
-            self.confirm(engine)
+            with suppress(Error):  # the stop says what is wrong, if a signal handler has not made it already
+                native.confirm()
         self.warn_of_lists(is_finished)
         self.warn_of_unread(is_done)
 
@@ -178,7 +191,7 @@ class Node(Lane):
 
         `is_finished`: the program is known to be done with the last list.
         """
-        self.stop(None, linger, is_finished)
+        self.stop(False, linger, is_finished)
 
     def end_if_ours(self) -> None:
         if self in _running and threading.get_ident() == self.owner:
@@ -193,19 +206,16 @@ class GroupLane(Lane):
     longest_sleep = 0.05  # nothing wakes it when the engine is about to stop
 
     def __init__(self, node: Node, names: Iterable[str]) -> None:
-        super().__init__("group", node.names)
+        super().__init__("group", node.names, {})
         encoded, handle = c_strings(names), c_void_p()
         self.members = [node.find_peer(os.fsdecode(name or b"")) for name in encoded]
         if any(call.peer in self.members for call in node.inbox.calls.open.values()):
             raise Error("a request to a peer of this group is open: wait for its end first")
         node.turn()  # opening a group confirms, so this puts back what is unread
-        node.put_back()
+        node.native.put_back()
         self.logger = node.logger
-        if node.has_arrival_times:
-            self.inbox.enable_details()
         if node.inbox.probe_hold:
             self.inbox.probe_hold, self.inbox.holds = self.probe_hold, node.inbox.holds
-        self.is_asked_to_close = False
         self.has_closed = False  # not a threading.Event, whose lock an interrupted wait can leave locked
         self._node = node
         self._first: dict[None, int] = {}
@@ -216,7 +226,7 @@ class GroupLane(Lane):
     def adopt(self) -> bool:
         """Whether the group is this thread's, which it becomes if it is nobody's."""
         thread = threading.get_ident()
-        if self.owner is None and self._first.setdefault(None, thread) == thread:
+        if not self.owner and self._first.setdefault(None, thread) == thread:
             self.owner = thread
             _watch_this_thread()
             self.sleep(0)  # tells the library
@@ -226,18 +236,13 @@ class GroupLane(Lane):
         self.adopt()
         super().check_may_turn()
 
-    def come_back(self) -> Found | None:
-        if self.is_asked_to_close:
-            self.close()
-        return super().come_back()
-
     def turn(self, catches_up: bool = False) -> bool:
         if self.driver is None:
             self.heed_stop()
         return super().turn(catches_up)
 
     def heed_stop(self) -> None:
-        if self.is_asked_to_close and not self.claims:
+        if self.native.is_asked_to_close and not self.claims:
             self.end(False)
 
     def close(self) -> None:
@@ -245,8 +250,8 @@ class GroupLane(Lane):
         if (handle := self.handle) is not None:
             self.check_may_turn()
             self.end_driver()
-            self.put_back()
-            for peer, _, _ in self.inbox.unread_items():
+            self.native.put_back()
+            for peer in self.unread_peers():
                 self._node.name_of(peer)
             # In one bytecode. A call that a signal handler has interrupted then passes NULL, which is refused.
             steps = [partial(self.library.bowline_group_close, handle), partial(setattr, handle, "value", None)]
@@ -264,7 +269,7 @@ class GroupLane(Lane):
             self.warn_of_lists(is_finished, with_last=True)
         self.close()
         self.warn_of_unread(True)
-        self.inbox.forget()
+        self.native.forget()
 
 
 _running: set[Node] = set()
@@ -290,7 +295,7 @@ def _disown() -> None:
     """In a forked child. The library refuses its calls, and the parent's messages are not for it."""
     for node in _running:
         for lane in (node, *node.groups.values()):
-            lane.inbox.forget()
+            lane.native.forget()
             lane.driver = None  # its loop shares the parent's epoll, so it must not be touched
         node.groups.clear()
     _running.clear()

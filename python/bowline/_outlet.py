@@ -2,17 +2,15 @@
 
 from __future__ import annotations
 
-import abc
-import array
 from collections.abc import Callable, Collection, Iterable, Iterator
-from ctypes import byref, c_size_t, c_uint64
+from functools import partial
 from itertools import islice
 from typing import TypeVar
 
 from . import _waiting
 from ._deadline import Deadline
 from ._lane import Lane
-from ._library import Data, as_bytes, check
+from ._library import Data
 from ._node import Node
 from ._source import Sources
 
@@ -30,9 +28,12 @@ class Shared:
 
 
 class Outlet:
+    _is_topic = False
+
     def __init__(self, shared: Shared, handle: int, name: str) -> None:
         self._shared = shared
         self._node = shared.node
+        self._native = shared.node.native
         self._handle = handle
         self.name = name
 
@@ -42,19 +43,10 @@ class Outlet:
         What is not sent stays in an iterator. The one message that was drawn from it and refused goes first when that
         iterator is passed again.
         """
-        send, send_batch = self._senders()
-        if not isinstance(messages, (list, tuple)) and not _is_collection(messages):
-            return self._shared.sources.send(send, self._node.enter_peer(self._handle), messages)
-        payloads: Collection[Data] = messages  # type: ignore[assignment]
-        if {*map(type, payloads)} != {bytes}:
-            payloads = list(map(as_bytes, payloads))
-        lengths, accepted, last = array.array("Q", [*map(len, payloads)]), c_size_t(), c_uint64()
-        status = send_batch(
-            self._node.enter_peer(self._handle), b"".join(payloads), *lengths.buffer_info(), byref(accepted),
-            byref(last))
-        if accepted.value == 0:
-            check(status)
-        return range(last.value + 1 - accepted.value, last.value + 1)
+        if isinstance(messages, (list, tuple)) or _is_collection(messages):
+            return range(*self._native.send_many(self._handle, self._is_topic, messages))
+        self._node.enter_peer(self._handle)
+        return self._shared.sources.send(self._drawn_sender(), messages)
 
     def send_all(self, messages: Iterable[Data], timeout: float | None = None) -> int:
         """Like send_many(), but waits for room until all are sent. Returns the number of the last one, or 0.
@@ -80,9 +72,9 @@ class Outlet:
         """What a wait for room, which begins now, is to call for each try."""
         return send
 
-    @abc.abstractmethod
-    def _senders(self) -> tuple[Callable[..., int], Callable[..., int]]:
-        """The library's functions for one message and for a batch."""
+    def _drawn_sender(self) -> Callable[[list[Data]], int]:
+        """What sends a message that has been drawn from an iterator."""
+        return partial(self._native.send_drawn, self._handle, self._is_topic)
 
 
 def _is_collection(messages: Iterable[Data]) -> bool:

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import ctypes
 import operator
-from collections.abc import Callable, Iterable
-from ctypes import byref, c_size_t, c_uint64
+from collections.abc import Iterable
+from ctypes import byref, c_size_t
 from functools import partial
 from typing import Any, NoReturn
 
@@ -14,7 +14,7 @@ from ._calls import Call
 from ._claim import Claim
 from ._deadline import Deadline
 from ._errors import BackPressured, Closed
-from ._library import BACK_PRESSURED, LATER_FRAGMENT, PEER_STATUS, UNDELIVERED, Data, as_bytes, check
+from ._library import PEER_STATUS, Data, as_bytes, check
 from ._outlet import Outlet, Shared
 from ._sender import Sender
 from ._status import PeerStatus
@@ -50,14 +50,13 @@ class Peer(Outlet):
 
         With a timeout it waits that long for room.
         """
-        node, payload, number = self._node, data if isinstance(data, bytes) else as_bytes(data), c_uint64()
-        if status := node.library.bowline_peer_send(
-                node.enter_peer(self._handle), payload, len(payload), byref(number)):
-            if status == BACK_PRESSURED and timeout != 0:
-                send = self._for_waiting(partial(self.send, payload))
-                return _waiting.with_room(self._lane(), send, Deadline(timeout))
-            check(status)
-        return number.value
+        try:
+            return self._native.send_to_peer(self._handle, data)
+        except BackPressured:
+            if timeout == 0:
+                raise
+        send = self._for_waiting(partial(self.send, as_bytes(data)))
+        return _waiting.with_room(self._lane(), send, Deadline(timeout))
 
     def send_now(self, data: Data, timeout: float | None = 0) -> int:
         """send() and transmit()."""
@@ -70,12 +69,11 @@ class Peer(Outlet):
 
         Like warm(), it raises as send() does on another thread, inside a claim and after the stop.
         """
-        check(self._node.library.bowline_peer_transmit(self._node.enter_peer(self._handle)))
+        self._native.transmit(self._handle, False)
 
     def warm(self, data: Data = b"") -> None:
         """A dry run of send(), which brings its code and data into the cache. Nothing is sent or counted."""
-        payload = as_bytes(data)
-        check(self._node.library.bowline_peer_warm(self._node.enter_peer(self._handle), payload, len(payload)))
+        self._native.warm(self._handle, data)
 
     async def send_async(self, data: Data, timeout: float | None = None) -> int:
         """Waits for room, after the tasks that came earlier. If it is cancelled, it has sent nothing."""
@@ -123,7 +121,7 @@ class Peer(Outlet):
 
     def open_sender(self, queue_bytes: int = 1 << 20) -> Sender:
         """For another thread. `queue_bytes` is a power of two from 4 KiB to 1 GiB; a message may fill a quarter."""
-        return Sender(self._node.enter_peer(self._handle), queue_bytes)
+        return Sender(self._native, self._node.enter_peer(self._handle), queue_bytes)
 
     def withdraw(self, number: int) -> bool:
         """True if that message has not left, and never will. UNDELIVERED follows, and from then on this is False."""
@@ -133,21 +131,13 @@ class Peer(Outlet):
         return bool(withdrawn.value)
 
     def status(self) -> PeerStatus:
-        status, inbox = self._library_status(), self._lane().inbox
-        if not inbox.oldest():
-            return status
+        status = self._library_status()
         # The library counts what the program has yet to read.
-        delivered, acknowledged, handled = status.delivered, status.acknowledged, status.handled
-        has_events = inbox.has_unread_events()
-        for peer, first, kind in inbox.unread_items():
-            if peer == self._handle and LATER_FRAGMENT <= kind < 0:
-                delivered = min(delivered, first - 1)
-                if not has_events:
-                    break
-            elif peer == self._handle and kind == UNDELIVERED:
-                acknowledged, handled = min(acknowledged, first - 1), min(handled, first - 1)
-        status._handled = handled
-        return status._replace(delivered=delivered, acknowledged=acknowledged)
+        message, reported = self._lane().native.first_unread(self._handle)
+        if reported:
+            status._handled = min(status.handled, reported - 1)
+            status = status._replace(acknowledged=min(status.acknowledged, reported - 1))
+        return status._replace(delivered=min(status.delivered, message - 1)) if message else status
 
     def deliver_fragments(self, on: bool = True) -> None:
         """Has the peer's long messages handed out packet by packet, each as a Fragment. Not beside requests."""
@@ -165,13 +155,8 @@ class Peer(Outlet):
         """Drops the association and all state of the peer's stream."""
         check(self._node.library.bowline_peer_forget(self._node.enter_peer(self._handle)))
 
-    def _senders(self) -> tuple[Callable[..., int], Callable[..., int]]:
-        return self._node.library.bowline_peer_send, self._node.library.bowline_peer_send_batch
-
     def _answer(self, request: int, data: Data) -> None:
-        payload = as_bytes(data)
-        check(self._node.library.bowline_peer_answer(
-            self._node.enter_peer(self._handle), request, payload, len(payload)))
+        self._native.answer(self._handle, request, data)
 
     def _library_status(self) -> PeerStatus:
         filled = (c_size_t * (PEER_STATUS.size // 8))(PEER_STATUS.size)
@@ -198,6 +183,6 @@ class UnpickledPeer(Peer):
     __hash__ = Peer.__hash__
 
     def __getattr__(self, attribute: str) -> NoReturn:
-        if attribute in ("_node", "_handle", "_shared"):
+        if attribute in ("_node", "_native", "_handle", "_shared"):
             raise Closed(f"{self!r} comes from a pickle and has no engine: use engine.peer({self.name!r})")
         raise AttributeError(attribute)

@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import copy
 import ctypes
 import os
 from collections.abc import Mapping
@@ -10,10 +9,10 @@ from ctypes import c_char_p, c_uint64, c_void_p
 from itertools import dropwhile
 from typing import NamedTuple
 
+from ._conflation import Conflation
 from ._gather import gather
-from ._inbox import is_initial_value, item_at
 from ._lane import Lane
-from ._library import LATER_FRAGMENT, TOPIC_GAP, TOPIC_REWOUND, TOPIC_STARTED, library
+from ._library import MESSAGE, TOPIC_GAP, TOPIC_REWOUND, TOPIC_STARTED, library
 from ._subscription_status import SubscriptionStatus, read_subscription_status
 
 _SAME_EPOCH = -1  # as the library has reached
@@ -50,27 +49,25 @@ def _epoch_before(start: tuple[int, int], starts: list[tuple[int, int]]) -> int:
 
 def first_unread(lane: Lane) -> list[TopicPosition]:
     """Of each log that has items in the inbox."""
-    topics, places = lane.inbox.topics, dict[tuple[int, str], tuple[int, int]]()
-    rewound = set[tuple[int, str]]()
-    for cursor, parcel in lane.inbox.unread():
-        for position in copy.copy(cursor):
-            peer, first, last, _, kind, low, high = item_at(parcel, position)
-            if kind < LATER_FRAGMENT and not is_initial_value(parcel, position):  # which lies before the position
-                log, epoch = (peer, topics[kind]), high << 32 | low
-            elif kind in (TOPIC_STARTED, TOPIC_GAP):
-                log, epoch = (peer, topics[high]), last if kind == TOPIC_STARTED else _SAME_EPOCH
-            elif kind == TOPIC_REWOUND:
-                log, epoch, first = (peer, topics[high]), _REWOUND_EPOCH, last + 1
-                if log not in places:
-                    rewound.add(log)
-            else:
-                continue
-            known, number = places.setdefault(log, (epoch, first))
-            # These events do not say their epoch. It is that of a later message, or the one before a new start.
-            if known in (_SAME_EPOCH, _REWOUND_EPOCH) and kind == TOPIC_STARTED:
-                places[log] = _epoch_before((last, first), lane.inbox.starts[peer, high]), number
-            elif known == _SAME_EPOCH:
-                places[log] = epoch, number
+    lane.native.settle()
+    places, rewound = dict[tuple[int, str], tuple[int, int]](), set[tuple[int, str]]()
+    for _, peer, kind, first, last, topic, epoch, is_initial_value in lane.native.describe_unread():
+        # An initial value lies before the position.
+        if not topic or is_initial_value or kind not in (MESSAGE, TOPIC_STARTED, TOPIC_GAP, TOPIC_REWOUND):
+            continue
+        log = peer, topic
+        if kind == TOPIC_REWOUND:
+            epoch, first = _REWOUND_EPOCH, last + 1
+            if log not in places:
+                rewound.add(log)
+        elif kind != MESSAGE:
+            epoch = last if kind == TOPIC_STARTED else _SAME_EPOCH
+        known, number = places.setdefault(log, (epoch, first))
+        # These events do not say their epoch. It is that of a later message, or the one before a new start.
+        if known in (_SAME_EPOCH, _REWOUND_EPOCH) and kind == TOPIC_STARTED:
+            places[log] = _epoch_before((last, first), lane.inbox.starts[log]), number
+        elif known == _SAME_EPOCH:
+            places[log] = epoch, number
     return [(_BeforeRewind if (peer, topic) in rewound else TopicPosition)(lane.name_of(peer), topic, *place)
             for (peer, topic), place in places.items()]
 
@@ -83,17 +80,23 @@ class Reading(c_void_p):
     given: Mapping[tuple[str, str], TopicPosition] = {}  # the positions with which it has begun
     last: tuple[TopicPosition, ...] = ()  # at the stop
     last_status = SubscriptionStatus()  # at the stop
-    conflates = False  # by lag
+    conflation: Conflation | None = None  # by lag
+    pattern = ""
+    loop_queue = 0  # in the inbox, once the subscription has had a loop of its own
 
     def positions(self, unread: list[TopicPosition]) -> list[TopicPosition]:
         behind = {position[:2]: position for position in unread}
         return [_as_read(reached, behind.get(reached[:2], reached), self.given.get(reached[:2]))
                 for reached in gather(library().bowline_subscription_positions, self, PositionStruct, position_of)]
 
+    def status(self) -> SubscriptionStatus:
+        status = read_subscription_status(self)
+        return status._replace(conflated=status.conflated + self.conflation.count) if self.conflation else status
+
     def outlive(self, unread: list[TopicPosition]) -> None:
         """After the stop: keeps the positions and the status, and lets the engine go."""
         if self:
-            self.last, self.last_status = tuple(self.positions(unread)), read_subscription_status(self)
+            self.last, self.last_status = tuple(self.positions(unread)), self.status()
         self.value = self.engine = None
 
 

@@ -17,8 +17,7 @@ from ._gather import gather
 from ._grown import Grown
 from ._items import Event, EventKind
 from ._journal_items import IngestEvent, JournalIngestGap, JournalIngestRestarted
-from ._library import (BACK_PRESSURED, Data, as_bytes, as_choice, as_duration, as_unsigned, c_string, c_strings, check,
-                       in_range)
+from ._library import Data, as_bytes, as_choice, as_duration, as_unsigned, c_string, c_strings, check, in_range
 from ._members import read_view
 from ._outlet import Outlet, Shared
 from ._peer import Peer
@@ -89,6 +88,8 @@ class Publisher(Outlet):
     leader, can leave the topic without room.
     """
 
+    _is_topic = True
+
     def __init__(self, shared: Shared, peers: Mapping[int, Peer], topic: str, options: PublishOptions) -> None:
         node, handle = shared.node, c_void_p()
         engine = node.enter()
@@ -109,19 +110,13 @@ class Publisher(Outlet):
         With a timeout it waits that long for room. `key` is a number of 64 bits, or a symbol: see symbol_key().
         Subscribers can select by key, and the topic keeps the newest message of each.
         """
-        node, payload, number = self._node, data if isinstance(data, bytes) else as_bytes(data), c_uint64()
-        handle = node.enter_peer(self._handle)
-        if key is None:
-            status = node.library.bowline_publisher_send(handle, payload, len(payload), byref(number))
-        else:
-            status = node.library.bowline_publisher_send_keyed(
-                handle, as_key(key), payload, len(payload), byref(number))
-        if status:
-            if status == BACK_PRESSURED and timeout != 0:
-                with self._awaiting_room():
-                    return _waiting.with_room(node, partial(self.send, payload, key=key), Deadline(timeout))
-            check(status)
-        return number.value
+        try:
+            return self._native.send_to_topic(self._handle, data, key, False)
+        except BackPressured:
+            if timeout == 0:
+                raise
+        with self._awaiting_room():
+            return _waiting.with_room(self._node, partial(self.send, as_bytes(data), key=key), Deadline(timeout))
 
     async def send_async(self, data: Data, timeout: float | None = None, *, key: Key | None = None) -> int:
         """Waits for room, after the tasks that came earlier. If it is cancelled, it has sent nothing."""
@@ -132,14 +127,14 @@ class Publisher(Outlet):
 
         The key then has no initial value. Subscribers get the message like any other, with `retires_key` set.
         """
-        node, payload, number = self._node, as_bytes(last_message), c_uint64()
-        status = node.library.bowline_publisher_retire_key(
-            node.enter_peer(self._handle), as_key(key), payload, len(payload), byref(number))
-        if status == BACK_PRESSURED and timeout != 0:
-            with self._awaiting_room():
-                return _waiting.with_room(node, partial(self.retire_key, key, payload), Deadline(timeout))
-        check(status)
-        return number.value
+        try:
+            return self._native.send_to_topic(self._handle, last_message, as_key(key), True)
+        except BackPressured:
+            if timeout == 0:
+                raise
+        with self._awaiting_room():
+            return _waiting.with_room(
+                self._node, partial(self.retire_key, key, as_bytes(last_message)), Deadline(timeout))
 
     async def retire_key_async(self, key: Key, last_message: Data, timeout: float | None = None) -> int:
         """Like retire_key(), and waits for room like send_async()."""
@@ -154,15 +149,16 @@ class Publisher(Outlet):
         """
         node, payload, number, given = self._node, as_bytes(data), c_uint64(), list(events)
         pointers = [ctypes.pointer(_struct_of(it)) for it in given]
-        status = node.library.bowline_publisher_send_with_ingest_events(
-            node.enter_peer(self._handle), payload, len(payload), (ctypes.POINTER(_Event) * len(given))(*pointers),
-            len(given), byref(number))
-        if status == BACK_PRESSURED and timeout != 0:
-            with self._awaiting_room():
-                return _waiting.with_room(
-                    node, partial(self.send_with_ingest_events, payload, given), Deadline(timeout))
-        check(status)
-        return number.value
+        try:
+            check(node.library.bowline_publisher_send_with_ingest_events(
+                node.enter_peer(self._handle), payload, len(payload), (ctypes.POINTER(_Event) * len(given))(*pointers),
+                len(given), byref(number)))
+            return number.value
+        except BackPressured:
+            if timeout == 0:
+                raise
+        with self._awaiting_room():
+            return _waiting.with_room(node, partial(self.send_with_ingest_events, payload, given), Deadline(timeout))
 
     async def _send_in_turn(self, send: partial[int], timeout: float | None) -> int:
         driver = self._node.drive()
@@ -187,11 +183,11 @@ class Publisher(Outlet):
 
     def transmit(self) -> None:
         """Puts what has been published on the device and wakes sleeping subscribers at once, not at the next poll."""
-        check(self._node.library.bowline_publisher_transmit(self._node.enter_peer(self._handle)))
+        self._native.transmit(self._handle, True)
 
     def open_sender(self, queue_bytes: int = 1 << 20) -> Sender:
         """For another thread. `queue_bytes` is a power of two from 4 KiB to 1 GiB; a message may fill a quarter."""
-        return Sender(self._node.enter_peer(self._handle), queue_bytes, is_topic=True)
+        return Sender(self._native, self._node.enter_peer(self._handle), queue_bytes, is_topic=True)
 
     def close(self) -> None:
         """Ends the topic. Sends raise Closed from now on, but what Senders have queued is still published.
@@ -378,6 +374,3 @@ class Publisher(Outlet):
             return False  # the stop would wait for the disk, and the event loop with it
         behind = {it.peer.name for it in self.subscribers() if (it.up or it.holds) and it.handled < status.sent}
         return not behind or behind == {read_view(self._node.enter()).name}
-
-    def _senders(self) -> tuple[Callable[..., int], Callable[..., int]]:
-        return self._node.library.bowline_publisher_send, self._node.library.bowline_publisher_send_batch

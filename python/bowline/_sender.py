@@ -5,16 +5,18 @@ from __future__ import annotations
 import operator
 import threading
 import time
-from collections.abc import Callable
 from ctypes import byref, c_int, c_uint64, c_void_p
 from functools import partial
-from typing import NamedTuple
+from typing import TYPE_CHECKING, NamedTuple
 
 from ._deadline import TICK, Deadline
-from ._errors import Closed
+from ._errors import BackPressured, Closed
 from ._interrupts import MAY_DROP_RESULTS, Lock, watched_tuple
-from ._library import BACK_PRESSURED, Data, as_bytes, as_ns, check, library, new_handle
+from ._library import Data, as_bytes, as_ns, check, library, new_handle
 from ._symbols import Key, as_key
+
+if TYPE_CHECKING:
+    from . import _native
 
 _LONGEST_SLEEP = 0.02  # seconds, after which signal handlers and other threads get their turn
 
@@ -35,10 +37,10 @@ class Sender:
     once it is committed.
     """
 
-    def __init__(self, outlet: c_void_p, queue_bytes: int, is_topic: bool = False) -> None:
+    def __init__(self, native: _native.Lane, outlet: c_void_p, queue_bytes: int, is_topic: bool = False) -> None:
         if not 0 < operator.index(queue_bytes) < 2**63:
             raise ValueError(f"queue_bytes must be a power of two from 4 KiB to 1 GiB, not {queue_bytes}")
-        self._library = library()
+        self._library, self._native = library(), native
         self._owner = threading.get_ident()
         self._users: set[int] = set()  # the first two threads
         self._lock = Lock()  # the library allows one thread at a time
@@ -64,30 +66,37 @@ class Sender:
         if key is not None and self._peer is not None:
             raise TypeError(f"a message with a key cannot be sent to peer {self._peer!r}, because only the messages of "
                             "a topic have keys: leave out `key`, or use Publisher.open_sender()")
-        lib = self._library
-        send = lib.bowline_sender_send_within if key is None else lib.bowline_sender_send_keyed_within
-        return self._queue(send, () if key is None else (as_key(key),), data, timeout)
+        return self._queue(data, key, False, timeout)
 
     def retire_key(self, key: Key, last_message: Data, timeout: float | None = 0) -> int:
         """Like Publisher.retire_key(). Peers have no keys, so a sender to a peer raises TooManyKeys."""
-        return self._queue(self._library.bowline_sender_retire_key, (as_key(key),), last_message, timeout)
+        return self._queue(last_message, as_key(key), True, timeout)
 
-    def _queue(self, send: Callable[..., int], keys: tuple[int, ...], data: Data, timeout: float | None) -> int:
-        payload, number, deadline = as_bytes(data), c_uint64(), Deadline(timeout)
-        may_wait = threading.get_ident() != self._owner
+    def _queue(self, data: Data, key: Key | None, retires_key: bool, timeout: float | None) -> int:
+        try:
+            return self._try_to_queue(data, key, retires_key, 0)
+        except BackPressured:
+            if timeout == 0 or threading.get_ident() == self._owner:
+                raise
+        payload, deadline = as_bytes(data), Deadline(timeout)
         while True:
-            left = deadline.left() if may_wait else 0
-            with self._turn():
-                is_shared = len(self._users) > 1  # sleeping in the library would then lock the others out
-                sleep_ns = 0 if is_shared else as_ns(min(left, _LONGEST_SLEEP))
-                halfway_ns = sleep_ns and time.monotonic_ns() + sleep_ns // 2
-                status = send(self._open(), *keys, payload, len(payload), sleep_ns, byref(number))
-            # The library returns early if no wait can help, because the sender is held until take_report().
-            if status != BACK_PRESSURED or not left or time.monotonic_ns() < halfway_ns:
-                check(status)
-                return number.value
+            left = deadline.left()
+            is_shared = len(self._users) > 1  # sleeping in the library would then lock the others out
+            sleep_ns = 0 if is_shared else as_ns(min(left, _LONGEST_SLEEP))
+            halfway_ns = sleep_ns and time.monotonic_ns() + sleep_ns // 2
+            try:
+                return self._try_to_queue(payload, key, retires_key, sleep_ns)
+            except BackPressured:
+                # The library returns early if no wait can help, because the sender is held until take_report().
+                if not left or time.monotonic_ns() < halfway_ns:
+                    raise
             if is_shared:
                 time.sleep(min(left, TICK))
+
+    def _try_to_queue(self, data: Data, key: Key | None, retires_key: bool, sleep_ns: int) -> int:
+        with self._turn():
+            handle = self._open()  # which keeps the sender alive
+            return self._native.send_to_sender(handle.value or 0, data, key, retires_key, sleep_ns)
 
     def take_report(self) -> Report | None:
         """The next range that was given up, if there is one."""

@@ -48,7 +48,7 @@ def save(node: Node, position: TopicPosition, state: Data) -> None:
     # The engine of a daemon thread may outlive the interpreter, and with it the state.
     if isinstance(state, bytes) and len(state) >= _LENT_FROM and not threading.current_thread().daemon:
         engine, loan = node.enter(), next(_loans)
-        _lent[loan] = state
+        _lent[loan], node.native.has_lent_memory = state, True
         check(node.library.bowline_engine_save_snapshot_without_copy(
             engine, byref(at), state, len(state), _take_back, loan))
         return

@@ -3,19 +3,24 @@
 from __future__ import annotations
 
 import ctypes
-from collections.abc import Iterable
+from collections.abc import AsyncIterator, Iterable, Mapping
 from ctypes import byref, c_int64, c_size_t, c_uint32, c_uint64
 from datetime import datetime
 from functools import partial
-from typing import Any
+from typing import Any, cast
 
+from ._conflation import Conflation
 from ._errors import Error
+from ._items import TopicEvent, TopicMessage
 from ._library import as_choice, as_duration, as_number, as_unsigned, c_string, check
+from ._loop import SubscriptionLoop
 from ._outlet import Shared
+from ._peer import Peer
 from ._positions import PositionStruct, Reading, TopicPosition, first_unread, position_of
-from ._subscription_status import SubscriptionStatus, read_subscription_status
+from ._subscription_status import SubscriptionStatus
 from ._symbols import Key, as_keys
 from ._times import ns_of
+from ._topic_names import patterns_overlap
 
 _FROM_TIME = 2
 
@@ -45,8 +50,8 @@ def _struct_of(position: TopicPosition) -> PositionStruct:
 class Subscription:
     """From Engine.subscribe(). It lasts until cancel(), the end of its `with` or the stop, even without a reference."""
 
-    def __init__(self, shared: Shared, pattern: str, start: str | datetime, when_behind: str,
-                 positions: Iterable[TopicPosition], hold_until_stored: bool = False,
+    def __init__(self, shared: Shared, peers: Mapping[int, Peer], pattern: str, start: str | datetime,
+                 when_behind: str, positions: Iterable[TopicPosition], hold_until_stored: bool = False,
                  keys: Iterable[Key] | None = None, initial_values: bool = False,
                  conflate_after: float | None = None, report_initial_values: bool = False,
                  include_closed_topics: bool = False) -> None:
@@ -64,12 +69,14 @@ class Subscription:
             as_duration("conflate_after", conflate_after))
         self._shared, self._reading = shared, Reading()
         self._reading.given = {known[:2]: known for known in map(position_of, reversed(structs))}
-        self._reading.conflates = conflate_after is not None
+        self._reading.conflation = None if conflate_after is None else Conflation(conflate_after)
+        self._reading.pattern = pattern
+        self._peers = peers
+        self._loop: SubscriptionLoop | None = None
         self.pattern, self._holds_until_stored = pattern, hold_until_stored
         node = shared.node
         self._reading.engine = engine = node.enter()
         try:
-            node.inbox.enable_details()
             node.readings.add(self._reading)
             check(node.library.bowline_engine_subscribe(
                 engine, c_string(pattern), byref(options), byref(self._reading)))
@@ -93,15 +100,36 @@ class Subscription:
         if not (self._holds_until_stored and any(exception[:1])):
             self.cancel()
 
+    def __aiter__(self) -> AsyncIterator[TopicMessage | TopicEvent]:
+        """Gives its messages, and the events about reading its topics, until cancel(), a stop or a request to stop.
+
+        From the first such loop on, the engine hands out none of them, except in the list of stop(). What a loop has
+        not taken stays for the next. Raises Error if a topic could match another subscription that has such a loop.
+        """
+        node, reading = self._shared.node, self._reading
+        if self._loop is None:
+            node.check_may_turn()
+            for other in [*node.readings]:
+                if reading and node.queue_of(other) and patterns_overlap(other.pattern, self.pattern):
+                    raise Error(f"cannot loop over {self!r}, because the subscription to {other.pattern!r} has a loop "
+                                "too, and a message that matches both comes only once: cancel that one first, or use "
+                                "patterns that do not overlap")
+            loop = SubscriptionLoop(node, self._peers, self.pattern)
+            if not reading:  # so it ends at once, and takes nothing from the others
+                loop.close([">"])
+            self._loop, reading.loop_queue = loop, loop.queue
+        return cast(AsyncIterator[TopicMessage | TopicEvent], aiter(self._loop))
+
     def cancel(self) -> None:
         """No more of its messages come, unless they were read ahead or another subscription matches them too.
 
-        Like a call that waits, it confirms the program's last list. It does nothing the second time, or after the stop.
+        A loop over the subscription ends, and gets nothing that was read ahead. Like a call that waits, it confirms the
+        program's last list. It does nothing the second time, or after the stop.
         """
         node, reading = self._shared.node, self._reading
         if reading:
             node.pause(0)
-            node.put_back()
+            node.native.put_back()
             # In one bytecode. A call that a signal handler has interrupted then passes NULL, which is refused.
             steps = [partial(bool, reading), partial(node.library.bowline_subscription_cancel, reading),
                      partial(setattr, reading, "value", None)]
@@ -109,6 +137,8 @@ class Subscription:
             if results[0]:
                 check(results[1])
         self._forget_if_ended()
+        if self._loop is not None:
+            self._loop.close([other.pattern for other in [*node.readings]])
 
     def positions(self) -> list[TopicPosition]:
         """For each log, the place behind the last message or gap that the program has been given.
@@ -162,7 +192,7 @@ class Subscription:
     def status(self) -> SubscriptionStatus:
         """What it has left out so far. Also after the stop; all zero after cancel()."""
         try:
-            return read_subscription_status(self._enter())
+            return self._enter().status()
         except Error:
             if self._reading:
                 raise

@@ -22,10 +22,12 @@ def _resolve(time: datetime) -> datetime:
 
 def ns_of(time: datetime) -> int:
     """One without a time zone is local time. What 64 bits cannot hold is before or after every message."""
+    nanoseconds: int = getattr(time, "nanosecond", 0)  # of a pandas.Timestamp, whose arithmetic differs
+    time = datetime.combine(time.date(), time.timetz())
     if time.utcoffset() is None:
         time = time.replace(tzinfo=None)
     time = _resolve(time) if 1 < time.year < 9999 else time.replace(tzinfo=timezone.utc)
-    return min(max((time - _ORIGIN) // _MICROSECOND * 1000, 0), 2**63 - 1)
+    return min(max((time - _ORIGIN) // _MICROSECOND * 1000 + nanoseconds, 0), 2**63 - 1)
 
 
 def datetime_of(ns: int) -> datetime:

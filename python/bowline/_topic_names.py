@@ -18,3 +18,14 @@ def topic_matches(pattern: str, name: str) -> bool:
     check_topic_pattern(pattern)
     check_topic_name(name)
     return bool(library().bowline_topic_matches(c_string(pattern), c_string(name)))
+
+
+def patterns_overlap(one: str, other: str) -> bool:
+    """Whether some topic matches both of these valid patterns."""
+    first, second = one.split("."), other.split(".")
+    for parts in zip(first, second):
+        if ">" in parts:
+            return True
+        if "*" not in parts and parts[0] != parts[1]:
+            return False
+    return len(first) == len(second)

@@ -44,7 +44,8 @@ def _send_request(peer: Addressee, call: Call) -> None:
     lane = peer._lane()
     lane.catch_up()
     call.number = peer.send(call.message)
-    lane.inbox.calls.add(call)
+    lane.native.takes_replies = True
+    lane.inbox.calls.open[call.id] = call
 
 
 @contextmanager

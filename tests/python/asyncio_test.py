@@ -126,7 +126,7 @@ class Loops(Case):
                 a.peer("a").send_many(NUMBERED[:5])
                 while not messages_in(await a.poll_async()):
                     pass
-                await until(lambda: not a._node.is_listing)  # the engine has had a turn
+                await until(lambda: not a._node.native.is_listing)  # the engine has had a turn
                 raise ValueError
         self.assertEqual(self.losses(), ["the program may not have finished its last list: messages 1 to 5 from 'a', "
                                          "which count as handled"])

@@ -6,12 +6,14 @@ environment = [
   'PYTHONDONTWRITEBYTECODE=1',
 ]
 if is_complete
-  foreach part : ['asyncio', 'bulk', 'days', 'engine', 'ingest', 'interrupts', 'journal', 'metrics', 'order',
-    'programs', 'replicas', 'requests', 'retiring', 'services', 'spelling', 'starts', 'stops', 'surface', 'symbols',
-    'threads', 'topics', 'world', 'world_faults']
+  foreach part : ['asyncio', 'bulk', 'cost', 'days', 'engine', 'extension', 'ingest', 'interrupts', 'journal', 'loops',
+    'metrics', 'order', 'programs', 'replicas', 'requests', 'retiring', 'services', 'spelling', 'starts', 'stops',
+    'surface', 'symbols', 'threads', 'topics', 'world', 'world_faults']
     test('python-' + part, python, args: files(part + '_test.py'), env: environment,
       depends: [bowline, shared_lib, testing_lib], suite: 'dpdk', timeout: 180)
   endforeach
+  test('python-tables', python, args: [files('tables_test.py'), 'Pandas'], env: environment,
+    depends: [bowline, shared_lib], suite: 'dpdk', timeout: 180)
   foreach part : ['advice', 'alerts', 'everyday', 'limits', 'symbols']
     test('command-' + part, python, args: files('../tools/' + part + '_test.py'), env: environment,
       depends: [bowline, shared_lib], suite: 'dpdk', timeout: 180)

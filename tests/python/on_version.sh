@@ -12,7 +12,8 @@ interpreter_behind() { "$1" -c 'import ctypes, numpy, sys; print(sys.executable)
 if ! python=$(interpreter_behind "python$version" || interpreter_behind "$prefix/bin/python$version"); then
     command -v micromamba >/dev/null || leave_out "needs python$version with numpy, or micromamba on PATH"
     step "installing Python $version"
-    micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "python=$version" numpy ||
+    micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "python=$version" \
+        numpy pandas pyarrow-core ||
         fail "micromamba could not install Python $version into $prefix"
     python=$prefix/bin/python$version
 fi

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Installs the package with plain pip into new virtual environments, from a git URL and from a wheel file. Nodes in the
-# two environments then find each other through etcd. pip compiles the library, and needs its index.
+# two environments then find each other through etcd. pip compiles the module and the library, and needs its index.
 source "$(dirname "$0")/../e2e/helpers/lib.sh"
 need_command git etcd
 unset BOWLINE_LIBRARY BOWLINE_WHEEL_LIBRARY PYTHONPATH LD_LIBRARY_PATH
@@ -31,7 +31,7 @@ from-git/bin/pip install "$url" >pip.err 2>&1 || fail "pip failed"
 step "from a file"
 find "$PIP_CACHE_DIR/wheels" -name 'bowline-*.whl' -exec cp {} . \; # `pip wheel` would compile the same again
 /usr/bin/python3 -m venv from-file
-from-file/bin/pip install bowline-*-py3-none-manylinux_2_*.whl >pip.err 2>&1 || fail "pip failed"
+from-file/bin/pip install bowline-*-cp310-abi3-manylinux_2_*.whl >pip.err 2>&1 || fail "pip failed"
 step "the wheel has $(stat -c %s bowline-*.whl) bytes"
 
 step "it needs only the system's C and C++ libraries"

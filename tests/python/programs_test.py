@@ -8,7 +8,7 @@ import subprocess
 import sys
 import unittest
 
-from nodes import PATIENCE, Case
+from nodes import PATIENCE, Case, poll_until
 
 ROOT = pathlib.Path(__file__).parents[2]
 # Runs a script whose engines do not take a peer for dead when it gets no core for a second.
@@ -38,7 +38,14 @@ class Programs(Case):
 
 class Manual(Programs):
     def start_block(self, number):
-        return self.start("-c", self.block(number).replace(
+        return self.start_program(self.block(number))
+
+    def start_from_reference(self, heading):
+        section = (ROOT / "docs/reference/PYTHON.md").read_text().split(f"### {heading}\n")[1]
+        return self.start_program(re.search(r"```python\n(.*?)```", section, re.DOTALL)[1])
+
+    def start_program(self, text):
+        return self.start("-c", text.replace(
             'device="host"', f'device="host:{self.folder}/g", suspect_after="60s", control_socket="none"').replace(
             '"journal"', f'"{self.folder}/journal"'))
 
@@ -50,6 +57,17 @@ class Manual(Programs):
     def test_the_subscriber_gets_the_price(self):
         self.assertEqual([*map(self.output_of, [self.start_block(3), self.start_block(4)])],
                          ["", "md.xnas 1 7 b'ACME 101.25'\n"])
+
+    def test_each_task_shows_its_own_subscription(self):
+        desk = self.start_from_reference("A loop over one subscription")
+        with self.node("feed", device=f"host:{self.folder}/g") as feed:
+            for name in "md.x", "fills":
+                topic = feed.publish(name, hold_for_all=True)
+                topic.wait_for_subscribers(1, PATIENCE)
+                topic.send(name.encode())
+                topic.close()
+            poll_until(feed, lambda _: desk.poll() is not None)
+        self.assertEqual(sorted(self.output_of(desk).splitlines()), ["fills has b'fills'", "md.* has b'md.x'"])
 
     def test_the_strategy_gets_its_symbols_until_the_topic_ends(self):
         self.assertEqual([*map(self.output_of, [self.start_block(5), self.start_block(6)])],

@@ -78,7 +78,7 @@ class Awaited(Case):
                 asking = asyncio.create_task(a.peer("c").request(b"stays open"))
                 sending = asyncio.create_task(b.peer("a").send_all_async([bytes(1000)] * 2000))
                 await until(lambda: "1 MiB of items are unread" in "".join(self.log))
-                self.assertLess(a._node.inbox.weight, 2 << 20)
+                self.assertLess(a._node.native.weight, 2 << 20)
                 self.assertEqual([(await next_message(a)).number for _ in range(2000)], list(range(1, 2001)))
                 await sending
                 server.cancel(), asking.cancel()

@@ -13,7 +13,7 @@ from bowline._faults import FaultSpecStruct, OpenFaultStruct, RandomFaultsStruct
 from bowline._journal_batch import BatchStruct
 from bowline._journal_items import EntryStruct
 from bowline._journal_logs import LogStruct
-from bowline._library import SIGNATURES, BatchContent
+from bowline._library import SIGNATURES
 from bowline._positions import PositionStruct
 from bowline._publisher import PublishOptions
 from bowline._snapshots import SnapshotStruct
@@ -32,13 +32,15 @@ TWINS = {
     "Down": "down_text down_name",
     "Event.uncertain": "certainty_text",
     "Event.restarted": "event_restarted",
-    "Engine.poll": "engine_poll batch_enable_entries",
+    "Engine.poll": "engine_poll batch_enable_details",
     "Group.poll": "group_poll",
     "Engine.__iter__": "engine_break_poll",  # `break`
     "Group.__iter__": "group_break_poll",
     "Engine.peers": "engine_peer_count",
     "Engine.reload": "engine_reload_file",
     "Peer.send_pieces": "peer_send_pieces",
+    "Peer.send_many": "peer_send_batch",
+    "Publisher.send_many": "publisher_send_batch",
     "Peer.send_now": "peer_send_now",
     "Sender.send": "sender_send sender_send_keyed",
     "Fragment.remaining": "message_fragment",
@@ -65,6 +67,9 @@ TWINS = {
     "Request.of": "message_request",
 }
 
+# Those that the extension module calls.
+NATIVE = set(re.findall(r"\bF\((\w+)\)", (ROOT / "python/native/library.hpp").read_text()))
+
 # By the table in docs/reference/LANGUAGES.md.
 LACKING = {it for it in runpy.run_path(str(ROOT / "tests/bindings/left_out.py"))["left_out"]("Python") if ":" not in it}
 
@@ -84,17 +89,18 @@ class Surface(unittest.TestCase):
     def test_every_function_is_called_or_has_a_twin(self):
         declared = set(re.findall(r"\bbowline_(\w+)\(", HEADERS))
         self.assertGreater(len(declared), 90)
-        self.assertEqual(declared - LACKING, {*SIGNATURES, *" ".join(TWINS.values()).split()},
+        self.assertEqual(declared - LACKING, {*SIGNATURES, *NATIVE, *" ".join(TWINS.values()).split()},
                          "give a new function its Python in python/bowline/, or name its twin in this file")
         for twin in TWINS:
             functools.reduce(getattr, twin.split("."), bowline)
 
     def test_what_is_declared_is_called(self):
         code = "".join(path.read_text() for path in (ROOT / "python/bowline").glob("*.py"))
-        of_lanes = [f"{kind}_{name}" for kind in ("engine", "group")
-                    for name in ("collect", "confirm", "put_back", "wait", "descriptor", "open_waker")]
+        of_lanes = [f"{kind}_{name}" for kind in ("engine", "group") for name in ("descriptor", "open_waker")]
         self.assertEqual([name for name in SIGNATURES if name not in of_lanes
                           and not re.search(rf'\.bowline_{name}\b|new_handle\("{name}"\)', code)], [])
+        code = "".join(path.read_text() for path in (ROOT / "python/native").glob("*.?pp"))
+        self.assertEqual([name for name in NATIVE if not re.search(rf"library(_|\(\))?\.{name}\b", code)], [])
 
     def test_the_declarations_have_as_many_arguments_as_the_headers(self):
         declarations = re.findall(r"\bbowline_(\w+)\((.*?)\);", HEADERS, re.S)
@@ -133,7 +139,7 @@ class Surface(unittest.TestCase):
     def test_the_options_have_the_fields_of_the_headers(self):
         for name, struct in [("publish_options", PublishOptions), ("subscribe_options", SubscribeOptions),
                              ("topic_position", PositionStruct), ("publisher_status", StatusStruct),
-                             ("subscription_status", SubscriptionStatusStruct), ("batch_content", BatchContent),
+                             ("subscription_status", SubscriptionStatusStruct),
                              ("journal_entry", EntryStruct), ("journal_log", LogStruct),
                              ("journal_batch", BatchStruct), ("submitter_status", SubmitterStatusStruct),
                              ("listed_node", ListedNodeStruct), ("listed_topic", ListedTopicStruct),

@@ -78,7 +78,7 @@ class Keys(Subscribed):
         self.take(1)
         self.subscription.add_keys([1])
         own, deadline = self.b.publish("own"), time.monotonic() + PATIENCE
-        while not self.b._node.inbox.has_unread_messages():
+        while not self.b._node.native.has_unread_messages:
             self.assertLess(time.monotonic(), deadline)
             self.assertRaises(TimeoutError, own.wait_for_subscribers, 1, 0.001)  # which reads ahead
             self.a.poll()

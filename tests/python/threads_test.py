@@ -117,7 +117,7 @@ class Groups(Case):
 
         def turn_and_be_asked():
             is_watchable = turn()
-            lane.is_asked_to_close = not lane.inbox.oldest()
+            lane.native.is_asked_to_close = lane.native.is_empty
             return is_watchable
 
         async def serve_async():

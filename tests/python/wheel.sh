@@ -7,20 +7,21 @@ unset BOWLINE_LIBRARY PYTHONPATH LD_LIBRARY_PATH
 export PYTHONDONTWRITEBYTECODE=1 XDG_RUNTIME_DIR=$work
 
 step "the wheel"
-cp -r "$source_root/python" "$work/source"
+mkdir "$work/source"
+cp -r "$source_root"/{python,include} "$work/source"
 {
     BOWLINE_WHEEL_LIBRARY=$library "$python" -m pip --isolated wheel --no-index --no-build-isolation \
-        --wheel-dir "$work" "$work/source" &&
+        --wheel-dir "$work" "$work/source/python" &&
         "$python" -m venv --without-pip "$work/venv" &&
         "$python" -m pip --isolated --python "$work/venv/bin/python" install --no-index --no-compile \
-            "$work"/bowline-*-py3-none-manylinux_2_*_"$(uname -m)".whl
+            "$work"/bowline-*-cp310-abi3-manylinux_2_*_"$(uname -m)".whl
 } >"$work/pip.err" 2>&1 || fail "pip failed"
 python=$work/venv/bin/python
 cd "$work"
 carried=$(echo "$work"/venv/lib/*/site-packages/bowline/lib)
 
 step "it needs only the system's C and C++ libraries"
-ldd "$carried/libbowline.so.1" >"$work/needed"
+ldd "$carried/libbowline.so.1" "$carried/../_native.abi3.so" | grep -v ':$' >"$work/needed"
 grep -q "libcrypto-.* => $carried/" "$work/needed" || fail "it has no libcrypto of its own: $(cat "$work/needed")"
 if grep -vE "=> $carried/|linux-vdso|ld-linux|lib(c|m|gcc_s|stdc\+\+|z)\.so" "$work/needed"; then
     fail "it needs the libraries above"

@@ -129,7 +129,7 @@ for target in json.load(sys.stdin):
 
 # All C++ and C files of ours, separated by NUL. What is kept of a release is never touched.
 cpp_files() {
-    find bench control dataplane engine examples include java journal os poll processor protocol sim testing tests tools topics \
-        \( -path 'tests/released/[0-9]*' -o -name target \) -prune -o \
+    find bench control dataplane engine examples include java journal os poll processor protocol python/native sim \
+        testing tests tools topics \( -path 'tests/released/[0-9]*' -o -name target \) -prune -o \
         \( -name '*.cpp' -o -name '*.hpp' -o -name '*.c' -o -name '*.h' \) -print0
 }

@@ -49,6 +49,8 @@ fi
 
 # Programs that stand for users' programs must compile with their own includes alone.
 [[ " $* " != *" -o examples/"* && " $* " != *tests/released/* ]] || exec "$compiler" "$@"
+# The Python package's module uses none of the library's own headers.
+[[ " $* " != *" -o python/"* ]] || exec "$compiler" "$@"
 
 # The flags that can change the meaning of the header. GCC also takes its options for optimizing from the result.
 flags=() warnings=() arguments=()

@@ -19,11 +19,12 @@ deps_to_compile_tests="$deps_of_every_test libbenchmark-dev valgrind"
 deps_of_transports="libacl1-dev libenet-dev libfabric-dev libiceoryx-posh-dev libucx-dev libzmq3-dev"
 deps_only_on_x86="libipsec-mb-dev qemu-system-x86 qemu-user-static g++-aarch64-linux-gnu"
 declare -gA deps=(
-    [build]="$deps_of_every_build $deps_of_dpdk libcurl4-openssl-dev prometheus-cpp-dev libipsec-mb-dev dpkg-dev"
+    [build]="$deps_of_every_build $deps_of_dpdk libcurl4-openssl-dev prometheus-cpp-dev libipsec-mb-dev dpkg-dev
+             libpython3-dev"
     [demo]="iproute2 nftables ethtool"
     [test]="$deps_to_compile_tests clang-N libclang-rt-N-dev mold iputils-ping tshark dpdk-dev dpdk curl man-db systemd
             etcd-server openssl libfaketime make cmake mypy python3-pip python3-setuptools python3-wheel
-            python3-numpy python3-pytest python3-zmq e2fsprogs xfsprogs prometheus git"
+            python3-numpy python3-pandas python3-pytest python3-zmq e2fsprogs xfsprogs prometheus git"
     [ci]="doxygen default-jdk-headless junit5 rustc cargo rustfmt rust-clippy strace"
     [all]="qemu-system-x86 debootstrap debhelper build-essential patchelf python3-venv doxygen btrfs-progs junit5 libmnl-dev
            default-jdk-headless maven rustc cargo rust-clippy librust-tokio-dev qemu-user-static g++-aarch64-linux-gnu"

@@ -320,7 +320,7 @@ RULES = (layers, purity, processors,
 
 
 def main() -> int:
-    suffixes = (*SOURCES, *HEADERS, ".py", ".md", ".scn", ".txt", ".sh", ".build")
+    suffixes = (*SOURCES, *HEADERS, ".py", ".pyi", ".md", ".scn", ".txt", ".sh", ".build")
     tree = Tree({str(file): file.read_text(errors="replace") for file in our_files() if file.suffix in suffixes})
     violations = [violation for rule in RULES for violation in rule(tree)]
     for violation in violations:

@@ -43,7 +43,7 @@ contains bowline usr/bin/bowline usr/libexec/bowline/limit usr/sbin/hugepage-set
     usr/share/bash-completion/completions/bowline.bash 'usr/lib/.*/wireshark/plugins/bowline.lua'
 contains bowline usr/share/doc/bowline/CHANGELOG.md usr/share/doc/bowline/docs/operate/INSTALL.md
 contains bowline usr/share/bowline/monitoring/alerts.yml usr/share/bowline/monitoring/dashboard.json
-contains libbowline1 'usr/lib/.*/libbowline.so.1'
+contains libbowline1 'usr/lib/.*/libbowline.so.1' 'usr/lib/.*/bowline/_native.abi3.so'
 contains libbowline-dev usr/include/bowline/bowline.hpp usr/include/bowline/bowline.h 'usr/lib/.*/libbowline.a' \
     'usr/lib/.*/pkgconfig/bowline.pc' usr/share/doc/libbowline-dev/examples/hello.cpp
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Builds the wheel and installs it, both without a package index, then checks its types and uses it. Needs no root.
+# Away from the tree pip compiles nothing, so the package uses the extension module that was built with the library.
 # With arguments, it only uses the package, with python_ARGUMENT.py for each.
 source "$(dirname "$0")/../helpers/lib.sh"
 need_bowline

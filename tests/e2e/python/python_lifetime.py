@@ -92,10 +92,10 @@ def read_some(device, mode, ending):
     while len(heard) < 2:
         heard += data_in(engine.poll(None, limit=1))
     if ending == "interrupt":  # in a poll that has taken the rest from the library
-        sys.settrace(interrupt_as_items_are_made)
+        sys.setprofile(interrupt_after_collecting)
         with contextlib.suppress(KeyboardInterrupt):
             engine.poll(None)
-        sys.settrace(None)
+        sys.setprofile(None)
     elif ending in ("raise in with", "exit in loop", "finish with"):
         assert len(data_in(engine.poll(None))) == 3
     sys.stdin.read()
@@ -114,8 +114,8 @@ def read_some(device, mode, ending):
         KEPT.append(engine)
 
 
-def interrupt_as_items_are_made(frame, *_):
-    if frame.f_code.co_name == "_items_of":
+def interrupt_after_collecting(_frame, event, function):
+    if event == "c_return" and function.__name__ == "fill_list" and not function.__self__.is_empty:
         raise KeyboardInterrupt
 
 
