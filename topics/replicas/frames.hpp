@@ -178,6 +178,7 @@ public:
         bytes_.insert(bytes_.end(), piece.bytes.begin(), piece.bytes.end());
         return bytes_.size() >= piece.size ? std::optional(std::exchange(bytes_, {})) : std::nullopt;
     }
+    [[nodiscard]] bool is_empty() const { return bytes_.empty(); }
 
 private:
     std::vector<std::byte> bytes_;

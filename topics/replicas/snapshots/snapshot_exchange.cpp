@@ -142,9 +142,28 @@ void SnapshotExchange::ask_for_piece() {
     const Offer offer = fetch_->snapshot.offer;
     fetch_->stage = Fetch::Stage::asked;
     fetch_->serial = self_.next_serial();
+    fetch_->next_serial = 0;
     fetch_->answer_by = self_.now() + answer_wait();
     self_.send(offer.peer,
                SnapshotRequestFrame{.serial = fetch_->serial, .id = offer.id, .offset = fetch_->file.size()});
+}
+
+bool SnapshotExchange::has_room_for_piece() const {
+    return fetch_->file.waiting_bytes() < kWaitingPiecesMax * snapshot_piece_bytes(self_.settings());
+}
+
+/// Asks for the next piece as soon as an answer begins, so that the link is not idle between the two. A source of 0.6.0
+/// or earlier would notice only at its next heartbeat that it may send that piece.
+void SnapshotExchange::ask_ahead(std::span<const std::byte> beginning) {
+    WordReader header(beginning);
+    const std::uint64_t size = header.word();
+    const std::uint64_t end = fetch_->file.size() + header.word();
+    const Offer offer = fetch_->snapshot.offer;
+    if (end > fetch_->file.size() && end < size && has_room_for_piece() &&
+        self_.node().outbox.has_said(offer.peer, protocol::topics::kHelloInquiries)) {
+        fetch_->next_serial = self_.next_serial();
+        self_.send(offer.peer, SnapshotRequestFrame{.serial = fetch_->next_serial, .id = offer.id, .offset = end});
+    }
 }
 
 std::optional<SnapshotExchange::Fetched> SnapshotExchange::take_fetched() {
@@ -203,6 +222,9 @@ bool SnapshotExchange::on_frame(PeerIndex peer, const SnapshotPieceFrame& frame)
         frame.serial != fetch_->serial) {
         return true;
     }
+    if (fetch_->answer.is_empty() && frame.bytes.size() >= kPieceHeaderBytes) {
+        ask_ahead(frame.bytes);
+    }
     std::optional<std::vector<std::byte>> answer = fetch_->answer.take(frame);
     if (!answer) {
         fetch_->answer_by = self_.now() + answer_wait();
@@ -223,7 +245,9 @@ bool SnapshotExchange::on_frame(PeerIndex peer, const SnapshotPieceFrame& frame)
         fetch_->snapshot.results = SnapshotNote::read(note).results;
     }
     fetch_->file.add(*std::move(answer), kPieceHeaderBytes, length);
-    fetch_->stage = is_last ? Fetch::Stage::received : Fetch::Stage::paused;
+    fetch_->serial = std::exchange(fetch_->next_serial, 0);
+    fetch_->answer_by = self_.now() + answer_wait();
+    fetch_->stage = is_last ? Fetch::Stage::received : fetch_->serial != 0 ? Fetch::Stage::asked : Fetch::Stage::paused;
     continue_fetch();
     return true;
 }
@@ -260,8 +284,7 @@ void SnapshotExchange::continue_fetch() {
         fetch_->silent_since = Time::never();
         if (fetch_->stage == Fetch::Stage::asked && fetch_->answer_by <= self_.now()) {
             give_up_fetch();
-        } else if (fetch_->stage == Fetch::Stage::paused &&
-                   file.waiting_bytes() < kWaitingPiecesMax * snapshot_piece_bytes(self_.settings())) {
+        } else if (fetch_->stage == Fetch::Stage::paused && has_room_for_piece()) {
             ask_for_piece();
         }
     } else if (file.is_synced() && file.is_sound(offer.id)) {
@@ -291,7 +314,7 @@ void SnapshotExchange::send_answer(PeerIndex peer, std::uint64_t serial, std::ve
     bulk->set_start(
         SnapshotPieceFrame{.key = self_.key(), .epoch = self_.epoch(), .serial = serial, .size = bytes.size()});
     bulk->bytes = std::move(bytes);
-    sending_[peer] = bulk;
+    sending_[peer] = {sending_[peer][1], bulk};
     self_.node().outbox.send_bulk(peer, std::move(bulk));
 }
 
@@ -300,7 +323,7 @@ bool SnapshotExchange::serve() {
     bool has_met_error = false;
     for (auto next = requests_.begin(); next != requests_.end();) {
         std::optional<journal::Outcome<std::vector<std::byte>>> answer =
-            sending_[next->first].expired() ? next->second.answer.take() : std::nullopt;
+            sending_[next->first][0].expired() ? next->second.answer.take() : std::nullopt;
         if (answer) {
             has_met_error = has_met_error || answer->is(journal::Fault::Kind::unreadable);
             send_answer(next->first, next->second.serial,

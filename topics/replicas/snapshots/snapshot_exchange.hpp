@@ -101,6 +101,7 @@ private:
         Time silent_since = Time::never();
         Stage stage = Stage::asked;
         std::uint64_t serial = 0;
+        std::uint64_t next_serial = 0;  ///< of the request for the piece after that one; 0: none
         Time answer_by = {};
         Pieces answer = {};
     };
@@ -113,6 +114,8 @@ private:
     [[nodiscard]] bool can_ask(const Other& other) const;
     [[nodiscard]] Duration answer_wait() const { return self_.settings().repair_wait / 4; }
     void ask_for_piece();
+    void ask_ahead(std::span<const std::byte> beginning);
+    [[nodiscard]] bool has_room_for_piece() const;
     void give_up_fetch();
     void await_source();
     void continue_fetch();
@@ -124,7 +127,8 @@ private:
     std::optional<Fetch> fetch_;
     std::string fault_;
     std::map<PeerIndex, Request> requests_;
-    std::map<PeerIndex, std::weak_ptr<dataplane::topics::Bulk>> sending_;  ///< the next answer waits for that
+    /// The last answer but one, for which the next one waits, and the last.
+    std::map<PeerIndex, std::array<std::weak_ptr<dataplane::topics::Bulk>, 2>> sending_;
 };
 
 }  // namespace bowline::topics::replicas
