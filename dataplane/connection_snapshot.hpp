@@ -39,6 +39,7 @@ struct ConnectionSnapshot {
         std::int64_t rto_ns = 0;   ///< current value, including backoff and the peer's ack delay
         std::uint32_t cwnd_pkts = 0;
         std::uint32_t backoff = 0;   ///< timeouts since the peer last answered
+        bool is_slowed = false;      ///< `cwnd_pkts` is less than the whole window
         bool is_unfetched = false;   ///< records have lain in the log for several milliseconds
         bool waits = false;          ///< data awaits transmission or retransmission
         bool lacks_packets = false;  ///< no pool packet for waiting data, or for the ack of data in flight

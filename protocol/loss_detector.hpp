@@ -120,6 +120,8 @@ public:
     [[nodiscard]] std::uint64_t in_flight_pkts() const { return in_flight_pkts_; }
     [[nodiscard]] std::uint64_t lost_pkts() const { return lost_pkts_; }
     [[nodiscard]] std::uint64_t spurious() const { return spurious_; }
+    /// Of the most recently sent packet that on_delivered() has seen.
+    [[nodiscard]] Duration newest_rtt() const { return newest_rtt_; }
     [[nodiscard]] const void* busy_part() const { return &in_flight_pkts_; }
 
     void check_invariants(const SendWindow& window) const;

@@ -26,7 +26,10 @@ protocol_cold_lib = static_library('bowline-protocol-cold',
   kwargs: protocol_options)
 protocol_lib = static_library('bowline-protocol',
   files(
+    'congestion/bulk_window.cpp',
     'congestion/congestion.cpp',
+    'congestion/loss_judge.cpp',
+    'congestion/loss_limit.cpp',
     'congestion/swift.cpp',
     'loss_detector.cpp',
     'receive_stream.cpp',

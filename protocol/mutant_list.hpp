@@ -65,6 +65,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r9_widen_per_packet,         ///< the reordering window grows with every spurious retransmission
     r9_timeout_is_final,         ///< what has timed out is repeated, although acks show that it is only late
     r9_timeout_repeats_many,     ///< a timeout repeats all that the congestion window allows, before any ack
+    r9_backoff_outlasts_outage,  ///< a sender that hears its peer again still waits for its backed-off timeout
     r9_inbox_awaits_bell,        ///< messages that found no room stay in the inbox until the application sends again
     r9_channel_awaits_beat,      ///< a multicast channel whose window has opened sends only at its next heartbeat
     r9_never_give_up,            ///< the give-up time is ignored
@@ -564,6 +565,20 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r55_observer_gets_no_list,    ///< an observer is not told of the replicas' snapshots
     r57_send_does_not_poll,       ///< a program that only sends reaches nobody
     r57_pause_is_round_trip,      ///< the time in which a program does not poll counts as a round trip
+    // Those that only whole engines show, in tests/network/mutants_test.py
+    swift_starves_beside_tcp,   ///< a flow that heeds only loss takes all of a deep buffer
+    loss_is_never_random,       ///< every loss slows the stream down
+    loss_never_lasts,           ///< a policer, which has no queue, does not slow the stream down
+    loss_ignores_queue,         ///< losses from a full buffer count as random while they are rare
+    loss_hides_in_timeout,      ///< a loss that a timeout repairs does not count
+    loss_burst_is_queue,        ///< a random loss at the end of a burst throttles the stream
+    loss_longer_path_is_queue,  ///< random losses count as congestion for ever once the path has become longer
+    loss_limit_outlasts_calm,   ///< a stream that sends little stays limited long after the congestion
+    bulk_takes_window,          ///< a replay or a catch-up may fill the whole window
+    bulk_pause_is_queue,        ///< a peer that shares its CPU gets bulk at the least rate
+    bulk_jitter_is_queue,       ///< bulk crawls on a path with jitter
+    bulk_keeps_others_queue,    ///< bulk keeps up a queue that it has found, after its makers have left
+    bulk_never_ends,            ///< a reader that has caught up goes on yielding
     // Shortcuts, which stay on for these alone
     short_packet_drops_rest,  ///< the only packet of a poll counts as one message, although it has several
     short_glance_repeats,     ///< a glance does not move past the message that it has delivered

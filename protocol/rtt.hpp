@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <cstdlib>
 
+#include "protocol/inspector.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/time.hpp"
 
@@ -22,12 +23,17 @@ public:
     void sample(Duration rtt, Duration held = Duration());
     /// Doubles the timeout after the timer expires (RFC 6298 §5.5), up to the ceiling.
     void back_off() {
+        short_tries_ =
+            static_cast<std::uint8_t>(backoff_ != 0 && short_tries_ != 0 ? (short_tries_ + 1) % (kShortTries + 1) : 0);
         if (backoff_ < kBackoffMax) {
             ++backoff_;
         }
     }
     /// Call when the peer answers but yields no RTT sample.
     void end_backoff() { backoff_ = 0; }
+    /// The next timeouts are 1, 4, 16 and 64 times the one without backoff, unless the backoff is less. The peer may
+    /// not be ready for the first retransmission.
+    void cut_backoff_short() { short_tries_ = 1; }
 
     [[nodiscard]] bool has_sample() const { return srtt_.ns() > 0; }
     [[nodiscard]] Duration srtt() const { return srtt_; }
@@ -36,6 +42,7 @@ public:
     [[nodiscard]] Duration path() const { return srtt_ - Duration::ns(held_ns_); }
     [[nodiscard]] Duration min_rtt() const { return min_rtt_; }
     [[nodiscard]] std::uint32_t backoff() const { return backoff_; }
+    [[nodiscard]] bool is_backoff_cut_short() const { return backoff_ != 0 && short_tries_ != 0; }
     [[nodiscard]] Duration rto_max() const { return rto_max_; }
 
     /// The timeout, including backoff. It always allows for `ack_delay`, the longest the peer may delay an ack.
@@ -57,7 +64,9 @@ public:
     }
 
 private:
-    static constexpr std::uint16_t kBackoffMax = 20;
+    friend struct bowline::Inspector;
+    static constexpr std::uint8_t kBackoffMax = 20;
+    static constexpr std::uint8_t kShortTries = 4;
     static constexpr std::uint16_t kWarySamples = 4096;
     /// A delayed ack leaves up to one tick of the peer's timers late, and reports its delay in whole microseconds.
     static constexpr Duration kTimerSlack = Duration::us(5);
@@ -73,7 +82,8 @@ private:
     Duration rto_max_;
     std::int32_t held_ns_ = 0;  ///< the part of srtt_ that acks spend waiting at the peer
     std::uint16_t wary_samples_ = 0;
-    std::uint16_t backoff_ = 0;
+    std::uint8_t backoff_ = 0;
+    std::uint8_t short_tries_ = 0;  ///< with a backoff: the number of this timeout since cut_backoff_short(), or 0
 };
 
 // Inline, because they run for every packet or ack.
@@ -123,11 +133,15 @@ inline Duration Rtt::base_rto(Duration ack_delay) const {
 
 inline Duration Rtt::rto(Duration ack_delay) const {
     const Duration base = base_rto(ack_delay);
+    if (backoff_ == 0) [[likely]] {
+        return base;
+    }
+    const int doublings = short_tries_ != 0 ? std::min<int>(2 * (short_tries_ - 1), backoff_) : backoff_;
     const Duration ceiling = std::max(rto_max_, base);
-    if (base.ns() > (ceiling.ns() >> backoff_)) {
+    if (base.ns() > (ceiling.ns() >> doublings)) {
         return ceiling;
     }
-    return Duration::ns(base.ns() << backoff_);
+    return Duration::ns(base.ns() << doublings);
 }
 
 }  // namespace bowline::protocol

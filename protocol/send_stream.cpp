@@ -9,6 +9,23 @@ namespace bowline::protocol {
 
 using State = SentPacket::State;
 
+namespace {
+
+/// While the peer is heard without a pause, a backed-off timeout is at most this, or its value without backoff.
+constexpr Duration kBackoffWhileHeardMax = Duration::ms(200);
+
+CongestionLoss loss_of(const SendStream& stream, const LossDetector& detector, std::uint64_t pkts) {
+    const Rtt& rtt = stream.rtt();
+    const Duration around = std::min(detector.newest_rtt(), rtt.path());
+    return {.pkts = static_cast<std::uint32_t>(pkts),
+            .unacked_pkts = static_cast<std::uint32_t>(stream.window().unacked_pkts()),
+            .sent_pkts = static_cast<std::uint32_t>(stream.counters().packets),
+            .rtt = around,
+            .least_rtt = std::min(rtt.min_rtt(), around)};
+}
+
+}  // namespace
+
 SendStream::SendStream(const Settings& settings, std::uint64_t stream_id, const Storage& storage, const Position* from)
     : congestion_(settings),
       stream_id_(stream_id),
@@ -222,6 +239,21 @@ std::optional<Seqno> SendStream::take_early_probe(Time now, bool all_read) {
     return begin_tail_probe(true);
 }
 
+/// A packet that ends a silence suggests that the path is back. A peer that keeps sending shows nothing new, so it must
+/// not draw a retransmission with each packet: the path to it may be cut, or only slow.
+bool SendStream::on_peer_heard(Time now, Time heard_before) {
+    if (!open_ || rtt_.backoff() == 0 || loss_.in_flight_pkts() == 0) {
+        return false;
+    }
+    const Duration base = rtt_.base_rto(peer_ack_delay_);
+    const bool ends_silence = heard_before <= now - std::max(base, rto() / 8);
+    const bool is_overdue = now - last_sent_ >= (ends_silence ? base : std::max(base, kBackoffWhileHeardMax));
+    if (is_overdue && !rtt_.is_backoff_cut_short() && !mutated("r9_backoff_outlasts_outage")) {
+        rtt_.cut_backoff_short();
+    }
+    return true;
+}
+
 /// RFC 8985 §7.4.2: a probe that repairs the only loss leaves no gap for RACK to find, yet congestion control must hear
 /// of it. The echo stands in for the RFC's DSACK as proof that the original arrived.
 void SendStream::follow_tail_probe(Time now, const AckInfo& ack) {
@@ -233,7 +265,7 @@ void SendStream::follow_tail_probe(Time now, const AckInfo& ack) {
         original_arrived ? rtt_.on_probe_needless(elapsed_since(tail_probe_timestamp_, now)) : rtt_.on_probe_needed();
         if (!original_arrived && !mutated("r9_probe_hides_loss")) {
             ++counters_.lost;
-            congestion_word_ = congestion_.on_lost(congestion_view(now));
+            congestion_word_ = congestion_.on_lost(congestion_view(now), loss_of(*this, loss_, 1));
         }
     }
     if (window_.una().after(*tail_probe_end_)) {
@@ -247,6 +279,13 @@ void SendStream::follow_tail_probe(Time now, const AckInfo& ack) {
 void SendStream::follow_timeout(Time now, const AckInfo& ack) {
     const bool may_revive = timeout_unanswered_ && ack.echo.has_value() && !mutated("r9_timeout_is_final");
     const bool was_early = may_revive && loss_.revive(window_) != 0;
+    // On a slow link the timer often finds a single loss before the next packet's ack does.
+    const bool original_arrived = !resent_since_timeout_ || loss_.spurious() != counters_.spurious;
+    if (timeout_unanswered_ && !original_arrived && !mutated("loss_hides_in_timeout")) {
+        CongestionLoss loss = loss_of(*this, loss_, loss_.lost_pkts() + 1);
+        loss.by_timeout = true;
+        congestion_word_ = congestion_.on_lost(congestion_view(now), loss);
+    }
     timeout_unanswered_ = false;
     if (was_early || !window_.una().before(*timeout_end_)) {
         timeout_end_.reset();
@@ -261,7 +300,7 @@ void SendStream::tell_congestion(Time now, std::uint32_t newly, std::optional<Du
 void SendStream::detect_losses(Time now) {
     if (const std::uint32_t found = loss_.detect(now, window_, rtt_, sacked_pkts_); found > 0) {
         counters_.lost += found;
-        congestion_word_ = congestion_.on_lost(congestion_view(now));
+        congestion_word_ = congestion_.on_lost(congestion_view(now), loss_of(*this, loss_, found));
     }
 }
 

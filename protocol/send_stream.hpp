@@ -88,10 +88,6 @@ public:
     /// because only data opens its window and it cannot answer probes until then. The give-up timer keeps running
     /// unless the peer was out of view, since connections can come and go without making progress.
     void open(Time now);
-    void open(Time now, std::uint32_t peer_window_pkts, Duration peer_ack_delay) {
-        grant(now, peer_window_pkts, peer_ack_delay);
-        open(now);
-    }
     /// open() for a stream without connections, whose conn-id is 0 and whose first seqno both ends know.
     void open_unnumbered(Time now) {
         open(now);
@@ -181,11 +177,9 @@ public:
     [[nodiscard]] bool open_for_new() const {
         return window_.nxt() == window_.end() && window_.nxt().before(limit_) && may_fly();
     }
-    /// True if next_to_resend() is worth calling. Costs a loss-free stream one load.
-    [[nodiscard]] bool has_lost() const { return loss_.lost_pkts() != 0; }
     /// A lost packet that may be retransmitted now.
     [[nodiscard]] std::optional<Seqno> next_to_resend() {
-        if (!has_lost() || !may_fly() || doubts_timeout()) [[likely]] {
+        if (lost_pkts() == 0 || !may_fly() || doubts_timeout()) [[likely]] {
             return std::nullopt;
         }
         const std::optional<Seqno> seqno = loss_.next_lost(window_);
@@ -220,6 +214,11 @@ public:
     /// The tail probe, ahead of its timer, if that suggests that our last packet was lost. Retransmit it now,
     /// then call on_resent(). `all_read`: no ack can be waiting in the device.
     [[nodiscard]] std::optional<Seqno> take_early_probe(Time now, bool all_read);
+    /// Any packet has come from the peer, the first since `heard_before`. Returns whether the timeout is backed off. If
+    /// so, next_deadline() may have come forward (R9).
+    bool on_peer_heard(Time now, Time heard_before);
+    /// `bulk` gets every ack from now on, until this is called with nullptr.
+    void report_acks_to(BulkWindow* bulk) { congestion_word_ = congestion_.report_acks_to(bulk); }
 
     // — time —
 

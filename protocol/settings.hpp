@@ -27,6 +27,9 @@ enum class ViewSource : std::uint8_t {
 enum class CongestionAlgorithm : std::uint8_t {
     fixed,  ///< a full window (congestion/fixed.hpp)
     swift,  ///< adapts to a target delay (congestion/swift.hpp)
+    /// `swift` if that has a `queue_delay`, and otherwise `fixed`. Only losses from congestion slow it down
+    /// (congestion/loss_limit.hpp), and bulk yields (congestion/bulk_window.hpp).
+    automatic,
 };
 
 /// Parameters of `swift`, named as in the paper (congestion/swift.hpp). `_milli` values are in thousandths.

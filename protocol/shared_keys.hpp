@@ -22,7 +22,7 @@ using namespace key_units;
 inline constexpr std::array<std::string_view, 2> kExclusionWords = {"retain", "discard"};
 inline constexpr std::array<std::string_view, 2> kOnUncertainWords = {"report", "resend"};
 inline constexpr std::array<std::string_view, 2> kOnUndeliveredWords = {"proceed", "hold"};
-inline constexpr std::array<std::string_view, 2> kCongestionWords = {"fixed", "swift"};
+inline constexpr std::array<std::string_view, 3> kCongestionWords = {"fixed", "swift", "auto"};
 
 inline constexpr KeyRule kWindow{
     .name = "window", .kind = ValueKind::number, .min = 2, .max = 16384, .power_of_two = true};

@@ -88,6 +88,7 @@ Result<Config> EngineSlot::adapt(const Config& config) {
     BOWLINE_TRY(adapted);
     if (!is_running()) {
         is_in_host_group_ = engine::views_of(config) == Config::Views::host;
+        has_automatic_congestion_ = config.congestion == Config::Congestion::auto_;
         is_dedicated_ = config.mode == Config::Mode::dedicated;
     }
     adapted->on_log = [this, programs = config.on_log](Config::LogLevel level, std::string_view line) {

@@ -48,6 +48,7 @@ public:
     Result<SimulatedMachine*> place_engine(const std::string& name) override;
     Result<Config> adapt(const Config& config) override;
     Result<SimulatedMachine::Device> open_device(const Config& config, std::uint32_t pool_packets) override;
+    [[nodiscard]] bool has_automatic_congestion() const override { return has_automatic_congestion_; }
     [[nodiscard]] bool is_in_host_group() const override { return is_in_host_group_; }
     Result<void> expect_peer(const std::string& name) override;
     std::shared_ptr<journal::Disk> disk() override;
@@ -76,6 +77,7 @@ private:
     Etcd& etcd_;
     const std::string name_;
     const NodeId id_;
+    bool has_automatic_congestion_ = false;
     bool is_in_host_group_ = false;
     bool is_dedicated_ = false;
     std::optional<Controls> controls_;

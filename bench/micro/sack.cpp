@@ -70,7 +70,8 @@ void sack_apply(benchmark::State& state) {
     std::vector<Seqno> lost(4 * kSackedWindow);
     protocol::SendStream stream(settings, 7, {.window = window, .resent = resent, .lost = lost});
     Time now = Time::at_ns(1'000'000);
-    stream.open(now, kSackedWindow, settings.ack_delay);
+    stream.grant(now, kSackedWindow, settings.ack_delay);
+    stream.open(now);
     for (std::uint64_t i = 1; i <= span; ++i) {
         protocol::SentPacket packet;
         packet.packet = reinterpret_cast<protocol::Packet*>(i);  // never dereferenced

@@ -94,7 +94,8 @@ void send_stream(benchmark::State& state) {
     std::vector<Seqno> lost(4 * kSendWindow);
     protocol::SendStream stream(settings, 7, {.window = window, .resent = resent, .lost = lost});
     Time now = Time::at_ns(1'000'000);
-    stream.open(now, kSendWindow, settings.ack_delay);
+    stream.grant(now, kSendWindow, settings.ack_delay);
+    stream.open(now);
     Receiver receiver;
     LossPattern loss(state.range(0));
     std::uint64_t queued = 0;

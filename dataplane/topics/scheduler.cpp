@@ -37,6 +37,19 @@ AssociationInUse association_of(const Peer& peer) {
     return peer.associated && takes_topics ? peer.association : AssociationInUse();
 }
 
+/// The last record needs no catching up, and TopicScheduler::fill() may send it without a look at the reader.
+bool is_behind(const PeerReader& reader) {
+    return reader.is_linked &&
+           (reader.cursor.is_replaying() || reader.cursor.number() + 1 < reader.cursor.log().next_number());
+}
+
+[[gnu::noinline]] void follow_bulk(PeerReader& reader, TopicStream& stream, bool has_packed) {
+    if (has_packed) {
+        stream.bulk_gate.on_packed(stream);
+    }
+    reader.is_catching_up = is_behind(reader) || protocol::mutated("bulk_never_ends");
+}
+
 void take_unnumbered(Time now, TopicStream& stream, std::span<const std::byte> frames) {
     while (const std::optional<protocol::topics::Frame> frame = protocol::topics::take_frame(frames)) {
         if (frame->kind == protocol::topics::FrameKind::ask) {
@@ -89,30 +102,30 @@ protocol::SendCounters TopicStream::sent_in_all() const {
 }
 
 void TopicStream::add_bulk(Bulk& bulk) {
-    Bulk** end = &first_bulk;
+    Bulk** end = &bulks.first;
     for (; *end != nullptr; end = &(*end)->next) {
     }
     *end = &bulk;
-    queue(bulk_turn);
+    queue(bulks.turn);
 }
 
 [[gnu::noinline]] std::size_t TopicStream::pack_bulk(const PeerReader& waiting, std::span<std::byte> room) {
     constexpr std::size_t kOverhead = protocol::topics::kFrameHeaderBytes + sizeof(Bulk::prefix);
     static_assert(kOverhead + 8 <= TopicCursor::kRoomMin);
-    if (&waiting != &bulk_turn || first_bulk == nullptr) {
+    if (&waiting != &bulks.turn || bulks.first == nullptr) {
         return 0;
     }
-    Bulk& bulk = *first_bulk;
+    Bulk& bulk = *bulks.first;
     const std::size_t length = std::min(bulk.bytes.size() - bulk.packed, (room.size() - kOverhead) / 8 * 8);
     protocol::topics::encode_frame_header(bulk.header, sizeof(bulk.prefix) + length, room.data());
     std::memcpy(&room[protocol::topics::kFrameHeaderBytes], bulk.prefix.data(), sizeof(bulk.prefix));
     std::memcpy(&room[kOverhead], bulk.bytes.data() + bulk.packed, length);
     if (bulk.packed += length; bulk.packed == bulk.bytes.size()) {
-        first_bulk = bulk.next;
+        bulks.first = bulk.next;
         bulk.is_sent.store(true, std::memory_order_release);
     }
-    if (first_bulk != nullptr) {
-        queue(bulk_turn);
+    if (bulks.first != nullptr) {
+        queue(bulks.turn);
     }
     return kOverhead + length;
 }
@@ -207,7 +220,8 @@ void TopicScheduler::restart(Time now, TopicStream& stream, const Peer& peer) {
             stream.reader(topic).recalled_before = 0;
         }
     }
-    stream.first_bulk = nullptr;
+    stream.bulks.first = nullptr;
+    stream.bulk_gate.reset(stream);
     stream.sent_before = stream.sent_in_all();
     stream.send = protocol::SendStream(settings_, 0, stream.storage);
     stream.association = stream.association_with(peer);
@@ -401,6 +415,7 @@ void TopicScheduler::check_invariants() const {
             BOWLINE_CHECK(!stream->is_quiet() || stream->send.is_lossless());
             BOWLINE_CHECK(!stream->clear_to_send || (stream->is_quiet() && stream->send.may_send_at_once()));
             if (!stream->dirty && stream->is_flowing()) {
+                BOWLINE_CHECK(!stream->bulk_gate.has_waiting() || (stream->has_bulk && !stream->send.drained()));
                 BOWLINE_CHECK(stream->send.drained() ? !stream->has_frames_to_pack()
                                                      : !resources.wheel.next().is_never());
             }
@@ -411,6 +426,12 @@ void TopicScheduler::check_invariants() const {
 
 // — packing —
 
+/// For a reader that catches up or is not running. Peers on this machine share no link with others.
+[[gnu::noinline]] bool TopicScheduler::yields(const TopicStream& stream, const PeerReader& reader) const {
+    return settings_.congestion == protocol::CongestionAlgorithm::automatic && !stream.headers.stays_on_host() &&
+           (reader.is_running || &reader == &stream.bulks.turn);
+}
+
 [[gnu::flatten]] void TopicScheduler::fill_from_backlogs(Time now, TopicStream& stream) {
     std::byte* const packet = stream.open.begin;
     const std::size_t capacity = stream.frames_bytes_max;
@@ -419,12 +440,22 @@ void TopicScheduler::check_invariants() const {
     for (const PeerReader* const last = stream.last_waiting;
          stream.first_waiting != nullptr && capacity - bytes >= TopicCursor::kRoomMin;) {
         PeerReader& reader = stream.take_waiting();
+        const bool is_bulk = (reader.is_catching_up || !reader.is_running) && yields(stream, reader);
+        if (is_bulk && !stream.bulk_gate.admit(stream, reader)) [[unlikely]] {
+            if (&reader == last) {
+                break;
+            }
+            continue;
+        }
         const std::span<std::byte> room(packet + bytes, capacity - bytes);
         const std::size_t packed = reader.tracked != nullptr ? pack_for_tracked(now, reader, room, capacity)
                                    : reader.is_running       ? reader.cursor.pack_any(room, capacity, last_packed_)
                                                              : stream.pack_bulk(reader, room);
         const bool has_more = reader.is_linked && reader.cursor.has_more();
         bytes += packed;
+        if (is_bulk || reader.is_catching_up || reader.cursor.is_replaying()) [[unlikely]] {
+            follow_bulk(reader, stream, is_bulk && packed != 0);
+        }
         if (has_more && packed == 0 && bytes != 0) {  // it needs a packet of its own, and must not be passed again
             reader.is_waiting = true;
             reader.next_waiting = std::exchange(stream.first_waiting, &reader);
@@ -508,6 +539,7 @@ void TopicScheduler::check_invariants() const {
         reader.cursor = TopicCursor(command.log, id, command.reading);
         reader.is_running = true;
         link(reader);
+        reader.is_catching_up = is_behind(reader);
         stream.queue(reader);
     }
 }

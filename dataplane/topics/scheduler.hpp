@@ -127,8 +127,13 @@ public:
     /// Enlists the stream again if it `has_more` to send or can pack more, and returns whether it has done so.
     /// `turn_packets`: see BusyStreams::put_back().
     bool end_turn(TopicStream& stream, bool has_more, std::uint32_t turn_packets = 1) {
-        if (stream.has_unsettled_commands && stream.is_acknowledged(stream.settling.packet)) [[unlikely]] {
-            stream.settle_commands();
+        if (stream.has_unsettled_commands || stream.has_bulk) {
+            if (stream.has_unsettled_commands && stream.is_acknowledged(stream.settling.packet)) [[unlikely]] {
+                stream.settle_commands();
+            }
+            if (stream.has_bulk) [[unlikely]] {
+                stream.bulk_gate.release(stream);
+            }
         }
         stream.dirty = false;
         // A stream that has used up its share of the pool waits for an ack.
@@ -213,6 +218,7 @@ private:
             last->next_in_topic = first;
         }
     }
+    [[nodiscard]] bool yields(const TopicStream& stream, const PeerReader& reader) const;
     void fill_from_backlogs(protocol::Time now, TopicStream& stream);
     void adopt(PeerIndex peer);
     void restart(protocol::Time now, TopicStream& stream, const Peer& peer);

@@ -12,6 +12,7 @@
 #include "dataplane/multicast/subscriber.hpp"
 #include "dataplane/peer.hpp"
 #include "dataplane/stream.hpp"
+#include "dataplane/topics/bulk_gate.hpp"
 #include "dataplane/topics/cursor.hpp"
 #include "dataplane/topics/mailbox.hpp"
 #include "dataplane/topics/shared_state.hpp"
@@ -54,7 +55,8 @@ struct PeerReader {
     bool is_linked;                  ///< in its topic's list: it is running, and has not given way
     bool is_starved;                 ///< in its stream's list of those that wait for the journal
     bool is_running;
-    bool is_waiting;                    ///< in its stream's queue, running or not
+    bool is_waiting;              ///< in its stream's queue, running or not
+    bool is_catching_up = false;  ///< it has begun behind or has replayed, and has not reached the log's end since
     std::uint64_t recalled_before = 0;  ///< its records in the packets before this one are not to be sent
 };
 
@@ -72,7 +74,9 @@ struct TopicKind {
     std::uint32_t generation = 0;
     bool has_heard = false;    ///< a packet of this generation has come
     bool is_unwanted = false;  ///< the peer has said that it uses no topics; nothing is sent until it does
-    bool has_unsettled_commands = false;
+    // Bit fields, so that the end of a turn tests both at once.
+    bool has_unsettled_commands : 1 = false;
+    bool has_bulk : 1 = false;  ///< in flight or waiting; see BulkGate
 };
 
 /// A peer's stream of topics, and the cursors that fill it. It lies in the memory of the peer's Mailbox, followed by
@@ -124,7 +128,7 @@ struct alignas(kCacheLine) TopicStream : Stream<TopicKind> {
     /// Turns the packet's recalled frames into FrameKind::recalled. Nobody else may hold its buffer.
     void erase_recalled(std::uint64_t packet, std::span<std::byte> frames);
     void add_bulk(Bulk& bulk);
-    /// The turn of a reader that is not running, which packs nothing unless it is `bulk_turn`. Returns the bytes.
+    /// The turn of a reader that is not running, which packs nothing unless it is `bulks.turn`. Returns the bytes.
     std::size_t pack_bulk(const PeerReader& waiting, std::span<std::byte> room);
     void defer(protocol::Time now, protocol::wire::PlainAck ack) {
         deferred_ack = ack;
@@ -172,8 +176,11 @@ struct alignas(kCacheLine) TopicStream : Stream<TopicKind> {
     const protocol::SendStream::Storage storage;
     protocol::SendCounters sent_before;  ///< in earlier generations
     std::uint32_t abandoned_tag = 0;     ///< our tag of the association whose stream is abandoned, or 0
-    Bulk* first_bulk = nullptr;
-    PeerReader bulk_turn{};  ///< stands for those in the queue of waiting readers
+    struct {
+        Bulk* first = nullptr;
+        PeerReader turn{};  ///< stands for those in the queue of waiting readers
+    } bulks;
+    BulkGate bulk_gate;
 };
 static_assert(std::is_trivially_destructible_v<TopicStream>);
 

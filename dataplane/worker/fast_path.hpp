@@ -93,7 +93,7 @@ bool Worker<P>::take_plain(protocol::Time now, Packet* packet, wire::PlainPacket
         if (plain.first_word() == core_.expected_topics.first_word) {
             return TopicStreams<P>::take_expected(core_, now, packet, plain.content(), plain.content_bytes());
         }
-        if (!core_.peers.tags.is_in_use(plain.slot(), plain.tag())) {
+        if (!core_.peers.tags.allows_short_cuts(plain.slot(), plain.tag())) {
             return false;
         }
         if (!plain.is_data() && !plain.is_ack()) {

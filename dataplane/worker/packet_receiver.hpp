@@ -174,6 +174,9 @@ private:
             core_.port.free(packet);  // the peer retries
             return;
         }
+        if (core_.peers.tags.is_watched(header.slot)) [[unlikely]] {
+            on_heard_in_backoff(now, peer, header.slot);
+        }
         if (header.type != wire::Type::data && header.has(wire::kFlagDeaf) && !protocol::mutated("r51_deaf_peer_is_up"))
             [[unlikely]] {
             on_deaf(now, peer, header.type);
@@ -323,6 +326,21 @@ private:
                 return false;
         }
         return false;
+    }
+
+    /// Any packet shows that the path may be back, whichever stream has timed out (R9).
+    [[gnu::noinline]] void on_heard_in_backoff(protocol::Time now, Peer& peer, std::uint16_t slot) {
+        const auto tell = [&](auto& stream) {
+            const bool is_backed_off = stream.send.on_peer_heard(now, peer.activity->last_packet());
+            if (is_backed_off) {
+                core_.pending.mark_dirty(stream);
+            }
+            return is_backed_off;
+        };
+        topics::TopicStream* const topics = core_.topics != nullptr ? core_.topics->stream_of(peer.index) : nullptr;
+        const bool topics_wait = topics != nullptr && !topics->is_unwanted && tell(*topics);
+        const bool messages_wait = tell(peer);
+        core_.peers.tags.set_watched(slot, topics_wait || messages_wait);
     }
 
     /// Such a packet is no sign of life (R51). If the path works again, the answer to a PROBE is one, and the PROBE

@@ -74,6 +74,7 @@ void Worker<P>::copy_stream(const S& stream, bool has_unpacked, ConnectionSnapsh
             .rto_ns = send.rto().ns(),
             .cwnd_pkts = send.cwnd_pkts(),
             .backoff = send.rtt().backoff(),
+            .is_slowed = send.cwnd_pkts() < core_.config.settings.window_pkts,
             .waits = send.lost_pkts() > 0 || send.window().queued_pkts() > 0 || has_unpacked,
             .device_full = transmitter_.batch().was_refused(),
             .counters = send.counters()};

@@ -173,7 +173,7 @@ private:
             if (!transmitter_.batch().make_room()) {
                 break;
             }
-            if (peer.send.has_lost()) [[unlikely]] {
+            if (peer.send.lost_pkts() != 0) [[unlikely]] {
                 if (const std::optional<protocol::Seqno> lost = peer.send.next_to_resend(); lost.has_value()) {
                     if (!transmitter_.send_data(now, peer, *lost)) {
                         break;
@@ -368,7 +368,7 @@ private:
             return peer.answer_probe || peer.receive.ack_due(now);
         }
         const bool is_due = peer.answer_probe || peer.receive.ack_due(now) ||
-                            (peer.send.has_lost() && peer.send.next_to_resend().has_value());
+                            (peer.send.lost_pkts() != 0 && peer.send.next_to_resend().has_value());
         if (is_due || LogSender<P>::awaits_log(peer)) {
             return is_due;
         }
@@ -391,6 +391,11 @@ private:
         const protocol::SendStream::Due due = stream.send.on_deadline(now);
         core_.recorder.note_losses(stream, before);
         look_for_progress(now, stream);
+        if (stream.send.counters().timeouts != before.timeouts) {
+            core_.peers.tags.set_watched(stream.association.local_slot, true);
+            core_.peers.expected = {};
+            core_.expected_topics = {};
+        }
         if (due.tail_probe.has_value() && transmitter_.send_data(now, stream, *due.tail_probe)) {
             stream.send.on_resent(now, *due.tail_probe);
         } else if (due.window_probe) {

@@ -22,6 +22,13 @@ public:
     void use(const Association& association) {
         slots_[association.local_slot] = {association.local_tag, State::in_use};
     }
+    /// The packets of a watched association take the general way. So the short cuts need not look for a stream that
+    /// waits to hear its peer. Does nothing unless the slot is in use.
+    void set_watched(std::uint16_t slot, bool is_watched) {
+        if (slots_[slot].state >= State::in_use) {
+            slots_[slot].state = is_watched ? State::watched : State::in_use;
+        }
+    }
     void drop(std::uint16_t slot) { slots_[slot] = {}; }
     void drop_both(PeerIndex peer) { slots_[std::size_t{2} * peer] = slots_[std::size_t{2} * peer + 1] = {}; }
 
@@ -31,21 +38,27 @@ public:
         if (!has_slot(slot)) {
             return false;
         }
-        if (protocol::mutated("r4_any_tag") && slots_[slot].state == State::in_use) {
+        if (protocol::mutated("r4_any_tag") && slots_[slot].state >= State::in_use) {
             return true;
         }
         return slots_[slot].tag == tag && tag != 0;
     }
     [[nodiscard]] bool is_in_use(std::uint32_t slot, std::uint32_t tag) const {
+        return has_slot(slot) && slots_[slot].tag == tag && slots_[slot].state >= State::in_use;
+    }
+    /// is_in_use(), and not watched.
+    [[nodiscard]] bool allows_short_cuts(std::uint32_t slot, std::uint32_t tag) const {
         return has_slot(slot) && slots_[slot].tag == tag && slots_[slot].state == State::in_use;
     }
+    /// For a slot that is_known() has passed.
+    [[nodiscard]] bool is_watched(std::uint32_t slot) const { return slots_[slot].state == State::watched; }
     /// For a slot that is_known() has passed.
     [[nodiscard]] bool is_expected(std::uint32_t slot) const { return slots_[slot].state == State::expected; }
     /// For a slot of ours; see touch().
     void touch_slot(std::uint16_t slot) const { touch(slots_[slot]); }
 
 private:
-    enum class State : std::uint8_t { free, expected, in_use };
+    enum class State : std::uint8_t { free, expected, in_use, watched };
     struct Slot {
         std::uint32_t tag = 0;  ///< 0: free
         State state = State::free;

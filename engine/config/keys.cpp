@@ -37,7 +37,6 @@ constexpr std::array kOffOn = {"off"sv, "on"sv};
 constexpr std::array kReplicaPriorities = {"normal"sv, "low"sv, "observer"sv};
 constexpr std::array kViews = {"static"sv, "external"sv, "etcd"sv, "host"sv, "auto"sv};
 constexpr std::array kSecurities = {"auto"sv, "none"sv, "authenticated"sv, "sealed"sv};
-constexpr std::array kCongestions = {"fixed"sv, "swift"sv, "auto"sv};
 constexpr std::array kAutoOn = {"auto"sv, "on"sv};
 constexpr std::array kHostReads = {"auto"sv, "in_place"sv, "copy"sv};
 constexpr std::array kHostSecurities = {"auto"sv, "none"sv};
@@ -340,11 +339,12 @@ const std::array kKeys = {
     shared(keys::kConnExpiry, &Config::conn_expiry_ns,
            "Connections that carry no message for this long are closed; the next message opens a new one "
            "without delay. 0: never."),
-    choice(keys::kCongestion.name, &Config::congestion, kCongestions,
+    choice(keys::kCongestion.name, &Config::congestion, keys::kCongestionWords,
            "The congestion control, which limits the packets in flight to a peer. `fixed` allows up to `window` "
-           "packets, and suits links without competing traffic. `swift` adapts the limit to keep the measured delay at "
-           "a target, and suits shared networks. `auto` applies unless you set a value: it selects `swift` on `udp`, "
-           "and `fixed` otherwise."),
+           "packets, whatever is lost. `swift` adapts the limit to keep the measured delay at a target, and shrinks it "
+           "at every loss. `auto` is `swift` on `udp` and `fixed` otherwise, with "
+           "[two additions](details/CONGESTION.md): losses slow it down only if they show congestion, and replays "
+           "keep queues short."),
     shared(keys::kSwiftBaseTarget, &Config::swift_base_target_ns,
            "With `congestion = swift`: the target round-trip time when many packets are in flight. It must exceed the "
            "round-trip time of the unloaded path. The difference is the allowed queueing delay."),
@@ -366,9 +366,10 @@ const std::array kKeys = {
     shared(keys::kSwiftBeta, &Config::swift_beta_milli,
            "How strongly the congestion window shrinks when the delay exceeds the target. At 0.8, it shrinks by 40% if "
            "the excess is 50% of the measured delay."),
-    shared(keys::kSwiftMaxMdf, &Config::swift_max_mdf_milli,
-           "The largest fraction by which the congestion window shrinks in one round trip. A packet loss shrinks it by "
-           "this fraction."),
+    shared(
+        keys::kSwiftMaxMdf, &Config::swift_max_mdf_milli,
+        "The largest fraction by which the congestion window shrinks in one round trip. With `congestion = swift`, a "
+        "packet loss shrinks it by this fraction."),
     shared(keys::kSwiftMinCwnd, &Config::swift_min_cwnd_milli,
            "The smallest congestion window, in packets. Below 1, one packet is sent every few round trips."),
     text("journal", &Config::journal, protocol::is_printable, "empty or a folder's path",

@@ -141,6 +141,13 @@ Result<Sizing> size_engine(const Config& config, std::uint32_t burst_pkts) {
     return sizing;
 }
 
+void make_congestion_automatic(protocol::Settings& settings) {
+    if (settings.congestion == protocol::CongestionAlgorithm::fixed) {
+        settings.swift = {};
+    }
+    settings.congestion = protocol::CongestionAlgorithm::automatic;
+}
+
 protocol::Settings protocol_settings(const Config& config, const Sizing& sizing) {
     using protocol::Duration;
     protocol::Settings settings;
@@ -178,6 +185,9 @@ protocol::Settings protocol_settings(const Config& config, const Sizing& sizing)
     if (config.swift_queue_delay_ns == 0 && has_udp_device(config)) {
         // A peer that shares its CPU answers a few time slices late in every round trip, which looks like a queue.
         settings.swift.queue_delay = Duration::ms(25);
+    }
+    if (config.congestion == Config::Congestion::auto_) {
+        make_congestion_automatic(settings);
     }
     settings.security = security_of(config);
     settings.rekey_after = Duration::ns(config.rekey_after_ns);

@@ -37,5 +37,7 @@ Result<Sizing> size_engine(const Config& config, std::uint32_t burst_pkts = 0);
 
 /// The protocol's part of the configuration.
 protocol::Settings protocol_settings(const Config& config, const Sizing& sizing);
+/// Gives `fixed`, or `swift` with a `queue_delay`, what `congestion = auto` adds to them.
+void make_congestion_automatic(protocol::Settings& settings);
 
 }  // namespace bowline::engine

@@ -195,6 +195,9 @@ Result<void> Start::open() {
         steer_peers(config_, state_.channels.spread, runtime_.transport(), log_);
     }
     runtime_.node = worker_config(config_, state_.sizing, runtime_.opened);
+    if (state_.machine() != nullptr && state_.machine()->has_automatic_congestion()) {
+        make_congestion_automatic(runtime_.node.settings);
+    }
     if (state_.machine() != nullptr) {
         runtime_.node.spares.are_awaited = state_.machine()->is_in_host_group();
     }

@@ -30,7 +30,8 @@ Stall why_stream_waits(const Reachability& peer, const dataplane::ConnectionSnap
         return send.una >= send.limit ? Stall::peer_not_reading : Stall::window;
     }
     if (send.in_flight_pkts >= send.cwnd_pkts) {
-        return peer.congestion_controlled ? Stall::congestion : peer.on_host ? Stall::peer_not_reading : Stall::window;
+        const bool is_congested = peer.congestion_controlled || send.is_slowed;
+        return is_congested ? Stall::congestion : peer.on_host ? Stall::peer_not_reading : Stall::window;
     }
     return Stall::none;
 }

@@ -53,6 +53,8 @@ public:
     /// Turns a valid configuration into the one that runs on this machine.
     virtual Result<Config> adapt(const Config& config) = 0;
     virtual Result<Device> open_device(const Config& config, std::uint32_t pool_packets) = 0;
+    /// Whether the program has left `congestion` at `auto`, which adapt() has resolved for the real device.
+    [[nodiscard]] virtual bool has_automatic_congestion() const = 0;
     /// With `views = "host"`, whose folder etcd stands in for. A node that the program names is a peer from then on.
     [[nodiscard]] virtual bool is_in_host_group() const = 0;
     virtual Result<void> expect_peer(const std::string& name) = 0;

@@ -434,7 +434,8 @@ bowline_status bowline_engine_destroy(bowline_engine* engine);
  */
 const char* bowline_engine_describe(const bowline_engine* engine);
 
-/** Looks up a configured peer, or this node, by name. Returns BOWLINE_CONFIGURATION if not found. */
+/** Looks up a peer, or this node, by name. With etcd or host views, any name is accepted as long as `peers_max` has
+ *  room. Otherwise it returns BOWLINE_CONFIGURATION for a name that is not configured. */
 bowline_status bowline_engine_peer(bowline_engine* engine, const char* name, bowline_peer** peer);
 /** The number of configured peers, excluding this node. Any thread. */
 size_t bowline_engine_peer_count(const bowline_engine* engine);

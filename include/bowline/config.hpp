@@ -166,7 +166,7 @@ struct [[gnu::abi_tag("v6")]] Config {
     enum class Congestion {
         fixed,  ///< up to `window`: for links without competing traffic
         swift,  ///< adapts to keep the delay at a target: for shared networks
-        auto_,  ///< "auto": `swift` on the device `udp`, else `fixed`
+        auto_,  ///< "auto": `swift` on `udp`, else `fixed`; only losses from congestion count, and bulk yields
     };
     /// How packets are protected. All nodes must use the same value. See `docs/operate/SECURITY.md`.
     enum class Security {

@@ -177,8 +177,9 @@ public:
     /// current poll ends.
     ~Engine();
 
-    /// Looks up a configured peer by name. With `views = "etcd"`, any name is accepted as long as `peers_max` has room
-    /// for another peer. Sends to such a peer return `excluded` until it has registered and responds.
+    /// Looks up a peer, or this node, by name. With `views = "etcd"` or `"host"`, any name is accepted as long as
+    /// `peers_max` has room for another peer. With etcd, sends to such a peer return `excluded` until it has registered
+    /// and responds. In a host group, they wait for it.
     Result<Peer> peer(std::string_view name) const;
     /// Returns the peers that are configured or have been discovered. This node is not included.
     [[nodiscard]] std::vector<Peer> peers() const;

@@ -1,19 +1,26 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <variant>
 
 #include "protocol/congestion/fixed.hpp"
 #include "protocol/congestion/interface.hpp"
+#include "protocol/congestion/loss_limit.hpp"
 #include "protocol/congestion/swift.hpp"
 #include "protocol/inspector.hpp"
 #include "protocol/settings.hpp"
 
 namespace bowline::protocol {
 
+class BulkWindow;
+
 /// The node's configured congestion control. The set of algorithms is closed, so there are no virtual calls. Each event
 /// returns the values that the packet and ack paths need until the next event. The stream caches them with its other
 /// hot fields, so the choice of algorithm costs those paths nothing.
+///
+/// With CongestionAlgorithm::automatic, a LossLimit answers losses in the algorithm's place, and the lower limit
+/// applies.
 ///
 /// Owner: the worker.
 class Congestion {
@@ -24,36 +31,39 @@ public:
         bool operator==(const Word&) const = default;
     };
 
-    explicit Congestion(const Settings& settings) : algorithm_(choose(settings)) {}
+    explicit Congestion(const Settings& settings);
 
     [[nodiscard]] Word word() const {
-        return std::visit([](const auto& algorithm) { return word_of(algorithm); }, algorithm_);
+        return limited(std::visit([](const auto& algorithm) { return word_of(algorithm); }, algorithm_));
     }
     [[nodiscard]] Time release_at() const {
         return std::visit([](const auto& algorithm) { return algorithm.release_at(); }, algorithm_);
     }
 
+    /// `bulk` gets every ack from now on, until this is called with nullptr.
+    [[nodiscard]] Word report_acks_to(BulkWindow* bulk);
+
     [[nodiscard]] Word on_acked(const CongestionView& view, const CongestionAck& ack) {
+        if (limit_.is_active() || bulk_ != nullptr) [[unlikely]] {
+            return on_acked_with_limits(view, ack);
+        }
         return after([&](auto& algorithm) { algorithm.on_acked(view, ack); });
     }
-    [[nodiscard]] Word on_lost(const CongestionView& view) {
-        return after([&](auto& algorithm) { algorithm.on_lost(view); });
-    }
-    [[nodiscard]] Word on_timeout(const CongestionView& view) {
-        return after([&](auto& algorithm) { algorithm.on_timeout(view); });
-    }
+    [[nodiscard]] Word on_lost(const CongestionView& view, const CongestionLoss& loss);
+    [[nodiscard]] Word on_timeout(const CongestionView& view);
     [[nodiscard]] Word on_recovered(const CongestionView& view) {
-        return after([&](auto& algorithm) { algorithm.on_recovered(view); });
+        return limited(after([&](auto& algorithm) { algorithm.on_recovered(view); }));
     }
     [[nodiscard]] Word on_opened(const CongestionView& view) {
-        return after([&](auto& algorithm) { algorithm.on_opened(view); });
+        return limited(after([&](auto& algorithm) { algorithm.on_opened(view); }));
     }
     [[nodiscard]] Word on_release(const CongestionView& view) {
-        return after([&](auto& algorithm) { algorithm.on_release(view); });
+        return limited(after([&](auto& algorithm) { algorithm.on_release(view); }));
     }
 
     void check_invariants() const {
         std::visit([](const auto& algorithm) { algorithm.check_invariants(); }, algorithm_);
+        limit_.check_invariants();
     }
 
 private:
@@ -62,6 +72,11 @@ private:
     using Algorithm = std::variant<FixedCongestion, SwiftCongestion>;
 
     static Algorithm choose(const Settings& settings);
+    [[gnu::noinline]] Word on_acked_with_limits(const CongestionView& view, const CongestionAck& ack);
+    [[nodiscard]] Word limited(Word word) const {
+        return {.cwnd_pkts = limit_.is_active() ? std::min(word.cwnd_pkts, limit_.limit_pkts()) : word.cwnd_pkts,
+                .ignores_acks = word.ignores_acks && !limit_.is_active() && bulk_ == nullptr};
+    }
     template <CongestionControl Chosen>
     static Word word_of(const Chosen& algorithm) {
         return {.cwnd_pkts = algorithm.cwnd_pkts(), .ignores_acks = algorithm.ignores_acks()};
@@ -76,6 +91,8 @@ private:
             algorithm_);
     }
 
+    BulkWindow* bulk_ = nullptr;
+    LossLimit limit_;
     Algorithm algorithm_;
 };
 

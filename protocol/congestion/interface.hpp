@@ -23,6 +23,16 @@ struct CongestionAck {
     Duration delay;               ///< ack delay reported by the peer, included in rtt
 };
 
+/// What the sender knows when it finds packets lost.
+struct CongestionLoss {
+    std::uint32_t pkts = 0;
+    std::uint32_t unacked_pkts = 0;  ///< from `snd_una` to `snd_nxt`
+    std::uint32_t sent_pkts = 0;     ///< all transmissions so far; it wraps
+    Duration rtt;                    ///< of the packets around the lost ones, without single late ones
+    Duration least_rtt;
+    bool by_timeout = false;  ///< an ack has confirmed what on_timeout() has already told
+};
+
 /// The congestion control interface: a limit on packets in flight, and the events that change it. Each algorithm is a
 /// plain class in its own file; Congestion (congestion.hpp) selects one.
 ///

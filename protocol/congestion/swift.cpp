@@ -25,6 +25,11 @@ constexpr std::uint32_t kLeastForDelay = 2 * kOnePacket;
 /// A delay that so small a window has not shortened in this time is not of our making.
 constexpr Duration kPathChangedAfter = Duration::ms(200);
 constexpr std::uint32_t kLeastDelayMask = (1U << 27U) - 1;  // holds kDelayMax in microseconds
+/// Until it tries a short queue again. That costs about a dozen round trips if the others are still there.
+constexpr Duration kCompetesFor = Duration::s(10);
+constexpr std::int64_t kCompetesForRoundTrips = 64;
+
+std::uint32_t seconds_of(Time time) { return static_cast<std::uint32_t>(time.ns() / 1'000'000'000); }
 
 /// Valid up to 65,535 packets.
 constexpr std::uint32_t from_milli(std::uint32_t milli) {
@@ -41,12 +46,12 @@ std::uint32_t inverse_root(std::uint64_t cwnd) {
 
 }  // namespace
 
-SwiftCongestion::SwiftCongestion(const SwiftSettings& settings, std::uint32_t window_pkts, Duration gap_max)
+SwiftCongestion::SwiftCongestion(const SwiftSettings& settings, std::uint32_t window_pkts, Duration gap_max,
+                                 bool competes)
     : base_target_(settings.base_target),
       fs_range_(settings.fs_range),
-      fs_inverse_root_min_(inverse_root(from_milli(settings.fs_max_cwnd_milli))),
-      // Always above the minimum, so that the interpolation is well defined; at worst it is a step.
-      fs_inverse_root_max_(std::max(inverse_root(from_milli(settings.fs_min_cwnd_milli)), fs_inverse_root_min_ + 1)),
+      fs_inverse_root_{.min = inverse_root(from_milli(settings.fs_max_cwnd_milli)),
+                       .max = inverse_root(from_milli(settings.fs_min_cwnd_milli))},
       ai_(from_milli(settings.ai_milli)),
       beta_(from_milli(settings.beta_milli)),
       max_mdf_(from_milli(settings.max_mdf_milli)),
@@ -56,7 +61,10 @@ SwiftCongestion::SwiftCongestion(const SwiftSettings& settings, std::uint32_t wi
       gap_max_(gap_max),
       cwnd_(std::min(kInitialCwnd, max_cwnd_)),
       allowed_pkts_(static_cast<std::uint16_t>(cwnd_ >> kShift)),
-      doubles_until_(max_cwnd_) {
+      doubles_until_(max_cwnd_),
+      others_queue_{.is_tolerated = competes, .delay_us = 0, .until_s = 0} {
+    // Always above the minimum, so that the interpolation is well defined; at worst it is a step.
+    fs_inverse_root_.max = std::max(fs_inverse_root_.max, fs_inverse_root_.min + 1);
     BOWLINE_CHECK(window_pkts < kOne && min_cwnd_ <= max_cwnd_);
 }
 
@@ -74,9 +82,9 @@ Duration SwiftCongestion::least_target() const {
 Duration SwiftCongestion::target_delay() const {
     // The paper's max(0, min(alpha / sqrt(cwnd) + beta, fs_range)), with alpha and beta expanded: interpolates between
     // the two limits by 1/sqrt(cwnd).
-    const std::uint32_t root = std::clamp(inverse_root(cwnd_), fs_inverse_root_min_, fs_inverse_root_max_);
+    const std::uint32_t root = std::clamp(inverse_root(cwnd_), fs_inverse_root_.min, fs_inverse_root_.max);
     const std::uint64_t share =
-        (std::uint64_t{root - fs_inverse_root_min_} << kShift) / (fs_inverse_root_max_ - fs_inverse_root_min_);
+        (std::uint64_t{root - fs_inverse_root_.min} << kShift) / (fs_inverse_root_.max - fs_inverse_root_.min);
     return least_target() + Duration::ns((fs_range_.ns() * static_cast<std::int64_t>(share)) >> kShift);
 }
 
@@ -99,6 +107,26 @@ std::uint64_t SwiftCongestion::share_for(Duration delay, Duration target) const 
     return std::min<std::uint64_t>((beta_ * excess) >> kShift, max_mdf_);
 }
 
+Duration SwiftCongestion::others_delay(Time now) const {
+    const bool holds =
+        others_queue_.delay_us != 0 && static_cast<std::int32_t>(others_queue_.until_s - seconds_of(now)) > 0;
+    return Duration::us(holds ? others_queue_.delay_us : 0);
+}
+
+/// Either the path has become longer, or flows that heed only loss have filled the queue. Their queue rises and falls,
+/// and the new least delay falls with it. So a flow that competes lets the queue grow by as much again, and leaves it
+/// to losses to divide the link, like the competitive mode of Copa (Arun and Balakrishnan, NSDI 2018).
+void SwiftCongestion::on_queue_of_others(Time now, Duration delay) {
+    if (others_queue_.is_tolerated != 0 && !mutated("swift_starves_beside_tcp")) {
+        const Duration whole = std::min(delay + others_delay(now), kDelayMax);
+        others_queue_.delay_us = static_cast<std::uint32_t>(whole.ns() / 1'000) & kLeastDelayMask;
+        others_queue_.until_s = seconds_of(now + std::max(kCompetesFor, whole * kCompetesForRoundTrips));
+    }
+    least_delay_us_ = 0;
+    has_drained_ = 0;
+    doubles_until_ = max_cwnd_;
+}
+
 /// A delay at or above a relative target.
 void SwiftCongestion::on_queue(Time now, Duration delay, Duration target) {
     // A burst or a descheduled process delays what is under way. Only a standing queue also delays what is sent after.
@@ -110,31 +138,38 @@ void SwiftCongestion::on_queue(Time now, Duration delay, Duration target) {
     doubles_until_ = 0;
     if (cwnd_ <= kLeastForDelay) {
         if (now - late_since_ >= kPathChangedAfter && !mutated("swift_path_never_grows")) {
-            least_delay_us_ = 0;
-            has_drained_ = 0;
-            doubles_until_ = max_cwnd_;
+            on_queue_of_others(now, delay);
         }
         return;
     }
     decrease(now, share_for(delay, target));
     cwnd_ = std::max(cwnd_, kLeastForDelay);
     // The least delay may include the queue of earlier flows, which we would then crowd out. They have just given way,
-    // so the queue empties if we step back once.
+    // so the queue empties if we step back once. On a long path the queue is a small part of the window.
     if (has_drained_ == 0 && !mutated("swift_latecomer_stays")) {
         has_drained_ = 1;
         doubles_until_ = cwnd_;
-        cwnd_ = kLeastForDelay;
+        const bool is_long = least_delay_us_ >= 4 * queue_delay_us_;
+        cwnd_ = std::max(is_long ? cwnd_ / 2 : 0, kLeastForDelay);
         late_since_ = Time::never();
     }
 }
 
-void SwiftCongestion::on_acked(const CongestionView& view, const CongestionAck& ack) {
+[[gnu::flatten]] void SwiftCongestion::on_acked(const CongestionView& view, const CongestionAck& ack) {
+    on_acked_excusing(view, ack, Duration());
+}
+
+void SwiftCongestion::on_acked_excusing(const CongestionView& view, const CongestionAck& ack, Duration excused) {
     timeouts_ = 0;
     granted_pkts_ = 0;
     if (ack.rtt.has_value()) {
         rtt_ = std::clamp(*ack.rtt, Duration::ns(1), kDelayMax);
-        const Duration delay = std::max(rtt_ - ack.delay, Duration::ns(1));
-        note_delay(delay);
+        const Duration measured = std::max(rtt_ - ack.delay, Duration::ns(1));
+        note_delay(measured);
+        Duration delay = measured - excused;
+        if (delay >= least_target()) {
+            delay = delay - others_delay(view.now);
+        }
         // The first comparison spares most acks a square root.
         if (delay < least_target() || delay < target_delay()) {
             late_since_ = Time::never();

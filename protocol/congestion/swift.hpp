@@ -25,18 +25,23 @@ namespace bowline::protocol {
 class SwiftCongestion {
 public:
     /// `window_pkts` is the maximum window. `gap_max` is the longest pacing gap for a window below one packet.
-    SwiftCongestion(const SwiftSettings& settings, std::uint32_t window_pkts, Duration gap_max);
+    /// `competes`: with a relative target, it holds its own against flows that keep the queue full, such as TCP's.
+    SwiftCongestion(const SwiftSettings& settings, std::uint32_t window_pkts, Duration gap_max, bool competes = false);
 
     [[nodiscard]] std::uint32_t cwnd_pkts() const { return allowed_pkts_; }
     [[nodiscard]] Time release_at() const { return release_at_; }
     [[nodiscard]] static bool ignores_acks() { return false; }
 
     void on_acked(const CongestionView& view, const CongestionAck& ack);
+    /// The same if the caller knows that up to `excused` of the delay is no queue.
+    void on_acked_excusing(const CongestionView& view, const CongestionAck& ack, Duration excused);
     void on_lost(const CongestionView& view);  // the paper's "fast recovery"
     void on_timeout(const CongestionView& view);
     void on_recovered(const CongestionView& /*view*/) {}
     void on_opened(const CongestionView& view);
     void on_release(const CongestionView& view);
+    /// The next decrease lets the queue drain, as the first one does.
+    void drain_again() { has_drained_ = 0; }
 
     // — what is known —
 
@@ -58,6 +63,8 @@ private:
     [[nodiscard]] Duration least_target() const;
     [[nodiscard]] std::uint64_t share_for(Duration delay, Duration target) const;
     void on_queue(Time now, Duration delay, Duration target);
+    void on_queue_of_others(Time now, Duration delay);
+    [[nodiscard]] Duration others_delay(Time now) const;
     void grow(std::uint64_t pkts);
     void decrease(Time now, std::uint64_t share);
     void settle(const CongestionView& view);
@@ -65,8 +72,10 @@ private:
     // Settings, converted to internal units.
     Duration base_target_;
     Duration fs_range_;
-    std::uint32_t fs_inverse_root_min_ = 0;  ///< 1/sqrt(fs_max_cwnd), in 1/65536
-    std::uint32_t fs_inverse_root_max_ = 0;  ///< 1/sqrt(fs_min_cwnd)
+    struct {
+        std::uint32_t min;  ///< 1/sqrt(fs_max_cwnd), in 1/65536
+        std::uint32_t max;  ///< 1/sqrt(fs_min_cwnd)
+    } fs_inverse_root_;
     std::uint32_t ai_;
     std::uint32_t beta_;
     std::uint32_t max_mdf_;
@@ -83,8 +92,14 @@ private:
     std::uint32_t least_delay_us_ : 27 = 0;  ///< if is_relative(): the path's own delay; 0: unknown
     std::uint32_t timeouts_ : 3 = 0;         ///< consecutive, as far as they matter
     std::uint32_t has_drained_ : 1 = 0;      ///< if is_relative(): least_delay_us_ has had its chance to be right
-    Time late_since_ = Time::never();        ///< if is_relative(): no delay has been below the target since
-    Duration rtt_;                           ///< latest sample; 0: none
+    /// A queue that other flows have made, and which counts as delay of the path for a while.
+    struct {
+        std::uint32_t is_tolerated : 1;
+        std::uint32_t delay_us : 27;
+        std::uint32_t until_s;
+    } others_queue_;
+    Time late_since_ = Time::never();  ///< if is_relative(): no delay has been below the target since
+    Duration rtt_;                     ///< latest sample; 0: none
     Time decreased_at_ = Time::at_ns(INT64_MIN / 2);
     Time release_at_ = Time::never();
 };

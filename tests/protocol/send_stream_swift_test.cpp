@@ -49,7 +49,8 @@ struct SwiftStream : testing::Test {
 };
 
 TEST_F(SwiftStream, SendsAsManyAsTheWindowOfTheAlgorithmHolds) {
-    send.open(now, 64, settings.ack_delay);
+    send.grant(now, 64, settings.ack_delay);
+    send.open(now);
     queue(60);
     EXPECT_EQ(send_all(), 10);
     now = now + Duration::us(20);
@@ -62,7 +63,8 @@ TEST_F(SwiftStream, SendsAsManyAsTheWindowOfTheAlgorithmHolds) {
 }
 
 TEST_F(SwiftStream, TheDelayIsTheSampleLessWhatThePeerHeldTheAckBack) {
-    send.open(now, 64, settings.ack_delay);
+    send.grant(now, 64, settings.ack_delay);
+    send.open(now);
     queue(60);
     send_all();
     now = now + Duration::us(70);
@@ -72,7 +74,8 @@ TEST_F(SwiftStream, TheDelayIsTheSampleLessWhatThePeerHeldTheAckBack) {
 }
 
 TEST_F(SwiftStream, BelowOnePacketTheStreamsDeadlineReleasesTheNext) {
-    send.open(now, 64, settings.ack_delay);
+    send.grant(now, 64, settings.ack_delay);
+    send.open(now);
     queue(1);
     send_all();
     now = now + Duration::us(200);

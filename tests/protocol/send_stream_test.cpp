@@ -31,7 +31,10 @@ struct SendStreamTest : testing::Test {
     std::uint64_t queued = 0;
     std::vector<std::uint64_t> released;
 
-    void open(std::uint32_t window = 64) { send.open(now, window, settings.ack_delay); }
+    void open(std::uint32_t window = 64) {
+        send.grant(now, window, settings.ack_delay);
+        send.open(now);
+    }
     /// Opens a new connection in the same association.
     void open_again() { send.open(now); }
     void queue(int count) {

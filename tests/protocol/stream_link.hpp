@@ -89,7 +89,8 @@ public:
         if (const StreamMemory memory = receive.memory(); memory.known) {
             send.acknowledge_up_to(now_, Seqno(memory.rcv_nxt), [&](Packet* packet) { released(packet); });
         }
-        send.open(now_, receive.window().free_pkts(consumed_), settings_.ack_delay);
+        send.grant(now_, receive.window().free_pkts(consumed_), settings_.ack_delay);
+        send.open(now_);
     }
 
     /// Runs until everything is delivered and acknowledged and both sides are quiet, or until `end`.

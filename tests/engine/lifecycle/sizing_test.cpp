@@ -74,7 +74,7 @@ TEST(ProtocolSettings, AreThoseOfTheConfigurationAndTheSameByDefault) {
     using protocol::CongestionAlgorithm;
     using protocol::Duration;
     const protocol::SwiftSettings defaults;
-    EXPECT_EQ(settings().congestion, CongestionAlgorithm::fixed);
+    EXPECT_EQ(settings().congestion, CongestionAlgorithm::automatic);
     EXPECT_EQ(settings().swift, defaults);
     config.congestion = Config::Congestion::swift;
     config.swift_base_target_ns = 1;
@@ -101,9 +101,12 @@ TEST(ProtocolSettings, OnUdpSwiftFollowsThePathUnlessTheUserChoosesOtherwise) {
     const auto settings = [&config] { return protocol_settings(config, *size_engine(config)); };
     const auto shown = [&config] { return value_text(config, *find_key("congestion")); };
     EXPECT_EQ(shown(), "fixed");
+    ASSERT_TRUE(config.set("swift_queue_delay", "5ms"));
+    EXPECT_EQ(settings().swift, protocol::SwiftSettings()) << "or it would choose Swift";
+    ASSERT_TRUE(config.set("swift_queue_delay", "auto"));
     config.device = "udp,gso=off";
     EXPECT_EQ(shown(), "swift");
-    EXPECT_EQ(settings().congestion, protocol::CongestionAlgorithm::swift);
+    EXPECT_EQ(settings().congestion, protocol::CongestionAlgorithm::automatic);
     EXPECT_EQ(settings().swift.queue_delay, protocol::Duration::ms(25));
     ASSERT_TRUE(config.set("swift_queue_delay", "5ms"));
     EXPECT_EQ(settings().swift.queue_delay, protocol::Duration::ms(5));

@@ -69,6 +69,9 @@ TEST_F(StallTest, BlamesTheReaderForWhatLiesInSharedMemory) {
 TEST_F(StallTest, TellsCongestionFromTheConfiguredWindow) {
     send_.in_flight_pkts = send_.cwnd_pkts;
     EXPECT_EQ(sending(), Stall::window);
+    send_.is_slowed = true;
+    EXPECT_EQ(sending(), Stall::congestion);
+    send_.is_slowed = false;
     peer_.congestion_controlled = true;
     EXPECT_EQ(sending(), Stall::congestion);
 }

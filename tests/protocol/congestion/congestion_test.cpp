@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "protocol/congestion/bulk_window.hpp"
+
 namespace bowline::protocol {
 namespace {
 
@@ -20,10 +22,24 @@ TEST(Congestion, IsFixedUnlessConfiguredOtherwise) {
     EXPECT_EQ(congestion.word(), (Word{64, true}));
     EXPECT_EQ(congestion.on_timeout(view), (Word{4, false}));
     EXPECT_EQ(congestion.on_acked(view, {.pkts = 2, .rtt = Duration::ms(9), .delay = {}}), (Word{6, false}));
-    EXPECT_EQ(congestion.on_lost(view), (Word{6, false}));
+    EXPECT_EQ(congestion.on_lost(view, {}), (Word{6, false}));
     EXPECT_EQ(congestion.on_recovered(view), (Word{64, true}));
     EXPECT_EQ(congestion.on_opened(view), (Word{64, true}));
     EXPECT_TRUE(congestion.release_at().is_never());
+}
+
+TEST(Congestion, AutomaticReadsAcksOnlyAfterCongestionOrForBulk) {
+    Settings settings;
+    settings.congestion = CongestionAlgorithm::automatic;
+    Congestion congestion(settings);
+    const CongestionView view = congestion_view(99, Duration::ms(1));
+    CongestionLoss loss{.pkts = 1, .unacked_pkts = 200, .sent_pkts = 200, .rtt = view.srtt, .least_rtt = view.srtt};
+    EXPECT_EQ(congestion.on_lost(view, loss), (Word{1024, true}));
+    BulkWindow bulk(settings.window_pkts, view.srtt);
+    EXPECT_EQ(congestion.report_acks_to(&bulk), (Word{1024, false}));
+    EXPECT_EQ(congestion.report_acks_to(nullptr), (Word{1024, true}));
+    loss.rtt = view.srtt * 10;
+    EXPECT_EQ(congestion.on_lost(view, loss), (Word{139, false}));
 }
 
 TEST(Congestion, SwiftPacesWithinAnEighthOfTheGiveUpTimeAndTheLongestTimeout) {
