@@ -202,11 +202,20 @@ private:
         }
     }
 
+    void set_automatic_congestion(Random& random) {
+        for (NodeId node = 0; node < scenario_.nodes.size(); ++node) {
+            set(node, "congestion", "auto");
+            if (chance(random, 50)) {
+                set(node, "swift_queue_delay", between(random, Duration::us(10), Duration::ms(25)));
+            }
+        }
+    }
+
     /// Uses a separate generator, so that the rest of the seed's scenario is unaffected.
     void set_congestion() {
         Random random(scenario_.seed ^ 0x5377696674);  // "Swift"
         if (!chance(random, 40)) {
-            return;
+            return chance(random, 60) ? set_automatic_congestion(random) : void();
         }
         for (NodeId node = 0; node < scenario_.nodes.size(); ++node) {
             if (!chance(random, 70)) {
@@ -725,6 +734,9 @@ void abandon_streams(Scenario& scenario) {
 Scenario make_scenario(std::uint64_t seed) {
     Scenario scenario = is_replica_seed(seed) ? make_replica_scenario(seed) : Planner(seed).make();
     abandon_streams(scenario);
+    if (is_replica_seed(seed) && seed % 3 == 0) {
+        scenario.settings.push_back({.line = {}, .node = kNoNode, .key = "congestion", .value = "auto"});
+    }
     if (seed % 2 == 0) {
         scenario.settings.push_back({.line = {}, .node = kNoNode, .key = "catch_up", .value = "on"});
     }

@@ -38,6 +38,13 @@ std::function<bool()> catch_up(Experiment& it, std::size_t bytes, double orders_
     return [&it, bytes] { return of_replica(it, "r3", "last") >= bytes / kLargeMessage; };
 }
 
+/// r3 is away, so no second transfer fills the gaps of r2's.
+std::function<bool()> lone_fetch(Experiment& it, std::size_t bytes, double /*orders_a_second*/) {
+    it.world.stop("r3");
+    it.save_snapshot(bytes);
+    return [&it] { return of_replica(it, "r2", "snapshot") != 0; };
+}
+
 /// Both followers fetch the snapshot, so it has half of those bytes.
 std::function<bool()> fetch(Experiment& it, std::size_t bytes, double orders_a_second) {
     it.send_at_rate(orders_a_second);
@@ -103,6 +110,75 @@ TEST_P(Bulk, ACommitBesideASnapshotFetchIsFast) {
 TEST_P(Bulk, AReplayFillsTheLink) { expect_full_link(of_replay(GetParam()), replay, "a1", kGbit, 200us); }
 TEST_P(Bulk, ACatchUpFillsTheLink) { expect_full_link(of_replicas(GetParam()), catch_up, "r1", kGbit, 200us); }
 TEST_P(Bulk, ASnapshotFetchFillsTheLink) { expect_full_link(of_replicas(GetParam()), fetch, "r1", kGbit, 200us); }
+
+TEST_P(Bulk, AReplayFillsALinkWithJitter) {
+    expect_full_link({.run = GetParam(), .port = 200 * kMbit, .jitter = 2ms, .has_archive = true}, replay, "a1",
+                     200 * kMbit, 200us);
+}
+
+// As when it shares its CPU.
+TEST_P(Bulk, AReplayIsFastAlthoughItsReaderPausesAllTheTime) {
+    Experiment it(of_replay(GetParam()));
+    it.fill_archive(kBytes);
+    it.begin_replay();
+    const Duration began = it.world.elapsed();
+    while (it["b1"].replayed != kBytes / kLargeMessage && it.world.elapsed() < began + 2s) {
+        it.world.pause("b1");
+        it.run_for(4ms);
+        it.world.resume("b1");
+        it.run_for(100us);
+    }
+    expect_at_most("ms for the replay", in_ms(it.world.elapsed() - began), 600);
+}
+
+TEST_P(Bulk, ALiveTopicTakesWhatItNeedsBesideAReplay) {
+    Experiment it({.run = GetParam(),
+                   .service = Service::topic,
+                   .message_bytes = kLargeMessage,
+                   .port = kGbit,
+                   .has_archive = true});
+    const std::function<bool()> has_ended = replay(it, kBytes / 4, 60'000);
+    it.begin_measuring();
+    await_end(it, has_ended, 5ms);
+    expect_at_most("p99 in ms of 670 Mbit/s", it.finish().wait_ms(0.99), 2);
+}
+
+TEST_P(Bulk, AReplayDoesNotKeepUpTheQueueOfAFlood) {
+    Experiment it({.run = GetParam(),
+                   .message_bytes = kLargeMessage,
+                   .port = 20 * kMbit,
+                   .has_archive = true,
+                   .settings = {{"window", "64"}, {"send_queue", "16"}}});
+    it.fill_archive(kBytes);
+    it.flood();
+    it.run_for(500ms);
+    it.begin_replay();
+    it.run_for(2s);
+    it.send_at_rate(100);
+    it.run_for(2s);
+    expect_at_most("p50 in ms", it.measure(1s).wait_ms(0.5), 6);
+    EXPECT_LT(it["b1"].replayed, kBytes / kLargeMessage);
+}
+
+// On `udp`, a stream's own window begins as small as that of its bulk.
+TEST_P(Bulk, AReaderThatHasCaughtUpYieldsNoMore) {
+    constexpr std::size_t kBehind = 5;
+    constexpr std::size_t kBurst = 500;
+    Experiment it({.run = {Device::nic, GetParam().seed}, .round_trip = 8ms, .has_archive = true});
+    it.fill_archive(kBehind * kLargeMessage);
+    it.begin_replay();
+    it.run_until([&] { return it["b1"].replayed == kBehind; });
+    it.run_for(100ms);
+    const Duration began = it.world.elapsed();
+    it["a1"].to_archive = kBurst;
+    it["a1"].send();
+    it.run_until([&] { return it["b1"].replayed == kBehind + kBurst; });
+    expect_at_most("ms for a burst", in_ms(it.world.elapsed() - began), 8);
+}
+
+TEST_P(Bulk, ALoneSnapshotFetchFillsALongLink) {
+    expect_full_link(of_replicas(GetParam()), lone_fetch, "r1", 200 * kMbit, 8ms);
+}
 
 TEST_P(Bulk, AReplayFillsALongLink) { expect_full_link(of_replay(GetParam()), replay, "a1", 100 * kMbit, 8ms); }
 

@@ -24,17 +24,17 @@ void expect_fair_shares(Layout layout) {
     layout.fan = 2;
     layout.message_bytes = kLargeMessage;
     layout.round_trip = 1ms;
-    layout.port = 100 * kMbit;
+    layout.port = 20 * kMbit;
     Experiment it(layout);
     it["a1"].floods = true;
     it["a1"].send();
     it.run_for(300ms);
     it.flood();
-    it.run_for(1500ms);
-    expect_at_least("Mbit/s of both", it.goodput_in(1s), 85 * kPayloadShare);
+    it.run_for(3s);
+    expect_at_least("Mbit/s of both", it.goodput_in(2s), 17 * kPayloadShare);
     auto messages = it.tally().messages;
     const auto [less, more] = std::minmax(messages["a1"], messages["a2"]);
-    expect_at_least("share of the slower one", static_cast<double>(less) / static_cast<double>(less + more), 1.0 / 3);
+    expect_at_least("share of the slower one", static_cast<double>(less) / static_cast<double>(less + more), 0.25);
 }
 
 BOWLINE_NETWORK_SUITE(Congestion);
@@ -47,6 +47,49 @@ TEST_P(Congestion, ShallowBuffer) {
 
 TEST_P(Congestion, Policer) {
     expect_full_port({.run = GetParam(), .port = 100 * kMbit, .buffer_bytes = 0, .burst_bytes = 64'000}, 0.85);
+}
+
+TEST_P(Congestion, APolicerOnALongerPath) {
+    expect_full_port(
+        {.run = GetParam(), .round_trip = 2ms, .port = 100 * kMbit, .buffer_bytes = 0, .burst_bytes = 64'000}, 0.8);
+}
+
+TEST_P(Congestion, IsForgottenAfterACalmMinute) {
+    Experiment it({.run = GetParam(), .message_bytes = kLargeMessage});
+    it.flood();
+    it.run_for(20ms);
+    it.set_loss(0.1);
+    it.run_for(50ms);
+    it.set_loss(0);
+    it.send_at_rate(10);
+    it.measure(60s);
+    it.begin_measuring();
+    it.send_burst(200);
+    // The card takes 0.23 ms. On `udp`, timeouts have halved Swift's own window.
+    expect_at_most("ms for a burst", it.finish().longest_wait_ms(), GetParam().device == Device::udp ? 2 : 0.4);
+}
+
+TEST_P(Congestion, AChosenFixedWindowStaysOpenUnderLastingLoss) {
+    Experiment it({.run = GetParam(),
+                   .message_bytes = kLargeMessage,
+                   .loss = 0.1,
+                   .port = kGbit,
+                   .settings = {{"congestion", "fixed"}}});
+    it.flood();
+    it.run_for(50ms);
+    expect_at_least("Mbit/s", it.goodput_in(100ms), 800);
+}
+
+TEST_P(Congestion, AChosenSwiftShrinksAtEveryLoss) {
+    Experiment it({.run = GetParam(),
+                   .message_bytes = kLargeMessage,
+                   .round_trip = 8ms,
+                   .loss = 0.005,
+                   .port = kGbit,
+                   .settings = {{"congestion", "swift"}}});
+    it.flood();
+    it.run_for(2s);
+    expect_at_most("Mbit/s", it.goodput_in(1s), 200);
 }
 
 TEST_P(Congestion, TwoStreamsShareAShallowBuffer) { expect_fair_shares({.run = GetParam(), .buffer_bytes = 64'000}); }

@@ -59,6 +59,9 @@ Config Experiment::config_of(const std::string& name) const {
             config.peers.push_back({peer, address_of(peer)});
         }
     }
+    if (layout_.has_rival && name == "a2") {
+        settings.insert({{"congestion", "swift"}, {"swift_queue_delay", "1s"}, {"rto_min", "200ms"}});
+    }
     if (layout_.service == Service::multicast) {
         config.multicast = "239.9.0.0/24";
     }
@@ -171,6 +174,11 @@ void Experiment::cut_for(const std::string& from, const std::string& to, Duratio
 
 void Experiment::set_loss(double share) {
     world.set_link("*", "*", {.loss = share, .delay = layout_.round_trip / 2, .jitter = layout_.reordering});
+}
+
+void Experiment::set_round_trip(Duration round_trip) {
+    layout_.round_trip = round_trip;
+    set_loss(layout_.loss);
 }
 
 const Tally& Experiment::measure(Duration time) {

@@ -40,6 +40,7 @@ struct Layout {
     Duration jitter = {};           ///< the port delays each packet by up to this, and keeps their order
     bool has_archive = false;       ///< a1 has a topic with a journal, for fill_archive()
     std::map<std::string, std::string> settings = {};  ///< of all nodes
+    bool has_rival = false;  ///< a2 heeds only loss, and halves its window at each one, as TCP Reno does
 };
 
 /// Real engines in a world, which send messages and time them. It fails the test if a message comes out of order.
@@ -67,6 +68,7 @@ public:
     /// Loses all packets in that direction for that time.
     void cut_for(const std::string& from, const std::string& to, Duration time);
     void set_loss(double share);
+    void set_round_trip(Duration round_trip);
 
     /// The tally covers only the messages that are due from now on.
     void begin_measuring() { tally_.begin(world.elapsed()); }

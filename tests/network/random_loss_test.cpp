@@ -80,6 +80,35 @@ TEST_P(RandomLoss, RareLossDoesNotThrottleAFeed) {
     expect_at_most("p99 in ms", it.measure(3s).wait_ms(0.99), 40);
 }
 
+TEST_P(RandomLoss, RareLossDoesNotThrottleAFlood) {
+    Experiment it(
+        {.run = GetParam(), .message_bytes = kLargeMessage, .round_trip = 13ms, .loss = 0.001, .port = 100 * kMbit});
+    it.flood();
+    it.run_for(1s);
+    expect_at_least("Mbit/s", it.goodput_in(3s), 85 * kPayloadShare);
+}
+
+// Each burst takes 3.4 ms at the port, and meets nothing but its own queue.
+TEST_P(RandomLoss, RareLossDoesNotThrottleBursts) {
+    Experiment it({.run = GetParam(), .message_bytes = kLargeMessage, .round_trip = 8ms, .loss = 0.001, .port = kGbit});
+    for (int burst = 0; burst < 80; ++burst) {
+        if (burst == 40) {
+            it.begin_measuring();
+        }
+        it.send_burst(300);
+        it.run_for(30ms);
+    }
+    expect_at_most("p60 in ms", it.finish().wait_ms(0.6), 7.5);
+}
+
+TEST_P(RandomLoss, ALongerPathIsNotTakenForAQueueForLong) {
+    Experiment it({.run = GetParam(), .message_bytes = kLargeMessage, .round_trip = 8ms, .loss = 0.005});
+    it.send_at_rate(6000);
+    it.run_for(300ms);
+    it.set_round_trip(20ms);
+    expect_at_most("longest wait in ms", it.measure(3s).longest_wait_ms(), 200);
+}
+
 TEST_P(RandomLoss, LastingLossSlowsAStreamUntilItEnds) {
     Experiment it({.run = GetParam(), .message_bytes = kLargeMessage, .round_trip = 1ms, .port = 100 * kMbit});
     it.flood();

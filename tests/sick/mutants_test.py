@@ -3,15 +3,12 @@
 usage: mutants_test.py SICK_MEMBER_TESTS
 """
 
-import os
 import pathlib
-import re
-import subprocess
 import sys
 import unittest
 
-TESTS = sys.argv.pop(1)
-LIST = pathlib.Path(__file__).parents[2] / "protocol" / "mutant_list.hpp"
+sys.path.insert(0, str(pathlib.Path(__file__).parents[1]))
+from world_mutants import cases_for  # noqa: E402
 
 NOTICED_BY = {
     "r44_fetch_begins_again": "Fetch.*",
@@ -42,19 +39,7 @@ NOTICED_BY = {
     "r57_pause_is_round_trip": "Unpolled.*",
 }
 
-
-class Mutants(unittest.TestCase):
-    def test_the_table_has_them_all(self):
-        section = LIST.read_text().partition("tests/sick/mutants_test.py\n")[2].partition("\n    // ")[0]
-        self.assertEqual(re.findall(r"(?m)^ +(\w+),", section), list(NOTICED_BY))
-
-    def test_each_is_noticed(self):
-        for mutant, tests in NOTICED_BY.items():
-            with self.subTest(mutant):
-                done = subprocess.run([TESTS, "--gtest_filter=" + tests], env=os.environ | {"BOWLINE_MUTANT": mutant},
-                                      capture_output=True, text=True, check=False)
-                self.assertEqual(done.returncode, 1, done.stdout[-2000:] + done.stderr[-2000:])
-
+Mutants = cases_for("tests/sick/mutants_test.py", sys.argv.pop(1), NOTICED_BY)
 
 if __name__ == "__main__":
     unittest.main()

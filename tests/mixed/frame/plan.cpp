@@ -34,7 +34,7 @@ void draw_settings(Plan& plan) {
         plan.settings[key] = Random(plan.seed, key).pick(values);
     };
     draw("views", {"etcd", plan.has("replicas") || plan.has("names") ? "etcd" : "static"});
-    draw("congestion", {"swift", "swift", "fixed"});
+    draw("congestion", {"auto", "auto", "auto", "swift", "fixed"});
     draw("window", {"16", "64", "128"});
     draw("send_queue", {"16", "64"});
     draw("mtu", {"1500", "1500", "1280"});
