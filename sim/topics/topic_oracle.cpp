@@ -238,6 +238,11 @@ void TopicOracle::on_positions(NodeId node, const std::string& pattern,
              std::ranges::any_of(subscriptions_[node], is_given_by))) {
             return;
         }
+        // The position moves past the messages that were reported as incomplete.
+        if (read.is_incomplete && log != nullptr && log->is_closed && found != positions.end() &&
+            found->epoch == due.epoch && found->next == log->shown + 1) {
+            return;
+        }
         if (found == positions.end()) {
             fail(node, fmt::format("it has lost its position in {} of {}", due.topic, due.publisher));
         } else if (found->epoch != due.epoch || found->next != next) {
