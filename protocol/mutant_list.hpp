@@ -256,6 +256,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     store_one_head,           ///< only one copy of the head is kept up
     // R24: one source at a time
     r24_cast_before_caught_up,  ///< a subscriber is moved to the channel while the stream still owes it messages
+    r24_hole_too_short,  ///< a subscriber returns to the channel behind a message that it lacks
     r24_resumes_at_sent,        ///< the stream goes on at the channel's end, and not at the subscriber's ack
     r24_resume_overrun,         ///< a subscriber whose ack is older than the log is taken for overrun
     r24_hole_passed,            ///< a channel's packets are queued as they come
@@ -273,8 +274,17 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r26_asks_once,         ///< a lost request or repair is not asked for again
     r26_never_falls_back,  ///< a subscriber that hears no multicast stays on the channel
     r26_never_returns,     ///< one that hears it again stays on the stream
+    r26_returns_only_caught_up,  ///< it returns only when its stream has caught up
+    r26_resumes_at_first_heard,  ///< a paused channel resumes for one subscriber, and leaves the others behind
+    r26_shares_for_ever,  ///< a packet that several lack is repaired by multicast, however often that fails
     // R27: multicast is bounded
     r27_no_budget,       ///< a subscriber gets all the repairs that it asks for
+    r27_repairs_beside_rate,  ///< repairs take `multicast_rate` in addition to first transmissions
+    r27_no_repair_window,  ///< any number of repairs may be under way to a subscriber
+    r27_repairs_unshared,  ///< a packet that several lack is repaired for each of them
+    r27_repair_repeated,  ///< a request is answered again while its repair is under way
+    r27_streams_crowd_channel,  ///< after an outage of multicast, the streams take their full windows
+    r27_short_window,  ///< a channel's window does not grow with the round trip
     r27_no_pace,         ///< `multicast_rate` is ignored
     r27_slowest_holds,   ///< any subscriber closes the channel's window
     r27_holder_unpaced,  ///< the channel leaves a holder behind

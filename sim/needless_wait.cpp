@@ -124,6 +124,20 @@ bool channel_waits(const dataplane::multicast::MulticastEndpoint& endpoint, data
     return waits;
 }
 
+/// Whether `peer` has asked for a packet, has no repair under way, and waits for more than the budgets of repairs.
+bool repair_waits(const dataplane::multicast::MulticastEndpoint& endpoint, dataplane::PeerIndex peer) {
+    const auto* const remote = endpoint.context.peer_state(peer);
+    bool waits = false;
+    if (remote != nullptr) {
+        remote->subscribers.for_each([&](dataplane::multicast::Subscriber& subscriber) {
+            dataplane::multicast::RepairRequests& requests = subscriber.state.repairs.requests;
+            const bool is_planned = subscriber.in_repairs.is_queued && !endpoint.tracker.deadline().is_never();
+            waits = waits || (!is_planned && requests.in_flight() == 0 && requests.next());
+        });
+    }
+    return waits;
+}
+
 }  // namespace
 
 const char* find_needless_wait(const Node& sender, const Node& receiver) {
@@ -142,6 +156,9 @@ const char* find_needless_wait(const Node& sender, const Node& receiver) {
     }
     if (scheduler.multicast_endpoint() != nullptr && channel_waits(*scheduler.multicast_endpoint(), peer)) {
         return "a multicast message";
+    }
+    if (scheduler.multicast_endpoint() != nullptr && repair_waits(*scheduler.multicast_endpoint(), peer)) {
+        return "a repair of a multicast packet";
     }
     return nullptr;
 }

@@ -389,7 +389,8 @@ void Node::use_topics(const TopicDeed& deed) {
             .wake = [this] { wake(); },
             .log = [this](control::LogLevel level,
                           const std::string& text) { return log_ ? log_(level, text) : void(); },
-            .multicast = multicast_.setup(process_->controller)};
+            .multicast = multicast_.setup(process_->controller,
+                                          std::min(config_.settings.window_pkts, config_.topic_window_max))};
         protocol::Settings settings = config_.settings;
         settings.window_pkts = std::min(settings.window_pkts, config_.topic_window_max);
         topics_ = std::make_unique<TopicEnd>(*topic_world_, process_->poller, options, settings,

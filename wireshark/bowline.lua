@@ -20,7 +20,7 @@ local HELLO, HELLO_ACK, HELLO_DONE, DATA, ACK, NEED_FIRST, CLOSE, PROBE, HEARTBE
 local TOPIC_DATA, TOPIC_ACK, TOPIC_PROBE = 11, 12, 13
 local CAST_DATA, CAST_REPAIR, CAST_REPORT = 14, 15, 16
 local lines = { [0] = "A", "B" }
-local receptions = { [0] = "hears", "on the channel", "deaf" }
+local receptions = { [0] = "hears", "on the channel", "deaf", "doubtful" }
 local frame_kinds = { [0] = "whole", [1] = "first", [2] = "middle", [3] = "last" }
 local WHOLE, FIRST_FRAGMENT, MIDDLE, LAST = 0, 1, 2, 3
 local close_reasons = { [1] = "idle", [2] = "orderly stop", [3] = "excluded" }
@@ -69,7 +69,7 @@ local MEMORY_FLAGS_KNOWN = 7
 local TOPIC_FRAME_BYTES, TOPICS_MAX, TOPIC_NAME_MAX, RECORD_BYTES_MAX = 24, 1024, 127, 0x1000000
 local RECORD_KEYED, RECORD_STAMPED, START_SNAPSHOT = 0x80000000, 0x04000000, 2
 local OPEN_EPOCH, EPOCH_ENTRY_BYTES = 8, 16
-local CAST_HISTORY, CAST_RANGE_BYTES, CAST_RANGES_MAX = 2048, 8, 16
+local CAST_HISTORY, CAST_RANGE_BYTES, CAST_RANGES_MAX = 32768, 8, 16
 
 -- §10. UNSEALED exists only in files: `bowline capture --key-log` has decrypted the packet.
 local AUTHENTICATED, SEALED, UNSEALED, KEY_MESSAGE = 0xBA, 0xBC, 0xBD, 0xBE
@@ -203,6 +203,7 @@ local f = {
     cast_line = ProtoField.uint32("bowline.cast.line", "Line", base.DEC, lines),
     cast_limit = ProtoField.uint32("bowline.cast.limit", "May send below", base.DEC),
     cast_reception = ProtoField.uint32("bowline.cast.reception", "Reception", base.DEC, receptions),
+    cast_serial = ProtoField.uint32("bowline.cast.serial", "Serial of the latest repair or probe", base.DEC),
     cast_missing = ProtoField.uint32("bowline.cast.missing.first", "First missing", base.DEC),
     cast_missing_count = ProtoField.uint32("bowline.cast.missing.count", "Packets missing", base.DEC),
     cast_copy_of = ProtoField.framenum("bowline.cast.copy_of", "First came in"),
@@ -423,7 +424,7 @@ end
 local function analyse_cast(packet, number, found)
     local channel, seqno = channel_of(packet.source, packet.topic), packet.seqno
     found.topic_name = channel.name
-    if packet.type == CAST_DATA then
+    if packet.type == CAST_DATA and packet.repair_serial == 0 then
         local nxt = channel.nxt[packet.line]
         local ahead = nxt and distance(seqno, nxt) or 0
         found.missing = ahead > 0 and ahead or nil
@@ -558,6 +559,9 @@ local function add_cast_header(tvb, tree, packet)
         tree:add_le(f.cast_limit, tvb(20, 4))
         tree:add_le(f.cast_reception, tvb(28, 4))
     end
+    if packet.repair_serial ~= 0 then
+        tree:add_le(f.cast_serial, tvb(24, 4))
+    end
 end
 
 local function add_header(tvb, tree, packet)
@@ -614,6 +618,7 @@ local function read_header(tvb)
     if packet.type >= CAST_DATA and packet.type <= CAST_REPORT then
         packet.source = UInt64.new(packet.conn_id, packet.ack_conn_id)
         packet.topic, packet.line, packet.reception = packet.window, packet.cum_ack, tvb(28, 4):le_uint()
+        packet.repair_serial = tvb(24, 4):le_uint()
     end
     return packet
 end
@@ -1199,7 +1204,7 @@ local function show(found, packet, tvb, tree)
     if found.topic_name and not packet.topic_frames then
         tree:add(f.topic_name, tvb(32, 2), found.topic_name):set_generated()
     end
-    if packet.type == CAST_REPAIR and packet.topic_frames then
+    if packet.topic_frames and (packet.type == CAST_REPAIR or packet.type == CAST_DATA and packet.repair_serial ~= 0) then
         tree:add_proto_expert_info(e.retransmission, "Repair")
     elseif packet.lacks then
         tree:add_proto_expert_info(e.sack_gap)

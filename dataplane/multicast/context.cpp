@@ -7,9 +7,11 @@ namespace bowline::dataplane::multicast {
 
 namespace {
 
-/// Repairs to one subscriber may use this fraction of the rate, in bursts of this many packets (R27).
+/// Repairs of one subscriber's scattered losses may use this fraction of the rate, in bursts of this many packets
+/// (R27).
 constexpr std::uint64_t kBudgetDivisor = 8;
 constexpr std::size_t kBudgetBurst = 32;
+constexpr std::size_t kSharedRepairsMax = 256;  // of one worker, waiting for the first
 
 }  // namespace
 
@@ -18,12 +20,27 @@ MulticastContext::MulticastContext(Setup wanted, Spread shares, std::size_t pack
       spread(shares),
       sources(shares.peers()),
       packet_bytes_(packet_bytes),
-      peers_(shares.peers()) {}
+      peers_(shares.peers()) {
+    for (std::size_t worker = 0; worker < shares.workers(); ++worker) {
+        shared_repairs_.push_back(std::make_unique<SpscRing<SharedRepair>>(kSharedRepairsMax));
+    }
+}
+
+RepairSerial MulticastContext::next_repair_serial() {
+    constexpr std::uint64_t kSerials = UINT32_MAX / 2;  // the even numbers but 0
+    return static_cast<RepairSerial>(2 * (1 + repair_serials_.fetch_add(1, std::memory_order_relaxed) % kSerials));
+}
+
+std::uint64_t MulticastContext::live_bytes() const {
+    const Count* const tx_bytes = tx_bytes_.load(std::memory_order_acquire);
+    return tx_bytes != nullptr ? tx_bytes->get() / setup.lines.size() : 0;
+}
 
 bool MulticastContext::open_peer(PeerIndex peer) {
     const protocol::multicast::Pace repair_budget(std::max<std::uint64_t>(setup.rate / kBudgetDivisor, 1),
                                                   kBudgetBurst * setup.packet_bytes);
-    std::unique_ptr<MulticastPeer> made = std::make_unique<MulticastPeer>(peer, packet_bytes_, repair_budget);
+    std::unique_ptr<MulticastPeer> made =
+        std::make_unique<MulticastPeer>(peer, packet_bytes_, setup.window_pkts, repair_budget);
     if (!made->has_memory()) {
         return false;
     }

@@ -35,9 +35,10 @@ struct CounterSet {
 
     // As a publisher.
     Number tx_packets{};  ///< data packets to multicast groups, on both lines
-    Number tx_bytes{};    ///< UDP payload of data packets, heartbeats, repairs and probes
+    Number tx_bytes{};    ///< UDP payload; see Counters::repair_bytes
     Number tx_beats{};
-    Number tx_repairs{};
+    Number tx_repairs{};  ///< requests that were answered, by unicast or by multicast
+    Number tx_shared_repairs{};
     Number tx_probes{};
     Number rx_reports{};
     Number repairs_put_off{};  ///< times that a budget was used up
@@ -62,6 +63,7 @@ void for_each_counter(Visit&& visit, Sets&... sets) {
     visit("multicast_tx_bytes", sets.tx_bytes...);
     visit("multicast_tx_beats", sets.tx_beats...);
     visit("multicast_tx_repairs", sets.tx_repairs...);
+    visit("multicast_tx_shared_repairs", sets.tx_shared_repairs...);
     visit("multicast_repairs_put_off", sets.repairs_put_off...);
     visit("multicast_tx_probes", sets.tx_probes...);
     visit("multicast_rx_reports", sets.rx_reports...);
@@ -87,6 +89,8 @@ void for_each_counter(Visit&& visit, Sets&... sets) {
 struct Counters : CounterSet<Count> {
     /// Counts up for a first copy on B and down for one on A, within a few packets of 0.
     std::atomic<std::int32_t> lead_of_b{0};
+    /// Of repairs and probes. A worker's `tx_bytes` has only first transmissions and heartbeats, and a node's has both.
+    Count repair_bytes;
 };
 
 /// The sum over all workers of a node.
@@ -94,6 +98,7 @@ struct NodeCounters : CounterSet<std::uint64_t> {
     void add(const Counters& worker) {
         for_each_counter([](const char* /*name*/, std::uint64_t& sum, const Count& count) { sum += count.get(); },
                          *this, worker);
+        tx_bytes += worker.repair_bytes.get();
         lead_of_b += worker.lead_of_b.load(std::memory_order_relaxed);
     }
     /// The line that has lately been first more often: 0 for A.

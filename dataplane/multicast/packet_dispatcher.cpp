@@ -9,7 +9,8 @@ using protocol::Time;
 
 void PacketDispatcher::set_source(MulticastPeer& remote, TopicId topic, std::uint64_t source) {
     const std::size_t lines = context_.setup.lines.size();
-    remote.receivers.find_or_make(topic, remote, topic, lines, counters_).set_source(source);
+    remote.receivers.find_or_make(topic, remote, topic, lines, counters_, remote.receivers.extra_of(topic))
+        .set_source(source);
 }
 
 void PacketDispatcher::on_liveness(Time now, MulticastPeer& remote, bool is_same) {
@@ -89,7 +90,12 @@ bool PacketDispatcher::receive(Time now, MulticastPeer& remote, std::size_t line
         return false;
     }
     const std::uint64_t before = remote.queue.published();
-    receiver->receive(now, line, segment.header.seqno, segment.content);
+    if (line == MulticastReceiver::kByUnicast || segment.header.timestamp != protocol::multicast::kNoSerials)
+        [[unlikely]] {
+        receiver->receive_repair(now, line, segment.header.timestamp, segment.header.seqno, segment.content);
+    } else {
+        receiver->receive(now, line, segment.header.seqno, segment.content);
+    }
     arm(now, *receiver);
     return remote.queue.published() != before;
 }

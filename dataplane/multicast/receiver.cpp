@@ -12,7 +12,7 @@ namespace bowline::dataplane::multicast {
 using protocol::Duration;
 using protocol::Time;
 using protocol::multicast::expand;
-using protocol::multicast::kHistory;
+using protocol::multicast::kHistoryMax;
 using protocol::multicast::kWindow;
 using protocol::multicast::on_wire;
 using protocol::multicast::Reception;
@@ -44,6 +44,14 @@ protocol::Seqno to_seqno(PacketNumber packet) { return protocol::Seqno(static_ca
 
 }  // namespace
 
+MulticastReceiver::MulticastReceiver(MulticastPeer& of, protocol::topics::TopicId id, std::size_t lines,
+                                     Counters& counters, void* storage)
+    : remote(of), topic(id), line_count_(lines), window_pkts_(of.window), counters_(counters) {
+    const std::span<std::uint64_t> bits(static_cast<std::uint64_t*>(storage), of.queue.capacity() / 64);
+    window_.attach(bits, static_cast<std::uint32_t>(of.queue.capacity()));
+    held_ = static_cast<DeliveryQueue::BufferId*>(static_cast<void*>(bits.data() + bits.size()));
+}
+
 // — switching between unicast and multicast —
 
 void MulticastReceiver::set_way(Way way) { remote.ways_in[topic].store(way, std::memory_order_relaxed); }
@@ -56,7 +64,7 @@ void MulticastReceiver::set_source(std::uint64_t source) {
 }
 
 void MulticastReceiver::on_uncast() {
-    window_.drop_out_of_order([this](std::uint64_t position) { remote.queue.free(held_[position % held_.size()]); });
+    window_.drop_out_of_order([this](std::uint64_t position) { remote.queue.free(held(position)); });
     window_.jump({});
     for (DeliveryQueue::BufferId& buffer : early_) {
         if (buffer != 0) {
@@ -75,10 +83,10 @@ void MulticastReceiver::on_cast(PacketNumber first) {
     window_.jump(to_seqno(first));
     state_ = {};
     state_.known_end = state_.nak_end = state_.reported = first;
-    state_.granted = first + kWindow;
+    state_.granted = first + window_pkts_;
     for (LineState& line : lines_) {
         const PacketNumber end = expand(on_wire(line.end), first);
-        line.end = line.is_heard && end > first && end < first + kHistory ? end : first;
+        line.end = line.is_heard && end > first && end < first + kHistoryMax ? end : first;
         state_.known_end = std::max(state_.known_end, line.end);
     }
     set_way(Way::multicast);
@@ -105,25 +113,17 @@ void MulticastReceiver::begin(Time now) {
 // — packets —
 
 void MulticastReceiver::receive(Time now, std::size_t line, std::uint32_t seqno, std::span<const std::byte> content) {
-    if (line != kByUnicast) [[likely]] {
-        on_line(now, line, seqno, !content.empty());
-    }
+    on_line(now, line, seqno, !content.empty());
     if (next() == 0) [[unlikely]] {
         if (!content.empty()) {
             keep_early(seqno, content);
         }
         return;
     }
-    if (line == kByUnicast) [[unlikely]] {
-        if (content.empty()) {
-            return on_probe(now, seqno);
-        }
-        on_repair(now);
-    }
     const PacketNumber packet = expand(seqno, next());
     const bool fills_hole = packet < state_.known_end;
     state_.known_end = std::max(state_.known_end, content.empty() ? packet : packet + 1);
-    if (!content.empty() && admit(now, packet, content) && line != kByUnicast) {
+    if (!content.empty() && admit(now, packet, content)) {
         counters_.lines[line].first.add();
         const std::int32_t lead = counters_.lead_of_b.load(std::memory_order_relaxed) + (line == 0 ? -1 : 1);
         counters_.lead_of_b.store(std::clamp(lead, -kLeadMax, kLeadMax), std::memory_order_relaxed);
@@ -134,6 +134,43 @@ void MulticastReceiver::receive(Time now, std::size_t line, std::uint32_t seqno,
     set_timers(now);
 }
 
+/// A repair says nothing about a line's losses or delay. One by multicast is usually for other subscribers.
+[[gnu::noinline]] void MulticastReceiver::receive_repair(Time now, std::size_t line,
+                                                         protocol::multicast::RepairSerial serial, std::uint32_t seqno,
+                                                         std::span<const std::byte> content) {
+    const bool is_unicast = line == kByUnicast;
+    if (next() == 0) {
+        if (!is_unicast) {
+            on_heard_on_stream(now);
+        }
+        return content.empty() ? void() : keep_early(seqno, content);
+    }
+    if (serial != protocol::multicast::kNoSerials && !protocol::multicast::has_reached(state_.echo, serial)) {
+        state_.echo = serial;
+    }
+    if (!is_unicast) {
+        on_heard_after_probe();
+    }
+    if (content.empty()) {
+        return is_unicast ? on_probe(now, seqno) : void();
+    }
+    const PacketNumber packet = expand(seqno, next());
+    if (is_unicast || place(packet) != WindowPlace::duplicate) {
+        on_repair(now);
+    }
+    state_.known_end = std::max(state_.known_end, packet + 1);
+    admit(now, packet, content);
+    set_timers(now);
+}
+
+void MulticastReceiver::on_heard_on_stream(Time now) {
+    if (now >= hears_report_at_) {
+        hears_report_at_ = now + kHearsReportGap;
+        state_.report_at = now;
+        set_way(Way::catching_up);
+    }
+}
+
 void MulticastReceiver::on_line(Time now, std::size_t line, std::uint32_t seqno, bool has_data) {
     LineState& current = lines_[line];
     current.is_heard = true;
@@ -142,12 +179,7 @@ void MulticastReceiver::on_line(Time now, std::size_t line, std::uint32_t seqno,
     }
     if (next() == 0) {
         current.end = PacketNumber{seqno} + (has_data ? 1 : 0);
-        if (now >= hears_report_at_) {
-            hears_report_at_ = now + kHearsReportGap;
-            state_.report_at = now;
-            set_way(Way::catching_up);
-        }
-        return;
+        return on_heard_on_stream(now);
     }
     counters_.lines[line].packets.add(has_data ? 1 : 0);
     if (const PacketNumber packet = expand(seqno, next()); packet >= current.end) {
@@ -164,7 +196,7 @@ void MulticastReceiver::on_line(Time now, std::size_t line, std::uint32_t seqno,
     if (buffer != 0 && expand(queue.seqno_of(buffer), seqno) < seqno) {
         queue.free(std::exchange(buffer, 0));
     }
-    if (buffer == 0 && queue.room() != 0 && queue.held() < DeliveryQueue::kCapacity / 4) {
+    if (buffer == 0 && queue.room() != 0 && queue.held() < queue.capacity() / 4) {
         buffer = queue.store(seqno, content);
     }
 }
@@ -175,6 +207,7 @@ void MulticastReceiver::on_line(Time now, std::size_t line, std::uint32_t seqno,
     const Duration wait = protocol::mutated("r27_delay_ignored") ? Duration() : group_delay_.wait(now);
     if (announced > std::max(lines_[0].end, lines_[1].end)) {
         group_delay_.on_probe(now, seqno);
+        state_.reception = state_.reception == Reception::deaf ? Reception::deaf : Reception::doubtful;
     }
     // One number waits at a time. The publisher goes on probing while later packets are not acknowledged.
     if (state_.announced <= state_.known_end && announced > state_.known_end) {
@@ -192,10 +225,14 @@ void MulticastReceiver::on_line(Time now, std::size_t line, std::uint32_t seqno,
     state_.report_at = now;
 }
 
-[[gnu::noinline]] void MulticastReceiver::on_line_after_probe(Time now, std::uint32_t seqno, bool has_data) {
+void MulticastReceiver::on_heard_after_probe() {
     state_.probes = 0;
-    state_.is_deaf = false;
+    state_.reception = Reception::on_channel;
     state_.deaf_at = Time::never();
+}
+
+[[gnu::noinline]] void MulticastReceiver::on_line_after_probe(Time now, std::uint32_t seqno, bool has_data) {
+    on_heard_after_probe();
     group_delay_.on_group_packet(now, seqno, has_data);
     is_probed_ = group_delay_.is_measuring();
 }
@@ -217,13 +254,13 @@ WindowPlace MulticastReceiver::place(PacketNumber packet) const {
 void MulticastReceiver::insert(PacketNumber packet, DeliveryQueue::BufferId buffer) {
     std::uint64_t position = window_.position(to_seqno(packet));
     if (packet != next()) [[unlikely]] {
-        held_[position % held_.size()] = buffer;
+        held(position) = buffer;
         return window_.hold(to_seqno(packet));
     }
     remote.queue.publish(buffer, remote.stream_position);
     window_.advance();
     while (++position != window_.next_position()) {
-        remote.queue.publish(held_[position % held_.size()], remote.stream_position);
+        remote.queue.publish(held(position), remote.stream_position);
     }
 }
 
@@ -240,7 +277,7 @@ bool MulticastReceiver::admit(Time now, PacketNumber packet, std::span<const std
     }
     // Packets that are out of order must leave room for the packets that they wait for.
     if (queue.room() == 0 || where == WindowPlace::beyond ||
-        (where == WindowPlace::out_of_order && queue.held() >= DeliveryQueue::kCapacity / 2)) [[unlikely]] {
+        (where == WindowPlace::out_of_order && queue.held() >= queue.capacity() / 4 * 3)) [[unlikely]] {
         counters_.rx_no_room.add();
         return false;
     }
@@ -257,7 +294,11 @@ bool MulticastReceiver::admit(Time now, PacketNumber packet, std::span<const std
 // — timers —
 
 MulticastReceiver::PacketNumber MulticastReceiver::limit() {
-    return next() + std::min(kWindow, static_cast<PacketNumber>(remote.queue.room() + window_.out_of_order_pkts()));
+    if (static_cast<PacketNumber>(remote.queue.known_room()) >= window_pkts_) [[likely]] {
+        return next() + window_pkts_;
+    }
+    return next() +
+           std::min(window_pkts_, static_cast<PacketNumber>(remote.queue.room() + window_.out_of_order_pkts()));
 }
 
 /// No line will deliver a missing packet whose number is below the result.
@@ -292,7 +333,7 @@ void MulticastReceiver::set_timers(Time now) {
     } else if ((next() != state_.reported || room_end > state_.granted) && state_.report_at.is_never()) {
         state_.report_at = coarse_deadline(now, kReportDelay);
     }
-    if (room_end < next() + kWindow && state_.room_check_at.is_never()) [[unlikely]] {
+    if (room_end < next() + window_pkts_ && state_.room_check_at.is_never()) [[unlikely]] {
         state_.room_check_at = coarse_deadline(now, kRoomCheckDelay);
     }
     if (state_.overdue_at.is_never() && std::min(lines_[0].end, lines_[line_count_ - 1].end) < state_.known_end) {
@@ -322,7 +363,7 @@ void MulticastReceiver::run_timers(Time now) {
         }
     }
     if (expires(state_.deaf_at)) {
-        state_.is_deaf = true;
+        state_.reception = Reception::deaf;
         state_.report_at = now;
     }
     if (expires(state_.announced_due_at)) {
@@ -368,9 +409,12 @@ std::size_t MulticastReceiver::write_report(Time now, std::byte* out) {
         }
         bytes += write_naks(now, std::min(end, state_.granted), out + bytes);
         header.cum_ack = on_wire(state_.granted);
-        header.echo = static_cast<std::uint32_t>(state_.is_deaf ? Reception::deaf : Reception::on_channel);
+        header.echo = static_cast<std::uint32_t>(state_.reception);
+        header.timestamp = state_.echo;
         state_.nak_at = has_waited ? Time::never() : state_.nak_at;
         set_timers(now);
+    } else {
+        header.cum_ack = on_wire(window_pkts_);
     }
     wire::encode(header, out);
     return bytes;

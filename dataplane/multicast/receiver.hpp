@@ -24,12 +24,14 @@ struct MulticastPeer;
 class MulticastReceiver {
 public:
     using PacketNumber = protocol::multicast::PacketNumber;
-    /// Passed as the line of a repair or a probe.
+    /// Passed as the line of what has come by unicast.
     static constexpr std::size_t kByUnicast = protocol::multicast::kLines;
 
-    MulticastReceiver(MulticastPeer& of, protocol::topics::TopicId id, std::size_t lines, Counters& counters)
-        : remote(of), topic(id), line_count_(lines), counters_(counters) {
-        window_.attach(window_bits_, protocol::multicast::kHistory);
+    /// `storage` has storage_bytes() for the capacity of the peer's DeliveryQueue, and is aligned like this object.
+    MulticastReceiver(MulticastPeer& of, protocol::topics::TopicId id, std::size_t lines, Counters& counters,
+                      void* storage);
+    [[nodiscard]] static std::size_t storage_bytes(std::size_t capacity) {
+        return capacity / 8 + capacity * sizeof(DeliveryQueue::BufferId);
     }
 
     /// The publisher's source, or 0 while this node does not read the topic.
@@ -40,8 +42,11 @@ public:
     void on_uncast();
     /// Publishes the packets that overtook a `cast`. Call it after handling all frames that the stream has received.
     void begin(protocol::Time now);
-    /// Handles a data packet or a repair. Without content, the packet is a heartbeat or a probe.
+    /// Handles a first transmission. Without content, the packet is a heartbeat.
     void receive(protocol::Time now, std::size_t line, std::uint32_t seqno, std::span<const std::byte> content);
+    /// Handles a repair, which may have come by a line too. Without content, the packet is a probe.
+    void receive_repair(protocol::Time now, std::size_t line, protocol::multicast::RepairSerial serial,
+                        std::uint32_t seqno, std::span<const std::byte> content);
 
     [[nodiscard]] protocol::Time deadline() const;
     /// Call at the deadline. Writes a report, if one is due, and returns its size.
@@ -69,7 +74,8 @@ private:
         PacketNumber announced = 0;  ///< a probe's number, which raises `known_end` at `announced_due_at`
         int probes = 0;              ///< probes since the last multicast packet
         int retries = 0;
-        bool is_deaf = false;
+        protocol::multicast::Reception reception = protocol::multicast::Reception::on_channel;
+        protocol::multicast::RepairSerial echo = protocol::multicast::kNoSerialYet;
         protocol::Time probed_at;
         protocol::Time nak_sent_at = protocol::Time::never();  ///< the start of a round-trip sample
         protocol::Time report_at = protocol::Time::never();
@@ -86,6 +92,11 @@ private:
     [[nodiscard]] protocol::ReceiveWindow::Place place(PacketNumber packet) const;
     void set_way(Way way);
     void on_line(protocol::Time now, std::size_t line, std::uint32_t seqno, bool has_data);
+    void on_heard_on_stream(protocol::Time now);
+    void on_heard_after_probe();
+    [[nodiscard]] DeliveryQueue::BufferId& held(std::uint64_t position) const {
+        return held_[position & (window_.capacity() - 1)];
+    }
     void keep_early(std::uint32_t seqno, std::span<const std::byte> content);
     void insert(PacketNumber packet, DeliveryQueue::BufferId buffer);
     void on_probe(protocol::Time now, std::uint32_t seqno);
@@ -100,6 +111,7 @@ private:
     std::size_t write_naks(protocol::Time now, PacketNumber end, std::byte* out);
 
     const std::size_t line_count_;
+    const PacketNumber window_pkts_;  ///< the peer's
     Counters& counters_;
     std::uint64_t source_ = 0;
     std::array<LineState, protocol::multicast::kLines> lines_{};
@@ -108,8 +120,7 @@ private:
     State state_;
     protocol::multicast::GroupDelay group_delay_;
     protocol::ReceiveWindow window_;
-    std::array<std::uint64_t, protocol::multicast::kHistory / 64> window_bits_{};
-    std::array<DeliveryQueue::BufferId, protocol::multicast::kHistory> held_{};  ///< by position in the window
+    DeliveryQueue::BufferId* held_ = nullptr;                                    ///< by position in the window
     std::array<DeliveryQueue::BufferId, protocol::multicast::kWindow> early_{};  ///< see keep_early(); 0: none
 };
 

@@ -29,7 +29,9 @@ MulticastSender::MulticastSender(MulticastContext& context, const topics::Activi
     : context_(context),
       counters_(counters),
       activity_ring_(activity_ring),
-      pace_(context.setup.rate, kPaceBurst * context.setup.packet_bytes) {}
+      pace_(context.setup.rate, kPaceBurst * context.setup.packet_bytes) {
+    context.count_live_bytes_by(counters.tx_bytes);
+}
 
 [[gnu::flatten]] void MulticastSender::begin_turn(Time now, topics::ReadyTopics* ready) {
     constexpr auto kReader = topics::ReadyTopics::Reader::multicast;
@@ -59,11 +61,13 @@ MulticastSender::MulticastSender(MulticastContext& context, const topics::Activi
     MulticastChannel::SendState& sending = channel.sending;
     PacketNumber fastest = 0;
     PacketNumber holders = protocol::multicast::kPacketNumberLimit;
+    std::uint64_t resume_at = UINT64_MAX;
     bool has_catching_up = false;
     sending.has_unheard = false;
     for (const MulticastChannel::Demand& demand : channel.demands) {
         fastest = std::max(fastest, demand.fastest.load(std::memory_order_relaxed));
         holders = std::min(holders, demand.holders.load(std::memory_order_relaxed));
+        resume_at = std::min(resume_at, demand.resume_at.load(std::memory_order_relaxed));
         has_catching_up = has_catching_up || demand.has_catching_up.load(std::memory_order_relaxed);
         sending.has_unheard = sending.has_unheard || demand.has_unheard.load(std::memory_order_relaxed);
     }
@@ -77,7 +81,7 @@ MulticastSender::MulticastSender(MulticastContext& context, const topics::Activi
             watched_.push(channel);
         }
     } else if (wanted != 0 && channel.is_paused.load(std::memory_order_relaxed)) {
-        seek(channel, wanted);
+        seek(channel, protocol::mutated("r26_resumes_at_first_heard") ? wanted : std::min(wanted, resume_at));
         channel.is_paused.store(false, std::memory_order_release);
     } else if (had_subscribers || !has_catching_up) {
         channel.is_paused.store(true, std::memory_order_relaxed);
@@ -87,6 +91,53 @@ MulticastSender::MulticastSender(MulticastContext& context, const topics::Activi
         sending.heartbeat_at = earlier(sending.heartbeat_at, now + kHeartbeatGapMin);
         heartbeats_.bring_forward(channel.topic, now + kHeartbeatGapMin);
     }
+    may_have_repairs_ = true;
+    if (!has_pending_copy()) {
+        take_repair();
+    }
+}
+
+/// Makes the next repair of any worker the pending copy.
+[[gnu::noinline]] void MulticastSender::take_repair() {
+    copy_of_ = nullptr;
+    repair_serial_ = 0;
+    for (std::size_t worker = 0; worker < context_.spread.workers(); ++worker) {
+        SpscRing<SharedRepair>& repairs = context_.shared_repairs(worker);
+        if (const SharedRepair* const repair = repairs.front()) {
+            copy_of_ = repair->channel;
+            copy_packet_ = repair->packet;
+            repair_serial_ = repair->serial;
+            repair_line_ = 0;
+            return repairs.pop();
+        }
+    }
+    may_have_repairs_ = false;
+}
+
+/// Returns 0 if no repair is left that can be sent. A subscriber that still lacks such a packet asks again.
+[[gnu::noinline]] std::size_t MulticastSender::write_repair(std::span<std::byte> out) {
+    namespace wire = protocol::wire;
+    for (; has_pending_copy(); take_repair()) {
+        MulticastChannel& channel = *copy_of_;
+        const bool may_send = channel.sending.has_subscribers && !channel.is_restricted.load(std::memory_order_relaxed);
+        const std::size_t bytes = may_send ? channel.copy(copy_packet_, &out[wire::kHeaderBytes]) : 0;
+        if (bytes == 0) {
+            continue;
+        }
+        choose_headers(channel, repair_line_);
+        wire::Header header =
+            protocol::multicast::make_header(wire::Type::cast_data, context_.setup.source, channel.topic, copy_packet_);
+        header.cum_ack = static_cast<std::uint32_t>(repair_line_);
+        header.timestamp = repair_serial_;
+        wire::encode(header, out.data());
+        counters_.repair_bytes.add(wire::kHeaderBytes + bytes);
+        if (++repair_line_ == context_.setup.lines.size()) {
+            counters_.tx_shared_repairs.add();
+            take_repair();
+        }
+        return wire::kHeaderBytes + bytes;
+    }
+    return 0;
 }
 
 [[gnu::noinline]] void MulticastSender::seek(MulticastChannel& channel, std::uint64_t number) {
@@ -137,9 +188,17 @@ void MulticastSender::on_heartbeat(Time now, MulticastChannel& channel) {
 [[gnu::flatten]] std::size_t MulticastSender::write_next(Time now, std::span<std::byte> out) {
     using protocol::wire::kHeaderBytes;
     const std::span<std::byte> content = out.subspan(kHeaderBytes, context_.setup.packet_bytes - kHeaderBytes);
-    if (MulticastChannel* const channel = std::exchange(copy_of_, nullptr)) {
-        const std::size_t bytes = is_copy_heartbeat_ ? 0 : channel->copy(copy_packet_, content.data());
-        return write_header(*channel, 1, copy_packet_, bytes, out.data());
+    if (has_pending_copy()) {
+        if (repair_serial_ != 0) [[unlikely]] {
+            return write_repair(out);
+        }
+        MulticastChannel& channel = *std::exchange(copy_of_, nullptr);
+        const std::size_t bytes = is_copy_heartbeat_ ? 0 : channel.copy(copy_packet_, content.data());
+        const std::size_t written = write_header(channel, 1, copy_packet_, bytes, out.data());
+        if (may_have_repairs_) [[unlikely]] {
+            take_repair();
+        }
+        return written;
     }
     while (!ready_.empty() && pace_.free_at() <= now) {
         MulticastChannel& channel = ready_.pop();
@@ -173,8 +232,7 @@ void MulticastSender::on_heartbeat(Time now, MulticastChannel& channel) {
     return 0;
 }
 
-std::size_t MulticastSender::write_header(MulticastChannel& channel, std::size_t line, PacketNumber packet,
-                                          std::size_t bytes, std::byte* out) {
+inline void MulticastSender::choose_headers(MulticastChannel& channel, std::size_t line) {
     namespace wire = protocol::wire;
     const Setup& setup = context_.setup;
     MulticastChannel::SendState& sending = channel.sending;
@@ -187,7 +245,14 @@ std::size_t MulticastSender::write_header(MulticastChannel& channel, std::size_t
         }
     }
     headers_ = &sending.headers[line];
-    wire::Header header = protocol::multicast::make_header(wire::Type::cast_data, setup.source, channel.topic, packet);
+}
+
+std::size_t MulticastSender::write_header(MulticastChannel& channel, std::size_t line, PacketNumber packet,
+                                          std::size_t bytes, std::byte* out) {
+    namespace wire = protocol::wire;
+    choose_headers(channel, line);
+    wire::Header header =
+        protocol::multicast::make_header(wire::Type::cast_data, context_.setup.source, channel.topic, packet);
     header.cum_ack = static_cast<std::uint32_t>(line);
     wire::encode(header, out);
     (bytes != 0 ? counters_.tx_packets : counters_.tx_beats).add();

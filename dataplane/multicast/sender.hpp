@@ -17,7 +17,8 @@
 namespace bowline::dataplane::multicast {
 
 /// Sends all channels of a node, at a common rate and within the limits that the SubscriberTrackers set. Heartbeats
-/// follow the last packet. They reveal its loss, and show a new subscriber that multicast reaches it (R26, R27).
+/// follow the last packet. They reveal its loss, and show a new subscriber that multicast reaches it (R26, R27). It
+/// also sends the repairs that the Repairers have found to be shared.
 ///
 /// Thread: the first worker's. Pure, and without heap.
 class MulticastSender {
@@ -30,7 +31,7 @@ public:
     std::size_t write_next(protocol::Time now, std::span<std::byte> out);
     /// The Ethernet, IP and UDP headers for the packet that was written last.
     [[nodiscard]] const protocol::wire::HeaderTemplate& headers() const { return *headers_; }
-    /// Whether the last packet still has to be sent on line B.
+    /// Whether a stored packet is to be sent next: the last one on line B, or a repair.
     [[nodiscard]] bool has_pending_copy() const { return copy_of_ != nullptr; }
     /// When write_next() or begin_turn() next has work, unless a message is published or a demand changes.
     [[nodiscard]] protocol::Time deadline() const {
@@ -44,6 +45,9 @@ private:
     [[nodiscard]] std::size_t pack(MulticastChannel& channel, std::span<std::byte> out);
     void schedule_heartbeat(protocol::Time now, MulticastChannel& channel, protocol::Duration gap);
     void on_heartbeat(protocol::Time now, MulticastChannel& channel);
+    void take_repair();
+    std::size_t write_repair(std::span<std::byte> out);
+    void choose_headers(MulticastChannel& channel, std::size_t line);
     std::size_t write_header(MulticastChannel& channel, std::size_t line, PacketNumber packet, std::size_t bytes,
                              std::byte* out);
 
@@ -58,6 +62,9 @@ private:
     MulticastChannel* copy_of_ = nullptr;
     PacketNumber copy_packet_ = 0;
     bool is_copy_heartbeat_ = false;
+    bool may_have_repairs_ = false;
+    RepairSerial repair_serial_ = 0;  ///< not 0 while the copy is a repair
+    std::size_t repair_line_ = 0;
 };
 
 }  // namespace bowline::dataplane::multicast

@@ -12,7 +12,6 @@ namespace bowline::dataplane::multicast {
 using protocol::Duration;
 using protocol::Time;
 using protocol::multicast::expand;
-using protocol::multicast::kHistory;
 using protocol::multicast::kWindow;
 using protocol::multicast::Reception;
 using protocol::topics::CastFrame;
@@ -26,23 +25,19 @@ constexpr int kStallsMax = 8;
 /// The wait before a return to multicast. It doubles unless the subscriber had stayed for longer than the maximum.
 constexpr Duration kBackoffMin = Duration::ms(100);
 constexpr Duration kBackoffMax = Duration::ms(1600);
-constexpr std::size_t kRepairsBurst = 64;  // packets
+/// A stream has so many ticks to shorten its lag, and an unused channel waits as long for its first subscriber.
+constexpr int kPatienceTicks = 4;
+/// A paused channel waits this long for the reports of other subscribers that hear it again.
+constexpr Duration kGatherTime = Duration::ms(20);
+/// For so long after an outage began, an active topic has heartbeats at every tick, and streams have small windows.
+constexpr Duration kOutageWatch = Duration::s(10);
+constexpr PacketNumber kStandInBatch = 16;  // packets, beyond those that the path holds
+/// A window allows for at least one packet in this time, since packets need not be full.
+constexpr Duration kPacketGap = Duration::us(10);
 /// How many more packets a channel may send when a subscriber that holds the publisher begins to catch up.
 constexpr PacketNumber kHeadStart = 32;
 /// A subscriber that is ahead of a channel joins it only if the channel can catch up in this fraction of a second.
 constexpr std::uint64_t kWaitDivisor = 50;
-
-std::size_t bit_of(PacketNumber packet) { return static_cast<std::size_t>(packet & (kHistory - 1)); }
-
-/// Advances `nak_first` to the first packet that still needs a repair. Returns false if there is none.
-bool find_nak(Subscriber::State& state) {
-    for (; state.nak_first < state.nak_end; state.naks[bit_of(state.nak_first++)] = false) {
-        if (state.nak_first >= state.acked && state.naks[bit_of(state.nak_first)]) {
-            return true;
-        }
-    }
-    return false;
-}
 
 /// The distance between two messages in the log, in bytes of whole segments.
 std::uint64_t bytes_between(const topics::LogView& log, std::uint64_t first, std::uint64_t last) {
@@ -52,6 +47,65 @@ std::uint64_t bytes_between(const topics::LogView& log, std::uint64_t first, std
         bytes += first < number && number <= last ? log.shape().segment_bytes() : 0;
     }
     return bytes;
+}
+
+bool is_in_outage(Time now, const Subscriber::Joining& joining) {
+    return joining.is_returning && now - joining.left_at < kOutageWatch;
+}
+
+/// How far the channel may run ahead of a subscriber's ack: what its path holds, and a queue of kWindow packets (R27).
+PacketNumber window_of(const Setup& setup, const Subscriber& subscriber) {
+    const Duration rtt = protocol::mutated("r27_short_window")
+                             ? Duration()
+                             : std::max(subscriber.remote.min_rtt, subscriber.remote.probe_rtt());
+    return std::min(kWindow + std::max(setup.packets_in(rtt), rtt.ns() / kPacketGap.ns()),
+                    subscriber.channel.history() / 2);
+}
+
+/// The packet with which a subscriber can go to the channel if its stream has brought the messages before `told`.
+std::optional<PacketNumber> first_packet_for(const Setup& setup, const Subscriber& subscriber, std::uint64_t told) {
+    const Subscriber::State& state = subscriber.state;
+    const MulticastChannel& channel = subscriber.channel;
+    const PacketNumber next = channel.next();
+    const std::optional<MulticastChannel::Position> position = channel.position_of(next);
+    if (!position) {
+        return std::nullopt;
+    }
+    if (told >= position->first_whole() || protocol::mutated("r24_cast_before_caught_up")) {
+        // A slow subscriber can make the channel lag. That may delay others only if it holds the publisher (R27).
+        const bool is_near = channel.is_held.load(std::memory_order_relaxed) ||
+                             bytes_between(channel.log, position->number, told) <= setup.rate / kWaitDivisor;
+        return is_near ? std::optional(next) : std::nullopt;
+    }
+    // Until it has the `uncast`, its reports may acknowledge packets that it would then ask for again.
+    const bool takes_hole = (state.joining.is_returning || state.joining.is_stuck) && state.uncast_in == 0;
+    if (!takes_hole || protocol::mutated("r26_returns_only_caught_up")) {
+        return std::nullopt;
+    }
+    return channel.packet_for(told + (protocol::mutated("r24_hole_too_short") ? 1 : 0),
+                              std::max(state.acked, subscriber.first_allowed));
+}
+
+/// Each tick of a subscriber that hears the group, but is served by its stream.
+void watch_catching_up(Time now, Subscriber& subscriber) {
+    Subscriber::Joining& joining = subscriber.state.joining;
+    MulticastChannel& channel = subscriber.channel;
+    if (++joining.ticks >= kPatienceTicks) {
+        const std::uint64_t lag = joining.told != 0 ? channel.log.next_number() - joining.told : 0;
+        joining.is_stuck = !subscriber.state.holds && joining.lag != 0 && lag >= joining.lag;
+        joining.lag = lag;
+        joining.ticks = 0;
+    }
+    // The subscriber for which the channel has resumed may never come. It must not keep the others away.
+    const bool is_unused = !channel.is_paused.load(std::memory_order_relaxed) && now >= subscriber.state.returns_at &&
+                           std::ranges::all_of(channel.demands, [](const MulticastChannel::Demand& demand) {
+                               return demand.fastest.load(std::memory_order_relaxed) == 0;
+                           });
+    joining.idle_ticks = is_unused ? joining.idle_ticks + 1 : 0;
+    if (joining.idle_ticks >= kPatienceTicks) {
+        joining.told = 0;
+        channel.is_paused.store(true, std::memory_order_relaxed);
+    }
 }
 
 void write_change(const protocol::topics::FrameHeader& frame, std::span<std::byte>& out) {
@@ -66,14 +120,19 @@ SubscriberTracker::SubscriberTracker(MulticastContext& context, std::uint16_t wo
       worker_(worker),
       counters_(counters),
       activity_ring_(activity_ring),
-      repair_budget_(std::max<std::uint64_t>(context.setup.rate / context.spread.workers(), 1),
-                     kRepairsBurst * context.setup.packet_bytes) {}
+      repairer_(context, worker, counters) {}
 
 // — adding and removing subscribers —
 
 void SubscriberTracker::set_way(Subscriber& subscriber, Way way) {
     subscriber.state.way = way;
     subscriber.remote.ways_out[subscriber.channel.topic].store(way, std::memory_order_relaxed);
+    changed_.push(topic_of(subscriber));
+}
+
+void SubscriberTracker::wake_at_once(Subscriber& subscriber) {
+    subscriber.state.stand_in.is_waiting = false;
+    woken_.push(subscriber);
     changed_.push(topic_of(subscriber));
 }
 
@@ -97,6 +156,7 @@ Subscriber& SubscriberTracker::add(MulticastPeer& remote, TopicId topic, bool ho
 }
 
 void SubscriberTracker::remove(Subscriber& subscriber) {
+    subscriber.first_allowed = subscriber.state.acked != 0 ? subscriber.channel.next() : subscriber.first_allowed;
     subscriber.state = {};
     set_way(subscriber, Way::unicast);
 }
@@ -113,58 +173,90 @@ void SubscriberTracker::on_liveness(Time now, MulticastPeer& remote) {
         if (subscriber.state.way == Way::unheard) {
             request_heartbeats(subscriber);
         } else if (subscriber.state.way != Way::unicast) {
-            fall_back(now, subscriber);
+            fall_back(now, subscriber, Cause::unreachable);
         }
     });
 }
 
 // — switching between unicast and multicast (R24) —
 
-std::size_t SubscriberTracker::pack(Time now, Subscriber& subscriber, topics::TopicCursor& cursor,
+std::size_t SubscriberTracker::pack(Time now, Subscriber& subscriber, StreamState stream, topics::TopicCursor& cursor,
                                     std::span<std::byte> out, std::size_t capacity, topics::RecordRange& known) {
     const std::size_t room = out.size();
+    Subscriber::StandIn& stand_in = subscriber.state.stand_in;
+    stand_in.is_waiting = false;
     if (std::exchange(subscriber.state.owes_uncast, false)) {
         cursor.resume_at(subscriber.state.number);
         write_change(UncastFrame{.topic = subscriber.channel.topic}.header(), out);
     }
-    if (subscriber.state.way != Way::multicast && !try_multicast(now, subscriber, cursor, out)) {
+    if (subscriber.state.way != Way::multicast && !try_multicast(now, subscriber, cursor, out) &&
+        !must_wait(now, subscriber, stream)) {
         const std::size_t bytes = cursor.pack(out, capacity, known);
         out = out.subspan(bytes);
         if (!try_multicast(now, subscriber, cursor, out) && bytes != 0) {
             pace_for_holder(now, subscriber, cursor);
+            ++stand_in.packed;
+            stand_in.newer_end = stream.open;
+            Subscriber::Joining& joining = subscriber.state.joining;
+            joining.told = cursor.is_in_log() ? cursor.told() : 0;
+            joining.has_backlog = joining.has_backlog || cursor.has_more();
         }
     }
     return room - out.size();
+}
+
+/// After an outage, many streams begin at once, each with a backlog. With their full windows they would put a long
+/// queue in front of the channel's packets. Each batch is still enough for `multicast_rate` on a path without a queue
+/// (R27).
+bool SubscriberTracker::must_wait(Time now, Subscriber& subscriber, StreamState stream) {
+    Subscriber::StandIn& stand_in = subscriber.state.stand_in;
+    if (!is_in_outage(now, subscriber.state.joining) || protocol::mutated("r27_streams_crowd_channel") ||
+        stand_in.packed < kStandInBatch + context_.setup.packets_in(subscriber.remote.min_rtt)) {
+        return false;
+    }
+    if (stand_in.older_end < stream.unacknowledged) {
+        stand_in.older_end = stand_in.newer_end;
+        stand_in.packed = 0;
+        return false;
+    }
+    stand_in.is_waiting = true;
+    woken_.push(subscriber);
+    return true;
 }
 
 bool SubscriberTracker::try_multicast(Time now, Subscriber& subscriber, const topics::TopicCursor& cursor,
                                       std::span<std::byte>& out) {
     Subscriber::State& state = subscriber.state;
     MulticastChannel& channel = subscriber.channel;
-    if (state.way != Way::catching_up || now < state.returns_at || !cursor.is_in_log() ||
-        out.size() < protocol::topics::kFrameHeaderBytes) {
+    if (state.way != Way::catching_up) {
+        return false;
+    }
+    state.joining.told = cursor.is_in_log() ? cursor.told() : 0;
+    if (now < state.returns_at || !cursor.is_in_log() || out.size() < protocol::topics::kFrameHeaderBytes) {
         return false;
     }
     if (channel.is_paused.load(std::memory_order_acquire)) {
-        channel.seek_to.store(cursor.told(), std::memory_order_relaxed);
+        // After an outage that many have shared, the channel should resume where it serves them all (R26).
+        const bool awaits_others = state.joining.is_returning && now < state.joining.heard_at + kGatherTime &&
+                                   std::ranges::any_of(channel.demands, [](const MulticastChannel::Demand& demand) {
+                                       return demand.has_unheard.load(std::memory_order_relaxed);
+                                   });
+        if (!awaits_others) {
+            channel.seek_to.store(cursor.told(), std::memory_order_relaxed);
+        }
         changed_.push(topic_of(subscriber));
         return false;
     }
-    const PacketNumber next = channel.next();
-    const std::optional<MulticastChannel::Position> position = channel.position_of(next);
-    if (!position || (cursor.told() < position->number + (position->is_inside ? 1 : 0) &&
-                      !protocol::mutated("r24_cast_before_caught_up"))) {
+    const std::optional<PacketNumber> first = first_packet_for(context_.setup, subscriber, cursor.told());
+    if (!first) {
         return false;
     }
-    // A slow subscriber can make the channel lag. That may delay others only if it holds the publisher (R27).
-    if (!channel.is_held.load(std::memory_order_relaxed) &&
-        bytes_between(channel.log, position->number, cursor.told()) > context_.setup.rate / kWaitDivisor) {
-        return false;
-    }
-    write_change(CastFrame{.topic = channel.topic, .packet = static_cast<std::uint64_t>(next)}.header(), out);
-    state.acked = state.nak_first = state.nak_end = next;
-    state.limit = next + kWindow;
+    write_change(CastFrame{.topic = channel.topic, .packet = static_cast<std::uint64_t>(*first)}.header(), out);
+    state.acked = *first;
+    state.window = window_of(context_.setup, subscriber);
+    state.limit = *first + std::clamp(state.joining.room, kWindow, state.window);
     state.number = cursor.told();
+    state.joining = {};
     state.stalls = 0;
     state.cast_at = now;
     set_way(subscriber, Way::multicast);
@@ -186,7 +278,7 @@ void SubscriberTracker::pace_for_holder(Time now, Subscriber& subscriber, const 
     }
 }
 
-void SubscriberTracker::fall_back(Time now, Subscriber& subscriber) {
+void SubscriberTracker::fall_back(Time now, Subscriber& subscriber, Cause cause) {
     Subscriber::State& state = subscriber.state;
     const bool was_on_channel = state.way == Way::multicast;
     if (was_on_channel) {
@@ -195,23 +287,27 @@ void SubscriberTracker::fall_back(Time now, Subscriber& subscriber) {
                 subscriber.channel.position_of(subscriber.channel.next()).value_or(MulticastChannel::Position()).number;
         }
         state.owes_uncast = true;
-        woken_.push(subscriber);
+        wake_at_once(subscriber);
         counters_.fallbacks.add();
     }
     const bool has_stayed = was_on_channel && now - state.cast_at > kBackoffMax;
     state.backoff = std::clamp(has_stayed ? Duration() : state.backoff * 2, kBackoffMin, kBackoffMax);
-    state.returns_at = protocol::mutated("r26_never_returns") ? Time::never() : now + state.backoff;
-    state.limit = state.nak_first = state.nak_end = 0;
-    state.naks.reset();
+    const Duration wait = cause == Cause::deaf ? Duration() : state.backoff;
+    state.returns_at = protocol::mutated("r26_never_returns") ? Time::never() : now + wait;
+    state.joining = {};
+    state.joining.is_returning = cause != Cause::behind;
+    state.joining.left_at = now;
+    state.stand_in.packed = 0;
+    state.repairs = {};
+    state.limit = 0;
     state.stalls = 0;
-    state.needs_probe = false;
     set_way(subscriber, Way::unheard);
     request_heartbeats(subscriber);
 }
 
 // — reports and repairs —
 
-/// A delayed report is harmless, because a subscriber rejoins the channel after all packets that it had (R24).
+/// A delayed report is harmless, because it acknowledges only messages that this subscription has had (R24).
 void SubscriberTracker::on_report(Time now, MulticastPeer& remote, const protocol::wire::Segment& segment) {
     const protocol::wire::Header& header = segment.header;
     Subscriber* const subscriber = remote.subscribers.find(protocol::multicast::topic_of(header));
@@ -222,8 +318,10 @@ void SubscriberTracker::on_report(Time now, MulticastPeer& remote, const protoco
     Subscriber::State& state = subscriber->state;
     const auto reception = static_cast<Reception>(header.echo);
     if (reception == Reception::hears && state.way == Way::unheard) {
+        state.joining.heard_at = now;
+        state.joining.room = header.cum_ack;
         set_way(*subscriber, Way::catching_up);
-        woken_.push(*subscriber);
+        wake_at_once(*subscriber);
         start_ticks(now, topic_of(*subscriber));
     }
     const PacketNumber next = subscriber->channel.next();
@@ -235,96 +333,29 @@ void SubscriberTracker::on_report(Time now, MulticastPeer& remote, const protoco
     const std::optional<MulticastChannel::Position> position = subscriber->channel.position_of(acked);
     state.number = std::max(state.number, position ? position->number : 0);
     if (!position || (reception == Reception::deaf && !protocol::mutated("r26_never_falls_back"))) {
-        return fall_back(now, *subscriber);
+        return fall_back(now, *subscriber, reception == Reception::deaf ? Cause::deaf : Cause::behind);
     }
     state.acked = acked;
-    state.limit = std::clamp(expand(header.cum_ack, acked), acked, acked + kWindow);
+    if (!segment.content.empty() || state.repairs.probe_serial != 0 || !state.repairs.requests.is_idle()) [[unlikely]] {
+        repairer_.on_report(now, *subscriber, segment, next);
+        state.window = window_of(context_.setup, *subscriber);
+    }
+    state.limit = std::clamp(expand(header.cum_ack, acked), acked, acked + state.window);
     changed_.push(topic_of(*subscriber));
-    if (!segment.content.empty()) {
-        on_naks(*subscriber, segment.content, next);
-    }
-}
-
-/// Several NAKs for one packet cause one repair, if they arrive before that repair is sent.
-void SubscriberTracker::on_naks(Subscriber& subscriber, std::span<const std::byte> ranges, PacketNumber end) {
-    using protocol::multicast::kRangeBytes;
-    Subscriber::State& state = subscriber.state;
-    if (!find_nak(state)) {
-        state.nak_first = end;
-        state.nak_end = state.acked;
-    }
-    for (PacketNumber at = state.acked; ranges.size() >= kRangeBytes; ranges = ranges.subspan(kRangeBytes)) {
-        const protocol::multicast::Range range = protocol::multicast::load_range(ranges.data());
-        const PacketNumber first = expand(range.first, state.acked);
-        for (at = std::max(at, first); at < std::min(first + range.count, end); ++at) {
-            state.naks[bit_of(at)] = true;
-            state.nak_first = std::min(state.nak_first, at);
-            state.nak_end = std::max(state.nak_end, at + 1);
-        }
-    }
-    queue_repair(subscriber);
-}
-
-void SubscriberTracker::queue_repair(Subscriber& subscriber) {
-    repairs_.push(subscriber);
-    repairs_at_ = Time();
 }
 
 Outgoing SubscriberTracker::write_next(Time now, std::span<std::byte> out) {
-    if (repairs_at_ > now) [[likely]] {
+    if (repairer_.deadline() > now) [[likely]] {
         return {};
     }
-    repairs_at_ = Time::never();
-    for (const Subscriber* first_waiting = nullptr; !repairs_.empty();) {
-        Subscriber& subscriber = repairs_.pop();
-        const Time free_at = std::max(subscriber.remote.repair_budget.free_at(), repair_budget_.free_at());
-        if (!subscriber.state.needs_probe && !find_nak(subscriber.state)) {
-            continue;
-        }
-        if (!subscriber.state.needs_probe && free_at > now) {
-            repairs_.push(subscriber);
-            repairs_at_ = earlier(repairs_at_, free_at);
-            if (&subscriber == first_waiting) {
-                break;
-            }
-            first_waiting = first_waiting != nullptr ? first_waiting : &subscriber;
-        } else if (const std::size_t bytes = write_repair(now, subscriber, out.data()); bytes != 0) {
-            queue_repair(subscriber);
-            counters_.tx_bytes.add(bytes);
-            return {subscriber.remote.peer, bytes};
+    const Outgoing written = repairer_.write_next(now, out);
+    while (Subscriber* const subscriber = repairer_.take_notable()) {
+        changed_.push(topic_of(*subscriber));  // which rings for the MulticastSender
+        if (subscriber->state.repairs.is_stranded) {
+            fall_back(now, *subscriber, Cause::behind);
         }
     }
-    return {};
-}
-
-/// Writes a probe if one is due, and otherwise a repair. Returns 0 if the channel no longer stores the packet.
-std::size_t SubscriberTracker::write_repair(Time now, Subscriber& subscriber, std::byte* out) {
-    namespace wire = protocol::wire;
-    Subscriber::State& state = subscriber.state;
-    const MulticastChannel& channel = subscriber.channel;
-    const bool is_probe = std::exchange(state.needs_probe, false);
-    const PacketNumber packet = is_probe ? channel.next() : state.nak_first;
-    const std::size_t bytes = wire::kHeaderBytes + (is_probe ? 0 : channel.copy(packet, out + wire::kHeaderBytes));
-    if (is_probe) {
-        counters_.tx_probes.add();
-    } else if (bytes == wire::kHeaderBytes) {
-        fall_back(now, subscriber);
-        return 0;
-    } else {
-        state.naks[bit_of(packet)] = false;
-        if (!protocol::mutated("r27_no_budget")) {
-            subscriber.remote.repair_budget.spend(now, bytes);
-            repair_budget_.spend(now, bytes);
-        }
-        const bool is_used_up = std::max(subscriber.remote.repair_budget.free_at(), repair_budget_.free_at()) > now;
-        counters_.repairs_put_off.add(is_used_up && find_nak(state) ? 1 : 0);
-        counters_.tx_repairs.add();
-        subscriber.remote.repairs[channel.topic].add();
-    }
-    wire::encode(subscriber.remote.address(protocol::multicast::make_header(
-                     wire::Type::cast_repair, context_.setup.source, channel.topic, packet)),
-                 out);
-    return bytes;
+    return written;
 }
 
 // — timers —
@@ -364,8 +395,14 @@ bool SubscriberTracker::tick(Time now, Subscriber& subscriber, PacketNumber sent
     Subscriber::State& state = subscriber.state;
     const bool is_on_channel = state.way == Way::multicast;
     if (state.way == Way::catching_up) {
-        woken_.push(subscriber);  // its backoff may be over, or the channel may have moved to its position
+        wake_at_once(subscriber);  // its backoff may be over, or the channel may have moved to its position
+        watch_catching_up(now, subscriber);
     } else if (!is_on_channel) {
+        // A paused channel has only its heartbeats to show that multicast is back, and they soon become rare (R26).
+        const bool is_urgent = std::exchange(state.joining.has_backlog, false) || is_in_outage(now, state.joining);
+        if (is_urgent && subscriber.remote.is_up && subscriber.channel.log.is_active()) {
+            request_heartbeats(subscriber);
+        }
         return false;
     }
     const bool is_late = (is_on_channel && state.acked < sent_before) || (state.limit != 0 && state.limit <= next);
@@ -375,11 +412,11 @@ bool SubscriberTracker::tick(Time now, Subscriber& subscriber, PacketNumber sent
     if (protocol::mutated("r26_no_probe")) {
         return false;
     }
-    if (state.stalls >= kStallsMax && !protocol::mutated("r26_never_falls_back")) {
-        fall_back(now, subscriber);
+    if (state.stalls >= kStallsMax + 2 * subscriber.remote.min_rtt.ns() / kTick.ns() &&
+        !protocol::mutated("r26_never_falls_back")) {
+        fall_back(now, subscriber, is_on_channel && state.limit > state.acked ? Cause::unreachable : Cause::behind);
     } else if (is_late && is_on_channel) {
-        state.needs_probe = true;
-        queue_repair(subscriber);
+        repairer_.probe(subscriber);
         request_heartbeats(subscriber);  // a subscriber that receives none of them reports that it is deaf
     }
     return !is_on_channel || state.acked < next || state.number < subscriber.channel.log.next_number();
@@ -389,14 +426,22 @@ bool SubscriberTracker::tick(Time now, Subscriber& subscriber, PacketNumber sent
 void SubscriberTracker::publish_demand(TrackedTopic& tracked) {
     PacketNumber fastest = 0;
     PacketNumber holders = protocol::multicast::kPacketNumberLimit;
+    std::uint64_t resume_at = UINT64_MAX;
     bool has_unheard = false;
     bool has_catching_up = false;
     tracked.subscribers.keep_if([&](const Subscriber& subscriber) {
         const Subscriber::State& state = subscriber.state;
-        fastest = std::max(fastest, state.way == Way::multicast ? state.limit : 0);
         if (state.limit != 0 &&
             ((state.holds && !protocol::mutated("r27_holder_unpaced")) || protocol::mutated("r27_slowest_holds"))) {
             holders = std::min(holders, state.limit);
+        }
+        if (state.way == Way::multicast) [[likely]] {
+            fastest = std::max(fastest, state.limit);
+            return true;
+        }
+        if (state.way == Way::catching_up && state.joining.is_returning && state.joining.told != 0 &&
+            state.joining.told >= tracked.channel->log.oldest_number()) {
+            resume_at = std::min(resume_at, state.joining.told);
         }
         has_unheard = has_unheard || (state.way == Way::unheard && subscriber.remote.is_up);
         has_catching_up = has_catching_up || state.way == Way::catching_up;
@@ -405,6 +450,7 @@ void SubscriberTracker::publish_demand(TrackedTopic& tracked) {
     MulticastChannel::Demand& demand = tracked.channel->demands[worker_];
     demand.fastest.store(fastest, std::memory_order_relaxed);
     demand.holders.store(holders, std::memory_order_relaxed);
+    demand.resume_at.store(resume_at, std::memory_order_relaxed);
     demand.has_unheard.store(has_unheard, std::memory_order_relaxed);
     demand.has_catching_up.store(has_catching_up, std::memory_order_relaxed);
     context_.changed_channels.ring(tracked.channel->topic);
@@ -416,6 +462,7 @@ void SubscriberTracker::check_invariants() const {
             [[maybe_unused]] const bool is_waited_for =
                 subscriber.state.way == Way::multicast && subscriber.state.acked < subscriber.channel.next();
             BOWLINE_DCHECK(!is_waited_for || (tracked.ticking.is_queued && !tick_at_.is_never()));
+            subscriber.state.repairs.requests.check_invariants();
         });
     }
 }

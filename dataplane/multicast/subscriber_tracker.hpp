@@ -9,17 +9,17 @@
 #include "dataplane/multicast/context.hpp"
 #include "dataplane/multicast/counters.hpp"
 #include "dataplane/multicast/peer.hpp"
+#include "dataplane/multicast/repairer.hpp"
 #include "dataplane/multicast/subscriber.hpp"
 #include "dataplane/topics/activity_ring.hpp"
 #include "dataplane/topics/cursor.hpp"
-#include "protocol/multicast/pace.hpp"
 #include "protocol/time.hpp"
 #include "protocol/wire/header.hpp"
 
 namespace bowline::dataplane::multicast {
 
-/// Tracks a worker's subscribers that can use multicast. It moves each between unicast and multicast, retransmits the
-/// packets that each has lost, and tells the MulticastSender how far it may send (R24, R26, R27).
+/// Tracks a worker's subscribers that can use multicast. It moves each between unicast and multicast, passes their
+/// requests to its Repairer, and tells the MulticastSender how far it may send (R24, R26, R27).
 ///
 /// Thread: the worker's. Pure, and without heap.
 class SubscriberTracker {
@@ -36,22 +36,39 @@ public:
     void on_liveness(protocol::Time now, MulticastPeer& remote);
     void on_report(protocol::Time now, MulticastPeer& remote, const protocol::wire::Segment& segment);
 
-    /// Call this instead of the cursor's pack(). It writes nothing while the subscriber uses multicast.
-    std::size_t pack(protocol::Time now, Subscriber& subscriber, topics::TopicCursor& cursor, std::span<std::byte> out,
-                     std::size_t capacity, topics::RecordRange& known);
-    /// Returns a subscriber that needs a call of pack() even without new messages, or nullptr.
-    [[nodiscard]] Subscriber* take_woken() { return woken_.empty() ? nullptr : &woken_.pop(); }
+    /// The numbers of packets in a subscriber's stream.
+    struct StreamState {
+        std::uint64_t unacknowledged = 0;  ///< the oldest
+        std::uint64_t open = 0;            ///< the one that is being packed
+    };
+    /// Call this instead of the cursor's pack(). It writes nothing while the subscriber uses multicast or is waiting.
+    std::size_t pack(protocol::Time now, Subscriber& subscriber, StreamState stream, topics::TopicCursor& cursor,
+                     std::span<std::byte> out, std::size_t capacity, topics::RecordRange& known);
+    /// Call after begin_turn(). `try_wake(subscriber)` is to have pack() called even without new messages. For a
+    /// subscriber that is waiting, it may return false instead, and is then called again in the next turn.
+    template <typename TryWake>
+    void wake(TryWake&& try_wake) {
+        woken_.keep_if([&](Subscriber& subscriber) { return !try_wake(subscriber); });
+    }
+    /// Makes the next turn due.
+    void look_again(const Subscriber& subscriber) { changed_.push(topic_of(subscriber)); }
 
     void begin_turn(protocol::Time now);
     /// Writes a repair or a probe.
     Outgoing write_next(protocol::Time now, std::span<std::byte> out);
     [[nodiscard]] protocol::Time deadline() const {
-        return changed_.empty() && woken_.empty() ? earlier(tick_at_, repairs_at_) : protocol::Time();
+        return changed_.empty() ? earlier(tick_at_, repairer_.deadline()) : protocol::Time();
     }
     /// Call after a turn. Checks that a timer runs for every subscriber with unacknowledged packets.
     void check_invariants() const;
 
 private:
+    /// Why a subscriber goes back to its stream.
+    enum class Cause : std::uint8_t {
+        deaf,         ///< multicast does not reach it
+        unreachable,  ///< it is down, or makes no progress although it has room
+        behind,       ///< it is slow, or needs a packet that the channel does not have
+    };
     /// The subscribers of one topic.
     struct TrackedTopic {
         IntrusiveQueue<Subscriber, &Subscriber::in_topic> subscribers;
@@ -63,14 +80,13 @@ private:
 
     [[nodiscard]] TrackedTopic& topic_of(const Subscriber& subscriber) { return topics_[subscriber.channel.topic]; }
     void set_way(Subscriber& subscriber, Way way);
+    void wake_at_once(Subscriber& subscriber);
+    bool must_wait(protocol::Time now, Subscriber& subscriber, StreamState stream);
     void request_heartbeats(Subscriber& subscriber);
     bool try_multicast(protocol::Time now, Subscriber& subscriber, const topics::TopicCursor& cursor,
                        std::span<std::byte>& out);
     void pace_for_holder(protocol::Time now, Subscriber& subscriber, const topics::TopicCursor& cursor);
-    void fall_back(protocol::Time now, Subscriber& subscriber);
-    void on_naks(Subscriber& subscriber, std::span<const std::byte> ranges, PacketNumber end);
-    void queue_repair(Subscriber& subscriber);
-    std::size_t write_repair(protocol::Time now, Subscriber& subscriber, std::byte* out);
+    void fall_back(protocol::Time now, Subscriber& subscriber, Cause cause);
     void start_ticks(protocol::Time now, TrackedTopic& tracked);
     bool tick(protocol::Time now, TrackedTopic& tracked);
     bool tick(protocol::Time now, Subscriber& subscriber, PacketNumber sent_before, PacketNumber next);
@@ -80,13 +96,11 @@ private:
     const std::uint16_t worker_;
     Counters& counters_;
     topics::ActivityReader activity_ring_;
-    protocol::multicast::Pace repair_budget_;  ///< for all subscribers together
+    Repairer repairer_;
     IntrusiveQueue<TrackedTopic, &TrackedTopic::changed> changed_;
     IntrusiveQueue<TrackedTopic, &TrackedTopic::ticking> ticking_;
     protocol::Time tick_at_ = protocol::Time::never();
     IntrusiveQueue<Subscriber, &Subscriber::woken> woken_;
-    IntrusiveQueue<Subscriber, &Subscriber::in_repairs> repairs_;  ///< these wait for a repair or a probe
-    protocol::Time repairs_at_ = protocol::Time::never();          ///< nothing in `repairs_` is due before this
     std::array<TrackedTopic, protocol::topics::kTopicsMax> topics_{};
 };
 

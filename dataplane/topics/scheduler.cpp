@@ -283,6 +283,7 @@ TopicStream* TopicScheduler::receive(Time now, PeerIndex peer, const protocol::w
     } else if (stream != nullptr && stream->up && multicast_ != nullptr) {
         multicast::MulticastPeer& remote = *multicast_->context.peer_state(stream->index);
         if (segment.header.type == Type::cast_report) {
+            remote.min_rtt = std::min(stream->send.rtt().min_rtt(), stream->send.rtt().srtt());  // 0 without a sample
             multicast_->tracker.on_report(now, remote, segment);
         } else if (segment.header.type == Type::cast_repair && multicast_->dispatcher.on_repair(now, remote, segment)) {
             call_application(stream->index);

@@ -434,17 +434,17 @@ const std::array kKeys = {
          "The range of [multicast](../operate/MULTICAST.md) groups for topics. Each topic is assigned to one of them. "
          "Empty: topics use only unicast."),
     text("multicast_b", &Config::multicast_b, protocol::is_printable, "empty or groups such as '239.9.1.0/24'",
-         "The multicast groups of line B. Every packet except a retransmission is also sent on this line. Empty: no "
-         "line B."),
+         "The multicast groups of line B. Every multicast packet is also sent on this line. Empty: no line B."),
     number("multicast_b_vlan", &Config::multicast_b_vlan, {0, 4094},
            "The 802.1Q VLAN id of line B. 0: the same as `vlan`."),
     number("multicast_ttl", &Config::multicast_ttl, {1, 255},
            "The time to live or hop limit of multicast packets. With 1, routers do not forward them."),
     or_auto(number("multicast_port", &Config::multicast_port, {1, 65535},
                    "The UDP port of multicast packets. All nodes must use the same value. `auto`: 7726.")),
-    or_auto(size("multicast_rate", &Config::multicast_rate, {64 * 1024, kMiB << 20},
-                 "The maximum rate at which a publisher sends to its multicast groups, in bytes per second. `auto`: "
-                 "one gigabit per second.")),
+    or_auto(size(
+        "multicast_rate", &Config::multicast_rate, {64 * 1024, kMiB << 20},
+        "The maximum rate at which a publisher sends to its multicast groups, in bytes per second. "
+        "Retransmissions get what new messages leave of it, and at least an eighth. `auto`: one gigabit per second.")),
 };
 
 // Reads a field of any of the Field types as a 64-bit number.

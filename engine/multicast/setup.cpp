@@ -32,6 +32,7 @@ std::optional<dataplane::multicast::Setup> multicast_setup(detail::EngineState& 
         .ttl = static_cast<std::uint8_t>(config.multicast_ttl),
         .rate = multicast_rate_of(config),
         .packet_bytes = std::min<std::size_t>(node.packet_bytes_max, fits_all),
+        .window_pkts = node.settings.window_pkts,
         .join =
             [&engine](const wire::Group& group) {
                 engine.control->join_groups({&group, 1});

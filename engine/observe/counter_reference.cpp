@@ -67,7 +67,8 @@ constexpr Meaning kMulticast[] = {
      "Bytes of multicast data packets, heartbeats, retransmissions and probes, counted from the start of Bowline's "
      "header."},
     {"multicast_tx_beats", "Multicast heartbeats sent: packets that only announce the next sequence number."},
-    {"multicast_tx_repairs", "Multicast packets retransmitted to a single subscriber."},
+    {"multicast_tx_repairs", "Multicast packets retransmitted, counted once for each subscriber that asked."},
+    {"multicast_tx_shared_repairs", "Multicast packets retransmitted to the group, because several subscribers asked."},
     {"multicast_repairs_put_off", "Times retransmissions were postponed because their budget was used up."},
     {"multicast_tx_probes", "Probes sent to a subscriber that had not acknowledged the packets sent to it."},
     {"multicast_rx_reports", "Status reports (acknowledgements and NAKs) received from subscribers."},

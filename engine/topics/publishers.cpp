@@ -53,8 +53,11 @@ detail::PublisherState* Publishers::adopt(topics::Topic& topic, const Memories& 
     dataplane::multicast::MulticastContext* const context =
         topic.is_private() || topic.is_served() ? nullptr : topics_.shared_state.multicast_context.get();
     if (context != nullptr && context->channel(topic.id) != nullptr) {
-        engine_.runtime->workers->between_turns(
-            0, [&] { topics_.schedulers.front()->reuse_channel(topic.id, topic.name, topic.writer.view()); });
+        dataplane::LargeBuffer larger = context->channel(topic.id)->memory_for(topic.writer.view());
+        engine_.runtime->workers->between_turns(0, [&] {
+            context->channel(topic.id)->swap_memory(larger, topic.writer.view());
+            topics_.schedulers.front()->reuse_channel(topic.id, topic.name, topic.writer.view());
+        });
     } else if (topics_.prefaults && context != nullptr && topics_.publisher_calls().may_multicast(topic)) {
         context->open_channel(topic.id, topic.name, topic.writer.view());
     }

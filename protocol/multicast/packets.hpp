@@ -16,9 +16,11 @@ namespace bowline::protocol::multicast {
 using PacketNumber = std::int64_t;
 inline constexpr PacketNumber kPacketNumberLimit = PacketNumber{1} << 62U;
 
-/// How many packets a publisher keeps for repairs, and how many a subscriber may hold after a missing one.
+/// The least packets that a publisher keeps for repairs, and that a subscriber has buffers for.
 inline constexpr PacketNumber kHistory = 2048;
-/// The most that a subscriber grants beyond the packet that it needs next.
+/// The most that a publisher keeps.
+inline constexpr PacketNumber kHistoryMax = 262'144;
+/// How far a channel may run ahead of an ack on a short path. Releases up to 0.6.0 allow no more on any path.
 inline constexpr PacketNumber kWindow = 256;
 inline constexpr std::size_t kLines = 2;
 
@@ -27,7 +29,17 @@ enum class Reception : std::uint32_t {
     hears = 0,       ///< the subscriber gets the topic by unicast, and also receives the multicast group
     on_channel = 1,  ///< the subscriber gets the topic by multicast
     deaf = 2,        ///< the subscriber expects multicast, but receives only repairs
+    doubtful = 3,    ///< like `on_channel`, but a probe has announced packets, and none has followed from the group
 };
+
+/// A publisher gives its repairs and probes rising even numbers, which wrap. A report echoes the latest that has come.
+using RepairSerial = std::uint32_t;
+inline constexpr RepairSerial kNoSerials = 0;    ///< in a first transmission, and from releases up to 0.6.0
+inline constexpr RepairSerial kNoSerialYet = 1;  ///< an echo before the first repair or probe
+
+[[nodiscard]] constexpr bool has_reached(RepairSerial echo, RepairSerial serial) {
+    return echo != kNoSerials && echo != kNoSerialYet && static_cast<std::int32_t>(echo - serial) >= 0;
+}
 
 /// Missing packets, in a report.
 struct Range {

@@ -13,7 +13,8 @@ namespace bowline::sim {
 
 namespace wire = protocol::wire;
 
-std::optional<dataplane::multicast::Setup> MulticastEnd::setup(const control::Controller& controller) {
+std::optional<dataplane::multicast::Setup> MulticastEnd::setup(const control::Controller& controller,
+                                                               std::size_t window_pkts) {
     if (config_.a == MulticastConfig::A::off || !dataplane::multicast::is_allowed_with(controller.security())) {
         return std::nullopt;
     }
@@ -25,6 +26,7 @@ std::optional<dataplane::multicast::Setup> MulticastEnd::setup(const control::Co
                                      .own_port = controller.local().udp_port,
                                      .rate = config_.rate,
                                      .packet_bytes = controller.local().max_packet,
+                                     .window_pkts = window_pkts,
                                      .join = {},
                                      .leave = {}};
     made.join = [this](const wire::Group& group) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <set>
 
@@ -20,7 +21,8 @@ public:
         : config_(config), node_(node), network_(network) {}
 
     /// For the process that has `controller`. Nothing if it uses no multicast. It has IPv6 groups if it has no IPv4.
-    [[nodiscard]] std::optional<dataplane::multicast::Setup> setup(const control::Controller& controller);
+    [[nodiscard]] std::optional<dataplane::multicast::Setup> setup(const control::Controller& controller,
+                                                                   std::size_t window_pkts);
     /// The control thread's part.
     void tend(Time local, control::Controller& controller);
     [[nodiscard]] bool has_news() const { return has_changed_; }

@@ -30,6 +30,9 @@ public:
         for (std::uint64_t faults = random_.below(5); faults > 0; --faults) {
             one_in(2) ? disturb_lines() : arm();
         }
+        if (one_in(3)) {
+            outage(any_node());
+        }
     }
 
 private:
@@ -127,6 +130,37 @@ private:
             mending.link = link;
             *mending.groups.share_named(key) = 0;
         }
+    }
+
+    /// A steady feed outlasts an outage of multicast, in which the streams may fall behind.
+    void outage(NodeId publisher) {
+        const char* const name = "md.d";
+        TopicDeed& topic = act(Duration(), Action::Kind::topic, publisher, name);
+        topic.history_bytes = any_of({64U << 10U, 256U << 10U});
+        topic.hold.is_for_all = one_in(4);
+        topic.hold.limit = Duration::ms(500);
+        for (NodeId node = 0; node < nodes_; ++node) {
+            if (node != publisher && !records(node)) {
+                act(Duration(), Action::Kind::subscribe, node, name);
+            }
+        }
+        const Duration begins = active_ * 2 + Duration::ms(30);
+        TopicDeed& feed = act(begins, Action::Kind::publish, publisher, name);
+        feed.count = 200;
+        feed.size = any_of({200U, 900U});
+        feed.every = Duration::ms(1);
+        const LinkRef link = any_link();
+        const Duration ends = begins + Duration::ms(one_in(4) ? 10 : 100) + up_to(Duration::ms(80));
+        for (const auto& [at, loss] : {std::pair(begins + up_to(Duration::ms(10)), kAlways), {ends, 0}}) {
+            LinkChange& change = act(at, Action::Kind::link).change;
+            change.link = link;
+            change.groups.multicast_loss = loss;
+        }
+        Action& slow = act(begins, Action::Kind::delay);
+        slow.link = link;
+        slow.packet = static_cast<PacketKind>(protocol::wire::Type::topic_data);
+        slow.count = 400;
+        slow.time_by = Duration::ms(5) + up_to(Duration::ms(20));
     }
 
     void arm() {

@@ -24,7 +24,8 @@ void RepairOracle::on_sent(NodeId from, NodeId to, std::span<const std::byte> pa
     });
     if (!is_report) {
         const bool has_data = !segment->content.empty();
-        path.in_flight.push_back({header.seqno + (has_data ? 1U : 0U), has_data, now, arrives_at});
+        const bool is_first = has_data && header.timestamp == protocol::multicast::kNoSerials;
+        path.in_flight.push_back({header.seqno + (has_data ? 1U : 0U), is_first, now, arrives_at});
     } else if (segment->content.size() >= kRangeBytes) {
         const auto last = protocol::multicast::load_range(segment->content.last(kRangeBytes).data());
         on_request(path, last.first + last.count, now);
@@ -36,7 +37,7 @@ void RepairOracle::on_request(Path& path, std::uint32_t end, Time now) {
     constexpr Duration kSeriesEndsAfter = Duration::s(1);
     constexpr int kPrematureRequestsMax = 10;  // each doubles the wait, and nine doublings of 400 us exceed 150 ms
     const auto packet = std::ranges::find_if(path.in_flight, [&](const InFlight& each) {
-        return each.has_data && each.end == end && each.arrives_at - each.sent_at <= kLearnableDelay;
+        return each.is_first && each.end == end && each.arrives_at - each.sent_at <= kLearnableDelay;
     });
     if (packet == path.in_flight.end() || end <= path.arrived_end ||
         (path.premature_requests != 0 && now < path.learned_at)) {

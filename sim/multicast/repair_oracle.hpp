@@ -27,7 +27,7 @@ public:
 private:
     struct InFlight {
         std::uint32_t end = 0;  ///< it shows that the packets before this number have been sent
-        bool has_data = false;
+        bool is_first = false;  ///< it is the first transmission of a packet
         Time sent_at;
         Time arrives_at;
     };

@@ -228,7 +228,9 @@ private:
         const protocol::topics::TopicId id = topic(input);
         protocol::wire::Header header = protocol::multicast::make_header(type, source, id, seqno(input));
         header.cum_ack = is_report ? seqno(input) : input.u8() % 3U;
-        header.echo = input.u8() % 4U;
+        const unsigned reception_and_serial = input.u8();
+        header.echo = reception_and_serial % 4U;
+        header.timestamp = reception_and_serial / 4U;
         Bytes content;
         for (unsigned ranges = is_report ? input.u8() % 18U : 0; ranges > 0; --ranges) {
             content.resize(content.size() + protocol::multicast::kRangeBytes);

@@ -30,6 +30,7 @@ MUTANTS = [
     ("r56_closed_rest_not_asked", "10-3000 --only journals,faults", "rule 1, a position gets no answer"),
     ("r32_stops_before_hello", "1-3000 --only names", "rule 1, the last messages of an ended topic are not reported"),
     ("r24_hole_passed", "8-3000 --only multicast,faults", "rule 1, a gap has messages that the publisher still has"),
+    ("r24_hole_too_short", "143-3000 --only multicast,faults", "rule 1, a gap has messages that the publisher still"),
     ("r29_reader_stays", "7-3000 --only reloads", "rule 1, a refused reader gets a new message"),
     ("r36_no_truncation", "13-3000 --only replicas,faults", "rule 1, readers get different messages"),
     ("r34_never_evicts", "104-3000 --only replicas,faults", "rule 2, stalled"),

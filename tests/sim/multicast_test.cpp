@@ -121,6 +121,7 @@ TEST(Multicast, ALossInASparseStreamIsRepairedWithinAMillisecond) {
     fmt::print("repaired {} us late\n", delay.ns() / 1000);
     EXPECT_LT(delay, Duration::us(300));
     EXPECT_EQ(crowd.count("multicast_tx_repairs"), 16U);
+    EXPECT_EQ(crowd.count("multicast_tx_shared_repairs"), 1U);
 }
 
 // Guards R24.

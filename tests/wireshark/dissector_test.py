@@ -216,6 +216,8 @@ class DissectorTest(unittest.TestCase):
             cast(packets.CAST_REPORT, 0, struct.pack("<II", 0, 1), cum_ack=256, echo=1),
             cast(packets.CAST_REPAIR, 0, message(8)),
             cast(packets.CAST_REPAIR, 1),
+            cast(packets.CAST_DATA, 0, message(8), timestamp=2),
+            cast(packets.CAST_REPORT, 1, cum_ack=257, timestamp=2, echo=3),
             cast(packets.CAST_REPORT, 1, bytes(136))],
             "_ws.col.Info", "cast.source", "cast.copy_of", "_ws.expert.message")
         self.assertEqual({line.pop(1) for line in shown}, {hex(source)})
@@ -228,6 +230,8 @@ class DissectorTest(unittest.TestCase):
             ["CAST_REPORT seq=0 limit=256 on the channel, lacks 0+1", "The receiver is missing packets"],
             ["CAST_REPAIR seq=0 records x 8", "Repair"],
             ["CAST_REPAIR seq=1 probe"],
+            ["CAST_DATA line=A seq=0 records x 8", "6", "Repair"],
+            ["CAST_REPORT seq=1 limit=257 doubtful"],
             ["Malformed (bad_body): a report has up to 16 ranges of 8 bytes",
              "Malformed (bad_body): a report has up to 16 ranges of 8 bytes"]])
 

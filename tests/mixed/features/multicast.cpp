@@ -23,6 +23,9 @@ struct MulticastFeature : TopicFeature {
             on_line_a += it.name == "multicast_a_packets" ? it.value : 0;
             on_line_b += it.name == "multicast_b_packets" ? it.value : 0;
         }
+        for (const Counter& it : run.node(topics.publisher).process->engine().counters()) {
+            shared_repairs += it.name == "multicast_tx_shared_repairs" ? it.value : 0;
+        }
         if (on_line_a == 0 && run.faults().all().empty()) {
             fail(Rule::runs, "multicast is never used", nodes[1] + " has had no packet on line A");
         }
@@ -32,6 +35,7 @@ struct MulticastFeature : TopicFeature {
     Timetable timetable{.pace = {random.split(), 120ms, 12}, .size_max = random.pick({100U, 990U})};
     std::uint64_t& on_line_a = counter("packets on line A");
     std::uint64_t& on_line_b = counter("packets on line B");
+    std::uint64_t& shared_repairs = counter("repairs by multicast");
 };
 
 }  // namespace

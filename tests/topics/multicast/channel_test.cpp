@@ -2,6 +2,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <optional>
 #include <span>
 #include <utility>
 #include <vector>
@@ -9,6 +10,7 @@
 #include <gtest/gtest.h>
 
 #include "dataplane/multicast/peer.hpp"
+#include "dataplane/topics/log_writer.hpp"
 #include "lan.hpp"
 #include "protocol/random.hpp"
 #include "topics/poll/figures.hpp"
@@ -137,11 +139,12 @@ protected:
         }
         return packets;
     }
-    void TearDown() override { EXPECT_EQ(remote.queue.room(), dataplane::multicast::DeliveryQueue::kCapacity); }
+    void TearDown() override { EXPECT_EQ(remote.queue.room(), remote.queue.capacity()); }
 
-    dataplane::multicast::MulticastPeer remote{0, Lan::kPacketBytes, {1, 1}};
+    dataplane::multicast::MulticastPeer remote{0, Lan::kPacketBytes, 0, {1, 1}};
     dataplane::multicast::Counters counters;
-    dataplane::multicast::MulticastReceiver receiver{remote, 0, 1, counters};
+    dataplane::multicast::MulticastReceiver& receiver = remote.receivers.find_or_make(
+        0, remote, protocol::topics::TopicId{0}, std::size_t{1}, counters, remote.receivers.extra_of(0));
     std::uint64_t position = 0;
 };
 
@@ -211,7 +214,7 @@ TEST(Multicast, ABadLinkGetsItsBudgetAndDelaysNobody) {
     EXPECT_EQ(lan.subscriber(1).missed, 0U);
 }
 
-TEST(Multicast, AHundredThatLoseOnePacketGetOneRepairEach) {
+TEST(Multicast, AHundredThatLoseOnePacketShareOneRepair) {
     Lan lan({.subscribers = 100});
     lan.run(kToSettle);
     const std::uint64_t reports = lan.publisher().figures().rx_reports;
@@ -221,7 +224,51 @@ TEST(Multicast, AHundredThatLoseOnePacketGetOneRepairEach) {
     lan.publish(2, 1000);
     lan.finish();
     EXPECT_EQ(lan.publisher().figures().tx_repairs, 100U);
+    EXPECT_EQ(lan.publisher().figures().tx_shared_repairs, 1U);
     EXPECT_LE(lan.publisher().figures().rx_reports - reports, 150U);
+}
+
+TEST(Multicast, SubscribersOfSeveralWorkersShareTheRepairsOfAHoleOnBothLines) {
+    Lan lan({.subscribers = 6, .workers = 3, .lines = 2});
+    lan.run(kToSettle);
+    int by_unicast = 0;
+    lan.loses = [&](PeerIndex peer, const Header& header) {
+        by_unicast += header.type == Lan::Type::cast_repair ? 1 : 0;
+        const bool is_first_copy = header.timestamp == protocol::multicast::kNoSerials;
+        return peer != 0 && is_to_group(header) && (is_first_copy ? header.seqno <= 201 : header.cum_ack == 0);
+    };
+    lan.publish(300, 1000, Lan::Duration::us(20));
+    EXPECT_LT(lan.finish(), Lan::Duration::ms(10));
+    EXPECT_EQ(lan.publisher().figures().tx_shared_repairs, 200U);
+    EXPECT_LE(by_unicast, 10);
+    EXPECT_EQ(lan.publisher().figures().fallbacks, 0U);
+}
+
+/// Its log fills the ring of copies three times, with packets of many sizes.
+TEST(MulticastChannel, GivesEachPacketAsItWasOrNotAtAll) {
+    const dataplane::topics::LogShape shape{.history_bytes = 4U << 20U};
+    const dataplane::LargeBuffer memory(shape.bytes());
+    const dataplane::topics::TopicWriter writer(memory.bytes(), shape, 1);
+    dataplane::multicast::MulticastChannel channel(0, writer.view(), 1400, 1);
+    const auto content_of = [](std::int64_t packet) {
+        return std::vector<std::byte>(static_cast<std::size_t>(1 + packet * 37 % 1400), static_cast<std::byte>(packet));
+    };
+    for (std::int64_t packet = 1; packet <= 18'000; ++packet) {
+        channel.append(content_of(packet), {.number = static_cast<std::uint64_t>(10 * packet)});
+    }
+    std::size_t kept_bytes = 0;
+    for (std::int64_t packet = 1; packet <= 18'000; ++packet) {
+        std::vector<std::byte> copy(1400);
+        copy.resize(channel.copy(packet, copy.data()));
+        ASSERT_TRUE(copy == content_of(packet) || (copy.empty() && kept_bytes == 0)) << packet;
+        kept_bytes += copy.size();
+    }
+    EXPECT_NEAR(static_cast<double>(kept_bytes), shape.history_bytes, 3 * 1400);
+    EXPECT_EQ(channel.packet_for(170'005, 0), 17'001);
+    EXPECT_EQ(channel.packet_for(170'005, 17'002), std::nullopt);
+    EXPECT_EQ(channel.packet_for(121'000, 0), std::nullopt) << "it is about to be overwritten";
+    channel.append({}, {.number = 180'000});
+    EXPECT_EQ(channel.packet_for(170'005, 0), std::nullopt) << "a number after it was skipped";
 }
 
 TEST(Multicast, ASubscriberThatStandsStillHurtsOnlyItself) {
