@@ -79,6 +79,8 @@ e2e_folders = {
   'multicast': {
     'multicast': 600,
     'multicast_page': 200,
+    'multicast_recovery': 600,
+    'multicast_released': 1800,
     'multicast_switch': 600,
   },
   'network': {
@@ -157,11 +159,11 @@ foreach folder, limits : e2e_folders
 endforeach
 e2e_alone = ['goodput_under_loss', 'hugepage_setup', 'workers']
 e2e_slow = ['clang', 'goodput_under_loss', 'multicast', 'multicast_switch', 'observe_journal', 'observe_multicast',
-  'observe_topics', 'tutorial', 'udp_loopback', 'udp_network']
+  'multicast_recovery', 'observe_topics', 'tutorial', 'udp_loopback', 'udp_network']
 e2e_other_suite = {'install': 'packages', 'packages': 'packages', 'udp_released': 'old-releases',
   'symbols_released': 'old-releases', 'replicas_released': 'old-releases', 'replicas_upgrade': 'old-releases',
   'replicas_upgrade_service': 'old-releases', 'ingest_release': 'old-releases', 'desk_manifests': 'manifests',
-  'nassau': 'nassau'}
+  'multicast_released': 'old-releases', 'nassau': 'nassau'}
 # These scripts try many variants of one feature. They are slow, and the quick tests run them with these arguments.
 e2e_quick_part = {
   'bond': ['stream', 'a', 'b', 'af_xdp'],

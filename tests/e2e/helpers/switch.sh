@@ -19,7 +19,7 @@ in_ns() {
 switch_make() {
     need_rights network
     need_command ip bridge nft ethtool
-    make_slow_clock
+    [[ -n ${real_clock:-} ]] || make_slow_clock
     local machine
     machines=("$@")
     on_exit switch_delete
@@ -96,7 +96,8 @@ is_member() {
 # — the publishers' clock —
 #
 # A publisher sends by unicast to a subscriber that has not answered for 0.2 s, and a busy machine can delay a subscriber
-# for that long. So while a test counts packets, it slows the publishers' clock, which turns that limit into 10 s.
+# for that long. So while a test counts packets, it slows the publishers' clock, which turns that limit into 10 s. A test that
+# counts none may set $real_clock, and then runs on any build.
 
 make_slow_clock() {
     need_command cc nm
@@ -113,7 +114,7 @@ restore_clock() {
     echo 0 1<>"$work/clock"
 }
 with_test_clock() {
-    SLOW_CLOCK=$work/clock LD_PRELOAD=$work/slow_clock.so "$@"
+    if [[ -n ${real_clock:-} ]]; then "$@"; else SLOW_CLOCK=$work/clock LD_PRELOAD=$work/slow_clock.so "$@"; fi
 }
 
 # — the nodes —
