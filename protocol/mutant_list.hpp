@@ -557,6 +557,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r52_ended_stream_dropped,     ///< the kept frames of a stream are left when the next one is read
     r52_items_close_window,       ///< packets that unread items point into are given back only when another comes
     r53_alone_is_fit,             ///< a replica that reaches only the store claims the lead, or evicts the other
+    r53_awaits_evicted,           ///< an unfit leader goes on asking a follower that has left the in-sync set
     r53_busy_stream_is_late,      ///< commands are settled only when the stream is idle
     r53_disk_untried,             ///< a follower with a full disk takes over
     r53_distant_is_late,          ///< a leader takes distant followers for a fault of its link

@@ -29,6 +29,20 @@ TEST(Link, ALeaderThatLosesManyPacketsHandsOverWithinASecond) {
     }
 }
 
+// The followers lag in turn, so in some of these runs the one that is asked leaves the set before it hears of that.
+TEST(Link, AnUnfitLeaderAsksAnotherFollowerIfTheFirstLeavesTheInSyncSet) {
+    for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+        Desk desk(
+            3, [](Config& config) { EXPECT_TRUE(config.set("failover_after", "1s")); }, seed);
+        desk["gateway"].order_bytes = 1000;
+        desk.world.run_for(300ms);
+        desk.world.begin_fault(
+            {.kind = BOWLINE_FAULT_SLOW_LINK, .nodes = {"r1"}, .bits_per_second = 500'000, .buffer_bytes = 20'000});
+        desk.world.run_for(3500ms);
+        EXPECT_NE(desk.leader("r2"), "r1") << seed;
+    }
+}
+
 TEST(Link, ALeaderWhoseLinkIsNarrowIsReplacedOnceWhateverItsFailoverAfter) {
     for (const Duration failover_after : {250ms, 1000ms}) {
         for (const auto& [from, to] : {std::pair("*", "r1"), {"r1", "*"}}) {

@@ -19,6 +19,7 @@ NOTICED_BY = {
     "r52_ended_stream_dropped": "Unread.AStuckReplica*",
     "r52_items_close_window": "Unread.ItemsThatFill*",
     "r53_alone_is_fit": "Fitness.OfTwoReplicas*",
+    "r53_awaits_evicted": "Link.AnUnfitLeaderAsksAnother*",
     "r53_busy_stream_is_late": "Link.AStreamThatIsNeverIdle*",
     "r53_disk_untried": "Fitness.AFollowerWhoseDisk*",
     "r53_distant_is_late": "Link.DistantFollowers*",

@@ -71,7 +71,10 @@ void HandOver::serve(std::uint64_t reached_by, bool needs_swap) {
         (best != nullptr && cannot_store) ||
         (fitness_.defect() != Defect::none && (is_best_fit || protocol::mutated("r53_unfit_succeeds")));
     fittest_at_ = has_fitter ? fittest_at_ : now;
-    if (asked_until_ <= now) {
+    // On a bad link, followers lag in turn. One that has left the in-sync set since it was asked cannot claim the lead.
+    const bool has_left = has_fitter && std::ranges::count(keeper_.record()->in_sync, successor_, &Member::name) == 0 &&
+                          !protocol::mutated("r53_awaits_evicted");
+    if (asked_until_ <= now || has_left) {
         successor_.clear();
     }
     if (best == nullptr || !successor_.empty()) {
