@@ -238,9 +238,11 @@ void TopicOracle::on_positions(NodeId node, const std::string& pattern,
              std::ranges::any_of(subscriptions_[node], is_given_by))) {
             return;
         }
-        // The position moves past the messages that were reported as incomplete.
-        if (read.is_incomplete && log != nullptr && log->is_closed && found != positions.end() &&
-            found->epoch == due.epoch && found->next == log->shown + 1) {
+        // The position moves past the messages that were reported as incomplete, which may be those of a later epoch.
+        const LogRecord* const last = found != positions.end() && read.is_incomplete
+                                          ? log_of(node_named(due.publisher), due.topic, found->epoch)
+                                          : nullptr;
+        if (last != nullptr && last->is_closed && found->next == last->shown + 1) {
             return;
         }
         if (found == positions.end()) {

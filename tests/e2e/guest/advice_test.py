@@ -88,7 +88,7 @@ class Advice(House):
         for name in ("n1", "n2"):
             wait_for(name, lambda: subprocess.run([BOWLINE, "ctl", "--name", name, "view"], capture_output=True).stdout)
         self.ends(self.command("ctl", "--name", "n1", "view", program=self.as_user(24104)), 0)
-        self.ends(self.command("ctl", "--name", "n1", "view", program=self.as_user(24105)), 2, "needs root")
+        self.ends(self.command("ctl", "--name", "n1", "view", program=self.as_user(24105)), 1, "needs root")
 
     def test_a_node_that_is_in_the_way_can_be_stopped_as_advised(self):
         first = self.node(1, "null", control_socket=self.folder / "ctl")
