@@ -16,11 +16,14 @@ from ._journal_logs import JournalLog
 from ._journal_merge import MergedGap, MergedJournalReader, MergedRewound
 from ._journal_reader import JournalReader
 from ._symbols import Key
-from ._times import ns_of
+from ._times import datetime_of, ns_of
 
 _Source = str | os.PathLike[str] | Iterable[JournalLog]
 
 _GAPS = (*(cause.name.lower() for cause in GapCause if cause is not GapCause.NONE), "rewound", "ingest")
+# A topic's send times can decrease, as when several threads publish. So this much more is read on both sides.
+_MARGIN_NS = 10**9
+_NEVER = 2**63 - 1
 
 
 class _Part(NamedTuple):
@@ -73,17 +76,23 @@ class _Period:
                  keys: Iterable[Key] | None) -> None:
         _check_period(start, end)
         self._numpy = numpy
-        self._parts = [_Part(*(numpy.empty(0, kind) for kind in _TYPES))]
+        self._start_ns, self._end_ns = 0 if start is None else ns_of(start), _NEVER if end is None else ns_of(end)
+        self._latest_ns = -1  # of the messages that have been read
+        self._no_rows = _Part(*(numpy.empty(0, kind) for kind in _TYPES))
+        self._parts = [self._no_rows]
+        self._early_gaps: dict[int, list[int]] = {}  # by log, the places in `_parts` of gaps met before the start
         self.payloads: list[bytes] = []
-        with MergedJournalReader(source, pattern, keys=keys, start=start, report_ingest_events=True) as reader:
+        earlier = None if start is None else datetime_of(self._start_ns - _MARGIN_NS)
+        with MergedJournalReader(source, pattern, keys=keys, start=earlier, report_ingest_events=True) as reader:
             self.logs = reader.logs
             self._places = {log.path: place for place, log in enumerate(self.logs)}
             expired = [] if start is None else [gap for log in self.logs for gap in _expired(log, start)]
-            end_ns = None if end is None else ns_of(end)
             for item in chain(expired, reader.batches()):
-                if not isinstance(item, JournalBatch):
+                if isinstance(item, JournalBatch):
+                    self._add_messages(item)
+                elif self._latest_ns < self._end_ns:
                     self._add_report(item)
-                elif not self._add_messages(item, end_ns):
+                if self._latest_ns - _MARGIN_NS >= self._end_ns:
                     break
         self.rows = _Part(*map(numpy.concatenate, zip(*self._parts)))
         self._parts.clear()
@@ -102,22 +111,28 @@ class _Period:
         """Where each row begins in the joined payloads, and then where the last one ends."""
         return self._numpy.concatenate([self._numpy.zeros(1, "int64"), self.rows.lengths.cumsum()])
 
-    def _add_messages(self, batch: JournalBatch, end_ns: int | None) -> bool:
-        """Returns whether the period goes on.
-
-        The merge gives the earliest of the topics' next messages. So once one is late enough, each topic is at its
-        first message at or after the end, which is where a period that starts then begins.
-        """
-        numpy, count = self._numpy, len(batch)
-        if end_ns is not None and (late := numpy.flatnonzero(numpy.asarray(batch.times_ns) >= end_ns)).size:
-            count = int(late[0])
+    def _add_messages(self, batch: JournalBatch) -> None:
+        """A message counts as at most the margin older than those before it, so that it is in some period."""
+        numpy = self._numpy
         columns = batch.times_ns, batch.log_indices, batch.numbers, batch.keys, batch.flags
-        times_ns, logs, numbers, keys, flags = (numpy.asarray(column)[:count] for column in columns)
-        lengths = numpy.diff(numpy.asarray(batch.offsets)[:count + 1].astype("int64"))
-        self._parts.append(_Part(times_ns, logs, numbers, keys, flags, lengths, numpy.full(count, -1, "int8"),
-                                 numpy.zeros(count, "uint64")))
-        self.payloads.append(batch.payloads[:batch.offsets[count]])
-        return count == len(batch)
+        times_ns, logs, numbers, keys, flags = map(numpy.asarray, columns)
+        latest_ns = numpy.maximum(numpy.maximum.accumulate(times_ns), self._latest_ns)
+        self._latest_ns = int(latest_ns[-1])
+        if self._early_gaps:  # one that is followed by a message from before the start lies before it too
+            for log in numpy.unique(logs[latest_ns < self._start_ns]).tolist():
+                for place in self._early_gaps.pop(log, []):
+                    self._parts[place] = self._no_rows
+        counted_ns = numpy.maximum(times_ns, latest_ns - _MARGIN_NS)
+        is_inside = (counted_ns >= self._start_ns) & (counted_ns < self._end_ns)
+        lengths = numpy.diff(numpy.asarray(batch.offsets).astype("int64"))
+        part = _Part(times_ns, logs, numbers, keys, flags, lengths, numpy.full(len(batch), -1, "int8"),
+                     numpy.zeros(len(batch), "uint64"))
+        if is_inside.all():
+            self._parts.append(part)
+            self.payloads.append(batch.payloads)
+        elif is_inside.any():
+            self._parts.append(_Part(*(column[is_inside] for column in part)))
+            self.payloads.append(numpy.frombuffer(batch.payloads, "uint8")[is_inside.repeat(lengths)].tobytes())
 
     def _add_report(self, report: object) -> None:
         if isinstance(report, MergedGap):
@@ -128,6 +143,8 @@ class _Period:
             return
         row = _Part(0, self._places[report.log.path], report.first, 0, 0, 0, _GAPS.index(gap),
                     report.last + 1 - report.first)
+        if self._latest_ns < self._start_ns:
+            self._early_gaps.setdefault(row.logs, []).append(len(self._parts))
         self._parts.append(_Part(*(self._numpy.array([value], kind) for value, kind in zip(row, _TYPES))))
 
 
@@ -146,7 +163,7 @@ def journal_to_pandas(source: _Source, pattern: str | None = None, /, *, start: 
     rows, payloads = period.rows, b"".join(period.payloads)
     period.payloads.clear()
     times = rows.times_ns.view("datetime64[ns]")
-    times[period.is_gap] = numpy.datetime64("NaT")
+    times[period.is_gap] = numpy.datetime64("NaT", "ns")
     data = numpy.empty(len(times), object)
     data[:] = [payloads[begin:stop] for begin, stop in pairwise(period.offsets().tolist())]
     data[period.is_gap] = None

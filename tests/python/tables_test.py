@@ -13,6 +13,7 @@ import sys
 import time
 import unittest
 import unittest.mock
+import warnings
 
 import bowline
 from nodes import PATIENCE, Case, poll_until
@@ -39,6 +40,8 @@ class Tables:
         if importlib.util.find_spec(self.module) is None:
             leave_out(self, f"needs {self.module}")
         super().setUp()
+        self.enterContext(warnings.catch_warnings())
+        warnings.filterwarnings("error", module="bowline")  # such as numpy's about what it is going to remove
         self.journal = pathlib.Path(self.folder, "journal")
 
     def writer(self, **keys):
@@ -77,6 +80,29 @@ class Tables:
                          [(topic, number) for topic in "ab" for number in range(4, 5004)])
         self.assertEqual(self.rows(end=start) + self.rows(start=start, end=end) + self.rows(start=end), self.rows())
         self.assertEqual(self.rows("number", start=end.astimezone().replace(tzinfo=None)), [(5004,), (5005,)] * 2)
+
+    def publish_out_of_order(self, lag):
+        """Message 2 is sent before the returned time, and message 1 is sent `lag` seconds after it."""
+        with self.writer() as feed:
+            topic = feed.publish("t", timestamps=True)
+            sender = topic.open_sender()
+            sender.send(b"sent first")
+            between = moment()
+            time.sleep(lag)
+            topic.send(b"sent second")
+            poll_until(feed, lambda _: topic.status().sent == 2)
+        self.assertEqual(self.rows("data"), [(b"sent second",), (b"sent first",)])
+        return between
+
+    def test_a_message_that_another_has_overtaken_is_in_the_period_of_its_send_time(self):
+        between = self.publish_out_of_order(0)
+        self.assertEqual(self.rows("number", "data", end=between), [(2, b"sent first")])
+        self.assertEqual(self.rows("number", "data", start=between), [(1, b"sent second")])
+
+    def test_one_that_is_overtaken_by_more_than_the_margin_is_in_a_later_period(self):
+        between = self.publish_out_of_order(0.02)
+        with unittest.mock.patch("bowline._journal_table._MARGIN_NS", 10**7):
+            self.assertEqual([self.rows("number", end=between), self.rows("number", start=between)], [[], [(1,), (2,)]])
 
     def test_an_empty_period_has_the_same_columns(self):
         with self.writer() as feed:
