@@ -5,6 +5,7 @@ from __future__ import annotations
 import ctypes
 import functools
 import os
+import sys
 from importlib.machinery import EXTENSION_SUFFIXES, ExtensionFileLoader, ModuleSpec
 from types import ModuleType
 
@@ -43,9 +44,20 @@ def _load(path: str) -> ModuleType:
     return module
 
 
+def _load_own() -> ModuleType:
+    """Loads the module that pip has built for this very interpreter."""
+    try:
+        return _load(f"{os.path.dirname(os.path.abspath(__file__))}/_native{EXTENSION_SUFFIXES[0]}")
+    except ImportError as error:
+        raise Error(f"a free-threaded Python needs an extension module of its own ({error}): install a C++ compiler, "
+                    "and then install the package with this Python's pip") from error
+
+
 @functools.cache
 def extension() -> ModuleType:
     """_native.pyi describes it."""
+    if "t" in sys.abiflags:  # free-threaded, so it has no stable ABI, and a module for that one could crash it
+        return _load_own()
     failures = []
     for path in dict.fromkeys(filter(os.path.exists, _candidates())):
         try:

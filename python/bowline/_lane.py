@@ -47,12 +47,24 @@ class Links(NamedTuple):
     library: int  # from dlopen()
     notes: dict[int, Note]
     is_group: bool
-    lane: weakref.ref[Lane]
+    lane: Callable[[], Lane]
     claims: set[int]
     groups: Mapping[int, Lane]
     check: Callable[[int], None] = check
     as_key: Callable[[Key], int] = _symbols.as_key
     address_of: Callable[[c_void_p], int] = addressof
+
+
+def _finder_of(lane: Lane) -> Callable[[], Lane]:
+    """It keeps no lane alive. The collector clears its reference before it runs finalizers, which may still call."""
+    reference, text = weakref.ref(lane), lane.has_ended_text + CLOSED_ADVICE
+
+    def find() -> Lane:
+        if (found := reference()) is None:
+            raise Closed(text)
+        return found
+
+    return find
 
 
 def _of_native(name: str) -> Any:
@@ -87,7 +99,7 @@ class Lane:
         self._descriptor, self.open_waker = (
             getattr(self.library, f"bowline_{kind}_{name}") for name in ("descriptor", "open_waker"))
         self.native: _native.Lane = extension().Lane(Links(
-            self.library._handle, self.inbox.notes, kind == "group", weakref.ref(self), self.claims, groups))
+            self.library._handle, self.inbox.notes, kind == "group", _finder_of(self), self.claims, groups))
 
     def enter(self) -> c_void_p:
         handle = self.handle
@@ -191,6 +203,11 @@ class Lane:
     def sleep(self, timeout: float) -> bool:
         timeout = min(timeout, self.longest_sleep)
         return self.native.wait(-1 if timeout == math.inf else as_ns(timeout))
+
+    def sleep_for_items(self, timeout: float) -> bool:
+        if self.native.is_split and not self.make_room():  # work waits, so no sleep would last
+            time.sleep(min(max(timeout, 0), TICK))
+        return self.sleep(timeout)
 
     def probe_hold(self, peer: int) -> int:
         """BACK_PRESSURED if the library holds the peer's sends, EXCLUDED if it may do so, and otherwise 0.

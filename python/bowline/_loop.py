@@ -3,15 +3,16 @@
 from __future__ import annotations
 
 import math
-import time
 from collections.abc import AsyncIterator, Iterator, Mapping
+from functools import partial
+from itertools import compress
 from typing import TYPE_CHECKING
 
 from . import _items
-from ._deadline import TICK, Deadline
+from ._deadline import Deadline
 from ._errors import Closed
 from ._extension import extension
-from ._interrupts import MAY_DROP_RESULTS
+from ._interrupts import MAY_DROP_RESULTS, Finalized
 from ._items import Item
 from ._lane import Lane
 from ._peer import Peer
@@ -57,9 +58,7 @@ class Loop:
                 if has_items or is_last:
                     return self._reader.begin_slice(_SLICE) if has_items else None
                 ends_step = lane.is_before_main_wait
-                if self._native.is_split and not lane.make_room():  # work waits, so no sleep would last
-                    time.sleep(TICK)
-                lane.sleep(math.inf)
+                lane.sleep_for_items(math.inf)
                 if ends_step:
                     return None
         except Closed:
@@ -115,13 +114,15 @@ class Loop:
         return has_items, native.handle is None  # a group closes when it comes back to a stop
 
 
-class SubscriptionLoop(Loop):
+class SubscriptionLoop(Loop, Finalized):
     """Has a queue of its own, until close() or its last reference."""
 
     def __init__(self, lane: Lane, peers: Mapping[int, Peer], pattern: str) -> None:
         super().__init__(lane, peers)
         self._reader.open_queue(pattern)
         self.queue = self._reader.queue
+        # The engine's loop gets what is unread then, and may be asleep. Bytecode runs only if there is something.
+        self.finalizer = partial(any, map(Lane.wake_tasks, compress([lane], map(lane.native.has_unread, [self.queue]))))
 
     def close(self, other_patterns: list[str]) -> None:
         """What is unread is dropped, unless one of the patterns matches it."""

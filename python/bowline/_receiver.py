@@ -88,7 +88,7 @@ class Receiver(Loop):
         if self._come_back():
             return True
         self._native.confirm()
-        return self._lane.sleep(math.inf if timeout is None else timeout)
+        return self._lane.sleep_for_items(math.inf if timeout is None else timeout)
 
     def fileno(self) -> int:
         """A descriptor for select and asyncio that is readable when poll() has work. Do not read or close it.

@@ -7,6 +7,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from importlib.machinery import EXTENSION_SUFFIXES
 
 import bowline
 from bowline._extension import extension
@@ -59,6 +60,28 @@ class Places(TestCase):
         self.assertEqual(self.output(), good)
         self.assertIn(f"{good} (it belongs to another version of the package): install",
                       self.output("import bowline; bowline._extension._INTERFACE += 1" + PRINT_MODULE))
+
+    def test_a_free_threaded_python_takes_only_a_module_that_was_built_for_it(self):
+        program = "import sys; sys.abiflags = 't'" + PRINT_MODULE
+        self.copy(MODULE, "prefix/python/_native.abi3.so"), self.copy(MODULE, "tree/python/bowline/_native.abi3.so")
+        self.assertRegex(self.output(program), "a free-threaded Python needs .* with this Python's pip")
+        self.assertEqual(self.copy(MODULE, f"tree/python/bowline/_native{EXTENSION_SUFFIXES[0]}"), self.output(program))
+
+    def test_a_finalizer_that_uses_a_stopped_engine_as_the_interpreter_ends_gets_closed(self):
+        self.copy(MODULE, "prefix/python/_native.abi3.so")
+        self.assertEqual(self.output("""
+import bowline
+class Program:
+    def __init__(self):
+        self.engine = bowline.Engine(name="a", device="host:group", control_socket="none", log_level="error")
+        self.peer = self.engine.peer("b")
+    def __del__(self):
+        for call in lambda: self.peer.send(b"bye"), self.peer.transmit, self.engine.poll, self.engine.wait:
+            try:
+                call()
+            except Exception as error:
+                print(type(error).__name__)
+program = Program()""").split(), ["Closed"] * 4)
 
     def test_daemon_threads_may_be_in_the_module_as_the_interpreter_ends(self):
         self.copy(MODULE, "prefix/python/_native.abi3.so")

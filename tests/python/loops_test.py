@@ -7,7 +7,7 @@ import unittest.mock
 import bowline
 from bowline import EventKind
 from bowline._topic_names import patterns_overlap
-from nodes import Case, messages_in, next_message, until
+from nodes import Case, messages_in, next_message, poll_until, until
 
 
 async def take(source, count):
@@ -146,6 +146,28 @@ class Loops(Case):
         async with self.node("a") as a:
             await self.read_ahead(a)
             self.assertEqual(numbered(await take(a, 5)), run_of("first", 1, 5))
+
+    async def test_a_loop_over_the_engine_that_sleeps_is_woken_for_those_items(self):
+        async with self.node("a") as a:
+            subscription = await self.read_ahead(a)
+            a.poll()
+            task = asyncio.create_task(take(a, 5))
+            await until(lambda: a._node.waiting)
+            a._node.driver._stop_watching(), a._node.driver._stop_timer()  # the next turn would wake it too, but later
+            del subscription
+            self.assertEqual(numbered(await task), run_of("first", 1, 5))
+
+    def test_a_poll_that_waits_behind_too_many_unread_items_does_not_spin(self):
+        with unittest.mock.patch("bowline._lane._AHEAD_MOST", 1 << 16), self.node("a") as a:
+            subscription = a.subscribe("x")
+            aiter(subscription)
+            publisher = a.publish("x")
+            publisher.wait_for_subscribers()
+            publisher.send_all([b""] * 3000)
+            poll_until(a, lambda _: "cancel the subscriptions that no task reads" in "".join(self.log))
+            with unittest.mock.patch.object(a._node, "sleep", wraps=a._node.sleep) as sleep:
+                self.assertEqual(a.poll(0.1), [])
+            self.assertLessEqual(sleep.call_count, 101)
 
     async def test_reading_ahead_is_bounded_and_then_no_task_spins(self):
         with unittest.mock.patch("bowline._lane._AHEAD_MOST", 1 << 20):
