@@ -579,6 +579,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     // Those that only whole engines show, in tests/network/mutants_test.py
     swift_starves_beside_tcp,   ///< a flow that heeds only loss takes all of a deep buffer
     loss_is_never_random,       ///< every loss slows the stream down
+    loss_throttles_feed,  ///< a loss on a path with jitter slows a sender that does not fill its window
     loss_never_lasts,           ///< a policer, which has no queue, does not slow the stream down
     loss_ignores_queue,         ///< losses from a full buffer count as random while they are rare
     loss_hides_in_timeout,      ///< a loss that a timeout repairs does not count
@@ -589,7 +590,8 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     bulk_pause_is_queue,        ///< a peer that shares its CPU gets bulk at the least rate
     bulk_jitter_is_queue,       ///< bulk crawls on a path with jitter
     bulk_keeps_others_queue,    ///< bulk keeps up a queue that it has found, after its makers have left
-    bulk_never_ends,            ///< a reader that has caught up goes on yielding
+    bulk_falls_behind,  ///< a reader that catches up yields even with what only keeps pace with its topic
+    bulk_shares_with_live,  ///< behind a policer, bulk takes every other packet from a live topic
     // Shortcuts, which stay on for these alone
     short_packet_drops_rest,  ///< the only packet of a poll counts as one message, although it has several
     short_glance_repeats,     ///< a glance does not move past the message that it has delivered

@@ -20,8 +20,10 @@ CongestionLoss loss_of(const SendStream& stream, const LossDetector& detector, s
     return {.pkts = static_cast<std::uint32_t>(pkts),
             .unacked_pkts = static_cast<std::uint32_t>(stream.window().unacked_pkts()),
             .sent_pkts = static_cast<std::uint32_t>(stream.counters().packets),
+            .granted_pkts = static_cast<std::uint32_t>(stream.limit().value() - stream.window().una().value()),
             .rtt = around,
-            .least_rtt = std::min(rtt.min_rtt(), around)};
+            .least_rtt = std::min(rtt.min_rtt(), around),
+            .rttvar = rtt.rttvar()};
 }
 
 }  // namespace
@@ -246,9 +248,11 @@ bool SendStream::on_peer_heard(Time now, Time heard_before) {
         return false;
     }
     const Duration base = rtt_.base_rto(peer_ack_delay_);
-    const bool ends_silence = heard_before <= now - std::max(base, rto() / 8);
+    // While the timeouts are short, so is an eighth of them.
+    const Duration silence = rtt_.is_backoff_cut_short() ? kBackoffWhileHeardMax / 2 : rto() / 8;
+    const bool ends_silence = heard_before <= now - std::max(base, silence);
     const bool is_overdue = now - last_sent_ >= (ends_silence ? base : std::max(base, kBackoffWhileHeardMax));
-    if (is_overdue && !rtt_.is_backoff_cut_short() && !mutated("r9_backoff_outlasts_outage")) {
+    if (is_overdue && !mutated("r9_backoff_outlasts_outage")) {
         rtt_.cut_backoff_short();
     }
     return true;

@@ -34,6 +34,9 @@ enum class CongestionAlgorithm : std::uint8_t {
 
 /// Parameters of `swift`, named as in the paper (congestion/swift.hpp). `_milli` values are in thousandths.
 struct SwiftSettings {
+    /// A peer that shares its CPU answers a few time slices late in every round trip, which looks like a queue.
+    static constexpr Duration kUdpQueueDelay = Duration::ms(25);
+
     Duration base_target = Duration::us(50);    ///< target delay for large windows
     Duration fs_range = Duration::us(250);      ///< most that flow-based scaling adds to the target
     std::uint32_t fs_min_cwnd_milli = 100;      ///< window, in packets, at which it adds all of fs_range

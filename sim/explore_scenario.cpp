@@ -206,7 +206,8 @@ private:
         for (NodeId node = 0; node < scenario_.nodes.size(); ++node) {
             set(node, "congestion", "auto");
             if (chance(random, 50)) {
-                set(node, "swift_queue_delay", between(random, Duration::us(10), Duration::ms(25)));
+                set(node, "swift_queue_delay",
+                    chance(random, 50) ? Duration::ms(25) : between(random, Duration::us(10), Duration::ms(25)));
             }
         }
     }

@@ -1,15 +1,45 @@
 #include "dataplane/topics/bulk_gate.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <utility>
 
 #include "dataplane/topics/topic_stream.hpp"
+#include "protocol/mutant.hpp"
 
 namespace bowline::dataplane::topics {
 
+namespace {
+
+std::uint64_t lag_of(const TopicCursor& cursor) {
+    const std::uint64_t end = cursor.log().next_number();
+    return end - std::min(end, cursor.number());
+}
+
+}  // namespace
+
 bool BulkGate::has_room(const TopicStream& stream) {
-    return !window_.has_value() ||
-           window_->admits(stream.next_packet(), stream.send.window().una().value(), stream.send.in_flight_pkts());
+    // Behind a policer no queue shows that live messages wait. Bulk then keeps one packet in so many.
+    constexpr std::uint64_t kLeastShareOneIn = 8;
+    if (!window_.has_value()) {
+        return true;
+    }
+    const std::uint64_t packet = stream.next_packet();
+    const bool live_waits = live_backlog_in_ != 0 && packet <= live_backlog_in_ + 1 &&
+                            stream.send.in_flight_pkts() != 0 && !protocol::mutated("bulk_shares_with_live");
+    return (!live_waits || packet >= window_->last_packet() + kLeastShareOneIn) &&
+           window_->admits(packet, stream.send.window().una().value(), stream.send.in_flight_pkts());
+}
+
+[[gnu::noinline]] void BulkGate::follow_lag(PeerReader& reader) {
+    // The last record needs no catching up, and TopicScheduler::fill() may send it without a look at the reader.
+    const std::uint64_t lag = reader.is_linked && !reader.is_urgent ? lag_of(reader.cursor) : 0;
+    reader.least_lag = reader.is_catching_up ? std::min(reader.least_lag, lag) : lag;
+    reader.is_catching_up = lag > 1;
+}
+
+bool BulkGate::is_gaining(const PeerReader& reader) {
+    return lag_of(reader.cursor) <= reader.least_lag || protocol::mutated("bulk_falls_behind");
 }
 
 [[gnu::noinline]] bool BulkGate::admit(TopicStream& stream, PeerReader& reader) {
@@ -32,9 +62,11 @@ bool BulkGate::has_room(const TopicStream& stream) {
     return false;
 }
 
-void BulkGate::on_packed(const TopicStream& stream) {
-    if (window_.has_value()) {
+[[gnu::noinline]] void BulkGate::on_packed(const TopicStream& stream, bool is_bulk, bool has_more) {
+    if (is_bulk && window_.has_value()) {
         window_->on_packed(stream.next_packet());
+    } else if (has_more) {
+        live_backlog_in_ = stream.next_packet();
     }
 }
 
@@ -59,6 +91,7 @@ void BulkGate::queue_waiting(TopicStream& stream) {
 void BulkGate::reset(TopicStream& stream) {
     queue_waiting(stream);
     window_.reset();
+    live_backlog_in_ = 0;
     release(stream);
 }
 

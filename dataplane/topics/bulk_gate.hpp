@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <optional>
 
 #include "protocol/congestion/bulk_window.hpp"
@@ -15,10 +16,16 @@ struct TopicStream;
 /// Owner: the worker.
 class BulkGate {
 public:
+    /// Decides anew whether the reader `is_catching_up`.
+    static void follow_lag(PeerReader& reader);
+    /// For a reader that is catching up: whether it is no further behind than it has been. Otherwise it only keeps pace
+    /// with its topic, which is no bulk.
+    [[nodiscard]] static bool is_gaining(const PeerReader& reader);
+
     /// Whether a reader that has been taken from the queue may pack bulk now. If not, it waits until release().
     [[nodiscard]] bool admit(TopicStream& stream, PeerReader& reader);
-    /// An admitted reader has packed something.
-    void on_packed(const TopicStream& stream);
+    /// A reader has had its turn in the open packet. Needed while the stream `has_bulk`.
+    void on_packed(const TopicStream& stream, bool is_bulk, bool has_more);
     /// At the end of each turn while the stream `has_bulk`: queues the readers again if there is room.
     void release(TopicStream& stream);
     /// The stream begins anew.
@@ -30,6 +37,7 @@ private:
     void queue_waiting(TopicStream& stream);
 
     std::optional<protocol::BulkWindow> window_;
+    std::uint64_t live_backlog_in_ = 0;  ///< the last packet after which a live reader had more
     PeerReader* first_ = nullptr;
     PeerReader* last_ = nullptr;
 };

@@ -26,6 +26,7 @@ struct Reading {
     std::span<std::uint64_t> scratch = {};  ///< needed for snapshots; see scratch_words_for()
     const KeySet* keys = nullptr;           ///< it leaves out the messages that have other keys
     bool strips_stamps = false;             ///< for a release that does not know them
+    bool is_urgent = false;                 ///< it is no bulk while it catches up (BulkGate)
 };
 
 /// With this much scratch memory, a snapshot looks at each key at most nine times.

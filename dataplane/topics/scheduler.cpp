@@ -37,17 +37,10 @@ AssociationInUse association_of(const Peer& peer) {
     return peer.associated && takes_topics ? peer.association : AssociationInUse();
 }
 
-/// The last record needs no catching up, and TopicScheduler::fill() may send it without a look at the reader.
-bool is_behind(const PeerReader& reader) {
-    return reader.is_linked &&
-           (reader.cursor.is_replaying() || reader.cursor.number() + 1 < reader.cursor.log().next_number());
-}
-
-[[gnu::noinline]] void follow_bulk(PeerReader& reader, TopicStream& stream, bool has_packed) {
-    if (has_packed) {
-        stream.bulk_gate.on_packed(stream);
-    }
-    reader.is_catching_up = is_behind(reader) || protocol::mutated("bulk_never_ends");
+/// For a reader that catches up or is not running. Peers on this machine share no link with others.
+[[gnu::noinline]] bool yields(const protocol::Settings& settings, const TopicStream& stream, const PeerReader& reader) {
+    return settings.congestion == protocol::CongestionAlgorithm::automatic && !stream.headers.stays_on_host() &&
+           (reader.is_running ? BulkGate::is_gaining(reader) : &reader == &stream.bulks.turn);
 }
 
 void take_unnumbered(Time now, TopicStream& stream, std::span<const std::byte> frames) {
@@ -202,6 +195,11 @@ void TopicScheduler::follow(Time now, const Peer& peer) {
     }
     if (!is_same) {
         restart(now, stream, peer);
+    }
+    for (TopicId topic = 0; is_up && stream.is_made.any() && topic < kTopicsMax; ++topic) {
+        if (stream.is_made[topic]) {
+            BulkGate::follow_lag(stream.reader(topic));  // it has fallen behind while the peer was down
+        }
     }
     if (multicast_ != nullptr) {
         update_multicast_peer(now, stream, is_same);
@@ -427,12 +425,6 @@ void TopicScheduler::check_invariants() const {
 
 // — packing —
 
-/// For a reader that catches up or is not running. Peers on this machine share no link with others.
-[[gnu::noinline]] bool TopicScheduler::yields(const TopicStream& stream, const PeerReader& reader) const {
-    return settings_.congestion == protocol::CongestionAlgorithm::automatic && !stream.headers.stays_on_host() &&
-           (reader.is_running || &reader == &stream.bulks.turn);
-}
-
 [[gnu::flatten]] void TopicScheduler::fill_from_backlogs(Time now, TopicStream& stream) {
     std::byte* const packet = stream.open.begin;
     const std::size_t capacity = stream.frames_bytes_max;
@@ -441,7 +433,7 @@ void TopicScheduler::check_invariants() const {
     for (const PeerReader* const last = stream.last_waiting;
          stream.first_waiting != nullptr && capacity - bytes >= TopicCursor::kRoomMin;) {
         PeerReader& reader = stream.take_waiting();
-        const bool is_bulk = (reader.is_catching_up || !reader.is_running) && yields(stream, reader);
+        const bool is_bulk = (reader.is_catching_up || !reader.is_running) && yields(settings_, stream, reader);
         if (is_bulk && !stream.bulk_gate.admit(stream, reader)) [[unlikely]] {
             if (&reader == last) {
                 break;
@@ -454,8 +446,11 @@ void TopicScheduler::check_invariants() const {
                                                              : stream.pack_bulk(reader, room);
         const bool has_more = reader.is_linked && reader.cursor.has_more();
         bytes += packed;
-        if (is_bulk || reader.is_catching_up || reader.cursor.is_replaying()) [[unlikely]] {
-            follow_bulk(reader, stream, is_bulk && packed != 0);
+        if (stream.has_bulk && packed != 0) [[unlikely]] {
+            stream.bulk_gate.on_packed(stream, is_bulk, has_more);
+        }
+        if (reader.is_catching_up || reader.cursor.is_replaying()) [[unlikely]] {
+            BulkGate::follow_lag(reader);
         }
         if (has_more && packed == 0 && bytes != 0) {  // it needs a packet of its own, and must not be passed again
             reader.is_waiting = true;
@@ -540,7 +535,9 @@ void TopicScheduler::check_invariants() const {
         reader.cursor = TopicCursor(command.log, id, command.reading);
         reader.is_running = true;
         link(reader);
-        reader.is_catching_up = is_behind(reader);
+        reader.is_urgent = command.reading.is_urgent;
+        reader.is_catching_up = false;
+        BulkGate::follow_lag(reader);
         stream.queue(reader);
     }
 }

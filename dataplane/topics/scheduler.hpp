@@ -218,7 +218,6 @@ private:
             last->next_in_topic = first;
         }
     }
-    [[nodiscard]] bool yields(const TopicStream& stream, const PeerReader& reader) const;
     void fill_from_backlogs(protocol::Time now, TopicStream& stream);
     void adopt(PeerIndex peer);
     void restart(protocol::Time now, TopicStream& stream, const Peer& peer);

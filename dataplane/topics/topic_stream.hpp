@@ -57,7 +57,9 @@ struct PeerReader {
     bool is_running;
     bool is_waiting;              ///< in its stream's queue, running or not
     bool is_catching_up = false;  ///< it has begun behind or has replayed, and has not reached the log's end since
+    bool is_urgent = false;       ///< as in its Reading
     std::uint64_t recalled_before = 0;  ///< its records in the packets before this one are not to be sent
+    std::uint64_t least_lag = 0;        ///< in messages, since it began to catch up
 };
 
 /// The kind of Stream that carries topics. It never gives up, has no connections, and says nothing of the application:

@@ -38,7 +38,8 @@ void Worker<P>::copy_peer(const Peer& peer, ConnectionSnapshot& out) const {
     out.receive.handled_message = core_.delivery.handled_of(peer);
     if (const topics::TopicStream* const stream =
             core_.topics != nullptr ? core_.topics->stream_of(peer.index) : nullptr) {
-        copy_stream(*stream, stream->first_waiting != nullptr, out.topic_send, out.topic_receive);
+        copy_stream(*stream, stream->first_waiting != nullptr || stream->bulk_gate.has_waiting(), out.topic_send,
+                    out.topic_receive);
         if (stream->is_unwanted) {
             out.topic_send = {};  // its packet is not waiting for anything
         }

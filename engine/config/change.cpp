@@ -47,8 +47,13 @@ PeersByName by_name(const std::vector<PeerConfig>& peers) {
 std::vector<ConfigChange> compare_configs(const Config& running, const Config& wanted) {
     std::vector<ConfigChange> changes;
     for (const Key& key : config_keys()) {
-        const std::string was = value_text(running, key);
-        const std::string is = value_text(wanted, key);
+        // `auto` is shown as its algorithm, but adds to that.
+        const auto text_of = [&](const Config& config) {
+            const bool is_auto = key.name == "congestion" && config.congestion == Config::Congestion::auto_;
+            return is_auto && running.congestion != wanted.congestion ? "auto" : value_text(config, key);
+        };
+        const std::string was = text_of(running);
+        const std::string is = text_of(wanted);
         if (was != is) {
             changes.push_back({from_to(key.name, was, is), !can_change(key, running, wanted)});
         }

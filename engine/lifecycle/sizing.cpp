@@ -183,8 +183,7 @@ protocol::Settings protocol_settings(const Config& config, const Sizing& sizing)
                       .min_cwnd_milli = config.swift_min_cwnd_milli,
                       .queue_delay = Duration::ns(config.swift_queue_delay_ns)};
     if (config.swift_queue_delay_ns == 0 && has_udp_device(config)) {
-        // A peer that shares its CPU answers a few time slices late in every round trip, which looks like a queue.
-        settings.swift.queue_delay = Duration::ms(25);
+        settings.swift.queue_delay = protocol::SwiftSettings::kUdpQueueDelay;
     }
     if (config.congestion == Config::Congestion::auto_) {
         make_congestion_automatic(settings);

@@ -130,7 +130,8 @@ void UnpolledSends::serve(const topics::Topic& topic) {
     const dataplane::topics::TopicScheduler* const scheduler = topics_.shared_state.inline_scheduler;
     const auto awaits_window = [scheduler](const auto& subscriber) {
         const dataplane::topics::TopicStream* const stream = scheduler->stream_of(subscriber.first);
-        return stream != nullptr && (stream->has_frames_to_pack() || stream->send.window().queued_pkts() != 0);
+        return stream != nullptr && (stream->has_frames_to_pack() || stream->bulk_gate.has_waiting() ||
+                                     stream->send.window().queued_pkts() != 0);
     };
     has_unsent_ = scheduler != nullptr && std::ranges::any_of(topic.subscribers, awaits_window);
 }

@@ -12,11 +12,11 @@ namespace {
 
 constexpr Duration kQueueDelay = Duration::us(500);
 /// For how much of each round trip a stream may always keep the bottleneck busy.
-constexpr Duration kOwnTime = Duration::us(250);
+constexpr Duration kBusyTimeMin = Duration::us(250);
 constexpr std::uint8_t kJitterSamples = 16;
 /// Packets that keep their order wait for the latest among them, so a busy path is as slow as its worst jitter. That is
 /// about so many times the average that peak_jitter() takes.
-constexpr std::int64_t kJittersToWorst = 8;
+constexpr std::int64_t kWorstJitterFactor = 8;
 constexpr Duration kPeakJitterLasts = Duration::s(10);
 /// Swift takes a queue that it cannot shorten for the path, and would then keep it up against the flows that made it.
 /// So it steps back now and then, like LEDBAT++ (draft-irtf-iccrg-ledbat-plus-plus).
@@ -81,11 +81,15 @@ void BulkWindow::on_acked(const CongestionView& view, const CongestionAck& ack) 
         // A bottleneck passes packets one after the other, so acks keep coming while it has a queue of ours. A delay
         // that is mostly one gap between acks is the pause of a process on the way. A smaller window would not shorten
         // that.
-        const bool is_pause = *ack.rtt - longest_gap(view.now, *ack.rtt) < kOwnTime && !mutated("bulk_pause_is_queue");
-        const Duration jitter = peak_jitter(view.now, *ack.rtt - ack.delay) * kJittersToWorst;
+        const bool is_pause =
+            *ack.rtt - longest_gap(view.now, *ack.rtt) < kBusyTimeMin && !mutated("bulk_pause_is_queue");
+        const Duration jitter = peak_jitter(view.now, *ack.rtt - ack.delay) * kWorstJitterFactor;
         CongestionView own = view;
         own.in_flight_pkts = is_full_ ? swift_.cwnd_pkts() : 0;  // so that only a window that is used grows
-        swift_.on_acked_excusing(own, ack, is_pause ? *ack.rtt : mutated("bulk_jitter_is_queue") ? Duration() : jitter);
+        swift_.on_acked_with_allowance(own, ack,
+                                       is_pause                          ? *ack.rtt
+                                       : mutated("bulk_jitter_is_queue") ? Duration()
+                                                                         : jitter);
     }
     acked_at_ = view.now;
     if (view.now >= drains_at_ && !mutated("bulk_keeps_others_queue")) {

@@ -26,7 +26,7 @@ public:
     /// Each ack of the stream, at least until is_acknowledged().
     void on_acked(const CongestionView& view, const CongestionAck& ack);
 
-    [[nodiscard]] std::uint32_t cwnd_pkts() const { return swift_.cwnd_pkts(); }
+    [[nodiscard]] std::uint64_t last_packet() const { return last_packet_; }
 
 private:
     [[nodiscard]] Duration longest_gap(Time now, Duration rtt);

@@ -14,9 +14,10 @@ Congestion::Congestion(const Settings& settings)
 Congestion::Algorithm Congestion::choose(const Settings& settings) {
     const bool is_automatic = settings.congestion == CongestionAlgorithm::automatic;
     if (is_automatic ? settings.swift.queue_delay.ns() != 0 : settings.congestion == CongestionAlgorithm::swift) {
-        // Cap the pacing gap, so that a paced sender does not appear stalled for the whole give-up time.
+        // Cap the pacing gap, so that a paced sender does not appear stalled for the whole give-up time. Whoever has
+        // chosen a shorter queue than the default wants it kept, and not to compete.
         return SwiftCongestion(settings.swift, settings.window_pkts, std::min(settings.rto_max, settings.give_up / 8),
-                               is_automatic);
+                               is_automatic && settings.swift.queue_delay >= SwiftSettings::kUdpQueueDelay);
     }
     return FixedCongestion(settings.window_pkts);
 }
@@ -38,7 +39,7 @@ Congestion::Word Congestion::on_acked_with_limits(const CongestionView& view, co
 
 Congestion::Word Congestion::on_lost(const CongestionView& view, const CongestionLoss& loss) {
     if (limit_.is_enabled()) {
-        limit_.on_lost(view, loss);
+        limit_.on_lost(view, loss, own_word().cwnd_pkts);
     } else if (!loss.by_timeout) {
         std::visit([&](auto& algorithm) { algorithm.on_lost(view); }, algorithm_);
     }
@@ -46,7 +47,7 @@ Congestion::Word Congestion::on_lost(const CongestionView& view, const Congestio
 }
 
 Congestion::Word Congestion::on_timeout(const CongestionView& view) {
-    limit_.grant_one(view);
+    limit_.on_timeout(view, own_word().cwnd_pkts);
     return limited(after([&](auto& algorithm) { algorithm.on_timeout(view); }));
 }
 

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
+#include <cstddef>
 #include <cstdint>
 #include <variant>
 
@@ -33,9 +35,7 @@ public:
 
     explicit Congestion(const Settings& settings);
 
-    [[nodiscard]] Word word() const {
-        return limited(std::visit([](const auto& algorithm) { return word_of(algorithm); }, algorithm_));
-    }
+    [[nodiscard]] Word word() const { return limited(own_word()); }
     [[nodiscard]] Time release_at() const {
         return std::visit([](const auto& algorithm) { return algorithm.release_at(); }, algorithm_);
     }
@@ -73,6 +73,9 @@ private:
 
     static Algorithm choose(const Settings& settings);
     [[gnu::noinline]] Word on_acked_with_limits(const CongestionView& view, const CongestionAck& ack);
+    [[nodiscard]] Word own_word() const {
+        return std::visit([](const auto& algorithm) { return word_of(algorithm); }, algorithm_);
+    }
     [[nodiscard]] Word limited(Word word) const {
         return {.cwnd_pkts = limit_.is_active() ? std::min(word.cwnd_pkts, limit_.limit_pkts()) : word.cwnd_pkts,
                 .ignores_acks = word.ignores_acks && !limit_.is_active() && bulk_ == nullptr};
@@ -94,6 +97,8 @@ private:
     BulkWindow* bulk_ = nullptr;
     LossLimit limit_;
     Algorithm algorithm_;
+    /// So that the stream's busy fields, which follow, lie in few cache lines (tests/dataplane/peer_test.cpp).
+    [[maybe_unused]] std::array<std::byte, 48> padding_{};
 };
 
 }  // namespace bowline::protocol

@@ -26,10 +26,12 @@ struct CongestionAck {
 /// What the sender knows when it finds packets lost.
 struct CongestionLoss {
     std::uint32_t pkts = 0;
-    std::uint32_t unacked_pkts = 0;  ///< from `snd_una` to `snd_nxt`
-    std::uint32_t sent_pkts = 0;     ///< all transmissions so far; it wraps
-    Duration rtt;                    ///< of the packets around the lost ones, without single late ones
+    std::uint32_t unacked_pkts = 0;           ///< from `snd_una` to `snd_nxt`
+    std::uint32_t sent_pkts = 0;              ///< all transmissions so far; it wraps
+    std::uint32_t granted_pkts = UINT32_MAX;  ///< what the peer's window allows from `snd_una` on
+    Duration rtt;                             ///< of the packets around the lost ones, without single late ones
     Duration least_rtt;
+    Duration rttvar = {};
     bool by_timeout = false;  ///< an ack has confirmed what on_timeout() has already told
 };
 

@@ -12,7 +12,7 @@ namespace {
 // The score is a cumulative sum (Page, Biometrika 1954): a loss adds kLossScore, and every packet takes 1 away. So it
 // rises while more than one packet in kLossScore is lost, whatever the size of the window.
 constexpr std::int32_t kLossScore = 50;
-/// Random loss of 1% gets here about once in a million packets.
+/// Random loss of 1% seldom gets here, and one of 1.5% does now and then.
 constexpr std::int32_t kLastingScore = 8 * kLossScore;
 /// Below kLastingScore, so that one short outage does not count as lasting loss.
 constexpr std::int32_t kRoundScoreMax = 6 * kLossScore;
@@ -46,15 +46,18 @@ std::int32_t LossJudge::score() const {
     return std::clamp(score_before_ + round, 0, kScoreMax);
 }
 
-void LossJudge::note_rtt(Duration rtt) { least_us_ = std::min(least_us_, in_us(rtt)); }
-
-/// A queue shrinks when its senders slow down. A delay that two decreases have not changed is the path's own.
-bool LossJudge::is_steady(Duration rtt) const {
-    const Duration recent = Duration::us(std::min(least_us_, least_before_us_));
-    return rtt - recent <= recent / 32 && !mutated("loss_longer_path_is_queue");
+void LossJudge::note_rtt(Duration sample, Duration smoothed) {
+    least_us_ = std::min(least_us_, in_us(smoothed));
+    has_been_empty_ = has_been_empty_ || in_us(sample) < empty_below_us_;
 }
 
-LossJudge::Verdict LossJudge::judge(const CongestionView& view, const CongestionLoss& loss) {
+/// A queue shrinks when its senders slow down. A delay that two decreases have not changed is the path's own.
+bool LossJudge::is_steady(const CongestionLoss& loss) const {
+    const Duration recent = Duration::us(std::min(least_us_, least_before_us_));
+    return loss.rtt - recent <= recent / 32 + loss.rttvar * 2 && !mutated("loss_longer_path_is_queue");
+}
+
+LossJudge::Verdict LossJudge::judge(const CongestionView& view, const CongestionLoss& loss, bool fills_window) {
     // Packets leave the flight roughly in the order in which they were sent.
     const std::uint32_t since = loss.sent_pkts - sent_pkts_;
     const bool begins_round = round_lost_pkts_ == 0 || since > view.in_flight_pkts + loss.pkts + 1;
@@ -67,20 +70,21 @@ LossJudge::Verdict LossJudge::judge(const CongestionView& view, const Congestion
         sent_pkts_ = loss.sent_pkts;
     }
     round_lost_pkts_ = saturated(std::uint64_t{round_lost_pkts_} + loss.pkts);
-    note_rtt(loss.rtt);
     const bool is_lasting = score() >= kLastingScore && !mutated("loss_never_lasts");
-    bool was_no_queue = false;
-    if (!round_has_queue_ && is_delayed(loss) && !mutated("loss_ignores_queue")) {
-        round_has_queue_ = !is_steady(loss.rtt);
-        was_no_queue = std::exchange(has_seen_queue_, round_has_queue_) && !round_has_queue_;
+    bool is_longer_path = false;
+    if (!round_has_queue_ && (fills_window || mutated("loss_throttles_feed")) && is_delayed(loss) &&
+        !mutated("loss_ignores_queue")) {
+        round_has_queue_ = !is_steady(loss);
+        is_longer_path = std::exchange(has_seen_queue_, round_has_queue_) && !round_has_queue_;
         if (round_has_queue_) {
             least_before_us_ = std::exchange(least_us_, in_us(loss.rtt));
             empty_below_us_ = in_us(loss.least_rtt + least_queue(loss));
+            has_been_empty_ = false;
         }
     }
     return {.is_congestion = is_lasting || round_has_queue_ || mutated("loss_is_never_random"),
             .is_lasting = is_lasting,
-            .was_no_queue = was_no_queue,
+            .is_longer_path = is_longer_path,
             .begins_round = begins_round,
             .round_lost_pkts = round_lost_pkts_};
 }

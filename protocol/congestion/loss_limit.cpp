@@ -24,6 +24,8 @@ constexpr std::int64_t kCurveMsMax = 120'000;
 /// A sender that has had few packets in flight keeps the initial window of RFC 6928 until it uses that.
 constexpr std::uint32_t kUnusedLimitMin = 10 * kPacket;
 
+bool nearly_fills(std::uint64_t pkts, std::uint64_t window_pkts) { return pkts * 8 >= window_pkts * 7; }
+
 std::uint16_t cube_root(std::uint64_t cubed) {
     std::uint64_t root = 0;
     for (std::uint64_t bit = 1U << 15U; bit != 0; bit >>= 1U) {
@@ -51,7 +53,7 @@ std::uint64_t LossLimit::curve_at(Time at) const {
 void LossLimit::on_acked(const CongestionView& view, const CongestionAck& ack) {
     granted_pkts_ = 0;
     if (ack.rtt.has_value()) {
-        judge_.note_rtt(*ack.rtt - ack.delay);
+        judge_.note_rtt(*ack.rtt - ack.delay, view.srtt);
     }
     const bool is_full = view.in_flight_pkts + ack.pkts >= limit_ >> kShift;
     unused_pkts_ = static_cast<std::uint16_t>(is_full ? 0 : std::min(unused_pkts_ + ack.pkts, 0xFFFFU));
@@ -101,11 +103,14 @@ void LossLimit::take_back(Time now, unsigned decreases) {
     decreased_at_ = now;
 }
 
-void LossLimit::on_lost(const CongestionView& view, const CongestionLoss& loss) {
-    const LossJudge::Verdict verdict = judge_.judge(view, loss);
+void LossLimit::on_lost(const CongestionView& view, const CongestionLoss& loss, std::uint32_t cwnd_pkts) {
+    const bool fills_algorithms = loss.by_timeout ? was_full_at_timeout_ : nearly_fills(loss.unacked_pkts, cwnd_pkts);
+    const bool fills_window =
+        fills_algorithms || nearly_fills(loss.unacked_pkts, loss.granted_pkts) || (is_active() && is_used());
+    const LossJudge::Verdict verdict = judge_.judge(view, loss, fills_window);
     has_decreased_ = has_decreased_ && !verdict.begins_round;
     if (!verdict.is_congestion) {
-        return verdict.was_no_queue && is_active() ? take_back(view.now, 2) : void();
+        return verdict.is_longer_path && is_active() ? take_back(view.now, 2) : void();
     }
     if (!has_decreased_ || !is_active()) {
         has_decreased_ = true;
@@ -124,6 +129,12 @@ void LossLimit::on_lost(const CongestionView& view, const CongestionLoss& loss) 
         limit_ =
             static_cast<std::uint32_t>(std::max<std::uint64_t>(top_ - std::min<std::uint64_t>(top_, lost), kPacket));
     }
+}
+
+/// The algorithm is about to shrink its window to what is in flight.
+void LossLimit::on_timeout(const CongestionView& view, std::uint32_t cwnd_pkts) {
+    was_full_at_timeout_ = nearly_fills(view.in_flight_pkts + 1, cwnd_pkts);
+    grant_one(view);
 }
 
 void LossLimit::grant_one(const CongestionView& view) {

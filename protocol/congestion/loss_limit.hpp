@@ -30,9 +30,9 @@ public:
     }
 
     void on_acked(const CongestionView& view, const CongestionAck& ack);
-    void on_lost(const CongestionView& view, const CongestionLoss& loss);
-    /// One more packet may leave, whatever is in flight.
-    void grant_one(const CongestionView& view);
+    /// `cwnd_pkts`: what the algorithm allows, without this limit.
+    void on_lost(const CongestionView& view, const CongestionLoss& loss, std::uint32_t cwnd_pkts);
+    void on_timeout(const CongestionView& view, std::uint32_t cwnd_pkts);
 
     void check_invariants() const;
 
@@ -41,6 +41,8 @@ private:
 
     [[nodiscard]] bool is_used() const { return unused_pkts_ <= limit_ >> kShift; }
     [[nodiscard]] std::uint64_t curve_at(Time at) const;
+    /// One more packet may leave, whatever is in flight.
+    void grant_one(const CongestionView& view);
     void decrease(Time now, std::uint32_t unacked_pkts);
     void take_back(Time now, unsigned decreases);
 
@@ -55,6 +57,7 @@ private:
     std::uint8_t share_max_ = 0;  ///< of a decrease, in 1/256
     std::uint8_t share_ = 0;      ///< of the last one
     bool has_decreased_ = false;  ///< in the judge's present round
+    bool was_full_at_timeout_ = false;
     /// What is restored if the last decrease proves to have come from the queue of a burst.
     enum class Trial : std::uint8_t { none, no_limit, last_limit } trial_ = Trial::none;
     LossJudge judge_;

@@ -117,10 +117,9 @@ Duration SwiftCongestion::others_delay(Time now) const {
 /// and the new least delay falls with it. So a flow that competes lets the queue grow by as much again, and leaves it
 /// to losses to divide the link, like the competitive mode of Copa (Arun and Balakrishnan, NSDI 2018).
 void SwiftCongestion::on_queue_of_others(Time now, Duration delay) {
-    if (others_queue_.is_tolerated != 0 && !mutated("swift_starves_beside_tcp")) {
-        const Duration whole = std::min(delay + others_delay(now), kDelayMax);
-        others_queue_.delay_us = static_cast<std::uint32_t>(whole.ns() / 1'000) & kLeastDelayMask;
-        others_queue_.until_s = seconds_of(now + std::max(kCompetesFor, whole * kCompetesForRoundTrips));
+    if (others_queue_.is_tolerated != 0 && others_delay(now).ns() == 0 && !mutated("swift_starves_beside_tcp")) {
+        others_queue_.delay_us = static_cast<std::uint32_t>(delay.ns() / 1'000) & kLeastDelayMask;
+        others_queue_.until_s = seconds_of(now + std::max(kCompetesFor, delay * kCompetesForRoundTrips));
     }
     least_delay_us_ = 0;
     has_drained_ = 0;
@@ -156,17 +155,18 @@ void SwiftCongestion::on_queue(Time now, Duration delay, Duration target) {
 }
 
 [[gnu::flatten]] void SwiftCongestion::on_acked(const CongestionView& view, const CongestionAck& ack) {
-    on_acked_excusing(view, ack, Duration());
+    on_acked_with_allowance(view, ack, Duration());
 }
 
-void SwiftCongestion::on_acked_excusing(const CongestionView& view, const CongestionAck& ack, Duration excused) {
+void SwiftCongestion::on_acked_with_allowance(const CongestionView& view, const CongestionAck& ack,
+                                              Duration allowance) {
     timeouts_ = 0;
     granted_pkts_ = 0;
     if (ack.rtt.has_value()) {
         rtt_ = std::clamp(*ack.rtt, Duration::ns(1), kDelayMax);
         const Duration measured = std::max(rtt_ - ack.delay, Duration::ns(1));
         note_delay(measured);
-        Duration delay = measured - excused;
+        Duration delay = measured - allowance;
         if (delay >= least_target()) {
             delay = delay - others_delay(view.now);
         }

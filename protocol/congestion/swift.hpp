@@ -33,8 +33,8 @@ public:
     [[nodiscard]] static bool ignores_acks() { return false; }
 
     void on_acked(const CongestionView& view, const CongestionAck& ack);
-    /// The same if the caller knows that up to `excused` of the delay is no queue.
-    void on_acked_excusing(const CongestionView& view, const CongestionAck& ack, Duration excused);
+    /// The same if the caller knows that up to `allowance` of the delay is no queue.
+    void on_acked_with_allowance(const CongestionView& view, const CongestionAck& ack, Duration allowance);
     void on_lost(const CongestionView& view);  // the paper's "fast recovery"
     void on_timeout(const CongestionView& view);
     void on_recovered(const CongestionView& /*view*/) {}

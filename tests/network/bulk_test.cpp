@@ -143,6 +143,53 @@ TEST_P(Bulk, ALiveTopicTakesWhatItNeedsBesideAReplay) {
     expect_at_most("p99 in ms of 670 Mbit/s", it.finish().wait_ms(0.99), 2);
 }
 
+TEST_P(Bulk, ALiveTopicGoesFirstBehindAPolicer) {
+    Experiment it({.run = GetParam(),
+                   .service = Service::topic,
+                   .message_bytes = kLargeMessage,
+                   .port = 100 * kMbit,
+                   .buffer_bytes = 0,
+                   .burst_bytes = 64'000,
+                   .has_archive = true});
+    replay(it, kBytes / 4, 6000);
+    expect_at_most("p50 in ms of 67 Mbit/s", it.measure(500ms).wait_ms(0.5), 5);
+}
+
+// a1 publishes 10 Mbit/s to its archive, and floods the same port with unicast messages. On `udp`, any new stream
+// would take seconds to get its share.
+TEST_P(Bulk, AReaderThatIsBehindKeepsPaceBesideAFlood) {
+    Experiment it({.run = {Device::nic, GetParam().seed},
+                   .message_bytes = kLargeMessage,
+                   .port = 40 * kMbit,
+                   .has_archive = true,
+                   .settings = {{"window", "128"}}});
+    it.fill_archive(200 * kLargeMessage);
+    it.flood();
+    it.run_for(300ms);
+    it.begin_replay();
+    std::size_t published = 200;
+    for (; published < 4200; published += 10) {
+        it["a1"].to_archive += 10;
+        it["a1"].send();
+        it.run_for(10ms);
+    }
+    expect_at_most("messages behind", static_cast<double>(published - it["b1"].replayed), 400);
+}
+
+TEST_P(Bulk, ASubscriberThatWasDownYieldsWhenItReturns) {
+    Experiment it({.run = GetParam(), .port = 100 * kMbit, .has_archive = true});
+    it.begin_replay();
+    it.run_for(100ms);
+    it.world.pause("b1");
+    it.run_for(2s);
+    it.fill_archive(kBytes / 2);
+    it.world.resume("b1");
+    it.run_for(200ms);
+    it.send_at_rate(1000);
+    expect_at_most("p50 of orders in ms", it.measure(300ms).wait_ms(0.5), 2);
+    EXPECT_LT(it["b1"].replayed, kBytes / 2 / kLargeMessage);
+}
+
 TEST_P(Bulk, AReplayDoesNotKeepUpTheQueueOfAFlood) {
     Experiment it({.run = GetParam(),
                    .message_bytes = kLargeMessage,

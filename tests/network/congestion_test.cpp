@@ -95,6 +95,25 @@ TEST_P(Congestion, AChosenSwiftShrinksAtEveryLoss) {
 TEST_P(Congestion, TwoStreamsShareAShallowBuffer) { expect_fair_shares({.run = GetParam(), .buffer_bytes = 64'000}); }
 TEST_P(Congestion, TwoStreamsShareADeepBuffer) { expect_fair_shares({.run = GetParam()}); }
 
+// Two packets of each sender already exceed the target, so each finds a queue that it cannot shorten.
+TEST_P(Congestion, FloodsKeepAChosenShortQueue) {
+    Experiment it({.run = {Device::udp, GetParam().seed},
+                   .fan = 4,
+                   .message_bytes = kLargeMessage,
+                   .port = 20 * kMbit,
+                   .settings = {{"swift_queue_delay", "1ms"}, {"send_queue", "16"}}});
+    it.flood();
+    it.run_for(4s);
+    it["a1"].floods = false;
+    it.run_for(1s);
+    it.begin_measuring();
+    it["a1"].add_message(it.world.elapsed());
+    it["a1"].send();
+    const Duration began = it.world.elapsed();
+    it.run_until([&] { return it.tally().messages.contains("a1"); });
+    expect_at_most("ms for an order", in_ms(it.world.elapsed() - began), 15);
+}
+
 // The port alone takes 7.2 ms for these bursts.
 TEST_P(Congestion, Incast) {
     Experiment it({.run = GetParam(),

@@ -26,6 +26,20 @@ TEST_P(Outage, UnicastGoesOnSoon) { expect_quick_return(GetParam(), Service::uni
 TEST_P(Outage, ATopicGoesOnSoon) { expect_quick_return(GetParam(), Service::topic); }
 TEST_P(Outage, CommitsGoOnSoon) { expect_quick_return(GetParam(), Service::replicated); }
 
+TEST_P(Outage, ACutInOneDirectionEndsAsSoon) {
+    for (const Duration round_trip : {200us, 8000us, 30'000us}) {
+        for (const Duration outage : {300ms, 500ms, 700ms, 900ms}) {
+            Experiment it({.run = GetParam(), .round_trip = round_trip});
+            it.send_at_rate(100);
+            it.run_for(500ms);
+            it.begin_measuring();
+            it.cut_for("a1", "b1", outage);
+            expect_at_most("further ms after " + text_of(outage) + " at " + text_of(round_trip),
+                           it.finish().longest_wait_ms() - in_ms(outage), 250 + 3 * in_ms(round_trip));
+        }
+    }
+}
+
 TEST_P(Outage, APauseOfTheReceiverIsForgottenAMinuteLater) {
     Experiment it({.run = GetParam()});
     it.send_at_rate(100);

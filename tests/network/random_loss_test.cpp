@@ -88,6 +88,21 @@ TEST_P(RandomLoss, RareLossDoesNotThrottleAFlood) {
     expect_at_least("Mbit/s", it.goodput_in(3s), 85 * kPayloadShare);
 }
 
+TEST_P(RandomLoss, JitterDoesNotMakeRareLossCongestion) {
+    for (const auto& [round_trip, loss] : {std::pair(8ms, 0.005), {8ms, 0.001}, {30ms, 0.001}}) {
+        Experiment it({.run = GetParam(),
+                       .service = Service::topic,
+                       .message_bytes = kLargeMessage,
+                       .round_trip = round_trip,
+                       .loss = loss,
+                       .port = kGbit,
+                       .jitter = 2ms});
+        it.send_at_rate(6000);
+        it.run_for(1s);
+        expect_at_most("p50 in ms at " + text_of(round_trip), it.measure(2s).wait_ms(0.5), in_ms(round_trip) + 2);
+    }
+}
+
 // Each burst takes 3.4 ms at the port, and meets nothing but its own queue.
 TEST_P(RandomLoss, RareLossDoesNotThrottleBursts) {
     Experiment it({.run = GetParam(), .message_bytes = kLargeMessage, .round_trip = 8ms, .loss = 0.001, .port = kGbit});
@@ -101,12 +116,18 @@ TEST_P(RandomLoss, RareLossDoesNotThrottleBursts) {
     expect_at_most("p60 in ms", it.finish().wait_ms(0.6), 7.5);
 }
 
+// The window allows 133 Mbit/s on the longer path, and a stream that heeds each loss gets about 20.
 TEST_P(RandomLoss, ALongerPathIsNotTakenForAQueueForLong) {
-    Experiment it({.run = GetParam(), .message_bytes = kLargeMessage, .round_trip = 8ms, .loss = 0.005});
-    it.send_at_rate(6000);
-    it.run_for(300ms);
+    Experiment it({.run = GetParam(),
+                   .message_bytes = kLargeMessage,
+                   .round_trip = 10ms,
+                   .loss = 0.002,
+                   .settings = {{"window", "256"}}});
+    it.flood();
+    it.run_for(200ms);
     it.set_round_trip(20ms);
-    expect_at_most("longest wait in ms", it.measure(3s).longest_wait_ms(), 200);
+    it.run_for(3s);
+    expect_at_least("Mbit/s", it.goodput_in(1s), 60);
 }
 
 TEST_P(RandomLoss, LastingLossSlowsAStreamUntilItEnds) {

@@ -1,6 +1,7 @@
 #include "sim/explore.hpp"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <thread>
 #include <variant>
@@ -71,18 +72,21 @@ TEST(Explore, EveryActionAndFaultOfTheLanguageOccurs) {
     EXPECT_EQ(unused, (std::set<std::string>{"withdraw", "replace", "return", "replicas", "busy"}));
 }
 
-TEST(Explore, SomeNodesOfSomeSeedsHaveSwift) {
-    std::size_t swift = 0;
-    std::size_t fixed = 0;
+TEST(Explore, SeedsHaveEachCongestionControl) {
+    std::map<std::string, std::size_t> nodes;
     for (std::uint64_t seed = 1; seed <= 500; ++seed) {
         const Scenario scenario = make_scenario(seed);
-        const auto has_swift = [](const Setting& setting) { return setting.key == "congestion"; };
-        const auto count = std::ranges::count_if(scenario.settings, has_swift);
-        swift += static_cast<std::size_t>(count);
-        fixed += scenario.nodes.size() - static_cast<std::size_t>(count);
+        nodes["fixed"] += scenario.nodes.size();
+        for (const Setting& setting : scenario.settings) {
+            if (setting.key == "congestion") {
+                ++nodes[setting.value];
+                --nodes["fixed"];
+            }
+        }
     }
-    EXPECT_GT(swift, 200U);
-    EXPECT_GT(fixed, swift);
+    for (const char* const congestion : {"fixed", "swift", "auto"}) {
+        EXPECT_GT(nodes[congestion], 200U) << congestion;
+    }
 }
 
 TEST(Explore, ReplicaSeedsHaveFailoversAndKeepTheContract) {

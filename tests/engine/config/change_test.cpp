@@ -38,6 +38,14 @@ TEST(CompareConfigs, NamesKeysWithBothValues) {
                                       "log_level: warning -> debug", "log_format: plain -> json"}));
 }
 
+TEST(CompareConfigs, TellsTheDefaultCongestionControlFromItsAlgorithm) {
+    Config wanted = started();
+    wanted.congestion = Config::Congestion::fixed;
+    const Texts texts = changes(wanted);
+    ASSERT_EQ(texts.size(), 1U);
+    EXPECT_TRUE(texts[0].find("auto") != std::string::npos && texts[0].ends_with('!')) << texts[0];
+}
+
 TEST(CompareConfigs, NamesPeers) {
     Config wanted = started();
     wanted.peers = {{"c", "10.0.0.9", "02:00:00:00:00:03"}, {"d", "10.0.0.4", ""}};

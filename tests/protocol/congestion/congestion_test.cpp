@@ -33,7 +33,12 @@ TEST(Congestion, AutomaticReadsAcksOnlyAfterCongestionOrForBulk) {
     settings.congestion = CongestionAlgorithm::automatic;
     Congestion congestion(settings);
     const CongestionView view = congestion_view(99, Duration::ms(1));
-    CongestionLoss loss{.pkts = 1, .unacked_pkts = 200, .sent_pkts = 200, .rtt = view.srtt, .least_rtt = view.srtt};
+    CongestionLoss loss{.pkts = 1,
+                        .unacked_pkts = 200,
+                        .sent_pkts = 200,
+                        .granted_pkts = 200,
+                        .rtt = view.srtt,
+                        .least_rtt = view.srtt};
     EXPECT_EQ(congestion.on_lost(view, loss), (Word{1024, true}));
     BulkWindow bulk(settings.window_pkts, view.srtt);
     EXPECT_EQ(congestion.report_acks_to(&bulk), (Word{1024, false}));

@@ -25,7 +25,8 @@ protected:
         if (lost != 0) {
             limit.on_lost(
                 view,
-                {.pkts = lost, .unacked_pkts = flight, .sent_pkts = sent, .rtt = kPath + queue, .least_rtt = kPath});
+                {.pkts = lost, .unacked_pkts = flight, .sent_pkts = sent, .rtt = kPath + queue, .least_rtt = kPath},
+                fills_window ? flight : kWindow);
         }
         if (limit.is_active()) {
             limit.on_acked(view, {.pkts = flight - lost, .rtt = kPath + queue, .delay = {}});
@@ -34,6 +35,7 @@ protected:
     }
 
     LossLimit limit{SwiftSettings(), kWindow};
+    bool fills_window = true;
     Time now = Time::at_ns(1'000'000'000);
     std::uint32_t sent = UINT32_MAX - 3000;  // so that it wraps
 };
@@ -79,6 +81,12 @@ TEST_F(LossLimitTest, TheSettingBoundsADecrease) {
     EXPECT_EQ(allowed(), 898U);
 }
 
+TEST_F(LossLimitTest, ASenderThatDoesNotFillItsWindowHasNotFilledTheQueue) {
+    fills_window = false;
+    round(500, 1, Duration::ms(50));
+    EXPECT_FALSE(limit.is_active());
+}
+
 TEST_F(LossLimitTest, AFewPacketsHaveNotFilledAQueue) {
     round(3, 1, Duration::ms(50));
     EXPECT_FALSE(limit.is_active());
@@ -97,7 +105,8 @@ TEST_F(LossLimitTest, FollowsCubicsCurveBackToTheTopAndEndsAtTheWholeWindow) {
     settings.ai_milli = 1;
     limit = LossLimit(settings, kWindow);
     round(500, 1, Duration::ms(90));
-    for (const auto& [rounds, expected] : {std::pair(360, 481), {360, 500}, {500, 550}}) {
+    round(500, 0, Duration::ms(90));  // so the queue was not only that of a burst
+    for (const auto& [rounds, expected] : {std::pair(350, 481), {360, 500}, {500, 550}}) {
         for (int i = 0; i < rounds; ++i) {
             round(kWindow, 0);
         }
@@ -111,7 +120,7 @@ TEST_F(LossLimitTest, FollowsCubicsCurveBackToTheTopAndEndsAtTheWholeWindow) {
 
 TEST_F(LossLimitTest, AfterATimeoutOnePacketMayLeaveWhateverIsStillInFlight) {
     round(100, 1, Duration::ms(90));
-    limit.grant_one({.now = now, .last_sent = now, .srtt = kPath, .in_flight_pkts = 90});
+    limit.on_timeout({.now = now, .last_sent = now, .srtt = kPath, .in_flight_pkts = 90}, kWindow);
     EXPECT_EQ(allowed(), 91U);
 }
 

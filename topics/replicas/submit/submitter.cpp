@@ -399,7 +399,7 @@ void Submitter::start_messages(std::uint64_t expired_ns) {
 
 void Submitter::start(std::uint64_t end) {
     const PeerIndex peer = source_->peer;
-    const dataplane::topics::Reading reading{.first = committed_ + 1};
+    const dataplane::topics::Reading reading{.first = committed_ + 1, .is_urgent = true};
     source_->has_started = true;
     source_->end = end;
     node_.outbox.send(peer, SubmitterStartFrame{.key = key_,
