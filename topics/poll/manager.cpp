@@ -326,6 +326,9 @@ bool TopicManager::read_more(Time now) {
         const bool is_last_of_feed = count == 0 || item[1].label != item->label || !item[1].is_message();
         if (is_last_of_feed && item->label != 0 && item->label < kOwnLabel) {
             subscribing_.progress.on_handled(now, *item, item->count);
+        } else if (item->kind == Item::Kind::gap && item->label != 0 && item->label < kOwnLabel) [[unlikely]] {
+            // The next message brings the progress past this gap, but does not count it.
+            subscribing_.feeds.at(item->label).progress.on_missed(item->second + 1 - item->number);
         }
     }
     if (!cancelled_.empty()) [[unlikely]] {

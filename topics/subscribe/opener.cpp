@@ -211,10 +211,11 @@ void Opener::close(Feed& feed) {
 void Opener::pause(Feed& feed) {
     channels_.leave_groups(feed);
     if (feed.life.is_offered()) {
-        node_.outbox.send(
-            feed.peer(),
-            CloseFrame{
-                .topic = feed.topic(), .serial = feed.position.serial(), .handled = feed.released(), .is_pause = true});
+        node_.outbox.send(feed.peer(), CloseFrame{.topic = feed.topic(),
+                                                  .serial = feed.position.serial(),
+                                                  .handled = feed.released(),
+                                                  .is_pause = true,
+                                                  .missed = feed.progress.missed()});
     }
     drop(feed);
     feed.continue_at(feed.progress.handled() + 1);

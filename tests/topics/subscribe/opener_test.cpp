@@ -30,5 +30,19 @@ TEST_F(OpenerTest, TakesOnlyTheStartThatAnswersItsOpen) {
     EXPECT_EQ(last_item.number, 9U);
 }
 
+TEST_F(OpenerTest, APauseKeepsTheCountOfMissedMessages) {
+    Feed& feed = started();
+    receive(feed, 4);
+    side.progress.on_handled(now, feed.event(Item::Kind::gap, 1, 3), 1);
+    for (int pauses = 0; pauses != 2; ++pauses) {
+        sent();
+        side.opener.pause(feed);
+        EXPECT_EQ(sent(), Sent{FrameKind::close});
+        EXPECT_EQ(last<CloseFrame>().missed, 3U);
+        side.opener.open(feed);
+        EXPECT_TRUE(side.opener.on_start(kSelf, StartFrame{.serial = feed.position.serial(), .first = 4}));
+    }
+}
+
 }  // namespace
 }  // namespace bowline::topics::test
