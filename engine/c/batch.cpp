@@ -30,6 +30,7 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
             batch.entries.clear();
             batch.payloads.clear();
             batch.details.clear();
+            batch.submission_times.clear();
         }
         return batch;
     }
@@ -133,6 +134,10 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
         entry.flags |= key && entry.send_time_ns != 0 && known.retires_key() ? uint32_t{BOWLINE_BATCH_RETIRES_KEY} : 0;
         entry.submission_number = known.submission_number();
         entry.submitter = entry.submission_number != 0 ? names.number_of(known.submitter()) : 0;
+        if (const auto submitted = entry.submission_number != 0 ? known.submission_time() : std::nullopt) {
+            submission_times.resize(entries.size());
+            submission_times.push_back(bowline::c_abi::unix_ns_of(submitted));
+        }
         entry.topic = names.number_of_topic(topic);
     }
     [[nodiscard]] bool has_entries() const { return handler.on_event == on_event_as_entry; }
@@ -143,6 +148,7 @@ struct bowline_batch {  // NOLINT(readability-identifier-naming): named by the C
     std::vector<bowline_batch_entry> entries;  ///< instead of `items` and `details`
     std::vector<std::byte> payloads;
     std::vector<bowline_batch_detail> details;  ///< until it is taken, only up to the last item that has one
+    std::vector<int64_t> submission_times;      ///< up to the last entry that has one
     bool is_taken = false;
     bowline::c_abi::BatchNames names;
 };
@@ -183,6 +189,7 @@ bowline_status copy_into(bowline_batch& batch, const bowline::detail::Batch* col
         batch.has_entries() ? batch.entries.resize(items_before) : batch.items.resize(items_before);
         batch.payloads.resize(bytes_before);
         batch.details.resize(std::min(batch.details.size(), items_before));
+        batch.submission_times.resize(std::min(batch.submission_times.size(), items_before));
         bowline::detail::put_back_collected(source);
         return bowline::c_abi::fail_no_memory();
     }
@@ -252,10 +259,10 @@ bowline_status bowline_batch_take(bowline_batch* batch, bowline_batch_content* c
             return BOWLINE_OK;
         }));
     }
-    const bowline_status status =
-        bowline::c_abi::fill(*content, {0, batch->has_entries() ? nullptr : batch->items.data(), batch->count(),
-                                        batch->payloads.data(), batch->payloads.size(), batch->details.data(),
-                                        batch->details.size(), batch->entries.data(), sizeof(bowline_batch_entry)});
+    const bowline_status status = bowline::c_abi::fill(
+        *content, {0, batch->has_entries() ? nullptr : batch->items.data(), batch->count(), batch->payloads.data(),
+                   batch->payloads.size(), batch->details.data(), batch->details.size(), batch->entries.data(),
+                   sizeof(bowline_batch_entry), batch->submission_times.data(), batch->submission_times.size()});
     batch->is_taken = status == BOWLINE_OK;
     return status;
 }

@@ -286,6 +286,7 @@ bowline_status bowline_message_hold(const bowline_message* message, bowline_held
                                          current.retires_key(),
                                          std::string(current.submitter()),
                                          current.submission_number(),
+                                         current.submission_time(),
                                          bowline::c_abi::current_subscription(poller)};
         ++poller.held;
         return BOWLINE_OK;

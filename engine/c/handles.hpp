@@ -112,6 +112,7 @@ struct bowline_held_message {
     bool retires_key;
     std::string submitter;
     std::uint64_t submission_number;
+    std::optional<std::chrono::system_clock::time_point> submission_time;
     std::uint64_t subscription;
 };
 

@@ -92,6 +92,7 @@ bowline_status check_entry_size(const bowline_journal_entry* entry) {
 
 bowline_status fill_journal_entry(bowline_journal_entry& entry, const bowline::JournalEntry& found) {
     const std::string_view submitter = found.send_time ? found.submitter() : std::string_view();
+    const auto submitted = submitter.empty() ? std::nullopt : found.submission_time();
     return bowline::c_abi::fill(entry, {.size = 0,
                                         .kind = static_cast<uint32_t>(found.kind),
                                         .cause = static_cast<uint32_t>(found.cause),
@@ -111,7 +112,9 @@ bowline_status fill_journal_entry(bowline_journal_entry& entry, const bowline::J
                                         .submitter = submitter.data(),
                                         .submitter_length = submitter.size(),
                                         .submission_number = submitter.empty() ? 0 : found.submission_number(),
-                                        .retires_key = found.send_time && found.retires_key() ? 1U : 0U});
+                                        .retires_key = found.send_time && found.retires_key() ? 1U : 0U,
+                                        .submission_time_ns = submitted ? ns_since_1970(*submitted) : 0,
+                                        .has_submission_time = submitted ? 1U : 0U});
 }
 
 template <typename Read>

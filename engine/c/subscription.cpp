@@ -337,6 +337,11 @@ uint64_t bowline_message_submitter(const bowline_message* message, char* name) {
     return current == nullptr ? 0 : current->submission_number();
 }
 
+int bowline_message_submission_time(const bowline_message* message, int64_t* time_ns) {
+    const bowline::Message* const current = message_in_handler(message);
+    return store_time(current == nullptr ? std::nullopt : current->submission_time(), time_ns);
+}
+
 int bowline_message_arrival_time(const bowline_message* message, int64_t* time_ns) {
     const bowline::Message* const current = message_in_handler(message);
     return store_time(current == nullptr ? std::nullopt : current->arrival_time(), time_ns);
@@ -379,6 +384,10 @@ int bowline_held_message_send_time(const bowline_held_message* held, int64_t* ti
 uint64_t bowline_held_message_submitter(const bowline_held_message* held, char* name) {
     store_name(held == nullptr ? "" : std::string_view(held->submitter), name);
     return held == nullptr ? 0 : held->submission_number;
+}
+
+int bowline_held_message_submission_time(const bowline_held_message* held, int64_t* time_ns) {
+    return store_time(held == nullptr ? std::nullopt : held->submission_time, time_ns);
 }
 
 int bowline_held_message_arrival_time(const bowline_held_message* held, int64_t* time_ns) {

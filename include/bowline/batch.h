@@ -102,6 +102,9 @@ typedef struct bowline_batch_content {
     size_t detail_count;                 /**< the number of details: equal to `count`, or 0 if no item has any */
     const bowline_batch_entry* entries;  /**< the items, in order, if the batch collects entries */
     size_t entry_size;                   /**< the library's sizeof(bowline_batch_entry) */
+    /** For each of the first entries, the time from bowline_message_submission_time(), or 0. The others have none. */
+    const int64_t* submission_times_ns;
+    size_t submission_time_count; /**< the number of those times, which is at most `count` */
 } bowline_batch_content;
 
 /** Creates an empty batch. The caller must destroy it. */

@@ -130,9 +130,11 @@ typedef struct bowline_journal_entry {
     uint32_t log_index;     /**< the journal log's place in bowline_merged_reader_logs(); otherwise 0 */
     /** In a replicated topic, the name of who has submitted the message, without a NUL. Valid as long as `data`. */
     const char* submitter;
-    size_t submitter_length;    /**< the size of that name; 0 if there is no submitter */
-    uint64_t submission_number; /**< the number that the submitter has given the message, or 0 */
-    uint64_t retires_key;       /**< 1 or 0, as from bowline_message_retires_key() */
+    size_t submitter_length;      /**< the size of that name; 0 if there is no submitter */
+    uint64_t submission_number;   /**< the number that the submitter has given the message, or 0 */
+    uint64_t retires_key;         /**< 1 or 0, as from bowline_message_retires_key() */
+    int64_t submission_time_ns;   /**< as from bowline_message_submission_time() */
+    uint64_t has_submission_time; /**< 1 if the message has that time */
 } bowline_journal_entry;
 
 /** The bits in the `flags` of a batch. */

@@ -514,6 +514,11 @@ int bowline_message_send_time(const bowline_message* message, int64_t* time_ns);
  * unless NULL, must have room for 64 bytes, and receives the submitter's name or an empty string.
  */
 uint64_t bowline_message_submitter(const bowline_message* message, char* name);
+/**
+ * Like bowline_message_send_time(), for the time at which the submitter has sent the message, by its own clock. Only a
+ * submitter with `timestamps` or `expire_after_ns` gives it, and a service gives none.
+ */
+int bowline_message_submission_time(const bowline_message* message, int64_t* time_ns);
 
 /**
  * Returns the name of the topic that the event is about, or NULL if there is none. The name is valid for the engine's
@@ -526,7 +531,7 @@ const char* bowline_event_topic(const bowline_event* event);
  */
 void bowline_event_discard(const bowline_event* event);
 
-/** Like bowline_message_topic(). Any thread may call this function and the next six while the message is retained. */
+/** Like bowline_message_topic(). Any thread may call this function and the next ones while the message is retained. */
 const char* bowline_held_message_topic(const bowline_held_message* held);
 /** Like bowline_message_subscription(), as of the time at which the message was retained. */
 uint64_t bowline_held_message_subscription(const bowline_held_message* held);
@@ -542,6 +547,8 @@ int bowline_held_message_retires_key(const bowline_held_message* held);
 int bowline_held_message_send_time(const bowline_held_message* held, int64_t* time_ns);
 /** Like bowline_message_submitter(). */
 uint64_t bowline_held_message_submitter(const bowline_held_message* held, char* name);
+/** Like bowline_message_submission_time(). */
+int bowline_held_message_submission_time(const bowline_held_message* held, int64_t* time_ns);
 
 #ifdef __cplusplus
 }

@@ -91,7 +91,8 @@ class Message(NamedTuple):
         return None
 
 
-_DETAILS = "is_initial_value", "retires_key", "send_time_ns", "arrival_time_ns", "submitter", "submission_number"
+_DETAILS = ("is_initial_value", "retires_key", "send_time_ns", "arrival_time_ns", "submitter", "submission_number",
+            "submission_time_ns")
 
 
 class _Detailed:
@@ -197,6 +198,7 @@ class TopicMessage(_Detailed, _OfTopic, Message):  # type: ignore[misc]
     retires_key = False  # it is the last of its key: see Publisher.retire_key()
     submitter: str | None = None
     submission_number: int | None = None
+    submission_time_ns: int | None = None  # by the submitter's clock, if it has `timestamps` or `expire_after`
 
     def __new__(cls, peer: Peer, number: int, data: bytes, topic: str = "", epoch: int = 0,
                 key: int | None = None) -> TopicMessage:

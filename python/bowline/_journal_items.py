@@ -36,6 +36,7 @@ class _TimeOfStamped(int):
     send_time_ns: int
     submitter: str | None = None
     submission_number: int | None = None
+    submission_time_ns: int | None = None
     retires_key = False
 
 
@@ -72,6 +73,11 @@ class JournalMessage(NamedTuple):
     def submission_number(self) -> int | None:
         """The number that its submitter has given it."""
         return getattr(self.time_ns, "submission_number", None)
+
+    @property
+    def submission_time_ns(self) -> int | None:
+        """When its submitter has sent it, if that has `timestamps` or `expire_after`."""
+        return getattr(self.time_ns, "submission_time_ns", None)
 
     @property
     def retires_key(self) -> bool:
@@ -138,7 +144,7 @@ class EntryStruct(ctypes.Structure):
                 ("file", c_char_p), ("key", c_uint64), ("has_key", c_uint32), ("reserved", c_uint32),
                 ("send_time_ns", c_int64), ("has_send_time", c_uint32), ("log_index", c_uint32),
                 ("submitter", c_void_p), ("submitter_length", c_size_t), ("submission_number", c_uint64),
-                ("retires_key", c_uint64)]
+                ("retires_key", c_uint64), ("submission_time_ns", c_int64), ("has_submission_time", c_uint64)]
 
     def __init__(self) -> None:
         super().__init__(ctypes.sizeof(EntryStruct))
@@ -157,6 +163,8 @@ class EntryStruct(ctypes.Structure):
         if self.submitter_length:
             time_ns.submitter = ctypes.string_at(self.submitter, self.submitter_length).decode(errors="replace")
             time_ns.submission_number = self.submission_number
+        if self.has_submission_time:
+            time_ns.submission_time_ns = self.submission_time_ns
         return time_ns
 
     def message(self) -> JournalMessage:

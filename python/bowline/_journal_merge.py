@@ -40,6 +40,11 @@ class MergedMessage(NamedTuple):
         return getattr(self.time_ns, "submission_number", None)
 
     @property
+    def submission_time_ns(self) -> int | None:
+        """When its submitter has sent it, if that has `timestamps` or `expire_after`."""
+        return getattr(self.time_ns, "submission_time_ns", None)
+
+    @property
     def retires_key(self) -> bool:
         """Whether it is the last of its key: see Publisher.retire_key()."""
         return getattr(self.time_ns, "retires_key", False)

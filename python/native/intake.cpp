@@ -91,6 +91,7 @@ void Intake::move_item(const bowline_batch_entry& entry, bool takes_replies) {
     }
     if (entry.submitter != 0) {
         record.submitter = name_of(entry.submitter).text;
+        record.submission_time_ns = moved_ < content_.submission_time_count ? content_.submission_times_ns[moved_] : 0;
     }
     if (entry.topic != 0) {
         Name& topic = name_of(entry.topic);

@@ -29,7 +29,7 @@ ItemMaker::ItemMaker(PyObject* classes)
       names_{interned("topic"),        interned("epoch"),           interned("key"),
              interned("send_time_ns"), interned("arrival_time_ns"), interned("is_initial_value"),
              interned("retires_key"),  interned("submitter"),       interned("submission_number"),
-             interned("is_first"),     interned("remaining")},
+             interned("is_first"),     interned("remaining"),       interned("submission_time_ns")},
       kinds_(attribute(classes, "KINDS")),
       downs_(attribute(classes, "DOWNS")),
       new_tuple_(reinterpret_cast<newfunc>(PyType_GetSlot(&PyTuple_Type, Py_tp_new))) {}
@@ -81,6 +81,9 @@ Ref ItemMaker::make_published(const Record& record, const Ref& peer) const {
     if (record.submitter) {
         set(message, names_.submitter, record.submitter);
         set(message, names_.submission_number, number(entry.submission_number));
+        if (record.submission_time_ns != 0) {
+            set(message, names_.submission_time_ns, signed_number(record.submission_time_ns));
+        }
     }
     return message;
 }

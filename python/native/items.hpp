@@ -21,7 +21,7 @@ private:
     };
     struct Names {
         Ref topic, epoch, key, send_time_ns, arrival_time_ns, is_initial_value, retires_key, submitter,
-            submission_number, is_first, remaining;
+            submission_number, is_first, remaining, submission_time_ns;
     };
 
     [[nodiscard]] Ref make_unicast(const Record& record, const Ref& peer, bool finds_requests) const;

@@ -24,6 +24,7 @@ struct Record {
     Ref data;              ///< of a message
     Ref topic;
     Ref submitter;
+    std::int64_t submission_time_ns = 0;
 
     [[nodiscard]] bool is_message() const { return entry.kind == BOWLINE_BATCH_MESSAGE; }
     [[nodiscard]] bool has(bowline_batch_flag flag) const {

@@ -117,6 +117,8 @@ pub struct JournalMessage<'a> {
     pub submission: Option<Submission>,
     /// Whether it is the last message of its key.
     pub retires_key: bool,
+    /// When its submitter has sent it. See [`Message::submission_time`](crate::Message::submission_time).
+    pub submission_time: Option<SystemTime>,
 }
 
 /// What a reader finds. It borrows from the reader until the next call.
@@ -214,6 +216,7 @@ unsafe fn read_entry<'a>(
             send_time: (raw.has_send_time != 0).then(|| system_time(raw.send_time_ns)),
             submission: Submission::named(submitter, raw.submission_number),
             retires_key: raw.retires_key != 0,
+            submission_time: (raw.has_submission_time != 0).then(|| system_time(raw.submission_time_ns)),
         }),
         2 => Entry::Gap { numbers: raw.number..=raw.last, cause: GapCause::from_raw(raw.cause), file },
         3 => Entry::Rewound { numbers: raw.number..=raw.last },

@@ -58,7 +58,7 @@ fn optional<T: Default>(call: impl FnOnce(*mut T) -> i32) -> Option<T> {
 macro_rules! properties {
     (
         $subscription:ident, $epoch:ident, $key:ident, $initial:ident, $retires:ident, $sent:ident, $arrived:ident,
-        $submitter:ident
+        $submitter:ident, $submitted:ident
     ) => {
         /// The subscription that the message belongs to. If several match its topic, that is the earliest one.
         #[inline]
@@ -115,6 +115,12 @@ macro_rules! properties {
             let number = unsafe { sys::$submitter(self.raw, name.as_mut_ptr().cast()) };
             (number != 0).then_some(Submission { name, number })
         }
+
+        /// When the submitter has sent the message, by its own clock, if it has `timestamps` or `expire_after`.
+        pub fn submission_time(&self) -> Option<SystemTime> {
+            // SAFETY: the message is valid.
+            optional(|out| unsafe { sys::$submitted(self.raw, out) }).map(system_time)
+        }
     };
 }
 
@@ -153,7 +159,8 @@ impl<'a> Message<'a> {
         bowline_message_retires_key,
         bowline_message_send_time,
         bowline_message_arrival_time,
-        bowline_message_submitter
+        bowline_message_submitter,
+        bowline_message_submission_time
     );
 
     /// Retains the message after the handler. Up to `held_max` messages can be retained.
@@ -212,7 +219,8 @@ impl HeldMessage {
         bowline_held_message_retires_key,
         bowline_held_message_send_time,
         bowline_held_message_arrival_time,
-        bowline_held_message_submitter
+        bowline_held_message_submitter,
+        bowline_held_message_submission_time
     );
 }
 

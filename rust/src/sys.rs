@@ -221,6 +221,8 @@ pub struct bowline_journal_entry {
     pub submitter_length: usize,
     pub submission_number: u64,
     pub retires_key: u64,
+    pub submission_time_ns: i64,
+    pub has_submission_time: u64,
 }
 
 #[repr(C)]
@@ -613,6 +615,7 @@ extern "C" {
     pub fn bowline_message_retires_key(message: *const bowline_message) -> c_int;
     pub fn bowline_message_send_time(message: *const bowline_message, time_ns: *mut i64) -> c_int;
     pub fn bowline_message_submitter(message: *const bowline_message, name: *mut c_char) -> u64;
+    pub fn bowline_message_submission_time(message: *const bowline_message, time_ns: *mut i64) -> c_int;
     pub fn bowline_event_topic(event: *const bowline_event) -> *const c_char;
     pub fn bowline_held_message_topic(held: *const bowline_held_message) -> *const c_char;
     pub fn bowline_held_message_subscription(held: *const bowline_held_message) -> u64;
@@ -622,6 +625,7 @@ extern "C" {
     pub fn bowline_held_message_retires_key(held: *const bowline_held_message) -> c_int;
     pub fn bowline_held_message_send_time(held: *const bowline_held_message, time_ns: *mut i64) -> c_int;
     pub fn bowline_held_message_submitter(held: *const bowline_held_message, name: *mut c_char) -> u64;
+    pub fn bowline_held_message_submission_time(held: *const bowline_held_message, time_ns: *mut i64) -> c_int;
     pub fn bowline_journal_state_name(state: u32) -> *const c_char;
     pub fn bowline_journal_list(
         folder: *const c_char,

@@ -141,6 +141,36 @@ fn a_journal_keeps_that_its_capture_was_incomplete() {
 }
 
 #[test]
+fn a_submitter_gives_its_time() {
+    let folder = Folder::new();
+    let start = |name| {
+        let journal = folder.0.join(name);
+        folder.start(name, &[("replicas", "t=r1,r2"), ("journal", journal.to_str().unwrap())])
+    };
+    let (began, r1, r2) = (SystemTime::now(), start("r1"), start("r2"));
+    let topic = r2.publish_with("t", &PublishOptions::new().submit(true).timestamps(true)).unwrap();
+    let _subscription = r1.subscribe("t").unwrap();
+    until(|| r1.poll(|_| {}).is_ok() && r2.poll(|_| {}).is_ok() && topic.send("buy").is_ok());
+    let mut times = None;
+    until(|| {
+        r2.poll(|_| {}).unwrap();
+        r1.poll(|item| {
+            if let Item::Message(it) = item {
+                assert_eq!(it.hold().unwrap().submission_time(), it.submission_time());
+                times = it.submission_time().zip(it.send_time());
+            }
+        })
+        .unwrap();
+        times.is_some()
+    });
+    let (submitted, ordered) = times.unwrap();
+    assert!(began < submitted && submitted < ordered);
+    drop((r1, r2));
+    let mut reader = JournalReader::open(folder.0.join("r1"), "t", None).unwrap();
+    assert!(matches!(reader.read(), Ok(Some(Entry::Message(it))) if it.submission_time == Some(submitted)));
+}
+
+#[test]
 fn keys_come_and_go() {
     let folder = Folder::new();
     let engine = folder.start("a", &[]);

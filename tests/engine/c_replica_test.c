@@ -21,6 +21,7 @@
 static char folder[] = "/tmp/bowline-c-replica-XXXXXX";
 static bowline_engine* engines[2];
 static bowline_held_message* held;
+static int64_t submitted_ns;
 static bowline_event events[BOWLINE_EVENT_SNAPSHOT_DISCARDED + 1]; /* the latest of each kind */
 
 static void on_message(void* context, const bowline_message* message) {
@@ -28,6 +29,7 @@ static void on_message(void* context, const bowline_message* message) {
     (void)context;
     CHECK(bowline_message_submitter(message, submitter) == 1 && strcmp(submitter, "r2") == 0);
     CHECK(message->number == 1 && message->length == 3 && memcmp(message->data, "buy", 3) == 0);
+    CHECK(bowline_message_submission_time(message, &submitted_ns) == 1);
     CHECK_OK(bowline_message_hold(message, &held));
 }
 
@@ -86,7 +88,7 @@ static int remove_entry(const char* path, const struct stat* status, int kind, s
 }
 
 int main(void) {
-    const bowline_publish_options options = {.size = sizeof options, .submit = 1};
+    const bowline_publish_options options = {.size = sizeof options, .timestamps = 1, .submit = 1};
     const bowline_subscribe_options from_first = {.size = sizeof from_first, .from = BOWLINE_FROM_FIRST};
     const time_t began = time(NULL);
     bowline_submitter_status status = {.size = sizeof status};
@@ -111,6 +113,10 @@ int main(void) {
     CHECK(status.first == 1 && status.leader != NULL && strcmp(status.leader, "r1") == 0);
     CHECK(status.size == sizeof status && status.is_first_uncertain == 0);
     CHECK(bowline_held_message_submitter(held, submitter) == 1 && strcmp(submitter, "r2") == 0);
+    int64_t time_ns = 0;
+    CHECK(bowline_held_message_submission_time(held, &time_ns) == 1 && time_ns == submitted_ns);
+    CHECK(bowline_held_message_send_time(held, &time_ns) == 1 && time_ns > submitted_ns);
+    CHECK(submitted_ns / 1000000000 >= began);
     const bowline_topic_position position = {NULL, "orders", bowline_held_message_epoch(held), 2};
     bowline_held_message_release(held);
 

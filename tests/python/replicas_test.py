@@ -7,6 +7,7 @@ import pathlib
 import signal
 import struct
 import subprocess
+import time
 import unittest
 
 import bowline
@@ -187,6 +188,23 @@ class Replicas(Case):
             self.assertEqual([(it.number, it.data, it.submitter, it.submission_number, it.key) for it in got],
                              [(n, b"%d" % n, "gateway", n, bowline.symbol_key("ACME")) for n in range(1, 41)])
             self.assertTrue(all(it.send_time_ns and it.peer.name == "audit" and it.topic == "orders" for it in got))
+
+    def test_a_submitter_with_timestamps_gives_its_time(self):
+        self.replica("r1"), self.replica("r2")
+        began = time.time_ns()
+        for timestamps in False, True:
+            with self.node("gateway") as engine:
+                orders = engine.publish("orders", submit=True, timestamps=timestamps)
+                orders.send(b"buy", timeout=PATIENCE)
+                orders.wait_for_commit(timeout=PATIENCE)
+        with self.node("audit") as engine:
+            engine.subscribe("orders", start="first")
+            plain, timed = messages_in(poll_until(engine, lambda items: len(messages_in(items)) == 2))
+        self.assertIsNone(plain.submission_time_ns)
+        self.assertTrue(began < timed.submission_time_ns < timed.send_time_ns)
+        for kind in bowline.JournalReader, bowline.MergedJournalReader:
+            with kind(self.replica_keys("r1")["journal"], "orders") as reader:
+                self.assertEqual([it.submission_time_ns for it in reader], [None, timed.submission_time_ns])
 
     def test_a_submitter_that_may_be_forgotten_is_told_so(self):
         def first_number_of(name):

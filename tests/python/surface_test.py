@@ -55,6 +55,7 @@ TWINS = {
     "TopicMessage.retires_key": "message_retires_key held_message_retires_key",
     "TopicMessage.send_time_ns": "message_send_time held_message_send_time",
     "TopicMessage.submitter": "message_submitter held_message_submitter",
+    "TopicMessage.submission_time_ns": "message_submission_time held_message_submission_time",
     "Message.arrival_time_ns": "message_arrival_time held_message_arrival_time",
     "TopicEvent.topic": "event_topic",
     "Publisher.__repr__": "publisher_name",  # and the attribute `name`

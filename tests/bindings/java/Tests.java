@@ -30,6 +30,7 @@ import bowline.Handler;
 import bowline.JournalEntry;
 import bowline.JournalLog;
 import bowline.JournalReader;
+import bowline.ListedTopic;
 import bowline.MergedJournalReader;
 import bowline.Message;
 import bowline.Outlet;
@@ -635,6 +636,49 @@ final class Tests {
         subscription.markStored(subscription.positions());
         Node.until(() -> topic.subscribers().get(0).handled() == 2, a, b);
         stopA();
+    }
+
+    void testThePublisherKnowsWhatASubscriberHasMissed() {
+        final Publisher topic = b.engine.publish("lossy", new PublishOptions().historyBytes(1 << 16));
+        for (int left = 1000; left != 0; --left) {
+            topic.send(new byte[1000]);
+        }
+        a.engine.subscribe("lossy",
+            new SubscribeOptions().positions(List.of(new TopicPosition("b", "lossy", topic.epoch(), 1))));
+        Node.until(() -> topic.subscribers().stream().anyMatch(it -> it.handled() == 1000), a, b);
+        final long missed = a.events(EventKind.TOPIC_GAP).get(0).last();
+        final SubscriberStatus status = topic.subscribers().get(0);
+        expect(topic.missedBy(status.peer()), missed);
+        expect(status, new SubscriberStatus(status.peer(), 1000, true, false, status.sharesLog()));
+        a.engine.requestTopicList("lossy");
+        Node.until(() -> a.engine.missedBy("b", "lossy", "a") == missed, a, b);
+        expect(List.of(a.engine.missedBy("a", "lossy", "a"), a.engine.missedBy("b", "other", "a"),
+            a.engine.missedBy("b", "lossy", "b")), List.of(0L, 0L, 0L));
+        // Record patterns name every component.
+        expect(List.of(SubscriberStatus.class.getRecordComponents().length,
+            ListedTopic.Subscriber.class.getRecordComponents().length), List.of(5, 7));
+    }
+
+    void testASubmitterGivesItsTime() {
+        final Path home = newFolder();
+        final long began = System.currentTimeMillis() * 1_000_000;
+        final List<Long> times = new ArrayList<>();
+        try (Node r1 = new Node(config(home, "r1").set("replicas", "t=r1,r2").set("journal", home + "/r1"));
+             Node r2 = new Node(config(home, "r2").set("replicas", "t=r1,r2").set("journal", home + "/r2"))) {
+            final Publisher topic = r2.engine.publish("t", new PublishOptions().submit(true).timestamps(true));
+            Node.until(() -> r2.has(EventKind.SUBMITTER_READY), r1, r2);
+            topic.send(new byte[1]);
+            Node.until(() -> topic.submitterStatus().committed() == 1, r1, r2);
+            r2.engine.subscribe("t", new SubscribeOptions().fromFirst());
+            Node.until(() -> {
+                r2.engine.poll(it -> times.addAll(List.of(it.submissionTimeNanos(), it.sendTimeNanos())));
+                return !times.isEmpty();
+            }, r1);
+        }
+        expect(began <= times.get(0) && times.get(0) < times.get(1), true);
+        try (JournalReader reader = JournalReader.open(home.resolve("r1"), "t")) {
+            expect(reader.next().submissionTimeNanos(), times.get(0));
+        }
     }
 
     void testARetiredKeyMakesRoom() {

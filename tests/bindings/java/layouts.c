@@ -32,12 +32,17 @@ int main(void) {
     STORED("FILE", file), STORED("KEY", key), STORED("HAS_KEY", has_key), STORED("SEND_TIME", send_time_ns);
     STORED("LOG_INDEX", log_index), STORED("SUBMITTER", submitter), STORED("SUBMITTER_LENGTH", submitter_length);
     STORED("SUBMISSION_NUMBER", submission_number), STORED("RETIRES_KEY", retires_key);
+    STORED("SUBMISSION_TIME", submission_time_ns);
     SAVED("POSITION", position), SAVED("LENGTH", length);
     say("Dispatcher", "ITEM_BYTES", sizeof(bowline_item)), say("Dispatcher", "CONTENT", offsetof(bowline_item, as));
     say("Peer", "HANDLED", offsetof(bowline_peer_status, handled));
     say("Publisher", "SYNCED", offsetof(bowline_publisher_status, synced));
     say("Publisher", "COMMITTED", offsetof(bowline_submitter_status, committed));
     say("Reply$Outcome", "UNDELIVERED", BOWLINE_REQUEST_UNDELIVERED);
+    say("SubscriberStatus", "MISSED", offsetof(bowline_subscriber_status, missed));
+    say("ListedNode", "TOPICS", offsetof(bowline_listed_node, topics));
+    say("ListedNode", "SUBSCRIBERS", offsetof(bowline_listed_topic, subscribers));
+    say("ListedNode", "MISSED", offsetof(bowline_listed_subscriber, missed));
     say("ListedNode$State", "INVALID", BOWLINE_LISTED_STATE_INVALID);
     say("ListedTopic$Journal", "FAILED", BOWLINE_LISTED_JOURNAL_FAILED);
     say("ListedTopic$Role", "LEADER", BOWLINE_LISTED_ROLE_LEADER);

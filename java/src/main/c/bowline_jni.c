@@ -432,6 +432,7 @@ METHOD(messageIsInitialValue, jlong message) RETURN(bowline_message_is_initial_v
 METHOD(messageRetiresKey, jlong message) RETURN(bowline_message_retires_key(P(message)))
 METHOD(messageSendTime, jlong message, jlong time) RETURN(bowline_message_send_time(P(message), P(time)))
 METHOD(messageArrivalTime, jlong message, jlong time) RETURN(bowline_message_arrival_time(P(message), P(time)))
+METHOD(messageSubmissionTime, jlong message, jlong time) RETURN(bowline_message_submission_time(P(message), P(time)))
 METHOD(messageSubmitter, jlong message, jlong name) RETURN(bowline_message_submitter(P(message), P(name)))
 METHOD(eventTopic, jlong event) RETURN(bowline_event_topic(P(event)))
 METHOD(eventDiscard, jlong event) VOID(bowline_event_discard(P(event)))

@@ -384,6 +384,17 @@ public final class Engine implements AutoCloseable {
         return Struct.list(each -> Native.engineTopicList(handle, each), ListedNode::read);
     }
 
+    /**
+     * Returns how many messages a subscriber in {@link #topicList()} has missed in gaps, or 0 if it is not listed. The
+     * arguments are the names of the {@link ListedNode}, of its topic and of that topic's subscriber.
+     */
+    public long missedBy(String node, String topic, String subscriber) {
+        owner.check();
+        final List<Long> counts = Struct.list(each -> Native.engineTopicList(handle, each),
+            at -> ListedNode.readMissed(at, node, topic, subscriber));
+        return counts.stream().mapToLong(Long::longValue).sum();
+    }
+
     /** Ends a request, and calls its callback now. Returns false if it has ended already. The peer is not told. */
     public boolean cancelRequest(long id) {
         enter();

@@ -3,7 +3,7 @@ package bowline;
 /** What a journal reader has found. It is valid until the next call on that reader. Only a message has bytes. */
 public final class JournalEntry extends Payload {
     // The size of a bowline_journal_entry, and the offsets of its fields.
-    static final int STRUCT_BYTES = 136;
+    static final int STRUCT_BYTES = 152;
     private static final int KIND = 8;
     private static final int CAUSE = 12;
     private static final int NUMBER = 16;
@@ -21,6 +21,7 @@ public final class JournalEntry extends Payload {
     private static final int SUBMITTER_LENGTH = 112;
     private static final int SUBMISSION_NUMBER = 120;
     private static final int RETIRES_KEY = 128;
+    private static final int SUBMISSION_TIME = 136;
     private static final Kind[] KINDS = Kind.values();
     private static final Cause[] CAUSES = Cause.values();
 
@@ -149,6 +150,11 @@ public final class JournalEntry extends Payload {
     /** Returns the number that the submitter has given the message, or 0. */
     public long submissionNumber() {
         return fields().getLong(SUBMISSION_NUMBER);
+    }
+
+    /** Returns when the submitter has sent the message, as {@link Message#submissionTimeNanos} does. */
+    public long submissionTimeNanos() {
+        return fields().getLong(SUBMISSION_TIME);
     }
 
     /** Returns why the messages of a gap cannot be read. */

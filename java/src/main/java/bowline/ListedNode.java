@@ -1,6 +1,7 @@
 package bowline;
 
 import java.util.List;
+import java.util.function.Function;
 
 /**
  * What one node has answered to {@link Engine#requestTopicList(String)}.
@@ -11,6 +12,11 @@ import java.util.List;
  * @param state how far it has answered
  */
 public record ListedNode(String name, long incarnation, List<ListedTopic> topics, State state) {
+    // Offsets in a bowline_listed_node, a bowline_listed_topic and a bowline_listed_subscriber.
+    private static final int TOPICS = 24;
+    private static final int SUBSCRIBERS = 64;
+    private static final int MISSED = 48;
+
     /** How far a node has answered. */
     public enum State {
         /** Its list is complete. */
@@ -31,5 +37,17 @@ public record ListedNode(String name, long incarnation, List<ListedTopic> topics
         final Struct in = Struct.sized(address);
         return new ListedNode(in.nextText(), in.nextLong(), in.nextList(ListedTopic::read),
             Struct.constant(State.values(), in.nextInt()));
+    }
+
+    /** A released record cannot get another component, so {@link Engine#missedBy} looks this field up. */
+    static long readMissed(long address, String node, String topic, String subscriber) {
+        return sumIfNamed(address, node, TOPICS, atTopic -> sumIfNamed(atTopic, topic, SUBSCRIBERS,
+            at -> Struct.sized(at).nextText().equals(subscriber) ? Memory.getLong(at + MISSED) : 0L));
+    }
+
+    /** The struct begins with its name, and has a list at that offset. */
+    private static long sumIfNamed(long address, String name, int list, Function<Long, Long> read) {
+        return Struct.sized(address).nextText().equals(name)
+            ? new Struct(address + list).nextList(read).stream().mapToLong(Long::longValue).sum() : 0;
     }
 }

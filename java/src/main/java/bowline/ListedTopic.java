@@ -28,20 +28,13 @@ public record ListedTopic(String name, long epoch, long oldest, long sent, long 
      * @param holds whether it applies back-pressure instead of missing messages
      * @param blocks whether the publisher is waiting for it now
      * @param replays whether it is being served from the journal
-     * @param missed how many messages it has missed in gaps since it began to read the topic
      */
     public record Subscriber(String name, long handled, long lag, boolean up, boolean holds, boolean blocks,
-                             boolean replays, long missed) {
-        /** One that has missed nothing. */
-        public Subscriber(String name, long handled, long lag, boolean up, boolean holds, boolean blocks,
-                          boolean replays) {
-            this(name, handled, lag, up, holds, blocks, replays, 0);
-        }
-
+                             boolean replays) {
         static Subscriber read(long address) {
             final Struct in = Struct.sized(address);
             return new Subscriber(in.nextText(), in.nextLong(), in.nextLong(), in.nextFlag(), in.nextFlag(),
-                in.nextFlag(), in.nextFlag(), in.nextLong());
+                in.nextFlag(), in.nextFlag());
         }
     }
 

@@ -140,4 +140,12 @@ public final class Message extends Payload {
     public long submissionNumber() {
         return Native.messageSubmitter(handle(), 0);
     }
+
+    /**
+     * Returns when the submitter has sent the message, by its own clock and in nanoseconds since 1970. It is 0 unless
+     * the submitter has timestamps or an expiry.
+     */
+    public long submissionTimeNanos() {
+        return fetch(Native::messageSubmissionTime);
+    }
 }

@@ -96,6 +96,7 @@ final class Native {
     static native long messageIsInitialValue(long message);
     static native long messageRetiresKey(long message);
     static native long messageSendTime(long message, long time);
+    static native long messageSubmissionTime(long message, long time);
     static native long messageArrivalTime(long message, long time);
     static native long messageSubmitter(long message, long name);
     static native long eventTopic(long event);

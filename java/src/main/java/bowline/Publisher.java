@@ -213,6 +213,14 @@ public final class Publisher extends Outlet implements AutoCloseable {
         return Struct.list(each -> Native.publisherSubscribers(handle, each), at -> SubscriberStatus.read(engine, at));
     }
 
+    /** Returns how many messages that subscriber has missed in gaps as of the last poll, or 0 if it is not listed. */
+    public long missedBy(Peer subscriber) {
+        engine.owner.check();
+        final List<Long> counts = Struct.list(each -> Native.publisherSubscribers(handle, each),
+            at -> SubscriberStatus.read(engine, at).peer().equals(subscriber) ? SubscriberStatus.readMissed(at) : 0L);
+        return counts.stream().mapToLong(Long::longValue).sum();
+    }
+
     /**
      * Ends the topic without waiting. Keep polling until {@link EventKind#TOPIC_CLOSED}, or stop the engine. The call
      * does nothing if the topic or the engine has ended already.

@@ -8,22 +8,18 @@ package bowline;
  * @param up whether it responds
  * @param holds whether it applies back-pressure instead of missing messages
  * @param sharesLog whether it reads the topic log directly from this process's memory
- * @param missed how many messages it has missed in gaps since it began to read the topic
  */
-public record SubscriberStatus(Peer peer, long handled, boolean up, boolean holds, boolean sharesLog, long missed) {
-    /** One that has missed nothing. */
-    public SubscriberStatus(Peer peer, long handled, boolean up, boolean holds, boolean sharesLog) {
-        this(peer, handled, up, holds, sharesLog, 0);
-    }
+public record SubscriberStatus(Peer peer, long handled, boolean up, boolean holds, boolean sharesLog) {
+    private static final int MISSED = 40; // its offset in a bowline_subscriber_status
 
     static SubscriberStatus read(Engine engine, long address) {
         final Struct in = Struct.sized(address);
-        final Peer peer = engine.peerAt(in.nextLong());
-        final long handled = in.nextLong();
-        final boolean up = in.nextFlag();
-        final boolean holds = in.nextFlag();
-        final boolean sharesLog = in.nextFlag();
-        in.nextInt(); // reserved
-        return new SubscriberStatus(peer, handled, up, holds, sharesLog, in.nextLong());
+        return new SubscriberStatus(engine.peerAt(in.nextLong()), in.nextLong(), in.nextFlag(), in.nextFlag(),
+            in.nextFlag());
+    }
+
+    /** A released record cannot get another component, so {@link Publisher#missedBy} returns this field. */
+    static long readMissed(long address) {
+        return Memory.getLong(address + MISSED);
     }
 }
