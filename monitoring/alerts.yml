@@ -73,8 +73,14 @@ groups:
   - name: bowline-peers
     rules:
       # A node keeps listing a peer that has left for good, so this rule only looks at peers that were up recently.
+      # One that has shut down cleanly is taken for a command that somebody has run, unless it was up for an hour.
       - alert: BowlinePeerDown
-        expr: bowline_peer_up == 0 and max_over_time(bowline_peer_up[15m]) == 1 unless bowline_peer_stopped == 1
+        expr: |
+          bowline_peer_up == 0 and max_over_time(bowline_peer_up[15m]) == 1
+          unless (
+            bowline_peer_stopped == 1
+            unless (bowline_peer_up offset 1h == 1 and min_over_time(bowline_peer_up[45m] offset 15m) == 1)
+          )
         for: 1m
         labels:
           severity: warning

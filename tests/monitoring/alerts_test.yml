@@ -143,6 +143,26 @@ tests:
               runbook: docs/operate/MONITORING.md#bowlinepeerdown
       - {eval_time: 16m, alertname: BowlinePeerDown, exp_alerts: []}
 
+  - name: three peers shut down cleanly, of which only one has been up for an hour
+    interval: 1m
+    input_series:
+      - {series: 'bowline_peer_up{job="bowline",instance="feed",peer="risk"}', values: 1x69 0x20}
+      - {series: 'bowline_peer_stopped{job="bowline",instance="feed",peer="risk"}', values: 0x69 1x20}
+      - {series: 'bowline_peer_up{job="bowline",instance="feed",peer="ops"}', values: 1x19 0x39 1x9 0x20}
+      - {series: 'bowline_peer_stopped{job="bowline",instance="feed",peer="ops"}', values: 0x19 1x39 0x9 1x20}
+      - {series: 'bowline_peer_up{job="bowline",instance="feed",peer="intern"}', values: _x40 1x29 0x20}
+      - {series: 'bowline_peer_stopped{job="bowline",instance="feed",peer="intern"}', values: _x40 0x29 1x20}
+    alert_rule_test:
+      - {eval_time: 25m, alertname: BowlinePeerDown, exp_alerts: []}
+      - eval_time: 72m
+        alertname: BowlinePeerDown
+        exp_alerts:
+          - exp_labels: {severity: warning, job: bowline, instance: feed, peer: risk}
+            exp_annotations:
+              summary: "feed has lost its peer risk."
+              runbook: docs/operate/MONITORING.md#bowlinepeerdown
+      - {eval_time: 86m, alertname: BowlinePeerDown, exp_alerts: []}
+
   - name: a peer does not read; a full window and a peer that is down are no stall
     interval: 15s
     input_series:
