@@ -695,7 +695,7 @@ std::string configuration_reference() {
         "- A size is a number of bytes, or a number with a unit, such as `64KiB`, `16MiB` or `1GiB`.\n"
         "- The names of settings, fixed words and units can have any letter case: `Mode = \"Inline\"`, `UDP`, `1gib`.\n"
         "  Paths and the names of nodes, topics, host groups and interfaces are case-sensitive.\n"
-        "- A path may begin with `~` or `$HOME`. Any other path that begins with `~` or `$` is an error.\n"
+        "- A path may begin with `~` or `$HOME`. No other variable is expanded.\n"
         "- An unknown setting is an error, and so is a value that has the wrong type or is out of range.\n"
         "  The error names the file, the line and the setting.\n"
         "- The file must be UTF-8, and at most 16 MiB long.\n"

@@ -4,12 +4,14 @@
 #include <array>
 #include <cstddef>
 #include <filesystem>
+#include <optional>
 #include <system_error>
 #include <utility>
 
 #include <unistd.h>
 
 #include "os/home.hpp"
+#include "protocol/printable.hpp"
 
 namespace bowline::engine {
 
@@ -52,11 +54,11 @@ std::string with_home_in(std::string_view setting, std::string_view value) {
     return is_path ? os::with_home(value) : std::string(value);
 }
 
-std::optional<std::string> check_paths(const Config& config) {
-    std::optional<std::string> problem;
-    const auto check = [&problem](std::string_view setting, std::string_view path) {
-        if (const std::optional<std::string> fault = os::fault_of_path(path); fault && !problem) {
-            problem = "key '" + std::string(setting) + "': " + *fault;
+std::vector<std::string> warnings_about_paths(const Config& config) {
+    std::vector<std::string> warnings;
+    const auto check = [&warnings](std::string_view setting, std::string_view path) {
+        if (const std::optional<std::string> warning = os::warning_about_path(path)) {
+            warnings.push_back(protocol::printable("key '" + std::string(setting) + "': " + *warning));
         }
         return std::string(path);
     };
@@ -70,7 +72,7 @@ std::optional<std::string> check_paths(const Config& config) {
             check("capture", capture);
         }
     }
-    return problem;
+    return warnings;
 }
 
 std::string starting_directory() {

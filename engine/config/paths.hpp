@@ -1,8 +1,8 @@
 #pragma once
 
-#include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "bowline/config.hpp"
 
@@ -20,7 +20,7 @@ namespace bowline::engine {
 /// A text setting's value, in which os::with_home() has been applied to each path.
 [[nodiscard]] std::string with_home_in(std::string_view setting, std::string_view value);
 
-/// Refuses a path of a normalized configuration that os::with_home() has not expanded.
-[[nodiscard]] std::optional<std::string> check_paths(const Config& config);
+/// One for each path of a normalized configuration that looks as if it were expanded, and is not.
+[[nodiscard]] std::vector<std::string> warnings_about_paths(const Config& config);
 
 }  // namespace bowline::engine

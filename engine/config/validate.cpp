@@ -12,7 +12,6 @@
 #include "engine/config/keys.hpp"
 #include "engine/config/multicast.hpp"
 #include "engine/config/nodes.hpp"
-#include "engine/config/paths.hpp"
 #include "engine/config/permissions.hpp"
 #include "engine/config/replicas.hpp"
 #include "engine/config/security.hpp"
@@ -123,11 +122,10 @@ Problem check_device_keys(const Config& config) {
 Result<void> Config::validate() const {
     const Config config = engine::normalized(*this);
     // The order matters: a check may rely on those before it.
-    for (const auto check :
-         {engine::check_nodes, engine::check_paths, check_device_behind_address, check_keys, engine::check_addresses,
-          check_device_keys, check_swift, check_workers, engine::check_etcd_keys, engine::check_security_keys,
-          engine::check_multicast_keys, check_times, engine::check_permissions, engine::check_replica_keys,
-          engine::check_ingests}) {
+    for (const auto check : {engine::check_nodes, check_device_behind_address, check_keys, engine::check_addresses,
+                             check_device_keys, check_swift, check_workers, engine::check_etcd_keys,
+                             engine::check_security_keys, engine::check_multicast_keys, check_times,
+                             engine::check_permissions, engine::check_replica_keys, engine::check_ingests}) {
         if (const Problem wrong = check(config)) {
             return Error{Error::Kind::configuration, protocol::printable(*wrong)};
         }

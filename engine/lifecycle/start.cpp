@@ -91,6 +91,9 @@ public:
     }
 
     Result<void> run() {
+        for (const std::string& warning : warnings_about_paths(config_)) {
+            log_(control::LogLevel::warning, warning);
+        }
         const Result<void> acquired = acquire();
         return acquired ? take({&Start::start_threads, &Start::start_replicas, &Start::answer_for_journal,
                                 &Start::ingest, &Start::serve})

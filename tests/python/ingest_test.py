@@ -184,6 +184,9 @@ class Ingest(unittest.TestCase):
                 self.assertEqual([*reader], [])
                 reader.seek(2)
                 self.assertEqual(ends(reader.batches(100)), [False, True])
+            self.command("journal", "cat", folder, "x", "--until", "now", status=1)
+            self.command("journal", "cat", folder, ">", "--until", "now", status=1)
+            self.command("journal", "cat", folder, "x", "--until", "2")
             out, said = self.command("journal", "cat", folder, "x", status=1)
             self.assertEqual(out, b"".join(DATAGRAMS[:4]))
             self.assertIn(b"ingest failed: the capture that was played on 'x' from 'feed' was incomplete", said)
@@ -222,12 +225,12 @@ class Ingest(unittest.TestCase):
         self.assertRaises(bowline.TooLarge, topic.send_with_ingest_events, bytes(topic.message_max), [gap])
         self.assertRaisesRegex(bowline.Error, "timestamps", desk.publish("y").send_with_ingest_events, b"", [gap])
 
-    def test_a_replay_that_submits_fails_because_it_cannot_pass_them_on(self):
+    def test_a_replay_that_submits_warns_that_it_cannot_pass_them_on(self):
         self.play(DATAGRAMS)
         for name in "r1", "r2":
             self.node(name, True, journal=self.folder / name, replicas="x=r1,r2", failover_after="1min")
         words = "pub", "x", "--replay", self.journal, "--speed", "max", "--submit", *self.as_desk()
-        self.assertIn(b"subscribers are not told of 4 of the feed's gaps", self.command(*words, status=1)[1])
+        self.assertIn(b"subscribers are not told of 4 of the feed's gaps", self.command(*words)[1])
 
     def test_a_capture_at_full_speed_waits_for_a_merger(self):
         """The merger waits for its journal, because its topic and its buffer are far smaller than the capture."""

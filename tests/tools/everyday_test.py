@@ -144,6 +144,12 @@ class Parts(Everyday):
         for read in ["sub", "t"], ["journal", "cat", "copy", "t"]:
             self.check_parts(read, *times)
 
+    def test_a_period_includes_its_start_but_not_its_end(self):
+        self.publish_in_three_periods("--timestamps")
+        times = [it["send_time"] for it in parsed(self.out("journal", "cat", "day", "t", "--json-lines"))]
+        for read in ["sub", "t"], ["journal", "cat", "day", "t"], ["journal", "cat", "day", ">"]:
+            self.assertEqual(self.out(*read, "--lines", "--from", times[10], "--until", times[20]), numbers(11, 20))
+
     def test_the_last_messages_and_then_the_new_ones(self):
         self.publish_in_three_periods()
         for read, newest in (["sub", "t"], 30), (["journal", "cat", "day", "t", "--follow"], 31):
@@ -242,6 +248,13 @@ class Losses(Everyday):
         self.await_line(publisher.stderr, "'risk' has left")
         self.ends(publisher, says=f"0 of 1 subscribers have reached the end; 'risk' has missed {missed} messages")
 
+    def test_a_gap_counts_if_messages_follow_it_in_the_same_poll(self):
+        self.serve("t", "--lines", "--history", "64KiB", "--name", "feed", stdin=numbers(1, 100000))
+        oldest, = parsed(self.out("sub", "t", "--json-lines", "--from", "first", "--count", "1"))
+        self.start("sub", "t", "--from", f"feed:t:{oldest['epoch']}:1", "--name", "risk")
+        self.until(lambda: self.subscribers().get("risk", {}).get("handled") == 100000)
+        self.assertEqual(self.subscribers()["risk"]["missed"], oldest["number"] - 1)
+
     def test_a_tool_that_leaves_raises_no_alert_unless_it_is_killed(self):
         (self.folder / "desk.toml").write_text('device = "udp"\n' + "".join(
             f'[[node]]\nname = "{name}"\naddress = "127.0.0.1:{free_port()}"\ncontrol_socket = "./{name}.sock"\n'
@@ -264,6 +277,17 @@ class Losses(Everyday):
 
         self.assertEqual(alerts_around(subprocess.Popen.terminate), set())
         self.assertLessEqual({"BowlinePeerDown", "BowlineSubscriberStopped"}, alerts_around(subprocess.Popen.kill))
+
+    def test_a_subscriber_whose_output_fails_does_not_cancel(self):
+        self.serve("t", "--name", "feed", "-o", "control_socket=./feed.sock", stdin=b"x")
+        for name, output, status in ("failed", "/dev/full", 1), ("done", os.devnull, 0):
+            with open(output, "wb") as file:
+                done = subprocess.run([BOWLINE, "sub", "t", "--from", "first", "--count", "1", "--name", name],
+                                      stdout=file, timeout=PATIENCE)
+            self.assertEqual(done.returncode, status)
+        cancelled = self.until(
+            lambda: json.loads(self.out("ctl", "--socket", "feed.sock", "topics", "--json"))["cancelled"])
+        self.assertEqual(cancelled, ["done"])
 
 
 class Replicated(Everyday):
@@ -347,13 +371,27 @@ class Files(Everyday):
         self.assertEqual({it.name for it in (self.folder / "home").iterdir()},
                          {"a.key", "a.toml", "group", "day", "keys", "a.sock"})
 
-    def test_a_path_that_is_not_expanded_is_refused(self):
-        for setting in ("journal=$DATA/day", "etcd_ca_file=~bob/ca", "device=memif:$RUN/a", "host=~bob/group",
-                        "ingest=topic=t format=none lines=233.1.1.1:5 capture=$DATA/a.pcap"):
-            self.out("sub", "t", "-o", setting, "--name", "a", status=2, says="is not expanded, because only ~ and")
-        self.out("sub", "t", "--position-file=$DATA/place", status=2, says="is not expanded")
-        (self.folder / "~/day").mkdir(parents=True)
-        self.out("sub", "t", "-o", "journal=~/day", status=2, says="exists as './~/day': move it there")
+    def test_a_path_that_is_not_expanded_is_taken_literally_with_a_warning(self):
+        for path in "$DATA/day", "~bob/day":
+            self.out("pub", "t", "x", "--name", "a", "-o", f"journal={path}", says="only ~ and .HOME are expanded")
+            self.assertEqual(self.out("journal", "cat", path, "t"), b"x")
+        self.serve("t", stdin=b"x")
+        self.out("sub", "t", "--from", "first", "--count", "1", "--position-file=$DATA/place", says="is taken as")
+        self.assertTrue((self.folder / "$DATA/place").exists())
+        del os.environ["HOME"]
+        self.out("pub", "u", "x", "--name", "a", "-o", "journal=$HOME/day", says="HOME is not set")
+
+    def test_a_journal_in_a_folder_named_tilde_is_continued(self):
+        (self.folder / "home").mkdir()
+        os.environ["HOME"] = str(self.folder / "home")
+        publish = "pub", "t", "--name", "a", "-o"
+        self.out(*publish, "journal=~/day", "at home")
+        self.out(*publish, "journal=~/night", "at home")
+        self.out(*publish, "journal=./~/day", "1")  # where version 0.6.0 has put it
+        self.out(*publish, "journal=~/day", "2", says="'~/day' is taken as './~/day', because './~' exists")
+        self.out(*publish, "journal=~/night", " again")
+        self.assertEqual([self.out("journal", "cat", it, "t") for it in ("./~/day", "home/day", "home/night")],
+                         [b"12", b"at home", b"at home again"])
 
     def test_a_dash_is_no_file_for_a_key_or_positions(self):
         self.out("key", "new", "-", status=2, says="name one in place of -")
@@ -368,7 +406,7 @@ class Files(Everyday):
                     topic.close()
             self.until(lambda: any(getattr(it, "kind", None) is bowline.EventKind.TOPIC_CLOSED
                                    for it in engine.poll(0.01)))
-        self.assertRegex(self.out("journal", "list", "day").decode(), r"\ndone +a +closed .*\nopen +a +stopped ")
+        self.assertRegex(self.out("journal", "list", "day").decode(), r"\ndone +a +closed .*\nopen +a +closed ")
         self.assertEqual([(it["state"], it["topic_closed"]) for it in bowline_logs(self.folder / "day")],
                          [("closed", True), ("closed", False)])
 

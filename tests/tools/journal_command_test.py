@@ -111,7 +111,7 @@ class JournalCommandTest(unittest.TestCase):
     def test_a_sound_folder(self):
         table = [row.split() for row in self.expect(0, "list").stdout.splitlines()]
         self.assertEqual([row[:6] for row in table[:2]], [["TOPIC", "PUBLISHER", "STATE", "OLDEST", "NEWEST", "SYNCED"],
-                                                          ["orders", "desk", "stopped", "1", str(LAST), str(LAST)]])
+                                                          ["orders", "desk", "closed", "1", str(LAST), str(LAST)]])
         log, _ = json.loads(self.expect(0, "list", "--json").stdout)["logs"]
         self.assertEqual((log["id"], log["path"], log["newest"], [epoch["first"] for epoch in log["epochs"]]),
                          (table[1][-1], str(self.orders), LAST, [1]))

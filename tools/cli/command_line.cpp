@@ -14,6 +14,7 @@
 #include "protocol/letter_case.hpp"
 #include "protocol/printable.hpp"
 #include "tools/cli/integer_option.hpp"
+#include "tools/output/standard_error.hpp"
 
 namespace bowline::tools {
 
@@ -27,7 +28,10 @@ Option Option::type_name(const std::string& name) {
     if (name == "FILE" || name == "DIR" || name == "FOLDER" || name == "PATH") {
         const auto expand = [](std::string& path) {
             path = os::with_home(path);
-            return os::fault_of_path(path).value_or("");
+            if (const std::optional<std::string> warning = os::warning_about_path(path)) {
+                say("warning: {}\n", protocol::printable(*warning));
+            }
+            return std::string();
         };
         option_->transform(CLI::Validator(expand, ""));
     }

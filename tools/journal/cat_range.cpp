@@ -28,7 +28,10 @@ Result<JournalEntry> entry_at(const JournalLog& log, std::chrono::system_clock::
 
 Result<JournalBounds::End> JournalBounds::find_end(const JournalLog& log, const Until& until) {
     if (!until.time) {
-        return End{.next = until.is_now ? log.newest + 1 : until.number != 0 ? until.number + 1 : UINT64_MAX};
+        return End{.next = until.is_now        ? log.newest + 1
+                           : until.number != 0 ? until.number + 1
+                                               : UINT64_MAX,
+                   .is_now = until.is_now};
     }
     const Result<JournalEntry> entry = entry_at(log, *until.time);
     if (!entry) {
@@ -106,7 +109,7 @@ JournalBounds::Place JournalBounds::place(JournalEntry& entry) {
         }
         entry.last = std::min(entry.last, end.next - 1);
         end.is_passed = entry.last == end.next - 1;
-    } else if (end.is_passed) {
+    } else if (end.is_passed && !(end.is_now && entry.kind == JournalEntry::Kind::ingest_failed)) {
         return Place::behind;
     }
     if (skipped_ == 0) {

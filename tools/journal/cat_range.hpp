@@ -43,6 +43,7 @@ private:
     /// In one journal log.
     struct End {
         std::uint64_t next = UINT64_MAX;  ///< the first number that is not wanted
+        bool is_now = false;              ///< so the end of the log is wanted too
         bool is_passed = false;
     };
 

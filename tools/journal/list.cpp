@@ -79,10 +79,8 @@ void print_log_table(const std::vector<JournalLog>& logs) {
         {"TOPIC", "PUBLISHER", "STATE", "OLDEST", "NEWEST", "SYNCED", "FROM", "UNTIL", "SIZE", "EPOCHS", "LOG"});
     for (const JournalLog& log : logs) {
         if (log.state != JournalLog::State::unreadable) {
-            const bool has_stopped = log.state == JournalLog::State::closed && !is_topic_closed(log);
-            table.add({protocol::printable(log.topic), journal_publisher_word(log),
-                       has_stopped ? "stopped" : to_string(log.state), std::to_string(log.oldest),
-                       std::to_string(log.newest), std::to_string(log.synced),
+            table.add({protocol::printable(log.topic), journal_publisher_word(log), to_string(log.state),
+                       std::to_string(log.oldest), std::to_string(log.newest), std::to_string(log.synced),
                        to_the_second(listed_time(log.oldest_time)), to_the_second(listed_time(log.newest_time)),
                        human_bytes(static_cast<double>(log.bytes)), std::to_string(log.epochs.size()),
                        journal_id_text(log.id)});
@@ -117,7 +115,8 @@ void bind_journal_list(Command& command, JournalListOptions& options) {
     command.add_option("DIR", options.folder, "the journal directory").required();
     bind_json(command, options.json);
     command.footer(
-        "STATE is closed if the publisher has closed the topic, and stopped if the writer has only shut down.\n"
+        "STATE is closed if the writer has shut down cleanly. In --json, topic_closed says whether the topic has "
+        "ended.\n"
         "Exits with 1 if a journal log cannot be read at all. To check the messages themselves, use `verify`.");
 }
 

@@ -256,12 +256,11 @@ Result<std::vector<std::uint64_t>> Playback::play(Publication& publication, std:
     }
 }
 
-Result<void> Playback::verdict() const {
-    if (missed_ == 0 && untold_ != 0) {
-        return system_error(fmt::format(
-            "subscribers are not told of {} of the feed's gaps or overlaps, because a replicated topic cannot carry "
-            "them: replay without --submit, or have subscribers check the exchange's numbers",
-            untold_));
+Result<void> Playback::verdict(bool json) const {
+    if (untold_ != 0 && !json) {
+        say("warning: subscribers are not told of {} of the feed's gaps or overlaps, because a replicated topic cannot "
+            "carry them: replay without --submit, or have subscribers check the exchange's numbers\n",
+            untold_);
     }
     return missed_ == 0 ? ingests_.verdict()
                         : system_error(fmt::format("the journal lacks {} messages, which were not replayed", missed_));

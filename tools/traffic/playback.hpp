@@ -48,8 +48,8 @@ public:
     /// `publication` has some of those, from `first_topic` on. Returns the bytes of each. Gaps are told on standard
     /// error, and passed on to the subscribers.
     Result<std::vector<std::uint64_t>> play(Publication& publication, std::size_t first_topic, bool json);
-    /// Fails if there was a gap, if an ingest has failed, or if subscribers were not told of an ingest's gap.
-    [[nodiscard]] Result<void> verdict() const;
+    /// Fails if there was a gap, or if an ingest has failed. Warns if subscribers were not told of an ingest's gap.
+    [[nodiscard]] Result<void> verdict(bool json) const;
 
 private:
     explicit Playback(const PlaybackOptions& options) : options_(&options) {}

@@ -391,7 +391,7 @@ Result<void> play_journal(PubOptions options) {
         }
         first += *count;
     }
-    return playback->verdict();
+    return playback->verdict(options.common.json);
 }
 
 Result<void> run(const PubOptions& options) {

@@ -115,7 +115,9 @@ public:
         // After a failure the positions may be ahead of the output.
         const bool is_ahead = is_batch_open_ || earlier;
         well = feed_.finish(well, is_ahead ? std::vector<TopicPosition>() : range_.clamp(feed_.positions()));
-        if (file_ == nullptr || !is_ahead) {
+        // A subscriber that cancels raises no alert, so one whose output has failed does not.
+        const bool has_failed = output_.error_number() != 0 && output_.error_number() != EPIPE;
+        if (file_ == nullptr ? !has_failed : !is_ahead) {
             feed_.leave();
         }
         return well;
