@@ -28,6 +28,12 @@ static_assert(BOWLINE_DELIVER_SYNCED == static_cast<int>(bowline::Deliver::synce
 
 namespace {
 
+/// Released programs compare the `size` of the public struct with their own, so it cannot grow.
+struct WholeSubscriberStatus {
+    bowline_subscriber_status status;
+    uint64_t missed;
+};
+
 bowline_status read_publish_options(const bowline_publish_options* passed, bowline::PublishOptions& options) {
     bowline_publish_options given = {};
     BOWLINE_RETURN_UNLESS_OK(bowline::c_abi::copy_options(
@@ -339,18 +345,24 @@ bowline_status bowline_publisher_subscribers(const bowline_publisher* publisher,
     BOWLINE_RETURN_IF_NULL(on_subscriber);
     return while_publishing(publisher, [&] {
         for (const bowline::SubscriberStatus& known : publisher->publisher.subscribers()) {
-            const bowline_subscriber_status out = {.size = sizeof(bowline_subscriber_status),
-                                                   .peer = bowline::c_abi::handle_of(known.peer),
-                                                   .handled = known.handled,
-                                                   .up = known.up ? 1U : 0U,
-                                                   .holds = known.holds ? 1U : 0U,
-                                                   .shares_log = known.shares_log ? 1U : 0U,
-                                                   .reserved = 0,
-                                                   .missed = known.missed};
-            on_subscriber(context, &out);
+            const WholeSubscriberStatus out = {.status = {.size = sizeof(bowline_subscriber_status),
+                                                          .peer = bowline::c_abi::handle_of(known.peer),
+                                                          .handled = known.handled,
+                                                          .up = known.up ? 1U : 0U,
+                                                          .holds = known.holds ? 1U : 0U,
+                                                          .shares_log = known.shares_log ? 1U : 0U,
+                                                          .reserved = 0},
+                                               .missed = known.missed};
+            on_subscriber(context, &out.status);
         }
         return BOWLINE_OK;
     });
+}
+
+uint64_t bowline_subscriber_missed(const bowline_subscriber_status* subscriber) {
+    return subscriber == nullptr
+               ? 0
+               : static_cast<const WholeSubscriberStatus*>(static_cast<const void*>(subscriber))->missed;
 }
 
 }  // extern "C"

@@ -265,8 +265,12 @@ typedef struct bowline_subscriber_status {
     uint32_t holds;      /**< 1 if it applies back-pressure: no message is overwritten before it has received it */
     uint32_t shares_log; /**< 1 if it reads the topic log directly from this process's memory */
     uint32_t reserved;   /**< 0 */
-    uint64_t missed;     /**< how many messages it has missed in gaps since it began to read the topic */
 } bowline_subscriber_status;
+/**
+ * Returns how many messages the subscriber has missed in gaps since it began to read the topic. Pass the callback's own
+ * pointer, and not that of a copy.
+ */
+uint64_t bowline_subscriber_missed(const bowline_subscriber_status* subscriber);
 /** Called by bowline_publisher_subscribers() for each subscriber. */
 typedef void (*bowline_on_subscriber)(void* context, const bowline_subscriber_status* subscriber);
 /** Calls `on_subscriber` for each subscriber of the topic, as of the last poll. The call allocates memory. */

@@ -111,6 +111,7 @@ SIGNATURES: dict[str, list[Any]] = {
     "publisher_get_submitter_status": [c_int, c_void_p, c_void_p],
     "publisher_journal_error": [c_int, c_void_p, c_char_p, c_size_t, c_void_p],
     "publisher_subscribers": [c_int, c_void_p, c_void_p, ctypes.py_object],
+    "subscriber_missed": [c_uint64, c_void_p],
     "check_topic_name": [c_int, c_char_p],
     "check_topic_pattern": [c_int, c_char_p],
     "topic_matches": [c_int, c_char_p, c_char_p],

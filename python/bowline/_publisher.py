@@ -50,7 +50,7 @@ class PublishOptions(ctypes.Structure):
 
 class _Subscriber(ctypes.Structure):
     _fields_ = [("size", c_size_t), ("peer", c_void_p), ("handled", c_uint64), ("up", c_uint32), ("holds", c_uint32),
-                ("shares_log", c_uint32), ("reserved", c_uint32), ("missed", c_uint64)]
+                ("shares_log", c_uint32)]
 
 
 class _Event(ctypes.Structure):
@@ -301,8 +301,7 @@ class Publisher(Outlet):
         def status_of(it: _Subscriber) -> SubscriberStatus:
             status = SubscriberStatus(self._peers[it.peer], it.handled, bool(it.up), bool(it.holds),
                                       bool(it.shares_log))
-            if it.size > _Subscriber.missed.offset:
-                status.missed = it.missed
+            status.missed = self._node.library.bowline_subscriber_missed(byref(it))
             return status
 
         return gather(self._node.library.bowline_publisher_subscribers, self._node.enter_peer(self._handle),

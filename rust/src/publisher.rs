@@ -301,7 +301,8 @@ impl Publisher {
             up: it.up != 0,
             holds: it.holds != 0,
             shares_log: it.shares_log != 0,
-            missed: it.missed,
+            // SAFETY: `it` is the library's own struct.
+            missed: unsafe { sys::bowline_subscriber_missed(it) },
         };
         // SAFETY: the handle is valid.
         convert::list(

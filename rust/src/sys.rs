@@ -130,7 +130,6 @@ pub struct bowline_subscriber_status {
     pub holds: u32,
     pub shares_log: u32,
     pub reserved: u32,
-    pub missed: u64,
 }
 
 #[repr(C)]
@@ -565,6 +564,7 @@ extern "C" {
         capacity: usize,
         length: *mut usize,
     ) -> u32;
+    pub fn bowline_subscriber_missed(subscriber: *const bowline_subscriber_status) -> u64;
     pub fn bowline_publisher_subscribers(
         publisher: *const bowline_publisher,
         on_subscriber: unsafe extern "C" fn(*mut c_void, *const bowline_subscriber_status),

@@ -25,7 +25,7 @@ OTHER_FORMS = {
     "C++": f"{BATCH_POLL} {ITEM_POLL} *_create *_destroy *_free *_abandon *_count *_at *_text *_name log_queue_* "
            "config_set_log* config_get counters_value view_* held_message_* journal_list *_open_log* *_seek_time "
            "message_request message_fragment requests_certainty last_error version snapshot_move_state "
-           "steady_time_ns system_time_ns world_elapsed_ns world_fail world_next_fault world_store_*",
+           "steady_time_ns system_time_ns world_elapsed_ns world_fail world_next_fault world_store_* subscriber_missed",
     "C": "*::explain *::wait_for *::text Peer::send_now PeerGroup::is_over Engine::describe Engine::peers "
          "Requests::open Node::* World::elapsed World::faults World::store WorldStore::*",
 }

@@ -57,6 +57,7 @@ TWINS = {
     "TopicMessage.submitter": "message_submitter held_message_submitter",
     "TopicMessage.submission_time_ns": "message_submission_time held_message_submission_time",
     "Message.arrival_time_ns": "message_arrival_time held_message_arrival_time",
+    "SubscriberStatus.missed": "subscriber_missed",
     "TopicEvent.topic": "event_topic",
     "Publisher.__repr__": "publisher_name",  # and the attribute `name`
     "GapCause": "gap_cause_name",

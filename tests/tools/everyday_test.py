@@ -255,6 +255,16 @@ class Losses(Everyday):
         self.until(lambda: self.subscribers().get("risk", {}).get("handled") == 100000)
         self.assertEqual(self.subscribers()["risk"]["missed"], oldest["number"] - 1)
 
+    def test_a_program_learns_what_its_subscriber_has_missed(self):
+        with bowline.Engine(name="feed", device="host") as engine:
+            topic = engine.publish("t", history_bytes=1 << 16)
+            for _ in range(1000):
+                topic.send(bytes(100))
+            oldest = topic.status().oldest
+            self.start("sub", "t", "--from", f"feed:t:{topic.epoch:016x}:1")
+            self.until(lambda: engine.poll(0) is not None and [it.handled for it in topic.subscribers()] == [1000])
+            self.assertEqual([it.missed for it in topic.subscribers()], [oldest - 1])
+
     def test_a_tool_that_leaves_raises_no_alert_unless_it_is_killed(self):
         (self.folder / "desk.toml").write_text('device = "udp"\n' + "".join(
             f'[[node]]\nname = "{name}"\naddress = "127.0.0.1:{free_port()}"\ncontrol_socket = "./{name}.sock"\n'

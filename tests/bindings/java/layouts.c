@@ -39,7 +39,6 @@ int main(void) {
     say("Publisher", "SYNCED", offsetof(bowline_publisher_status, synced));
     say("Publisher", "COMMITTED", offsetof(bowline_submitter_status, committed));
     say("Reply$Outcome", "UNDELIVERED", BOWLINE_REQUEST_UNDELIVERED);
-    say("SubscriberStatus", "MISSED", offsetof(bowline_subscriber_status, missed));
     say("ListedNode", "TOPICS", offsetof(bowline_listed_node, topics));
     say("ListedNode", "SUBSCRIBERS", offsetof(bowline_listed_topic, subscribers));
     say("ListedNode", "MISSED", offsetof(bowline_listed_subscriber, missed));

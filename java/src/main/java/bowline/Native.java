@@ -95,6 +95,7 @@ final class Native {
     static native long messageKey(long message, long key);
     static native long messageIsInitialValue(long message);
     static native long messageRetiresKey(long message);
+    static native long subscriberMissed(long subscriber);
     static native long messageSendTime(long message, long time);
     static native long messageSubmissionTime(long message, long time);
     static native long messageArrivalTime(long message, long time);

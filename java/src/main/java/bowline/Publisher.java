@@ -217,7 +217,7 @@ public final class Publisher extends Outlet implements AutoCloseable {
     public long missedBy(Peer subscriber) {
         engine.owner.check();
         final List<Long> counts = Struct.list(each -> Native.publisherSubscribers(handle, each),
-            at -> SubscriberStatus.read(engine, at).peer().equals(subscriber) ? SubscriberStatus.readMissed(at) : 0L);
+            at -> SubscriberStatus.read(engine, at).peer().equals(subscriber) ? Native.subscriberMissed(at) : 0L);
         return counts.stream().mapToLong(Long::longValue).sum();
     }
 

@@ -10,16 +10,9 @@ package bowline;
  * @param sharesLog whether it reads the topic log directly from this process's memory
  */
 public record SubscriberStatus(Peer peer, long handled, boolean up, boolean holds, boolean sharesLog) {
-    private static final int MISSED = 40; // its offset in a bowline_subscriber_status
-
     static SubscriberStatus read(Engine engine, long address) {
         final Struct in = Struct.sized(address);
         return new SubscriberStatus(engine.peerAt(in.nextLong()), in.nextLong(), in.nextFlag(), in.nextFlag(),
             in.nextFlag());
-    }
-
-    /** A released record cannot get another component, so {@link Publisher#missedBy} returns this field. */
-    static long readMissed(long address) {
-        return Memory.getLong(address + MISSED);
     }
 }
