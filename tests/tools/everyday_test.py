@@ -101,7 +101,31 @@ class Defaults(Everyday):
         self.out("sub", "t", "--journal", "day", status=2, says="needs --name")
 
     def test_help_names_what_does_not_exist(self):
-        self.out("help", "journal", "dog", status=2, says="there is no subcommand 'dog'")
+        self.out("help", "journal", "dog", status=2, says=r"there is no subcommand 'dog' \(see `bowline journal --h")
+
+    def test_a_mistyped_word_gets_a_suggestion_and_the_right_help(self):
+        for words, meant, page in (
+                ("publish t", "pub", ""), ("subscribe t", "sub", ""), ("topic", "topics", ""),
+                ("help jornal", "journal", ""), ("help journal lst", "list", " journal"),
+                ("journal verfy day", "verify", " journal"), ("sub t --form 5", "--from", " sub"),
+                ("sub t --tail=5", "--last", " sub"), ("sub t --since 09:30", "--from", " sub"),
+                ("journal cat day t --jsonl", "--json-lines", " journal cat"),
+                ("pub t --journal day", "-o journal=DIR", " pub"), ("ctl peers --jsn", "--json", " ctl")):
+            self.out(*words.split(), status=2, says=rf"; did you mean '{meant}'\? \(see `bowline{page} --help`\)")
+        self.out("version", "--tail", status=2, says=r"--tail \(see")
+
+    def test_a_missing_setting_names_its_option(self):
+        self.out("node", "--name", "a", status=2, says="key 'device' is missing.*; give it with --device")
+        self.out("node", "--device", "host", status=2, says="key 'name' is missing.*; give it with --name")
+
+    def test_a_missing_journal_is_named(self):
+        for words in ("journal cat rec t", "journal cat rec >", "journal cat rec t --log 1", "journal list rec",
+                      "journal verify rec", "pub --replay rec"):
+            self.out(*words.split(), status=2, says=": there is no journal directory 'rec'; check the path\n$")
+
+    def test_help_shows_how_to_record_a_topic(self):
+        for command in "sub", "journal", "record":
+            self.assertRegex(self.out("help", command), rb"bowline sub .*--journal \w+ --name")
 
     def test_a_reader_that_leaves_causes_no_error_message(self):
         self.out("pub", "t", "--lines", "--name", "a", "-o", "journal=day", stdin=numbers(1, 10))
@@ -167,6 +191,36 @@ class Parts(Everyday):
             self.assertEqual(self.ends(reader)[0], numbers(1, 30))
             self.assertGreater(time.time(), end - 0.001)
 
+    def test_an_empty_period_shows_what_the_journal_covers(self):
+        self.out("pub", "t", "--lines", "--timestamps", "--name", "a", "-o", "journal=day", stdin=numbers(1, 20))
+        times = [it["send_time"] for it in parsed(self.out("journal", "cat", "day", "t", "--json-lines"))]
+        for topic in "t", ">":
+            self.assertEqual(self.out("journal", "cat", "day", topic, "--from", "@60", "--until", "@120",
+                                      says="^no message was selected from 1970-01-01T00:01:00.* until 1970-01-01T00:02:"
+                                           rf".*; 't' from 'a' has messages 1\.\.20, from {times[0]} "
+                                           rf"to {times[-1]}\n$"), b"")
+        self.assertEqual(self.out("journal", "cat", "day", "t", "--lines", "--times", "--from", "20", says="^$"),
+                         self.out("journal", "cat", "day", "t", "--lines", "--timestamps", "--from", "20"))
+
+    def test_a_start_behind_the_end_fails(self):
+        self.serve("t", "--lines", "--name", "a", "-o", "journal=day", stdin=numbers(1, 20))
+        for read in ["sub", "t"], ["journal", "cat", "day", "t"]:
+            self.assertEqual(self.out(*read, "--from", "21", "--until", "now"), b"")
+            self.out(*read, "--from", "22", "--until", "now", status=1,
+                     says="--from 22: 't' from 'a' ends with message 20")
+            self.out(*read, "--from", "0930", "--until", "0931", *(["--timeout", "1ms"] if "sub" in read else []),
+                     status=1, says="^warning: --from 0930 means message 930; for the time, write 09:30\n"
+                                    "warning: --until 0931 means message 931; for the time, write 09:31\n[^w]")
+
+    def test_a_given_wait_limits_the_wait_for_the_first_publisher(self):
+        for options in ["--last", "5"], ["--until", "5"], ["--last", "5", "--until-end"]:
+            self.out("sub", "t", *options, "--wait", "100ms", status=1,
+                     says="no publisher of 't' has appeared within --wait 100ms")
+        self.out("sub", "t", "--until-end", "--wait", "1ms", "--timeout", "500ms", status=1, says="--timeout")
+        self.serve("t", "--lines", stdin=numbers(1, 2))
+        self.assertEqual(self.out("sub", "t", "--lines", "--last", "1", "--wait", "3s", "--timeout", "4s", status=1,
+                                  says="--timeout"), numbers(2, 2))
+
     def test_an_end_among_other_symbols(self):
         self.serve("t", "--lines", "--keyed", stdin=b"A 1\nA 2\nB 3\n")
         self.assertEqual(self.out("sub", "t", "--lines", "--key", "A", "--until", "now"), b"A 1\nA 2\n")
@@ -216,10 +270,38 @@ class JsonLines(Everyday):
                              [("message", 1), ("topic_gap", (2, 4)), ("message", 5)])
         self.out("pub", "--replay", "copy", status=1, says="gap: messages 2..4 of 't' from .* were not recorded")
 
+    def test_the_events_of_a_feed_keep_their_topic_and_place(self):
+        def event(kind, first, last, topic="a"):
+            return {"kind": kind, "topic": topic, "first": first, "last": last}
+
+        def essence(lines):
+            return sorted(((it["topic"], it.get("text") or (it["kind"], it["first"], it["last"])) for it in lines),
+                          key=lambda it: it[0])
+
+        given = [{"topic": "b", "text": "b1"}, event("feed_started", 5, 0), {"topic": "a", "text": "a1"},
+                 event("feed_incomplete", 6, 0), event("ingest_restarted", 1, 5), event("ingest_gap", 1, 2),
+                 event("ingest_gap", 7, 7, "b"), event("feed_overlap", 3, 3), {"topic": "b", "text": "b2"},
+                 {"topic": "a", "text": "a2"}]
+        self.out("pub", "--json-lines", "--name", "a", "-o", "journal=day",
+                 stdin=as_input([*given, event("feed_silent", 4, 0)]))
+        self.assertEqual(essence(parsed(self.out("journal", "cat", "day", ">", "--json-lines"))), essence(given))
+
+    def test_an_event_that_cannot_be_passed_on_fails(self):
+        gap, message = {"kind": "ingest_gap", "first": 1, "last": 2}, {"text": "a"}
+        for given, says in (([message, gap], "ingest_gap of line 2 .* no message follows it"),
+                            ([gap, {**message, "key": 1}], "ingest_gap of line 1 .* has a key"),
+                            ([*[gap] * 5, message], "ingest_gap of line 5 .* only four"),
+                            *(([message, {"kind": kind}], f"{kind} of line 2 .* cannot repeat it")
+                              for kind in ("ingest_failed", "topic_rewound", "topic_incomplete"))):
+            self.out("pub", "t", "--json-lines", stdin=as_input(given), status=1,
+                     says=f"(?s){says}.* in 1 messages.*not told of 1 of the input's events")
+
     def test_a_bad_line_is_named(self):
         for line, says in ((b"hello", "is not a JSON object"), (b"{}", "either the string 'text' or"),
                            (b'{"base64":"a=b="}', "not Base64"), (b'{"text":"","key":-1}', "has a 'key' that"),
-                           (b'{"kind":"topic_gap"}', "is a gap"), (b'{"text":""}', "correct its 'topic'")):
+                           (b'{"kind":"topic_gap"}', "is a gap"), (b'{"text":""}', "correct its 'topic'"),
+                           (b'{"kind":"feed_started"}', "must have the number 'first'"),
+                           (b'{"kind":"ingest_gap","first":2,"last":1}', "must not be above")):
             self.out("pub", "--json-lines", stdin=b"\xef\xbb\xbf\r\n" + line, status=1,
                      says="line 2 of standard input.*" + says)
 
@@ -264,6 +346,13 @@ class Losses(Everyday):
             self.start("sub", "t", "--from", f"feed:t:{topic.epoch:016x}:1")
             self.until(lambda: engine.poll(0) is not None and [it.handled for it in topic.subscribers()] == [1000])
             self.assertEqual([it.missed for it in topic.subscribers()], [oldest - 1])
+
+    def test_a_node_out_of_reach_may_be_a_stopped_subscriber(self):
+        reader = self.start("sub", "t", "--name", "slow")
+        self.serve("t", "x", "--wait-for", "1", stdin=b"")
+        reader.send_signal(signal.SIGSTOP)
+        self.out("topics", "--subscribers", "--interval", "1ms", "--timeout", "1s", status=1,
+                 says="cannot reach 'slow': .* may be a subscriber that is stopped")
 
     def test_a_tool_that_leaves_raises_no_alert_unless_it_is_killed(self):
         (self.folder / "desk.toml").write_text('device = "udp"\n' + "".join(
@@ -321,6 +410,10 @@ class Replicated(Everyday):
                              [(name, retires, True) for name in names for retires in (False, True)])
         self.assertNotIn(b"@", self.out("journal", "cat", "r1", "orders", "--lines", "--submitters"))
 
+    def test_the_events_of_a_feed_cannot_be_submitted(self):
+        self.out("pub", "orders", "--submit", "--json-lines", status=1, says="a replicated topic cannot carry it",
+                 stdin=as_input([{"kind": "ingest_gap", "first": 1, "last": 2}, {"text": "a"}]))
+
     def test_the_wait_for_a_paused_leader_is_shown(self):
         gateway = self.start("pub", "orders", "--submit", "--lines", "--timestamps", "--name", "gateway", *PATIENT)
         reader = self.start("sub", "orders", "--lines", "--times", "--from", "first", "--count", "2", *PATIENT,
@@ -364,7 +457,7 @@ class Requests(Everyday):
                       says="no reply from 'server' within --timeout 2s; it may have acted")
 
     def test_echo_answers_standard_input(self):
-        self.start("echo", "--name", "server", "--device", "host")
+        self.start("echo", "--name", "server")
         self.assertEqual(self.out("request", "server", stdin=bytes(range(256)) * 100), bytes(range(256)) * 100)
 
 

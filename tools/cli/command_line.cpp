@@ -1,22 +1,112 @@
 #include "tools/cli/command_line.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <span>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 
 #include <CLI/CLI.hpp>
 #include <fmt/format.h>
 
 #include "os/home.hpp"
 #include "protocol/letter_case.hpp"
+#include "protocol/near_word.hpp"
 #include "protocol/printable.hpp"
 #include "tools/cli/integer_option.hpp"
 #include "tools/output/standard_error.hpp"
 
 namespace bowline::tools {
+
+namespace {
+
+/// What people try because other programs or subcommands have it, and what to type instead.
+constexpr auto kOtherWords = std::to_array<std::pair<std::string_view, std::string_view>>({
+    {"--tail", "--last"},
+    {"--head", "--count"},
+    {"--since", "--from"},
+    {"--to", "--until"},
+    {"--jsonl", "--json-lines"},
+    {"--ndjson", "--json-lines"},
+    {"--times", "--timestamps"},
+    {"--timestamps", "--times"},
+    {"--journal", "-o journal=DIR"},
+});
+
+/// The name that is a slip away from `word`, or else the first that shortens or continues it.
+std::optional<std::string> similar_name(const std::string& word, const std::vector<std::string>& names) {
+    constexpr std::size_t kCommonMin = 3;
+    if (const auto near = protocol::closest(word, std::vector<std::string_view>(names.begin(), names.end()))) {
+        return std::string(*near);
+    }
+    const auto found = std::ranges::find_if(names, [lower = protocol::lower_case(word)](const std::string& name) {
+        return std::min(name.size(), lower.size()) >= kCommonMin &&
+               (lower.starts_with(name) || name.starts_with(lower));
+    });
+    return found != names.end() ? std::optional(*found) : std::nullopt;
+}
+
+/// `word` begins with two dashes.
+std::optional<std::string> similar_option(const Command& command, const std::string& word) {
+    std::vector<std::string> long_names = {"help"};
+    for (const std::vector<Option>& options : {command.options(), command.options_handed_on()}) {
+        for (const Option& option : options) {
+            for (const std::string& name : option.names()) {
+                const auto* const other = std::ranges::find_if(kOtherWords, [&](const auto& it) {
+                    return it.first == word && it.second.substr(0, it.second.find(' ')) == name;
+                });
+                if (other != kOtherWords.end()) {
+                    return std::string(other->second);
+                }
+                if (name.starts_with("--")) {
+                    long_names.push_back(name.substr(2));
+                }
+            }
+        }
+    }
+    const std::optional<std::string> name = similar_name(word.substr(2), long_names);
+    return name ? std::optional("--" + *name) : std::nullopt;
+}
+
+/// The end of an error message about `words`, which `command` has not understood. It may be empty.
+std::string suggestion_for(const Command& command, const std::vector<std::string>& words) {
+    std::vector<std::string> subcommands;
+    for (const Command& sub : command.subcommands()) {
+        subcommands.push_back(sub.name());
+    }
+    for (const std::string& whole : words) {
+        const std::string word = whole.substr(0, whole.find('='));
+        const std::optional<std::string> meant =
+            word.starts_with("--") ? similar_option(command, word) : similar_name(word, subcommands);
+        if (meant && *meant != word) {
+            return fmt::format("; did you mean '{}'?", *meant);
+        }
+    }
+    return "";
+}
+
+/// The innermost subcommand that has been parsed.
+CLI::App& innermost(CLI::App& app) {
+    for (CLI::App* const sub : app.get_subcommands()) {
+        if (!sub->get_name().empty()) {
+            return innermost(*sub);
+        }
+    }
+    return app;
+}
+
+/// The command whose help lists the options of `app`, such as `bowline journal cat`.
+std::string command_for_help(const CLI::App& app) {
+    if (app.get_parent() == nullptr) {
+        return app.get_name();
+    }
+    return command_for_help(*app.get_parent()) + (app.get_fallthrough() ? "" : " " + app.get_name());
+}
+
+}  // namespace
 
 Option Option::required() {
     option_->required();
@@ -229,9 +319,13 @@ Program::~Program() = default;
 Command Program::root() const { return Command(*app_); }
 
 Result<void> Program::parse(int argc, const char* const* argv) {
-    const auto refused = [&](const std::string& message) {
+    const auto refused_by = [](CLI::App& app, const std::string& message, const std::vector<std::string>& unknown) {
         return Error{Error::Kind::configuration,
-                     fmt::format("{} (see `{} --help`)", protocol::excerpt(message), called())};
+                     fmt::format("{}{} (see `{} --help`)", protocol::excerpt(message),
+                                 suggestion_for(Command(app), unknown), command_for_help(app))};
+    };
+    const auto refused = [&](const std::string& message) {
+        return refused_by(innermost(*app_), message, app_->remaining(true));
     };
     // CLI11 reads `[a,b]` as a list, and recurses with a copy of the rest for each level of brackets.
     constexpr std::ptrdiff_t kBracketsMax = 64;
@@ -245,20 +339,20 @@ Result<void> Program::parse(int argc, const char* const* argv) {
     if (argc > 1 && argv[1][0] != '-' && std::none_of(known.begin(), known.end(), [&](const Command& sub) {
             return protocol::same_word(sub.name(), argv[1]);
         })) {
-        return refused(fmt::format("there is no subcommand '{}'", argv[1]));
+        return refused_by(*app_, fmt::format("there is no subcommand '{}'", argv[1]), {argv[1]});
     }
     std::vector<const char*> words(argv, argv + argc);
     if (argc > 1 && protocol::same_word(argv[1], "help") && (argc == 2 || argv[2][0] != '-')) {
         words.erase(words.begin() + 1);
-        Command meant = root();
+        CLI::App* meant = app_.get();
         for (const char* const word : std::span(words).subspan(1)) {
-            const std::vector<Command> below = meant.subcommands();
+            const std::vector<Command> below = Command(*meant).subcommands();
             const auto found = std::ranges::find_if(
                 below, [word](const Command& sub) { return protocol::same_word(sub.name(), word); });
             if (found == below.end()) {
-                return refused(fmt::format("there is no subcommand '{}'", word));
+                return refused_by(*meant, fmt::format("there is no subcommand '{}'", word), {word});
             }
-            meant = *found;
+            meant = meant->get_subcommand(found->name());
         }
         words.push_back("--help");
     }

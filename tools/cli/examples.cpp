@@ -47,9 +47,12 @@ $ bowline sub prices --lines --until now
 $ bowline sub prices --lines --last 2 --until now
 # Export all topics, with numbers, keys, times and gaps:
 $ bowline sub '>' --json-lines --until now > all.jsonl
+# Record a topic in the journal directory `rec`, and read that. Without --count, the recorder runs until Ctrl-C:
+$ bowline sub prices --journal rec --name recorder --count 5
+$ bowline journal cat rec prices --lines
 )"},
     {"bowline request", R"(
-$ bowline echo --name server --device host &
+$ bowline echo --name server &
 $ bowline request server 'are you there?'
 )"},
     {"bowline topics", R"(
@@ -64,6 +67,9 @@ $ bowline topics --subscribers
 $ seq 1000 | bowline pub ticks --lines -o journal=day --name feed
 $ bowline journal list day
 $ bowline journal verify day
+# Record another node's topic in `rec`. Without --count, the recorder runs until Ctrl-C:
+$ bowline pub prices hello --stay &
+$ bowline sub prices --journal rec --name recorder --count 1
 # Export one minute:
 $ bowline journal cat day ticks --json-lines --from 09:30 --until 09:31 > minute.jsonl
 )"},
@@ -88,7 +94,7 @@ $ bowline journal cat day ticks --lines --last 3
 $ bowline journal cat day ticks --lines --label --from 10 --until 12
 )"},
     {"bowline echo", R"(
-$ bowline echo --name b --device host &
+$ bowline echo --name b &
 $ bowline request b hello
 )"},
     {"bowline ping", R"(

@@ -97,7 +97,13 @@ Result<Config> CommonOptions::config() const {
     }
     if (const Result<void> valid = config->validate(); !valid) {
         const std::string where = config_file.empty() ? "" : config_file + ": ";
-        return usage_error(where + valid.error().message);
+        std::string message = valid.error().message;
+        for (const char* const key : {"name", "device"}) {
+            if (message.starts_with(fmt::format("key '{}' is missing: it must be", key))) {
+                message += fmt::format("; give it with --{}", key);
+            }
+        }
+        return usage_error(where + message);
     }
     return config;
 }

@@ -38,6 +38,7 @@
 #include "tools/traffic/output_stream.hpp"
 #include "tools/traffic/time_text.hpp"
 #include "tools/traffic/topic_text.hpp"
+#include "tools/traffic/until.hpp"
 
 namespace bowline::tools {
 
@@ -102,6 +103,11 @@ public:
         if (well && !kIsMerged && !options_.json && !options_.follow && options_.count == 0 &&
             !options_.range.until.is_given() && next_ <= logs()[0].newest && !was_rewound_) {
             say("messages {}..{} are left out, because they are not known to be synced yet\n", next_, logs()[0].newest);
+        }
+        if (const JournalRange& range = options_.range;
+            well && !options_.json && !options_.follow && messages_ == 0 &&
+            (range.from_time || range.from_number != 0 || range.until.is_given())) {
+            say("{}\n", describe_empty_range(logs(), range));
         }
         well = well ? ingests_.verdict() : well;
         if (well && gaps_ != 0) {
@@ -319,7 +325,7 @@ Result<JournalReader> open_chosen_log(const JournalCatOptions& options) {
         if (options.follow && !options.json) {
             say("following only this journal log; without --log, the command continues in the next one\n");
         }
-        const Result<std::vector<JournalLog>> logs = list_journal(options.folder);
+        const Result<std::vector<JournalLog>> logs = list_journal_folder(options.folder);
         if (!logs) {
             return logs.error();
         }
@@ -334,7 +340,8 @@ Result<JournalReader> open_chosen_log(const JournalCatOptions& options) {
     }
     Result<JournalReader> newest = JournalReader::open(options.folder, topic, options.publisher);
     if (!newest) {
-        return newest;
+        const Result<std::vector<JournalLog>> listed = list_journal_folder(options.folder);
+        return listed ? newest.error() : listed.error();
     }
     const JournalLog& log = newest->log();
     const auto is_namesake = [&](const JournalLog& it) {
@@ -349,7 +356,7 @@ Result<JournalReader> open_chosen_log(const JournalCatOptions& options) {
 }
 
 Result<std::vector<JournalLog>> choose_merged_logs(const JournalCatOptions& options) {
-    Result<std::vector<JournalLog>> logs = list_journal(options.folder);
+    Result<std::vector<JournalLog>> logs = list_journal_folder(options.folder);
     if (!logs) {
         return logs;
     }
@@ -475,7 +482,7 @@ void bind_journal_cat(Command& command, JournalCatOptions& options) {
     command.add_flag("--label", options.label, "prefix each message with its publisher, topic and sequence number")
         .needs(lines);
     command
-        .add_flag("--timestamps", options.timestamps,
+        .add_flag("--timestamps,--times", options.timestamps,
                   "start each line with the time at which the message was journaled")
         .needs(lines);
     command
@@ -499,6 +506,7 @@ void bind_journal_cat(Command& command, JournalCatOptions& options) {
             "--from", [&options](const std::string& text) { return take_journal_from(text, options); },
             "where to start. TIME is 09:30, '10min ago' or ISO 8601, and is compared with a message's send time, or "
             "else with the time at which it was journaled")
+        .check(warning_of_missing_colon("--from"))
         .type_name("first|now|NUMBER|TIME")
         .default_str("first");
     options.range.until.bind(command);
@@ -511,8 +519,10 @@ void bind_journal_cat(Command& command, JournalCatOptions& options) {
     bind_json(command, options.json);
     command.footer(
         "Gaps are reported on standard error, with their sequence numbers and cause. Exits with 1 if there was a\n"
-        "gap, or if the journal log ends before --from or --count is reached. A gap in an exchange's numbers is\n"
-        "reported and counted too, but does not change the exit status.");
+        "gap, if messages were rolled back, if an ingest has failed, if the end comes before --count is reached,\n"
+        "or if a single topic ends before --from NUMBER. A period without messages is no error: standard error\n"
+        "then shows the period that the journal covers. A gap in an exchange's numbers is reported and counted\n"
+        "too, but does not change the exit status.");
 }
 
 }  // namespace

@@ -3,8 +3,12 @@
 #include <algorithm>
 #include <cstddef>
 
+#include <fmt/format.h>
+
+#include "tools/journal/commands.hpp"
 #include "tools/process/stop_flag.hpp"
 #include "tools/session/session.hpp"
+#include "tools/traffic/time_text.hpp"
 
 namespace bowline::tools {
 
@@ -24,7 +28,44 @@ Result<JournalEntry> entry_at(const JournalLog& log, std::chrono::system_clock::
     return moved ? reader->next() : moved.error();
 }
 
+/// The time with which --from and --until compare message `number`; `journaled` if that cannot be read.
+std::chrono::system_clock::time_point time_of_message(const JournalLog& log, std::uint64_t number,
+                                                      std::chrono::system_clock::time_point journaled) {
+    Result<JournalReader> reader = JournalReader::open(log);
+    const Result<void> moved = reader ? reader->seek(number) : reader.error();
+    const Result<JournalEntry> entry = moved ? reader->next() : moved.error();
+    return entry && entry->kind == JournalEntry::Kind::message ? entry->send_time.value_or(entry->time) : journaled;
+}
+
 }  // namespace
+
+std::string describe_empty_range(std::span<const JournalLog> logs, const JournalRange& range) {
+    using Time = std::chrono::system_clock::time_point;
+    std::string text = "no message was selected";
+    if (range.from_time && *range.from_time != Time::max()) {
+        text += " from " + format_time(*range.from_time);
+    }
+    if (range.until.time) {
+        text += " until " + format_time(*range.until.time);
+    }
+    Time first = Time::max();
+    Time last = Time::min();
+    std::uint64_t oldest = UINT64_MAX;
+    std::uint64_t newest = 0;
+    for (const JournalLog& log : logs) {
+        if (log.oldest <= log.newest) {
+            first = std::min(first, time_of_message(log, log.oldest, log.oldest_time));
+            last = std::max(last, time_of_message(log, log.newest, log.newest_time));
+            oldest = std::min(oldest, log.oldest);
+            newest = std::max(newest, log.newest);
+        }
+    }
+    text += logs.size() == 1 ? fmt::format("; {} has ", journal_log_text(logs.front()))
+                             : fmt::format("; the {} journal logs have ", logs.size());
+    return text + (newest == 0 ? "no messages"
+                               : fmt::format("messages {}..{}, from {} to {}", oldest, newest, format_time(first),
+                                             format_time(last)));
+}
 
 Result<JournalBounds::End> JournalBounds::find_end(const JournalLog& log, const Until& until) {
     if (!until.time) {

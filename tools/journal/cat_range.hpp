@@ -3,6 +3,8 @@
 #include <chrono>
 #include <cstdint>
 #include <optional>
+#include <span>
+#include <string>
 #include <vector>
 
 #include "bowline/journal.hpp"
@@ -19,6 +21,9 @@ struct JournalRange {
     Until until;
     std::uint64_t last = 0;  ///< 0: all
 };
+
+/// For a range that has selected nothing: a line that says which messages and which period the logs cover.
+std::string describe_empty_range(std::span<const JournalLog> logs, const JournalRange& range);
 
 /// Which entries of a reader lie in a JournalRange. A period ends where one that starts at that time begins, so periods
 /// that follow each other have every message once.

@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "bowline/journal.hpp"
 #include "tools/cli/command.hpp"
@@ -14,6 +15,8 @@ void add_journal_list(Command& journal, Run& chosen);
 void add_journal_verify(Command& journal, Run& chosen);
 void add_journal_cat(Command& journal, Run& chosen);
 
+/// Like list_journal(), with an error in the command's words if the folder does not exist.
+Result<std::vector<JournalLog>> list_journal_folder(const std::string& folder);
 /// The 16 hexadecimal digits of a log's id or an epoch.
 std::string journal_id_text(std::uint64_t id);
 /// The publisher's name as one word. That of a replica's journal log has a space.

@@ -93,7 +93,7 @@ void print_log_table(const std::vector<JournalLog>& logs) {
 
 Result<void> run_journal_list(const JournalListOptions& options) {
     release_stop_signals();
-    const Result<std::vector<JournalLog>> logs = list_journal(options.folder);
+    const Result<std::vector<JournalLog>> logs = list_journal_folder(options.folder);
     if (!logs) {
         return logs.error();
     }

@@ -1,7 +1,10 @@
 // The words in which the subcommands of `bowline journal` name a journal log or a gap.
 #include <algorithm>
 #include <cstdint>
+#include <filesystem>
 #include <string>
+#include <system_error>
+#include <vector>
 
 #include <fmt/format.h>
 
@@ -32,6 +35,15 @@ const char* fate_of(JournalEntry::Cause cause) {
 }
 
 }  // namespace
+
+Result<std::vector<JournalLog>> list_journal_folder(const std::string& folder) {
+    Result<std::vector<JournalLog>> logs = list_journal(folder);
+    if (std::error_code unknown; !logs && !folder.empty() && !std::filesystem::exists(folder, unknown) && !unknown) {
+        return Error{logs.error().kind,
+                     fmt::format("there is no journal directory '{}'; check the path", printable(folder))};
+    }
+    return logs;
+}
 
 std::string journal_id_text(std::uint64_t id) { return fmt::format("{:016x}", id); }
 

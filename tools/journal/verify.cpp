@@ -82,7 +82,7 @@ Result<LogSelection> select_logs(const JournalVerifyOptions& options) {
     static_cast<void>(
         journal::drop_cache_of(disk, journal::inventory_path(options.folder)));  // the read reports a fault
     const auto inventory = journal::read_inventory(disk, options.folder);  // first, since a writer may be adding logs
-    const Result<std::vector<JournalLog>> logs = list_journal(options.folder);
+    const Result<std::vector<JournalLog>> logs = list_journal_folder(options.folder);
     BOWLINE_TRY(logs);
     const auto is_wanted = [&](const auto& matches) {
         return options.patterns.empty() || std::ranges::any_of(options.patterns, matches);

@@ -6,6 +6,7 @@
 
 #include "tools/cli/command.hpp"
 #include "tools/output/json_object.hpp"
+#include "tools/output/standard_error.hpp"
 #include "tools/session/session.hpp"
 #include "tools/traffic/guest.hpp"
 
@@ -133,6 +134,9 @@ Result<void> run(const EchoOptions& options) {
     if (!session) {
         return session.error();
     }
+    if (options.common.has_made_up_name(session->config)) {
+        say("answering as '{}'; --name chooses another name\n", session->config.name);
+    }
     Echo echo(*session, options.once);
     Result<void> done = echo.run();
     session->engine.stop();
@@ -147,7 +151,7 @@ Result<void> run(const EchoOptions& options) {
 }
 
 void bind(Command& command, EchoOptions& options) {
-    bind_common(command, options.common);
+    bind_common_with_defaults(command, options.common);
     bind_json(command, options.common.json);
     bind_once(command, options.once);
     command.footer("Runs until SIGINT or SIGTERM, with one core always busy.");

@@ -1,6 +1,7 @@
 #include "tools/traffic/message_json.hpp"
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <utility>
 
@@ -108,6 +109,43 @@ Result<ParsedLine> parse_message_fields(const nlohmann::json& fields, ParsedLine
     return line;
 }
 
+Result<ParsedLine> parse_event_fields(const nlohmann::json& fields, std::string_view name, ParsedLine line) {
+    using enum Event::Kind;
+    static constexpr auto kKinds = std::to_array<std::pair<std::string_view, Event::Kind>>({
+        {"ingest_gap", ingest_gap},
+        {"ingest_restarted", ingest_restarted},
+        {"feed_started", feed_started},
+        {"feed_overlap", feed_overlap},
+        {"feed_incomplete", feed_incomplete},
+        {"ingest_failed", ingest_failed},
+        {"topic_rewound", topic_rewound},
+        {"topic_incomplete", topic_incomplete},
+    });
+    const auto* const found = std::ranges::find_if(kKinds, [name](const auto& it) { return it.first == name; });
+    if (found == kKinds.end()) {
+        return line;
+    }
+    const Event::Kind kind = line.event.kind = found->second;
+    if (kind == ingest_failed || kind == topic_rewound || kind == topic_incomplete) {
+        line.kind = ParsedLine::Kind::loss;
+        return line;
+    }
+    for (const auto& [field, number] : {std::pair("first", &line.event.first), {"last", &line.event.last}}) {
+        if (!fields.contains(field) || !fields[field].is_number_unsigned()) {
+            return system_error(fmt::format("is the event {}, and must have the number '{}'", name, field));
+        }
+        *number = fields[field].get<std::uint64_t>();
+    }
+    if ((kind == ingest_gap || kind == feed_overlap) && line.event.first > line.event.last) {
+        return system_error(fmt::format("is the event {}, and its 'first' must not be above its 'last'", name));
+    }
+    line.kind = ParsedLine::Kind::feed_event;
+    if (const auto publisher = fields.find("publisher"); publisher != fields.end() && publisher->is_string()) {
+        line.publisher = publisher->get<std::string>();
+    }
+    return line;
+}
+
 }  // namespace
 
 void append_json_line(std::string& out, const MessageFields& message) {
@@ -167,8 +205,9 @@ Result<ParsedLine> parse_json_line(std::string_view line) {
         }
         parsed.kind = ParsedLine::Kind::gap;
         parsed.missed = number("last") - number("first") + 1;
+        return parsed;
     }
-    return parsed;
+    return parse_event_fields(fields, kind, std::move(parsed));
 }
 
 }  // namespace bowline::tools

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "bowline/message.hpp"
 #include "bowline/result.hpp"
 
 // Messages as JSON Lines (docs/reference/FORMATS.md). Any thread.
@@ -37,7 +38,13 @@ void append_json_line(std::string& out, const MessageFields& message);
 
 /// What `pub` needs of a line.
 struct ParsedLine {
-    enum class Kind : std::uint8_t { message, gap, other };
+    enum class Kind : std::uint8_t {
+        message,
+        gap,
+        feed_event,  ///< one that is stored with the next message
+        loss,        ///< an event that no publisher can repeat
+        other,
+    };
 
     Kind kind = Kind::other;
     std::string topic = {};  ///< empty if the line has none
@@ -45,6 +52,8 @@ struct ParsedLine {
     std::optional<std::uint64_t> key = {};
     bool retires_key = false;
     std::uint64_t missed = 0;  ///< the size of a gap
+    Event event = {};          ///< of a `feed_event` or a `loss`
+    std::string publisher = {};
 };
 
 /// The error's message completes "line 7 ".

@@ -4,6 +4,7 @@
 #include <optional>
 #include <span>
 #include <string_view>
+#include <utility>
 
 #include <fmt/format.h>
 #include <poll.h>
@@ -13,6 +14,7 @@
 #include "tools/output/json_object.hpp"
 #include "tools/output/standard_error.hpp"
 #include "tools/session/nap.hpp"
+#include "tools/traffic/ingest_tally.hpp"
 #include "tools/traffic/input_blocks.hpp"
 #include "tools/traffic/topic_limits.hpp"
 #include "tools/traffic/topic_text.hpp"
@@ -22,9 +24,15 @@ namespace bowline::tools {
 Result<void> MessageSender::send(std::size_t place, const ParsedLine& message, const char* source,
                                  std::uint64_t number) {
     const Publisher publisher = publication_.topics()[place].publisher();
+    Waiting waiting;
+    if (auto found = waiting_.extract(place); found && message.key) {
+        drop(found.mapped(), "the message after it has a key");
+    } else if (found) {
+        waiting = std::move(found.mapped());
+    }
     const Result<SendStatus> status =
         publication_.send_at(Publication::Clock::now() + pace_.time_to_next(), publisher, message.key,
-                             std::as_bytes(std::span(message.bytes)), {}, message.retires_key);
+                             std::as_bytes(std::span(message.bytes)), waiting.events, message.retires_key);
     if (!status) {
         return status.error();
     }
@@ -49,8 +57,42 @@ Result<void> MessageSender::send_one(const std::string& message, bool is_keyed) 
                 1);
 }
 
+void MessageSender::drop(const Event& event, std::uint64_t line, std::string_view reason) {
+    std::string text = fmt::format("the {} of line {} is not passed on, because {}", event.name(), line, reason);
+    if (!json_) {
+        say("{}\n", text);
+    }
+    if (dropped_++ == 0) {
+        first_drop_ = std::move(text);
+    }
+}
+
+void MessageSender::drop(const Waiting& waiting, std::string_view reason) {
+    for (std::size_t i = 0; i != waiting.events.size(); ++i) {
+        drop(waiting.events[i], waiting.lines[i], reason);
+    }
+}
+
+void MessageSender::take_feed_event(std::size_t place, const ParsedLine& line, std::uint64_t number) {
+    constexpr std::size_t kEventsMax = 4;  // see Publisher::send_with_ingest_events()
+    const PublishedTopic& topic = publication_.topics()[place];
+    say("{}\n", IngestTally().add(line.event, line.publisher, topic.publisher().name(), json_));
+    if (topic.submits()) {
+        drop(line.event, number, "a replicated topic cannot carry it");
+    } else if (Waiting& waiting = waiting_[place]; waiting.events.size() == kEventsMax) {
+        drop(line.event, number, "a message can carry only four events");
+    } else {
+        waiting.events.push_back(line.event);
+        waiting.lines.push_back(number);
+    }
+}
+
 Result<void> MessageSender::take_line(const ParsedLine& line, bool names_topic, std::uint64_t number) {
     if (line.kind == ParsedLine::Kind::other) {
+        return {};
+    }
+    if (line.kind == ParsedLine::Kind::loss) {
+        drop(line.event, number, "a publisher cannot repeat it");
         return {};
     }
     if (const Result<void> valid = names_topic ? check_topic_name(line.topic) : Result<void>(); !valid) {
@@ -63,6 +105,10 @@ Result<void> MessageSender::take_line(const ParsedLine& line, bool names_topic, 
     }
     if (line.kind == ParsedLine::Kind::message) {
         return send(*place, line, "line", number);
+    }
+    if (line.kind == ParsedLine::Kind::feed_event) {
+        take_feed_event(*place, line, number);
+        return {};
     }
     missed_ += line.missed;
     const std::string_view topic = publication_.topics()[*place].publisher().name();
@@ -87,6 +133,9 @@ Result<void> MessageSender::send_json_lines(const PublicationOptions& options) {
             continue;
         }
         if (state != InputBlocks::State::ready) {
+            for (const auto& [place, waiting] : waiting_) {
+                drop(waiting, "no message follows it");
+            }
             return state == InputBlocks::State::end ? well : system_error(input.error());
         }
         ++number;
@@ -108,7 +157,12 @@ std::vector<std::uint64_t> MessageSender::bytes() const {
 }
 
 Result<void> MessageSender::verdict() const {
-    return missed_ == 0 ? Result<void>() : system_error(fmt::format("{} messages are missing from the input", missed_));
+    std::string text = missed_ == 0 ? "" : fmt::format("{} messages are missing from the input", missed_);
+    if (dropped_ != 0) {
+        text += fmt::format("{}subscribers are not told of {} of the input's events{}", text.empty() ? "" : "; ",
+                            dropped_, json_ ? ": " + first_drop_ : "");
+    }
+    return text.empty() ? Result<void>() : system_error(text);
 }
 
 }  // namespace bowline::tools

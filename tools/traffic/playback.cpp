@@ -21,6 +21,7 @@
 #include "tools/traffic/replay_pace.hpp"
 #include "tools/traffic/time_text.hpp"
 #include "tools/traffic/topic_limits.hpp"
+#include "tools/traffic/until.hpp"
 
 namespace bowline::tools {
 
@@ -53,6 +54,7 @@ Option bind_playback(Command& command, PlaybackOptions& options) {
                  "shorten longer pauses between messages to this; 0: keep all pauses")
         .needs(replay);
     command.add_option_function("--from", take_from, "where in the journal to start")
+        .check(warning_of_missing_colon("--from"))
         .type_name("first|NUMBER|TIME")
         .default_str("first")
         .needs(replay);
@@ -73,7 +75,7 @@ Result<Playback> Playback::open(const PlaybackOptions& options, const std::strin
     if (const Result<void> valid = check_topic_pattern(pattern); !valid) {
         return valid.error();
     }
-    const Result<std::vector<JournalLog>> logs = list_journal(options.folder);
+    const Result<std::vector<JournalLog>> logs = list_journal_folder(options.folder);
     if (!logs) {
         return logs.error();
     }

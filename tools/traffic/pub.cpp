@@ -413,6 +413,8 @@ Result<void> run(const PubOptions& options) {
     }
     PublicationOptions settings = options.publication;
     settings.opens_topics_later = !options.has_topic;
+    // Any later line may be an event of an exchange's feed, which only a topic with timestamps can carry.
+    settings.timestamps = settings.timestamps || (options.json_lines && !settings.submit);
     Result<Session> session = start_publishing(options.common, settings);
     if (!session) {
         return session.error();

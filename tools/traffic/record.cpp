@@ -306,7 +306,8 @@ void bind(Command& command, RecordOptions& options) {
         "Each message is stored as a UDP datagram with its arrival time, in a file that `bowline replay` can read.\n"
         "With --from, the command replies to each message so that `replay` can measure latency, and runs until the\n"
         "peer has stopped. With --topic, it sends no replies, runs until the publishers have stopped, and exits\n"
-        "with 1 if there was a gap or an ingest has failed. SIGINT or SIGTERM also ends it.");
+        "with 1 if there was a gap or an ingest has failed. SIGINT or SIGTERM also ends it.\n"
+        "To record topics in a journal, with their numbers and keys, use `bowline sub --journal DIR --name NAME`.");
 }
 
 }  // namespace

@@ -175,6 +175,7 @@ void bind_sub(Command& command, SubOptions& options) {
                 "prints them when it exits")
             .type_name("now|first|NUMBER|TIME|POSITION")
             .default_str("now")
+            .check(warning_of_missing_colon("--from"))
             .one_each_time();
     const Option file =
         command
@@ -223,7 +224,11 @@ void bind_sub(Command& command, SubOptions& options) {
     command.add_flag("--until-end", options.until_end,
                      "exit when each topic that was being read is closed, or its publisher has stopped");
     add_duration(command, "--wait", options.wait,
-                 "with --until-end, --until or --last: how long to wait for a publisher or a leader that is down");
+                 "with --until-end, --until or --last: how long to wait for a publisher or a leader that is down")
+        .check([&options](const std::string&) {
+            options.is_wait_given = true;
+            return std::string();
+        });
     add_duration(command, "--timeout", options.timeout, "time limit for the whole command; 0: none");
     bind_json(command, options.common.json);
     command.footer(
@@ -232,6 +237,8 @@ void bind_sub(Command& command, SubOptions& options) {
         "deliver. Messages that --key or --conflate-after leave out are counted, and are not a gap. A recorder\n"
         "(--journal) defaults to `--from first`, and uses the settings whose names begin with journal_.\n"
         "A gap in an exchange's numbers is reported and counted too, but does not change the exit status.\n"
+        "The wait for the first publisher has no limit but --timeout. With --last or --until, a --wait that you\n"
+        "give limits it too. --from NUMBER exits with 1 if --until has passed and every topic ends earlier.\n"
         "--until now prints what is there and exits. Unless its time is still to come, --until defaults to\n"
         "`--from first`.");
 }

@@ -39,6 +39,7 @@ struct SubOptions {
     bool until_end = false;
     bool includes_closed = false;
     Duration wait = Duration::s(10);
+    bool is_wait_given = false;
     Duration timeout;
 
     [[nodiscard]] bool has_keys() const { return !keys.empty() || !key_files.empty(); }

@@ -76,7 +76,9 @@ Result<void> SubRange::await_list() {
     const auto are_all_up = [this] {
         return !engine_.peers().empty() && !has_list_in_state(engine_, ListedNode::State::down);
     };
-    well = well ? poll_until(ignore, kRangePeersTime, are_all_up) : well;
+    const auto patience =
+        std::min<std::chrono::nanoseconds>(kRangePeersTime, std::chrono::nanoseconds(options_.wait.ns()));
+    well = well ? poll_until(ignore, patience, are_all_up) : well;
     const auto is_complete = [this] { return is_topic_list_complete(engine_); };
     return well ? poll_until(ignore, std::chrono::nanoseconds(options_.wait.ns()), is_complete) : well;
 }
@@ -160,12 +162,26 @@ Result<void> SubRange::find_time_in_journals() {
     return well;
 }
 
+Result<void> SubRange::check_start(const Beginning& beginning) const {
+    const auto longest = std::ranges::max_element(logs_, {}, [](const auto& entry) { return entry.second.sent; });
+    if (!knows_ends_ || longest == logs_.end() || !beginning.options.positions.empty() ||
+        beginning.number <= longest->second.sent + 1) {
+        return {};
+    }
+    const Log& log = longest->second;
+    return system_error(
+        fmt::format("--from {}: '{}' from '{}' ends with message {}; without --until, `sub` waits for more",
+                    beginning.number, log.topic, log.publisher, log.sent));
+}
+
 Result<void> SubRange::prepare(Beginning& beginning) {
     if (options_.last == 0 && !options_.until.is_given()) {
         return {};
     }
+    const Clock::time_point start = Clock::now();
     Result<void> well = await_list();
     well = well ? take_list() : well;
+    well = well ? check_start(beginning) : well;
     requested_at_.reset();
     well = well && knows_ends_ && options_.until.time ? find_time_in_journals() : well;
     if (well && knows_ends_ && logs_.empty()) {
@@ -173,6 +189,9 @@ Result<void> SubRange::prepare(Beginning& beginning) {
             fmt::format("no running publisher has a topic that matches '{}'; `bowline topics` lists the topics, and "
                         "`bowline journal cat` reads stored ones",
                         joined(options_.patterns, "' or '")));
+    }
+    if (options_.is_wait_given) {
+        without_topic_since_ = logs_.empty() ? start : Clock::now();
     }
     std::vector<TopicPosition> positions;
     for (const auto& [key, log] : logs_) {
@@ -213,6 +232,9 @@ void SubRange::on_started(const Event& event) {
 
 std::optional<Event> SubRange::clip(Event event) {
     using Kind = Event::Kind;
+    if (event.kind == Kind::topic_started) {
+        without_topic_since_.reset();
+    }
     if (!options_.until.is_given()) {
         return event;
     }
@@ -244,6 +266,11 @@ std::optional<Event> SubRange::clip(Event event) {
 
 Result<void> SubRange::look(const TopicFeed& feed) {
     constexpr std::chrono::milliseconds kBetweenLooks(10);
+    if (without_topic_since_ && (Clock::now() - *without_topic_since_).count() > options_.wait.ns()) {
+        return system_error(
+            fmt::format("no publisher of '{}' has appeared within --wait {}; `bowline topics` lists the topics",
+                        joined(options_.patterns, "' or '"), format_duration(options_.wait)));
+    }
     if (!options_.until.is_given() || Clock::now() < next_look_) {
         return {};
     }

@@ -68,6 +68,8 @@ private:
     /// Only a publisher's journal knows when a message without a send time was published. So this subscribes from the
     /// time of --until, and sees where that begins.
     Result<void> find_time_in_journals();
+    /// Fails if `--from NUMBER` lies behind the end of every topic log.
+    [[nodiscard]] Result<void> check_start(const Beginning& beginning) const;
 
     Engine& engine_;
     const SubOptions& options_;
@@ -78,6 +80,7 @@ private:
     std::optional<Clock::time_point> requested_at_;
     bool knows_ends_ = false;  // a topic that starts later lies behind the end
     Clock::time_point next_look_;
+    std::optional<Clock::time_point> without_topic_since_;  // only while --wait limits that
 };
 
 }  // namespace bowline::tools

@@ -85,7 +85,7 @@ void SubReport::values_complete(const Event& event) {
 
 /// For people, the command ends with an error.
 void SubReport::ingest_failed(const Event& event) {
-    lines_ += json_ ? json_about_log(event.name(), event, nlohmann::ordered_json::object()) : "";
+    add_loss(json_about_log(event.name(), event, nlohmann::ordered_json::object()), "");
 }
 
 void SubReport::ingest_notice(const Event& event, bool is_logged) {

@@ -181,7 +181,9 @@ std::string TopicListReport::json() const {
 
 std::vector<std::string> TopicListReport::problems() const {
     static constexpr auto kReasons = std::to_array<std::pair<ListedNode::State, const char*>>({
-        {ListedNode::State::down, "is the process running, and does it have this node among its peers?"},
+        {ListedNode::State::down,
+         "is the process running, and does it have this node among its peers? It may be a subscriber that is stopped "
+         "and misses messages: publishers list that only while it applies back-pressure"},
         {ListedNode::State::pending,
          "the node is up, but has not finished its answer; raise --timeout, or check that its program polls"},
         {ListedNode::State::too_old,
