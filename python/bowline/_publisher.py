@@ -16,7 +16,7 @@ from ._errors import BackPressured, Error, JournalFailed
 from ._gather import gather
 from ._grown import Grown
 from ._items import Event, EventKind
-from ._journal_items import IngestEvent, JournalIngestGap, JournalIngestRestarted
+from ._journal_items import IngestEvent, JournalFeedEvent, JournalIngestGap, JournalIngestRestarted
 from ._library import Data, as_bytes, as_choice, as_duration, as_unsigned, c_string, c_strings, check, in_range
 from ._members import read_view
 from ._outlet import Outlet, Shared
@@ -58,7 +58,12 @@ class _Event(ctypes.Structure):
                 ("certainty", c_uint32), ("down", c_uint32), ("reserved", c_uint32)]
 
 
+_EVENT_TYPES = (Event, JournalIngestGap, JournalIngestRestarted, JournalFeedEvent)
+
+
 def _struct_of(event: Event | IngestEvent) -> _Event:
+    if not isinstance(event, _EVENT_TYPES):
+        raise TypeError(f"events must come from a poll or a journal's reader, and cannot be {type(event).__name__}")
     kind = (EventKind.INGEST_GAP if isinstance(event, JournalIngestGap) else
             EventKind.INGEST_RESTARTED if isinstance(event, JournalIngestRestarted) else event.kind)
     return _Event(kind=kind.value, first=as_unsigned("first", event.first), last=as_unsigned("last", event.last))
@@ -140,14 +145,19 @@ class Publisher(Outlet):
         """Like retire_key(), and waits for room like send_async()."""
         return await self._send_in_turn(partial(self.retire_key, key, as_bytes(last_message)), timeout)
 
-    def send_with_ingest_events(self, data: Data, events: Iterable[Event | IngestEvent],
+    def send_with_ingest_events(self, data: Data, events: Iterable[Event | IngestEvent] | Event | IngestEvent,
                                 timeout: float | None = 0) -> int:
         """Like send(), to relay an exchange's feed. Every reader gets `events` right before this message.
 
-        They are one to four of INGEST_GAP, INGEST_RESTARTED, FEED_STARTED, FEED_OVERLAP and FEED_INCOMPLETE, from a
-        poll or a journal. The topic must have timestamps, and must not be replicated.
+        They are up to four of INGEST_GAP, INGEST_RESTARTED, FEED_STARTED, FEED_OVERLAP and FEED_INCOMPLETE, from a
+        poll or a journal. A single one needs no list. FEED_SILENT is skipped, because it concerns no message. Without
+        events this is a plain send(). With some, the topic must have timestamps, and must not be replicated.
         """
-        node, payload, number, given = self._node, as_bytes(data), c_uint64(), list(events)
+        listed = [events] if isinstance(events, _EVENT_TYPES) else events
+        given = [it for it in listed if not (isinstance(it, Event) and it.kind is EventKind.FEED_SILENT)]
+        if not given:
+            return self.send(data, timeout)
+        node, payload, number = self._node, as_bytes(data), c_uint64()
         pointers = [ctypes.pointer(_struct_of(it)) for it in given]
         try:
             check(node.library.bowline_publisher_send_with_ingest_events(

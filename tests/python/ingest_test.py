@@ -213,17 +213,30 @@ class Ingest(unittest.TestCase):
         for it in bowline.JournalReader(self.journal, "x", report_feed_events=True):
             if not hasattr(it, "data"):
                 events.append(it)
-            elif events:
+            else:
                 topic.send_with_ingest_events(it.data, events)
                 events = []
-            else:
-                topic.send(it.data)
         self.expect(desk, DAY)
         gap = next(it for it in self.items[desk] if getattr(it, "kind", None) == bowline.EventKind.INGEST_GAP)
-        for wrong in [], [gap] * 5, [gap] * 6, [gap._replace(kind=bowline.EventKind.FEED_SILENT)]:
+        silent = gap._replace(kind=bowline.EventKind.FEED_SILENT)
+        stored = next(iter(bowline.JournalReader(self.journal, "x", report_feed_events=True)))
+        for data, given in (b"a", [silent]), (b"b", gap), (b"c", iter([silent, gap] * 4)), (b"d", stored):
+            topic.send_with_ingest_events(data, given)
+        self.expect(desk, [*DAY, b"a", ("gap", 101, 110), b"b", *[("gap", 101, 110)] * 4, b"c", b"d"])
+        self.assertEqual(self.kinds(desk).count("FEED_STARTED"), 2)
+        self.assertEqual(desk.publish("plain").send_with_ingest_events(b"", []), 1)
+        self.assertRaisesRegex(TypeError, "cannot be int", topic.send_with_ingest_events, b"", [1])
+        for wrong in [gap] * 5, [gap] * 6, [gap._replace(kind=bowline.EventKind.TOPIC_GAP)]:
             self.assertRaisesRegex(bowline.Error, "give 1 to 4", topic.send_with_ingest_events, b"", wrong)
         self.assertRaises(bowline.TooLarge, topic.send_with_ingest_events, bytes(topic.message_max), [gap])
         self.assertRaisesRegex(bowline.Error, "timestamps", desk.publish("y").send_with_ingest_events, b"", [gap])
+
+    def test_an_export_keeps_them(self):
+        self.play(DATAGRAMS)
+        exported = self.command("journal", "cat", self.journal, "x", "--json-lines")[0]
+        subprocess.run([os.environ["BOWLINE"], "pub", "--json-lines", "-o", f"journal={self.folder}/copy",
+                        *self.as_desk()], input=exported, check=True, timeout=PATIENCE)
+        self.assertEqual(self.stored(self.folder / "copy"), DAY)
 
     def test_a_replay_that_submits_warns_that_it_cannot_pass_them_on(self):
         self.play(DATAGRAMS)

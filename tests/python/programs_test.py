@@ -8,6 +8,7 @@ import subprocess
 import sys
 import unittest
 
+import bowline
 from nodes import PATIENCE, Case, poll_until
 
 ROOT = pathlib.Path(__file__).parents[2]
@@ -68,6 +69,17 @@ class Manual(Programs):
                 topic.close()
             poll_until(feed, lambda _: desk.poll() is not None)
         self.assertEqual(sorted(self.output_of(desk).splitlines()), ["fills has b'fills'", "md.* has b'md.x'"])
+
+    def test_the_relay_passes_a_gap_on(self):
+        self.start_from_reference("Relaying a feed")
+        with self.node("feed", device=f"host:{self.folder}/g") as feed:
+            topic = feed.publish("xnas", timestamps=True)
+            topic.send(b"one")
+            topic.send_with_ingest_events(b"five", bowline.JournalIngestGap(2, 4, None))
+            feed.subscribe("copy", start="first")
+            items = poll_until(feed, lambda items: any(getattr(it, "data", None) == b"five" for it in items))
+        self.assertEqual([it.data if hasattr(it, "data") else (it.first, it.last) for it in items
+                          if hasattr(it, "data") or it.kind is bowline.EventKind.INGEST_GAP], [b"one", (2, 4), b"five"])
 
     def test_the_strategy_gets_its_symbols_until_the_topic_ends(self):
         self.assertEqual([*map(self.output_of, [self.start_block(5), self.start_block(6)])],
