@@ -4,7 +4,6 @@
 #include <cstdint>
 #include <cstdlib>
 
-#include "protocol/inspector.hpp"
 #include "protocol/mutant.hpp"
 #include "protocol/time.hpp"
 
@@ -64,7 +63,6 @@ public:
     }
 
 private:
-    friend struct bowline::Inspector;
     static constexpr std::uint8_t kBackoffMax = 20;
     static constexpr std::uint8_t kShortTries = 4;
     static constexpr std::uint16_t kWarySamples = 4096;

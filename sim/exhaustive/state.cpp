@@ -33,8 +33,10 @@ struct Inspector {
         for (std::uint32_t i = 0; i < send.rtt_.backoff(); ++i) {
             rtt.back_off();
         }
-        rtt.short_tries_ = send.rtt_.short_tries_;
         send.rtt_ = rtt;
+        // Or the length of each silence would be part of the state, since it decides whether a backoff is cut short.
+        node.process_->worker.core_.peers.tags.set_watched(node.process_->worker.peer(index).association.local_slot,
+                                                           false);
         if (!send.opened_at_.is_never()) {
             forget_attempts(send, node.config_.settings.give_up);
         }
@@ -95,7 +97,6 @@ struct Inspector {
         hash.add(send.given_up_last_ << 32U | send.given_up_first_);
         hash.add(send.first_seqno_.value() << 32U | send.first_message_);
         hash.add(std::uint64_t{send.rtt_.backoff()} << 1U | (send.rtt_.has_sample() ? 1U : 0U));
-        hash.add_length(send.rto());
         hash.add(send.cwnd_pkts());  // the only state of `fixed`, which these nodes use
         // The width of the reordering window is irrelevant: it always rounds to one tick.
         hash.add((send.loss_.reordering_seen_ ? 1U : 0U) | (send.peer_repeats_ ? 2U : 0U));
