@@ -592,6 +592,8 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     bulk_keeps_others_queue,    ///< bulk keeps up a queue that it has found, after its makers have left
     bulk_falls_behind,  ///< a reader that catches up yields even with what only keeps pace with its topic
     bulk_shares_with_live,  ///< behind a policer, bulk takes every other packet from a live topic
+    catch_ups_take_no_turns,    ///< all subscribers of a multicast topic replay at once, however slow that makes each
+    catch_ups_crowd_channel,    ///< bulk ignores that subscribers on a multicast channel wait behind its queue
     // Shortcuts, which stay on for these alone
     short_packet_drops_rest,  ///< the only packet of a poll counts as one message, although it has several
     short_glance_repeats,     ///< a glance does not move past the message that it has delivered

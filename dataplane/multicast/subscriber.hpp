@@ -26,9 +26,21 @@ struct Subscriber {
         bool is_put_off = false;    ///< its next repair waits for a budget
         bool is_stranded = false;   ///< it needs a packet that the channel does not have
     };
+    /// The part of CatchUpTurns. It is empty unless the subscriber is `catching_up`.
+    struct CatchUp {
+        std::uint64_t number = 0;         ///< its stream's next message
+        std::uint64_t number_before = 0;  ///< the same when the period began, or 0
+        std::uint64_t progress = 0;       ///< messages, in the last period
+        int failed_turns = 0;
+        bool is_replaying = false;
+        bool has_turn = false;
+        bool is_paused = false;  ///< its stream carries nothing of the topic
+    };
     /// What decides when and where it goes to the channel. It is reset when it does.
     struct Joining {
         bool is_returning = false;  ///< it has left the channel for an outage, and not for being slow
+        bool yields = false;        ///< its stream stands in for the channel as bulk, whatever `congestion` is
+        bool may_crowd = false;     ///< subscribers on the channel have met a queue lately; see BulkGate
         bool is_stuck = false;      ///< its stream does not catch up
         bool has_backlog = false;   ///< its stream has left messages unsent since the last tick
         int ticks = 0;              ///< since `lag` was measured
@@ -38,13 +50,7 @@ struct Subscriber {
         PacketNumber room = 0;      ///< what it will grant
         protocol::Time left_at;
         protocol::Time heard_at;
-    };
-    /// The window of its stream after an outage, as two batches of packets.
-    struct StandIn {
-        PacketNumber packed = 0;      ///< in the newer batch
-        std::uint64_t newer_end = 0;  ///< the last packet of each batch, by its number in the stream
-        std::uint64_t older_end = 0;
-        bool is_waiting = false;  ///< for the acknowledgement of the older batch
+        CatchUp catch_up;
     };
     /// This state is reset whenever the subscriber opens the topic.
     struct State {
@@ -64,7 +70,6 @@ struct Subscriber {
         protocol::Time returns_at;   ///< the earliest time for a return to multicast
         protocol::Duration backoff;  ///< from the last fallback to `returns_at`
         Joining joining;
-        StandIn stand_in;
         Repairs repairs;
     };
 

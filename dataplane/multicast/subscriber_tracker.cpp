@@ -29,9 +29,11 @@ constexpr Duration kBackoffMax = Duration::ms(1600);
 constexpr int kPatienceTicks = 4;
 /// A paused channel waits this long for the reports of other subscribers that hear it again.
 constexpr Duration kGatherTime = Duration::ms(20);
-/// For so long after an outage began, an active topic has heartbeats at every tick, and streams have small windows.
+/// For so long after an outage began, an active topic has heartbeats at every tick, and streams yield.
 constexpr Duration kOutageWatch = Duration::s(10);
-constexpr PacketNumber kStandInBatch = 16;  // packets, beyond those that the path holds
+/// If a subscriber on the channel has met a queue of this length, bulk takes little for so long (R27).
+constexpr Duration kCrowdedDelay = Duration::ms(5);
+constexpr Duration kCrowdedFor = Duration::s(10);
 /// A window allows for at least one packet in this time, since packets need not be full.
 constexpr Duration kPacketGap = Duration::us(10);
 /// How many more packets a channel may send when a subscriber that holds the publisher begins to catch up.
@@ -51,6 +53,13 @@ std::uint64_t bytes_between(const topics::LogView& log, std::uint64_t first, std
 
 bool is_in_outage(Time now, const Subscriber::Joining& joining) {
     return joining.is_returning && now - joining.left_at < kOutageWatch;
+}
+
+/// At a tick: whether the channel's packets reach the subscriber, but late, and probes show that the path delays them.
+bool is_behind_queue(const Subscriber& subscriber, PacketNumber sent_before) {
+    const Subscriber::State& state = subscriber.state;
+    return state.way == Way::multicast && state.acked < sent_before && state.acked != state.acked_at_tick &&
+           !state.repairs.misses_group && subscriber.remote.probe_rtt() > subscriber.remote.min_rtt + kCrowdedDelay;
 }
 
 /// How far the channel may run ahead of a subscriber's ack: what its path holds, and a queue of kWindow packets (R27).
@@ -131,7 +140,6 @@ void SubscriberTracker::set_way(Subscriber& subscriber, Way way) {
 }
 
 void SubscriberTracker::wake_at_once(Subscriber& subscriber) {
-    subscriber.state.stand_in.is_waiting = false;
     woken_.push(subscriber);
     changed_.push(topic_of(subscriber));
 }
@@ -180,48 +188,27 @@ void SubscriberTracker::on_liveness(Time now, MulticastPeer& remote) {
 
 // — switching between unicast and multicast (R24) —
 
-std::size_t SubscriberTracker::pack(Time now, Subscriber& subscriber, StreamState stream, topics::TopicCursor& cursor,
+std::size_t SubscriberTracker::pack(Time now, Subscriber& subscriber, topics::TopicCursor& cursor,
                                     std::span<std::byte> out, std::size_t capacity, topics::RecordRange& known) {
     const std::size_t room = out.size();
-    Subscriber::StandIn& stand_in = subscriber.state.stand_in;
-    stand_in.is_waiting = false;
+    Subscriber::Joining& joining = subscriber.state.joining;
     if (std::exchange(subscriber.state.owes_uncast, false)) {
         cursor.resume_at(subscriber.state.number);
         write_change(UncastFrame{.topic = subscriber.channel.topic}.header(), out);
     }
     if (subscriber.state.way != Way::multicast && !try_multicast(now, subscriber, cursor, out) &&
-        !must_wait(now, subscriber, stream)) {
+        !joining.catch_up.is_paused) {
         const std::size_t bytes = cursor.pack(out, capacity, known);
         out = out.subspan(bytes);
         if (!try_multicast(now, subscriber, cursor, out) && bytes != 0) {
             pace_for_holder(now, subscriber, cursor);
-            ++stand_in.packed;
-            stand_in.newer_end = stream.open;
-            Subscriber::Joining& joining = subscriber.state.joining;
             joining.told = cursor.is_in_log() ? cursor.told() : 0;
             joining.has_backlog = joining.has_backlog || cursor.has_more();
+            joining.yields =
+                joining.yields && (is_in_outage(now, joining) || cursor.is_replaying() || cursor.has_more());
         }
     }
     return room - out.size();
-}
-
-/// After an outage, many streams begin at once, each with a backlog. With their full windows they would put a long
-/// queue in front of the channel's packets. Each batch is still enough for `multicast_rate` on a path without a queue
-/// (R27).
-bool SubscriberTracker::must_wait(Time now, Subscriber& subscriber, StreamState stream) {
-    Subscriber::StandIn& stand_in = subscriber.state.stand_in;
-    if (!is_in_outage(now, subscriber.state.joining) || protocol::mutated("r27_streams_crowd_channel") ||
-        stand_in.packed < kStandInBatch + context_.setup.packets_in(subscriber.remote.min_rtt)) {
-        return false;
-    }
-    if (stand_in.older_end < stream.unacknowledged) {
-        stand_in.older_end = stand_in.newer_end;
-        stand_in.packed = 0;
-        return false;
-    }
-    stand_in.is_waiting = true;
-    woken_.push(subscriber);
-    return true;
 }
 
 bool SubscriberTracker::try_multicast(Time now, Subscriber& subscriber, const topics::TopicCursor& cursor,
@@ -232,6 +219,8 @@ bool SubscriberTracker::try_multicast(Time now, Subscriber& subscriber, const to
         return false;
     }
     state.joining.told = cursor.is_in_log() ? cursor.told() : 0;
+    state.joining.catch_up.number = cursor.told();
+    state.joining.catch_up.is_replaying = cursor.is_replaying();
     if (now < state.returns_at || !cursor.is_in_log() || out.size() < protocol::topics::kFrameHeaderBytes) {
         return false;
     }
@@ -289,6 +278,8 @@ void SubscriberTracker::fall_back(Time now, Subscriber& subscriber, Cause cause)
         state.owes_uncast = true;
         wake_at_once(subscriber);
         counters_.fallbacks.add();
+    } else if (state.joining.catch_up.is_paused) {
+        wake_at_once(subscriber);
     }
     const bool has_stayed = was_on_channel && now - state.cast_at > kBackoffMax;
     state.backoff = std::clamp(has_stayed ? Duration() : state.backoff * 2, kBackoffMin, kBackoffMax);
@@ -297,7 +288,8 @@ void SubscriberTracker::fall_back(Time now, Subscriber& subscriber, Cause cause)
     state.joining = {};
     state.joining.is_returning = cause != Cause::behind;
     state.joining.left_at = now;
-    state.stand_in.packed = 0;
+    // After an outage, many streams begin at once. Their full windows would be a long queue before the channel (R27).
+    state.joining.yields = state.joining.is_returning && !protocol::mutated("r27_streams_crowd_channel");
     state.repairs = {};
     state.limit = 0;
     state.stalls = 0;
@@ -385,9 +377,15 @@ bool SubscriberTracker::tick(Time now, TrackedTopic& tracked) {
     const bool is_active = tracked.channel->log.is_active();
     const PacketNumber next = tracked.channel->next();
     const PacketNumber sent_before = std::exchange(tracked.next_at_tick, next);
+    tracked.turns.on_tick(tracked.subscribers, tracked.channel->log.next_number());
     bool is_waiting = false;
-    tracked.subscribers.for_each(
-        [&](Subscriber& subscriber) { is_waiting = tick(now, subscriber, sent_before, next) || is_waiting; });
+    tracked.subscribers.for_each([&](Subscriber& subscriber) {
+        if (is_behind_queue(subscriber, sent_before) && !protocol::mutated("catch_ups_crowd_channel")) {
+            tracked.crowded_until = now + kCrowdedFor;
+        }
+        subscriber.state.joining.may_crowd = is_active && now < tracked.crowded_until;
+        is_waiting = tick(now, subscriber, sent_before, next) || is_waiting;
+    });
     return is_active || is_waiting;
 }
 
@@ -395,7 +393,7 @@ bool SubscriberTracker::tick(Time now, Subscriber& subscriber, PacketNumber sent
     Subscriber::State& state = subscriber.state;
     const bool is_on_channel = state.way == Way::multicast;
     if (state.way == Way::catching_up) {
-        wake_at_once(subscriber);  // its backoff may be over, or the channel may have moved to its position
+        wake_at_once(subscriber);  // its backoff or its pause may be over, or the channel may have moved
         watch_catching_up(now, subscriber);
     } else if (!is_on_channel) {
         // A paused channel has only its heartbeats to show that multicast is back, and they soon become rare (R26).

@@ -6,6 +6,7 @@
 #include <span>
 
 #include "dataplane/intrusive_queue.hpp"
+#include "dataplane/multicast/catch_up_turns.hpp"
 #include "dataplane/multicast/context.hpp"
 #include "dataplane/multicast/counters.hpp"
 #include "dataplane/multicast/peer.hpp"
@@ -36,22 +37,11 @@ public:
     void on_liveness(protocol::Time now, MulticastPeer& remote);
     void on_report(protocol::Time now, MulticastPeer& remote, const protocol::wire::Segment& segment);
 
-    /// The numbers of packets in a subscriber's stream.
-    struct StreamState {
-        std::uint64_t unacknowledged = 0;  ///< the oldest
-        std::uint64_t open = 0;            ///< the one that is being packed
-    };
-    /// Call this instead of the cursor's pack(). It writes nothing while the subscriber uses multicast or is waiting.
-    std::size_t pack(protocol::Time now, Subscriber& subscriber, StreamState stream, topics::TopicCursor& cursor,
-                     std::span<std::byte> out, std::size_t capacity, topics::RecordRange& known);
-    /// Call after begin_turn(). `try_wake(subscriber)` is to have pack() called even without new messages. For a
-    /// subscriber that is waiting, it may return false instead, and is then called again in the next turn.
-    template <typename TryWake>
-    void wake(TryWake&& try_wake) {
-        woken_.keep_if([&](Subscriber& subscriber) { return !try_wake(subscriber); });
-    }
-    /// Makes the next turn due.
-    void look_again(const Subscriber& subscriber) { changed_.push(topic_of(subscriber)); }
+    /// Call this instead of the cursor's pack(). It writes nothing while the subscriber uses multicast or is paused.
+    std::size_t pack(protocol::Time now, Subscriber& subscriber, topics::TopicCursor& cursor, std::span<std::byte> out,
+                     std::size_t capacity, topics::RecordRange& known);
+    /// After begin_turn(): a subscriber for which pack() is to be called even without new messages. Else nullptr.
+    [[nodiscard]] const Subscriber* take_woken() { return woken_.empty() ? nullptr : &woken_.pop(); }
 
     void begin_turn(protocol::Time now);
     /// Writes a repair or a probe.
@@ -71,9 +61,11 @@ private:
     };
     /// The subscribers of one topic.
     struct TrackedTopic {
-        IntrusiveQueue<Subscriber, &Subscriber::in_topic> subscribers;
+        CatchUpTurns::Subscribers subscribers;
         MulticastChannel* channel = nullptr;
         PacketNumber next_at_tick = 0;
+        protocol::Time crowded_until;
+        CatchUpTurns turns;
         QueueLink<TrackedTopic> changed;
         QueueLink<TrackedTopic> ticking;
     };
@@ -81,7 +73,6 @@ private:
     [[nodiscard]] TrackedTopic& topic_of(const Subscriber& subscriber) { return topics_[subscriber.channel.topic]; }
     void set_way(Subscriber& subscriber, Way way);
     void wake_at_once(Subscriber& subscriber);
-    bool must_wait(protocol::Time now, Subscriber& subscriber, StreamState stream);
     void request_heartbeats(Subscriber& subscriber);
     bool try_multicast(protocol::Time now, Subscriber& subscriber, const topics::TopicCursor& cursor,
                        std::span<std::byte>& out);

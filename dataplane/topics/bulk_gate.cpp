@@ -11,6 +11,25 @@ namespace bowline::dataplane::topics {
 
 namespace {
 
+using protocol::Duration;
+
+/// The limit on the packets in flight times the queue that they meet, for a stream that may crowd a multicast channel.
+/// It grows by as much for each kCrowdingPathStep of the path's round trip.
+constexpr Duration kCrowdingBudget = Duration::ms(40);
+constexpr Duration kCrowdingPathStep = Duration::us(800);
+
+/// A BulkWindow excuses what looks like a pause, or like a longer path. The queue of many streams on a slow link looks
+/// like both to each of them. So a stricter limit applies once subscribers on the channel have met a queue (R27).
+bool crowds_channel(const TopicStream& stream, const PeerReader& reader) {
+    const protocol::Rtt& rtt = stream.send.rtt();
+    if (reader.tracked == nullptr || !reader.tracked->state.joining.may_crowd || !rtt.has_sample()) {
+        return false;
+    }
+    const Duration queue = rtt.path() - rtt.rttvar() - rtt.min_rtt();
+    const Duration budget = kCrowdingBudget * (1 + rtt.min_rtt().ns() / kCrowdingPathStep.ns());
+    return queue * static_cast<std::int64_t>(stream.send.in_flight_pkts()) >= budget;
+}
+
 std::uint64_t lag_of(const TopicCursor& cursor) {
     const std::uint64_t end = cursor.log().next_number();
     return end - std::min(end, cursor.number());
@@ -52,7 +71,7 @@ bool BulkGate::is_gaining(const PeerReader& reader) {
         stream.has_bulk = true;
         stream.send.report_acks_to(&*window_);
     }
-    if (has_room(stream)) {
+    if (has_room(stream) && !crowds_channel(stream, reader)) {
         return true;
     }
     reader.is_waiting = true;  // so that nothing else queues it
@@ -80,7 +99,7 @@ void BulkGate::queue_waiting(TopicStream& stream) {
 
 [[gnu::noinline]] void BulkGate::release(TopicStream& stream) {
     if (has_waiting()) {
-        return has_room(stream) ? queue_waiting(stream) : void();
+        return has_room(stream) && !crowds_channel(stream, *first_) ? queue_waiting(stream) : void();
     }
     if (!window_.has_value() || window_->is_acknowledged(stream.send.window().una().value())) {
         stream.has_bulk = false;

@@ -433,7 +433,8 @@ void TopicScheduler::check_invariants() const {
     for (const PeerReader* const last = stream.last_waiting;
          stream.first_waiting != nullptr && capacity - bytes >= TopicCursor::kRoomMin;) {
         PeerReader& reader = stream.take_waiting();
-        const bool is_bulk = (reader.is_catching_up || !reader.is_running) && yields(settings_, stream, reader);
+        const bool is_bulk = ((reader.is_catching_up || !reader.is_running) && yields(settings_, stream, reader)) ||
+                             (reader.tracked != nullptr && reader.tracked->state.joining.yields);
         if (is_bulk && !stream.bulk_gate.admit(stream, reader)) [[unlikely]] {
             if (&reader == last) {
                 break;

@@ -54,18 +54,11 @@ void TopicScheduler::reuse_channel(TopicId id, std::string_view name, const LogV
 
 [[gnu::noinline]] bool TopicScheduler::begin_multicast_turn(protocol::Time now) {
     multicast_->begin_turn(now, ready_);
-    multicast_->tracker.wake([this](const multicast::Subscriber& tracked) {
-        TopicStream& stream = *entries_[tracked.remote.peer].stream;
-        if (tracked.state.stand_in.is_waiting && !stream.is_acknowledged(tracked.state.stand_in.older_end)) {
-            if (stream.deferred_ack.is_present()) {  // which is applied later in this turn
-                multicast_->tracker.look_again(tracked);
-            }
-            return false;
-        }
-        stream.queue(stream.reader(tracked.channel.topic));
+    while (const multicast::Subscriber* const tracked = multicast_->tracker.take_woken()) {
+        TopicStream& stream = *entries_[tracked->remote.peer].stream;
+        stream.queue(stream.reader(tracked->channel.topic));
         enlist(stream);
-        return true;
-    });
+    }
     return busy_.first() != nullptr || multicast_->deadline() <= now;
 }
 
@@ -80,9 +73,8 @@ void TopicScheduler::reuse_channel(TopicId id, std::string_view name, const LogV
         state.uncast_in = stream.is_acknowledged(state.uncast_in) ? 0 : state.uncast_in;
     }
     const std::size_t bytes =
-        multicast_->tracker.pack(now, *reader.tracked, {stream.send.window().una().value(), stream.next_packet()},
-                                 reader.cursor, out, capacity, last_packed_);
-    state.way == multicast::Way::multicast || state.stand_in.is_waiting ? unlink(reader) : link(reader);
+        multicast_->tracker.pack(now, *reader.tracked, reader.cursor, out, capacity, last_packed_);
+    state.way == multicast::Way::multicast || state.joining.catch_up.is_paused ? unlink(reader) : link(reader);
     return bytes;
 }
 

@@ -69,6 +69,9 @@ Config Experiment::config_of(const std::string& name) const {
         config.journal = "journal";
         config.journal_topics = {Program::kArchive};
     }
+    if (layout_.journaled_history != 0 && name == "a1") {
+        config.journal = "journal";
+    }
     for (const auto& [key, value] : settings) {
         if (const Result<void> done = config.set(key, value); !done) {
             throw std::invalid_argument(done.error().message);
@@ -84,7 +87,9 @@ void Experiment::start(const std::string& name) {
         if (name.starts_with('a') && layout_.service == Service::unicast) {
             program.peer = *engine.peer("b1");
         } else if (name.starts_with('a')) {
-            program.topic = *engine.publish(Program::kLive, {.submit = is_replicated});
+            PublishOptions options{.submit = is_replicated};
+            options.history_bytes = layout_.journaled_history != 0 ? layout_.journaled_history : options.history_bytes;
+            program.topic = *engine.publish(Program::kLive, options);
             program.readers = static_cast<std::int64_t>(layout_.fan);
         }
         if (layout_.service != Service::unicast && name.starts_with(is_replicated ? 'a' : 'b')) {

@@ -40,7 +40,8 @@ struct Layout {
     Duration jitter = {};           ///< the port delays each packet by up to this, and keeps their order
     bool has_archive = false;       ///< a1 has a topic with a journal, for fill_archive()
     std::map<std::string, std::string> settings = {};  ///< of all nodes
-    bool has_rival = false;  ///< a2 heeds only loss, and halves its window at each one, as TCP Reno does
+    bool has_rival = false;             ///< a2 heeds only loss, and halves its window at each one, as TCP Reno does
+    std::size_t journaled_history = 0;  ///< not 0: a1's topic has a journal, and so many bytes of history
 };
 
 /// Real engines in a world, which send messages and time them. It fails the test if a message comes out of order.

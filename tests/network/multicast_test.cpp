@@ -1,11 +1,17 @@
 // Subscribers lose multicast packets, alone or together. A world cannot lose only those, so repairs are lost too.
 #include <algorithm>
 #include <functional>
+#include <string>
+#include <vector>
 
 #include "tests/network/experiment.hpp"
 
 namespace bowline::network {
 namespace {
+
+constexpr double kFeedRate = 400;  // messages a second, which take 4.5 Mbit/s
+/// At kFeedRate, this is longer than a channel with a short history keeps its packets.
+constexpr Duration kLongOutage = 5500ms;
 
 Layout with_subscribers(const Run& run, std::size_t count) {
     return {.run = run, .service = Service::multicast, .fan = count, .message_bytes = kLargeMessage};
@@ -45,6 +51,34 @@ void expect_long_path_to_carry(const Run& run, double rate, Duration round_trip)
     it.send_at_rate(rate);
     it.run_for(1s);
     expect_at_most("longest wait in ms", it.measure(1400ms).longest_wait_ms(), in_ms(round_trip));
+}
+
+/// The topic has a journal, and a history of less than half a second at kFeedRate.
+Layout with_short_history(const Run& run, std::size_t count) {
+    Layout layout = with_subscribers(run, count);
+    layout.journaled_history = 256 << 10;
+    layout.settings = {{"multicast_rate", "1500KiB"}};
+    return layout;
+}
+
+void cut_off_for(Experiment& it, const std::vector<std::string>& subscribers, Duration time) {
+    const std::uint64_t cut =
+        it.world.begin_fault({.kind = BOWLINE_FAULT_ONE_WAY_CUT, .nodes = {"a1"}, .others = subscribers});
+    it.run_for(time);
+    it.world.end_fault(cut);
+}
+
+void limit_port(Experiment& it, const std::string& subscriber, std::uint64_t bits_per_second) {
+    it.world.begin_fault({.kind = BOWLINE_FAULT_SLOW_LINK,
+                          .nodes = {"a1"},
+                          .others = {subscriber},
+                          .bits_per_second = bits_per_second,
+                          .buffer_bytes = 100'000});
+}
+
+/// In messages.
+double lag_of(Experiment& it, const std::string& subscriber) {
+    return static_cast<double>(it["a1"].topic.status().sent - it[subscriber].last_numbers["a1"]);
 }
 
 BOWLINE_NETWORK_SUITE(Multicast);
@@ -102,6 +136,50 @@ TEST_P(Multicast, SubscribersReturnAfterAnOutage) {
 
 TEST_P(Multicast, SubscribersOfAFastFeedReturnAfterAnOutage) {
     expect_recovery(with_subscribers(GetParam(), 10), kGbit, 100ms, 1s);
+}
+
+// The link has room for two and a half copies beside the channel, and three subscribers need one.
+TEST_P(Multicast, SubscribersThatReplayReturnOneAfterAnother) {
+    Layout layout = with_short_history(GetParam(), 4);
+    layout.card = 16 * kMbit;
+    Experiment it(layout);
+    it.send_at_rate(kFeedRate);
+    it.run_for(200ms);
+    it.begin_measuring();
+    cut_off_for(it, {"b2", "b3", "b4"}, kLongOutage);
+    it.run_for(35s);
+    expect_at_most("deliveries that are due", static_cast<double>(it.tally().outstanding), 100);
+    expect_at_most("bytes sent for each afterwards", bytes_sent_for_each(it, [&] { it.run_for(1s); }), 1.25);
+    expect_at_most("the live subscriber's p99 in ms", it.finish().wait_ms(0.99, "b1"), 30);
+}
+
+// The link takes 1.6 ms for a packet, and the channel needs two thirds of it. So a single packet of each stream already
+// makes a queue of 36 ms.
+TEST_P(Multicast, ManyReplaysLeaveRoomForTheChannel) {
+    Layout layout = with_short_history(GetParam(), 9);
+    layout.card = 7 * kMbit;  // too slow for turns
+    Experiment it(layout);
+    it.send_at_rate(kFeedRate);
+    it.run_for(200ms);
+    cut_off_for(it, {"b2", "b3", "b4", "b5", "b6", "b7", "b8", "b9"}, kLongOutage);
+    it.run_for(3s);
+    it.begin_measuring();
+    it.run_for(5s);
+    std::vector<Duration> waits = it.tally().waits.at("b1");
+    std::ranges::sort(waits);
+    expect_at_most("the live subscriber's p50 in ms", in_ms(waits[waits.size() / 2]), 90);
+}
+
+// Each has a slow port of its own, which also carries the channel. So a pause of one does not help the other.
+TEST_P(Multicast, ASubscriberThatNeverCatchesUpHoldsNoOtherBack) {
+    Experiment it(with_short_history(GetParam(), 3));
+    it.send_at_rate(kFeedRate);
+    it.run_for(200ms);
+    cut_off_for(it, {"b2", "b3"}, kLongOutage);
+    limit_port(it, "b2", 7 * kMbit);
+    limit_port(it, "b3", 11 * kMbit);
+    it.run_for(30s);
+    expect_at_most("lag in messages", lag_of(it, "b3"), 100);
 }
 
 TEST_P(Multicast, ALongPathCarriesWhatUnicastDoes) { expect_long_path_to_carry(GetParam(), 8000, 70ms); }

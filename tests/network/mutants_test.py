@@ -26,6 +26,8 @@ NOTICED_BY = {
     "bulk_keeps_others_queue": "Bulk.*AFlood*",
     "bulk_falls_behind": "Bulk.*KeepsPace*",
     "bulk_shares_with_live": "Bulk.*Policer*",
+    "catch_ups_take_no_turns": "Multicast.*OneAfterAnother/udp*",
+    "catch_ups_crowd_channel": "Multicast.ManyReplays*/nic*",
 }
 
 Mutants = cases_for("tests/network/mutants_test.py", sys.argv.pop(1), NOTICED_BY)
