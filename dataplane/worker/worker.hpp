@@ -34,6 +34,7 @@
 #include "dataplane/worker/transmitter.hpp"
 #include "dataplane/worker/undelivered.hpp"
 #include "dataplane/worker/window_lender.hpp"
+#include "protocol/inspector.hpp"
 #include "protocol/random.hpp"
 #include "protocol/wire/plain_packet.hpp"
 
@@ -492,6 +493,7 @@ public:
     void check_invariants() const;
 
 private:
+    friend struct bowline::Inspector;
     // Inlining is spelled out: `flatten` where the path of a message begins, `noinline` where a rare way leaves it.
     // Left to the compiler's size limits, an edit anywhere moves the cost of a round trip by several percent. `hot` has
     // the linker put the functions of a lone message side by side, on few pages, and `aligned` on few cache lines.
