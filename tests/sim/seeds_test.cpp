@@ -20,7 +20,7 @@ std::uint64_t hash_of_seeds(std::uint64_t first, std::uint64_t count) {
 
 // After a change to a planner, put the new numbers here, and run the stage `optimized`.
 TEST(Seeds, ASeedIsTheSameScenarioWithEveryCompiler) {
-    EXPECT_EQ(hash_of_seeds(1, 500), 17708171148844855190U);
+    EXPECT_EQ(hash_of_seeds(1, 500), 10025915987803721424U);
     EXPECT_EQ(hash_of_seeds(kFirstReplicaSeed, 100), 15558139599699556251U);
     EXPECT_EQ(hash_of_seeds(kFirstOperatorSeed, 100), 17529419447244062499U);
 }
