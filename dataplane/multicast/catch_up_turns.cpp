@@ -81,7 +81,11 @@ bool CatchUpTurns::continue_turn(const Progress& progress) {
         periods_left_ = backoff_ = std::clamp(2 * backoff_, kBackoffPeriodsMin, kBackoffPeriodsMax);
         return false;
     }
-    backoff_ = 0;
+    if (8 * catch_up.progress < 7 * progress.of_topic) {
+        without_turn_ = catch_up.progress;  // its window may still be growing, but a single good period is no proof
+    } else {
+        backoff_ = 0;
+    }
     if (--periods_left_ != 0) {
         return true;
     }

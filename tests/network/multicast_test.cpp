@@ -154,7 +154,7 @@ TEST_P(Multicast, SubscribersThatReplayReturnOneAfterAnother) {
 }
 
 // The link takes 1.6 ms for a packet, and the channel needs two thirds of it. So a single packet of each stream already
-// makes a queue of 36 ms.
+// makes a queue of 36 ms. With only their BulkWindows, the streams make it 300 ms.
 TEST_P(Multicast, ManyReplaysLeaveRoomForTheChannel) {
     Layout layout = with_short_history(GetParam(), 9);
     layout.card = 7 * kMbit;  // too slow for turns
@@ -167,7 +167,7 @@ TEST_P(Multicast, ManyReplaysLeaveRoomForTheChannel) {
     it.run_for(5s);
     std::vector<Duration> waits = it.tally().waits.at("b1");
     std::ranges::sort(waits);
-    expect_at_most("the live subscriber's p50 in ms", in_ms(waits[waits.size() / 2]), 90);
+    expect_at_most("the live subscriber's p50 in ms", in_ms(waits[waits.size() / 2]), 110);
 }
 
 // Each has a slow port of its own, which also carries the channel. So a pause of one does not help the other.
@@ -178,7 +178,7 @@ TEST_P(Multicast, ASubscriberThatNeverCatchesUpHoldsNoOtherBack) {
     cut_off_for(it, {"b2", "b3"}, kLongOutage);
     limit_port(it, "b2", 7 * kMbit);
     limit_port(it, "b3", 11 * kMbit);
-    it.run_for(30s);
+    it.run_for(38s);
     expect_at_most("lag in messages", lag_of(it, "b3"), 100);
 }
 
