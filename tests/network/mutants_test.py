@@ -17,7 +17,7 @@ NOTICED_BY = {
     "loss_never_lasts": "Congestion.Policer/nic*",
     "loss_ignores_queue": "Rival.OnALongPath/*",
     "loss_hides_in_timeout": "Rival.InADeepBuffer/nic*",
-    "loss_burst_is_queue": "RandomLoss.*AFlood*",
+    "loss_burst_is_queue": "RandomLoss.TheQueueOfABurst*",
     "loss_longer_path_is_queue": "RandomLoss.ALongerPath*",
     "loss_limit_outlasts_calm": "Congestion.IsForgotten*",
     "bulk_takes_window": "Bulk.AnOrderBeside*",

@@ -1,5 +1,6 @@
 // Packets are lost at random, on a path that has room for them.
 #include <algorithm>
+#include <array>
 #include <cmath>
 #include <random>
 #include <vector>
@@ -53,6 +54,24 @@ double burst_after_quiet_time_ms(const Run& run, double loss) {
     it.run_for(1s);
     it.begin_measuring();
     it.send_burst(5000);
+    return it.finish().longest_wait_ms();
+}
+
+double burst_after_lossy_bursts_ms(std::uint64_t seed) {
+    Experiment it({.run = {Device::nic, seed},
+                   .message_bytes = kLargeMessage,
+                   .round_trip = 8ms,
+                   .loss = 0.001,
+                   .port = kGbit,
+                   .settings = {{"window", "256"}}});
+    for (int burst = 0; burst < 30; ++burst) {
+        it.send_burst(512);
+        it.finish();
+        it.run_for(20ms);
+    }
+    it.set_loss(0);
+    it.begin_measuring();
+    it.send_burst(512);
     return it.finish().longest_wait_ms();
 }
 
@@ -114,6 +133,15 @@ TEST_P(RandomLoss, RareLossDoesNotThrottleBursts) {
         it.run_for(30ms);
     }
     expect_at_most("p60 in ms", it.finish().wait_ms(0.6), 7.5);
+}
+
+// A burst of two windows takes 15 ms. The first window stands in the port's queue, which is empty a round trip later.
+TEST_P(RandomLoss, TheQueueOfABurstLeavesNoLimit) {
+    const std::uint64_t seed = GetParam().seed;
+    std::array times = {burst_after_lossy_bursts_ms(seed), burst_after_lossy_bursts_ms(seed + 100),
+                        burst_after_lossy_bursts_ms(seed + 200)};
+    std::ranges::sort(times);
+    expect_at_most("median ms for a burst", times[1], 16);
 }
 
 // The window allows 133 Mbit/s on the longer path, and a stream that heeds each loss gets about 20.
