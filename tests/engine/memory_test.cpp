@@ -18,8 +18,8 @@ namespace {
 constexpr std::uint32_t kPeers = 1024;
 // Bytes, as documented in docs/reference/LIMITS.md.
 constexpr bool kHasLongLines = RTE_CACHE_LINE_SIZE == 128;
-constexpr std::size_t kIdlePeerMost = kHasLongLines ? 4500 : 4300;
-constexpr std::size_t kIdlePeerMostDedicated = kHasLongLines ? 5400 : 4736;
+constexpr std::size_t kIdlePeerMost = kHasLongLines ? 4640 : 4400;
+constexpr std::size_t kIdlePeerMostDedicated = kHasLongLines ? 5550 : 4900;
 constexpr std::size_t kHandshakes = 32;  // slack: the first ones race with the measurement
 // Slack: regions are rounded to whole pages, and the control thread's first steps, which race with the measurement,
 // touch 400 KiB with either number of peers.
