@@ -37,11 +37,15 @@ std::uint64_t lag_of(const TopicCursor& cursor) {
 
 }  // namespace
 
-bool BulkGate::has_room(const TopicStream& stream) {
+bool BulkGate::has_room(const TopicStream& stream, const PeerReader& reader) {
     // Behind a policer no queue shows that live messages wait. Bulk then keeps one packet in so many.
     constexpr std::uint64_t kLeastShareOneIn = 8;
     if (!window_.has_value()) {
         return true;
+    }
+    // Live packets count as crowding too, so without the first condition they could keep a reader here for ever.
+    if (!window_->is_acknowledged(stream.send.window().una().value()) && crowds_channel(stream, reader)) {
+        return false;
     }
     const std::uint64_t packet = stream.next_packet();
     const bool live_waits = live_backlog_in_ != 0 && packet <= live_backlog_in_ + 1 &&
@@ -71,7 +75,7 @@ bool BulkGate::is_gaining(const PeerReader& reader) {
         stream.has_bulk = true;
         stream.send.report_acks_to(&*window_);
     }
-    if (has_room(stream) && !crowds_channel(stream, reader)) {
+    if (has_room(stream, reader)) {
         return true;
     }
     reader.is_waiting = true;  // so that nothing else queues it
@@ -81,10 +85,10 @@ bool BulkGate::is_gaining(const PeerReader& reader) {
     return false;
 }
 
-[[gnu::noinline]] void BulkGate::on_packed(const TopicStream& stream, bool is_bulk, bool has_more) {
+[[gnu::noinline]] void BulkGate::on_packed(const TopicStream& stream, bool is_bulk, bool has_live_backlog) {
     if (is_bulk && window_.has_value()) {
         window_->on_packed(stream.next_packet());
-    } else if (has_more) {
+    } else if (has_live_backlog) {
         live_backlog_in_ = stream.next_packet();
     }
 }
@@ -99,7 +103,7 @@ void BulkGate::queue_waiting(TopicStream& stream) {
 
 [[gnu::noinline]] void BulkGate::release(TopicStream& stream) {
     if (has_waiting()) {
-        return has_room(stream) && !crowds_channel(stream, *first_) ? queue_waiting(stream) : void();
+        return has_room(stream, *first_) ? queue_waiting(stream) : void();
     }
     if (!window_.has_value() || window_->is_acknowledged(stream.send.window().una().value())) {
         stream.has_bulk = false;

@@ -25,7 +25,7 @@ public:
     /// Whether a reader that has been taken from the queue may pack bulk now. If not, it waits until release().
     [[nodiscard]] bool admit(TopicStream& stream, PeerReader& reader);
     /// A reader has had its turn in the open packet. Needed while the stream `has_bulk`.
-    void on_packed(const TopicStream& stream, bool is_bulk, bool has_more);
+    void on_packed(const TopicStream& stream, bool is_bulk, bool has_live_backlog);
     /// At the end of each turn while the stream `has_bulk`: queues the readers again if there is room.
     void release(TopicStream& stream);
     /// The stream begins anew.
@@ -33,7 +33,7 @@ public:
     [[nodiscard]] bool has_waiting() const { return first_ != nullptr; }
 
 private:
-    [[nodiscard]] bool has_room(const TopicStream& stream);
+    [[nodiscard]] bool has_room(const TopicStream& stream, const PeerReader& reader);
     void queue_waiting(TopicStream& stream);
 
     std::optional<protocol::BulkWindow> window_;

@@ -43,6 +43,13 @@ AssociationInUse association_of(const Peer& peer) {
            (reader.is_running ? BulkGate::is_gaining(reader) : &reader == &stream.bulks.turn);
 }
 
+/// For a tracked reader. Those on the channel come first, even if that leaves this one further behind (R27).
+bool yields_to_channel(const protocol::Settings& settings, const PeerReader& reader) {
+    const auto& joining = reader.tracked->state.joining;
+    return joining.yields || (joining.may_crowd && reader.is_catching_up &&
+                              settings.congestion == protocol::CongestionAlgorithm::automatic);
+}
+
 void take_unnumbered(Time now, TopicStream& stream, std::span<const std::byte> frames) {
     while (const std::optional<protocol::topics::Frame> frame = protocol::topics::take_frame(frames)) {
         if (frame->kind == protocol::topics::FrameKind::ask) {
@@ -434,7 +441,7 @@ void TopicScheduler::check_invariants() const {
          stream.first_waiting != nullptr && capacity - bytes >= TopicCursor::kRoomMin;) {
         PeerReader& reader = stream.take_waiting();
         const bool is_bulk = ((reader.is_catching_up || !reader.is_running) && yields(settings_, stream, reader)) ||
-                             (reader.tracked != nullptr && reader.tracked->state.joining.yields);
+                             (reader.tracked != nullptr && yields_to_channel(settings_, reader));
         if (is_bulk && !stream.bulk_gate.admit(stream, reader)) [[unlikely]] {
             if (&reader == last) {
                 break;
@@ -448,7 +455,7 @@ void TopicScheduler::check_invariants() const {
         const bool has_more = reader.is_linked && reader.cursor.has_more();
         bytes += packed;
         if (stream.has_bulk && packed != 0) [[unlikely]] {
-            stream.bulk_gate.on_packed(stream, is_bulk, has_more);
+            stream.bulk_gate.on_packed(stream, is_bulk, has_more && !reader.is_catching_up);
         }
         if (reader.is_catching_up || reader.cursor.is_replaying()) [[unlikely]] {
             BulkGate::follow_lag(reader);

@@ -143,6 +143,21 @@ TEST_P(Bulk, ALiveTopicTakesWhatItNeedsBesideAReplay) {
     expect_at_most("p99 in ms of 670 Mbit/s", it.finish().wait_ms(0.99), 2);
 }
 
+// The link alone takes 0.86 s for the backlog.
+TEST_P(Bulk, AReplayOfAnActiveTopicFillsALongLink) {
+    constexpr std::size_t kBacklog = kBytes / 2 / kLargeMessage;
+    Experiment it({.run = GetParam(), .round_trip = 8ms, .port = 100 * kMbit, .has_archive = true});
+    it.fill_archive(kBytes / 2);
+    it.begin_replay();
+    const Duration began = it.world.elapsed();
+    while (it["b1"].replayed < kBacklog && it.world.elapsed() < began + 5s) {
+        ++it["a1"].to_archive;
+        it["a1"].send();
+        it.run_for(5ms);
+    }
+    expect_at_most("ms for the backlog", in_ms(it.world.elapsed() - began), 1100);
+}
+
 TEST_P(Bulk, ALiveTopicGoesFirstBehindAPolicer) {
     Experiment it({.run = GetParam(),
                    .service = Service::topic,
