@@ -55,7 +55,7 @@ struct node {
     void (*also)(const bowline_message* message); /* called at the end of the handler */
     size_t count;
     struct seen seen[SEEN_MAX];
-    bowline_event events[BOWLINE_EVENT_INITIAL_VALUES_COMPLETE + 1]; /* the latest of each kind */
+    bowline_event events[64]; /* the latest of each kind */
 };
 
 static struct node a; /* publishes */
