@@ -382,9 +382,11 @@ std::string TopicOracle::take_item(NodeId node, const LogRecord& log, Reading& r
         ++rewinds_;
     } else if (item.kind == Item::Kind::started) {
         // A feed that was freed while it was owed initial values starts again, to ask for them (R49).
-        const bool asks_again = (feed.selection() != nullptr || feed.position.wants_latest()) && reading.is_open &&
-                                !reading.has_ended && reading.rewound.empty() && reading.epoch == item.second &&
-                                reading.next == item.number &&
+        // The subscription that wanted them may have been cancelled since.
+        const bool wants_values = feed.selection() != nullptr || feed.position.wants_latest();
+        const bool asks_again = (std::exchange(reading.has_wanted_values, wants_values) || wants_values) &&
+                                reading.is_open && !reading.has_ended && reading.rewound.empty() &&
+                                reading.epoch == item.second && reading.next == item.number &&
                                 nodes.at(node).freed_feeds.contains({names_[log.node], log.name});
         const bool leaves_tail =
             reading.is_open && reading.epoch != item.second && !was_kept_out &&

@@ -65,9 +65,10 @@ public:
         std::uint64_t conflates_to = 0;  ///< the last number that an overrun or a lag has let it conflate
         bool is_deferred = false;
         bool has_ended = false;
-        bool is_incomplete = false;  ///< it has been told so since its start
-        bool has_resumed = false;    ///< its start has gone on from a position in that epoch
-        Time earliest;               ///< of a replicated topic: earliest_from_now() at its start
+        bool is_incomplete = false;      ///< it has been told so since its start
+        bool has_wanted_values = false;  ///< at its start
+        bool has_resumed = false;        ///< its start has gone on from a position in that epoch
+        Time earliest;                   ///< of a replicated topic: earliest_from_now() at its start
     };
 
     /// `names`: of all nodes. Both outlive this.

@@ -11,16 +11,19 @@ namespace bowline::mixed {
 namespace {
 
 Path path_of(const TopicLedger& topics, const std::string& reader) {
-    const auto is_disk_in_the_way = [&topics](const Fault& fault) {
-        return topics.is_journaled && fault.node == topics.publisher &&
-               fault.is_any_of({Fault::Kind::full_disk, Fault::Kind::slow_disk});
+    const auto holds_publisher_back = [&topics](const Fault& fault) {
+        // `hold_limit` ends the wait only for a holder that has stopped reading, and not for a slow one.
+        const bool has_holders = topics.options.hold_for_all || !topics.options.hold_for.empty();
+        return (has_holders && fault.kind == Fault::Kind::slow_program) ||
+               (topics.is_journaled && fault.node == topics.publisher &&
+                fault.is_any_of({Fault::Kind::full_disk, Fault::Kind::slow_disk}));
     };
     return {.name = topics.family,
             .from = topics.publisher,
             .to = reader,
             .disk_works = topics.options.deliver == Deliver::synced ? 2 : 0,
             .waits_for_others = topics.options.hold_for_all || !topics.options.hold_for.empty(),
-            .is_excused_by = is_disk_in_the_way};
+            .is_excused_by = holds_publisher_back};
 }
 
 }  // namespace
