@@ -37,7 +37,9 @@ void expect_at_least(const std::string& what, double figure, double bound);
 
 }  // namespace bowline::network
 
+// NOLINTBEGIN(bugprone-macro-parentheses): the argument names a class
 /// Declares a suite whose cases get each of all_runs() as GetParam().
 #define BOWLINE_NETWORK_SUITE(name)                                           \
     class name : public ::testing::TestWithParam<::bowline::network::Run> {}; \
     INSTANTIATE_TEST_SUITE_P(, name, ::testing::ValuesIn(all_runs()), ::testing::PrintToStringParamName())
+// NOLINTEND(bugprone-macro-parentheses): as above

@@ -13,7 +13,7 @@ void expect_full_port(Layout layout, double share) {
     it.flood();
     it.run_for(300ms);
     const std::uint64_t before = it.counter("a1", "data_packets_sent");
-    expect_at_least("Mbit/s", it.goodput_in(200ms), share * kPayloadShare * static_cast<double>(layout.port / kMbit));
+    expect_at_least("Mbit/s", it.goodput_in(200ms), share * kPayloadShare * static_cast<double>(layout.port) / kMbit);
     const auto sent = static_cast<double>(it.counter("a1", "data_packets_sent") - before);
     expect_at_most("bytes sent for each that is delivered",
                    sent / kPayloadShare / static_cast<double>(it.tally().messages.at("a1")), 1.5);

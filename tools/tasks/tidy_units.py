@@ -55,7 +55,7 @@ class Unit:
         units that instantiate the worker."""
         if self.alone or self.file.suffix != ".cpp" or self.file.name == WORKERS:
             return False
-        if any("tests/released/" in flag for flag in self.flags):
+        if any("tests/released/" in flag or flag == "-fvisibility=hidden" for flag in self.flags):
             return False
         return self.is_batch() or self.file.parts[0] in ("bench", "tests")
 
