@@ -161,8 +161,8 @@ class Services(Case):
                 submit_and_read("orders", 2)
                 positions = orders.positions()
             answer(1)  # after the subscription has ended
-            self.assertTrue(any("takes 'orders' for its input, but this node has also read message 1 of 'prices'" in it
-                                for it in self.log), self.log)
+            warning = "takes 'orders' for its input, but this node has also read message 1 of 'prices'"
+            poll_until(engine, lambda _: any(warning in it for it in self.log))  # another thread writes the log
             engine.subscribe("orders", positions=positions)
             submit_and_read("orders", 1)
             results = publish_again()
