@@ -13,8 +13,9 @@ namespace {
 Path path_of(const TopicLedger& topics, const std::string& reader) {
     const auto holds_publisher_back = [&topics](const Fault& fault) {
         // `hold_limit` ends the wait only for a holder that has stopped reading, and not for a slow one.
-        const bool has_holders = topics.options.hold_for_all || !topics.options.hold_for.empty();
-        return (has_holders && fault.kind == Fault::Kind::slow_program) ||
+        const bool may_hold =
+            topics.options.hold_for_all || std::ranges::count(topics.options.hold_for, fault.node) != 0;
+        return (may_hold && fault.kind == Fault::Kind::slow_program) ||
                (topics.is_journaled && fault.node == topics.publisher &&
                 fault.is_any_of({Fault::Kind::full_disk, Fault::Kind::slow_disk}));
     };
