@@ -63,13 +63,6 @@ class Workload(unittest.TestCase):
         print(repeat, flush=True)
         return repeat
 
-    def test_each_expected_failure_still_occurs(self):
-        for row in self.output("--list-expected", 0).splitlines():
-            name, cause, search = row.split("\t")
-            with self.subTest(name):
-                repeat = self.find(f"{search} --unexpected {name}", cause)
-                self.assertIn(f"1  expected: {name},", self.output(repeat.partition(" --unexpected")[0], 0))
-
     def test_seeds_find_mutants(self):
         for name, search, failure in MUTANTS:
             with self.subTest(name):
@@ -93,8 +86,7 @@ class Workload(unittest.TestCase):
         for arguments, error in {"": "the seeds are missing", "x": "'x' is not a positive number",
                                  "5-2": "ends before it begins", "1 --only": "--only needs a value",
                                  "1 --only key": "'key' is none of: unicast", "1 --only faults": "none of these seeds",
-                                 "1 --mutant x": "no mutant 'x'", "1 --unexpected x": "'x' is none of",
-                                 "1 --fast": "there is no option --fast"}.items():
+                                 "1 --mutant x": "no mutant 'x'", "1 --fast": "there is no option --fast"}.items():
             self.assertIn(error, self.output(arguments, 2))
 
 

@@ -33,7 +33,7 @@ public:
     Flow& add_flow(Path path) { return flows.emplace_back(*this, std::move(path)); }
     /// A count for the summary. Take it in the constructor: the test `mixed` then fails if no seed raises it.
     std::uint64_t& counter(const std::string& what) { return run.counter(name + ": " + what); }
-    /// The call returns. The run ends soon afterwards, unless the failure is expected.
+    /// The call returns. The run ends soon afterwards.
     void fail(Rule rule, const std::string& cause, const std::string& details) {
         run.fail({rule, name, cause, details});
     }

@@ -7,7 +7,6 @@
 #include "tests/mixed/features/list.hpp"
 #include "tests/mixed/frame/configuration.hpp"
 #include "tests/mixed/frame/feature.hpp"
-#include "tests/mixed/oracle/expected.hpp"
 
 namespace bowline::mixed {
 
@@ -119,14 +118,6 @@ void Run::at(Time time, std::function<void()> action) { actions_.emplace(time, s
 void Run::fail(const Failure& failure) {
     if (outcome_.failure || has_crashed()) {
         return;
-    }
-    for (const ExpectedFailure& expected : expected_failures()) {
-        if (expected.rule == failure.rule && expected.cause == failure.cause && expected.name != options_.unexpected) {
-            if (outcome_.expected.emplace(expected.name).second) {
-                trace(text("EXPECTED FAILURE: ", expected.name, ": ", failure.details));
-            }
-            return;
-        }
     }
     trace("FAILURE: " + failure.cause);
     outcome_.failure = failure;

@@ -4,7 +4,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -19,13 +18,11 @@ namespace bowline::mixed {
 class Feature;
 
 struct RunOptions {
-    bool traces = false;          ///< whether to print every fault, message, event and log line
-    std::string unexpected = {};  ///< the name of an expected failure that counts as a failure all the same
+    bool traces = false;  ///< whether to print every fault, message, event and log line
 };
 
 struct Outcome {
-    std::optional<Failure> failure = {};  ///< the first that is not expected
-    std::set<std::string> expected = {};  ///< the names of the expected failures that occurred
+    std::optional<Failure> failure = {};  ///< the first
     std::map<std::string, std::uint64_t> counts = {};
     std::uint64_t trace_hash = 0;
 };

@@ -1,6 +1,7 @@
 #include "tests/mixed/oracle/replica_set.hpp"
 
 #include <algorithm>
+#include <set>
 
 #include <nlohmann/json.hpp>
 

@@ -7,7 +7,6 @@
 
 #include "tests/mixed/features/list.hpp"
 #include "tests/mixed/frame/text.hpp"
-#include "tests/mixed/oracle/expected.hpp"
 
 namespace bowline::mixed {
 namespace {
@@ -36,15 +35,14 @@ void parse_seeds(const std::string& word, CommandLine& line) {
     }
 }
 
-/// Returns `name` if one of the rows has it.
-template <typename Row>
-std::string one_of(std::span<const Row> rows, const std::string& name) {
+/// Returns `name` if there is such a feature.
+std::string feature_named(const std::string& name) {
     std::string names;
-    for (const Row& row : rows) {
-        if (row.name == name) {
+    for (const FeatureKind& kind : feature_kinds()) {
+        if (kind.name == name) {
             return name;
         }
-        names += text(" ", row.name);
+        names += text(" ", kind.name);
     }
     throw std::invalid_argument("'" + name + "' is none of:" + names);
 }
@@ -54,7 +52,7 @@ std::vector<std::string> parse_parts(const std::string& list) {
     std::istringstream in(list);
     for (std::string part; std::getline(in, part, ',');) {
         const bool is_fault = part.starts_with("fault") && (part == "faults" || parse_number(part.substr(5)) != 0);
-        parts.push_back(is_fault ? part : one_of(feature_kinds(), part));
+        parts.push_back(is_fault ? part : feature_named(part));
     }
     return parts;
 }
@@ -78,8 +76,6 @@ CommandLine CommandLine::parse(const std::vector<std::string>& words) {
             line.run.traces = true;
         } else if (option == "--keep-going") {
             line.keeps_going = true;
-        } else if (option == "--unexpected") {
-            line.run.unexpected = one_of(expected_failures(), value());
         } else if (option == "--mutant") {
             line.mutant = value();
         } else if (option == "--complete") {
@@ -109,8 +105,7 @@ std::string CommandLine::command_for(const Plan& plan) const {
     for (const std::string& part : plan.parts()) {
         parts += (parts.empty() ? "" : ",") + part;
     }
-    return text(program, " ", plan.seed, " --only ", parts, mutant.empty() ? "" : " --mutant " + mutant,
-                run.unexpected.empty() ? "" : " --unexpected " + run.unexpected);
+    return text(program, " ", plan.seed, " --only ", parts, mutant.empty() ? "" : " --mutant " + mutant);
 }
 
 }  // namespace bowline::mixed

@@ -9,12 +9,10 @@
 namespace bowline::mixed {
 
 inline constexpr std::string_view kUsage = R"(usage: mixed-workload SEEDS [OPTION]...
-       mixed-workload --list-expected
 SEEDS is a number, a range such as 1-1000, or new:COUNT for a range that differs in each run.
   --only PARTS       keep only these features and faults, such as journals,fault2; "faults" stands for all faults
   --trace            run in this process, and print each fault, message, event and log line
   --keep-going       go on after a failure, and do not shrink it
-  --unexpected NAME  treat that expected failure as a failure
   --mutant NAME      put a bug of protocol/mutant_list.hpp into the engines
   --complete         fail if any count of the summary is 0
   --rate NUMBER      fail with fewer seeds per CPU second

@@ -4,7 +4,6 @@
 
 #include "protocol/mutant_list.hpp"
 #include "tests/mixed/frame/text.hpp"
-#include "tests/mixed/oracle/expected.hpp"
 #include "tests/mixed/search/command_line.hpp"
 #include "tests/mixed/search/summary.hpp"
 #include "tests/mixed/search/trial.hpp"
@@ -36,7 +35,7 @@ Summary search(const CommandLine& line) {
             continue;
         }
         const Outcome outcome = line.run.traces ? Run(plan, line.run).execute() : try_plan(plan, line.run);
-        summary.add(seed, outcome);
+        summary.add(outcome);
         if (!outcome.failure) {
             continue;
         }
@@ -77,12 +76,6 @@ bool passes(const CommandLine& line) {
 }  // namespace bowline::mixed
 
 int main(int argc, char** argv) {
-    if (argc == 2 && std::string_view(argv[1]) == "--list-expected") {
-        for (const bowline::mixed::ExpectedFailure& it : bowline::mixed::expected_failures()) {
-            std::cout << it.name << '\t' << it.cause << '\t' << it.search << '\n';
-        }
-        return 0;
-    }
     try {
         return bowline::mixed::passes(bowline::mixed::CommandLine::parse({argv, argv + argc})) ? 0 : 1;
     } catch (const std::invalid_argument& error) {

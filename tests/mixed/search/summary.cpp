@@ -19,15 +19,12 @@ Summary::Summary() {
     }
 }
 
-void Summary::add(std::uint64_t seed, const Outcome& outcome) {
+void Summary::add(const Outcome& outcome) {
     ++seeds_;
     failed_ += outcome.failure ? 1U : 0U;
     trace_hash_ ^= outcome.trace_hash;
     for (const auto& [name, count] : outcome.counts) {
         counts_[name] += count;
-    }
-    for (const std::string& name : outcome.expected) {
-        expected_[name].push_back(seed);
     }
 }
 
@@ -36,9 +33,6 @@ void Summary::print() const {
         if (count != 0) {
             std::cout << std::setw(9) << count << "  " << name << '\n';
         }
-    }
-    for (const auto& [name, seeds] : expected_) {
-        std::cout << std::setw(9) << seeds.size() << "  expected: " << name << ", first in seed " << seeds[0] << '\n';
     }
     std::cout << "hash of all packets: " << trace_hash_ << '\n'
               << failed_ << " of " << seeds_ << " seeds failed; " << std::setprecision(3) << seeds_per_cpu_second()

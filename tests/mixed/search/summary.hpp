@@ -14,7 +14,7 @@ class Summary {
 public:
     Summary();
 
-    void add(std::uint64_t seed, const Outcome& outcome);
+    void add(const Outcome& outcome);
     void print() const;
 
     [[nodiscard]] std::uint64_t seeds() const { return seeds_; }
@@ -29,7 +29,6 @@ private:
     std::uint64_t failed_ = 0;
     std::uint64_t trace_hash_ = 0;
     std::map<std::string, std::uint64_t> counts_;
-    std::map<std::string, std::vector<std::uint64_t>> expected_;  ///< the seeds of each expected failure
 };
 
 }  // namespace bowline::mixed

@@ -18,9 +18,6 @@ std::string encode(const Outcome& outcome) {
         out << " failure " << std::quoted(failure->feature) << static_cast<int>(failure->rule)
             << std::quoted(failure->cause) << std::quoted(failure->details);
     }
-    for (const std::string& name : outcome.expected) {
-        out << " expected " << std::quoted(name);
-    }
     for (const auto& [name, count] : outcome.counts) {
         out << " count " << std::quoted(name) << count;
     }
@@ -37,8 +34,6 @@ Outcome decode(const std::string& encoded) {
             in >> rule;
             outcome.failure = {static_cast<Rule>(rule), name};
             in >> std::quoted(outcome.failure->cause) >> std::quoted(outcome.failure->details);
-        } else if (field == "expected") {
-            outcome.expected.insert(name);
         } else {
             in >> outcome.counts[name];
         }
