@@ -14,7 +14,7 @@ cd "$(dirname "$0")/.."
 export BUILD=$build
 out=$build/bench/figures
 report=bench/report.json
-all=(tick-to-trade devices commit comparison cold-start goodput traffic rust java ingest stores replicas market journal)
+all=(tick-to-trade devices commit comparison cold-start goodput traffic ingest stores replicas market journal)
 mode=measure
 
 fail() {
@@ -25,8 +25,6 @@ fail() {
 prepare() {
     case $1 in
         comparison | cold-start | goodput | traffic) bench/products.sh --prepare ;;
-        rust) bench/rust/compare_rust.py "$build" --prepare ;;
-        java) bench/java/compare_java.py "$build" --prepare ;;
         stores) bench/stores/compare.py --build "$build" --prepare ;;
         ingest | market) ninja --quiet -C "$build" "bench/$1/$1-bench" ;;
     esac
@@ -58,12 +56,10 @@ measure() {
         devices) bench "$1" 15 40ms "$bowline" bench --quick --only host,memif,virtio,af_xdp,veth,udp ;;
         commit) bench "$1" 5 200ms "$bowline" bench --only durable ;;
         comparison) bench "$1" 15 40ms env JVM_SIZE=64 bench/products.sh --only comparison ;;
-        cold-start) bench "$1" 5 500ms bench/products.sh --only cold-start ;;
+        cold-start) bench "$1" 11 200ms bench/products.sh --only cold-start ;;
         goodput) bench "$1" 5 150ms bench/products.sh --only goodput ;;
         traffic) bench "$1" 9 100ms bench/products.sh --only traffic ;;
         journal) bench "$1" 5 100ms "$bowline" bench --quick --only journal ;;
-        rust) script "$1" bench/rust/compare_rust.py "$build" --pairs "$(rounds 15)" --json ;;
-        java) script "$1" bench/java/compare_java.py "$build" --rounds "$(rounds 3)" --terms 256k --json ;;
         ingest) prepare "$1" && script "$1" "$build/bench/ingest/ingest-bench" "$(rounds 5)" 64 ;;
         stores) script "$1" bench/stores/compare.py --build "$build" --rounds "$(rounds 3)" --json ;;
         replicas)

@@ -16,5 +16,4 @@ subdir('peers')
 bench_helpers += [journal_bench] + bench_peers
 subdir('market')
 subdir('micro')
-subdir('rust')
 subdir('wake')

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# Measures Bowline beside Aeron's C and Java clients, JGroups and iceoryx2. Maven and Cargo fetch those, and this builds
-# their adapters in BUILD/bench/products. It needs `./run deps bench` and `./run build`.
+# Measures Bowline beside Aeron's C and Java clients, JGroups, iceoryx2, and its own Rust and Java interfaces. Maven and
+# Cargo fetch the products, and this builds all adapters in BUILD/bench/products. It needs `./run deps bench` and
+# `./run build`.
 #
 #   bench/products.sh [OPTIONS OF bowline bench]    without --only: the cold start, the comparison, goodput and traffic
 #   bench/products.sh --prepare                     only builds
@@ -12,6 +13,7 @@ root=$(cd "$(dirname "$0")/.." && pwd)
 build=$(realpath -m "${BUILD:-$root/build}")
 out=$(realpath -m "$build/bench/products")
 compared=()
+export BOWLINE_LIB_DIR=$build/engine BOWLINE_LIBRARY=$build/engine/libbowline.so.1
 
 fail() {
     printf 'bench/products.sh: %s\n' "$1" >&2
@@ -35,21 +37,22 @@ EOF
 }
 
 add_jvms() {
-    local java=$root/bench/java bin=${JAVA_HOME:+$JAVA_HOME/bin/} path file sources=()
+    local java=$root/bench/java bin path
+    bin=${JAVA_HOME:-$(realpath "$(command -v javac)" | sed 's,/bin/javac$,,')}/bin/
     [[ $out/class-path -nt $java/pom.xml ]] ||
         mvn -B -q -f "$java/pom.xml" dependency:build-classpath "-Dmdep.outputFile=$out/class-path" \
             -Dmdep.regenerateFile=true >&2
     path=$(<"$out/class-path")
-    for file in "$java"/*.java; do
-        [[ $file == */@(BowlineEnd|RoundTrip|AeronEnd).java ]] || sources+=("$file")
-    done
     # Without invokedynamic, joining strings costs no time at a JVM's start.
     "${bin}javac" -J-XX:TieredStopAtLevel=1 -proc:none -Xlint:all,-path,-classfile -Werror -XDstringConcat=inline \
-        -cp "$path" -d "$out/classes" "${sources[@]}"
+        -cp "$path" -d "$out/classes" "$java"/*.java "$root"/java/src/main/java/bowline/*.java
+    "$root/java/build-jni.sh" "$bin/.." "$out/classes"
     # The compiler has no core of its own. It ends soonest if the program waits for it, and if it optimizes only once.
     local run=("${bin}java" "@$java/jvm.options" -Xbatch -XX:-TieredCompilation -XX:CompileThreshold=1500
         "-Dsamples=${JVM_SAMPLES:-3}" -cp "$out/classes:$path" PeerProgram)
     [[ $path =~ aeron-all-([0-9.]+)\.jar.*jgroups-([0-9.]+)\.Final ]] || fail "Maven has not found Aeron and JGroups"
+    add "Bowline in Java" bowline-java host "${JVM_SIZE:-[0-9]+}" "${run[@]}" bowline
+    add "Bowline in Java, sendNow" bowline-java-now host "${JVM_SIZE:-[0-9]+}" "${run[@]}" bowline-now
     add "Aeron ${BASH_REMATCH[1]} in Java" aeron-java 'host|udp' "${JVM_SIZE:-[0-9]+}" "${run[@]}" aeron
     add "JGroups ${BASH_REMATCH[2]}" jgroups udp "${JVM_SIZE:-[0-9]+}" "${run[@]}" jgroups
 }
@@ -57,20 +60,21 @@ add_jvms() {
 # is_at_least NEEDED VERSION
 is_at_least() { [[ -n $2 ]] && printf '%s\n' "$1" "$2" | sort -C -V; }
 
-# add_crate CRATE NAME PROVIDERS: builds the adapter bench/CRATE. Debian's Rust is too old, so this also tries rustup's.
+# add_crate CRATE NAME PROVIDERS: builds the adapter bench/CRATE. If Debian's Rust is too old, it tries rustup's.
 add_crate() {
     local manifest=$root/bench/$1/Cargo.toml needed folder
     needed=$(sed -n 's/^rust-version = "\(.*\)"/\1/p' "$manifest")
     for folder in "$(dirname "$(command -v cargo)")" "${CARGO_HOME:-$HOME/.cargo}/bin"; do
         is_at_least "$needed" "$("$folder/cargo" --version 2>/dev/null | cut -d ' ' -f 2)" || continue
         # Cargo writes a lock file beside the manifest, so it gets a copy.
-        mkdir -p "$out/$1-crate"
-        cp -rp "${manifest%/*}"/{Cargo.toml,src} "$out/$1-crate"
-        PATH=$folder:$PATH cargo build --quiet --release --manifest-path "$out/$1-crate/Cargo.toml" \
+        mkdir -p "$out/copy/bench/$1"
+        cp -rp "${manifest%/*}"/{Cargo.toml,src} "$out/copy/bench/$1"
+        ln -sfn "$root/rust" "$out/copy/rust"
+        PATH=$folder:$PATH cargo build --quiet --release --manifest-path "$out/copy/bench/$1/Cargo.toml" \
             --target-dir "$out/target"
         [[ -x $build/bench/peers/peer-library ]] || ninja --quiet -C "$build" bench/peers/peer-library >&2
-        add "$2" "$1" "$3" '[0-9]+' \
-            env "BOWLINE_PEER_LIBRARY=$out/target/release/libbowline_peer_$1.so" "$build/bench/peers/peer-library"
+        add "$2" "$1" "$3" '[0-9]+' env "LD_LIBRARY_PATH=$BOWLINE_LIB_DIR${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}" \
+            "BOWLINE_PEER_LIBRARY=$out/target/release/libbowline_peer_$1.so" "$build/bench/peers/peer-library"
         return
     done
     printf 'warning: left out: %s: it needs Rust %s or later, which rustup installs\n' "$2" "$needed" >&2
@@ -97,8 +101,9 @@ if ! command -v mvn >/dev/null || ! command -v javac >/dev/null; then
     fail "this needs Maven and a JDK: ./run deps bench"
 fi
 mkdir -p "$out"
-add_aeron_in_c
+add_crate rust "Bowline in Rust" host
 add_jvms
+add_aeron_in_c
 add_crate iceoryx2 "iceoryx2 $(sed -n 's/^iceoryx2 = "=\(.*\)"/\1/p' "$root/bench/iceoryx2/Cargo.toml")" host
 [[ $* != --prepare ]] || exit 0
 [[ " $*" == *\ --only[\ =]* ]] || set -- --only cold-start,comparison,goodput,traffic "$@"

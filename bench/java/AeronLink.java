@@ -22,6 +22,7 @@ import org.agrona.concurrent.AgentInvoker;
 final class AeronLink implements Link {
     private static final int INVOKE_AFTER_BYTES = 24 << 10;  // 256 short messages, and less than any window
     private static final int INVOKE_AFTER_IDLE_POLLS = 100_000;
+    private static final String TERM = "256k";
     private static final int FRAME_HEADER_BYTES = 32;
     private static final int MESSAGES_PER_POLL = 256;
     private static final int UDP_MTU = 1472;
@@ -36,7 +37,6 @@ final class AeronLink implements Link {
 
     private final File folder;
     private final boolean isUdp;
-    private final String term;
     private final AgentInvoker driver;
     private final Aeron aeron;
     private final ExclusivePublication publication;
@@ -50,10 +50,8 @@ final class AeronLink implements Link {
      * Each receiver gets a subscription. Over UDP, each also has an endpoint in `own`, as ADDRESS:PORT, and messages go
      * to all of `others`. Without endpoints, the link is shared memory in `folder`.
      */
-    AeronLink(boolean serves, File folder, String term, List<String> own, List<String> others, int size,
-              List<Receiver> receivers) {
+    AeronLink(boolean serves, File folder, List<String> own, List<String> others, int size, List<Receiver> receivers) {
         this.folder = folder;
-        this.term = term;
         isUdp = !own.isEmpty();
         destinations = others.size();
         driver = !serves && !isUdp ? null : MediaDriver.launch(new MediaDriver.Context()
@@ -91,7 +89,7 @@ final class AeronLink implements Link {
     }
 
     private String channel(List<String> endpoints, int index) {
-        return (isUdp ? "aeron:udp?endpoint=" + endpoints.get(index) + "|" : "aeron:ipc?") + "term-length=" + term;
+        return (isUdp ? "aeron:udp?endpoint=" + endpoints.get(index) + "|" : "aeron:ipc?") + "term-length=" + TERM;
     }
 
     /** With several destinations, the slowest sets the pace, and the publication connects once all have answered. */
@@ -100,7 +98,7 @@ final class AeronLink implements Link {
             return aeron.addExclusivePublication(channel(others, 0), stream);
         }
         final ExclusivePublication toAll = aeron.addExclusivePublication("aeron:udp?control-mode=manual|fc=min,g:/"
-            + others.size() + ",t:" + PAUSE_NS_MAX + "ns|term-length=" + term, stream);
+            + others.size() + ",t:" + PAUSE_NS_MAX + "ns|term-length=" + TERM, stream);
         others.forEach(endpoint -> toAll.addDestination("aeron:udp?endpoint=" + endpoint));
         return toAll;
     }
@@ -144,7 +142,7 @@ final class AeronLink implements Link {
 
     @Override
     public String setting() {
-        return "version " + AeronVersion.VERSION + ", Java client and Java driver, term length " + term
+        return "version " + AeronVersion.VERSION + ", Java client and Java driver, term length " + TERM
             + ", term buffers in /dev/shm that are pre-touched and not sparse, exclusive publications, no bounds "
             + "checks, busy spin; " + (isUdp ? "UDP with an MTU of " + UDP_MTU + " bytes, with a driver invoked in "
             + "each poll of each end" : "IPC, with the driver invoked on the replying end's polling thread, when the "

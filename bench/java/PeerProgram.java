@@ -20,8 +20,9 @@ import org.agrona.concurrent.UnsafeBuffer;
  * A program for `bowline bench --compare`, which does for a Java product what bench/peers/peer.hpp does. Unlike that,
  * it first warms up both JVMs with the traffic that it is going to measure, also before a cold start. If it
  * takes turns, it warms up only once.
- * Usage: PeerProgram aeron|jgroups serve|ping|flood OPTIONS
- *        PeerProgram aeron|jgroups options
+ * Usage: PeerProgram PRODUCT serve|ping|flood OPTIONS
+ *        PeerProgram PRODUCT options
+ * PRODUCT is aeron, jgroups, bowline or bowline-now.
  */
 public final class PeerProgram implements Link.Receiver {
     private static final CompilationMXBean COMPILER = ManagementFactory.getCompilationMXBean();
@@ -33,7 +34,6 @@ public final class PeerProgram implements Link.Receiver {
     private static final long LEAD_NS = 1_000_000;
     private static final long SETTLE_NS = 300_000;  // as in tools/traffic/turns.hpp
     private static final long PATIENCE_NS = 30_000_000_000L;
-    private static final String AERON_TERM = "256k";
     private static final int SAMPLES_MAX = 4_000_000;
     private static final int SENDS_PER_POLL = 32;
 
@@ -79,7 +79,7 @@ public final class PeerProgram implements Link.Receiver {
 
     public static void main(String[] words) throws Exception {
         if (words.length == 2 && words[1].equals("options")) {
-            final String more = words[0].equals("jgroups") ? "" : ",\"--subscribers\"";
+            final String more = words[0].equals("aeron") ? ",\"--subscribers\"" : "";
             System.out.println("{\"options\":[\"--size-min\"" + more + "]}");
             return;
         }
@@ -97,6 +97,9 @@ public final class PeerProgram implements Link.Receiver {
         if (product.equals("jgroups")) {
             return new JGroupsLink(options, this);
         }
+        if (product.startsWith("bowline")) {
+            return new BowlineLink(options.serves(), options.text("--folder"), product.endsWith("-now"), this);
+        }
         final String folder = "/dev/shm/aeron-" + new File(options.text("--folder")).getName();
         final List<Link.Receiver> receivers = new ArrayList<>(List.of(this));
         while (options.serves() && receivers.size() < options.subscribers()) {
@@ -104,9 +107,9 @@ public final class PeerProgram implements Link.Receiver {
             receivers.add((buffer, offset, length) -> countAs(subscriber, buffer, offset, length));
         }
         if (options.text("--provider").equals("host")) {
-            return new AeronLink(options.serves(), new File(folder), AERON_TERM, List.of(), List.of(), size, receivers);
+            return new AeronLink(options.serves(), new File(folder), List.of(), List.of(), size, receivers);
         }
-        return new AeronLink(options.serves(), new File(folder + (options.serves() ? "-b" : "-a")), AERON_TERM,
+        return new AeronLink(options.serves(), new File(folder + (options.serves() ? "-b" : "-a")),
             options.endpoints("--own-address", "--own-port", receivers.size()),
             options.endpoints("--address", "--port", options.serves() ? 1 : options.subscribers()), size, receivers);
     }

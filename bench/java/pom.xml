@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The libraries that compare_java.py and ../products.sh measure beside Bowline. Nothing else needs them. -->
+<!-- The libraries that ../products.sh measures beside Bowline. Nothing else needs them. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>bowline</groupId>

@@ -9,6 +9,7 @@
 #include "dataplane/copy_message.hpp"
 #include "dataplane/host/shared_memory.hpp"
 #include "dataplane/log/writer.hpp"
+#include "os/prefault.hpp"
 #include "protocol/wire/frame.hpp"
 
 namespace bowline::bench {
@@ -22,6 +23,9 @@ class BareLog {
 public:
     explicit BareLog(const PeerOptions& options)
         : theirs_(meet(options)), readers_(options.role == PeerOptions::Role::serve ? 1 : options.subscribers) {
+        // Or the tail of a cold start would be that of the kernel's page faults.
+        os::touch_pages(ours_.as<Memory>().log, os::PageAccess::write);
+        os::touch_pages(theirs_.as<Memory>().log, os::PageAccess::read);
         in_.fill(dataplane::LogReader(theirs_.as<Memory>().log.data()));
         out_.attach(ours_.as<Memory>().log.data());
     }

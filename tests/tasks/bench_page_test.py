@@ -4,12 +4,10 @@ import pathlib
 import sys
 import unittest
 from unittest import mock
-from xml.etree import ElementTree
 
 sys.path.insert(0, str(pathlib.Path(__file__).resolve().parents[2] / "tools/tasks"))
 import bench_figures  # noqa: E402
 import bench_page  # noqa: E402
-import bench_plot  # noqa: E402
 import bench_report  # noqa: E402
 
 
@@ -58,11 +56,11 @@ def durable(*names):
 
 
 def script(*figures):
-    return {**report(), "java": bench_report.script_part(list(figures))}
+    return {**report(), "stores": bench_report.script_part(list(figures))}
 
 
-def tail(ns):
-    return {"rtt_ns": {key: around(ns * times, 0.9) for times, key in enumerate(("p50", "p99", "p99.9", "max"), 1)}}
+def tail(ns, spread=0.1):
+    return {"rtt_ns": {key: around(ns * times, spread) for times, key in enumerate(("p50", "p99", "p99.9", "max"), 1)}}
 
 
 def entrant(name, figures, samples=5, **more):
@@ -88,12 +86,12 @@ def compared(*peers):
 
 
 class SideBySide(unittest.TestCase):
-    def test_a_cold_start_has_the_tails_however_noisy_and_no_empty_row(self):
-        cold = cold_start(entrant("A|B", tail(500), warmed_up=True), entrant("topic", tail(500)),
+    def test_a_cold_start_has_only_steady_figures_and_no_empty_row(self):
+        cold = cold_start(entrant("A|B", tail(500), warmed_up=True), entrant("topic", tail(500, 0.5)),
                           entrant("rare", tail(100), samples=2), entrant("failed", {}, samples=0))
         self.assertEqual(lines("cold-start", {"cold_start": cold}), [
-            "| sent with | host p99 | host p99.9 |", "| raw device | 600 ns | 900 ns |",
-            "| unicast | 800 ns | 1.2 µs |", "| topic | 1.0 µs | 1.5 µs |", r"| A\|B (warmed up) | 1.0 µs | 1.5 µs |",
+            "| sent with | host p50 | host p99 |", "| raw device | 300 ns | 600 ns |", "| unicast | 400 ns | 800 ns |",
+            "| topic | unsteady | unsteady |", r"| A\|B (warmed up) | 500 ns | 1.0 µs |",
             "`bench/figures.sh cold-start`: 2026-01-02, machine A, commit 1234567. Cores: near."])
 
     def test_the_comparison_has_one_row_for_a_contestant_and_no_empty_column(self):
@@ -158,22 +156,29 @@ class Traffic(unittest.TestCase):
 
 class Headline(unittest.TestCase):
     def test_it_leads_with_a_dpdk_device_and_prefers_a_commit_on_packets(self):
-        whole = report(case({**trips(), "engine": tail(400)}, medium="memif"))
+        whole = report(case({**trips(), "engine": tail(400), "raw": tail(300)}, medium="memif"))
         whole["durable"] = durable("commit in memory, p50")
         self.assertEqual(bench_page.headline(whole).splitlines()[4:], [
-            "| Round trip | DPDK memif | 400 ns | 800 ns | 300 ns |",
-            "| Commit on three replicas, in memory | shared memory | 1.2 µs | – | 1.0 µs |"])
-        whole["durable"] = durable("commit in memory, p50", "commit in memory on udp, p50")
-        self.assertEqual([line.split(" | ")[1] for line in bench_page.headline(whole).splitlines()[4:]],
-                         ["DPDK memif", "UDP sockets"])
+            "| Round trip, memif | 400 ns | 800 ns | 300 ns | 600 ns |",
+            "| Commit on three replicas, shared memory | 1.2 µs | – | 1.0 µs | – |"])
+        whole["durable"] = durable("commit in memory, p50", "commit in memory on udp, p50",
+                                   "commit in memory on udp, p99")
+        self.assertEqual(bench_page.headline(whole).splitlines()[5:],
+                         ["| Commit on three replicas, UDP | 1.2 µs | 1.2 µs | 1.0 µs | 1.0 µs |"])
 
-    def test_it_has_the_best_of_aerons_settings_also_where_that_wins(self):
+    def test_it_has_mixed_sizes_dedicated_mode_and_the_best_of_aerons_settings_also_where_that_wins(self):
+        def rates(name, peers):
+            return {**flood(peers=[entrant(it, {"msgs_per_s": around(rate)}) for it, rate in peers.items()]),
+                    "name": name}
+
         part = compared(entrant("Aeron 1, small", tail(200)), entrant("Aeron 1, large", tail(250)),
                         entrant("Other", tail(900)))
-        whole = {**report(case(trips(), medium="memif")), "comparison": part}
-        self.assertEqual(bench_page.headline(whole).splitlines()[-4:], [
-            "| Beside Aeron | Bowline | Aeron 1 |", "|---|---|---|",
-            "| Median round trip, shared memory | 400 ns | 200 ns |", "| Messages, shared memory | 52 M/s | 70 M/s |"])
+        traffic = report(rates("host one way 32 to 96 B", {"Aeron 1, small": 53e6, "Aeron 1, large": 54e6}),
+                         rates("memif one way 64 B, dedicated mode", {"dedicated sender, shared core": 9e6}))
+        whole = {**report(case(trips(), medium="memif")), "comparison": part, "traffic": traffic}
+        self.assertEqual(bench_page.headline(whole).splitlines()[-5:], [
+            "| Case | Bowline | Aeron 1 |", "|---|---|---|", "| Round trip, shared memory | 400 ns | 200 ns |",
+            "| 32 to 96 bytes, shared memory | 52 M/s | 54 M/s |", "| 64 bytes, memif, dedicated mode | 9.0 M/s | – |"])
 
     def test_a_report_without_its_cases_is_refused(self):
         with self.assertRaisesRegex(SystemExit, "run bench/figures.sh"):
@@ -185,21 +190,21 @@ class Scripts(unittest.TestCase):
         whole = script({"name": "p50", "unit": "ns", "against": "C++", "samples": {"C++": [1, 2, 4], "J": [2, 4, 9]}},
                        {"name": "pause", "unit": "ns", "samples": {"J": [3e6]}},
                        {"name": "failed", "unit": "ns", "against": "C++", "samples": {"C++": [1], "J": []}})
-        self.assertEqual(lines("java", whole)[:-1],
+        self.assertEqual(lines("stores", whole)[:-1],
                          ["| figure | C++ | J |", "| p50 | 1 | 2.0 (2.0–2.2) |", "| pause | – | 3.0 ms |"])
 
     def test_a_count_keeps_its_unit(self):
         whole = script({"name": "bytes", "unit": "% of all", "samples": {"measured": [1.93]}})
-        self.assertEqual(lines("java", whole)[1], "| bytes | 1.9% of all |")
+        self.assertEqual(lines("stores", whole)[1], "| bytes | 1.9% of all |")
 
     def test_without_git_the_commit_is_unknown(self):
         with mock.patch.dict("os.environ", PATH=""):
             self.assertEqual(bench_report.script_part([])["build"], {"commit": "unknown"})
 
     def test_a_part_replaces_only_itself(self):
-        kept = {**report(case(trips())), "java": "old", "rust": "kept", "durable": "kept"}
-        self.assertEqual(bench_report.merged({"results": [], "java": "new", "durable": None}, kept),
-                         {**kept, "java": "new"})
+        kept = {**report(case(trips())), "stores": "old", "market": "kept", "durable": "kept"}
+        self.assertEqual(bench_report.merged({"results": [], "stores": "new", "durable": None}, kept),
+                         {**kept, "stores": "new"})
 
     def test_only_the_rounds_that_no_page_needs_are_dropped(self):
         part, commits = {"results": [{"name": "x", "pairs": [1]}]}, durable("x")
@@ -245,7 +250,7 @@ class BenchPage(unittest.TestCase):
 
     def test_a_synced_commit_stands_beside_the_disk(self):
         found = lines("commit", {"durable": durable("synced commit, p50 beside the disk", "synced commit, p99")})
-        self.assertEqual(found[1:], ["| synced, host | 1.2 µs | 1.0 µs | 1.2 (1.2–1.3) | 1.2 µs |",
+        self.assertEqual(found[1:], ["| synced, host | 1.2 µs | 1.0 µs | 1.2 (1.2–1.3) | 1.2 µs | 1.0 µs |",
                                      "`bench/figures.sh commit`: 2026-01-02, machine A, XFS, commit 1234567."])
 
     def test_figures_have_two_digits_in_the_fitting_unit(self):
@@ -265,21 +270,6 @@ class BenchPage(unittest.TestCase):
     def test_a_page_that_lacks_a_part_is_refused(self):
         with self.assertRaisesRegex(SystemExit, "missing or unknown: cold-start, commit"):
             bench_page.with_tables("", report())
-
-    def test_the_plot_has_one_scale_for_all_media_and_products(self):
-        def distribution(name, ns):
-            return {"name": name, "points": [[0, ns, 1], [99, 10 * ns, 99], [100, 10**9, 100]]}
-
-        cold = cold_start(entrant("topic, journal", {}), entrant("a<b, 1", {}, warmed_up=True),
-                          entrant("a<b, 2", {}, warmed_up=True))
-        host = {**cold["results"][0],
-                "distributions": [distribution("unicast", 1000), distribution("topic, journal", 1)]}
-        settings = [distribution("a<b, 1", 20_000), distribution("a<b, 2", 10_000)]
-        cold["results"] = [host, {**host, "medium": "udp", "distributions": settings}]
-        svg = ElementTree.fromstring(bench_plot.plot({"cold_start": cold}))
-        self.assertEqual([shape.get("points") for shape in svg if shape.tag.endswith("polyline")],
-                         ["70,390 250,283", "470,283 650,177"])
-        self.assertEqual([shape.text for shape in svg if shape.text][-2:], ["Bowline unicast", "a<b (warmed up)"])
 
 
 if __name__ == "__main__":

@@ -149,13 +149,12 @@ class GenerateDocs(unittest.TestCase):
         self.assertEqual(self.generate(0, "--check"), "")
 
     def test_the_check_names_each_page_that_differs_and_changes_none(self):
-        self.write("README.md", self.read("README.md").replace("Median round trip", "Best round trip"))
-        self.write("docs/reference/latency.svg", "<svg/>")
+        self.write("README.md", self.read("README.md").replace("Baseline's median", "Best median"))
         self.write("include/bowline/box.hpp", HEADER.replace("= 4", "= 5"))
         self.write("examples/tutorial/a.cpp", "int b;\n")
         self.write("docs/reference/api/gone.md", "")
         self.assertEqual([line.split()[0] for line in self.generate(1, "--check").splitlines()],
-                         ["README.md", "docs/reference/latency.svg", "docs/reference/api/box_hpp.md",
+                         ["README.md", "docs/reference/api/box_hpp.md",
                           "docs/learn/TUTORIAL.md", "docs/reference/api/gone.md"])
         self.assertEqual(self.read("docs/reference/api/box_hpp.md"), PAGE)
 
@@ -209,7 +208,7 @@ class GenerateDocs(unittest.TestCase):
         report = json.loads(self.read("bench/report.json"))
         readme = self.read("README.md")
         others = [line for line in self.read(page).splitlines() if line.startswith(("| memif round", "| replay"))]
-        times = {"rtt_ns": {key: {"median": 777, "min": 1, "max": 999} for key in ("p50", "p99", "p99.9", "max")}}
+        times = {"rtt_ns": {key: {"median": 777, "min": 700, "max": 999} for key in ("p50", "p99", "p99.9", "max")}}
         case = {"name": "cold", "medium": "host", "cores": "near", "class_pairs": 5, "raw": times,
                 "engine": times, "ratios": {}, "peers": []}
         cold = {"when": "2001-02-03 04:05:06 UTC", "machine": report["machine"], "build": report["build"],

@@ -496,14 +496,15 @@ class ProductsTest(unittest.TestCase):
         has_rust = "left out: iceoryx2" not in done.stderr
         # Debian 12's CMake is too old for Aeron in C, so even MUST_HAVE_ALL does not demand it.
         aerons = ["Aeron"] * (1 if "left out: Aeron" in done.stderr else 2)
-        expected = {"host": [*aerons, "iceoryx2"] if has_rust else aerons, "memif": [],
-                    "udp": [*aerons, "JGroups"], "bridge": [*aerons, "JGroups"]}
+        on_udp = ["Aeron", "JGroups", *aerons[1:]]
+        expected = {"host": ["Bowline"] * 3 + aerons + ["iceoryx2"] * has_rust, "memif": [], "udp": on_udp,
+                    "bridge": on_udp}
         for part in filter(None, (report[name] for name in ("cold_start", "comparison", "goodput", "traffic"))):
             for result in part["results"]:
                 others = [peer for peer in result["peers"] if peer["name"][0].isupper() or "iceoryx" in peer["name"]]
                 self.assertEqual([peer["name"].split()[0] for peer in others],
                                  [name for name in expected[result["medium"]]
-                                  if name != "JGroups" or result["subscribers"] == 1])
+                                  if name not in ("JGroups", "Bowline") or result["subscribers"] == 1])
                 self.assertIn(result["name"], page)
                 for peer in result["peers"]:
                     self.assertNotIn("failure", peer, result["name"])

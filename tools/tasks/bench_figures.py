@@ -8,7 +8,7 @@ Json = dict[str, Any]
 NONE = "–"
 UNSTEADY = "unsteady"
 SAMPLES_MIN = 3
-RATIO_SPREAD_MAX = 2.5  # the largest of a range, divided by the least
+SPREAD_MAX = 2.5  # the largest of a range, divided by the least
 UNITS = {"ns": ("ns", "µs", "ms", "s"), "/s": ("/s", "k/s", "M/s", "G/s"), "bytes": ("B", "kB", "MB", "GB"),
          "bit/s": ("bit/s", "kbit/s", "Mbit/s", "Gbit/s", "Tbit/s")}
 
@@ -19,6 +19,9 @@ class Figure:
     median: float
     least: float
     most: float
+
+    def is_steady(self) -> bool:
+        return self.most <= SPREAD_MAX * self.least
 
 
 def two_digits(value: float) -> str:
@@ -40,7 +43,7 @@ def text(figure: Optional[Figure], unit: str) -> str:
 def ratio_text(ratio: Optional[Figure]) -> str:
     if not ratio:
         return NONE
-    if ratio.most > RATIO_SPREAD_MAX * ratio.least:
+    if not ratio.is_steady():
         return UNSTEADY
     return f"{two_digits(ratio.median)} ({two_digits(ratio.least)}–{two_digits(ratio.most)})"
 

@@ -9,7 +9,7 @@ import bench_tables
 import bench_traffic
 from bench_figures import NONE, Json, table
 from bench_report import SCRIPTS
-from bench_side_by_side import NOBODY, RATE, RAW, best_text, case_named, contestants, product_of
+from bench_side_by_side import NOBODY, RATE, RAW, Contestant, best_text, case_named, contestants, product_of
 
 # By the names that bench/figures.sh gives the parts: the key in the report, and what makes the table.
 PARTS: dict[str, tuple[str, Callable[[Json], list[str]]]] = {
@@ -102,39 +102,47 @@ def with_tables(page: str, report: Json) -> str:
     return GENERATED.sub(filled, page)
 
 
-def purpose_rows(parts: dict[str, Json]) -> list[list[str]]:
+def latency_table(parts: dict[str, Json]) -> list[str]:
     def row(title: str, case: Json | None, own: str) -> list[str]:
         found = contestants(case)
-        engine, raw = found.get(own, NOBODY), found.get(RAW, NOBODY).text("p50")
-        return [title, "DPDK memif", engine.text("p50"), engine.text("p99"), raw]
+        return [title, *(found.get(name, NOBODY).text(key) for name in (own, RAW) for key in ("p50", "p99"))]
 
-    durable = parts.get("commit")
-    commits = [["Commit on three replicas, in memory", device, bench_tables.paired(durable, f"{name}, p50")[0],
-                bench_tables.paired(durable, f"{name}, p99")[0], bench_tables.paired(durable, f"{name}, p50")[1]]
-               for name, device in (("commit in memory on udp", "UDP sockets"), ("commit in memory", "shared memory"))]
-    return [row("Tick to trade", case_named(parts.get("tick-to-trade"), "memif tick to trade 64 B"), "plain"),
-            row("Round trip", case_named(parts.get("devices"), "memif round trip 64 B"), "unicast"),
-            *[commit for commit in commits if commit[2] != NONE][:1]]
+    def commit(name: str, device: str) -> list[str]:
+        p50, p99 = (bench_tables.paired(parts.get("commit"), f"{name}, {key}") for key in ("p50", "p99"))
+        return [f"Commit on three replicas, {device}", p50[0], p99[0], p50[1], p99[1]]
+
+    commits = [commit("commit in memory on udp", "UDP"), commit("commit in memory", "shared memory")]
+    return table(["64 bytes", "Median", "p99", "Baseline's median", "Baseline's p99"], [
+        row("Tick to trade, memif", case_named(parts.get("tick-to-trade"), "memif tick to trade 64 B"), "plain"),
+        row("Round trip, memif", case_named(parts.get("devices"), "memif round trip 64 B"), "unicast"),
+        *[found for found in commits if found[1] != NONE][:1]])
 
 
-def aeron_table(part: Json | None) -> list[str]:
-    cases = {f"{title}, {transport}": (contestants(case_named(part, f"{medium} {kind} 64 B")), key)
-             for medium, transport in (("host", "shared memory"), ("udp", "UDP sockets"))
-             for title, kind, key in (("Median round trip", "round trip", "p50"), ("Messages", "one way", RATE))}
-    aerons = sorted({product_of(name) for found, _ in cases.values() for name in found if name.startswith("Aeron")},
+def aeron_table(parts: dict[str, Json]) -> list[str]:
+    """The rates are those with mixed sizes, which users get."""
+    def found(part: str, name: str) -> dict[str, Contestant]:
+        return contestants(case_named(parts.get(part), name))
+
+    media = {"host": "shared memory", "udp": "UDP", "memif": "memif"}
+    dedicated = found("traffic", "memif one way 64 B, dedicated mode").get("dedicated sender, shared core", NOBODY)
+    cases = [*((f"Round trip, {media[it]}", found("comparison", f"{it} round trip 64 B"), "p50")
+               for it in ("host", "udp")),
+             *((f"32 to 96 bytes, {media[it]}", found("traffic", f"{it} one way 32 to 96 B"), RATE) for it in media),
+             ("64 bytes, memif, dedicated mode", {"unicast": dedicated}, RATE)]
+    aerons = sorted({product_of(name) for _, names, _ in cases for name in names if name.startswith("Aeron")},
                     key=lambda name: name.split()[-1])
-    return table(["Beside Aeron", "Bowline", *aerons],
-                 [[title, *(best_text(found, product, key) for product in ("unicast", *aerons))]
-                  for title, (found, key) in cases.items()])
+    return table(["Case", "Bowline", *aerons],
+                 [[title, *(best_text(names, product, key) for product in ("unicast", *aerons))]
+                  for title, names, key in cases])
 
 
 def headline(report: Json) -> str:
     """The README's tables. Each of their figures is also in PERFORMANCE.md, from the same measurement."""
     parts = parts_of(report)
-    used = {machine(parts[name]) for name in ("tick-to-trade", "devices", "commit", "comparison") if name in parts}
-    purpose = table(["Case", "Device", "Median", "p99", "Baseline's median"], purpose_rows(parts), labels=2)
-    if not purpose:
+    used = {machine(part) for name, part in parts.items()
+            if name in ("tick-to-trade", "devices", "commit", "comparison", "traffic")}
+    latencies = latency_table(parts)
+    if not latencies:
         raise SystemExit("the report has no tick to trade, round trip on memif or commit: run bench/figures.sh")
     where = used.pop() if len(used) == 1 else "several machines"
-    return "\n".join([f"64-byte messages, on {where}:", "", *purpose, "",
-                      *aeron_table(parts.get("comparison"))]).rstrip() + "\n"
+    return "\n".join([f"On {where}:", "", *latencies, "", *aeron_table(parts)]).rstrip() + "\n"

@@ -3,7 +3,7 @@
 import dataclasses
 from typing import Optional
 
-from bench_figures import NONE, Figure, Json, figure_at, markdown, ratio_text, table, text
+from bench_figures import NONE, UNSTEADY, Figure, Json, figure_at, markdown, ratio_text, table, text
 
 RAW = "raw device"
 RATE = "messages"
@@ -26,6 +26,10 @@ class Contestant:
 
     def text(self, key: str) -> str:
         return text(self.figure(key), "/s" if key == RATE else "ns")
+
+    def steady_text(self, key: str) -> str:
+        figure = self.figure(key)
+        return UNSTEADY if figure and not figure.is_steady() else self.text(key)
 
     def ratio(self, key: str) -> str:
         return ratio_text(figure_at(self.ratios, (key,), self.samples))
@@ -81,13 +85,13 @@ def comparison_table(part: Json) -> list[str]:
 
 
 def cold_start_table(part: Json) -> list[str]:
-    """Only the tail, and no ratio, because the tails of neighbouring samples differ by orders of magnitude."""
-    keys = ("p99", "p99.9")
+    """Beyond the p99, neighbouring samples differ by orders of magnitude."""
+    keys = ("p50", "p99")
     columns = [contestants(case) for case in part["results"]]
     warm = {name for column in columns for name, one in column.items() if one.is_warmed_up}
     return table(["sent with", *(f"{case['medium']} {key}" for case in part["results"] for key in keys)],
                  [[name + (" (warmed up)" if name in warm else ""),
-                   *(column.get(name, NOBODY).text(key) for column in columns for key in keys)]
+                   *(column.get(name, NOBODY).steady_text(key) for column in columns for key in keys)]
                   for name in names_in(columns)])
 
 

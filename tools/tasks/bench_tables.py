@@ -67,9 +67,9 @@ def commit_table(part: Json) -> list[str]:
     rows = []
     for name, title in COMMITS.items():
         own, *baseline = paired(part, f"{name}, p50 beside the disk" if name.startswith("synced") else f"{name}, p50")
-        rows.append([title, own, *baseline,
-                     *(paired(part, f"{name}, {key}")[0] for key in ("p99", "rate", "background CPU time"))])
-    return table(["commit", "p50", "baseline", "ratio", "p99", "rate", "background CPU"], rows)
+        rows.append([title, own, *baseline, *paired(part, f"{name}, p99")[:2],
+                     *(paired(part, f"{name}, {key}")[0] for key in ("rate", "background CPU time"))])
+    return table(["commit", "p50", "baseline", "ratio", "p99", "baseline's p99", "rate", "background CPU"], rows)
 
 
 def journal_table(part: Json) -> list[str]:

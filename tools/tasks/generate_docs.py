@@ -11,7 +11,6 @@ import sys
 
 import api_pages
 import bench_page
-import bench_plot
 import bench_report
 import costs_page
 import metrics_page
@@ -56,7 +55,6 @@ def figures(source: pathlib.Path) -> Files:
             REPORT: bench_report.text_of(report),
             readme: with_listings(with_part(readme, bench_page.headline(report)), readme.parent),
             page: bench_page.with_tables(page.read_text(), report),
-            pathlib.Path("docs/reference/latency.svg"): bench_plot.plot(report),
         }
     except (OSError, ValueError, KeyError, TypeError, AttributeError) as error:
         sys.exit(f"{source}: expected the report.json that `bowline bench` writes: {error!r}")
