@@ -35,7 +35,7 @@ def figures_of(*command: str) -> dict[str, float]:
 
 def wire_bytes(program: str, folder: str) -> Iterator[Row]:
     for pace, percent in figures_of(program, "bytes").items():
-        yield Row(f"bytes for 1% of the keys, {pace}", percent, "% of the feed's", 3)
+        yield Row(f"bytes for 1% of the keys, {pace}", percent, "% of the topic's", 3)
 
 
 def instructions(program: str, folder: str) -> Iterator[Row]:
