@@ -1,5 +1,6 @@
 """Ways to run etcd that keep a node out, and files that change or move under a running one."""
 
+import glob
 import json
 import shutil
 import socketserver
@@ -26,7 +27,8 @@ class Setups(Cluster):
         signed = ["-CA", authority[0], "-CAkey", authority[1], "-addext", "basicConstraints=CA:FALSE",
                   "-addext", "subjectAltName=IP:127.0.0.1", "-addext", f"extendedKeyUsage={usage}"] if authority else [
                       "-addext", "keyUsage=keyCertSign"]  # Python 3.13 insists on it
-        earlier = ["faketime", "-f", f"-{age_days}d"] if age_days else []
+        earlier = ["env", "LD_PRELOAD=" + glob.glob("/usr/lib/*/faketime/libfaketimeMT.so.1")[0],
+                   f"FAKETIME=-{age_days}d"] if age_days else []
         subprocess.run([*earlier, "openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
                         "-nodes", "-subj", f"/O={name}", *signed, "-out", files[0], "-keyout", files[1]],
                        check=True, capture_output=True)
