@@ -577,6 +577,7 @@ BOWLINE_NAMED_ENUM(Mutant, std::uint16_t,
     r57_send_does_not_poll,       ///< a program that only sends reaches nobody
     r57_pause_is_round_trip,      ///< the time in which a program does not poll counts as a round trip
     // Those that only whole engines show, in tests/network/mutants_test.py
+    r9_outage_is_round_trip,    ///< an ack that was lost in an outage and is repeated later sets the timers
     swift_starves_beside_tcp,   ///< a flow that heeds only loss takes all of a deep buffer
     loss_is_never_random,       ///< every loss slows the stream down
     loss_throttles_feed,  ///< a loss on a path with jitter slows a sender that does not fill its window

@@ -531,6 +531,9 @@ inline void SendStream::on_delivered(Time now, Seqno seqno, SentPacket& packet,
     if (delivery == LossDetector::Delivery::ambiguous) {
         return;
     }
+    if (!echo.has_value() && rtt_.backoff() != 0) [[unlikely]] {
+        return;  // the peer repeats an ack that was lost, so the sample would include the outage
+    }
     if (delivery == LossDetector::Delivery::spurious) {
         // The timeout is too short for this path, and would stay so if retransmitted packets were never sampled. The
         // echoed timestamp identifies the transmission that arrived (RFC 7323 §4.1).

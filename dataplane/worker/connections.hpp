@@ -187,6 +187,7 @@ public:
             return false;
         }
         wire::Header header = transmitter_.make_header(now, stream, type);
+        transmitter_.drop_echo_if_repeated(header, stream);
         if constexpr (!S::kIsTopics) {
             if (!has_something_to_send(stream)) {
                 header.flags |= wire::kFlagDrained;

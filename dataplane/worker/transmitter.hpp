@@ -76,6 +76,16 @@ public:
         return header;
     }
 
+    /// For a packet that may repeat an ack long after its first copy was lost in an outage. With the echo, the peer
+    /// would take the length of that outage for a round trip (R9).
+    template <typename S>
+    static void drop_echo_if_repeated(wire::Header& header, const S& stream) {
+        if (stream.receive.ack_deadline().is_never() && !protocol::mutated("r9_outage_is_round_trip")) {
+            header.flags &= static_cast<std::uint8_t>(~wire::kFlagEcho);
+            header.echo = 0;
+        }
+    }
+
     template <typename S>
     [[nodiscard]] wire::PreparedHeader quiet_header_of(const S& stream) const {
         wire::Header header = make_header(protocol::Time(), stream, S::kData);
@@ -96,6 +106,9 @@ public:
         const protocol::SentPacket& sent = stream.send.packet(seqno);
         wire::Header header = make_header(now, stream, S::kData);
         header.seqno = seqno.wire();
+        if (stream.send.rtt().backoff() != 0) [[unlikely]] {
+            drop_echo_if_repeated(header, stream);
+        }
         if (!S::kIsTopics && sent.boundary) {
             header.flags |= wire::kFlagBoundary;
         }
@@ -247,6 +260,7 @@ public:
             return false;
         }
         wire::Header header = make_header(now, stream, S::kAck);
+        drop_echo_if_repeated(header, stream);
         if (header.has(wire::kFlagEcho) && stream.association.peer_takes_ack_delay) {
             header.ack_delay = wire::encode_ack_delay(stream.receive.ack_delay(now).ns());
         }

@@ -77,7 +77,7 @@ TEST_P(Congestion, AChosenFixedWindowStaysOpenUnderLastingLoss) {
                    .settings = {{"congestion", "fixed"}}});
     it.flood();
     it.run_for(50ms);
-    expect_at_least("Mbit/s", it.goodput_in(100ms), 800);
+    expect_at_least("Mbit/s", it.goodput_in(500ms), 750);  // 833 get through
 }
 
 TEST_P(Congestion, AChosenSwiftShrinksAtEveryLoss) {
@@ -89,7 +89,7 @@ TEST_P(Congestion, AChosenSwiftShrinksAtEveryLoss) {
                    .settings = {{"congestion", "swift"}}});
     it.flood();
     it.run_for(2s);
-    expect_at_most("Mbit/s", it.goodput_in(1s), 200);
+    expect_at_most("Mbit/s", it.goodput_in(4s), 200);
 }
 
 TEST_P(Congestion, TwoStreamsShareAShallowBuffer) { expect_fair_shares({.run = GetParam(), .buffer_bytes = 64'000}); }

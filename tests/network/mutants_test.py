@@ -1,4 +1,4 @@
-"""Each mutant of congestion control that only whole engines show fails a test of this folder.
+"""Each mutant of timers and congestion control that only whole engines show fails a test of this folder.
 
 usage: mutants_test.py NETWORK_TESTS
 """
@@ -11,6 +11,7 @@ sys.path.insert(0, str(pathlib.Path(__file__).parents[1]))
 from world_mutants import cases_for  # noqa: E402
 
 NOTICED_BY = {
+    "r9_outage_is_round_trip": "Outage.IsNotTaken*",
     "swift_starves_beside_tcp": "Rival.InADeepBuffer/udp*",
     "loss_is_never_random": "RandomLoss.RareLoss*",
     "loss_throttles_feed": "RandomLoss.*Jitter*",

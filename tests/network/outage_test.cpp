@@ -40,6 +40,25 @@ TEST_P(Outage, ACutInOneDirectionEndsAsSoon) {
     }
 }
 
+// The message arrives, and a heartbeat repeats its ack once the way back is open.
+TEST_P(Outage, IsNotTakenForARoundTrip) {
+    for (const Duration outage : {300ms, 500ms, 900ms}) {
+        Experiment it({.run = GetParam()});
+        it.send_at_rate(100);
+        it.measure(500ms);
+        it.run_for(10ms);
+        it.send_burst(1);
+        it.cut_for("b1", "a1", outage);
+        it.run_for(500ms);
+        it.begin_measuring();
+        it.send_burst(1);
+        it.cut_for("a1", "b1", 150us);
+        const double wait = it.finish().longest_wait_ms();
+        expect_at_least("ms for a lost packet after " + text_of(outage), wait, 0.3);
+        expect_at_most("ms for a lost packet after " + text_of(outage), wait, 3);
+    }
+}
+
 TEST_P(Outage, APauseOfTheReceiverIsForgottenAMinuteLater) {
     Experiment it({.run = GetParam()});
     it.send_at_rate(100);

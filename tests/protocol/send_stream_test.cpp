@@ -441,6 +441,22 @@ TEST_F(SendStreamTest, APathSlowerThanTheTimerIsMeasuredByTheEchoOfTheOriginal) 
     EXPECT_GT(send.rtt().rto(settings.ack_delay), Duration::ms(50));
 }
 
+TEST_F(SendStreamTest, AnAckThatIsRepeatedAfterAnOutageIsNoMeasurement) {
+    open();
+    send.sample_rtt(kRtt);
+    queue(3);
+    send_all();
+    now = now + Duration::ms(500);
+    static_cast<void>(send.on_deadline(now));
+    ASSERT_EQ(send.rtt().backoff(), 1U);
+    AckInfo info;
+    info.conn_id = send.conn_id();
+    info.cum_ack = Seqno(kFirst + 3).wire();
+    EXPECT_EQ(send.on_ack(now, info, [](Packet*) {}), AckResult::advanced);
+    EXPECT_EQ(send.rtt().srtt(), kRtt);
+    EXPECT_EQ(send.rtt().backoff(), 0U);
+}
+
 TEST_F(SendStreamTest, ThePeersMemoryAcknowledgesAndIsNoMeasurement) {
     open();
     send.sample_rtt(kRtt);
