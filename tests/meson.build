@@ -35,6 +35,8 @@ if curl.found() # most seeds have settings for etcd
   subdir('mixed')
   subdir('sick')
   subdir('network')
+else
+  test('whole-engine-seeds', left_out, args: 'needs a build with etcd', suite: ['explore', 'mutants', 'new-seeds'])
 endif
 subdir('mutants')
 subdir('tools')
