@@ -219,7 +219,10 @@ public:
         if (peer.send.window().queued_pkts() > kTurnPackets) [[unlikely]] {
             prefetch_queued(peer, count);
         }
-        const wire::Header header = make_header(now, peer, wire::Type::data);
+        wire::Header header = make_header(now, peer, wire::Type::data);
+        if (peer.send.rtt().backoff() != 0) [[unlikely]] {
+            drop_echo_if_repeated(header, peer);
+        }
         const protocol::SentPacket& first = peer.send.packet(peer.send.window().nxt());
         std::byte* const model = port_.payload(first.packet) - wire::kHeaderBytes;
         wire::encode(header, model);
