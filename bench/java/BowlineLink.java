@@ -30,7 +30,11 @@ final class BowlineLink implements Link {
     @Override
     public boolean send(DirectBuffer buffer, int offset, int length) {
         final ByteBuffer bytes = buffer.byteBuffer().limit(offset + length).position(offset);
-        return (sendsNow ? peer.sendNow(bytes) : peer.send(bytes)) > 0;
+        final long result = sendsNow ? peer.sendNow(bytes) : peer.send(bytes);
+        if (result == Peer.EXCLUDED) {
+            throw new IllegalStateException("the other end is gone");
+        }
+        return result > 0;
     }
 
     /** Only a poll makes room for more messages, and a handler must not poll. */

@@ -250,7 +250,7 @@ class BenchPage(unittest.TestCase):
 
     def test_a_synced_commit_stands_beside_the_disk(self):
         found = lines("commit", {"durable": durable("synced commit, p50 beside the disk", "synced commit, p99")})
-        self.assertEqual(found[1:], ["| synced, host | 1.2 µs | 1.0 µs | 1.2 (1.2–1.3) | 1.2 µs | 1.0 µs |",
+        self.assertEqual(found[1:], ["| synced, host | 1.2 µs | 1.0 µs | 1.2 (1.2–1.3) | 1.2 µs |",
                                      "`bench/figures.sh commit`: 2026-01-02, machine A, XFS, commit 1234567."])
 
     def test_figures_have_two_digits_in_the_fitting_unit(self):

@@ -66,8 +66,10 @@ def paired(part: Optional[Json], name: str) -> tuple[str, str, str]:
 def commit_table(part: Json) -> list[str]:
     rows = []
     for name, title in COMMITS.items():
-        own, *baseline = paired(part, f"{name}, p50 beside the disk" if name.startswith("synced") else f"{name}, p50")
-        rows.append([title, own, *baseline, *paired(part, f"{name}, p99")[:2],
+        is_synced = name.startswith("synced")  # only its median has a baseline with syncs
+        own, *baseline = paired(part, f"{name}, p50 beside the disk" if is_synced else f"{name}, p50")
+        p99, baseline_p99, _ = paired(part, f"{name}, p99")
+        rows.append([title, own, *baseline, p99, NONE if is_synced else baseline_p99,
                      *(paired(part, f"{name}, {key}")[0] for key in ("rate", "background CPU time"))])
     return table(["commit", "p50", "baseline", "ratio", "p99", "baseline's p99", "rate", "background CPU"], rows)
 
