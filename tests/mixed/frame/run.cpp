@@ -10,7 +10,7 @@
 
 namespace bowline::mixed {
 
-Run::Run(Plan plan, RunOptions options) : plan_(std::move(plan)), options_(std::move(options)) {}
+Run::Run(Plan plan, RunOptions options) : plan_(std::move(plan)), options_(options) {}
 Run::~Run() = default;
 
 Outcome Run::execute() {
