@@ -25,5 +25,6 @@ def command(qemu: list[str], kernel: pathlib.Path, initramfs: pathlib.Path, para
         "-cpu", "Nehalem", "-smp", "2", "-m", "2048", "-nodefaults", "-no-user-config", "-no-reboot",
         "-display", "none", "-serial", "stdio", "-kernel", str(kernel / "vmlinuz"), "-initrd", str(initramfs),
         # no_timer_check and tsc=reliable: on a busy host the kernel would take its timers for broken.
+        # maxcpus=1: the kernel patches its code while it boots, and QEMU may let another CPU run a stale breakpoint.
         "-append", "console=ttyS0 quiet panic=-1 mitigations=off cryptomgr.notests no_timer_check tsc=reliable "
-                   f"init_on_alloc=0 {parameters}"]
+                   f"init_on_alloc=0 maxcpus=1 {parameters}"]

@@ -7,6 +7,7 @@ mkdir -p /proc /sys /dev /run /tmp /var/run
 chmod 1777 /tmp
 mount -t proc proc /proc
 mount -t sysfs sysfs /sys
+echo 1 >/sys/devices/system/cpu/cpu1/online # the kernel has booted on one CPU
 mount -t devtmpfs dev /dev
 mkdir /dev/shm
 ln -s /proc/self/fd /dev/fd

@@ -14,6 +14,7 @@ mkdir /changes/files /changes/scratch
 mount -t overlay -o lowerdir=/host,upperdir=/changes/files,workdir=/changes/scratch overlay /new
 mount -t proc proc /new/proc
 mount -t sysfs sysfs /new/sys
+echo 1 >/new/sys/devices/system/cpu/cpu1/online # the kernel has booted on one CPU
 mount -t devtmpfs dev /new/dev
 mkdir /new/dev/shm
 mount -t tmpfs tmpfs /new/dev/shm
