@@ -14,7 +14,7 @@ cd "$(dirname "$0")/.."
 export BUILD=$build
 out=$build/bench/figures
 report=bench/report.json
-all=(tick-to-trade devices commit comparison cold-start goodput traffic ingest stores replicas market journal)
+all=(tick-to-trade devices commit comparison goodput traffic ingest stores replicas market journal)
 mode=measure
 
 fail() {
@@ -24,7 +24,7 @@ fail() {
 
 prepare() {
     case $1 in
-        comparison | cold-start | goodput | traffic) bench/products.sh --prepare ;;
+        comparison | goodput | traffic) bench/products.sh --prepare ;;
         stores) bench/stores/compare.py --build "$build" --prepare ;;
         ingest | market) ninja --quiet -C "$build" "bench/$1/$1-bench" ;;
     esac
@@ -56,7 +56,6 @@ measure() {
         devices) bench "$1" 15 40ms "$bowline" bench --quick --only host,memif,virtio,af_xdp,veth,udp ;;
         commit) bench "$1" 5 200ms "$bowline" bench --only durable ;;
         comparison) bench "$1" 15 40ms env JVM_SIZE=64 bench/products.sh --only comparison ;;
-        cold-start) bench "$1" 11 200ms bench/products.sh --only cold-start ;;
         goodput) bench "$1" 5 150ms bench/products.sh --only goodput ;;
         traffic) bench "$1" 9 100ms bench/products.sh --only traffic ;;
         journal) bench "$1" 5 100ms "$bowline" bench --quick --only journal ;;

@@ -59,8 +59,8 @@ def script(*figures):
     return {**report(), "stores": bench_report.script_part(list(figures))}
 
 
-def tail(ns, spread=0.1):
-    return {"rtt_ns": {key: around(ns * times, spread) for times, key in enumerate(("p50", "p99", "p99.9", "max"), 1)}}
+def tail(ns):
+    return {"rtt_ns": {key: around(ns * times) for times, key in enumerate(("p50", "p99", "p99.9", "max"), 1)}}
 
 
 def entrant(name, figures, samples=5, **more):
@@ -73,26 +73,24 @@ def side_by_side(figures, *peers, **more):
     return {**report(one), "sample_ms": 1000}
 
 
-def cold_start(*peers):
+def round_trips(*peers):
     return side_by_side({"cores": "near", "class_pairs": 5, "engine": tail(400), "raw": tail(300),
                          "ratios": {"p50": around(1.3)}}, *peers)
 
 
 def compared(*peers):
-    times = cold_start(*peers)
+    times = round_trips(*peers)
     rates = side_by_side(flood(), *(entrant(peer["name"], {"msgs_per_s": around(60e6 + 1e7 * at)})
                                     for at, peer in enumerate(peers)), name="host one way 64 B", kind="one way")
     return {**rates, "results": times["results"] + rates["results"]}
 
 
 class SideBySide(unittest.TestCase):
-    def test_a_cold_start_has_only_steady_figures_and_no_empty_row(self):
-        cold = cold_start(entrant("A|B", tail(500), warmed_up=True), entrant("topic", tail(500, 0.5)),
-                          entrant("rare", tail(100), samples=2), entrant("failed", {}, samples=0))
-        self.assertEqual(lines("cold-start", {"cold_start": cold}), [
-            "| sent with | host p50 | host p99 |", "| raw device | 300 ns | 600 ns |", "| unicast | 400 ns | 800 ns |",
-            "| topic | unsteady | unsteady |", r"| A\|B (warmed up) | 500 ns | 1.0 µs |",
-            "`bench/figures.sh cold-start`: 2026-01-02, machine A, commit 1234567. Cores: near."])
+    def test_a_name_stays_text_and_no_row_is_empty(self):
+        part = round_trips(entrant("A|B", tail(500)), entrant("topic", tail(500)),
+                           entrant("rare", tail(100), samples=2), entrant("failed", {}, samples=0))
+        self.assertEqual([line.split(" | ")[1] for line in lines("comparison", {"comparison": part})[1:-1]],
+                         ["raw device", "unicast", "topic", r"A\|B"])
 
     def test_the_comparison_has_one_row_for_a_contestant_and_no_empty_column(self):
         part = compared(entrant("X", tail(200)))
@@ -104,11 +102,11 @@ class SideBySide(unittest.TestCase):
 
     def test_a_case_without_a_valid_round_is_left_out(self):
         part = side_by_side({"cores": None, "class_pairs": 0, "engine": None, "raw": None, "ratios": None})
-        for name, key in ("comparison", "comparison"), ("cold-start", "cold_start"), ("goodput", "goodput"):
+        for name, key in ("comparison", "comparison"), ("goodput", "goodput"):
             self.assertIn("has no figures", lines(name, {key: part})[0])
 
     def test_tick_to_trade_has_a_plain_row_and_a_desk_row(self):
-        part = cold_start(entrant("desk", tail(500), is_bowline=True))
+        part = round_trips(entrant("desk", tail(500), is_bowline=True))
         part["results"][0].update(medium="memif", engine_name="plain")
         self.assertEqual(lines("tick-to-trade", {"tick_to_trade": part})[2:4], [
             "| memif | plain | 400 ns | 800 ns | 1.2 µs | 1.3 (1.2–1.4) |",
@@ -159,12 +157,12 @@ class Headline(unittest.TestCase):
         whole = report(case({**trips(), "engine": tail(400), "raw": tail(300)}, medium="memif"))
         whole["durable"] = durable("commit in memory, p50")
         self.assertEqual(bench_page.headline(whole).splitlines()[4:], [
-            "| Round trip, memif | 400 ns | 800 ns | 300 ns | 600 ns |",
-            "| Commit on three replicas, shared memory | 1.2 µs | – | 1.0 µs | – |"])
+            "| Round trip, memif | near | 400 ns | 800 ns | 300 ns | 600 ns |",
+            "| Commit on three replicas, shared memory | – | 1.2 µs | – | 1.0 µs | – |"])
         whole["durable"] = durable("commit in memory, p50", "commit in memory on udp, p50",
                                    "commit in memory on udp, p99")
         self.assertEqual(bench_page.headline(whole).splitlines()[5:],
-                         ["| Commit on three replicas, UDP | 1.2 µs | 1.2 µs | 1.0 µs | 1.0 µs |"])
+                         ["| Commit on three replicas, UDP | – | 1.2 µs | 1.2 µs | 1.0 µs | 1.0 µs |"])
 
     def test_it_has_mixed_sizes_dedicated_mode_and_the_best_of_aerons_settings_also_where_that_wins(self):
         def rates(name, peers):
@@ -173,12 +171,15 @@ class Headline(unittest.TestCase):
 
         part = compared(entrant("Aeron 1, small", tail(200)), entrant("Aeron 1, large", tail(250)),
                         entrant("Other", tail(900)))
-        traffic = report(rates("host one way 32 to 96 B", {"Aeron 1, small": 53e6, "Aeron 1, large": 54e6}),
+        traffic = report(rates("host one way 32 to 96 B", {"Aeron 1, small": 53e6, "Aeron 1, large": 54e6,
+                                                           "unicast, all 64 B": 99e6}),
                          rates("memif one way 64 B, dedicated mode", {"dedicated sender, shared core": 9e6}))
         whole = {**report(case(trips(), medium="memif")), "comparison": part, "traffic": traffic}
         self.assertEqual(bench_page.headline(whole).splitlines()[-5:], [
-            "| Case | Bowline | Aeron 1 |", "|---|---|---|", "| Round trip, shared memory | 400 ns | 200 ns |",
-            "| 32 to 96 bytes, shared memory | 52 M/s | 54 M/s |", "| 64 bytes, memif, dedicated mode | 9.0 M/s | – |"])
+            "| Case | Cores | Bowline | Aeron 1 |", "|---|---|---|---|",
+            "| Round trip, shared memory | near | 400 ns | 200 ns |",
+            "| 32 to 96 bytes, shared memory | near | 52 M/s | 54 M/s |",
+            "| 64 bytes, memif, dedicated mode | near | 9.0 M/s | – |"])
 
     def test_a_report_without_its_cases_is_refused(self):
         with self.assertRaisesRegex(SystemExit, "run bench/figures.sh"):
@@ -259,16 +260,17 @@ class BenchPage(unittest.TestCase):
 
     def test_each_machine_is_described_once(self):
         page = "".join(f"<!-- generated: {name} -->\nold\n<!-- end -->\n" for name in ("machines", *bench_page.PARTS))
-        whole = {**report(case(trips())), "cold_start": cold_start()}
+        whole = {**report(case(trips())), "tick_to_trade": round_trips()}
         self.assertEqual(bench_page.with_tables(page, whole).count("Z80"), 1)
-        whole["cold_start"]["machine"]["kernel"] = "Linux 7"
+        whole["tick_to_trade"]["machine"]["kernel"] = "Linux 7"
         filled = bench_page.with_tables(page, whole)
         self.assertEqual(filled.count("Z80"), 2)
-        self.assertIn("`bench/figures.sh cold-start`: 2026-01-02, machine B", filled)
+        self.assertIn("`bench/figures.sh tick-to-trade`: 2026-01-02, machine A", filled)
+        self.assertIn("`bench/figures.sh devices`: 2026-01-02, machine B", filled)
         self.assertNotIn("\nold\n", filled)
 
     def test_a_page_that_lacks_a_part_is_refused(self):
-        with self.assertRaisesRegex(SystemExit, "missing or unknown: cold-start, commit"):
+        with self.assertRaisesRegex(SystemExit, "missing or unknown: commit, comparison"):
             bench_page.with_tables("", report())
 
 

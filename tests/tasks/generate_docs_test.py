@@ -203,22 +203,22 @@ class GenerateDocs(unittest.TestCase):
             self.assertIn(rest, self.read(page))
             self.assertEqual(self.read("README.md"), readme)
 
-    def test_the_cold_start_and_the_rest_replace_only_their_own_rows(self):
+    def test_goodput_and_the_rest_replace_only_their_own_rows(self):
         page = "docs/reference/PERFORMANCE.md"
         report = json.loads(self.read("bench/report.json"))
         readme = self.read("README.md")
         others = [line for line in self.read(page).splitlines() if line.startswith(("| memif round", "| replay"))]
-        times = {"rtt_ns": {key: {"median": 777, "min": 700, "max": 999} for key in ("p50", "p99", "p99.9", "max")}}
-        case = {"name": "cold", "medium": "host", "cores": "near", "class_pairs": 5, "raw": times,
-                "engine": times, "ratios": {}, "peers": []}
-        cold = {"when": "2001-02-03 04:05:06 UTC", "machine": report["machine"], "build": report["build"],
-                "sample_ms": 10, "results": [case]}
-        nothing = {"journal": None, "cold_start": None, "comparison": None}
-        self.write("cold.json", json.dumps({**report, **nothing, "results": [], "cold_start": cold}))
+        rate = {"msgs_per_s": {"median": 777, "min": 1, "max": 999}}
+        case = {"name": "lossy", "medium": "bridge", "loss_percent": 1, "cores": "near", "class_pairs": 5, "raw": rate,
+                "engine": rate, "ratios": {}, "peers": []}
+        goodput = {"when": "2001-02-03 04:05:06 UTC", "machine": report["machine"], "build": report["build"],
+                   "sample_ms": 10, "results": [case]}
+        nothing = {"journal": None, "goodput": None, "comparison": None}
+        self.write("goodput.json", json.dumps({**report, **nothing, "results": [], "goodput": goodput}))
         self.write("rest.json", json.dumps({**report, **nothing}))
-        for name in ("cold.json", "rest.json"):
+        for name in ("goodput.json", "rest.json"):
             self.generate(0, "--report", name)
-            self.assertIn("| unicast | 780 ns | 780 ns |", self.read(page))
+            self.assertIn("| unicast | 780 /s |", self.read(page))
             self.assertEqual(self.read("README.md"), readme)
             self.assertLessEqual(set(others), set(self.read(page).splitlines()))
 

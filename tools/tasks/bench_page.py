@@ -9,7 +9,7 @@ import bench_tables
 import bench_traffic
 from bench_figures import NONE, Json, table
 from bench_report import SCRIPTS
-from bench_side_by_side import NOBODY, RATE, RAW, Contestant, best_text, case_named, contestants, product_of
+from bench_side_by_side import NOBODY, RATE, RAW, best_text, case_named, contestants, product_of
 
 # By the names that bench/figures.sh gives the parts: the key in the report, and what makes the table.
 PARTS: dict[str, tuple[str, Callable[[Json], list[str]]]] = {
@@ -17,7 +17,6 @@ PARTS: dict[str, tuple[str, Callable[[Json], list[str]]]] = {
     "devices": ("devices", lambda part: bench_tables.devices_table(part["results"])),
     "commit": ("durable", bench_tables.commit_table),
     "comparison": ("comparison", bench_side_by_side.comparison_table),
-    "cold-start": ("cold_start", bench_side_by_side.cold_start_table),
     "goodput": ("goodput", bench_side_by_side.goodput_table),
     "journal": ("journal", bench_tables.journal_table),
     **{name: (name, bench_tables.script_table) for name in SCRIPTS},
@@ -102,38 +101,43 @@ def with_tables(page: str, report: Json) -> str:
     return GENERATED.sub(filled, page)
 
 
+def distance(case: Json | None) -> str:
+    return (case or {}).get("cores") or NONE
+
+
 def latency_table(parts: dict[str, Json]) -> list[str]:
     def row(title: str, case: Json | None, own: str) -> list[str]:
         found = contestants(case)
-        return [title, *(found.get(name, NOBODY).text(key) for name in (own, RAW) for key in ("p50", "p99"))]
+        return [title, distance(case),
+                *(found.get(name, NOBODY).text(key) for name in (own, RAW) for key in ("p50", "p99"))]
 
     def commit(name: str, device: str) -> list[str]:
         p50, p99 = (bench_tables.paired(parts.get("commit"), f"{name}, {key}") for key in ("p50", "p99"))
-        return [f"Commit on three replicas, {device}", p50[0], p99[0], p50[1], p99[1]]
+        return [f"Commit on three replicas, {device}", NONE, p50[0], p99[0], p50[1], p99[1]]
 
     commits = [commit("commit in memory on udp", "UDP"), commit("commit in memory", "shared memory")]
-    return table(["64 bytes", "Median", "p99", "Baseline's median", "Baseline's p99"], [
+    return table(["64 bytes", "Cores", "Median", "p99", "Baseline's median", "Baseline's p99"], [
         row("Tick to trade, memif", case_named(parts.get("tick-to-trade"), "memif tick to trade 64 B"), "plain"),
         row("Round trip, memif", case_named(parts.get("devices"), "memif round trip 64 B"), "unicast"),
-        *[found for found in commits if found[1] != NONE][:1]])
+        *[found for found in commits if found[2] != NONE][:1]], labels=2)
 
 
 def aeron_table(parts: dict[str, Json]) -> list[str]:
     """The rates are those with mixed sizes, which users get."""
-    def found(part: str, name: str) -> dict[str, Contestant]:
-        return contestants(case_named(parts.get(part), name))
+    def row(title: str, part: str, name: str, key: str, own: str = "unicast") -> list[str]:
+        case = case_named(parts.get(part), name)
+        found = contestants(case)
+        return [title, distance(case), found.get(own, NOBODY).text(key), *(best_text(found, it, key) for it in aerons)]
 
     media = {"host": "shared memory", "udp": "UDP", "memif": "memif"}
-    dedicated = found("traffic", "memif one way 64 B, dedicated mode").get("dedicated sender, shared core", NOBODY)
-    cases = [*((f"Round trip, {media[it]}", found("comparison", f"{it} round trip 64 B"), "p50")
-               for it in ("host", "udp")),
-             *((f"32 to 96 bytes, {media[it]}", found("traffic", f"{it} one way 32 to 96 B"), RATE) for it in media),
-             ("64 bytes, memif, dedicated mode", {"unicast": dedicated}, RATE)]
-    aerons = sorted({product_of(name) for _, names, _ in cases for name in names if name.startswith("Aeron")},
-                    key=lambda name: name.split()[-1])
-    return table(["Case", "Bowline", *aerons],
-                 [[title, *(best_text(names, product, key) for product in ("unicast", *aerons))]
-                  for title, names, key in cases])
+    aerons = sorted({product_of(name) for part in ("comparison", "traffic")
+                     for case in parts.get(part, {}).get("results", []) for name in contestants(case)
+                     if name.startswith("Aeron")}, key=lambda name: name.split()[-1])
+    return table(["Case", "Cores", "Bowline", *aerons], [
+        *(row(f"Round trip, {media[it]}", "comparison", f"{it} round trip 64 B", "p50") for it in ("host", "udp")),
+        *(row(f"32 to 96 bytes, {media[it]}", "traffic", f"{it} one way 32 to 96 B", RATE) for it in media),
+        row("64 bytes, memif, dedicated mode", "traffic", "memif one way 64 B, dedicated mode", RATE,
+            "dedicated sender, shared core")], labels=2)
 
 
 def headline(report: Json) -> str:

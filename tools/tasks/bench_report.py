@@ -14,7 +14,7 @@ from bench_figures import Json
 
 REPORT = pathlib.Path("bench/report.json")
 # The parts of `bowline bench` that say for themselves when and where they were measured.
-PARTS = ("journal", "durable", "cold_start", "comparison", "goodput", "tick_to_trade", "traffic")
+PARTS = ("journal", "durable", "comparison", "goodput", "tick_to_trade", "traffic")
 # These scripts write a list of figures. Each has a `name`, a `unit`, and in `samples` a list for each contestant.
 SCRIPTS = ("ingest", "stores", "replicas", "market")
 

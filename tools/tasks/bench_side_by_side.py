@@ -1,9 +1,9 @@
-"""The manual's tables of the side-by-side parts, such as the cold start, in which one harness measures everybody."""
+"""The manual's tables of the side-by-side parts, such as the comparison, in which one harness measures everybody."""
 
 import dataclasses
 from typing import Optional
 
-from bench_figures import NONE, UNSTEADY, Figure, Json, figure_at, markdown, ratio_text, table, text
+from bench_figures import NONE, Figure, Json, figure_at, markdown, ratio_text, table, text
 
 RAW = "raw device"
 RATE = "messages"
@@ -16,7 +16,6 @@ class Contestant:
     samples: int = 0
     ratios: Optional[Json] = None
     is_outside: bool = False
-    is_warmed_up: bool = False
 
     def figure(self, key: str) -> Optional[Figure]:
         if key != RATE:
@@ -26,10 +25,6 @@ class Contestant:
 
     def text(self, key: str) -> str:
         return text(self.figure(key), "/s" if key == RATE else "ns")
-
-    def steady_text(self, key: str) -> str:
-        figure = self.figure(key)
-        return UNSTEADY if figure and not figure.is_steady() else self.text(key)
 
     def ratio(self, key: str) -> str:
         return ratio_text(figure_at(self.ratios, (key,), self.samples))
@@ -50,7 +45,7 @@ def contestants(case: Optional[Json]) -> dict[str, Contestant]:
     return {RAW: Contestant(case.get("raw"), pairs),
             case.get("engine_name", "unicast"): Contestant(case.get("engine"), pairs, case.get("ratios")),
             **{markdown(peer["name"]): Contestant(peer, peer["samples"], peer.get("ratios"),
-                                                  not peer.get("is_bowline"), peer.get("warmed_up", False))
+                                                  not peer.get("is_bowline"))
                for peer in case.get("peers") or []}}
 
 
@@ -82,17 +77,6 @@ def comparison_table(part: Json) -> list[str]:
                          long_trip.text("p50"), flood.text(RATE), long_flood.text(RATE)])
     return table(["device", "sent with", "round trip", "ratio", "p99", "round trip, 1 KiB", "rate", "rate, 1 KiB"],
                  rows, labels=2)
-
-
-def cold_start_table(part: Json) -> list[str]:
-    """Beyond the p99, neighbouring samples differ by orders of magnitude."""
-    keys = ("p50", "p99")
-    columns = [contestants(case) for case in part["results"]]
-    warm = {name for column in columns for name, one in column.items() if one.is_warmed_up}
-    return table(["sent with", *(f"{case['medium']} {key}" for case in part["results"] for key in keys)],
-                 [[name + (" (warmed up)" if name in warm else ""),
-                   *(column.get(name, NOBODY).steady_text(key) for column in columns for key in keys)]
-                  for name in names_in(columns)])
 
 
 def goodput_table(part: Json) -> list[str]:
