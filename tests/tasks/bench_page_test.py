@@ -177,9 +177,9 @@ class Headline(unittest.TestCase):
         whole = {**report(case(trips(), medium="memif")), "comparison": part, "traffic": traffic}
         self.assertEqual(bench_page.headline(whole).splitlines()[-5:], [
             "| Case | Cores | Bowline | Aeron 1 |", "|---|---|---|---|",
-            "| Round trip, shared memory | near | 400 ns | 200 ns |",
-            "| 32 to 96 bytes, shared memory | near | 52 M/s | 54 M/s |",
-            "| 64 bytes, memif, dedicated mode | near | 9.0 M/s | – |"])
+            "| Median round trip, shared memory | near | 400 ns | 200 ns |",
+            "| Rate, 32–96 B, shared memory | near | 52 M/s | 54 M/s |",
+            "| Rate, memif, dedicated mode | near | 9.0 M/s | – |"])
 
     def test_a_report_without_its_cases_is_refused(self):
         with self.assertRaisesRegex(SystemExit, "run bench/figures.sh"):

@@ -116,7 +116,7 @@ def latency_table(parts: dict[str, Json]) -> list[str]:
         return [f"Commit on three replicas, {device}", NONE, p50[0], p99[0], p50[1], p99[1]]
 
     commits = [commit("commit in memory on udp", "UDP"), commit("commit in memory", "shared memory")]
-    return table(["64 bytes", "Cores", "Median", "p99", "Baseline's median", "Baseline's p99"], [
+    return table(["Case", "Cores", "Median", "p99", "Baseline's median", "Baseline's p99"], [
         row("Tick to trade, memif", case_named(parts.get("tick-to-trade"), "memif tick to trade 64 B"), "plain"),
         row("Round trip, memif", case_named(parts.get("devices"), "memif round trip 64 B"), "unicast"),
         *[found for found in commits if found[2] != NONE][:1]], labels=2)
@@ -134,9 +134,10 @@ def aeron_table(parts: dict[str, Json]) -> list[str]:
                      for case in parts.get(part, {}).get("results", []) for name in contestants(case)
                      if name.startswith("Aeron")}, key=lambda name: name.split()[-1])
     return table(["Case", "Cores", "Bowline", *aerons], [
-        *(row(f"Round trip, {media[it]}", "comparison", f"{it} round trip 64 B", "p50") for it in ("host", "udp")),
-        *(row(f"32 to 96 bytes, {media[it]}", "traffic", f"{it} one way 32 to 96 B", RATE) for it in media),
-        row("64 bytes, memif, dedicated mode", "traffic", "memif one way 64 B, dedicated mode", RATE,
+        *(row(f"Median round trip, {media[it]}", "comparison", f"{it} round trip 64 B", "p50")
+          for it in ("host", "udp")),
+        *(row(f"Rate, 32–96 B, {media[it]}", "traffic", f"{it} one way 32 to 96 B", RATE) for it in media),
+        row("Rate, memif, dedicated mode", "traffic", "memif one way 64 B, dedicated mode", RATE,
             "dedicated sender, shared core")], labels=2)
 
 
@@ -149,4 +150,5 @@ def headline(report: Json) -> str:
     if not latencies:
         raise SystemExit("the report has no tick to trade, round trip on memif or commit: run bench/figures.sh")
     where = used.pop() if len(used) == 1 else "several machines"
-    return "\n".join([f"On {where}:", "", *latencies, "", *aeron_table(parts)]).rstrip() + "\n"
+    lines = [f"With messages of 64 B, on {where}:", "", *latencies, "", *aeron_table(parts)]
+    return "\n".join(lines).rstrip() + "\n"
