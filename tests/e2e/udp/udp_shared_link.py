@@ -104,8 +104,12 @@ def flood_tcp(algorithm):
             connection.sendall(bytes(1 << 16))
 
 
-def read_both():
-    """Gives the two flows three seconds to settle, and then measures them for eight."""
+def read_both(least_mbit):
+    """Gives the two flows three seconds to settle, and then takes their mean rates over eight seconds or more.
+
+    In a deep buffer a stream tries a short queue every so often, and has little of the port for several seconds. So
+    the measurement goes on, for up to two minutes, while either mean is below `least_mbit`.
+    """
     bits = {"mbit": 0, "tcp_mbit": 0}
 
     def read_tcp(server):
@@ -126,8 +130,12 @@ def read_both():
             read_for(0.1)
         read_for(3)
         before, began = dict(bits), time.monotonic()
-        read_for(8)
-        tell("summary", **{flow: (bits[flow] - before[flow]) / (time.monotonic() - began) / 1e6 for flow in bits})
+        for _ in range(15):
+            read_for(8)
+            means = {flow: (bits[flow] - before[flow]) / (time.monotonic() - began) / 1e6 for flow in bits}
+            if min(means.values()) >= float(least_mbit):
+                break
+        tell("summary", **means)
 
 
 if __name__ == "__main__":

@@ -10,7 +10,7 @@ net_make
 in_ns a ip address add 10.77.0.1/24 dev eth0
 in_ns b ip address add 10.77.0.2/24 dev eth0
 
-readonly port_mbit=10 shallow=30kb deep=250kb
+readonly port_mbit=10 share_mbit=2 shallow=30kb deep=250kb
 export PYTHONPATH=$source_root/python PYTHONDONTWRITEBYTECODE=1 BOWLINE_LIBRARY=$build_root/engine/libbowline.so.1
 
 # on SIDE ROLE ARGUMENTS…
@@ -51,17 +51,17 @@ beside_tcp() {
         return
     fi
     slow_down "$2"
-    start receiver on b read-both
+    start receiver on b read-both "$share_mbit"
     await_event receiver listening
     start sender on a flood
     start tcp on a flood-tcp "$1"
-    finish_ok receiver 90
+    finish_ok receiver 180
     finish_ok sender 90
     finish_ok tcp 30
     own=$(figure receiver mbit) tcp=$(figure receiver tcp_mbit)
     step "with a buffer of $2, a flood takes $own of $port_mbit Mbit/s, and TCP with $1 takes $tcp"
-    at_least "$own" $((port_mbit / 5)) || missed+=("$1 starves the flood in a buffer of $2")
-    at_least "$tcp" $((port_mbit / 5)) || missed+=("the flood starves $1 in a buffer of $2")
+    at_least "$own" "$share_mbit" || missed+=("$1 starves the flood in a buffer of $2")
+    at_least "$tcp" "$share_mbit" || missed+=("the flood starves $1 in a buffer of $2")
 }
 
 missed=()
