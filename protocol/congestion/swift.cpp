@@ -25,9 +25,10 @@ constexpr std::uint32_t kLeastForDelay = 2 * kOnePacket;
 /// A delay that so small a window has not shortened in this time is not of our making.
 constexpr Duration kPathChangedAfter = Duration::ms(200);
 constexpr std::uint32_t kLeastDelayMask = (1U << 27U) - 1;  // holds kDelayMax in microseconds
-/// Until it tries a short queue again. That costs about a dozen round trips if the others are still there.
+/// Until it tries a short queue again. If the others are still there, the delay is only a little above the target, so
+/// the window takes some 60 round trips to shrink, and as many to grow back. The time between tries must be longer.
 constexpr Duration kCompetesFor = Duration::s(10);
-constexpr std::int64_t kCompetesForRoundTrips = 64;
+constexpr std::int64_t kCompetesForRoundTrips = 256;
 
 std::uint32_t seconds_of(Time time) { return static_cast<std::uint32_t>(time.ns() / 1'000'000'000); }
 
