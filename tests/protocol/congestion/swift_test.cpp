@@ -312,6 +312,41 @@ TEST_F(SwiftTest, ANewConnectionKeepsWhatIsKnownOfThePath) {
     EXPECT_EQ(swift.cwnd_pkts(), 5U);
 }
 
+/// A flow that competes, on a path of 1 ms whose queue another flow fills.
+struct SwiftBesideTcp : SwiftTest {
+    SwiftBesideTcp() {
+        SwiftSettings settings = flat();
+        settings.queue_delay = SwiftSettings::kUdpQueueDelay;
+        swift = SwiftCongestion(settings, 1024, kGapMax, /*competes=*/true);
+    }
+
+    /// Acknowledges a packet each round trip until the window grows or shrinks, for at most ten minutes.
+    void run_until(Duration rtt, bool grows) {
+        for (const Time end = now + Duration::s(600); now < end; now = now + rtt) {
+            const std::uint64_t before = swift.cwnd();
+            ack(1, rtt);
+            if (grows ? swift.cwnd() > before : swift.cwnd() < before) {
+                return;
+            }
+        }
+    }
+
+    /// The seconds for which the flow accepts a queue that makes the round trip `rtt`.
+    double accepts_for_s(Duration rtt) {
+        ack(1, Duration::ms(1));
+        run_until(rtt, /*grows=*/true);
+        const Time since = now;
+        ack(1, Duration::ms(1));  // the other flow has had a loss, so the path's own delay shows again
+        run_until(rtt, /*grows=*/false);
+        return static_cast<double>((now - since).ns()) / 1e9;
+    }
+};
+
+// The time ends at a whole second.
+TEST_F(SwiftBesideTcp, AcceptsALongQueueFor256RoundTrips) { EXPECT_NEAR(accepts_for_s(Duration::ms(200)), 51.2, 1.0); }
+
+TEST_F(SwiftBesideTcp, AcceptsAShortQueueForTenSeconds) { EXPECT_NEAR(accepts_for_s(Duration::ms(30)), 10.0, 1.0); }
+
 TEST(SwiftCongestion, KeepsItsBoundsWhateverHappensAndWhateverItIsConfiguredWith) {
     EXPECT_TRUE(rc::check([](std::uint64_t seed) {
         Random random(seed);
