@@ -120,8 +120,8 @@ class SideBySide(unittest.TestCase):
 
 
 class Traffic(unittest.TestCase):
-    def lines_after(self, name: str) -> list[str]:
-        """The table that follows a part that has no figures."""
+    def lines_after(self, name: str, cores: str = "near") -> list[str]:
+        """The table that follows a part that has no figures. Its last line is only about its own cases."""
         def one(name: str, figures: dict[str, object], **more: object) -> dict[str, object]:
             return {"name": name, "medium": name.split()[0], "kind": "one way" if "one way" in name else "round trip",
                     "size": 64, "size_min": 64, "subscribers": 1, **figures, **more}
@@ -130,11 +130,12 @@ class Traffic(unittest.TestCase):
         part = report(
             one("udp one way 32 to 96 B", flood(peers=[entrant("X", rate), entrant("topic", rate)]), size_min=32),
             one("udp one way 64 B, 4 subscribers", flood(), subscribers=4, engine_name="topic"),
-            one("memif tick to trade 64 B, rare orders", trips(), engine_name="plain"),
+            one("memif tick to trade 64 B, rare orders", trips(cores="far"), engine_name="plain"),
             one("memif one way 64 B, dedicated mode", flood(peers=[entrant("receiver", rate)])))
         found = lines(name, bench_report.merged({"results": [], "traffic": part}, {}))
         self.assertIn("has no figures", found[0])
-        self.assertTrue(found[-1].startswith("`bench/figures.sh traffic`: 2026-01-02, machine A"), found)
+        self.assertEqual(found[-1],
+                         f"`bench/figures.sh traffic`: 2026-01-02, machine A, commit 1234567. Cores: {cores}.")
         return found[2:-1]
 
     def test_rates_follow_the_comparison(self) -> None:
@@ -143,7 +144,7 @@ class Traffic(unittest.TestCase):
             "| udp | unicast | 52 M/s | – |", "| udp | topic | 7.0 M/s | 52 M/s |", "| udp | X | 7.0 M/s | – |"])
 
     def test_rare_orders_follow_tick_to_trade(self) -> None:
-        self.assertEqual(self.lines_after("tick-to-trade")[1:], [
+        self.assertEqual(self.lines_after("tick-to-trade", "far")[1:], [
             "| memif | rare orders | raw device | 300 ns | – |",
             "| memif | rare orders | plain | 400 ns | 1.3 (1.2–1.4) |"])
 

@@ -71,9 +71,9 @@ def cores(cases: list[Json]) -> str:
     return f" Cores: {usual}." + "".join(f" {it.capitalize()}: {'; '.join(names)}." for it, names in others.items())
 
 
-def with_origin(name: str, make_table: Callable[[Json], list[str]], parts: dict[str, Json]) -> list[str]:
+def with_origin(name: str, part: Json | None, make_table: Callable[[Json], list[str]],
+                parts: dict[str, Json]) -> list[str]:
     """A table of that part, and the line that says where it is from. Empty without figures."""
-    part = parts.get(name)
     if not part or not (lines := make_table(part)):
         return []
     disk = f", {part['file_system']}" if "file_system" in part else ""
@@ -82,9 +82,11 @@ def with_origin(name: str, make_table: Callable[[Json], list[str]], parts: dict[
 
 
 def part_lines(name: str, parts: dict[str, Json]) -> list[str]:
-    lines = (with_origin(name, PARTS[name][1], parts)
+    lines = (with_origin(name, parts.get(name), PARTS[name][1], parts)
              or [f"`bench/figures.sh {name}` measures this table. The report has no figures for it."])
-    traffic = with_origin("traffic", TRAFFIC[name], parts) if name in TRAFFIC else []
+    if name not in TRAFFIC or "traffic" not in parts:
+        return lines
+    traffic = with_origin("traffic", bench_traffic.with_subject(parts["traffic"], name), TRAFFIC[name], parts)
     return [*lines, "", *traffic] if traffic else lines
 
 
@@ -150,5 +152,6 @@ def headline(report: Json) -> str:
     if not latencies:
         raise SystemExit("the report has no tick to trade, round trip on memif or commit: run bench/figures.sh")
     where = used.pop() if len(used) == 1 else "several machines"
-    lines = [f"With messages of 64 B, on {where}:", "", *latencies, "", *aeron_table(parts)]
+    lines = [f"Messages have 64 B unless a row says otherwise. The figures are from {where}.", "",
+             *latencies, "", *aeron_table(parts)]
     return "\n".join(lines).rstrip() + "\n"
