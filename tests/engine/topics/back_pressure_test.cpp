@@ -99,8 +99,9 @@ protected:
         };
         ASSERT_TRUE(until([&] { return has_results(10); }));
         ASSERT_TRUE(until([&] { return has_committed(kOrders / 2) && service.is_paused(); }));
-        ASSERT_TRUE(until(
-            [&] { return has_committed(kOrders) && !host.engine.wait_for(std::chrono::milliseconds(1)).ready(); }));
+        // After a few seconds the link to d is full, and b then wakes every millisecond to try again.
+        constexpr std::chrono::microseconds kSleep(100);
+        ASSERT_TRUE(until([&] { return has_committed(kOrders) && !host.engine.wait_for(kSleep).ready(); }));
         EXPECT_TRUE(service.is_paused());
         ASSERT_TRUE(until([&] { return has_results(kOrders); }));
         host.engine.stop([](const Message& /*order*/) {}, {});
