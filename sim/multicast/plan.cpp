@@ -150,7 +150,8 @@ private:
         feed.size = any_of({200U, 900U});
         feed.every = Duration::ms(1);
         const LinkRef link = any_link();
-        const Duration ends = begins + Duration::ms(one_in(4) ? 10 : 100) + up_to(Duration::ms(80));
+        const Duration at_least = Duration::ms(one_in(4) ? 10 : 100);
+        const Duration ends = begins + at_least + up_to(Duration::ms(80));
         for (const auto& [at, loss] : {std::pair(begins + up_to(Duration::ms(10)), kAlways), {ends, 0}}) {
             LinkChange& change = act(at, Action::Kind::link).change;
             change.link = link;
