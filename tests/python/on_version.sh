@@ -1,16 +1,17 @@
 #!/usr/bin/env bash
 # Runs the package's tests on one version of Python. Usage: on_version.sh 3.10
-# The interpreter comes from PATH. Otherwise micromamba installs it into ~/.cache/bowline.
+# The interpreter comes from PATH, if it has all optional packages there. Otherwise micromamba installs it into
+# ~/.cache/bowline.
 source "$(dirname "$0")/../e2e/helpers/lib.sh"
 need_bowline
 version=$1
 prefix=${XDG_CACHE_HOME:-$HOME/.cache}/bowline/python-$version
 
 # A version manager puts commands on PATH for versions that it cannot run, so each is tried.
-interpreter_behind() { "$1" -c 'import ctypes, numpy, sys; print(sys.executable)' 2>/dev/null; }
+interpreter_behind() { "$1" -c 'import ctypes, numpy, pandas, pyarrow, sys; print(sys.executable)' 2>/dev/null; }
 
 if ! python=$(interpreter_behind "python$version" || interpreter_behind "$prefix/bin/python$version"); then
-    command -v micromamba >/dev/null || leave_out "needs python$version with numpy, or micromamba on PATH"
+    command -v micromamba >/dev/null || leave_out "needs python$version with numpy, pandas and pyarrow, or micromamba on PATH"
     step "installing Python $version"
     micromamba create --yes --quiet --prefix "$prefix" --override-channels --channel conda-forge "python=$version" \
         numpy pandas pyarrow-core ||
