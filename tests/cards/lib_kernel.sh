@@ -22,7 +22,19 @@ a_has_started_or_died() {
 
 # ping_a OPTION…: with messages that fill several frames.
 ping_a() {
-    far bowline ping a --config b.toml --count 10 --size 8000 --wait "${patience}s" "$@" >b.log 2>&1
+    far bowline ping a --config b.toml --count 10 --size 8000 --wait "${patience}s" "$@" >b.log 2>&1 || log_the_link
+}
+
+# Fails, and leaves logs that tell a link that is dead from a node that does not answer.
+log_the_link() {
+    echo "$card: the ping of node a has failed" >&2
+    ss --xdp --all --extended --oneline >sockets.log
+    {
+        kernel_answers -W 5 || echo "the kernel does not answer on a0 either"
+        far ip neighbour
+        ethtool -S a0 | grep -E 'packets|drops|kicks' | grep -v ': 0$' | xargs
+    } >link.log 2>&1
+    return 1
 }
 
 # runs_in zero-copy|copy: by the node's word, and by the kernel's for the socket of each of a0's queues.
