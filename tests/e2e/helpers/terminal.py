@@ -41,11 +41,16 @@ class Terminal:
     def see(self, *words):
         text = " ".join(words).encode()
         seen = b""
-        deadline = time.monotonic() + 20
+        next_redraw = time.monotonic()
+        deadline = next_redraw + 20
         while text not in seen:
             if time.monotonic() > deadline:
                 sys.exit(f"waited in vain for {text}, seen: {seen!r}")
-            os.write(self.fd, REDRAW)
+            # Not after each read: the terminal echoes until the command has started, and later keys would wait behind
+            # thousands of redraws.
+            if time.monotonic() >= next_redraw:
+                os.write(self.fd, REDRAW)
+                next_redraw = time.monotonic() + 0.2
             part = self.read(0.2)
             if part is None:
                 sys.exit(f"it has ended, without {text}: {seen!r}")
