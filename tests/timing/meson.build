@@ -18,6 +18,7 @@ timed = {
   'steady': [python, [steady_test, steady_node, bowline.full_path(), 'KeepsAhead']],
   'tools': [tools_tests, '--gtest_filter=*LinearTime'],
   'udp_loopback': [files('../e2e/udp/udp_loopback.sh'), 'a_waiting_program_sleeps_and_is_woken'],
+  'udp_shared_link': [e2e_scripts['udp_shared_link'], 'quick'],
 }
 foreach scenario : ['embedded', 'goodput_under_loss', 'idle', 'moody_card', 'observe', 'replay']
   timed += {scenario: [e2e_scripts[scenario], []]}

@@ -25,7 +25,8 @@ slow_down() {
         leave_out "needs the queueing discipline tbf"
 }
 
-# Without yielding, orders wait 25 ms. Bulk allows for the jitter of a busy machine, so the best of three tries counts.
+# Without yielding, orders wait 25 ms. Bulk allows for the machine's jitter, which is as long on a very busy one, so the
+# delay has a bound only in the stage `timing`. The best of three tries counts.
 order_beside_replay() {
     local mbit order_ms try
     for try in 1 2 3; do
@@ -36,7 +37,7 @@ order_beside_replay() {
         finish_ok sender 90
         mbit=$(figure receiver mbit) order_ms=$(figure receiver order_ms)
         step "a replay takes $mbit of $port_mbit Mbit/s, and delays the median order by $order_ms ms"
-        if at_least "$mbit" $((port_mbit * 8 / 10)) && at_least 18 "$order_ms"; then
+        if at_least "$mbit" $((port_mbit * 8 / 10)) && { ! checks_timing || at_least 18 "$order_ms"; }; then
             return
         fi
     done
