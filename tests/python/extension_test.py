@@ -18,7 +18,7 @@ MODULE = extension().__file__
 PRINT_MODULE = """
 import bowline
 try:
-    bowline.Engine(name="a", device="host:group", control_socket="none").stop(0)
+    bowline.Engine(name="a", device="host:./group", control_socket="none").stop(0)
     print(bowline._extension.extension().__file__)
 except bowline.Error as error:
     print(error)
@@ -73,7 +73,7 @@ class Places(TestCase):
 import bowline
 class Program:
     def __init__(self):
-        self.engine = bowline.Engine(name="a", device="host:group", control_socket="none", log_level="error")
+        self.engine = bowline.Engine(name="a", device="host:./group", control_socket="none", log_level="error")
         self.peer = self.engine.peer("b")
     def __del__(self):
         for call in lambda: self.peer.send(b"bye"), self.peer.transmit, self.engine.poll, self.engine.wait:
@@ -87,7 +87,7 @@ program = Program()""").split(), ["Closed"] * 4)
         self.copy(MODULE, "prefix/python/_native.abi3.so")
         self.assertEqual(self.output("""
 import threading, bowline
-engine = bowline.Engine(name="a", device="host:group", control_socket="none", log_level="error")
+engine = bowline.Engine(name="a", device="host:./group", control_socket="none", log_level="error")
 def send(sender):
     while True:
         try:
