@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
 # Runs the package's tests on one version of Python. Usage: on_version.sh 3.10
-# The interpreter comes from PATH, if it has all optional packages there. Otherwise micromamba installs it into
-# ~/.cache/bowline.
+# An interpreter on PATH is used if it has all optional packages. Otherwise micromamba installs one in ~/.cache/bowline.
 source "$(dirname "$0")/../e2e/helpers/lib.sh"
 need_bowline
 version=$1

@@ -25,8 +25,8 @@ slow_down() {
         leave_out "needs the queueing discipline tbf"
 }
 
-# Without yielding, orders wait 25 ms. Bulk allows for the machine's jitter, which is as long on a very busy one, so the
-# delay has a bound only in the stage `timing`. The best of three tries counts.
+# Without yielding, orders wait 25 ms. On a very busy machine they wait as long with it, because bulk allows for
+# jitter. So only the stage `timing` bounds the delay. The best of three tries counts.
 order_beside_replay() {
     local mbit order_ms try
     for try in 1 2 3; do
