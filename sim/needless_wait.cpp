@@ -24,17 +24,20 @@ bool waits_to_report(const Node& node, const dataplane::Peer& peer) {
     return ages != nullptr && ages->reported < ages->expired && peer.events.free() <= dataplane::kEventsPerAssociation;
 }
 
+bool is_at_withdrawn(const Node& node, const dataplane::Peer& peer) {
+    const dataplane::MessageAges* const ages = node.worker().ages_of(peer.index);
+    const std::uint64_t unsent = peer.send.first_unsent_message();
+    return (ages != nullptr && ages->expired >= unsent) ||
+           (peer.withdrawn != nullptr && peer.withdrawn->first_from(unsent).first == unsent);
+}
+
 /// Whether the stream needs an ack, although its windows may have room. A new connection, behind a withdrawn message or
 /// on a log, begins only when the old one's packets are acknowledged. To split a packet at a withdrawn message, the
 /// window needs a free entry.
 bool waits_for_ack(const Node& node, const dataplane::Peer& peer) {
-    const dataplane::MessageAges* const ages = node.worker().ages_of(peer.index);
-    const std::uint64_t unsent = peer.send.first_unsent_message();
-    const bool is_withdrawn = (ages != nullptr && ages->expired >= unsent) ||
-                              (peer.withdrawn != nullptr && peer.withdrawn->first_from(unsent).first == unsent);
     const bool moves_to_log = peer.log != nullptr && !peer.send.is_on_log();
     return peer.send.window().unacked_pkts() != 0 &&
-           (is_withdrawn || moves_to_log || (peer.withdrawing && peer.send.window().full()));
+           (is_at_withdrawn(node, peer) || moves_to_log || (peer.withdrawing && peer.send.window().full()));
 }
 
 // — packets —
@@ -72,6 +75,15 @@ bool has_known_log_room(const dataplane::Peer& peer) {
            peer.log->out.fits(window.at(window.nxt()).payload_bytes);
 }
 
+/// A stream passes a withdrawn message only into an open window. If nothing is queued, its turn does not wish for room,
+/// so an earlier wish must still stand: the writer has not seen the reader pass it.
+bool awaits_window_at_withdrawn(const Node& node, const dataplane::Peer& peer) {
+    const dataplane::LogChannel& log = *peer.log;
+    const std::uint32_t wished = log.our_wish->load() + 1;
+    return is_at_withdrawn(node, peer) && !peer.send.window().una().before(peer.send.limit()) &&
+           log.out.holds(wished) && wished != log.out.tail();
+}
+
 bool has_sound_logs(const Node& node, const dataplane::Peer& peer) {
     return peer.log != nullptr && peer.log == node.host()->sound_logs(peer.index);
 }
@@ -84,10 +96,11 @@ bool message_waits(const Node& sender, const Node& receiver) {
         return stream_waits(peer, has_unqueued, can_pack) && !waits_to_report(sender, peer) &&
                !waits_for_ack(sender, peer);
     }
-    const bool has_wished = peer.log->is_full;
-    return has_stopped_writing(sender, peer) &&
-           (!has_wished || (has_known_log_room(peer) && !waits_for_ack(sender, peer)) ||
-            waits_for_finished_reader(sender, receiver));
+    if (!has_stopped_writing(sender, peer)) {
+        return false;
+    }
+    const bool awaits_room = peer.log->is_full && (!has_known_log_room(peer) || waits_for_ack(sender, peer));
+    return !(awaits_room || awaits_window_at_withdrawn(sender, peer)) || waits_for_finished_reader(sender, receiver);
 }
 
 // — multicast —
