@@ -121,8 +121,9 @@ bool Node::run_application(Time local_now) {
     if (!application_.has_died() && (!orders_.empty() || orders_under_way_)) {
         give_orders(local_now);
     }
-    if (!application_.has_died() && topics_ != nullptr && poller.batch.phase == polling::Phase::idle) {
-        topics_->send();
+    if (!application_.has_died() && topics_ != nullptr) {
+        // A poll may have filled slots of keys, and told a neighbour to read them.
+        poller.batch.phase == polling::Phase::idle ? topics_->send() : topics_->show_what_is_exposed();
     }
     return more || (may_glance && transmitted() != sent_before && !application_.has_nothing_to_send());
 }

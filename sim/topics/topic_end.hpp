@@ -116,6 +116,8 @@ public:
     }
     /// Publishes and submits what is due.
     void send();
+    /// Brings the lent logs up to date, and shows the oracle what has got into them and into the channels.
+    void show_what_is_exposed();
 
     void begin_stop();
     void give_up_submissions();
@@ -186,8 +188,6 @@ private:
     void permit(Time local, const TopicDeed& deed);
     [[nodiscard]] Answer lend(NodeId reader, protocol::topics::TopicId topic, std::uint64_t epoch);
     void restrict_log(const topics::Topic& topic);
-    /// Brings the lent logs up to date, and shows the oracle what has got into them and into the channels.
-    void show_what_is_exposed();
 
     TopicWorld& world_;
     const Options options_;
