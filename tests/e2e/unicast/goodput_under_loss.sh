@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # 64 MiB under 5% loss each way: the SHA-256 must match. With checks_timing, the goodput is no less than 0.7 of the same
-# run's lossless goodput.
+# run's lossless goodput. That needs `congestion = fixed`, because the default takes so much loss for congestion.
 # Guards R9.
 source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/netns.sh"
@@ -9,7 +9,8 @@ need_bowline
 need_rights network
 net_make
 
-rounds=1
+rounds=1 options=()
+! checks_timing || options=(-o congestion=fixed)
 ! checks_timing || rounds=7 # interleaved; the median ratio counts, as single rounds vary by about 20%
 readonly ratio_min=0.7
 
@@ -18,7 +19,7 @@ random_file "$work/file" $((64 << 20))
 for ((round = 1; round <= rounds; round++)); do
     for loss in 0 5; do
         net_loss "$loss"
-        transfer on_veth "$work/file" 180
+        transfer on_veth "$work/file" 180 "${options[@]}"
         seconds[loss]=$(figure sender seconds)
     done
     ratio=$(awk -v clean="${seconds[0]}" -v lossy="${seconds[5]}" 'BEGIN { printf "%.3f", clean / lossy }')
