@@ -80,7 +80,8 @@ bool has_known_log_room(const dataplane::Peer& peer) {
 bool awaits_window_at_withdrawn(const Node& node, const dataplane::Peer& peer) {
     const dataplane::LogChannel& log = *peer.log;
     const std::uint32_t wished = log.our_wish->load() + 1;
-    return is_at_withdrawn(node, peer) && !peer.send.window().una().before(peer.send.limit()) &&
+    const protocol::SendWindow& window = peer.send.window();
+    return is_at_withdrawn(node, peer) && window.queued_pkts() == 0 && !window.una().before(peer.send.limit()) &&
            log.out.holds(wished) && wished != log.out.tail();
 }
 
