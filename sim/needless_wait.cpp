@@ -75,13 +75,14 @@ bool has_known_log_room(const dataplane::Peer& peer) {
            peer.log->out.fits(window.at(window.nxt()).payload_bytes);
 }
 
-/// A stream passes a withdrawn message only into an open window. If nothing is queued, its turn does not wish for room,
-/// so an earlier wish must still stand: the writer has not seen the reader pass it.
+/// A stream passes a withdrawn message only while the reader's window is open. If nothing is queued or unacknowledged,
+/// its turn does not wish for room. So an earlier wish must still stand, for a position that the writer has not yet
+/// seen the reader reach.
 bool awaits_window_at_withdrawn(const Node& node, const dataplane::Peer& peer) {
     const dataplane::LogChannel& log = *peer.log;
     const std::uint32_t wished = log.our_wish->load() + 1;
     const protocol::SendWindow& window = peer.send.window();
-    return is_at_withdrawn(node, peer) && window.queued_pkts() == 0 && !window.una().before(peer.send.limit()) &&
+    return is_at_withdrawn(node, peer) && window.size() == 0 && !window.una().before(peer.send.limit()) &&
            log.out.holds(wished) && wished != log.out.tail();
 }
 
