@@ -25,8 +25,8 @@ slow_down() {
         leave_out "needs the queueing discipline tbf"
 }
 
-# Without yielding, orders wait 25 ms. On a very busy machine they wait as long with it, because bulk allows for
-# jitter. So only the stage `timing` bounds the delay. The best of three tries counts.
+# If the replay does not yield, orders wait 25 ms. On a very busy machine they can wait that long anyway, because bulk
+# allows for jitter. So only the stage `timing` bounds the delay. The best of three tries counts.
 order_beside_replay() {
     local mbit order_ms try
     for try in 1 2 3; do

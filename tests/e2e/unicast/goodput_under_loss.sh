@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # 64 MiB under 5% loss each way: the SHA-256 must match. With checks_timing, the goodput is no less than 0.7 of the same
-# run's lossless goodput. That needs `congestion = fixed`, because the default takes so much loss for congestion.
+# run's lossless goodput. That needs `congestion = fixed`, because the default treats 5% loss as congestion.
 # Guards R9.
 source "$(dirname "$0")/../helpers/lib.sh"
 source "$(dirname "$0")/../helpers/netns.sh"
