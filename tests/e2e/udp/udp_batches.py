@@ -11,6 +11,7 @@ import unittest
 import bowline
 
 BYTES_PER_BACKLOG = 128 << 10
+MORE_THAN_ACKS = 1000  # bytes in one poll
 
 
 def passes_through_kernel():
@@ -19,9 +20,13 @@ def passes_through_kernel():
     return int(dict(zip(names, values, strict=True))["OutDatagrams"])
 
 
+def bytes_on_loopback():
+    return int(pathlib.Path("/proc/net/dev").read_text().partition("lo:")[2].split()[0])
+
+
 class Batches(unittest.TestCase):
     def start(self, readers, is_sealed=False):
-        """A fixed window and long timeouts keep the counts independent of the machine's load."""
+        """A fixed window, long timeouts and rare heartbeats keep the counts independent of the machine's load."""
         stack = contextlib.ExitStack()
         self.addCleanup(stack.close)
         addresses = {f"n{index}": f"127.0.0.{index + 1}" for index in range(readers + 1)}
@@ -30,7 +35,8 @@ class Batches(unittest.TestCase):
                 subprocess.check_output([os.environ["BOWLINE"], "key", "new", f"{name}.key", "--name", name],
                                         stderr=subprocess.DEVNULL) for name in addresses))
         self.nodes = [stack.enter_context(bowline.Engine(
-            name=name, device="udp", address=address, congestion="fixed", rto_min="1s", suspect_after="50s",
+            name=name, device="udp", address=address, congestion="fixed",
+            rto_min="1s", heartbeat="15s", suspect_after="50s",
             peers={other: at for other, at in addresses.items() if (other == "n0") != (name == "n0")},
             control_socket="none", log_level="error",
             **({"security": "sealed", "key": f"{name}.key", "public_keys_file": "all.keys"} if is_sealed else {})))
@@ -55,9 +61,10 @@ class Batches(unittest.TestCase):
             deadline = time.monotonic() + 60
             while any(len(messages) < len(sent) for messages in received):
                 self.assertLess(time.monotonic(), deadline)
-                before = passes_through_kernel(), source.counters()["tx_packets"]
+                before = passes_through_kernel(), source.counters()["tx_packets"], bytes_on_loopback()
                 source.poll()
-                if backlog != 0:  # the windows open during the first one
+                # The windows open during the first backlog. A slow run has more polls that send only acks.
+                if backlog != 0 and bytes_on_loopback() - before[2] >= MORE_THAN_ACKS:
                     passes += passes_through_kernel() - before[0]
                     packets += source.counters()["tx_packets"] - before[1]
                 for reader, messages in zip(readers, received, strict=True):
