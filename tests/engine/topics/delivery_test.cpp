@@ -29,15 +29,17 @@ TEST_P(Topics, WhatAHandlerSendsToAPeerLeavesWithItsPoll) {
     ASSERT_TRUE(join());
     Peer to_a = *b->engine.peer("a");
     ASSERT_TRUE(to_a.send(numbered(1, 64)).accepted() && until([&] { return a->unicasts == 1; }));
+    ASSERT_TRUE(until([&] { return to_a.status().acknowledged == 1; }));
     for (std::uint64_t number = 2; number < 100; ++number) {
         ASSERT_TRUE(send(64));
-        a->engine.poll(*a);
         bool has_answered = false;
         const auto answer = [&](const Message& /*message*/) {
             has_answered = to_a.send(numbered(number, 64)).accepted();
         };
-        ASSERT_TRUE(await_true([&] { return b->engine.poll(answer) != 0 && has_answered; }));
+        ASSERT_TRUE(await_true([&] { return a->engine.poll(*a), b->engine.poll(answer) != 0 && has_answered; }));
         ASSERT_TRUE(await_true([&] { return a->engine.poll(*a) != 0 && a->unicasts == number; })) << number;
+        // After a timeout, the next answer would wait for this one's ack.
+        ASSERT_TRUE(shares_logs() || until([&] { return to_a.status().acknowledged == number; }));
         for (std::uint64_t idle = 0; idle < number % 4; ++idle) {  // so that both turns and glances deliver
             b->engine.poll(answer);
         }
