@@ -22,12 +22,14 @@ hub() {
 }
 
 # spoke NAME ARGUMENTS…: floods the hub; succeeds only if every message arrives once, in order and intact.
+# Its window is fixed, because the default treats 5% loss as congestion and would no longer flood.
 spoke() {
     local name=$1 size=200
     shift
     [[ $name != p4 ]] || size=3000 # spans several packets
     exec ip netns exec "$net-b" env --default-signal=INT "$BOWLINE" flood hub --json --size "$size" --name "$name" \
-        --address "$(address_of "$name")/24" --device af_packet:eth0 --peer hub=10.77.0.1 --wait 5min -o retain_time=5min "$@"
+        --address "$(address_of "$name")/24" --device af_packet:eth0 --peer hub=10.77.0.1 --wait 5min -o retain_time=5min \
+        -o congestion=fixed "$@"
 }
 
 # counter NAME: prints the hub's counter, summed over its workers.

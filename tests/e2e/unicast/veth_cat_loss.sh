@@ -7,17 +7,18 @@ need_bowline
 need_rights network
 net_make
 
-random_file "$work/file" $((8 << 20))
-
-for loss in 0 5 30; do
+# The default treats heavy loss as congestion, and then sends only a few packets in a round trip. So it gets less to send.
+for run in '0 8192 auto' '5 16384 fixed' '30 8192 fixed' '30 1024 auto'; do
+    read -r loss kib congestion <<<"$run"
+    random_file "$work/file" $((kib << 10))
     net_loss "$loss"
-    transfer on_veth "$work/file" 120
+    transfer on_veth "$work/file" 120 -o "congestion=$congestion"
     (($(grep -c 'computes no UDP checksums.*: done in software' "$work/sender.err") == 1)) ||
         fail "the sender does not say once that it computes checksums in software"
     dropped_a=$(net_count dropped_a)
     dropped_b=$(net_count dropped_b)
     retransmits=$(figure sender retransmits)
-    step "$loss% loss: dropped $dropped_a from a, $dropped_b from b; $retransmits retransmissions"
+    step "$loss% loss, $congestion: dropped $dropped_a from a, $dropped_b from b; $retransmits retransmissions"
     if ((loss == 0)); then
         ((dropped_a + dropped_b == 0)) || fail "the bridge dropped packets that it was not asked to drop"
     else
