@@ -303,9 +303,10 @@ class Services(Case):
         lost = [self.replica("r1", **keys), self.replica("r2", **keys)]
         with self.node("r3", replica_priority="low", **self.replica_keys("r3", **keys)) as engine:
             orders = engine.publish("orders", submit=True)
-            orders.wait_for_commit(orders.send(b"before", timeout=PATIENCE), timeout=PATIENCE)
-            for process in lost:
+            for process in reversed(lost):  # the second commit needs r3, which is therefore in sync
+                orders.wait_for_commit(orders.send(b"before", timeout=PATIENCE), timeout=PATIENCE)
                 process.kill()
+                process.wait()
             poll_until(engine, lambda _: "with an empty journal under the name of a lost one" in "".join(self.log))
             self.replica("r1", journal=f"{self.folder}/new", **keys)
             orders.wait_for_commit(orders.send(b"after"), timeout=PATIENCE)
