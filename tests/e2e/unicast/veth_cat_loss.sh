@@ -7,7 +7,7 @@ need_bowline
 need_rights network
 net_make
 
-# The default treats heavy loss as congestion, and then sends only a few packets in a round trip. So it gets less to send.
+# Under heavy loss, `auto` sends only a few packets in a round trip, so that run has a smaller file.
 for run in '0 8192 auto' '5 16384 fixed' '30 8192 fixed' '30 1024 auto'; do
     read -r loss kib congestion <<<"$run"
     random_file "$work/file" $((kib << 10))
