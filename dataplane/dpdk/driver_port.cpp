@@ -537,6 +537,9 @@ Result<void> DriverPort::start() {
         return failed_with_log("failed to start", result);
     }
     started_ = true;
+    if (spec.kind == DeviceKind::af_packet) {
+        discard_early_frames();
+    }
     BOWLINE_TRY(add_hooks());
     hook_tap();
     if (options.promiscuous && !isolation_ && !xdp_ && rte_eth_promiscuous_enable(port_id) != 0) {

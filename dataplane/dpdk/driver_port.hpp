@@ -93,6 +93,7 @@ private:
     void ask_for_offloads(const rte_eth_dev_info& dev, rte_eth_conf& conf) const;
     Result<void> make_pool();
     Result<void> make_queues(const rte_eth_dev_info& dev, const rte_eth_conf& conf);
+    void discard_early_frames() const;
     Result<void> open_xdp();
     Result<void> identify();
     Result<void> start();

@@ -1,9 +1,11 @@
 // Part of DriverPort: configuring the port, its pool and its queues.
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <bit>
 
 #include <rte_ethdev.h>
+#include <rte_mbuf.h>
 #include <rte_mempool.h>
 
 #include "dataplane/device/device_rings.hpp"
@@ -222,6 +224,19 @@ Result<void> DriverPort::make_queues(const rte_eth_dev_info& dev, const rte_eth_
         }
     }
     return {};
+}
+
+/// af_packet's driver gives a socket its ring first. Until the socket is bound, the ring gets what any interface sends
+/// or receives. Until it has joined the fanout, it gets copies of the other queues' frames.
+void DriverPort::discard_early_frames() const {
+    std::array<rte_mbuf*, 32> frames{};
+    for (std::uint16_t queue = 0; queue < options.queue_pairs; ++queue) {
+        std::uint16_t count = 1;
+        for (std::uint32_t taken = 0; count != 0 && taken < info.rx_descriptors; taken += count) {
+            count = rte_eth_rx_burst(port_id, queue, frames.data(), frames.size());
+            rte_pktmbuf_free_bulk(frames.data(), count);
+        }
+    }
 }
 
 }  // namespace bowline::dataplane::dpdk

@@ -24,6 +24,7 @@ UNBUILT = {
     "tests/e2e/helpers/faulty_machine.c": "echo -fPIC",
     "tests/e2e/devices/moody_card.c": "pkg-config --cflags libdpdk | sed 's/-I/-isystem /g'",
     "tests/e2e/devices/odd_driver.c": "echo -fPIC",
+    "tests/e2e/ingest/slow_start.c": "echo -fPIC",
     "tests/e2e/ingest/slow_filter.c": "echo -fPIC",
     "tests/tools/stalled_disk.c": "echo -fPIC",
     "tests/e2e/helpers/slow_clock.c": "echo -fPIC",

@@ -3,12 +3,14 @@
 With BOWLINE_IEX_CAPTURE, the tests of two lines send that capture instead of a generated day.
 """
 
+import contextlib
 import json
 import os
 import pathlib
 import socket
 import subprocess
 import tempfile
+import threading
 import time
 import unittest
 import unittest.mock
@@ -81,6 +83,11 @@ class Nodes(unittest.TestCase):
                    *(word for ingest in ingests for word in ("-o", f"ingest={ingest}")))
         self.until("the start", lambda: self.said("feed").count('"kind":"topic_started"') == len(ingests) or
                    self.assertIsNone(self.processes["feed"].poll(), self.said("feed")))
+
+    def preloaded(self, name: str) -> contextlib.AbstractContextManager[object]:
+        source, library = pathlib.Path(__file__).with_name(f"{name}.c"), self.work / f"{name}.so"
+        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, source], check=True)
+        return unittest.mock.patch.dict(os.environ, LD_PRELOAD=str(library))
 
     def await_report(self, *parts: bytes, wire: int = 0) -> None:
         """Until an IGMP report that has all those bytes reaches the exchange."""
@@ -235,9 +242,7 @@ class Dpdk(Nodes):
         self.check_two_lines("bond:af_packet:own0+af_packet:own1", wire_of_b=1)
 
     def test_kinds_of_lines_pass_the_xdp_filter(self) -> None:
-        source, library = pathlib.Path(__file__).with_name("slow_filter.c"), self.work / "slow_filter.so"
-        subprocess.run(["cc", "-shared", "-fPIC", "-o", library, source], check=True)
-        with unittest.mock.patch.dict(os.environ, LD_PRELOAD=str(library)):
+        with self.preloaded("slow_filter"):
             self.check_kinds_of_lines("af_xdp:own0,xdp_mode=generic")
         self.assertIn("the filter is slow", self.said("feed"))
 
@@ -255,11 +260,47 @@ class Dpdk(Nodes):
 
 
 class Share(Nodes):
-    def share(self, device: str) -> str:
+    def share(self, device: str, *options: str) -> str:
         if device == "udp":
             ip(f"address add {OWN}/24 dev own0")
-        self.start("share", "share", "--device", device, "--host", str(self.work / "group"), "--sleep-after", "1ms")
+        self.start("share", "share", "--device", device, "--host", str(self.work / "group"), "--sleep-after", "1ms",
+                   *options)
         return f"host:{self.work}/group"
+
+    def check_start_during_a_feed(self, device: str, *options: str) -> None:
+        """The feed has no numbers, so nothing would recognize a copy. Another interface has the same group."""
+        enough = threading.Event()
+
+        def send() -> None:
+            while not enough.wait(0.02):
+                self.wires[0].send(frame(A, b"%d " % time.monotonic_ns()))
+                self.wires[1].send(frame(A, b"foreign "))
+
+        sender = threading.Thread(target=send)
+        sender.start()
+        self.addCleanup(sender.join)
+        self.addCleanup(enough.set)
+        with self.preloaded("slow_start"):
+            shared = self.share(device, *options)
+        self.start_feed(shared, [f"x format=none lines={A}"])
+        out = self.work / "feed.out"
+        self.until("the feed", out.read_bytes)
+        enough.set()
+        self.wires[0].send(frame(A, b"end "))
+        self.until("the last datagram", lambda: b"end" in out.read_bytes())
+        words = out.read_bytes().split()
+        self.assertNotIn(b"foreign", words)
+        self.assertCountEqual(words, set(words))
+        self.assertIn("the start is slow", self.said("share"))
+
+    def test_a_start_during_a_feed(self) -> None:
+        self.check_start_during_a_feed("af_packet:own0")
+
+    def test_a_start_during_a_feed_with_two_queues(self) -> None:
+        self.check_start_during_a_feed("af_packet:own0", "--queues", "2")
+
+    def test_a_start_during_a_feed_on_pcap(self) -> None:
+        self.check_start_during_a_feed("pcap:own0")
 
     def test_kinds_of_lines_on_udp(self) -> None:
         table = pathlib.Path("/proc/net/udp")
