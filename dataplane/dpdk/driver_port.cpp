@@ -537,7 +537,7 @@ Result<void> DriverPort::start() {
         return failed_with_log("failed to start", result);
     }
     started_ = true;
-    if (spec.kind == DeviceKind::af_packet) {
+    if (spec.kind == DeviceKind::af_packet || spec.is_vdev("net_af_packet")) {
         discard_early_frames();
     }
     BOWLINE_TRY(add_hooks());

@@ -226,13 +226,14 @@ Result<void> DriverPort::make_queues(const rte_eth_dev_info& dev, const rte_eth_
     return {};
 }
 
-/// af_packet's driver gives a socket its ring first. Until the socket is bound, the ring gets what any interface sends
-/// or receives. Until it has joined the fanout, it gets copies of the other queues' frames.
+/// af_packet's driver gives a socket its ring first. Until the socket has joined the fanout, the ring gets copies of
+/// the other queues' frames. In older DPDKs it even gets what any interface sends or receives, until it is bound.
 void DriverPort::discard_early_frames() const {
+    constexpr std::uint32_t kFramesMost = 1U << 20U;  // so that a flood cannot hold up the start
     std::array<rte_mbuf*, 32> frames{};
     for (std::uint16_t queue = 0; queue < options.queue_pairs; ++queue) {
         std::uint16_t count = 1;
-        for (std::uint32_t taken = 0; count != 0 && taken < info.rx_descriptors; taken += count) {
+        for (std::uint32_t taken = 0; count != 0 && taken < kFramesMost; taken += count) {
             count = rte_eth_rx_burst(port_id, queue, frames.data(), frames.size());
             rte_pktmbuf_free_bulk(frames.data(), count);
         }

@@ -299,6 +299,9 @@ class Share(Nodes):
     def test_a_start_during_a_feed_with_two_queues(self) -> None:
         self.check_start_during_a_feed("af_packet:own0", "--queues", "2")
 
+    def test_a_start_during_a_feed_on_a_complete_device_string(self) -> None:
+        self.check_start_during_a_feed("net_af_packet0,iface=own0")
+
     def test_a_start_during_a_feed_on_pcap(self) -> None:
         self.check_start_during_a_feed("pcap:own0")
 
