@@ -1,7 +1,7 @@
 //! Finds the Bowline library.
 
 use std::env;
-use std::process::{exit, Command};
+use std::process::{Command, exit};
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");
 

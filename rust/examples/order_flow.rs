@@ -6,8 +6,8 @@ use std::time::Duration;
 use std::{env, fs, str};
 
 use bowline::{
-    symbol_key, Config, Engine, ErrorKind, EventKind, Item, Message, Position, PublishOptions, Publisher,
-    SubscribeOptions, Subscription,
+    Config, Engine, ErrorKind, EventKind, Item, Message, Position, PublishOptions, Publisher, SubscribeOptions,
+    Subscription, symbol_key,
 };
 
 type Result<T> = std::result::Result<T, Box<dyn std::error::Error>>;

@@ -5,12 +5,11 @@ use std::time::Duration;
 use bowline::{Config, Engine, Item, Outcome, Requests, Result};
 
 fn answer(item: Item<'_>) {
-    if let Item::Message(message) = item {
-        if let Some((request, symbol)) = message.request() {
-            if let Err(error) = request.answer([symbol, b" 101.25"].concat()) {
-                eprintln!("{error}"); // one client has left, or reads nothing
-            }
-        }
+    if let Item::Message(message) = item
+        && let Some((request, symbol)) = message.request()
+        && let Err(error) = request.answer([symbol, b" 101.25"].concat())
+    {
+        eprintln!("{error}"); // one client has left, or reads nothing
     }
 }
 

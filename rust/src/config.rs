@@ -3,7 +3,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use crate::convert::{self, c_string, create};
-use crate::error::{check, Result};
+use crate::error::{Result, check};
 use crate::log::{self, LogLines, LogWriter};
 use crate::sys;
 

@@ -6,7 +6,7 @@ use std::os::unix::ffi::OsStrExt;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use std::{ptr, slice};
 
-use crate::error::{check, Error, ErrorKind, Result};
+use crate::error::{Error, ErrorKind, Result, check};
 
 /// Declares an enum for values that the library returns, and that `$name_of` names. Later versions may add values.
 /// Without that function, the names are those of the variants in snake case.
@@ -208,11 +208,7 @@ pub(crate) fn unix_ns(time: SystemTime) -> i64 {
 
 pub(crate) fn system_time(unix_ns: i64) -> SystemTime {
     let distance = Duration::from_nanos(unix_ns.unsigned_abs());
-    if unix_ns < 0 {
-        UNIX_EPOCH - distance
-    } else {
-        UNIX_EPOCH + distance
-    }
+    if unix_ns < 0 { UNIX_EPOCH - distance } else { UNIX_EPOCH + distance }
 }
 
 #[cfg(test)]

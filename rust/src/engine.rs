@@ -4,13 +4,13 @@ use std::rc::Rc;
 use std::time::Duration;
 use std::{fmt, ptr};
 
-use crate::convert::{self, c_string, create, nanoseconds, CStrings};
-use crate::error::{check, Error, ErrorKind, Result};
+use crate::convert::{self, CStrings, c_string, create, nanoseconds};
+use crate::error::{Error, ErrorKind, Result, check};
 use crate::node::Node;
-use crate::poll::{with_handler, Item};
+use crate::poll::{Item, with_handler};
 use crate::{
-    snapshot, sys, Config, Peer, Position, PublishOptions, Publisher, Snapshot, SubscribeOptions, Subscription,
-    SubscriptionId, Waker,
+    Config, Peer, Position, PublishOptions, Publisher, Snapshot, SubscribeOptions, Subscription, SubscriptionId, Waker,
+    snapshot, sys,
 };
 
 /// A running node. It belongs to the thread that has started it, and so do its handles.

@@ -3,7 +3,7 @@ use std::ops::RangeInclusive;
 use std::rc::Rc;
 
 use crate::node::Node;
-use crate::{convert, sys, Peer};
+use crate::{Peer, convert, sys};
 
 library_enum! {
     /// The type of an event. It determines the meaning of [`Event::first`] and [`Event::last`].

@@ -6,10 +6,10 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime};
 use std::{mem, ptr};
 
-use crate::convert::{self, c_string, create, nanoseconds, system_time, unix_ns, OnEach};
-use crate::error::{check, Error, ErrorKind, Result};
+use crate::convert::{self, OnEach, c_string, create, nanoseconds, system_time, unix_ns};
+use crate::error::{Error, ErrorKind, Result, check};
 use crate::reader_handle::ReaderHandle;
-use crate::{sys, Submission};
+use crate::{Submission, sys};
 
 library_enum! {
     /// The state of a journal log.
@@ -231,7 +231,7 @@ unsafe fn read_entry<'a>(
             return Err(Error::new(
                 ErrorKind::Internal,
                 format!("an entry has the unknown kind {kind}: upgrade this crate"),
-            ))
+            ));
         }
     };
     Ok(Some((raw.log_index as usize, entry)))

@@ -69,7 +69,7 @@ pub use engine::{Detached, Engine};
 pub use error::{Error, ErrorKind, Result};
 pub use event::{Certainty, Down, Event, EventKind};
 pub use journal::{
-    list_journal, Entry, GapCause, JournalLog, JournalMessage, JournalReader, JournalState, MergedJournalReader,
+    Entry, GapCause, JournalLog, JournalMessage, JournalReader, JournalState, MergedJournalReader, list_journal,
 };
 pub use log::{LogLevel, LogLines};
 pub use members::{Health, Member, View, ViewMember};

@@ -4,7 +4,7 @@ use std::ptr;
 use std::sync::Arc;
 
 use crate::convert::{self, create};
-use crate::error::{check, Result};
+use crate::error::{Result, check};
 use crate::sys;
 
 /// The severity of a line in the diagnostic log.

@@ -4,8 +4,8 @@ use std::mem;
 use std::time::SystemTime;
 
 use crate::convert::{copy_each, create, list, system_time, text, text_unless_empty};
-use crate::error::{check, Result};
-use crate::{sys, Engine};
+use crate::error::{Result, check};
+use crate::{Engine, sys};
 
 /// A member of the view, as this node sees it.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -5,7 +5,7 @@ use std::time::SystemTime;
 use crate::convert::{self, create, system_time};
 use crate::error::Result;
 use crate::node::Node;
-use crate::{sys, Peer, SubscriptionId};
+use crate::{Peer, SubscriptionId, sys};
 
 /// A received message, read in place. Copy its bytes or [`hold`](Self::hold) it to use it after the handler.
 #[derive(Clone, Copy)]

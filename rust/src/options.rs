@@ -3,9 +3,9 @@
 use std::time::{Duration, SystemTime};
 use std::{mem, ptr};
 
-use crate::convert::{nanoseconds, unix_ns, CStrings};
+use crate::convert::{CStrings, nanoseconds, unix_ns};
 use crate::error::Result;
-use crate::subscription::{with_raw_positions, Position};
+use crate::subscription::{Position, with_raw_positions};
 use crate::sys;
 
 /// Declares a builder's methods, each of which sets the field of its name.

@@ -4,9 +4,9 @@ use std::time::Duration;
 use std::{fmt, mem};
 
 use crate::convert::{self, numbered};
-use crate::error::{check, Error, Result};
+use crate::error::{Error, Result, check};
 use crate::node::Node;
-use crate::{sys, Sender};
+use crate::{Sender, sys};
 
 /// Another node, or this one. The handle is cheap to clone.
 #[derive(Clone)]

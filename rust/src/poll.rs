@@ -6,7 +6,7 @@ use std::panic::{self, AssertUnwindSafe};
 use std::rc::Rc;
 use std::{mem, ptr};
 
-use crate::error::{check, Result};
+use crate::error::{Result, check};
 use crate::event::Event;
 use crate::message::Message;
 use crate::node::Node;

@@ -3,9 +3,9 @@ use std::rc::Rc;
 use std::{fmt, mem, ptr};
 
 use crate::convert::{self, c_string, create, numbered};
-use crate::error::{check, Error, Result};
+use crate::error::{Error, Result, check};
 use crate::node::Node;
-use crate::{sys, EventKind, Peer, PublishOptions, Sender};
+use crate::{EventKind, Peer, PublishOptions, Sender, sys};
 
 /// A handle of one of this node's topics. It is cheap to clone, and dropping it does not close the topic.
 ///

@@ -4,7 +4,7 @@ use std::cell::Cell;
 
 thread_local! {
     /// The number of this thread's world, or 0. No two worlds of a process have the same.
-    pub(crate) static WORLD: Cell<u64> = Cell::new(0);
+    pub(crate) static WORLD: Cell<u64> = const { Cell::new(0) };
 }
 
 #[derive(Debug)]

@@ -2,8 +2,8 @@ use std::os::raw::{c_char, c_int, c_void};
 use std::ptr;
 
 use crate::convert::text;
-use crate::error::{check, Result};
-use crate::{sys, Config, Engine};
+use crate::error::{Result, check};
+use crate::{Config, Engine, sys};
 
 /// A difference between the running configuration and the one that [`Engine::reload`] was given.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -6,9 +6,9 @@ use std::time::Duration;
 use std::{fmt, ptr};
 
 use crate::convert::{self, create, nanoseconds, numbered};
-use crate::error::{check, Error, ErrorKind, Result};
+use crate::error::{Error, ErrorKind, Result, check};
 use crate::node::Node;
-use crate::{sys, Certainty, Engine, Item, Message, Peer};
+use crate::{Certainty, Engine, Item, Message, Peer, sys};
 
 /// A request as the server sees it: see [`Message::request`]. Keep it to answer after the handler has returned.
 #[derive(Clone, Debug)]

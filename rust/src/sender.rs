@@ -2,8 +2,8 @@ use std::ops::RangeInclusive;
 use std::time::Duration;
 
 use crate::convert::{create, nanoseconds, numbered};
-use crate::error::{check, Result};
-use crate::{sys, Certainty};
+use crate::error::{Result, check};
+use crate::{Certainty, sys};
 
 /// A queue through which another thread sends to a peer or publishes on a topic. The engine's polls empty it.
 ///

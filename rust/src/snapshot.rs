@@ -2,9 +2,9 @@ use std::ffi::c_void;
 use std::slice;
 
 use crate::convert::{self, c_string};
-use crate::error::{check, Result};
+use crate::error::{Result, check};
 use crate::node::Node;
-use crate::subscription::{with_raw_positions, Position};
+use crate::subscription::{Position, with_raw_positions};
 use crate::sys;
 
 /// A program's state, and the position to which it belongs.

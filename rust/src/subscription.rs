@@ -2,10 +2,10 @@ use std::num::NonZeroU64;
 use std::rc::Rc;
 use std::{fmt, mem};
 
-use crate::convert::{self, c_string, create, numbered, CStrings};
-use crate::error::{check, Error, ErrorKind, Result};
+use crate::convert::{self, CStrings, c_string, create, numbered};
+use crate::error::{Error, ErrorKind, Result, check};
 use crate::node::Node;
-use crate::{sys, SubscribeOptions};
+use crate::{SubscribeOptions, sys};
 
 /// Tells the subscriptions of one engine apart: see [`Message::subscription`](crate::Message::subscription).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]

@@ -305,7 +305,7 @@ pub struct bowline_listed_node {
     pub reserved: u32,
 }
 
-extern "C" {
+unsafe extern "C" {
     pub fn bowline_status_text(status: u32) -> *const c_char;
     pub fn bowline_last_error() -> *const c_char;
     pub fn bowline_version() -> *const c_char;
@@ -488,7 +488,7 @@ extern "C" {
         number: *mut u64,
     ) -> u32;
     pub fn bowline_publisher_try_claim(publisher: *mut bowline_publisher, length: usize, data: *mut *mut c_void)
-        -> u32;
+    -> u32;
     pub fn bowline_publisher_try_claim_keyed(
         publisher: *mut bowline_publisher,
         key: u64,
@@ -734,7 +734,7 @@ pub mod testing {
         pub dropped: u64,
     }
 
-    extern "C" {
+    unsafe extern "C" {
         pub fn bowline_world_seeds(count: u64, first: *mut u64, last: *mut u64) -> u32;
         pub fn bowline_world_create(seed: u64, world: *mut *mut bowline_world) -> u32;
         pub fn bowline_world_destroy(world: *mut bowline_world) -> u32;

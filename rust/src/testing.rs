@@ -17,7 +17,7 @@ use std::time::Duration;
 use std::{fmt, iter, mem, process, ptr, thread};
 
 use crate::convert::{self, c_string, create, nanoseconds};
-use crate::error::{check, Result};
+use crate::error::{Result, check};
 use crate::reader_handle::WORLD;
 use crate::sys::testing as sys;
 use crate::{Config, Engine};
@@ -27,7 +27,7 @@ pub use store::WorldStore;
 
 thread_local! {
     /// This thread's world, or NULL.
-    static CURRENT: Cell<*mut sys::bowline_world> = Cell::new(ptr::null_mut());
+    static CURRENT: Cell<*mut sys::bowline_world> = const { Cell::new(ptr::null_mut()) };
 }
 
 /// The seeds that a test should try: 1 to `count`, unless the environment variable `BOWLINE_SEEDS` has one seed, or a
@@ -148,7 +148,7 @@ impl Shared {
             }
             self.panics.borrow_mut().push(payload);
             // SAFETY: this is a callback of the world, and the string is static.
-            unsafe { sys::bowline_world_fail(self.raw, b"a program or a condition has panicked\0".as_ptr().cast()) };
+            unsafe { sys::bowline_world_fail(self.raw, c"a program or a condition has panicked".as_ptr()) };
         }
     }
 

@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use crate::convert::{c_string, copy_each, list, text};
-use crate::error::{check, Result};
-use crate::{sys, Engine};
+use crate::error::{Result, check};
+use crate::{Engine, sys};
 
 library_enum! {
     /// The state of a listed topic's journal.

@@ -1,14 +1,12 @@
 //! A program of its own, since it replaces the allocator.
 
-#![allow(clippy::declare_interior_mutable_const)] // clippy 1.63 mistakes thread_local! for one
-
 mod common;
 
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::cell::Cell;
 
 use bowline::{ErrorKind, Item};
-use common::{until, Folder};
+use common::{Folder, until};
 
 thread_local! {
     static ALLOCATIONS: Cell<usize> = const { Cell::new(0) };
@@ -20,10 +18,10 @@ struct Counting;
 unsafe impl GlobalAlloc for Counting {
     unsafe fn alloc(&self, layout: Layout) -> *mut u8 {
         ALLOCATIONS.with(|count| count.set(count.get() + 1));
-        System.alloc(layout)
+        unsafe { System.alloc(layout) }
     }
     unsafe fn dealloc(&self, at: *mut u8, layout: Layout) {
-        System.dealloc(at, layout)
+        unsafe { System.dealloc(at, layout) }
     }
 }
 

@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use bowline::testing::{seeds, RandomFaults, World, WorldStore};
+use bowline::testing::{RandomFaults, World, WorldStore, seeds};
 use bowline::{Config, Engine, Item, Position, Result, SubscribeOptions};
 
 struct Reader {

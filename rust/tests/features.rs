@@ -5,7 +5,7 @@ mod common;
 use std::time::{Duration, SystemTime};
 
 use bowline::*;
-use common::{kind, pick, receive, text, until, Folder};
+use common::{Folder, kind, pick, receive, text, until};
 
 fn await_event(engine: &Engine, kind: EventKind) -> (u64, u64) {
     pick(engine, 1, |item| match item {

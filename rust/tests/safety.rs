@@ -2,11 +2,11 @@
 
 mod common;
 
-use std::panic::{catch_unwind, AssertUnwindSafe};
+use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
 use bowline::{Config, ErrorKind, Item};
-use common::{kind, receive, text, until, Folder};
+use common::{Folder, kind, receive, text, until};
 
 #[test]
 fn a_panic_ends_the_poll_and_loses_no_message() {

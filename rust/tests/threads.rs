@@ -4,7 +4,7 @@ use std::thread;
 use std::time::Duration;
 
 use bowline::*;
-use common::{receive, text, until, Folder};
+use common::{Folder, receive, text, until};
 
 /// Whether a type has a trait: the inherent constant exists only then, and hides that of `Lacks`.
 macro_rules! has {

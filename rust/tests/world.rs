@@ -7,7 +7,7 @@ use std::time::Duration;
 use std::{env, thread};
 
 use bowline::testing::{
-    crash_point, has_crashed, seeds, Fault, FaultSpec, Link, Node, RandomFaults, World, WorldStore,
+    Fault, FaultSpec, Link, Node, RandomFaults, World, WorldStore, crash_point, has_crashed, seeds,
 };
 use bowline::{
     Config, Engine, ErrorKind, HeldMessage, Item, JournalReader, Outcome, PublishOptions, Requests, Result, Start,

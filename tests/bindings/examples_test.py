@@ -32,7 +32,7 @@ unittest.addModuleCleanup(BUILT.cleanup)
 GROUP = "host:./group"
 PATIENCE = 120
 LINES = "".join(f"{number}\n" for number in range(20_000))
-RUSTC = "rustc", "--edition", "2021"
+RUSTC = "rustc", "--edition", "2024"
 
 
 def copy_of(name):

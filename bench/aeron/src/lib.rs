@@ -4,9 +4,11 @@
 //! There is no core for the driver or the conductors, so the polling threads invoke them. On shared memory they do so
 //! rarely, and only the server has a driver.
 
+#![allow(unsafe_op_in_unsafe_fn)] // nearly every line calls C
+
 use std::cell::Cell;
 use std::error::Error;
-use std::ffi::{c_char, c_int, c_void, CStr, CString};
+use std::ffi::{CStr, CString, c_char, c_int, c_void};
 use std::net::Ipv4Addr;
 use std::ptr::null_mut;
 use std::sync::OnceLock;
@@ -263,14 +265,14 @@ unsafe extern "C-unwind" fn on_fragment(delivery: *mut c_void, bytes: *const u8,
 
 /// # Safety
 /// `folder` is a C string.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn peer_open(folder: *const c_char, serves: bool, size: u32) -> Option<Box<End>> {
     peer_open_topic(folder, serves, size, 1)
 }
 
 /// # Safety
 /// `folder` is a C string.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn peer_open_topic(
     folder: *const c_char,
     serves: bool,
@@ -285,7 +287,7 @@ pub unsafe extern "C" fn peer_open_topic(
 
 /// # Safety
 /// `message` points to `size` bytes.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn peer_send(end: &End, message: *const u8, size: u32) -> bool {
     let mut claim = aeron_buffer_claim_t::default();
     loop {
@@ -301,7 +303,7 @@ pub unsafe extern "C" fn peer_send(end: &End, message: *const u8, size: u32) -> 
 
 /// # Safety
 /// `deliver` accepts `context`.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn peer_receive(end: &End, deliver: Deliver, context: *mut c_void) {
     end.progress();
     peer_receive_as(end, 0, deliver, context);
@@ -309,17 +311,17 @@ pub unsafe extern "C" fn peer_receive(end: &End, deliver: Deliver, context: *mut
 
 /// # Safety
 /// `deliver` accepts `context`.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn peer_receive_as(end: &End, subscriber: u32, deliver: Deliver, context: *mut c_void) {
     let image = end.images[subscriber as usize];
     let mut delivery = Delivery { end, deliver, context };
     aeron_image_poll(image, Some(on_fragment), std::ptr::addr_of_mut!(delivery).cast(), MESSAGES_PER_POLL);
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub extern "C" fn peer_setting() -> *const c_char {
     SETTING.get_or_init(CString::default).as_ptr()
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub extern "C" fn peer_close(_end: Box<End>) {}

@@ -2,7 +2,7 @@
 //! subscriber each way, over shared memory.
 
 use std::error::Error;
-use std::ffi::{c_char, c_void, CStr};
+use std::ffi::{CStr, c_char, c_void};
 use std::time::{Duration, Instant};
 
 use iceoryx2::port::{publisher::Publisher, subscriber::Subscriber, update_connections::UpdateConnections};
@@ -11,9 +11,9 @@ use iceoryx2::prelude::*;
 const QUEUE_LENGTH: usize = 256;
 const CONTROL_MESSAGE_BYTES: usize = 64;
 const PATIENCE: Duration = Duration::from_secs(10);
-const SETTING: &str = "version 0.10.0, built with link-time optimization; publish and subscribe, polled, with ports \
+const SETTING: &CStr = c"version 0.10.0, built with link-time optimization; publish and subscribe, polled, with ports \
     for one thread; a queue of 256 messages that blocks the publisher when it is full; one copy into the loaned \
-    sample\0";
+    sample";
 
 type Deliver = extern "C" fn(*mut c_void, *const u8, u32);
 
@@ -73,38 +73,38 @@ fn open(folder: &CStr, serves: bool, size: usize, subscribers: usize) -> Result<
 
 /// # Safety
 /// `folder` is a C string.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn peer_open(folder: *const c_char, serves: bool, size: u32) -> Option<Box<End>> {
-    peer_open_topic(folder, serves, size, 1)
+    unsafe { peer_open_topic(folder, serves, size, 1) }
 }
 
 /// # Safety
 /// `folder` is a C string.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn peer_open_topic(
     folder: *const c_char,
     serves: bool,
     size: u32,
     subscribers: u32,
 ) -> Option<Box<End>> {
-    let end = open(CStr::from_ptr(folder), serves, size as usize, subscribers as usize);
+    let end = open(unsafe { CStr::from_ptr(folder) }, serves, size as usize, subscribers as usize);
     end.map_err(|error| eprintln!("{error}")).ok().map(Box::new)
 }
 
 /// # Safety
 /// `message` points to `size` bytes.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn peer_send(end: &End, message: *const u8, size: u32) -> bool {
-    let bytes = std::slice::from_raw_parts(message, size as usize);
+    let bytes = unsafe { std::slice::from_raw_parts(message, size as usize) };
     end.publisher.loan_slice_uninit(bytes.len()).is_ok_and(|sample| sample.write_from_slice(bytes).send().is_ok())
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub extern "C" fn peer_receive(end: &End, deliver: Deliver, context: *mut c_void) {
     peer_receive_as(end, 0, deliver, context);
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub extern "C" fn peer_receive_as(end: &End, subscriber: u32, deliver: Deliver, context: *mut c_void) {
     let port = &end.subscribers[subscriber as usize];
     for _ in 0..QUEUE_LENGTH {
@@ -115,13 +115,13 @@ pub extern "C" fn peer_receive_as(end: &End, subscriber: u32, deliver: Deliver, 
     }
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub extern "C" fn peer_setting() -> *const c_char {
-    SETTING.as_ptr().cast()
+    SETTING.as_ptr()
 }
 
 /// iceoryx2 would keep one file for each prefix for ever.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub extern "C" fn peer_close(end: Box<End>) {
     let prefix = end.prefix.clone();
     drop(end);

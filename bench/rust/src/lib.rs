@@ -2,14 +2,14 @@
 //! with the default settings, as in bench/peers/bowline.cpp.
 
 use std::error::Error;
-use std::ffi::{c_void, CStr};
+use std::ffi::{CStr, c_void};
 use std::os::raw::c_char;
 use std::time::{Duration, Instant};
 
 use bowline::{Config, Engine, ErrorKind, Item, Peer};
 
 const PATIENCE: Duration = Duration::from_secs(10);
-const SETTING: &str = "unicast through the Rust crate and the shared library, default settings\0";
+const SETTING: &CStr = c"unicast through the Rust crate and the shared library, default settings";
 
 type Deliver = extern "C" fn(*mut c_void, *const u8, u32);
 
@@ -21,7 +21,7 @@ pub struct End {
 fn open(folder: &CStr, serves: bool) -> Result<End, Box<dyn Error>> {
     let (name, other) = if serves { ("b", "a") } else { ("a", "b") };
     let mut config = Config::new()?;
-    config.set("name", name)?.set("device", &format!("host:{}", folder.to_str()?))?;
+    config.set("name", name)?.set("device", format!("host:{}", folder.to_str()?))?;
     let engine = Engine::start(&config)?;
     let peer = engine.peer(other)?;
     let began = Instant::now();
@@ -36,23 +36,23 @@ fn open(folder: &CStr, serves: bool) -> Result<End, Box<dyn Error>> {
 
 /// # Safety
 /// `folder` is a C string.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn peer_open(folder: *const c_char, serves: bool, _size: u32) -> Option<Box<End>> {
-    open(CStr::from_ptr(folder), serves).map_err(|error| eprintln!("{error}")).ok().map(Box::new)
+    open(unsafe { CStr::from_ptr(folder) }, serves).map_err(|error| eprintln!("{error}")).ok().map(Box::new)
 }
 
 /// # Safety
 /// `message` points to `size` bytes.
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub unsafe extern "C" fn peer_send(end: &End, message: *const u8, size: u32) -> bool {
-    match end.peer.send(std::slice::from_raw_parts(message, size as usize)) {
+    match end.peer.send(unsafe { std::slice::from_raw_parts(message, size as usize) }) {
         Ok(_) => true,
         Err(error) if error.kind() == ErrorKind::BackPressured => false,
         Err(error) => panic!("a send has failed: {error}"),
     }
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub extern "C" fn peer_receive(end: &End, deliver: Deliver, context: *mut c_void) {
     let polled = end.engine.poll(|item| {
         if let Item::Message(message) = item {
@@ -63,12 +63,12 @@ pub extern "C" fn peer_receive(end: &End, deliver: Deliver, context: *mut c_void
     polled.expect("a poll has failed");
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub extern "C" fn peer_setting() -> *const c_char {
-    SETTING.as_ptr().cast()
+    SETTING.as_ptr()
 }
 
-#[no_mangle]
+#[unsafe(no_mangle)]
 pub extern "C" fn peer_close(end: Box<End>) {
     if let Err(error) = end.engine.stop(Duration::ZERO, |_| {}) {
         eprintln!("{error}");

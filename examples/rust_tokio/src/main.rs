@@ -7,11 +7,11 @@
 
 use std::collections::VecDeque;
 use std::error::Error;
-use std::os::unix::io::BorrowedFd;
+use std::os::fd::BorrowedFd;
 use std::time::Duration;
 
 use bowline::{Config, Engine, ErrorKind, EventKind, Item};
-use tokio::io::{unix::AsyncFd, Interest};
+use tokio::io::{Interest, unix::AsyncFd};
 use tokio::sync::{mpsc, oneshot};
 
 type Result<T> = std::result::Result<T, Box<dyn Error>>;
@@ -24,7 +24,9 @@ struct Driver<'a> {
 
 impl<'a> Driver<'a> {
     fn new(engine: &'a Engine) -> Result<Self> {
-        Ok(Self { engine, descriptor: AsyncFd::with_interest(engine.descriptor()?, Interest::READABLE)? })
+        // SAFETY: the descriptor is borrowed from the engine, so it stays open for as long as the driver lives.
+        let descriptor = unsafe { AsyncFd::register_with_interest(engine.descriptor()?, Interest::READABLE) };
+        Ok(Self { engine, descriptor: descriptor.map_err(std::io::Error::from)? })
     }
 
     /// Waits for work, and polls once. Nothing is awaited after the poll, so `select!` can cancel this without a loss.

@@ -3,7 +3,7 @@
 use std::mem;
 use std::time::Duration;
 
-use crate::convert::{self, nanoseconds, CStrings};
+use crate::convert::{self, CStrings, nanoseconds};
 use crate::error::Result;
 use crate::sys::testing as sys;
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# The crate's own tests, and the linters. On Debian 12, the compiler is the oldest one that the crate supports.
+# The crate's own tests, and the linters.
 source "$(dirname "$0")/../../e2e/helpers/lib.sh"
 source "$(dirname "$0")/cargo.sh"
 need_command cargo rustc rustfmt cargo-clippy gcc
@@ -15,7 +15,7 @@ awk -v start='```rust src/bin/orders.rs' '$0 == start { inside = 1; next } /^```
     "$source_root/docs/learn/RUST.md" | diff - rust/examples/orders.rs || fail "RUST.md has another orders.rs"
 
 step "rustfmt and clippy"
-find . -name '*.rs' -exec rustfmt --check --edition 2021 --config-path rust/rustfmt.toml {} +
+find . -name '*.rs' -exec rustfmt --check --edition 2024 --config-path rust/rustfmt.toml {} +
 for package in rust bench/rust tests/bindings/rust; do
     cargo clippy --quiet --offline --manifest-path $package/Cargo.toml --all-targets --all-features -- -D warnings
 done

@@ -186,14 +186,16 @@ fn errors() -> Result<()> {
 
 fn handler_throws() -> Result<()> {
     let (mut a, mut b, peer) = with_backlog(10)?;
-    let caught = panic::catch_unwind(AssertUnwindSafe(|| loop {
-        let handler = |item: Item<'_>| {
-            b.seen.add(item);
-            if matches!(item, Item::Message(it) if it.number() == 3) {
-                panic!("caught at 3");
-            }
-        };
-        b.engine.poll(handler).unwrap();
+    let caught = panic::catch_unwind(AssertUnwindSafe(|| {
+        loop {
+            let handler = |item: Item<'_>| {
+                b.seen.add(item);
+                if matches!(item, Item::Message(it) if it.number() == 3) {
+                    panic!("caught at 3");
+                }
+            };
+            b.engine.poll(handler).unwrap();
+        }
     }));
     println!("{}", caught.err().unwrap().downcast_ref::<&str>().unwrap());
     until!(peer.status()?.handled == 10, a, b);
