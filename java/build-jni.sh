@@ -18,6 +18,6 @@ mkdir -p "$classes/bowline"
 printf %s "${library%/*}" >"$classes/bowline/library-folder.txt"
 # With `now`, a library that is too old fails to load. Otherwise it would end the process at the first call that it lacks.
 # With `nodelete`, the library outlives a class loader, so the next one finds it.
-"${CC:-cc}" -std=c11 -O2 -fPIC -fno-plt -shared -fvisibility=hidden "${@:3}" -I"$here/../include" \
+"${CC:-cc}" -std=c2x -O2 -fPIC -fno-plt -shared -fvisibility=hidden "${@:3}" -I"$here/../include" \
     -isystem "$jdk/include" -isystem "$jdk/include/linux" "$here/src/main/c/bowline_jni.c" "$library" -ldl \
     -Wl,-z,now,-z,nodelete,--no-undefined -o "$classes/bowline/libbowline_jni.so"

@@ -10,12 +10,12 @@
     <dependency>
       <groupId>io.aeron</groupId>
       <artifactId>aeron-all</artifactId>
-      <version>1.47.4</version>
+      <version>1.51.0</version>
     </dependency>
     <dependency>
       <groupId>org.jgroups</groupId>
       <artifactId>jgroups</artifactId>
-      <version>5.5.7.Final</version>
+      <version>5.5.9.Final</version>
     </dependency>
   </dependencies>
 </project>

@@ -39,7 +39,7 @@ def output_of(command: list[str]) -> str:
 def compile_adapters(folder: pathlib.Path) -> str:
     """Returns the class path."""
     if not (shutil.which("mvn") and shutil.which("javac")):
-        sys.exit("this needs Maven and a JDK: ./run deps bench")
+        sys.exit("this needs Maven 3.10 and JDK 25, or later ones")
     folder.mkdir(exist_ok=True)
     listed, made = folder / "class-path", folder / "Sample.class"
     sources = sorted(HERE.glob("*.java"))

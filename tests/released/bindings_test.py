@@ -45,7 +45,8 @@ def java(binding, programs, folder):
     jdk = pathlib.Path(os.environ.get("JAVA_HOME") or pathlib.Path(shutil.which("javac")).resolve().parents[1])
     quick = "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-XX:-UsePerfData"
     junit = "-cp", ":".join([*JUNIT, str(folder)])
-    subprocess.run([jdk / "bin/javac", *(f"-J{it}" for it in quick), "--release", "17", "-encoding", "UTF-8", *junit,
+    level = "25" if binding.parent == ROOT else "17"  # as each binding is built
+    subprocess.run([jdk / "bin/javac", *(f"-J{it}" for it in quick), "--release", level, *junit,
                     "-d", folder, *binding.glob("src/main/java/bowline/*.java"), *programs.glob("*.java")], check=True)
     subprocess.run(["bash", binding / "build-jni.sh", jdk, folder], check=True)
     command = [jdk / "bin/java", *quick, "--enable-native-access=ALL-UNNAMED", "-cp", folder]

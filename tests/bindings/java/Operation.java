@@ -1,3 +1,4 @@
+import java.lang.foreign.Arena;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.ByteBuffer;
@@ -72,35 +73,24 @@ final class Operation {
         }
     }
 
-    /** By reflection, since each JDK has other names for memory segments. */
     static void closedSegment() throws Exception {
-        final int jdk = Runtime.version().feature();
-        if (jdk != 17 && jdk < 22) {
-            return;
-        }
-        final Class<?> scopes = Class.forName(jdk == 17 ? "jdk.incubator.foreign.ResourceScope"
-            : "java.lang.foreign.Arena");
-        final Class<?> segments = Class.forName(scopes.getPackageName() + ".MemorySegment");
-        final Object scope = scopes.getMethod(jdk == 17 ? "newSharedScope" : "ofShared").invoke(null);
-        final Object segment = jdk == 17
-            ? segments.getMethod("allocateNative", long.class, scopes).invoke(null, 1000L, scope)
-            : scopes.getMethod("allocate", long.class).invoke(scope, 1000L);
-        final ByteBuffer buffer = (ByteBuffer) segments.getMethod("asByteBuffer").invoke(segment);
+        final Arena arena = Arena.ofShared();
+        final ByteBuffer buffer = arena.allocate(1000).asByteBuffer();
         try (Node a = new Node(config("segment")); Sender sender = Tests.fullSender(a.engine.peer("segment"))) {
             final var sent = Tests.parked(() -> Tests.thrown(IllegalStateException.class,
                 () -> sender.send(buffer, Duration.ofMinutes(1))));
-            closeBetweenAccesses((AutoCloseable) scope);
+            closeBetweenAccesses(arena);
             sent.result().join();
             Tests.thrown(IllegalStateException.class, () -> a.engine.peer("segment").send(buffer));
         }
     }
 
-    /** The JDK refuses to close a scope while another thread reads it, as a waiting send does now and then. */
-    static void closeBetweenAccesses(final AutoCloseable scope) throws Exception {
+    /** The JDK refuses to close an arena while another thread reads it, as a waiting send does now and then. */
+    static void closeBetweenAccesses(final Arena arena) {
         final long deadline = System.nanoTime() + Duration.ofMinutes(1).toNanos();
         while (true) {
             try {
-                scope.close();
+                arena.close();
                 return;
             } catch (final IllegalStateException refusal) {
                 if (System.nanoTime() - deadline > 0) {

@@ -10,7 +10,7 @@ jdk=${JAVA_HOME:-$(dirname "$(dirname "$(realpath "$(command -v javac)")")")}
 quick=(-XX:TieredStopAtLevel=1 -XX:+UseSerialGC -XX:-UsePerfData)
 
 rm -rf "$out/classes" "$out/include"
-"$jdk/bin/javac" "${quick[@]/#/-J}" --release 17 -encoding UTF-8 -Xlint:all -Xdoclint:all/protected,-missing -Werror \
+"$jdk/bin/javac" "${quick[@]/#/-J}" --release 25 -Xlint:all -Xdoclint:all/protected,-missing -Werror \
     -d "$out/classes" -h "$out/include" "$root"/java/src/main/java/bowline/*.java "$here"/*.java \
     "${2:-$root/examples/tutorial}"/*.java
 # With javac's header, the compiler checks each function against its native method.

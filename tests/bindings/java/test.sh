@@ -49,8 +49,7 @@ step "a flood allocates nothing, even without the optimizations that could hide 
 ./java -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -Xmn8m Flood
 
 step "the log, the checked mode, a second class loader, a closed memory segment and a sender on hold"
-mapfile -t modules < <(./java --list-modules | sed -n 's/^\(jdk.incubator.foreign\)@.*/--add-modules=\1/p')
-start own "${java[@]}" "${modules[@]}" -Dbowline.checked=true Operation log checked loadTwice closedSegment heldSender
+start own "${java[@]}" -Dbowline.checked=true Operation log checked loadTwice closedSegment heldSender
 finish_ok own 60
 says own '^\{"time":.*"node":"lost"' || fail "the JSON log is not on standard error"
 

@@ -15,8 +15,8 @@ final class Memory {
     private static volatile Table<ByteBuffer> windows = new Table<>();
 
     static {
-        // Each access to a buffer calls Buffer.scope(). JDK 17 inlines that only once the class of its result has been
-        // loaded, which otherwise happens by chance. Listing the methods loads the classes in their signatures.
+        // Each access to a buffer calls Buffer.session(). The JVM inlines that only once the class of its result has
+        // been loaded, which otherwise happens by chance. Listing the methods loads their signatures' classes.
         Buffer.class.getDeclaredMethods();
     }
 

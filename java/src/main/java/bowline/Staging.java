@@ -13,7 +13,7 @@ import java.util.Objects;
  */
 final class Staging {
     private static final int BYTES_MAX = 1 << 30;  // the highest value of the setting message_max
-    // JDK 17 has no public way to ask for a buffer's segment. On a JDK without this field, all buffers are copied.
+    // MemorySegment.ofBuffer would allocate. On a JDK without this field, all buffers are copied.
     private static final Field SEGMENT = Arrays.stream(Buffer.class.getDeclaredFields())
         .filter(it -> it.getName().equals("segment") && !it.getType().isPrimitive()).findAny().orElse(null);
 
